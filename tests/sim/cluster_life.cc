@@ -12,13 +12,15 @@ namespace {
 
 constexpr Duration kPatience = seconds(60);
 constexpr Duration kLookEvery = milliseconds(500);
+constexpr Duration kNodeGrace = seconds(40);
+constexpr Duration kToleration = seconds(300);
 constexpr uint64_t kPeople = 2;
 constexpr uint64_t kLeasesWhileIdle = 12;
 constexpr Duration kIdleTime = seconds(10 * kLeasesWhileIdle);
-// A Lease: its timer, that of the lazy write, the append and its end, the answer. A flush of the
-// store, once a minute: its timer, the job and its end. Old Events, every ten minutes: the timer,
-// the append and its end. Nothing else may turn the loop.
-constexpr uint64_t kIdleTurnsMax = (kLeasesWhileIdle + 1) * 5 + 3 * 3 + 3;
+// A Lease: its timer and the answer; if it is written, the timer of that, the append and its end. A
+// flush of the store, once a minute: its timer, the job and its end. Old Events, every ten minutes:
+// the timer, the append and its end. Nothing else may turn the loop.
+constexpr uint64_t kIdleTurnsMax = kNodes * ((kLeasesWhileIdle + 1) * 2 + 3) + 3 * 3 + 3;
 
 struct SightRow {
   const api::Kind* kind;
@@ -39,15 +41,14 @@ bool goes_on_at_rest(const api::Change& change) {
 
 }  // namespace
 
-ClusterLife::ClusterLife(uint64_t seed, Duration days)
-    : world_(seed),
-      kubelet_(node_.clock(), dice().roll(), findings_),
-      days_(days) {
+ClusterLife::ClusterLife(uint64_t seed, Duration days) : world_(seed), days_(days) {
   store::StoreOptions options;
   options.directory = "/var/lib/coracle/store";
   options.segment_bytes = size_t{32 * 1024} << dice().below(6);
   options.segments = dice().between(2, 5);
   house_.use_options(std::move(options));
+  for (size_t i = 0; i < kNodes; ++i)
+    kubelets_.push_back(std::make_unique<Kubelet>(node_.clock(), i, dice().roll(), findings_));
   for (uint64_t i = 0; i < kPeople; ++i)
     people_.push_back(std::make_unique<Person>(desk_, dice().roll(), history_, findings_));
   for (const SightRow& row : kSights) {
@@ -59,7 +60,7 @@ ClusterLife::ClusterLife(uint64_t seed, Duration days)
 
 ClusterLife::~ClusterLife() {
   disk().power_off();
-  kubelet_.detach();
+  detach_nodes();
 }
 
 bool ClusterLife::live() {
@@ -74,11 +75,13 @@ bool ClusterLife::live() {
   for (const auto& person : people_)
     person->rest();
   if (findings_.none()) come_to_rest("after the faults");
+  if (findings_.none()) lose_a_node();
   if (findings_.none()) grow_old();
   if (findings_.none()) settle();
   if (findings_.none()) check_onlookers();
   if (findings_.none()) check_idle();
   if (findings_.none()) clear_away();
+  if (findings_.none()) check_expiry();
   return findings_.none();
 }
 
@@ -86,10 +89,20 @@ bool ClusterLife::live() {
 void ClusterLife::open_again() {
   for (int i = 0; i < 100 && findings_.none(); ++i) {
     const Result<> opened = house_.open();
-    if (opened) return kubelet_.attach(house_.node_client());
+    if (opened) return attach_nodes();
     if (powered()) return findings_.add("does not open: " + opened.error().message);
     cut();
   }
+}
+
+void ClusterLife::attach_nodes() {
+  for (size_t i = 0; i < kNodes; ++i)
+    kubelets_[i]->attach(house_.node_client(i));
+}
+
+void ClusterLife::detach_nodes() {
+  for (const auto& kubelet : kubelets_)
+    kubelet->detach();
 }
 
 void ClusterLife::live_once() {
@@ -144,6 +157,7 @@ void ClusterLife::grow_old() {
     if (dice().chance(25)) set_clock_wrong();
     if (findings_.none()) come_to_rest("in later life");
     node_.clock().mend_wall();
+    if (findings_.none() && dice().chance(15)) lose_a_node();
     history_.forget();
     // From seconds to 18 hours: troubles come close together, and what takes long (Events that
     // expire, CronJobs, the store's flushes) gets its time.
@@ -151,6 +165,42 @@ void ClusterLife::grow_old() {
     const Duration quiet = seconds(static_cast<int64_t>(dice().between(1, most)));
     world_.run_for(std::min(quiet, std::max(end - world_.now(), seconds(1))));
   }
+}
+
+// An agent falls silent and is given up step by step; at any of them it may come back.
+void ClusterLife::lose_a_node() {
+  Kubelet& agent = an_agent();
+  const std::string path = join({"/api/v1/nodes/", agent.name()});
+  const uint64_t how_far = dice().below(4);
+  agent.detach();
+  await_loss(Loss::kNoticed, agent.name(), kNodeGrace);
+  if (how_far > 0) await_loss(Loss::kEvicted, agent.name(), kToleration);
+  if (how_far == 2) {
+    ask_and_wait(merge(
+        path, join({R"({"spec":{"taints":[{"key":"node.kubernetes.io/out-of-service",)",
+                    R"("effect":")", dice().chance(50) ? "NoExecute" : "NoSchedule", R"("}]}})"})));
+    await_loss(Loss::kOutOfService, agent.name(), {});
+    ask_and_wait(merge(path, R"({"spec":{"taints":null}})"));
+  } else if (how_far == 3) {
+    ask_and_wait(make_request("DELETE", path));
+    await_loss(Loss::kDeleted, agent.name(), kNodeGrace);
+  }
+  attach_nodes();
+  come_to_rest("after a node came back");
+}
+
+// A new leader counts from its own start.
+void ClusterLife::await_loss(Loss loss, std::string_view node, Duration after) {
+  if (dice().chance(30)) {
+    node_.lane_latency = {milliseconds(1), milliseconds(150)};
+    pass(milliseconds(static_cast<int64_t>(dice().below(static_cast<uint64_t>(after.ms()) + 500))));
+    house_.lose_lead();
+    house_.lead();
+    node_.lane_latency = {};
+  }
+  pass(after + seconds(15));
+  const std::string missing = what_is_missing_after(loss, {house_.store(), kubelets_}, node);
+  if (!missing.empty()) findings_.add(join({"without ", node, ": ", missing}));
 }
 
 void ClusterLife::pass(Duration time) {
@@ -185,6 +235,9 @@ void ClusterLife::trouble() {
     case 9:
       set_clock_wrong();
       break;
+    case 10:
+      an_agent().detach();
+      break;
     case 7:
     case 8:
       end_trouble();
@@ -204,6 +257,7 @@ void ClusterLife::set_clock_wrong() {
 void ClusterLife::end_trouble() {
   node_.clock().mend_wall();
   if (powered()) house_.lead();
+  if (powered()) attach_nodes();
   node_.lane_latency = {};
   disk().faults().capacity = UINT64_MAX;
   world_.net().cut(node_.number(), desk_.number(), false);
@@ -218,7 +272,7 @@ void ClusterLife::end_life() {
 }
 
 void ClusterLife::die() {
-  kubelet_.detach();
+  detach_nodes();
   house_.demolish();
 }
 
@@ -232,7 +286,7 @@ void ClusterLife::cut() {
 void ClusterLife::stop() {
   disk().faults().power_off_at = 0;
   const uint64_t before = house_.store().version();
-  kubelet_.detach();
+  detach_nodes();
   const Result<> closed = house_.close();
   // What does not fit on the disk yet stays in the log.
   if (!closed && closed.error().code != Code::kUnavailable)
@@ -253,7 +307,7 @@ void ClusterLife::come_to_rest(std::string_view when) {
     if (looked_at == history_.last() && house_.controllers_idle()) continue;
     missing = "controllers are busy";
     if (!house_.controllers_idle()) continue;
-    missing = what_is_missing(house_.store(), kubelet_);
+    missing = what_is_missing({house_.store(), kubelets_});
     looked_at = history_.last();
   }
   ++rests_;
@@ -339,7 +393,14 @@ void ClusterLife::clear_away() {
     const bool mine = object->ns().starts_with(kNamespacePrefix);
     if (mine || &object->kind() == &api::kPod) findings_.add(key + " was left behind");
   }
-  if (!kubelet_.containers().empty()) findings_.add("a container was left behind");
+}
+
+// Events go after an hour, whatever the clock said when they were written.
+void ClusterLife::check_expiry() {
+  world_.run_for(minutes(75));
+  for (const auto& [key, object] : history_.objects()) {
+    if (&object->kind() == &api::kEvent) findings_.add(key + " does not expire");
+  }
 }
 
 void ClusterLife::ask_and_wait(http::Request request) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// One world of one node: a server that dies and comes back, people who ask for things meanwhile,
+// One world of three nodes: a server that dies and comes back, people who ask for things meanwhile,
 // onlookers who watch. Then the faults stop, and all must come to rest as it was asked for. It may
 // live on for days, with trouble several times an hour and rest after each.
 #pragma once
@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "port/sim/world.h"
+#include "tests/sim/convergence.h"
 #include "tests/sim/house.h"
 #include "tests/sim/kubelet.h"
 #include "tests/sim/onlooker.h"
@@ -45,13 +46,18 @@ class ClusterLife {
  private:
   port_sim::Dice& dice() { return world_.dice(); }
   port_sim::SimDisk& disk() { return node_.disk(); }
+  Kubelet& an_agent() { return *kubelets_[dice().between(1, kNodes - 1)]; }
   bool powered() { return disk().platter().powered(); }
 
   void open_again();
+  void attach_nodes();
+  void detach_nodes();
   void live_once();
   void live_on();
   void work_in_trouble();
   void grow_old();
+  void lose_a_node();
+  void await_loss(Loss loss, std::string_view node, Duration after);
   void pass(Duration time);  // or until the power fails
   void trouble();
   void set_clock_wrong();
@@ -65,6 +71,7 @@ class ClusterLife {
   void check_onlookers();
   void clear_away();
   void check_idle();
+  void check_expiry();
   void ask_and_wait(http::Request request);
 
   Findings findings_;
@@ -73,7 +80,7 @@ class ClusterLife {
   port_sim::Machine& desk_ = world_.machine("desk");
   History history_{node_.clock(), findings_};
   House house_{node_, history_};
-  Kubelet kubelet_;
+  Kubelets kubelets_;
   std::vector<std::unique_ptr<Person>> people_;
   std::vector<std::unique_ptr<Onlooker>> onlookers_;
   uint64_t cuts_ = 0;

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "api/claims.h"
+#include "api/pod_phase.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/search.h"
@@ -38,24 +39,17 @@ std::string wrong_count(json::Node object, std::string_view counter, int64_t wan
   return join({"status.", counter, " is ", std::to_string(is), ", not ", std::to_string(wanted)});
 }
 
-// A pod whose claim is missing or on its way out waits for ever.
-bool lacks_claims(const AtRest& cluster, const api::Object& pod, json::Node node) {
-  for (const std::string& claim : api::claims_of(node)) {
-    const auto found = cluster.state.get(api::kPersistentVolumeClaim, pod.ns(), claim);
-    if (!found || found->deleting()) return true;
-  }
-  return false;
-}
-
-int64_t strays_of(const AtRest& cluster, const api::Object& owner) {
-  int64_t strays = 0;
-  api::for_each(cluster.state, api::kPod, owner.ns(), [&](const api::ObjectRef& pod) {
+Flock flock_of(const AtRest& cluster, const api::Object& owner) {
+  Flock flock;
+  api::for_each(cluster.state, api::kPod, owner.ns(), [&](const api::ObjectRef& object) {
+    if (!contains(object->text(), owner.uid())) return;
     json::Tree tree;
-    const json::Node node = pod->parse(tree);
-    const bool waits = node["status"]["phase"].string() == "Pending";
-    if (waits && is_owned_by(node, owner.uid()) && lacks_claims(cluster, *pod, node)) ++strays;
+    const json::Node pod = object->parse(tree);
+    if (!is_owned_by(pod, owner.uid()) || api::has_ended(pod)) return;
+    ++flock.pods;
+    flock.waiting += pod["spec"]["nodeName"] ? 0 : 1;
   });
-  return strays;
+  return flock;
 }
 
 namespace {
@@ -125,14 +119,14 @@ std::string namespaces_are_furnished(const Cluster& cluster) {
 
 // What the sets of a Deployment want together. One that was paused in the middle of a rollout
 // stands still with both sets, above or below what it wants itself.
-int64_t wanted_by_sets(const Cluster& cluster, const api::Object& deployment, int64_t& strays) {
+int64_t wanted_by_sets(const Cluster& cluster, const api::Object& deployment, int64_t& waiting) {
   int64_t replicas = 0;
   api::for_each(cluster.state, api::kReplicaSet, deployment.ns(), [&](const api::ObjectRef& set) {
     json::Tree tree;
     const json::Node node = set->parse(tree);
     if (!is_owned_by(node, deployment.uid())) return;
     replicas += node["spec"]["replicas"].integer();
-    strays += strays_of(cluster, *set);
+    waiting += flock_of(cluster, *set).waiting;
   });
   return replicas;
 }
@@ -141,9 +135,9 @@ std::string deployments_are_as_specified(const Cluster& cluster) {
   return first_wrong(cluster, api::kDeployment, [&](const api::Object& object, json::Node node) {
     if (node["status"]["observedGeneration"].integer() != node["metadata"]["generation"].integer())
       return std::string("status.observedGeneration is old");
-    int64_t strays = 0;
-    const int64_t of_sets = wanted_by_sets(cluster, object, strays);
-    if (strays > 0) return std::string();  // a roll-out waits for them
+    int64_t waiting = 0;
+    const int64_t of_sets = wanted_by_sets(cluster, object, waiting);
+    if (waiting > 0) return std::string();  // a roll-out waits for them
     const bool paused = node["spec"]["paused"].boolean();
     const int64_t wanted = paused ? of_sets : node["spec"]["replicas"].integer();
     std::string wrong;
@@ -159,47 +153,24 @@ std::string deployments_are_as_specified(const Cluster& cluster) {
   });
 }
 
-std::string replica_sets_have_their_pods(const Cluster& cluster) {
-  return first_wrong(cluster, api::kReplicaSet, [&](const api::Object& object, json::Node node) {
+template <const api::Kind& kSets>
+std::string sets_have_their_pods(const Cluster& cluster) {
+  return first_wrong(cluster, kSets, [&](const api::Object& object, json::Node node) {
     const int64_t wanted = node["spec"]["replicas"].integer();
     if (node["status"]["observedGeneration"].integer() != node["metadata"]["generation"].integer())
       return std::string("status.observedGeneration is old");
-    int64_t pods = 0;
-    api::for_each(cluster.state, api::kPod, object.ns(), [&](const api::ObjectRef& pod) {
-      json::Tree tree;
-      if (is_owned_by(pod->parse(tree), object.uid())) pods++;
-    });
+    const auto [pods, waiting] = flock_of(cluster, object);
     if (pods != wanted) {
       return join({std::to_string(pods), " pods instead of ", std::to_string(wanted)});
     }
     std::string wrong;
     wrong = wrong_count(node, "replicas", wanted);
-    const int64_t running = wanted - strays_of(cluster, object);
+    const int64_t running = wanted - waiting;
     for (const char* counter : {"readyReplicas", "availableReplicas"}) {
       if (wrong.empty()) wrong = wrong_count(node, counter, running);
     }
     return wrong;
   });
-}
-
-std::string pods_run(const Cluster& cluster) {
-  size_t pods = 0;
-  std::string wrong = first_wrong(cluster, api::kPod, [&](const api::Object& pod, json::Node node) {
-    const std::string_view phase = node["status"]["phase"].string();
-    if (phase == "Succeeded" || phase == "Failed") return std::string();
-    if (node["spec"]["nodeName"].string().empty() && lacks_claims(cluster, pod, node))
-      return std::string();
-    pods++;
-    if (node["spec"]["nodeName"].string() != kNodeName) return std::string("not scheduled");
-    if (node["status"]["phase"].string() != "Running") return std::string("not Running");
-    if (condition(node, "Ready") != "True") return std::string("not Ready");
-    const auto found = cluster.kubelet.containers().find(std::string(pod.uid()));
-    if (found == cluster.kubelet.containers().end()) return std::string("no container");
-    if (found->second != node["status"]["podIP"].string()) return std::string("another address");
-    return std::string();
-  });
-  if (wrong.empty() && pods != cluster.kubelet.containers().size()) wrong = "a container too many";
-  return wrong;
 }
 
 bool selects(json::Node selector, json::Node labels) {
@@ -209,22 +180,62 @@ bool selects(json::Node selector, json::Node labels) {
   return selector.size() > 0;
 }
 
-std::string text_of(const std::multiset<std::string>& addresses) {
+using Addresses = std::multiset<std::string>;
+
+std::string text_of(const Addresses& addresses) {
   std::string text = "{";
   for (const std::string& address : addresses)
     text += join({text.size() > 1 ? " " : "", address});
   return text + "}";
 }
 
+// By managers whose names begin so.
+Addresses sliced_for(const Cluster& cluster, const api::Object& service, std::string_view by = {}) {
+  Addresses sliced;
+  each_parsed(cluster.state, api::kEndpointSlice, service.ns(),
+              [&](const api::Object&, json::Node slice) {
+                const json::Node labels = slice["metadata"]["labels"];
+                if (labels["kubernetes.io/service-name"].string() != service.name() ||
+                    !labels["endpointslice.kubernetes.io/managed-by"].string().starts_with(by))
+                  return;
+                for (const json::Node endpoint : slice["endpoints"]) {
+                  if (endpoint["conditions"]["ready"].boolean())
+                    sliced.emplace(endpoint["addresses"].first().string());
+                }
+              });
+  return sliced;
+}
+
+Addresses listed_for(const Cluster& cluster, const api::Object& service) {
+  Addresses listed;
+  const api::ObjectRef endpoints = cluster.state.get(api::kEndpoints, service.ns(), service.name());
+  if (!endpoints) return listed;
+  json::Tree tree;
+  for (const json::Node subset : endpoints->parse(tree)["subsets"]) {
+    for (const json::Node address : subset["addresses"])
+      listed.emplace(address["ip"].string());
+  }
+  return listed;
+}
+
+std::string endpoints_by_hand_are_mirrored(const Cluster& cluster) {
+  return first_wrong(cluster, api::kService, [&](const api::Object& service, json::Node node) {
+    if (node["spec"]["selector"].size() > 0 || service.ns() == "default" ||
+        service.ns() == "kube-system")
+      return std::string();
+    // What was sliced while it had a selector stays, as it does upstream.
+    const Addresses sliced = sliced_for(cluster, service, "endpointslicemirroring");
+    const Addresses listed = listed_for(cluster, service);
+    return sliced == listed ? "" : join({text_of(listed), " are mirrored as ", text_of(sliced)});
+  });
+}
+
 // Of each family that the Service has; Endpoints know the first one.
 std::string endpoints_are_the_ready_pods(const Cluster& cluster) {
   return first_wrong(cluster, api::kService, [&](const api::Object& service, json::Node node) {
-    // The cluster's own, kubernetes and kube-dns, have none.
     if (node["spec"]["selector"].size() == 0) return std::string();
-    std::multiset<std::string> wanted;
-    std::multiset<std::string> wanted_first;
-    std::multiset<std::string> sliced;
-    std::multiset<std::string> listed;
+    Addresses wanted;
+    Addresses wanted_first;
     api::for_each(cluster.state, api::kPod, service.ns(), [&](const api::ObjectRef& object) {
       json::Tree tree;
       const json::Node pod = object->parse(tree);
@@ -241,23 +252,10 @@ std::string endpoints_are_the_ready_pods(const Cluster& cluster) {
         if (families.first().string() == ip_family(ip)) wanted_first.emplace(ip);
       }
     });
-    api::for_each(cluster.state, api::kEndpointSlice, service.ns(), [&](const api::ObjectRef& ref) {
-      json::Tree tree;
-      const json::Node slice = ref->parse(tree);
-      if (slice["metadata"]["labels"]["kubernetes.io/service-name"].string() != service.name())
-        return;
-      for (const json::Node endpoint : slice["endpoints"]) {
-        if (endpoint["conditions"]["ready"].boolean())
-          sliced.emplace(endpoint["addresses"].first().string());
-      }
-    });
-    json::Tree tree;
-    const api::ObjectRef ref = cluster.state.get(api::kEndpoints, service.ns(), service.name());
-    if (!ref) return std::string("no Endpoints");
-    for (const json::Node subset : ref->parse(tree)["subsets"]) {
-      for (const json::Node address : subset["addresses"])
-        listed.emplace(address["ip"].string());
-    }
+    if (!cluster.state.get(api::kEndpoints, service.ns(), service.name()))
+      return std::string("no Endpoints");
+    const Addresses sliced = sliced_for(cluster, service);
+    const Addresses listed = listed_for(cluster, service);
     if (sliced != wanted)
       return join({"its ready pods ", text_of(wanted), " are sliced as ", text_of(sliced)});
     if (listed != wanted_first)
@@ -266,27 +264,41 @@ std::string endpoints_are_the_ready_pods(const Cluster& cluster) {
   });
 }
 
-std::string the_node_is_ready(const Cluster& cluster) {
-  const api::ObjectRef object = cluster.state.get(api::kNode, {}, kNodeName);
-  if (!object) return "no node";
-  json::Tree tree;
-  const json::Node node = object->parse(tree);
-  if (condition(node, "Ready") != "True") return "the node is not Ready";
-  if (node["spec"]["taints"].size() > 0) return "the node is tainted";
-  return {};
+// All Services want port 80: one of them has it, at every node.
+std::string one_load_balancer_has_the_port(const Cluster& cluster) {
+  size_t wanting = 0;
+  size_t having = 0;
+  const std::string wrong =
+      first_wrong(cluster, api::kService, [&](const api::Object&, json::Node service) {
+        const bool wants = service["spec"]["type"].string() == "LoadBalancer";
+        const size_t addresses = service["status"]["loadBalancer"]["ingress"].size();
+        wanting += wants ? 1 : 0;
+        if (addresses == 0) return "";
+        ++having;
+        return wants && addresses == kNodes * service["spec"]["ipFamilies"].size()
+                   ? ""
+                   : "not the addresses of the nodes";
+      });
+  if (!wrong.empty() || having == std::min<size_t>(wanting, 1)) return wrong;
+  return join({std::to_string(having), " load balancers have port 80"});
 }
 
 constexpr RestRule kRules[] = {
-    namespaces_are_furnished,     the_node_is_ready, deployments_are_as_specified,
-    replica_sets_have_their_pods, pods_run,          endpoints_are_the_ready_pods,
+    namespaces_are_furnished,
+    deployments_are_as_specified,
+    sets_have_their_pods<api::kReplicaSet>,
+    sets_have_their_pods<api::kReplicationController>,
+    endpoints_are_the_ready_pods,
+    endpoints_by_hand_are_mirrored,
+    one_load_balancer_has_the_port,
     nothing_is_left_over,
 };
 
 }  // namespace
 
-std::string what_is_missing(const api::State& state, const Kubelet& kubelet) {
-  const Cluster cluster{state, kubelet};
-  for (const auto rules : {std::span<const RestRule>(kRules), workload_rules()}) {
+std::string what_is_missing(const AtRest& cluster) {
+  for (const auto rules :
+       {node_rules(), std::span<const RestRule>(kRules), workload_rules(), policy_rules()}) {
     for (const RestRule rule : rules) {
       std::string wrong = rule(cluster);
       if (!wrong.empty()) return wrong;

@@ -10,6 +10,20 @@
 
 namespace coracle::sim {
 
-std::string what_is_missing(const api::State& state, const Kubelet& kubelet);
+struct AtRest {
+  const api::State& state;
+  const Kubelets& kubelets;
+};
+
+std::string what_is_missing(const AtRest& cluster);
+
+// How far it has come with a node that stays silent.
+enum class Loss : uint8_t {
+  kNoticed,       // its grace is over
+  kEvicted,       // and the time that pods tolerate it
+  kOutOfService,  // a person said so by a taint
+  kDeleted,       // a person deleted the Node
+};
+std::string what_is_missing_after(Loss loss, const AtRest& cluster, std::string_view node);
 
 }  // namespace coracle::sim

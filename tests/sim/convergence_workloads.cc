@@ -1,22 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/claims.h"
+#include "base/search.h"
 #include "tests/sim/convergence_rules.h"
 #include "tests/sim/gauges.h"
 
 namespace coracle::sim {
 namespace {
-
-int64_t pods_of(const AtRest& cluster, const api::Object& owner, bool& stuck) {
-  int64_t pods = 0;
-  api::for_each(cluster.state, api::kPod, owner.ns(), [&](const api::ObjectRef& pod) {
-    json::Tree tree;
-    const json::Node node = pod->parse(tree);
-    if (!is_owned_by(node, owner.uid())) return;
-    ++pods;
-    stuck = stuck || lacks_claims(cluster, *pod, node);
-  });
-  return pods;
-}
 
 // Somebody took the labels off one of its pods: the name is not free, and upstream waits, too.
 bool has_lost_a_name(const AtRest& cluster, const api::Object& set, json::Node node) {
@@ -39,10 +28,8 @@ std::string old_status(json::Node node) {
 std::string stateful_sets_have_their_pods(const AtRest& cluster) {
   return first_wrong(cluster, api::kStatefulSet, [&](const api::Object& set, json::Node node) {
     std::string wrong = old_status(node);
-    bool stuck = false;
-    const int64_t pods = pods_of(cluster, set, stuck);
-    // Somebody took a claim away beneath it, or a pod.
-    if (stuck || has_lost_a_name(cluster, set, node)) return wrong;
+    const auto [pods, waiting] = flock_of(cluster, set);
+    if (waiting > 0 || has_lost_a_name(cluster, set, node)) return wrong;
     const int64_t wanted = node["spec"]["replicas"].integer();
     if (wrong.empty() && pods != wanted) wrong = join({std::to_string(pods), " pods"});
     for (const char* counter :
@@ -56,18 +43,42 @@ std::string stateful_sets_have_their_pods(const AtRest& cluster) {
   });
 }
 
-std::string daemon_sets_cover_the_node(const AtRest& cluster) {
+// Of taints, daemons mind only the one that people give (errand_nodes.cc).
+std::string daemon_sets_cover_the_nodes(const AtRest& cluster) {
+  int64_t open = 0;
+  api::for_each(cluster.state, api::kNode, {}, [&](const api::ObjectRef& node) {
+    open += contains(node->text(), R"("key":"mend")") ? 0 : 1;
+  });
   return first_wrong(cluster, api::kDaemonSet, [&](const api::Object& set, json::Node node) {
     std::string wrong = old_status(node);
-    bool stuck = false;
-    // A stray is on no node, so that it is none of the one that each node has.
-    const int64_t pods = pods_of(cluster, set, stuck) - (stuck ? strays_of(cluster, set) : 0);
-    if (wrong.empty() && pods != 1) wrong = join({std::to_string(pods), " pods instead of 1"});
-    for (const char* counter : {"desiredNumberScheduled", "currentNumberScheduled", "numberReady",
-                                "numberAvailable", "updatedNumberScheduled"}) {
-      if (wrong.empty()) wrong = wrong_count(node, counter, 1);
+    for (const char* counter :
+         {"desiredNumberScheduled", "currentNumberScheduled", "numberReady", "numberAvailable"}) {
+      if (wrong.empty()) wrong = wrong_count(node, counter, open);
     }
-    return wrong;
+    const auto [pods, waiting] = flock_of(cluster, set);
+    if (!wrong.empty() || waiting > 0) return wrong;  // a roll-out waits for them
+    wrong = wrong_count(node, "numberMisscheduled", pods - open);
+    return wrong.empty() ? wrong_count(node, "updatedNumberScheduled", open) : wrong;
+  });
+}
+
+// Three Jobs that went well and one that did not.
+std::string cron_jobs_keep_little(const AtRest& cluster) {
+  return first_wrong(cluster, api::kCronJob, [&](const api::Object& cron, json::Node node) {
+    int64_t complete = 0;
+    int64_t failed = 0;
+    size_t active = 0;
+    each_parsed(cluster.state, api::kJob, cron.ns(), [&](const api::Object&, json::Node job) {
+      if (!is_owned_by(job, cron.uid())) return;
+      if (condition(job, "Complete") == "True")
+        ++complete;
+      else if (condition(job, "Failed") == "True")
+        ++failed;
+      else
+        ++active;
+    });
+    if (complete > 3 || failed > 1) return "keeps too many Jobs";
+    return node["status"]["active"].size() > active ? "takes Jobs for active that are not" : "";
   });
 }
 
@@ -176,7 +187,8 @@ std::string autoscalers_are_content(const AtRest& cluster) {
 
 constexpr RestRule kRules[] = {
     stateful_sets_have_their_pods,
-    daemon_sets_cover_the_node,
+    daemon_sets_cover_the_nodes,
+    cron_jobs_keep_little,
     jobs_have_ended,
     claims_are_bound,
     volumes_have_their_claims,

@@ -135,6 +135,23 @@ http::Request select_others(Errand& errand) {
                join({R"({"spec":{"selector":{"app":"d)", errand.number(3), R"("}}})"}));
 }
 
+http::Request change_type(Errand& errand) {
+  return merge(
+      errand.path(kCore, "services", a_service(errand)),
+      join({R"({"spec":{"type":")", errand.one_of({"LoadBalancer", "ClusterIP"}), R"("}})"}));
+}
+
+// Its Endpoints are a person's from then on, and are mirrored.
+http::Request select_none(Errand& errand) {
+  return merge(errand.path(kCore, "services", a_service(errand)), R"({"spec":{"selector":null}})");
+}
+
+http::Request write_endpoints(Errand& errand) {
+  return merge(errand.path(kCore, "endpoints", a_service(errand)),
+               join({R"({"subsets":[{"ports":[{"port":80}],"addresses":[{"ip":"192.0.2.1)",
+                     errand.number(3), R"("}]}]})"}));
+}
+
 http::Request delete_service(Errand& errand) {
   return make_request("DELETE", errand.path(kCore, "services", a_service(errand)));
 }
@@ -180,21 +197,15 @@ http::Request delete_pod(Errand& errand) {
 }
 
 constexpr ErrandRow kErrands[] = {
-    {1, make_namespace},
-    {2, delete_namespace},
-    {12, make_deployment},
-    {10, scale},
-    {10, update},
-    {3, pause},
-    {5, delete_deployment},
-    {6, make_service},
-    {3, select_others},
-    {2, change_families},
-    {2, delete_service},
-    {5, make_config_map},
-    {5, replace_config_map},
-    {2, delete_config_map},
-    {4, make_pod},
+    {1, make_namespace},    {2, delete_namespace},
+    {12, make_deployment},  {10, scale},
+    {10, update},           {3, pause},
+    {5, delete_deployment}, {6, make_service},
+    {3, select_others},     {2, change_families},
+    {3, change_type},       {1, select_none},
+    {2, write_endpoints},   {2, delete_service},
+    {5, make_config_map},   {5, replace_config_map},
+    {2, delete_config_map}, {4, make_pod},
     {6, delete_pod},
 };
 
@@ -213,7 +224,8 @@ http::Request next_errand(port_sim::Dice& dice, const History& history) {
   Errand errand{dice, history, join({kNamespacePrefix, std::to_string(dice.below(kNamespaces))})};
   const bool there = history.objects().contains(api::storage_key(api::kNamespace, "", errand.ns));
   if (!there && dice.chance(80)) return make_namespace(errand);
-  const std::span<const ErrandRow> books[] = {kErrands, workload_errands(), mischief()};
+  const std::span<const ErrandRow> books[] = {kErrands, workload_errands(), node_errands(),
+                                              policy_errands(), mischief()};
   uint64_t weights = 0;
   for (const auto& book : books) {
     for (const ErrandRow& row : book)

@@ -14,5 +14,6 @@ inline constexpr uint64_t kNamespaces = 3;
 
 http::Request next_errand(port_sim::Dice& dice, const History& history);
 http::Request make_request(std::string_view method, std::string path, std::string body = {});
+http::Request merge(std::string path, std::string body);  // a merge patch
 
 }  // namespace coracle::sim

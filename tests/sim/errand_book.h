@@ -23,6 +23,9 @@ struct Errand {
     return join({group, "/namespaces/", ns, "/", plural, name.empty() ? "" : "/", name});
   }
   std::string number(uint64_t below) { return std::to_string(dice.below(below)); }
+  std::string_view one_of(std::initializer_list<std::string_view> words) {
+    return words.begin()[dice.below(words.size())];
+  }
 };
 
 struct ErrandRow {
@@ -33,11 +36,14 @@ struct ErrandRow {
 // The name of one that is there, or (now and then, or if there is none) one that may not be.
 std::string some(Errand& errand, const api::Kind& kind, std::string_view otherwise);
 std::string metadata(std::string_view name);
-http::Request merge(std::string path, std::string body);
 std::string containers(Errand& errand);
 
 // errand_workloads.cc: StatefulSets, DaemonSets, Jobs, claims, budgets.
 std::span<const ErrandRow> workload_errands();
+// errand_nodes.cc: cordons, taints, evictions, and pods that do not fit everywhere.
+std::span<const ErrandRow> node_errands();
+// errand_policies.cc: quotas, roles, tokens, certificates.
+std::span<const ErrandRow> policy_errands();
 // errand_mischief.cc: what people should not do, and do.
 std::span<const ErrandRow> mischief();
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/log.h"
 
 namespace coracle::sim {
 namespace {
@@ -84,6 +85,9 @@ void History::on_change(const api::Change& change) {
   const bool there = objects_.contains(change.after->key());
   if (there == (change.type == api::ChangeType::kAdded))
     findings_.add(join({change.after->key(), ": a change of the wrong type"}));
+  LOG(kDebug, "sim: changed", kv("ms", (clock_.now() - Mono{}).ms()),
+      kv("key", change.after->key()), kv("gone", change.type == api::ChangeType::kDeleted),
+      kv("to", change.after->text()));
   last_ = change.version;
   changes_.push_back(change);
   apply(objects_, change);

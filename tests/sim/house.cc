@@ -9,13 +9,15 @@
 
 namespace coracle::sim {
 
+constexpr const char* kPodCidr = "10.42.0.0/16,fd42::/48";
+
 House::House(port_sim::Machine& machine, History& history) : machine_(machine), history_(history) {}
 
 House::Rooms::~Rooms() {
   http.reset();
   scheduler.reset();
   controllers.reset();
-  node_client.reset();
+  node_clients.clear();
   scheduler_client.reset();
   controller_client.reset();
   api.reset();
@@ -51,7 +53,7 @@ Result<> House::build(Rooms& rooms) {
   options.ca_pem = testing_certificates::kAuthority;
   options.server_address = join({machine_.address(), ":", std::to_string(kApiPort)});
   options.service_cidr = "10.43.0.0/16,fd43::/112";
-  options.pod_cidr = "10.42.0.0/16,fd42::/48";
+  options.pod_cidr = kPodCidr;
   rooms.api = std::make_unique<apiserver::ApiServer>(clock, machine_.random(), *rooms.store,
                                                      nullptr, std::move(options));
   rooms.api->start();
@@ -62,13 +64,17 @@ Result<> House::build(Rooms& rooms) {
   };
   rooms.controller_client = client({"system:kube-controller-manager", {}});
   rooms.scheduler_client = client({"system:kube-scheduler", {}});
-  rooms.node_client = client({join({"system:node:", kNodeName}), {"system:nodes"}});
-  rooms.controllers = std::make_unique<controllers::Runner>(
-      *rooms.controller_client, clock, machine_.random(), testing_certificates::kAuthority);
+  for (const std::string_view name : kNodeNames)
+    rooms.node_clients.push_back(client({join({"system:node:", name}), {"system:nodes"}}));
+  rooms.controllers =
+      std::make_unique<controllers::Runner>(*rooms.controller_client, clock, machine_.random(),
+                                            testing_certificates::kAuthority, kPodCidr);
   rooms.scheduler =
       std::make_unique<scheduler::Scheduler>(*rooms.scheduler_client, clock, machine_.random());
   rooms.gauges = std::make_unique<Gauges>(rooms.controller_client->state());
   rooms.controllers->read_metrics_from(*rooms.gauges);
+  rooms.controllers->sign_with(*this);
+  rooms.store->membership().listen(*this);
   rooms.controllers->start();
   rooms.scheduler->start();
   return {};
@@ -85,6 +91,10 @@ Result<> House::open_door(Rooms& rooms) {
   rooms.http = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *rooms.api);
   rooms.http->use_tls(tls_);
   return rooms.http->listen(machine_.network(), {machine_.address(), kApiPort});
+}
+
+Result<std::string> House::sign(const pki::CertificateOptions&, std::string_view) {
+  return std::string(testing_certificates::kClient);
 }
 
 void House::lose_lead() {

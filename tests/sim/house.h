@@ -4,6 +4,7 @@
 #pragma once
 
 #include <memory>
+#include <vector>
 
 #include "apiserver/local_client.h"
 #include "apiserver/server.h"
@@ -13,15 +14,15 @@
 #include "port/sim/world.h"
 #include "scheduler/scheduler.h"
 #include "store/store.h"
+#include "tests/sim/fleet.h"
 #include "tests/sim/gauges.h"
 #include "tests/sim/history.h"
 
 namespace coracle::sim {
 
-inline constexpr std::string_view kNodeName = "gw1";
 inline constexpr uint16_t kApiPort = 6443;
 
-class House {
+class House final : store::StandingListener, controllers::Signer {
  public:
   House(port_sim::Machine& machine, History& history);
   ~House() { demolish(); }
@@ -39,7 +40,7 @@ class House {
   uint64_t life() const { return life_; }
   store::Store& store() { return *rooms_->store; }
   apiserver::ApiServer& api() { return *rooms_->api; }
-  apiserver::LocalClient& node_client() { return *rooms_->node_client; }
+  apiserver::LocalClient& node_client(size_t number) { return *rooms_->node_clients[number]; }
   bool controllers_idle() const { return rooms_->controllers->idle(); }
 
  private:
@@ -52,12 +53,16 @@ class House {
     std::unique_ptr<Gauges> gauges;
     std::unique_ptr<apiserver::LocalClient> controller_client;
     std::unique_ptr<apiserver::LocalClient> scheduler_client;
-    std::unique_ptr<apiserver::LocalClient> node_client;
+    std::vector<std::unique_ptr<apiserver::LocalClient>> node_clients;
     std::unique_ptr<controllers::Runner> controllers;
     std::unique_ptr<scheduler::Scheduler> scheduler;
     std::unique_ptr<http::Server> http;
     ~Rooms();
   };
+  void on_standing() override {}
+  void on_node_alive(std::string_view node) override { rooms_->controllers->heard_of(node); }
+  // The key of the tests' authority is not kept: everybody gets the same certificate.
+  Result<std::string> sign(const pki::CertificateOptions&, std::string_view) override;
   Result<> build(Rooms& rooms);
   Result<> open_door(Rooms& rooms);
 

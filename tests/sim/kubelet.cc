@@ -5,8 +5,9 @@
 
 #include "api/claims.h"
 #include "api/pod_phase.h"
+#include "api/skim.h"
 #include "base/bytes.h"
-#include "tests/sim/house.h"
+#include "base/search.h"
 
 namespace coracle::sim {
 namespace {
@@ -15,12 +16,10 @@ constexpr uint64_t kNodeCall = 1;
 constexpr uint64_t kLeaseCall = 2;
 constexpr uint64_t kVolumeCall = 3;
 constexpr Duration kLeaseEvery = seconds(10);
+constexpr Duration kLeaseWrittenEvery = minutes(30);
+constexpr size_t kAddresses = 255 * 250;
 constexpr Duration kRetry = seconds(1);
 constexpr Mono kNever{INT64_MAX};
-
-bool is_mine(json::Node pod) {
-  return pod["spec"]["nodeName"].string() == kNodeName;
-}
 
 bool ends(json::Node pod) {
   return pod["spec"]["restartPolicy"].string() == "Never";
@@ -40,17 +39,20 @@ std::string condition(std::string_view type, bool value, const std::string& sinc
 
 }  // namespace
 
-Kubelet::Kubelet(port::Clock& clock, uint64_t seed, Findings& findings)
+Kubelet::Kubelet(port::Clock& clock, size_t number, uint64_t seed, Findings& findings)
     : clock_(clock),
+      number_(number),
       dice_(seed),
       findings_(findings),
       timer_(clock.timer(*this)) {}
 
 void Kubelet::attach(api::Client& client) {
+  if (client_ != nullptr) return;
   client_ = &client;
   client.subscribe(*this);
   std::map<std::string, std::string> kept;
   api::for_each(client.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
+    if (!is_mine(*pod)) return;
     const auto found = containers_.find(std::string(pod->uid()));
     if (found != containers_.end()) kept.insert(*found);
     look_later({std::string(pod->ns()), std::string(pod->name())});
@@ -72,6 +74,10 @@ void Kubelet::detach() {
   asked_.clear();
 }
 
+bool Kubelet::is_mine(const api::Object& pod) const {
+  return api::node_of(pod.text()) == name();
+}
+
 void Kubelet::set_timer() {
   Mono next = std::min({node_due_, lease_due_, volumes_due_});
   for (const auto& [pod, at] : due_)
@@ -87,7 +93,7 @@ void Kubelet::look_later(const PodName& pod) {
 
 void Kubelet::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
-  if (&object.kind() == &api::kNode && object.name() == kNodeName) {
+  if (&object.kind() == &api::kNode && object.name() == name()) {
     node_due_ = std::min(node_due_, clock_.now() + milliseconds(20));
     set_timer();
   }
@@ -100,9 +106,9 @@ void Kubelet::on_change(const api::Change& change) {
     containers_.erase(std::string(object.uid()));
     return;
   }
+  if (!is_mine(object)) return;
   json::Tree tree;
   const json::Node pod = object.parse(tree);
-  if (!is_mine(pod)) return;
   if (api::has_ended(pod)) containers_.erase(std::string(object.uid()));
   if (!object.deleting() && api::has_ended(pod)) return;
   if (!object.deleting() && ready_of(pod) == "True" && !ends(pod)) return;
@@ -126,10 +132,9 @@ void Kubelet::on_alarm(port::Timer&) {
 
 void Kubelet::look_at_pod(const PodName& name) {
   const api::ObjectRef object = client_->state().get(api::kPod, name.first, name.second);
-  if (!object) return;
+  if (!object || !is_mine(*object)) return;
   json::Tree tree;
   const json::Node pod = object->parse(tree);
-  if (!is_mine(pod)) return;
   const std::string uid(object->uid());
   if (object->deleting()) {
     containers_.erase(uid);
@@ -152,7 +157,7 @@ void Kubelet::look_at_pod(const PodName& name) {
   std::string& address = containers_[uid];
   const bool started = !address.empty();
   if (!started) {
-    const uint32_t number = ++next_address_;
+    const size_t number = (++next_address_ * kNodes + number_) % kAddresses;
     address = join({"10.42.", std::to_string(number / 250), ".", std::to_string(number % 250 + 2)});
   }
   report(*object, started || dice_.chance(50), address);
@@ -205,6 +210,7 @@ void Kubelet::look_at_volume(const api::Object& object) {
   json::Tree tree;
   const json::Node volume = object.parse(tree);
   if (!object.deleting() || volume["status"]["phase"].string() == "Bound") return;
+  if (!contains(object.text(), join({"[\"", name(), "\"]"}))) return;  // another node's
   const json::Node finalizers = volume["metadata"]["finalizers"];
   const size_t before = finalizers.size();
   for (const json::Node each : finalizers) {
@@ -232,39 +238,47 @@ void Kubelet::look_at_volumes() {
 
 void Kubelet::look_at_node() {
   node_due_ = kNever;
-  const api::ObjectRef object = client_->state().get(api::kNode, {}, kNodeName);
+  const api::ObjectRef object = client_->state().get(api::kNode, {}, name());
   api::Call call;
-  call.key = {&api::kNode, {}, std::string(kNodeName)};
+  call.key = {&api::kNode, {}, std::string(name())};
   if (!object) {
-    call.body = join({R"({"kind":"Node","apiVersion":"v1","metadata":{"name":")", kNodeName,
-                      R"(","labels":{"kubernetes.io/hostname":")", kNodeName,
-                      R"("}},"spec":{"podCIDR":"10.42.0.0/16","podCIDRs":["10.42.0.0/16"]}})"});
+    call.body = join({R"({"kind":"Node","apiVersion":"v1","metadata":{"name":")", name(),
+                      R"(","labels":{"kubernetes.io/hostname":")", name(), R"(",")", kZone,
+                      R"(":"z)", std::to_string(number_ % 2), R"("}}})"});
     return submit(std::move(call), kNodeCall);
   }
   json::Tree tree;
   if (ready_of(object->parse(tree)) == "True") return;
   const std::string now = rfc3339(clock_.wall());
-  call.verb = api::CallVerb::kStrategicMergePatch;
+  call.verb = api::CallVerb::kMergePatch;
   call.subresource = api::Subresource::kStatus;
-  const std::string_view room = R"({"cpu":"64","memory":"64Gi","pods":"500"})";
+  const std::string room = join({R"({"cpu":"64","memory":"64Gi","pods":"500",")", kModem, R"(":")",
+                                 std::to_string(kModemsPerNode), R"("})"});
+  const std::string host = std::to_string(number_ + 1);
   call.body = join({R"({"status":{"capacity":)", room, R"(,"allocatable":)", room,
-                    R"(,"conditions":[)", condition("Ready", true, now), "]}}"});
+                    R"(,"addresses":[{"type":"InternalIP","address":"10.0.1.)", host,
+                    R"("},{"type":"InternalIP","address":"fd00::)", host, R"("}],"conditions":[)",
+                    condition("Ready", true, now), "]}}"});
   submit(std::move(call), kNodeCall);
 }
 
 void Kubelet::renew_lease() {
   lease_due_ = clock_.now() + kLeaseEvery;
   const bool there =
-      static_cast<bool>(client_->state().get(api::kLease, "kube-node-lease", kNodeName));
-  const std::string now = rfc3339_micro(clock_.wall());
-  const std::string spec = join({R"("spec":{"holderIdentity":")", kNodeName,
-                                 R"(","leaseDurationSeconds":40,"renewTime":")", now, R"("}})"});
+      static_cast<bool>(client_->state().get(api::kLease, "kube-node-lease", name()));
+  // As the agent does it: most renewals change nothing, and the leader hears of them all the same.
+  std::string spec = join({R"("spec":{"holderIdentity":")", name()});
+  if (!there || clock_.now() >= lease_write_due_) {
+    lease_write_due_ = clock_.now() + kLeaseWrittenEvery;
+    spec += join({R"(","leaseDurationSeconds":40,"renewTime":")", rfc3339_micro(clock_.wall())});
+  }
+  spec += R"("}})";
   api::Call call;
   call.verb = there ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
-  call.key = {&api::kLease, "kube-node-lease", std::string(kNodeName)};
+  call.key = {&api::kLease, "kube-node-lease", std::string(name())};
   call.body = there ? "{" + spec
                     : join({R"({"kind":"Lease","apiVersion":"coordination.k8s.io/v1",)",
-                            R"("metadata":{"name":")", kNodeName, R"("},)", spec});
+                            R"("metadata":{"name":")", name(), R"("},)", spec});
   submit(std::move(call), kLeaseCall);
 }
 
@@ -275,8 +289,10 @@ void Kubelet::submit(api::Call call, uint64_t token) {
 void Kubelet::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (!answer) {
     const Code code = answer.error().code;
-    if (code == Code::kForbidden || code == Code::kInvalid || code == Code::kBadRequest ||
-        code == Code::kInternal) {
+    // Its Node may be gone for a moment, and a pod's name may be that of another node's by now.
+    const bool is_own = token == kNodeCall || token == kLeaseCall;
+    if ((code == Code::kForbidden && is_own) || code == Code::kInvalid ||
+        code == Code::kBadRequest || code == Code::kInternal) {
       findings_.add(join({"the node agent was refused: ", answer.error().message}));
     }
   }

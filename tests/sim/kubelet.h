@@ -8,22 +8,26 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "api/client.h"
 #include "port/clock.h"
 #include "port/sim/dice.h"
 #include "tests/sim/findings.h"
+#include "tests/sim/fleet.h"
 
 namespace coracle::sim {
 
 class Kubelet final : api::Feed, api::Caller, port::Alarm {
  public:
-  Kubelet(port::Clock& clock, uint64_t seed, Findings& findings);
+  // `number` counts in kNodeNames.
+  Kubelet(port::Clock& clock, size_t number, uint64_t seed, Findings& findings);
   ~Kubelet() { detach(); }
 
-  void attach(api::Client& client);  // a server is there
-  void detach();                     // before it goes
+  void attach(api::Client& client);  // a server is reached, unless one is already
+  void detach();                     // before it goes, or the way to it
 
+  std::string_view name() const { return kNodeNames[number_]; }
   // By pod uid: its address.
   const std::map<std::string, std::string>& containers() const { return containers_; }
 
@@ -33,6 +37,7 @@ class Kubelet final : api::Feed, api::Caller, port::Alarm {
   void on_change(const api::Change& change) override;
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_alarm(port::Timer& timer) override;
+  bool is_mine(const api::Object& pod) const;
   void look_later(const PodName& pod);
   void set_timer();
   void look_at_pod(const PodName& pod);
@@ -45,6 +50,7 @@ class Kubelet final : api::Feed, api::Caller, port::Alarm {
   void submit(api::Call call, uint64_t token);
 
   port::Clock& clock_;
+  const size_t number_;
   port_sim::Dice dice_;
   Findings& findings_;
   std::unique_ptr<port::Timer> timer_;
@@ -57,7 +63,9 @@ class Kubelet final : api::Feed, api::Caller, port::Alarm {
   uint32_t next_address_ = 0;
   Mono node_due_;
   Mono lease_due_;
+  Mono lease_write_due_;
   Mono volumes_due_;
 };
+using Kubelets = std::vector<std::unique_ptr<Kubelet>>;
 
 }  // namespace coracle::sim

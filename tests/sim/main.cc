@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // coracle_sim [--seed N] [--cuts N] [--worlds N] [--hours N] [--lying-disk] [--log]: power cuts of
-// the store on a simulated disk, then whole clusters of one node, which live on for N hours each. A
-// failure prints the seed of its world; `make sim SEED=n` replays it.
+// the store on a simulated disk, then whole clusters of three nodes, which live on for N hours
+// each. A failure prints the seed of its world; `make sim SEED=n` replays it.
 #include <cinttypes>
 #include <cstdio>
 #include <cstring>
@@ -150,6 +150,7 @@ int main(int count, char** words) {
                  "[--log]\n");
     return 2;
   }
+  if (arguments.log) coracle::set_log_level(coracle::Level::kDebug);
   if (!arguments.log) coracle::set_log_sink([](coracle::Level, std::string_view) {});
   return coracle::sim::run(arguments);
 }
