@@ -76,6 +76,11 @@ void volume_restrictions(const Survey& survey, const NodeOffer&, Refused& refuse
             "access mode"});
 }
 
+void node_volume_limits(const Survey& survey, const NodeOffer& node, Refused& refused) {
+  if (survey.volumes() != nullptr && survey.volumes()->limits().are_exceeded(node))
+    refuse(refused, {"node(s) exceed max volume count"});
+}
+
 void volume_binding(const Survey& survey, const NodeOffer& node, Refused& refused) {
   if (survey.volumes() == nullptr) return;
   if (const char* why = survey.volumes()->unbindable(node)) refuse(refused, {why}, true);
@@ -114,6 +119,7 @@ constexpr Filter kFilters[] = {
     {"NodePorts", node_ports, kNodeAdded | kPodGone},
     {"NodeResourcesFit", node_resources_fit, kNodeAdded | kNodeRoom | kPodGone},
     {"VolumeRestrictions", volume_restrictions, kPodGone | kVolumes},
+    {"NodeVolumeLimits", node_volume_limits, kNodeAdded | kPodGone | kVolumes},
     {"VolumeBinding", volume_binding, kNodeAdded | kNodeLabels | kVolumes},
     {"VolumeZone", volume_zone, kNodeAdded | kNodeLabels | kVolumes},
     {"PodTopologySpread", pod_topology_spread, kNeighbours | kNodeTaints | kNodeGone | kPodEnding},

@@ -21,7 +21,7 @@ enum Help : uint32_t {
   kPodPlaced = 1u << 5,
   kPodRelabelled = 1u << 6,
   kOther = 1u << 7,    // namespaces' labels, budgets
-  kVolumes = 1u << 8,  // claims, volumes, classes
+  kVolumes = 1u << 8,  // claims, volumes, classes, attachments and their limits
   kNodeGone = 1u << 9,
   kPodEnding = 1u << 10,  // keeps its room, but counts no more when pods are spread
   kAnyHelp = 0xffff'ffffu,

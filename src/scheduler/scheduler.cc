@@ -174,7 +174,8 @@ void Scheduler::on_change(const api::Change& change) {
     board_.forget_services();
   else if (kind == &api::kPersistentVolumeClaim)
     see_claim(*change.after);
-  else if (kind == &api::kPersistentVolume || kind == &api::kStorageClass)
+  else if (kind == &api::kPersistentVolume || kind == &api::kStorageClass ||
+           kind == &api::kCSINode || kind == &api::kVolumeAttachment)
     help(kVolumes);
   else if (kind == &api::kEvent && std::exchange(telling_, false) && !bound_.empty())
     clock_.at_turn_end(*this);

@@ -93,7 +93,7 @@ api::Call select(const api::Object& claim, const std::string& node) {
 
 }  // namespace
 
-PodVolumes::PodVolumes(const Board& board, const Shape& pod) {
+PodVolumes::PodVolumes(const Board& board, const Shape& pod) : limits_(board, pod) {
   if (board.state() == nullptr) return;
   for (const ClaimNeed& need : pod.needs.claims) {
     read_claim(*board.state(), pod.ns, need);

@@ -10,6 +10,7 @@
 
 #include "api/client.h"
 #include "scheduler/board.h"
+#include "scheduler/volume_limits.h"
 
 namespace coracle::scheduler {
 
@@ -24,6 +25,7 @@ class PodVolumes {
   const char* out_of_zone(const NodeOffer& node) const;
   // A claim that one pod may have for itself is another's.
   bool is_taken() const { return taken_; }
+  const VolumeLimits& limits() const { return limits_; }
 
   bool all_bound() const { return waiting_.empty(); }
   // What must be written so that the pod gets its volumes on this node.
@@ -60,6 +62,7 @@ class PodVolumes {
   // For each claim that waits the volume it would get; null: one is made. False: there is none.
   bool match(const NodeOffer& node, std::vector<const Volume*>& chosen) const;
 
+  VolumeLimits limits_;
   std::string problem_;
   bool missing_ = false;  // a bound volume does not exist
   bool taken_ = false;
