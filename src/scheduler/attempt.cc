@@ -101,6 +101,9 @@ uint64_t Scheduler::submit(api::Call call) {
 
 void Scheduler::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   --under_way_;
+  if (overdue_ > 0) --overdue_;
+  if (const auto verdict = verdicts_.extract(token); verdict && !answer)
+    try_again(verdict.mapped());
   if (!queue_.empty()) clock_.at_turn_end(*this);
   if (on_volume_answer(token, answer) || on_eviction_answer(token, answer)) return;
   const auto found = bindings_.find(token);
@@ -138,15 +141,16 @@ void Scheduler::tell_bound() {
   }
 }
 
-// Somebody else may have bound it meanwhile; then that change counts it again. Otherwise it is
-// tried again after a back-off, whether something helps or not.
+// It may be bound all the same, by somebody else or by a call that timed out, or its name be
+// another pod's: then the board follows their changes. Otherwise it is tried again after a
+// back-off, whether something helps or not.
 void Scheduler::report_refused(const Binding& binding, const Error& error) {
-  if (board_.release(binding.pod)) help(kPodGone);
   const api::ObjectRef object = client_.state().get(api::kPod, binding.pod.ns, binding.pod.name);
-  if (!object || object->uid() != binding.uid || object->deleting()) return;
+  if (!object || object->uid() != binding.uid || !api::node_of(object->text()).empty()) return;
+  if (board_.release(binding.pod)) help(kPodGone);
+  if (object->deleting()) return;
   json::Tree tree;
   const json::Node pod = object->parse(tree);
-  if (!pod["spec"]["nodeName"].string().empty()) return;
   Candidate what = read(*object, pod);
   if (const std::string_view node = pod["status"]["nominatedNodeName"].string(); !node.empty())
     nominate(binding.pod, *what.shape, node);
@@ -312,11 +316,13 @@ bool Scheduler::set_condition(const PodName& name,
     status.set("nominatedNodeName", verdict.node);
   else if (!pod["status"]["nominatedNodeName"].string().empty())
     status.set_null("nominatedNodeName");
-  patch_status(name, object, status);
+  verdicts_[patch_status(name, object, status)] = name;
   return true;
 }
 
-void Scheduler::patch_status(const PodName& name, const api::ObjectRef& object, json::Node status) {
+uint64_t Scheduler::patch_status(const PodName& name,
+                                 const api::ObjectRef& object,
+                                 json::Node status) {
   const auto generation = parse_signed(api::skim_value(object->text(), {"metadata", "generation"}));
   for (const json::Node condition : status["conditions"])
     condition.set("observedGeneration", generation.value_or(0));
@@ -328,7 +334,7 @@ void Scheduler::patch_status(const PodName& name, const api::ObjectRef& object, 
   call.key = {&api::kPod, name.ns, name.name};
   call.body = json::write(tree.root());
   call.expected_uid = std::string(object->uid());
-  submit(std::move(call));
+  return submit(std::move(call));
 }
 
 }  // namespace coracle::scheduler

@@ -105,6 +105,8 @@ Scheduler::Scheduler(api::Client& client, port::Clock& clock, port::Random& rand
 
 Scheduler::~Scheduler() {
   stop();
+  client_.forget(*this);
+  clock_.cancel_turn_end(*this);
 }
 
 void Scheduler::add_profile(Profile profile) {
@@ -134,8 +136,7 @@ void Scheduler::stop() {
   if (!started_) return;
   started_ = false;
   informer_.stop();
-  client_.forget(*this);
-  clock_.cancel_turn_end(*this);
+  overdue_ = under_way_;
   timer_->disarm();
   volume_timer_->disarm();
   preparing_.clear();
@@ -147,9 +148,9 @@ void Scheduler::stop() {
   nominated_.clear();
   bindings_.clear();
   evictions_.clear();
+  verdicts_.clear();
   bound_.clear();
   telling_ = false;
-  under_way_ = 0;
   board_.clear();
   wanted_ = 0;
 }
@@ -324,7 +325,7 @@ void Scheduler::dequeue(const PodName& name) {
 }
 
 void Scheduler::on_turn_end() {
-  if (!informer_.synced()) return;  // nodes may be fuller than they look yet
+  if (!informer_.synced() || overdue_ > 0) return;  // nodes may be fuller than they look yet
   if (retry_due_) retry_stuck();
   for (size_t i = 0; i < kPodsPerTurn && !queue_.empty() && under_way_ < kCallsMax; ++i) {
     const auto next = queue_.extract(queue_.begin());

@@ -145,7 +145,7 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   // False: it says so already.
   bool set_condition(const PodName& pod, const api::ObjectRef& object, const Verdict& verdict);
   void withdraw(const PodName& pod);
-  void patch_status(const PodName& pod, const api::ObjectRef& object, json::Node status);
+  uint64_t patch_status(const PodName& pod, const api::ObjectRef& object, json::Node status);
   uint64_t submit(api::Call call);  // its token
   // Every profile speaks in its own name.
   api::EventRecorder& events_by(std::string_view profile);
@@ -169,12 +169,14 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   std::map<int64_t, size_t> nominated_;  // how many of each priority
   std::map<uint64_t, Binding> bindings_;
   std::map<uint64_t, Eviction> evictions_;
+  std::map<uint64_t, PodName> verdicts_;               // being written to the pod's status
   std::deque<std::pair<PodName, std::string>> bound_;  // and where; not told of yet
   std::map<PodName, Preparing> preparing_;
   std::map<uint64_t, PodName> volume_calls_;
   uint64_t next_token_ = 1;
-  size_t under_way_ = 0;                   // calls
-  uint64_t helps_ = 1;                     // counts changes that may let stuck pods fit
+  size_t under_way_ = 0;  // calls
+  size_t overdue_ = 0;    // of them from before stop(): no others go out until they are answered
+  uint64_t helps_ = 1;    // counts changes that may let stuck pods fit
   std::array<uint64_t, kHelps> helped_{};  // by bit of Help: helps_ at its last change
   uint32_t wanted_ = 0;                    // by any stuck pod
   size_t start_ = 0;                       // where the next choice begins among the nodes

@@ -102,6 +102,8 @@ Result<api::ObjectRef> Cluster::apply(const api::Call& call) {
       (!call.expected_uid.empty() && call.expected_uid != stored->uid())) {
     return fail(Code::kConflict, refusal_of(call) + ": the object has been modified");
   }
+  if (call.verb == api::CallVerb::kStrategicMergePatch && unpatchable == call.key.kind)
+    return fail(Code::kUnavailable, refusal_of(call) + ": the disk is full");
   return call.verb == api::CallVerb::kDelete ? end(call, stored) : change(call, stored);
 }
 

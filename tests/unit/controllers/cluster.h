@@ -40,6 +40,7 @@ class Cluster final : public api::State {
   // Creates of this kind are refused with this error.
   const api::Kind* refused_kind = nullptr;
   std::string refused_with;
+  const api::Kind* unpatchable = nullptr;  // strategic merge patches of it fail
 
  private:
   using Place = std::tuple<std::string_view, std::string, std::string>;  // plural, ns, name

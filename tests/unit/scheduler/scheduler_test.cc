@@ -84,6 +84,47 @@ TEST_F(SchedulerRuns, BindsByPriorityThenAge) {
             "Normal Scheduled urgent: Successfully assigned d/urgent to n1");
 }
 
+TEST_F(SchedulerRuns, CountsAPodThatSomebodyElseBoundFirst) {
+  put_node("n1", "1");
+  put_pod("a", "1");
+  client_.hold = true;
+  scheduler_.start();
+  settle();
+  put_pod("a", "1", R"(,"nodeName":"n1")");
+  client_.release();
+  settle();
+  put_pod("b", "1");
+  settle();
+  EXPECT_EQ(node_of("b"), "");
+}
+
+TEST_F(SchedulerRuns, AwaitsItsBindingsOfAnEarlierTerm) {
+  put_node("n1", "1");
+  put_pod("b", "1", R"(,"priority":1)");
+  client_.hold = true;
+  scheduler_.start();
+  settle();
+  scheduler_.stop();
+  put_pod("a", "1", R"(,"priority":1)");
+  scheduler_.start();
+  settle();
+  client_.release();
+  settle();
+  EXPECT_EQ(bound(), Names{"b"});
+  EXPECT_TRUE(condition_of("a").starts_with("False Unschedulable"));
+}
+
+TEST_F(SchedulerRuns, SaysAgainWhyAPodWaitsIfThatWasNotWritten) {
+  put_node("n1", "1");
+  put_pod("a", "2");
+  cluster_.unpatchable = &api::kPod;
+  scheduler_.start();
+  settle();
+  cluster_.unpatchable = nullptr;
+  world_.run_for(seconds(2));
+  EXPECT_TRUE(condition_of("a").starts_with("False Unschedulable"));
+}
+
 TEST_F(SchedulerRuns, TellsOfEveryPodOfALargeBurst) {
   constexpr int kNodes = 60;
   constexpr int kPods = 600;
@@ -325,7 +366,7 @@ TEST_F(SchedulerRuns, StopsAndStartsWithTheLeader) {
   client_.hold = true;
   put_pod("a", "1");
   settle();
-  scheduler_.stop();  // the binding's answer must not reach it any more
+  scheduler_.stop();  // what is under way may still be written
   client_.release();
   settle();
   put_pod("b", "1");
@@ -333,8 +374,9 @@ TEST_F(SchedulerRuns, StopsAndStartsWithTheLeader) {
   EXPECT_EQ(bound(), Names{"a"});
   scheduler_.start();
   settle();
-  EXPECT_EQ(bound(), (Names{"a", "a"}));
+  EXPECT_EQ(bound(), Names{"a"});
   EXPECT_EQ(node_of("a"), "n1");
+  EXPECT_TRUE(condition_of("b").starts_with("False Unschedulable"));
 }
 
 }  // namespace
