@@ -70,7 +70,7 @@ api::Plan Daemons::plan() {
   std::vector<std::string_view> used;
   for (const Parsed& pod : pods_)
     used.push_back(pod.node["metadata"]["labels"][kRevisionHash].string());
-  if (!busy) revisions_.truncate(spec()["revisionHistoryLimit"].integer(10), used, plan_);
+  if (!busy) revisions_.truncate(used, plan_);
   write_status();
   return std::move(plan_);
 }

@@ -71,7 +71,11 @@ void Daemons::roll_surging(int64_t surge_max) {
   std::vector<const Place*> candidates;
   for (const Place& place : places_) {
     const Pair pair = pair_on(place);
-    if (pair.old == nullptr || !place.should_run) continue;
+    if (pair.old == nullptr) continue;
+    if (!place.should_run) {  // no fresh one will come: the old version would run on for ever
+      if (pair.fresh == nullptr && is_available(*pair.old)) remove(*pair.old);
+      continue;
+    }
     if (pair.fresh == nullptr)
       (is_available(*pair.old) ? candidates : useless).push_back(&place);
     else if (!is_available(*pair.fresh))

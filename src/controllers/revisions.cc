@@ -107,18 +107,19 @@ void Revisions::make(int64_t number, api::Plan& plan) const {
   plan.calls.push_back(create_call(api::kControllerRevision, revision));
 }
 
-void Revisions::truncate(int64_t limit,
-                         const std::vector<std::string_view>& used,
-                         api::Plan& plan) const {
+void Revisions::truncate(const std::vector<std::string_view>& used, api::Plan& plan) const {
   std::vector<const Parsed*> idle;
+  int64_t surplus = -owner_.node["spec"]["revisionHistoryLimit"].integer(10);
   for (const Parsed& revision : all_) {
     const bool in_use = std::ranges::find(used, revision.ref->name()) != used.end() ||
                         std::ranges::find(used, hash_of(revision)) != used.end();
-    if (&revision != current_ && !in_use && !revision.ref->deleting()) idle.push_back(&revision);
+    if (&revision == current_ || revision.ref->deleting()) continue;
+    if (!in_use) idle.push_back(&revision);
+    if (!in_use || &owner_.ref->kind() == &api::kDaemonSet) ++surplus;
   }
-  const int64_t surplus = static_cast<int64_t>(idle.size()) - limit;
-  for (int64_t i = 0; i < surplus; ++i)
-    plan.calls.push_back(delete_call(*idle[static_cast<size_t>(i)]->ref));
+  for (const Parsed* revision : idle) {
+    if (surplus-- > 0) plan.calls.push_back(delete_call(*revision->ref));
+  }
 }
 
 }  // namespace coracle::controllers

@@ -40,8 +40,9 @@ class Revisions {
   static json::Node model_of(const Parsed& revision) {
     return revision.node["data"]["spec"]["template"];
   }
-  // Deletes the oldest of those that neither are current nor in use, beyond `limit`.
-  void truncate(int64_t limit, const std::vector<std::string_view>& used, api::Plan& plan) const;
+  // Deletes the oldest of those that neither are current nor in use, beyond the owner's
+  // revisionHistoryLimit. Old ones in use count for a DaemonSet and not for a StatefulSet.
+  void truncate(const std::vector<std::string_view>& used, api::Plan& plan) const;
 
  private:
   void make(int64_t number, api::Plan& plan) const;

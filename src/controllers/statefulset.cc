@@ -77,12 +77,13 @@ void Stateful::act() {
     if (keep(replica) == Step::kWait && !is_parallel()) return;
   }
   condemn();
+  if (!is_parallel() && !condemned_.empty()) return;  // or two would be missing at a time
   if (plan_.calls.empty() && spec()["updateStrategy"]["type"].string() != "OnDelete") update();
   if (!plan_.calls.empty()) return;
   std::vector<std::string_view> used{current().ref->name()};
   for (const Parsed& pod : pods_)
     used.push_back(revision_of(pod));
-  revisions_.truncate(spec()["revisionHistoryLimit"].integer(10), used, plan_);
+  revisions_.truncate(used, plan_);
 }
 
 bool Stateful::is_healthy(const Parsed& pod) const {
