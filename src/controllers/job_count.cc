@@ -100,15 +100,14 @@ void JobRun::count_pod(const Parsed& pod) {
   const bool known =
       uncounted_succeeded_.contains(pod.ref->uid()) || uncounted_failed_.contains(pod.ref->uid());
   if (to_release_.size() >= kUncountedMax) return;
-  if (known) {
-    to_release_.push_back(&pod);
-  } else if (pod.node["status"]["phase"].string() == "Succeeded") {
+  const bool well = pod.node["status"]["phase"].string() == "Succeeded";
+  // A Job that is being deleted waits for the end of none.
+  if (known || well || has_failed(pod) || job_.ref->deleting()) to_release_.push_back(&pod);
+  if (known) return;
+  if (well)
     count_success(pod);
-    to_release_.push_back(&pod);
-  } else if (has_failed(pod)) {
+  else if (has_failed(pod))
     count_failure(pod);
-    to_release_.push_back(&pod);
-  }
 }
 
 void JobRun::count_success(const Parsed& pod) {
@@ -121,19 +120,21 @@ void JobRun::count_success(const Parsed& pod) {
 void JobRun::count_failure(const Parsed& pod) {
   const int64_t index = is_indexed() ? index_of(pod) : -1;
   if (is_indexed() && index < 0) return;
+  // Those that the Job ended itself are no failures of one that succeeded, and fail no index.
+  const std::optional<Verdict> standing = standing_verdict();
+  if (standing && standing->success) return;
   const Match match = match_policy(pod);
   if (match.action == "Ignore") return;
   if (match.action == "FailJob" && !verdict_) verdict_ = fail_by(match, pod);
   uncounted_failed_.emplace(pod.ref->uid());
   const json::Node limit = spec()["backoffLimitPerIndex"];
-  if (!limit || completed_.contains(index)) return;
-  if (match.action == "FailIndex" || failures_before(pod) >= limit.integer())
+  if (!limit || standing || completed_.contains(index)) return;
+  if (match.action == "FailIndex" || failures_before(pod, kJobIndexFailures) >= limit.integer())
     failed_indexes_.add(index);
 }
 
-int64_t JobRun::failures_before(const Parsed& pod) {
-  const auto before =
-      parse_unsigned(pod.node["metadata"]["annotations"][kJobIndexFailures].string());
+int64_t JobRun::failures_before(const Parsed& pod, std::string_view counter) {
+  const auto before = parse_unsigned(pod.node["metadata"]["annotations"][counter].string());
   return static_cast<int64_t>(before.value_or(0));
 }
 

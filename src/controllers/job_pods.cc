@@ -92,12 +92,12 @@ void JobRun::create_indexed(int64_t missing) {
   }
 }
 
-int64_t JobRun::failures_of(int64_t index) const {
+int64_t JobRun::failures_of(int64_t index, std::string_view counter) const {
   int64_t failures = 0;
   for (const Parsed& pod : pods_) {
     if (index_of(pod) != index || !has_failed(pod)) continue;
-    const int64_t more = match_policy(pod).action == "Ignore" ? 0 : 1;
-    failures = std::max(failures, failures_before(pod) + more);
+    const auto own = match_policy(pod).action == "Ignore" ? kJobIndexIgnored : kJobIndexFailures;
+    failures = std::max(failures, failures_before(pod, counter) + (own == counter ? 1 : 0));
   }
   return failures;
 }
@@ -108,11 +108,16 @@ json::Node JobRun::write_pod(json::Tree& tree, std::optional<int64_t> index) con
   metadata.array("finalizers").append(kJobFinalizer);
   if (!index) return pod;
   const std::string number = std::to_string(*index);
-  metadata.set("generateName", join({job_.ref->name(), "-", number, "-"}));
+  const std::string_view base = job_.ref->name().substr(0, kNameBaseMax - number.size() - 2);
+  metadata.set("generateName", join({base, "-", number, "-"}));
   metadata.object("annotations").set(kJobIndex, number);
   metadata.object("labels").set(kJobIndex, number);
-  if (spec()["backoffLimitPerIndex"])
-    metadata["annotations"].set(kJobIndexFailures, std::to_string(failures_of(*index)));
+  if (spec()["backoffLimitPerIndex"]) {
+    const json::Node notes = metadata["annotations"];
+    notes.set(kJobIndexFailures, std::to_string(failures_of(*index, kJobIndexFailures)));
+    if (const int64_t ignored = failures_of(*index, kJobIndexIgnored); ignored > 0)
+      notes.set(kJobIndexIgnored, std::to_string(ignored));
+  }
   if (pod["spec"]["hostname"].string().empty())
     pod["spec"].set("hostname", join({job_.ref->name(), "-", number}));
   add_index_variable(pod["spec"]["containers"]);
@@ -127,7 +132,7 @@ void JobRun::create_pod(std::optional<int64_t> index) {
   if (index) {
     constexpr size_t kSuffix = 5;
     const std::string_view base = pod["metadata"]["generateName"].string();
-    name = join({base.substr(0, 58), std::string_view(name).substr(name.size() - kSuffix)});
+    name = join({base, std::string_view(name).substr(name.size() - kSuffix)});
   }
   pod["metadata"].set("name", name);
   plan_.add(create_call(api::kPod, pod),

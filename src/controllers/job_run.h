@@ -21,6 +21,8 @@ namespace coracle::controllers {
 inline constexpr std::string_view kJobFinalizer = "batch.kubernetes.io/job-tracking";
 inline constexpr std::string_view kJobIndex = "batch.kubernetes.io/job-completion-index";
 inline constexpr std::string_view kJobIndexFailures = "batch.kubernetes.io/job-index-failure-count";
+inline constexpr std::string_view kJobIndexIgnored =
+    "batch.kubernetes.io/job-index-ignored-failure-count";
 
 // Complete or Failed.
 bool is_finished_job(json::Node job);
@@ -67,7 +69,8 @@ class JobRun {
   void count_success(const Parsed& pod);
   void count_failure(const Parsed& pod);
   bool has_failed(const Parsed& pod) const;
-  static int64_t failures_before(const Parsed& pod);
+  // `counter` is kJobIndexFailures or kJobIndexIgnored.
+  static int64_t failures_before(const Parsed& pod, std::string_view counter);
   void hold_failures();
   Match match_policy(const Parsed& pod) const;
   static Verdict fail_by(const Match& match, const Parsed& pod);
@@ -79,7 +82,7 @@ class JobRun {
   void create_indexed(int64_t missing);
   void create_pod(std::optional<int64_t> index);
   json::Node write_pod(json::Tree& tree, std::optional<int64_t> index) const;
-  int64_t failures_of(int64_t index) const;
+  int64_t failures_of(int64_t index, std::string_view counter) const;
   bool remove_strays();
   void remove_active(size_t surplus, bool counted);
   void remove(const Parsed& pod, bool counted);

@@ -197,10 +197,9 @@ std::string free_name(const api::State& state,
                       const api::Kind& kind,
                       const api::Object& owner,
                       size_t index) {
-  constexpr size_t kBaseMax = 58;  // apiserver names.SimpleNameGenerator
   constexpr size_t kOtherOwners = 1'000'000;
   std::string base = join({owner.name(), "-"});
-  if (base.size() > kBaseMax) base.resize(kBaseMax);
+  if (base.size() > kNameBaseMax) base.resize(kNameBaseMax);
   while (true) {
     std::string name = base + name_suffix(owner.uid(), state.version(), index);
     if (!state.get(kind, owner.ns(), name)) return name;

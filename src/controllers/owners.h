@@ -63,7 +63,8 @@ api::Call delete_call(const api::Object& object);
 bool has_finalizer(json::Node object, std::string_view name);
 void remove_finalizer(json::Node object, std::string_view name);
 
-// A free name for the index-th new object of `owner`: "<base>-" cut to 58 characters and a suffix
+inline constexpr size_t kNameBaseMax = 58;  // apiserver names.SimpleNameGenerator
+// A free name for the index-th new object of `owner`: "<base>-" cut to kNameBaseMax and a suffix
 // of 5 that follows from the owner's uid and the state's version alone (plans are pure).
 std::string free_name(const api::State& state,
                       const api::Kind& kind,
