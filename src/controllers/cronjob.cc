@@ -21,7 +21,8 @@ namespace coracle::controllers {
 namespace {
 
 constexpr Duration kLookAgain = seconds(60);
-constexpr int64_t kTooMany = 100;  // missed times that a person should hear of
+constexpr Duration kClockSlack = minutes(10);  // by more, one of two clocks was wrong
+constexpr int64_t kTooMany = 100;              // missed times that a person should hear of
 constexpr std::string_view kScheduledAt = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
 class Cron {
@@ -172,13 +173,15 @@ std::string Cron::told(Wall at) {
 void Cron::mend_clock(const api::CronSchedule& schedule) {
   const auto last = parse_rfc3339(status_["lastScheduleTime"].string());
   const Wall next = schedule.next(now_.wall).value_or(now_.wall);
-  if (last && *last > next + minutes(10)) status_.set("lastScheduleTime", rfc3339(now_.wall));
+  if (last && *last > next + kClockSlack) status_.set("lastScheduleTime", rfc3339(now_.wall));
 }
 
 // Times from here on are still owed.
 Wall Cron::earliest() const {
   const json::Node created = cron_.node["metadata"]["creationTimestamp"];
   Wall from = parse_rfc3339(created.string()).value_or(now_.wall);
+  // Made while the clock was ahead: it would not run for the first time until then.
+  if (from > now_.wall + kClockSlack) from = now_.wall + kLookAgain * -1;
   if (const auto last = parse_rfc3339(status_["lastScheduleTime"].string())) from = *last;
   if (const json::Node deadline = spec()["startingDeadlineSeconds"])
     from = std::max(from, now_.wall + seconds(-deadline.integer()));
