@@ -2,8 +2,8 @@
 // Services of type LoadBalancer where there is no cloud: the nodes themselves are the balancer. The
 // status gets the addresses of all ready nodes (with externalTrafficPolicy Local, of those where
 // endpoints are) and the proxy of every node serves the Service's ports there (as k3s' ServiceLB
-// does with a pod a node and Service). A port of the nodes belongs to one Service, the first by
-// namespace and name, and never to one that would cut off this cluster.
+// does with a pod a node and Service). A port of the nodes belongs to one Service: the one that is
+// served there, else the first by namespace and name; never to one that would cut off this cluster.
 #include <algorithm>
 
 #include "base/bytes.h"
@@ -32,6 +32,10 @@ bool may_be_ours(const api::Object& object) {
   return contains(object.text(), "\"type\":\"LoadBalancer\"");
 }
 
+bool is_served(json::Node service) {
+  return service["status"]["loadBalancer"]["ingress"].size() > 0;
+}
+
 bool share_a_port(json::Node a, json::Node b) {
   for (const json::Node mine : a["spec"]["ports"]) {
     for (const json::Node other : b["spec"]["ports"]) {
@@ -49,22 +53,19 @@ std::string taken_by(const Now& now, const Parsed& service) {
     if (std::ranges::find(kOwnPorts, port["port"].integer()) != std::end(kOwnPorts))
       return "a port that the nodes themselves have";
   }
-  struct Search final : api::Visitor {
-    explicit Search(const Parsed& searcher) : mine(searcher) {}
-    bool visit(const api::ObjectRef& object) override {
-      if (object->uid() == mine.ref->uid()) return false;  // the first one has it
-      if (!may_be_ours(*object) || object->deleting()) return true;
-      json::Tree tree;
-      const json::Node other = object->parse(tree);
-      if (is_ours(other) && share_a_port(mine.node, other))
-        owner = join({"a port that Service ", object->ns(), "/", object->name(), " has"});
-      return owner.empty();
-    }
-    const Parsed& mine;
-    std::string owner;
-  } search(service);
-  now.state.list(api::kService, {}, search);
-  return std::move(search.owner);
+  std::string owner;
+  bool is_earlier = true;
+  api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& object) {
+    is_earlier = is_earlier && object->uid() != service.ref->uid();
+    if (!owner.empty() || !may_be_ours(*object) || object->deleting()) return;
+    json::Tree tree;
+    const json::Node other = object->parse(tree);
+    const bool goes_first =
+        is_served(other) == is_served(service.node) ? is_earlier : is_served(other);
+    if (goes_first && is_ours(other) && share_a_port(service.node, other))
+      owner = join({"a port that Service ", object->ns(), "/", object->name(), " has"});
+  });
+  return owner;
 }
 
 // "/n1/n2/": no name holds a slash.
