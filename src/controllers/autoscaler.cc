@@ -65,11 +65,6 @@ class Autoscaling {
 
  private:
   json::Node spec() const { return scaler_.node["spec"]; }
-  std::string target_name() const {
-    const json::Node reference = spec()["scaleTargetRef"];
-    return join(
-        {reference["kind"].string(), "/", scaler_.ref->ns(), "/", reference["name"].string()});
-  }
   void set(std::string_view type,
            std::string_view status,
            std::string_view reason,
@@ -190,7 +185,8 @@ std::optional<Proposal> Autoscaling::best_proposal() {
         join({"the HPA was able to successfully calculate a replica count from ", best->name}));
     return best;
   }
-  set("ScalingActive", "False", first_failure.reason, first_failure.message);
+  set("ScalingActive", "False", first_failure.reason,
+      "the HPA was unable to compute the replica count: " + first_failure.message);
   note(true, first_failure.reason, first_failure.message);
   note(true, "FailedComputeMetricsReplicas",
        join({"invalid metrics (", std::to_string(failures), " invalid out of ",

@@ -16,6 +16,17 @@ constexpr Duration kCpuInitialization = minutes(5);
 constexpr Duration kInitialReadiness = seconds(30);
 constexpr double kTolerance = 0.1;
 
+// What sidecars use is measured, so what they ask for counts.
+std::vector<json::Node> lasting_containers(json::Node spec) {
+  std::vector<json::Node> all;
+  for (const json::Node container : spec["containers"])
+    all.push_back(container);
+  for (const json::Node container : spec["initContainers"]) {
+    if (container["restartPolicy"].string() == "Always") all.push_back(container);
+  }
+  return all;
+}
+
 // One resource metric over the pods of one target. Amounts are thousandths of a unit.
 class ResourceMetric {
  public:
@@ -97,7 +108,7 @@ bool ResourceMetric::read(const std::vector<Parsed>& pods) {
 
 bool ResourceMetric::read_request(const Parsed& pod) {
   int64_t sum = 0;
-  for (const json::Node container : pod.node["spec"]["containers"]) {
+  for (const json::Node container : lasting_containers(pod.node["spec"])) {
     const std::string_view name = container["name"].string();
     if (!container_.empty() && name != container_) continue;
     const json::Node request = container["resources"]["requests"][resource_];
@@ -210,7 +221,7 @@ void ResourceMetric::write_status(json::Node current) const {
 Proposal refused(std::string_view reason, std::string_view what, std::string_view why) {
   Proposal proposal;
   proposal.reason = std::string(reason);
-  proposal.message = join({"the HPA was unable to compute the replica count: ", what, why});
+  proposal.message = join({what, why});
   return proposal;
 }
 
