@@ -124,7 +124,11 @@ std::optional<int64_t> Disruption::expected_scale() {
     std::string uid;
     const auto scale = scale_of(owner, uid);
     if (!scale) {
-      problem_ = join({"found no controllers for pod \"", pod.ref->name(), "\""});
+      const api::Kind* kind = kind_of(owner);
+      problem_ =
+          kind != nullptr && kind->scale.spec_replicas.empty()
+              ? join({api::group_resource(*kind), " does not implement the scale subresource"})
+              : join({"found no controllers for pod \"", pod.ref->name(), "\""});
       return std::nullopt;
     }
     if (seen.insert(uid).second) total += *scale;
@@ -176,8 +180,9 @@ void Disruption::write(int64_t desired) {
                 {"DisruptionAllowed", allowed > 0 ? "True" : "False",
                  allowed > 0 ? "SufficientPods" : "InsufficientPods", ""},
                 now_.wall);
-  find_condition(status_, "DisruptionAllowed")
-      .set("observedGeneration", budget_.node["metadata"]["generation"].integer());
+  const json::Node condition = find_condition(status_, "DisruptionAllowed");
+  condition.set("observedGeneration", budget_.node["metadata"]["generation"].integer());
+  condition.set("message", "");  // required of a metav1.Condition: generated clients insist
 }
 
 // Nothing may be disrupted as long as nobody knows how many there should be.
@@ -263,7 +268,7 @@ void wake_for_owner(const News& change, const api::State& state, Keys& keys) {
 constexpr Watch kWatches[] = {
     {&api::kPodDisruptionBudget, wake_itself}, {&api::kPod, wake_for_pod},
     {&api::kDeployment, wake_for_owner},       {&api::kReplicaSet, wake_for_owner},
-    {&api::kStatefulSet, wake_for_owner},
+    {&api::kStatefulSet, wake_for_owner},      {&api::kReplicationController, wake_for_owner},
 };
 
 }  // namespace
