@@ -7,11 +7,13 @@
 #include "api/pod_phase.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
+#include "base/search.h"
 
 namespace coracle::api {
 namespace {
 
 constexpr int64_t kOne = 1000;
+constexpr std::string_view kHugePages = "hugepages-";
 
 // The most that is asked for at any time: containers together with the restartable init
 // containers, or one init container beside the restartable ones before it.
@@ -50,7 +52,9 @@ void add_pod(json::Node pod, QuotaUsage& usage) {
   const json::Node spec = as_allocated(pod, Deferred::kCounts, tree)["spec"];
   for (const auto& [name, amount] : amounts_of(spec, "requests")) {
     usage[join({"requests.", name})] += amount;
-    if (name == "cpu" || name == "memory" || name == "ephemeral-storage") usage[name] += amount;
+    if (name == "cpu" || name == "memory" || name == "ephemeral-storage" ||
+        name.starts_with(kHugePages))
+      usage[name] += amount;
   }
   for (const auto& [name, amount] : amounts_of(spec, "limits"))
     usage[join({"limits.", name})] += amount;
@@ -186,8 +190,11 @@ std::optional<Wall> quota_lets_go(json::Node pod) {
 std::string quota_quantity(std::string_view name, int64_t thousandths) {
   const bool cpu = name == "cpu" || name.ends_with(".cpu");
   if (cpu || thousandths % kOne != 0) return millis_quantity(thousandths);
-  const bool bytes = name.ends_with("memory") || name.ends_with("storage");
-  return bytes ? bytes_quantity(thousandths / kOne) : std::to_string(thousandths / kOne);
+  if (!name.ends_with("memory") && !name.ends_with("storage") && !contains(name, kHugePages))
+    return std::to_string(thousandths / kOne);
+  // Upstream keeps the form that people wrote, which is nearly always the shorter one.
+  return std::ranges::min(bytes_quantity(thousandths / kOne), millis_quantity(thousandths), {},
+                          &std::string::size);
 }
 
 }  // namespace coracle::api

@@ -16,6 +16,11 @@ namespace coracle::controllers {
 
 namespace {
 
+// Of other kinds only the number counts.
+bool is_measured(const api::Kind& kind) {
+  return &kind == &api::kPod || &kind == &api::kService || &kind == &api::kPersistentVolumeClaim;
+}
+
 // One that should long be gone is as good as ended. Looks again when others should be.
 void let_go(const Now& now, json::Node pod, api::Plan& plan) {
   const std::optional<Wall> end = api::quota_lets_go(pod);
@@ -39,7 +44,7 @@ Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {
     if (!kind->namespaced || !api::quota_counts(hard, *kind)) continue;
     api::for_each(now.state, *kind, key.ns, [&](const api::ObjectRef& each) {
       json::Tree tree;
-      const json::Node node = each->parse(tree);
+      const json::Node node = is_measured(*kind) ? each->parse(tree) : json::Node();
       if (kind == &api::kPod) let_go(now, node, plan);
       if (api::quota_covers(quota.node, *kind, node)) api::add_quota_usage(*kind, node, usage);
     });
@@ -75,14 +80,16 @@ void wake_quotas(const News& change, const api::State& state, Keys& keys) {
   if (object.ns().empty() || &object.kind() == &api::kEvent || &object.kind() == &api::kLease)
     return;
   if (change.type == api::ChangeType::kModified) {
-    const bool measured =
-        &object.kind() == &api::kService || &object.kind() == &api::kPersistentVolumeClaim;
-    const bool recounted = &object.kind() == &api::kPod && change.before &&
-                           (change.has_ended() != change.had_ended() || is_respecified(change));
     if (&object.kind() == &api::kResourceQuota) return wake_itself(change, state, keys);
-    if (!measured && !recounted) return;
+    if (!is_measured(object.kind())) return;
+    if (&object.kind() == &api::kPod && change.has_ended() == change.had_ended() &&
+        !is_respecified(change))
+      return;
   }
   api::for_each(state, api::kResourceQuota, object.ns(), [&](const api::ObjectRef& quota) {
+    json::Tree tree;
+    const auto hard = tree.parse(api::skim_value(quota->text(), {"spec", "hard"}));
+    if (quota->uid() != object.uid() && !(hard && api::quota_counts(*hard, object.kind()))) return;
     keys.insert({&api::kResourceQuota, std::string(quota->ns()), std::string(quota->name())});
   });
 }
