@@ -96,7 +96,8 @@ struct Memory {
   };
   std::map<std::string, Failures, std::less<>> failures;
 
-  std::string hints;  // what was last told of a Service's hints by topology
+  std::string hints;   // what was last told of a Service's hints by topology
+  std::string doomed;  // uids of the pods that a Node's taints will evict, one after the other
 };
 
 // The one thing that plans write to: it is not worth a write to flash every few seconds.

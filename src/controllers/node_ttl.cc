@@ -29,10 +29,24 @@ std::string annotation(std::string_view ttl) {
   return join({kAnnotation, "\"", ttl, "\""});
 }
 
+// Its name stands for its uid, as in the Events of kubelets.
+Result<api::Plan> tell_removed(const std::string& name) {
+  api::Plan plan;
+  const api::ObjectRef gone =
+      TRY(api::make_object(api::kNode,
+                           join({R"({"kind":"Node","apiVersion":"v1","metadata":{"name":")", name,
+                                 R"(","uid":")", name, "\"}}"}),
+                           0));
+  plan.notes.push_back({gone, false, "RemovingNode",
+                        join({"Node ", name, " event: Removing Node ", name, " from Controller"})});
+  return plan;
+}
+
 Result<api::Plan> plan_ttl(const Now& now, const api::Key& key) {
   api::Plan plan;
   const api::ObjectRef node = now.state.get(api::kNode, {}, key.name);
-  if (!node || node->deleting()) return plan;
+  if (!node) return tell_removed(key.name);
+  if (node->deleting()) return plan;
   const auto& known = now.census.nodes();
   const int64_t nodes = std::count_if(known.begin(), known.end(),
                                       [](const auto& each) { return each.second.exists; });

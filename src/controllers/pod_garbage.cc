@@ -127,8 +127,8 @@ void wake_for_pod(const News& change, const api::State&, Keys& keys) {
     keys.insert({&api::kPod, std::string(object.ns()), std::string(object.name())});
   const auto node = change.census.nodes().find(on);
   if (node == change.census.nodes().end()) return;
-  const bool is_off = node->second.evicts && !node->second.ready;
-  if (!node->second.exists || (leaves && is_off)) keys.insert({&api::kNode, {}, std::string(on)});
+  if (!node->second.exists || (leaves && !node->second.ready))
+    keys.insert({&api::kNode, {}, std::string(on)});
 }
 
 constexpr Watch kWatches[] = {{&api::kNode, wake_node}, {&api::kPod, wake_for_pod}};

@@ -3,6 +3,7 @@
 // (upstream pkg/controller/tainteviction). Time runs from when this leader saw the taint, by the
 // monotonic clock: a wall clock that jumps evicts nobody.
 #include <algorithm>
+#include <utility>
 
 #include "api/node_terms.h"
 #include "base/bytes.h"
@@ -43,8 +44,8 @@ Stay stay_of(const Now& now, const Parsed& pod, json::Node taint) {
   return {false, seconds(std::min(*least, kSecondsMax)) - since};
 }
 
-// What becomes of one pod; how long it may stay yet goes into the plan's next look.
-void plan_pod(const Now& now, const Parsed& pod, json::Node taints, api::Plan& plan) {
+// Of all taints the shortest stay.
+Stay stay_with(const Now& now, const Parsed& pod, json::Node taints) {
   Stay stay{true, {}};
   for (const json::Node taint : taints) {
     if (taint["effect"].string() != "NoExecute") continue;
@@ -52,18 +53,21 @@ void plan_pod(const Now& now, const Parsed& pod, json::Node taints, api::Plan& p
     if (next.for_ever) continue;
     if (stay.for_ever || next.left < stay.left) stay = next;
   }
-  if (stay.for_ever) return;
-  if (stay.left.ns > 0) {
-    plan.again_after = std::min(plan.again_after.value_or(stay.left), stay.left);
-    return;
-  }
+  return stay;
+}
+
+api::Note tell(const Parsed& pod, std::string_view what) {
+  return {pod.ref, false, "TaintManagerEviction",
+          join({what, " Pod ", pod.ref->ns(), "/", pod.ref->name()})};
+}
+
+void evict(const Now& now, const Parsed& pod, api::Plan& plan) {
   disrupt(now, pod,
           {"DisruptionTarget", "True", "DeletionByTaintManager",
            "Taint manager: deleting due to NoExecute taint"},
           plan);
-  plan.notes.push_back({pod.ref, false, "TaintManagerEviction",
-                        join({"Marking for deletion Pod ", pod.ref->ns(), "/", pod.ref->name()}),
-                        plan.calls.size() - 1});
+  plan.notes.push_back(tell(pod, "Marking for deletion"));
+  plan.notes.back().call = plan.calls.size() - 1;
 }
 
 // The key is a Node.
@@ -73,9 +77,20 @@ Result<api::Plan> plan_eviction(const Now& now, const api::Key& key) {
   if (!node) return plan;
   json::Tree tree;
   const json::Node taints = node->parse(tree)["spec"]["taints"];
-  if (taints.size() == 0) return plan;
+  std::string& doomed = now.memories->of(key).doomed;
+  const std::string doomed_before = std::exchange(doomed, {});
   for (const Parsed& pod : now.census.pods_on(now.state, key.name)) {
-    if (!pod.ref->deleting()) plan_pod(now, pod, taints, plan);
+    if (pod.ref->deleting()) continue;
+    const Stay stay = stay_with(now, pod, taints);
+    if (stay.for_ever) {
+      if (contains(doomed_before, pod.ref->uid()))
+        plan.notes.push_back(tell(pod, "Cancelling deletion of"));
+    } else if (stay.left.ns > 0) {
+      doomed += pod.ref->uid();
+      plan.again_after = std::min(plan.again_after.value_or(stay.left), stay.left);
+    } else {
+      evict(now, pod, plan);
+    }
   }
   return plan;
 }

@@ -18,6 +18,8 @@ namespace {
 using testing::Cluster;
 using testing::Trace;
 
+constexpr std::string_view kPodCidr = "10.42.0.0/23";
+
 struct Row {
   std::string_view word;
   const Controller* controller;
@@ -34,6 +36,8 @@ const Row kRows[] = {
     {"rootca", &kRootCaController, &api::kNamespace},
     {"garbage", &kGarbageCollector, nullptr},
     {"node", &kNodeLifecycleController, &api::kNode},
+    {"nodettl", &kNodeTtlController, &api::kNode},
+    {"ipam", &kNodeIpamController, &api::kNode},
     {"replicationcontroller", &kReplicationControllerController, &api::kReplicationController},
     {"daemonset", &kDaemonSetController, &api::kDaemonSet},
     {"statefulset", &kStatefulSetController, &api::kStatefulSet},
@@ -125,7 +129,7 @@ api::Plan Stage::plan_of(const Row& row, const api::Key& key) {
   const Census census = testing::census_of(cluster_);
   const Now now{cluster_, cluster_.now, *this,
                 census,   "PEM",        refusal == refusals_.end() ? nullptr : &refusal->second,
-                {},       nullptr,      Mono{cluster_.now.ns},
+                kPodCidr, nullptr,      Mono{cluster_.now.ns},
                 this,     this,         this};
   Result<api::Plan> plan = row.controller->plan(now, key);
   EXPECT_TRUE(plan);

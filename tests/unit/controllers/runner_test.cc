@@ -69,6 +69,18 @@ TEST_F(RunnerRuns, PlansAKeyOnceHoweverOftenItWasWoken) {
   EXPECT_TRUE(runner_.idle());
 }
 
+TEST_F(RunnerRuns, EndsAPodThatIsDeletedAfterItsNodeWentOutOfService) {
+  put("node n1 ready=False taints=node.kubernetes.io/out-of-service:NoSchedule");
+  put("pod d/a node=n1");
+  runner_.start();
+  settle();
+  const auto forces = [](const api::Call& call) { return call.grace_seconds == 0; };
+  ASSERT_TRUE(std::ranges::none_of(client_.submitted, forces));
+  put("pod d/a node=n1 deleting");
+  settle();
+  EXPECT_TRUE(std::ranges::any_of(client_.submitted, forces));
+}
+
 // The API leaves out a zero that the controller writes.
 TEST_F(RunnerRuns, WritesNoStatusOfAnAutoscalerThatStaysAsItIs) {
   runner_.start();
