@@ -103,6 +103,7 @@ constexpr AdmissionRule kRules[] = {
     {"DefaultTolerationSeconds", &api::kPod, true, true, admit_tolerations},
     {"Priority", &api::kPod, true, true, admit_priority},
     {"RuntimeClass", &api::kPod, true, false, admit_runtime_class},
+    {"PodTopologyLabels", &api::kPod, true, false, admit_topology},
     {"NodeRestriction", nullptr, true, true, admit_node_write},
     {"CustomResource", nullptr, true, true, admit_custom},
     {"CustomResourceDefinition", &api::kCustomResourceDefinition, true, true, admit_definition},

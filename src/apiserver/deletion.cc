@@ -19,10 +19,16 @@ bool has_finalizer(json::Node metadata, std::string_view name) {
 }
 
 // An explicit policy wins over finalizers that are there already.
-bool should_orphan(const DeleteOptions& options, json::Node metadata) {
+bool should_orphan(const Request& request) {
+  const DeleteOptions& options = request.deletion;
+  const json::Node metadata = request.old["metadata"];
   if (options.orphan_dependents) return *options.orphan_dependents;
   if (!options.propagation.empty()) return options.propagation == "Orphan";
-  return has_finalizer(metadata, kOrphan);
+  if (has_finalizer(metadata, kOrphan)) return true;
+  // Older than the garbage collector (their strategies' DefaultGarbageCollectionPolicy).
+  const bool by_default =
+      request.kind == &api::kJob || request.kind == &api::kReplicationController;
+  return by_default && !has_finalizer(metadata, kForeground);
 }
 
 bool should_wait_for_dependents(const DeleteOptions& options, json::Node metadata) {
@@ -159,7 +165,7 @@ Result<> plan_delete(Parts& parts, Request& request) {
     request.effect.what = zero && !held ? Effect::What::kDelete : Effect::What::kNothing;
     return {};
   }
-  set_finalizer(metadata, kOrphan, should_orphan(request.deletion, request.old["metadata"]));
+  set_finalizer(metadata, kOrphan, should_orphan(request));
   set_finalizer(metadata, kForeground,
                 should_wait_for_dependents(request.deletion, request.old["metadata"]));
   if (metadata["finalizers"].size() > 0) {

@@ -125,6 +125,8 @@ Result<> settle_update(Request& request) {
   return {};
 }
 
+namespace {
+
 // Of a custom resource all but metadata and status is desired state.
 bool same_but_meta(const Request& request) {
   const auto differs = [&request](json::Node one, json::Node other) {
@@ -138,14 +140,23 @@ bool same_but_meta(const Request& request) {
   return !differs(request.object, request.old) && !differs(request.old, request.object);
 }
 
+// A Deployment hands its annotations on to its ReplicaSet (registry/apps/deployment/strategy.go).
+bool wants_otherwise(const Request& request) {
+  if (request.kind->is_custom) return !same_but_meta(request);
+  if (!json::equal(request.object["spec"], request.old["spec"])) return true;
+  if (request.kind != &api::kDeployment) return false;
+  const json::Node notes = request.object["metadata"]["annotations"];
+  const json::Node before = request.old["metadata"]["annotations"];
+  return notes.size() + before.size() > 0 && !json::equal(notes, before);
+}
+
+}  // namespace
+
 void settle_generation(Request& request) {
   if (!request.kind->bumps_generation || request.creating() || request.writes_status()) return;
   // Whoever asked for a Pod did not ask for a node (registry/core/pod/storage assignPod).
   if (request.subresource == api::Subresource::kBinding) return;
-  if (request.kind->is_custom ? same_but_meta(request)
-                              : json::equal(request.object["spec"], request.old["spec"])) {
-    return;
-  }
+  if (!wants_otherwise(request)) return;
   const json::Node metadata = request.object["metadata"];
   metadata.set("generation", request.old["metadata"]["generation"].integer() + 1);
 }

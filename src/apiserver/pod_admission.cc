@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "api/runtime_handler.h"
+#include "api/skim.h"
 #include "apiserver/admission.h"
 #include "apiserver/metadata.h"
 #include "base/bytes.h"
@@ -203,6 +204,22 @@ Result<> admit_runtime_class(Parts& parts, Request& request) {
   }
   for (const json::Node toleration : runtime["scheduling"]["tolerations"])
     spec.array("tolerations").append(toleration);
+  return {};
+}
+
+void copy_topology(Parts& parts, std::string_view node, json::Node pod) {
+  const api::ObjectRef object = parts.store.get(api::kNode, {}, node);
+  if (!object) return;
+  for (const std::string_view key :
+       {"topology.kubernetes.io/region", "topology.kubernetes.io/zone"}) {
+    const std::string_view value = api::skim(object->text(), {"metadata", "labels", key});
+    if (!value.empty()) pod["metadata"].object("labels").set(key, value);
+  }
+}
+
+Result<> admit_topology(Parts& parts, Request& request) {
+  const std::string_view node = request.object["spec"]["nodeName"].string();
+  if (!node.empty()) copy_topology(parts, node, request.object);
   return {};
 }
 

@@ -13,4 +13,9 @@ Result<> admit_tolerations(Parts& parts, Request& request);
 Result<> admit_priority(Parts& parts, Request& request);
 Result<> admit_runtime_class(Parts& parts, Request& request);
 
+// Where a Pod runs shows in its labels, so that it can read its own zone (admission plugin
+// PodTopologyLabels): from its binding on, or at once if it names its node.
+void copy_topology(Parts& parts, std::string_view node, json::Node pod);
+Result<> admit_topology(Parts& parts, Request& request);
+
 }  // namespace coracle::apiserver

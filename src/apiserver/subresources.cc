@@ -3,11 +3,11 @@
 
 #include "api/conditions.h"
 #include "api/processing.h"
-#include "api/skim.h"
 #include "apiserver/authorizer.h"
 #include "apiserver/decode.h"
 #include "apiserver/metadata.h"
 #include "apiserver/options.h"
+#include "apiserver/pod_admission.h"
 #include "apiserver/pod_changes.h"
 #include "apiserver/pod_log.h"
 #include "apiserver/pod_stream.h"
@@ -21,18 +21,6 @@ namespace {
 
 std::string resource_of(const Request& request, std::string_view subresource) {
   return join({qualified_resource(request.group, request.resource), "/", subresource});
-}
-
-// Where a Pod runs shows in its labels, so that it can read its own zone (admission plugin
-// PodTopologyLabels).
-void copy_topology(Parts& parts, std::string_view node, json::Node pod) {
-  const api::ObjectRef object = parts.store.get(api::kNode, {}, node);
-  if (!object) return;
-  for (const std::string_view key :
-       {"topology.kubernetes.io/region", "topology.kubernetes.io/zone"}) {
-    const std::string_view value = api::skim(object->text(), {"metadata", "labels", key});
-    if (!value.empty()) pod["metadata"].object("labels").set(key, value);
-  }
 }
 
 // registry/core/pod/storage BindingREST.setPodHostAndAnnotations

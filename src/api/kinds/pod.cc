@@ -54,6 +54,7 @@ void prepare(json::Node pod, json::Node old) {
   condition.set("type", "PodScheduled");
   condition.set("observedGeneration", 1);  // as of all that begins
   condition.set("status", "False");
+  condition.set("lastTransitionTime", pod["metadata"]["creationTimestamp"]);
   condition.set("reason", "SchedulingGated");
   condition.set("message", "Scheduling is blocked due to non-empty scheduling gates");
 }

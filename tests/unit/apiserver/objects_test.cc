@@ -128,6 +128,18 @@ TEST(Objects, ADryRunAnswersAndStoresNothing) {
   EXPECT_EQ(bench.get(path(kMaps, "a"))->status, 200);
 }
 
+TEST(Objects, GenerationOfADeploymentFollowsItsAnnotations) {
+  Bench bench;
+  constexpr std::string_view kAll = "/apis/apps/v1/namespaces/default/deployments";
+  bench.create(kAll, R"({"metadata":{"name":"d"},"spec":{"selector":{"matchLabels":{"a":"b"}},
+      "template":{"metadata":{"labels":{"a":"b"}},
+                  "spec":{"containers":[{"name":"c","image":"i"}]}}}})");
+  auto labelled = bench.merge(path(kAll, "d"), R"({"metadata":{"labels":{"a":"b"}}})");
+  EXPECT_EQ(labelled->json()["metadata"]["generation"].integer(), 1);
+  auto annotated = bench.merge(path(kAll, "d"), R"({"metadata":{"annotations":{"a":"b"}}})");
+  EXPECT_EQ(annotated->json()["metadata"]["generation"].integer(), 2);
+}
+
 TEST(Objects, GenerationFollowsTheSpecAndStatusIsApart) {
   Bench bench;
   constexpr std::string_view kSets = "/apis/apps/v1/namespaces/default/replicasets";
