@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Preloaded into a daemon: its wall clock is off by as many seconds as the file $CLOCK_SHIFT says,
-// which may change.
+// which may change. With $CLOCK_HURRIES that time has passed: all clocks say so.
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -8,7 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 static const char* shift = "0";  // seconds, as text in the file $CLOCK_SHIFT
+static bool hurries = false;
 __attribute__((constructor)) static void look() {
+  hurries = getenv("CLOCK_HURRIES") != nullptr;
   const char* path = getenv("CLOCK_SHIFT");
   const int file = path == nullptr ? -1 : open(path, O_RDONLY | O_CLOEXEC);
   if (file < 0) return;
@@ -18,6 +20,6 @@ __attribute__((constructor)) static void look() {
 }
 extern "C" int clock_gettime(clockid_t clock, timespec* now) noexcept {
   const int answer = static_cast<int>(syscall(SYS_clock_gettime, clock, now));
-  if (clock == CLOCK_REALTIME) now->tv_sec += atol(shift);
+  if (clock == CLOCK_REALTIME || hurries) now->tv_sec += atol(shift);
   return answer;
 }

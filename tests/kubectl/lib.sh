@@ -54,6 +54,21 @@ eventually_equal() {
   done
 }
 
+# A node of paper: Ready for 40 seconds, and nobody runs its pods.
+paper() {  # NAME ZONE
+  cat <<Y | k create -f -
+apiVersion: coordination.k8s.io/v1
+kind: Lease
+metadata: {name: $1, namespace: kube-node-lease}
+spec: {holderIdentity: $1, leaseDurationSeconds: 40}
+---
+apiVersion: v1
+kind: Node
+metadata: {name: $1, labels: {paper: "yes", kubernetes.io/hostname: $1, topology.kubernetes.io/zone: $2}}
+Y
+  k patch node "$1" --subresource=status -p '{"status":{"capacity":{"cpu":"8","memory":"8Gi","pods":"10"},"allocatable":{"cpu":"8","memory":"8Gi","pods":"10"},"conditions":[{"type":"Ready","status":"True"}]}}'
+}
+
 launch_server() {  # only the process
   "$CORACLE" server --data-dir "$WORK/data" --run-dir "$WORK/run" --pid-file "$WORK/coracle.pid" --bind-address 127.0.0.1 \
     --node-name node-1 --node-ip 172.30.0.1 --port 6443 --write-kubeconfig "$KUBECONFIG" --shim "$BUILD_DIR/coracle-shim" \

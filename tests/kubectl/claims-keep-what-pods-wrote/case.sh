@@ -35,6 +35,15 @@ equal 'what lies there' "$(cat "$directory/file")" kept
 refuses 'the storageclass that provisions the pvc must support resize' \
   kn patch pvc data -p '{"spec":{"resources":{"requests":{"storage":"32Mi"}}}}'
 
+kn create quota flash --hard local-path.storageclass.storage.k8s.io/requests.storage=20Mi
+eventually_equal 5 16Mi kn get quota flash -o 'jsonpath={.status.used.*}'
+refuses 'exceeded quota: flash' kn create -f - << 'YAML'
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: more}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 5Mi}}}
+YAML
+
 # Claims in use are kept until the last pod is gone.
 kn delete pod writer
 pod reader "persistentVolumeClaim: {claimName: data, readOnly: true}" 'cat /d/file; touch /d/more; exit 0'

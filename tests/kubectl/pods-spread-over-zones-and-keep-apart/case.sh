@@ -1,19 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Nodes of paper: nobody runs the pods that are bound to them.
 trap 'kn delete pods --all --grace-period=0 --force > /dev/null 2>&1; k delete node paper-1 paper-2 paper-3 --ignore-not-found > /dev/null' EXIT
-paper() {  # NAME ZONE
-  cat <<Y | k create -f -
-apiVersion: coordination.k8s.io/v1
-kind: Lease
-metadata: {name: $1, namespace: kube-node-lease}
-spec: {holderIdentity: $1, leaseDurationSeconds: 40}
----
-apiVersion: v1
-kind: Node
-metadata: {name: $1, labels: {paper: "yes", kubernetes.io/hostname: $1, topology.kubernetes.io/zone: $2}}
-Y
-  k patch node "$1" --subresource=status -p '{"status":{"capacity":{"cpu":"8","memory":"8Gi","pods":"10"},"allocatable":{"cpu":"8","memory":"8Gi","pods":"10"},"conditions":[{"type":"Ready","status":"True"}]}}'
-}
 paper paper-1 east
 paper paper-2 east
 paper paper-3 west
