@@ -4,6 +4,7 @@
 #pragma once
 
 #include "controllers/controller.h"
+#include "tests/sim/history.h"
 
 namespace coracle::sim {
 
@@ -13,15 +14,12 @@ inline constexpr int64_t kScaledPods = (kAppLoad + kPodLoad - 1) / kPodLoad;
 
 class Gauges final : public controllers::Metrics {
  public:
-  explicit Gauges(const api::State& state) : state_(state) {}
+  explicit Gauges(const History& history) : objects_(history.objects()) {}
   const controllers::PodUsage* of(std::string_view ns, std::string_view pod) override;
 
  private:
-  const api::State& state_;
-  controllers::PodUsage usage_;  // of the one asked for last
-  // For whom it was counted: autoscalers ask for one pod of an app after another.
-  std::string app_;
-  uint64_t version_ = 0;
+  const History::Objects& objects_;
+  controllers::PodUsage usage_;
 };
 
 }  // namespace coracle::sim

@@ -71,7 +71,7 @@ Result<> House::build(Rooms& rooms) {
                                             testing_certificates::kAuthority, kPodCidr);
   rooms.scheduler =
       std::make_unique<scheduler::Scheduler>(*rooms.scheduler_client, clock, machine_.random());
-  rooms.gauges = std::make_unique<Gauges>(rooms.controller_client->state());
+  rooms.gauges = std::make_unique<Gauges>(history_);
   rooms.controllers->read_metrics_from(*rooms.gauges);
   rooms.controllers->sign_with(*this);
   rooms.store->membership().listen(*this);

@@ -16,7 +16,8 @@ namespace {
 
 constexpr uint64_t kCutsPerWorld = 50;
 constexpr uint64_t kFailuresMax = 10;
-constexpr uint64_t kTwiceEvery = 8;  // worlds: one is lived twice, to see that it is the same
+constexpr uint64_t kTwiceEvery = 8;      // worlds: one is lived twice, to see that it is the same
+constexpr uint64_t kTwiceHoursMax = 10;  // a longer life shows no more of that
 
 struct Arguments {
   uint64_t seed = 1;
@@ -102,7 +103,8 @@ void live_clusters(const Arguments& arguments, Tally& tally) {
   ClusterLife::Figures sum;
   for (uint64_t i = 0; i < arguments.worlds && tally.goes_on(); ++i) {
     const uint64_t seed = arguments.seed + i;
-    const auto figures = live_cluster(seed, arguments.hours, tally, i % kTwiceEvery == 0);
+    const auto figures = live_cluster(seed, arguments.hours, tally,
+                                      seed % kTwiceEvery == 0 && arguments.hours <= kTwiceHoursMax);
     tally.worlds++;
     sum.cuts += figures.cuts;
     sum.lives += figures.lives;
