@@ -179,7 +179,7 @@ void Daemons::replace_ended(const Place& place, const Parsed& pod) {
   if (deleted_ >= kBurst) return;
   const bool failed = pod.node["status"]["phase"].string() == "Failed";
   if (const Duration rest = rest_after_failure(now_, set_, pod, place.node->name()); rest.ns > 0) {
-    plan_.again_after = std::min(plan_.again_after.value_or(rest), rest);
+    look_again(plan_, rest);
     return;
   }
   plan_.notes.push_back({set_.ref, failed, failed ? "FailedDaemonPod" : "SucceededDaemonPod",
@@ -246,8 +246,7 @@ void Daemons::write_status() {
   // Of all, not only of those that count: with surge the old pod waits for the fresh one beside it.
   for (const Parsed& pod : pods_) {
     const Duration wait = until_available(now_, pod, min_ready) + milliseconds(10);
-    if (is_ready(pod.node) && !is_available(pod))
-      plan_.again_after = std::min(plan_.again_after.value_or(wait), wait);
+    if (is_ready(pod.node) && !is_available(pod)) look_again(plan_, wait);
   }
   const Parsed next = parse(set_.ref);
   const json::Node status = next.node.object("status");
@@ -260,10 +259,7 @@ void Daemons::write_status() {
   set_or_drop(status, "numberAvailable", available);
   set_or_drop(status, "numberUnavailable", desired - available);
   if (json::equal(status, set_.node["status"])) return;
-  // First: what is refused below must not keep it from being written.
-  plan_.calls.insert(plan_.calls.begin(), update_call(next, api::Subresource::kStatus));
-  for (api::Note& note : plan_.notes)
-    if (note.call) ++*note.call;
+  write_status_first(plan_, next);
 }
 
 namespace {

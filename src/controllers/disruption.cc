@@ -85,7 +85,7 @@ void Disruption::keep_disrupted() {
     const Duration left = kDisruptionTimeout - (now_.wall - *at);
     if (left.ns <= 0 || left > kDisruptionTimeout) continue;
     kept.set(pod.ref->name(), rfc3339(*at));
-    plan_.again_after = std::min(plan_.again_after.value_or(left), left);
+    look_again(plan_, left);
   }
   if (kept.size() > 0)
     status_.set("disruptedPods", kept);

@@ -18,10 +18,6 @@ bool is_true(json::Node job, std::string_view condition) {
   return find_condition(job["status"], condition)["status"].string() == "True";
 }
 
-void sooner(api::Plan& plan, Duration wait) {
-  plan.again_after = std::min(plan.again_after.value_or(wait), wait);
-}
-
 }  // namespace
 
 bool is_finished_job(json::Node job) {
@@ -174,7 +170,7 @@ void JobRun::judge() {
   if (!verdict_) verdict_ = policy_success();
   if (!verdict_ && has_reached_goal())
     verdict_ = Verdict{true, "CompletionsReached", "Reached expected number of succeeded pods"};
-  if (const auto left = time_left(); left && !verdict_) sooner(plan_, *left);
+  if (const auto left = time_left(); left && !verdict_) look_again(plan_, *left);
 }
 
 void JobRun::act() {
@@ -240,9 +236,7 @@ void JobRun::write_status() {
   for (const std::string& uid : uncounted_failed_)
     uncounted.array("failed").append(uid);
   if (json::equal(status_, job_.node["status"])) return;
-  plan_.calls.insert(plan_.calls.begin(), update_call(next_, api::Subresource::kStatus));
-  for (api::Note& note : plan_.notes)
-    if (note.call) ++*note.call;
+  write_status_first(plan_, next_);
 }
 
 namespace {

@@ -59,7 +59,7 @@ void JobRun::balance() {
   plan_.refused = api::Note{job_.ref, true, "FailedCreate", "Error creating: ", {}};
   if (is_indexed()) return create_indexed(missing);
   if (const Duration rest = rest_after_failure(std::nullopt); rest.ns > 0) {
-    plan_.again_after = std::min(plan_.again_after.value_or(rest), rest);
+    look_again(plan_, rest);
     return;
   }
   for (int64_t i = 0; i < std::min<int64_t>(missing, kBurst); ++i)
@@ -76,7 +76,7 @@ void JobRun::create_indexed(int64_t missing) {
   const bool each_rests = bool{spec()["backoffLimitPerIndex"]};
   const Duration rest = each_rests ? Duration{} : rest_after_failure(std::nullopt);
   if (rest.ns > 0) {
-    plan_.again_after = std::min(plan_.again_after.value_or(rest), rest);
+    look_again(plan_, rest);
     return;
   }
   int64_t left = std::min<int64_t>(missing, kBurst);
@@ -85,7 +85,7 @@ void JobRun::create_indexed(int64_t missing) {
       continue;
     --left;
     if (const Duration own = each_rests ? rest_after_failure(index) : Duration{}; own.ns > 0) {
-      plan_.again_after = std::min(plan_.again_after.value_or(own), own);
+      look_again(plan_, own);
       continue;
     }
     create_pod(index);

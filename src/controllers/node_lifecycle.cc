@@ -103,8 +103,7 @@ bool fix_taints(const Now& now, const Parsed& node, json::Node next, api::Plan& 
     const json::Node have = find_taint(next, taint);
     bool wanted = deserves(next, taint);
     if (wanted && taint.effect == "NoExecute") {
-      if (turn.rule == EvictionRule::kWait && !evicting)
-        plan.again_after = std::min(plan.again_after.value_or(turn.wait), turn.wait);
+      if (turn.rule == EvictionRule::kWait && !evicting) look_again(plan, turn.wait);
       wanted = turn.rule == EvictionRule::kNow || (evicting && turn.rule != EvictionRule::kClear);
     }
     if (wanted == bool{have}) continue;
@@ -204,8 +203,7 @@ Result<api::Plan> plan_node(const Now& now, const api::Key& key) {
       all.notes.push_back(std::move(note));
     }
     std::move(one.calls.begin(), one.calls.end(), std::back_inserter(all.calls));
-    if (one.again_after)
-      all.again_after = std::min(all.again_after.value_or(*one.again_after), *one.again_after);
+    if (one.again_after) look_again(all, *one.again_after);
   }
   return all;
 }

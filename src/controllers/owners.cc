@@ -178,6 +178,17 @@ api::Call delete_call(const api::Object& object) {
   return call;
 }
 
+void write_status_first(api::Plan& plan, const Parsed& object) {
+  plan.calls.insert(plan.calls.begin(), update_call(object, api::Subresource::kStatus));
+  for (api::Note& note : plan.notes) {
+    if (note.call) ++*note.call;
+  }
+}
+
+void look_again(api::Plan& plan, Duration after) {
+  if (!plan.again_after || after < *plan.again_after) plan.again_after = after;
+}
+
 bool has_finalizer(json::Node object, std::string_view name) {
   for (const json::Node each : object["metadata"]["finalizers"]) {
     if (each.string() == name) return true;

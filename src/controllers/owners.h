@@ -59,6 +59,9 @@ std::vector<Parsed> claim(const Now& now,
 api::Call merge_patch_call(const Parsed& object, std::string body);
 api::Call update_call(const Parsed& object, api::Subresource subresource = api::Subresource::kNone);
 api::Call delete_call(const api::Object& object);
+// Before all other calls: one of them that is refused must not keep it from being written.
+void write_status_first(api::Plan& plan, const Parsed& object);
+void look_again(api::Plan& plan, Duration after);  // at the latest
 
 bool has_finalizer(json::Node object, std::string_view name);
 void remove_finalizer(json::Node object, std::string_view name);

@@ -190,7 +190,7 @@ Result<api::Plan> plan_replicas(const Now& now, const api::Key& key) {
   }
   if (counts.next_available.ns > 0) {
     const Duration wait = counts.next_available + milliseconds(10);
-    plan.again_after = std::min(plan.again_after.value_or(wait), wait);
+    look_again(plan, wait);
   }
   return plan;
 }

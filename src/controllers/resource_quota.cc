@@ -29,7 +29,7 @@ void let_go(const Now& now, json::Node pod, api::Plan& plan) {
   if (left.ns <= 0)
     pod.object("status").set("phase", "Failed");
   else
-    plan.again_after = std::min(plan.again_after.value_or(left), left);
+    look_again(plan, left);
 }
 
 Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {

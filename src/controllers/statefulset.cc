@@ -110,7 +110,7 @@ Stateful::Step Stateful::keep(const Replica& replica) {
 void Stateful::replace_ended(const Parsed& pod) {
   const Duration rest = rest_after_failure(now_, set_, pod, pod.ref->name());
   if (rest.ns <= 0) return remove(pod);
-  plan_.again_after = std::min(plan_.again_after.value_or(rest), rest);
+  look_again(plan_, rest);
 }
 
 const Parsed* Stateful::first_unhealthy() const {
@@ -199,13 +199,10 @@ void Stateful::write_status() {
   for (const Parsed& pod : pods_) {
     if (!is_ready(pod.node) || is_available(now_, pod, min_ready)) continue;
     const Duration wait = until_available(now_, pod, min_ready) + milliseconds(10);
-    plan_.again_after = std::min(plan_.again_after.value_or(wait), wait);
+    look_again(plan_, wait);
   }
   if (json::equal(status, set_.node["status"])) return;
-  // First: what is refused below must not keep it from being written.
-  plan_.calls.insert(plan_.calls.begin(), update_call(next, api::Subresource::kStatus));
-  for (api::Note& note : plan_.notes)
-    if (note.call) ++*note.call;
+  write_status_first(plan_, next);
 }
 
 namespace {

@@ -87,7 +87,7 @@ Result<api::Plan> plan_eviction(const Now& now, const api::Key& key) {
         plan.notes.push_back(tell(pod, "Cancelling deletion of"));
     } else if (stay.left.ns > 0) {
       doomed += pod.ref->uid();
-      plan.again_after = std::min(plan.again_after.value_or(stay.left), stay.left);
+      look_again(plan, stay.left);
     } else {
       evict(now, pod, plan);
     }
