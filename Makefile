@@ -8,6 +8,7 @@
 #   make analyze clang-analyzer, file by file: minutes, later only what changed
 #   make sim     simulated power cuts and clusters (SEED=n replays one, WORLDS=n of them live on for HOURS=n), then a real writer killed 1,000 times
 #   make sim-teeth  plant faults one by one and see that the simulator finds each
+#   make beside  the same stories told to Coracle and to upstream's control plane, compared field by field
 #   make golden  rewrite the golden files after a wanted change (ROOM=x for one room); read the diff
 #   make fuzz    run every fuzz target for a while (SECONDS_EACH=20)
 #   make bench   measure against peers: build/bench/report.json and report.md
@@ -28,7 +29,7 @@ ROOM ?=
 CROSS ?=
 
 .DEFAULT_GOAL := all
-.PHONY: all deps configure run stop test unit kubectl-tests check analyze sim sim-teeth golden fuzz bench flash budget image clean
+.PHONY: all deps configure run stop test unit kubectl-tests check analyze sim sim-teeth beside golden fuzz bench flash budget image clean
 
 deps:
 	@tools/deps.sh
@@ -66,6 +67,9 @@ sim: configure
 
 sim-teeth: deps
 	@tools/sim_teeth.sh
+
+beside: coracle
+	@tests/beside/run.sh $(BUILD)
 
 kubectl-tests: coracle
 	@tests/kubectl/run.sh $(BUILD)

@@ -1,0 +1,45 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tells the same stories to Coracle and to upstream's control plane and compares what becomes of them: run.sh BUILD [STORY...]
+set -euo pipefail
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
+BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
+. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/kubectl/lib.sh"
+PROGRAMS=${UPSTREAM_BIN:-$TOP/build/control-plane/bin}
+if [ ! -x "$PROGRAMS/kube-scheduler" ]; then
+  command -v micromamba > /dev/null || fail "needs micromamba, or UPSTREAM_BIN: a folder with etcd and the servers of Kubernetes 1.34"
+  micromamba create -q -y -p "$TOP/build/control-plane" -c conda-forge kubernetes-server=1.34 etcd
+fi
+if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
+  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh
+  basename -s .sh "${@:2}" | xargs -n 1 -P 4 "$0" "$1" | tee "$TOP/build/beside.log" || true
+  passed=$(grep -c ' ok$' "$TOP/build/beside.log" || true)
+  echo "beside: $passed passed, $(($# - 1 - passed)) failed"
+  exit $((passed != $# - 1))
+fi
+[ -n "${CORACLE_INSIDE:-}" ] || enter_world "$0" "$@"
+export TOP BUILD_DIR NS=$2
+enter_world "test-beside/$NS"
+start_server
+
+# With Coracle's authority and certificates, so that one kubeconfig serves both. All end with this script's pid namespace.
+upstream() { "$PROGRAMS/$1" "${@:2}" > "$WORK/$1.log" 2>&1 & }
+pki=$WORK/data/pki
+sed 's/:6443/:7443/' "$KUBECONFIG" > "$WORK/upstream.kubeconfig"
+# As near to 1.36 as 1.34 can be, and without dynamic resources.
+gates=--feature-gates=MaxUnavailableStatefulSet=true,DeploymentReplicaSetTerminatingReplicas=true,PodTopologyLabelsAdmission=true
+gates+=,ClearingNominatedNodeNameAfterBinding=true,DynamicResourceAllocation=false
+upstream etcd --data-dir /run/etcd
+upstream kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --secure-port 7443 --advertise-address 172.30.0.1 \
+  --client-ca-file "$pki/ca.crt" --tls-cert-file "$pki/server.crt" --tls-private-key-file "$pki/server.key" --authorization-mode RBAC \
+  --service-account-key-file "$pki/server.key" --service-account-signing-key-file "$pki/server.key" --service-account-issuer https://here \
+  --service-cluster-ip-range 10.43.0.0/16 "$gates"
+eventually 30 k --kubeconfig "$WORK/upstream.kubeconfig" get --raw /readyz
+both=("$gates" --kubeconfig "$WORK/upstream.kubeconfig" --leader-elect=false --secure-port 0 --kube-api-qps 500 --kube-api-burst 500)
+upstream kube-scheduler "${both[@]}"
+upstream kube-controller-manager "${both[@]}" --root-ca-file "$pki/ca.crt" --service-account-private-key-file "$pki/server.key" \
+  --cluster-signing-cert-file "$pki/ca.crt" --cluster-signing-key-file "$pki/ca.key" --pvclaimbinder-sync-period 1s \
+  --controllers '*,-persistentvolume-attach-detach-controller'
+eventually 30 k --kubeconfig "$WORK/upstream.kubeconfig" get serviceaccount default
+python3 -B "$TOP/tests/beside/run.py"
