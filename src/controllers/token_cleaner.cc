@@ -54,6 +54,11 @@ Result<api::Plan> plan_tokens(const Now& now, const api::Key& key) {
     gone = over && (*left > kAgainMax * -2 || now.ages.since_start() >= kDoubt);
     if (left && !gone) plan.again_after = over ? kAgainMax : std::min(*left, kAgainMax);
   }
+  // The API server fills in the token whenever such a Secret is written. It could not if the
+  // account was made at the same moment.
+  if (type == kAccountToken && !gone && !secret.node["data"]["token"] &&
+      !secret.node["immutable"].boolean())
+    plan.calls.push_back(update_call(secret));
   if (!gone) return plan;
   plan.calls.push_back(delete_call(*object));
   plan.calls.back().expected_version = object->version();
