@@ -2,6 +2,7 @@
 #include "tests/sim/cluster_life.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/bytes.h"
 #include "tests/sim/convergence.h"
@@ -12,6 +13,7 @@ namespace {
 
 constexpr Duration kPatience = seconds(60);
 constexpr Duration kLookEvery = milliseconds(500);
+constexpr Duration kOnTimeAfter = seconds(125);
 constexpr Duration kNodeGrace = seconds(40);
 constexpr Duration kToleration = seconds(300);
 constexpr uint64_t kPeople = 2;
@@ -76,6 +78,7 @@ bool ClusterLife::live() {
     person->rest();
   if (findings_.none()) come_to_rest("after the faults");
   if (findings_.none()) lose_a_node();
+  if (findings_.none()) leave_alone(kOnTimeAfter);
   if (findings_.none()) grow_old();
   if (findings_.none()) settle();
   if (findings_.none()) check_onlookers();
@@ -163,8 +166,15 @@ void ClusterLife::grow_old() {
     // expire, CronJobs, the store's flushes) gets its time.
     const uint64_t most = uint64_t{16} << dice().below(13);
     const Duration quiet = seconds(static_cast<int64_t>(dice().between(1, most)));
-    world_.run_for(std::min(quiet, std::max(end - world_.now(), seconds(1))));
+    leave_alone(std::min(quiet, std::max(end - world_.now(), seconds(1))));
   }
+}
+
+void ClusterLife::leave_alone(Duration time) {
+  world_.run_for(time);
+  if (time < kOnTimeAfter) return;
+  const std::string late = what_is_late({house_.store(), kubelets_}, node_.clock().wall());
+  if (!late.empty()) findings_.add(late);
 }
 
 // An agent falls silent and is given up step by step; at any of them it may come back.
@@ -299,10 +309,12 @@ void ClusterLife::come_to_rest(std::string_view when) {
   disk().faults().power_off_at = 0;
   const Mono start = world_.now();
   std::string missing = "people wait for answers";
-  uint64_t looked_at = 0;  // the version that `missing` tells of
+  std::map<std::string, int> looks;  // how long each thing was missing
+  uint64_t looked_at = 0;            // the version that `missing` tells of
   const auto is_resting = [](const auto& person) { return person->is_resting(); };
   while (world_.now() - start < kPatience && findings_.none() && !missing.empty()) {
     pass(kLookEvery);
+    ++looks[missing];
     if (!std::all_of(people_.begin(), people_.end(), is_resting)) continue;
     if (looked_at == history_.last() && house_.controllers_idle()) continue;
     missing = "controllers are busy";
@@ -312,7 +324,11 @@ void ClusterLife::come_to_rest(std::string_view when) {
   }
   ++rests_;
   slowest_rest_ = std::max(slowest_rest_, world_.now() - start);
-  if (!missing.empty()) findings_.add(join({"no rest ", when, ": ", missing}));
+  if (missing.empty() || looks.empty()) return;
+  // The last look may have met a CronJob at work.
+  const auto longest =
+      std::ranges::max_element(looks, {}, [](const auto& each) { return each.second; });
+  findings_.add(join({"no rest ", when, ": ", longest->first}));
 }
 
 // What stands still goes on, and what would never leave the cluster idle ends.

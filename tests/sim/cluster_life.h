@@ -56,6 +56,7 @@ class ClusterLife {
   void live_on();
   void work_in_trouble();
   void grow_old();
+  void leave_alone(Duration time);
   void lose_a_node();
   void await_loss(Loss loss, std::string_view node, Duration after);
   void pass(Duration time);  // or until the power fails

@@ -16,6 +16,8 @@ struct AtRest {
 };
 
 std::string what_is_missing(const AtRest& cluster);
+// Of CronJobs, once the clock has been right for two minutes.
+std::string what_is_late(const AtRest& cluster, Wall now);
 
 // How far it has come with a node that stays silent.
 enum class Loss : uint8_t {

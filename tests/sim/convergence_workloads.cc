@@ -122,6 +122,14 @@ std::string claims_are_bound(const AtRest& cluster) {
       });
 }
 
+std::string ephemeral_volumes_are_claimed(const AtRest& cluster) {
+  return first_wrong(cluster, api::kPod, [&](const api::Object& pod, json::Node node) {
+    if (!node["spec"]["volumes"].first()["ephemeral"]) return "";
+    const std::string name = join({pod.name(), "-v"});
+    return cluster.state.get(api::kPersistentVolumeClaim, pod.ns(), name) ? "" : "has no claim";
+  });
+}
+
 std::string volumes_have_their_claims(const AtRest& cluster) {
   return first_wrong(
       cluster, api::kPersistentVolume, [&](const api::Object& volume, json::Node node) {
@@ -191,12 +199,23 @@ constexpr RestRule kRules[] = {
     cron_jobs_keep_little,
     jobs_have_ended,
     claims_are_bound,
+    ephemeral_volumes_are_claimed,
     volumes_have_their_claims,
     budgets_know_their_pods,
     autoscalers_are_content,
 };
 
 }  // namespace
+
+std::string what_is_late(const AtRest& cluster, Wall now) {
+  return first_wrong(cluster, api::kCronJob, [&](const api::Object&, json::Node cron) {
+    const json::Node spec = cron["spec"];
+    const bool waits = spec["concurrencyPolicy"].string() == "Forbid" && cron["status"]["active"];
+    if (waits || spec["schedule"].string() != "* * * * *") return "";
+    const auto last = parse_rfc3339(cron["status"]["lastScheduleTime"].string());
+    return last && *last <= now && now - *last < seconds(65) ? "" : "has not run this minute";
+  });
+}
 
 std::span<const RestRule> workload_rules() {
   return kRules;
