@@ -48,6 +48,11 @@ class Cron {
     plan_.notes.push_back({cron_.ref, warning, std::string(reason), std::move(message), {}});
   }
 
+  // For comparing: a time told by a clock that was ahead would stay the latest for years.
+  std::string_view believed(json::Node time) const {
+    return time.string() <= horizon_ ? time.string() : std::string_view();
+  }
+
   void find_jobs();
   void note_active(const Parsed& job);
   void clean_up();
@@ -62,6 +67,7 @@ class Cron {
   void replace_active();
 
   const Now& now_;
+  const std::string horizon_ = rfc3339(now_.wall + kClockSlack);
   Parsed cron_;
   Parsed next_;
   json::Node status_;
@@ -104,8 +110,8 @@ void Cron::note_active(const Parsed& job) {
       tell(false, "SawCompletedJob",
            join({"Saw completed job: ", job.ref->name(), ", condition: ", end_of(job.node)}));
     }
-    const std::string_view done = job.node["status"]["completionTime"].string();
-    if (end_of(job.node) == "Complete" && status_["lastSuccessfulTime"].string() < done)
+    const std::string_view done = believed(job.node["status"]["completionTime"]);
+    if (end_of(job.node) == "Complete" && believed(status_["lastSuccessfulTime"]) < done)
       status_.set("lastSuccessfulTime", done);
     return;
   }
@@ -138,8 +144,8 @@ void Cron::clean_up() {
 }
 
 void Cron::drop_oldest(std::vector<const Parsed*> jobs, int64_t limit) {
-  sort(jobs, [](const Parsed* a, const Parsed* b) {
-    return a->node["status"]["startTime"].string() < b->node["status"]["startTime"].string();
+  sort(jobs, [this](const Parsed* a, const Parsed* b) {
+    return believed(a->node["status"]["startTime"]) < believed(b->node["status"]["startTime"]);
   });
   const int64_t surplus = static_cast<int64_t>(jobs.size()) - limit;
   for (int64_t i = 0; i < surplus; ++i) {
