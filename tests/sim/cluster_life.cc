@@ -307,6 +307,8 @@ void ClusterLife::stop() {
 
 void ClusterLife::come_to_rest(std::string_view when) {
   disk().faults().power_off_at = 0;
+  for (const auto& kubelet : kubelets_)
+    kubelet->pods_fail = false;
   const Mono start = world_.now();
   std::string missing = "people wait for answers";
   std::map<std::string, int> looks;  // how long each thing was missing
@@ -322,6 +324,8 @@ void ClusterLife::come_to_rest(std::string_view when) {
     missing = what_is_missing({house_.store(), kubelets_});
     looked_at = history_.last();
   }
+  for (const auto& kubelet : kubelets_)
+    kubelet->pods_fail = true;
   ++rests_;
   slowest_rest_ = std::max(slowest_rest_, world_.now() - start);
   if (missing.empty() || looks.empty()) return;

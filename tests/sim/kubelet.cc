@@ -187,8 +187,9 @@ void Kubelet::end(const api::Object& pod) {
   constexpr int kFailuresMax = 2;
   json::Tree tree;
   const json::Node owner = pod.parse(tree)["metadata"]["ownerReferences"].first();
-  int& failures = failures_[std::string(owner["uid"].string(pod.uid()))];
-  const bool well = dice_.chance(85) || ++failures > kFailuresMax;
+  const api::ObjectRef job = client_->state().get(api::kJob, pod.ns(), owner["name"].string());
+  const int64_t failures = job ? job->parse(tree)["status"]["failed"].integer() : 0;
+  const bool well = !pods_fail || failures >= kFailuresMax || dice_.chance(85);
   const std::string now = rfc3339(clock_.wall());
   api::Call call;
   call.verb = api::CallVerb::kStrategicMergePatch;

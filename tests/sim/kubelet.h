@@ -31,6 +31,8 @@ class Kubelet final : api::Feed, api::Caller, port::Alarm {
   // By pod uid: its address.
   const std::map<std::string, std::string>& containers() const { return containers_; }
 
+  bool pods_fail = true;  // now and then; a fault like others
+
  private:
   using PodName = std::pair<std::string, std::string>;
 
@@ -56,7 +58,6 @@ class Kubelet final : api::Feed, api::Caller, port::Alarm {
   std::unique_ptr<port::Timer> timer_;
   api::Client* client_ = nullptr;
   std::map<std::string, std::string> containers_;
-  std::map<std::string, int> failures_;  // by uid of the pods' owner
   std::map<PodName, Mono> due_;
   std::map<uint64_t, PodName> asked_;
   uint64_t next_token_ = 16;  // below: the node's own
