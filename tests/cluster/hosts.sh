@@ -9,8 +9,10 @@ renumber() {  # renumber N ADDRESS: while it runs, as a new lease would
   echo "$2" > "$WORK/h$1/address"
 }
 
+# A bridge without a hardware address of its own borrows its lowest port's. When that host is switched off, the others
+# go on sending there what they have to answer.
 make_switch() {
-  ip link add name br0 type bridge
+  ip link add name br0 address 02:00:00:00:00:fe type bridge
   ip addr add 172.30.0.254/24 dev br0
   ip link set br0 up
   ip addr add fd30::254/64 dev br0 nodad
