@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/allocated.h"
+#include "api/pod_amounts.h"
 #include "api/pod_phase.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
@@ -15,33 +16,20 @@ namespace {
 constexpr int64_t kOne = 1000;
 constexpr std::string_view kHugePages = "hugepages-";
 
-// The most that is asked for at any time: containers together with the restartable init
-// containers, or one init container beside the restartable ones before it.
+// Of every resource that the spec names.
 QuotaUsage amounts_of(json::Node spec, std::string_view which) {
   QuotaUsage total;
-  QuotaUsage restartable;
-  QuotaUsage highest;
-  const auto amount = [](json::Node entry) { return quantity_millis(entry.string()).value_or(0); };
-  for (const json::Node container : spec["containers"]) {
-    for (const json::Node entry : container["resources"][which])
-      total[std::string(entry.key())] += amount(entry);
+  const auto name_all = [&](json::Node amounts) {
+    for (const json::Node entry : amounts)
+      total[std::string(entry.key())] = 0;
+  };
+  for (const char* list : {"containers", "initContainers"}) {
+    for (const json::Node container : spec[list])
+      name_all(container["resources"][which]);
   }
-  for (const json::Node container : spec["initContainers"]) {
-    const bool stays = container["restartPolicy"].string() == "Always";
-    for (const json::Node entry : container["resources"][which]) {
-      const std::string name(entry.key());
-      int64_t step = amount(entry) + restartable[name];
-      if (stays) {
-        restartable[name] = step;
-        total[name] += amount(entry);
-      }
-      highest[name] = std::max(highest[name], step);
-    }
-  }
-  for (const auto& [name, most] : highest)
-    total[name] = std::max(total[name], most);
-  for (const json::Node entry : spec["overhead"])
-    total[std::string(entry.key())] += amount(entry);
+  name_all(spec["overhead"]);
+  for (auto& [name, amount] : total)
+    amount = pod_amount(spec, which, name, quantity_millis);
   return total;
 }
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/spec.h"
 
-#include <algorithm>
-
+#include "api/pod_amounts.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 
@@ -27,20 +26,8 @@ int64_t resource_amount(std::string_view resource, std::string_view quantity) {
 }
 
 int64_t request_of(json::Node pod, std::string_view resource) {
-  int64_t together = 0;
-  int64_t sidecars = 0;
-  int64_t highest = 0;  // while init containers run, each beside the sidecars before it
-  for (const ContainerSpec& container : containers_of(pod)) {
-    const int64_t amount =
-        resource_amount(resource, container.node["resources"]["requests"][resource].string());
-    if (container.sidecar) sidecars += amount;
-    if (!container.init || container.sidecar)
-      together += amount;
-    else
-      highest = std::max(highest, sidecars + amount);
-  }
-  return std::max(together, highest) +
-         resource_amount(resource, pod["spec"]["overhead"][resource].string());
+  return api::pod_amount(pod["spec"], "requests", resource,
+                         resource == "cpu" ? api::quantity_millis : api::quantity_value);
 }
 
 RestartPolicy restart_policy(json::Node pod) {

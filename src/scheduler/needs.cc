@@ -5,6 +5,7 @@
 
 #include "api/claims.h"
 #include "api/image_name.h"
+#include "api/pod_amounts.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/sort.h"
@@ -40,27 +41,9 @@ Amounts scored_requests(json::Node container) {
   return amounts;
 }
 
-// Containers run together, init containers one after another, each beside the restartable ones
-// before it (component-helpers resource.PodRequests).
 template <class Read>
 Amounts pod_amounts(json::Node spec, Read read) {
-  Amounts total;
-  for (const json::Node container : spec["containers"])
-    total.add(read(container));
-  Amounts restartable;
-  Amounts highest;
-  for (const json::Node container : spec["initContainers"]) {
-    Amounts step = read(container);
-    if (container["restartPolicy"].string() == "Always") {
-      restartable.add(step);
-      total.add(step);
-      step = restartable;
-    } else {
-      step.add(restartable);
-    }
-    highest.raise_to(step);
-  }
-  total.raise_to(highest);
+  Amounts total = api::peak_of_containers(spec, read);
   total.add(read_amounts(spec["overhead"]));
   return total;
 }
