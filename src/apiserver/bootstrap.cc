@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/custom_kinds.h"
+#include "api/ports.h"
 #include "api/resources.h"
 #include "apiserver/aggregation.h"
 #include "apiserver/pages.h"
@@ -33,8 +34,8 @@ struct Address {
 
 Address split_address(std::string_view text) {
   const size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos) return {std::string(text), 6443};
-  const int64_t port = parse_signed(text.substr(colon + 1)).value_or(6443);
+  if (colon == std::string_view::npos) return {std::string(text), api::kApiPort};
+  const int64_t port = parse_signed(text.substr(colon + 1)).value_or(api::kApiPort);
   return {std::string(text.substr(0, colon)), port};
 }
 

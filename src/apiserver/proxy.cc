@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/proxy.h"
 
+#include "api/ports.h"
 #include "apiserver/forward.h"
 #include "base/bytes.h"
 #include "streams/relay.h"
 
 namespace coracle::apiserver {
 namespace {
-
-constexpr std::string_view kAgentPort = "10250";
 
 // apimachinery pkg/util/net SplitSchemeNamePort
 struct Named {
@@ -57,7 +56,7 @@ Result<> find_pod(Parts& parts, const Request& request, const Named& named, Call
 // read its metrics (CVE-2022-3294).
 Result<> find_node(Parts& parts, const Named& named, Callee& callee) {
   if (!parts.store.get(api::kNode, {}, named.name)) return not_found("nodes", named.name);
-  if (!named.port.empty() && named.port != kAgentPort)
+  if (!named.port.empty() && named.port != std::to_string(api::kAgentPort))
     return fail(Code::kBadRequest, "only the agent of a node can be reached, on port 10250");
   if (parts.agents == nullptr) return fail(Code::kUnavailable, "nodes cannot be reached from here");
   streams::Agent agent = TRY(parts.agents->agent_at(std::string(named.name)));

@@ -6,6 +6,7 @@
 // served there, else the first by namespace and name; never to one that would cut off this cluster.
 #include <algorithm>
 
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/census.h"
@@ -20,8 +21,8 @@ namespace {
 
 constexpr std::string_view kClass = "coracle.io/nodes";  // beside none at all
 constexpr size_t kAddressesMax = 64;
-// What the daemon itself listens on (ARCHITECTURE, ports), and the way in for who mends a device.
-constexpr int64_t kOwnPorts[] = {22, 6443, 6444, 10250};
+// What the daemon itself listens on, and the way in for who mends a device.
+constexpr int64_t kOwnPorts[] = {22, api::kApiPort, api::kMemberPort, api::kAgentPort};
 
 bool is_ours(json::Node service) {
   const std::string_view wanted = service["spec"]["loadBalancerClass"].string();

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/pod_cidrs.h"
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "daemon/instance_book.h"
@@ -147,7 +148,7 @@ Result<> AgentDaemon::listen_for_logs() {
   log_site_ = std::make_unique<LogSite>(client_->state(), machine_.clock());
   log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
   log_server_->use_tls(std::move(context));
-  return log_server_->listen(machine_.network(), {config_.bind_address, kAgentPort});
+  return log_server_->listen(machine_.network(), {config_.bind_address, api::kAgentPort});
 }
 
 Result<> AgentDaemon::on_renewed(std::string_view answer) {

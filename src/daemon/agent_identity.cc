@@ -3,14 +3,13 @@
 
 #include <algorithm>
 
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 
 namespace coracle::daemon {
 
 namespace {
-
-constexpr uint64_t kApiPort = 6443;
 
 Result<> read_terms(AgentIdentity& identity, json::Node from) {
   const auto text = [&](std::string_view name, std::string& to) -> Result<> {
@@ -82,8 +81,8 @@ Result<port::Endpoint> parse_server(std::string_view text) {
   std::string_view rest = text;
   if (rest.starts_with(kScheme)) rest.remove_prefix(kScheme.size());
   const size_t colon = rest.find(':');
-  const auto port =
-      colon == rest.npos ? std::optional(kApiPort) : parse_unsigned(rest.substr(colon + 1));
+  const auto port = colon == rest.npos ? std::optional<uint64_t>(api::kApiPort)
+                                       : parse_unsigned(rest.substr(colon + 1));
   const std::string_view host = rest.substr(0, colon);
   if (!parse_ip4(host) || !port || *port == 0 || *port > 65535)
     return fail(Code::kBadRequest, join({"join: \"", text,

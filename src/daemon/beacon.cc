@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/beacon.h"
 
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "daemon/layout.h"
@@ -35,7 +36,7 @@ Result<std::unique_ptr<Beacon>> Beacon::open(const BeaconOptions& options,
                                              port::Links& links,
                                              BeaconListener& listener) {
   std::unique_ptr<Beacon> beacon(new Beacon(options, links, listener));
-  const uint16_t port = options.member != 0 ? kMemberPort : uint16_t{0};
+  const uint16_t port = options.member != 0 ? api::kMemberPort : uint16_t{0};
   beacon->socket_ = TRY(network.bind({"0.0.0.0", port}, *beacon).with("beacon"));
   return beacon;
 }
@@ -58,7 +59,7 @@ void Beacon::call() {
     const std::optional<Cidr4> own = each.address.cidr4();
     if (!own || is_loopback(own->address) || own->prefix > 30) continue;
     const Ip4 everybody{own->address.value | ~own->mask()};
-    if (const auto sent = socket_->send(text(kCall), {everybody.text(), kMemberPort}); !sent)
+    if (const auto sent = socket_->send(text(kCall), {everybody.text(), api::kMemberPort}); !sent)
       LOG(kDebug, "daemon: call not sent", kv("link", each.link), kv("why", sent.error().message));
   }
 }

@@ -14,10 +14,6 @@
 
 namespace coracle::daemon {
 
-// What nodes listen on beside the API's port.
-constexpr uint16_t kMemberPort = 6444;  // members of the store; their beacon over UDP
-constexpr uint16_t kAgentPort = 10250;  // API servers ask for logs, usage and streams
-
 struct Layout {
   std::string node_name;
   Ip4 node_ip;

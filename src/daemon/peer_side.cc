@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "daemon/release.h"
@@ -37,7 +38,7 @@ store::Member PeerSide::self() const {
   store::Member self;
   self.name = layout_.node_name;
   if (reachable_) {
-    self.addresses = {join({layout_.node_ip.text(), ":", std::to_string(kMemberPort)})};
+    self.addresses = {join({layout_.node_ip.text(), ":", std::to_string(api::kMemberPort)})};
     self.api_address = layout_.advertised;
   }
   return self;
@@ -62,7 +63,7 @@ Result<> PeerSide::open(store::Membership& membership,
   peer::PeersOptions peers;
   peers.cluster = membership.cluster();
   peers.self = membership.standing().self;
-  peers.listen = {{layout_.bind_address.text(), kMemberPort}};
+  peers.listen = {{layout_.bind_address.text(), api::kMemberPort}};
   peers.build = kRelease.version;
   peers.newest = kRelease.dialect;
   const peer::Credentials own = TRY(credentials(identity, options));
@@ -72,7 +73,7 @@ Result<> PeerSide::open(store::Membership& membership,
   BeaconOptions beacon;
   beacon.authority_pem = identity.ca_pem;
   beacon.member = membership.standing().self;
-  beacon.peer_port = kMemberPort;
+  beacon.peer_port = api::kMemberPort;
   beacon.api_port = layout_.port;
   BeaconListener& finds = *this;
   if (auto made = Beacon::open(beacon, machine_.datagrams(), machine_.links(), finds))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/pod_log_router.h"
 
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "client/answer.h"
@@ -96,7 +97,7 @@ Result<streams::Agent> PodLogRouter::find(const std::string& node) const {
   tls.certificate_pem = options_.client.certificate_pem;
   tls.key_pem = options_.client.key_pem;
   tls.server_name = node;  // its certificate names it, whatever its address is today
-  return streams::Agent{{address, kAgentPort}, TRY(http::make_tls_client(tls, random_))};
+  return streams::Agent{{address, api::kAgentPort}, TRY(http::make_tls_client(tls, random_))};
 }
 
 Result<std::optional<streams::Agent>> PodLogRouter::agent_of(const std::string& node) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/pod_cidrs.h"
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "daemon/bootstrap_token.h"
@@ -265,7 +266,7 @@ Result<> Server::serve_logs() {
   log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
   TRY(use_certificates());
   Result<> listening =
-      log_server_->listen(machine_.network(), {layout_.bind_address.text(), kAgentPort});
+      log_server_->listen(machine_.network(), {layout_.bind_address.text(), api::kAgentPort});
   if (listening || !is_loopback(layout_.bind_address)) return listening;
   LOG(kInfo, "daemon: no proxy to this node", kv("why", listening.error().message));
   return {};

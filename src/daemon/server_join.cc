@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
@@ -190,7 +191,7 @@ Application server_application(const Layout& layout) {
   json::Tree more;
   const json::Node extra = more.make_object();
   extra.set("peerAddress",
-            std::string_view(join({layout.node_ip.text(), ":", std::to_string(kMemberPort)})));
+            std::string_view(join({layout.node_ip.text(), ":", std::to_string(api::kMemberPort)})));
   extra.set("apiAddress", std::string_view(layout.advertised));
   application.more = json::write(extra);
   return application;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/node_status.h"
 
+#include "api/ports.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/sort.h"
@@ -10,7 +11,6 @@ namespace coracle::node {
 namespace {
 
 constexpr size_t kImagesListed = 50;  // upstream nodeStatusMaxImages
-constexpr int kAgentPort = 10250;     // daemon/layout.h
 
 struct Condition {
   std::string_view type;
@@ -147,7 +147,7 @@ json::Node make_node_status(json::Tree& tree, json::Node stored, const NodeFacts
   put_conditions(status, stored, facts);
   put_images(status, facts.images);
   put_node_info(status, facts);
-  status.object("daemonEndpoints").object("kubeletEndpoint").set("Port", kAgentPort);
+  status.object("daemonEndpoints").object("kubeletEndpoint").set("Port", api::kAgentPort);
   return status;
 }
 
