@@ -60,7 +60,7 @@ class Cron {
   const TimeZone* zone();
   std::string told(Wall at);
   void mend_clock(const api::CronSchedule& schedule);
-  Wall earliest() const;
+  Wall earliest(const api::CronSchedule& schedule) const;
   void keep_schedule();
   void start(Wall at);
   void create(Wall at, const std::string& name);
@@ -183,11 +183,16 @@ void Cron::mend_clock(const api::CronSchedule& schedule) {
 }
 
 // Times from here on are still owed.
-Wall Cron::earliest() const {
+Wall Cron::earliest(const api::CronSchedule& schedule) const {
   const json::Node created = cron_.node["metadata"]["creationTimestamp"];
   Wall from = parse_rfc3339(created.string()).value_or(now_.wall);
-  // Made while the clock was ahead: it would not run for the first time until then.
-  if (from > now_.wall + kClockSlack) from = now_.wall + kLookAgain * -1;
+  // Made while the clock was ahead: it would not run for the first time until then. "@every"
+  // goes back by whole periods, or its first one would begin anew at each look.
+  if (from > now_.wall + kClockSlack) {
+    const int64_t period = std::max<int64_t>(schedule.every_seconds, 1);
+    const int64_t ahead = (from - now_.wall + kLookAgain).seconds();
+    from = from + seconds(-(ahead / period + 1) * period);
+  }
   if (const auto last = parse_rfc3339(status_["lastScheduleTime"].string())) from = *last;
   if (const json::Node deadline = spec()["startingDeadlineSeconds"])
     from = std::max(from, now_.wall + seconds(-deadline.integer()));
@@ -245,7 +250,7 @@ void Cron::keep_schedule() {
   if (zone == nullptr) zone = &utc;
   mend_clock(*schedule);
   const Wall local = zone->to_local(now_.wall);
-  const Due due = find_due(*schedule, zone->to_local(earliest()), local);
+  const Due due = find_due(*schedule, zone->to_local(earliest(*schedule)), local);
   if (due.many)
     tell(true, "TooManyMissedTimes",
          "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check "
