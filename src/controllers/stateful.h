@@ -43,6 +43,7 @@ class Stateful {
   void create(int64_t ordinal);
   void remove(const Parsed& pod);
   bool fix_identity(const Parsed& pod);
+  bool has_stale_claim(std::string_view pod_name) const;
   bool create_claims(const std::string& pod_name);
   void create_claim(json::Node model, const std::string& pod_name, const std::string& name);
   void keep_claims();
@@ -76,5 +77,8 @@ class Stateful {
 
 // "web-3" -> 3 for the set "web"; -1 if it is none of its pods' names.
 int64_t ordinal_of(std::string_view set, std::string_view pod);
+
+// The name of the pod that takes the claim along; empty: none does.
+std::string controlling_pod(const api::Object& claim);
 
 }  // namespace coracle::controllers

@@ -213,13 +213,22 @@ Result<api::Plan> plan_statefulset(const Now& now, const api::Key& key) {
   return Stateful(now, parse(object)).plan();
 }
 
+void wake_set_of(std::string_view ns, std::string_view pod, Keys& keys) {
+  const std::string_view set = pod.substr(0, pod.rfind('-'));
+  if (ordinal_of(set, pod) >= 0)
+    keys.insert({&api::kStatefulSet, std::string(ns), std::string(set)});
+}
+
 // It may have been in the way of a pod of this name: one that a person made, or whose labels were
 // taken off.
 void wake_namesake(const News& change, const api::State&, Keys& keys) {
-  const std::string_view pod = change.after->name();
-  const std::string_view set = pod.substr(0, pod.rfind('-'));
-  if (change.type == api::ChangeType::kDeleted && ordinal_of(set, pod) >= 0)
-    keys.insert({&api::kStatefulSet, std::string(change.after->ns()), std::string(set)});
+  if (change.type == api::ChangeType::kDeleted)
+    wake_set_of(change.after->ns(), change.after->name(), keys);
+}
+
+// So may the claim of an earlier one.
+void wake_after_claim(const News& change, const api::State&, Keys& keys) {
+  if (change.before) wake_set_of(change.before->ns(), controlling_pod(*change.before), keys);
 }
 
 constexpr Watch kWatches[] = {
@@ -227,6 +236,7 @@ constexpr Watch kWatches[] = {
     {&api::kPod, wake_controller<api::kStatefulSet>},
     {&api::kPod, wake_adopters<api::kStatefulSet>},
     {&api::kPod, wake_namesake},
+    {&api::kPersistentVolumeClaim, wake_after_claim},
     {&api::kControllerRevision, wake_controller<api::kStatefulSet>},
     {&api::kControllerRevision, wake_adopters<api::kStatefulSet>},
 };

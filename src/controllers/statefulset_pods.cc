@@ -43,6 +43,12 @@ void mount_claims(json::Node spec, json::Node models, std::string_view pod) {
 
 }  // namespace
 
+std::string controlling_pod(const api::Object& claim) {
+  json::Tree tree;
+  const json::Node boss = controller_of(claim.parse(tree));
+  return std::string(boss["kind"].string() == "Pod" ? boss["name"].string() : std::string_view());
+}
+
 std::string Stateful::pod_name(int64_t ordinal) const {
   return join({set_.ref->name(), "-", std::to_string(ordinal)});
 }
@@ -72,6 +78,7 @@ void Stateful::create(int64_t ordinal) {
   const std::string name = pod_name(ordinal);
   // A pod of somebody else has the name: its going wakes the set.
   if (now_.state.get(api::kPod, set_.ref->ns(), name)) return;
+  if (has_stale_claim(name)) return;
   create_claims(name);
   json::Tree tree;
   const std::string what = join({"create Pod ", name, " in StatefulSet ", set_.ref->name()});
@@ -107,6 +114,17 @@ bool Stateful::fix_identity(const Parsed& pod) {
 
 bool Stateful::deletes(std::string_view when) const {
   return spec()["persistentVolumeClaimRetentionPolicy"][when].string() == "Delete";
+}
+
+// One that is about to follow an earlier pod of this name: what the new one wrote there would be
+// lost with it (upstream PodClaimIsStale).
+bool Stateful::has_stale_claim(std::string_view pod_name) const {
+  for (const json::Node model : spec()["volumeClaimTemplates"]) {
+    const api::ObjectRef claim =
+        now_.state.get(api::kPersistentVolumeClaim, set_.ref->ns(), claim_name(model, pod_name));
+    if (claim && controlling_pod(*claim) == pod_name) return true;
+  }
+  return false;
 }
 
 // True: some were missing and are made now.
