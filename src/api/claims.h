@@ -17,6 +17,8 @@ inline constexpr std::string_view kSelectedNode = "volume.kubernetes.io/selected
 inline constexpr std::string_view kBindCompleted = "pv.kubernetes.io/bind-completed";
 inline constexpr std::string_view kBoundByController = "pv.kubernetes.io/bound-by-controller";
 inline constexpr std::string_view kProvisionedBy = "pv.kubernetes.io/provisioned-by";
+// Of a volume, "true": its node sees to it that it holds no more than its capacity.
+inline constexpr std::string_view kQuota = "coracle.io/quota";
 // Of a Node: the directory below which its local-path volumes lie.
 inline constexpr std::string_view kStorageDirectory = "coracle.io/storage-directory";
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Makes volumes that are directories of one node, for claims of classes with the provisioner
 // coracle.io/local-path. The node that has the directory makes it when a pod first needs it, and
-// removes it when the volume is deleted; only then it takes the finalizer away.
+// removes it when the volume is deleted; only then it takes the finalizer away. A class with
+// the parameter quota: "true" has the node keep them to their capacity (node/volume_quota.h).
 #include "api/claims.h"
+#include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/controller.h"
@@ -19,7 +21,11 @@ constexpr std::string_view kHostname = "kubernetes.io/hostname";
 constexpr std::string_view kDirectory = "/var/lib/coracle/storage";
 
 // Why the claim asks for what a directory is not; empty: it can be had.
-std::string_view refusal(json::Node claim) {
+std::string_view refusal(json::Node claim, json::Node made_by) {
+  for (const json::Node each : made_by["parameters"]) {
+    if (each.key() != "quota" || (each.string() != "true" && each.string() != "false"))
+      return R"(the only parameter is quota, "true" or "false")";
+  }
   const json::Node spec = claim["spec"];
   if (spec["volumeMode"].string() == "Block") return "a directory is no block device";
   if (spec["selector"]) return "claim.spec.selector is not supported";
@@ -73,6 +79,8 @@ api::Call create_volume(const Parsed& claim, json::Node made_by, json::Node node
   const json::Node metadata = volume.object("metadata");
   metadata.set("name", std::string_view(name));
   metadata.object("annotations").set(api::kProvisionedBy, api::kLocalPath);
+  if (const json::Node quota = made_by["parameters"]["quota"])
+    metadata["annotations"].set(api::kQuota, quota);
   metadata.array("finalizers").append(kVolumeProtection);
   metadata["finalizers"].append(api::kLocalPath);
   const json::Node spec = volume.object("spec");
@@ -104,7 +112,7 @@ void fail_provisioning(const Parsed& claim, std::string_view why, api::Plan& pla
 }
 
 void provision(const Now& now, const Parsed& claim, json::Node made_by, api::Plan& plan) {
-  const std::string_view why = refusal(claim.node);
+  const std::string_view why = refusal(claim.node, made_by);
   if (!why.empty()) return fail_provisioning(claim, why, plan);
   const std::string name = chosen_node(now, claim.node, made_by);
   if (name.empty()) {
@@ -128,7 +136,33 @@ void provision(const Now& now, const Parsed& claim, json::Node made_by, api::Pla
             {}});
 }
 
+bool is_ours(json::Node volume) {
+  return volume["metadata"]["annotations"][api::kProvisionedBy].string() == api::kLocalPath;
+}
+
+// A directory grows by a word. Whether its class allows that, admission has asked.
+void expand(const Now& now, const Parsed& claim, api::Plan& plan) {
+  const json::Node spec = claim.node["spec"];
+  const std::string_view wanted = spec["resources"]["requests"]["storage"].string("0");
+  const auto raise = [&](json::Node capacity) {
+    if (api::compare_quantities(wanted, capacity["storage"].string(wanted)) <= 0) return false;
+    capacity.set("storage", wanted);
+    return true;
+  };
+  if (!raise(claim.node["status"]["capacity"])) return;
+  const api::ObjectRef object =
+      now.state.get(api::kPersistentVolume, {}, spec["volumeName"].string());
+  if (!object) return;
+  const Parsed volume = parse(object);
+  if (!is_ours(volume.node) || !api::is_reserved_for(volume.node, claim.node)) return;
+  plan.slow_start = true;  // the claim tells of it only once the volume has grown
+  if (raise(volume.node["spec"]["capacity"])) plan.calls.push_back(update_call(volume));
+  plan.add(update_call(claim, api::Subresource::kStatus),
+           {claim.ref, false, "VolumeResizeSuccessful", "Resize volume succeeded", {}});
+}
+
 void plan_claim(const Now& now, const Parsed& claim, api::Plan& plan) {
+  if (api::is_bound(claim.node)) return expand(now, claim, plan);
   if (claim.ref->deleting() || !claim.node["spec"]["volumeName"].string().empty() ||
       claim.node["metadata"]["annotations"][kStorageProvisioner].string() != api::kLocalPath ||
       now.state.get(api::kPersistentVolume, {}, join({"pvc-", claim.ref->uid()})))
@@ -150,8 +184,7 @@ bool is_host_there(const Now& now, json::Node volume) {
 }
 
 void plan_volume(const Now& now, const Parsed& volume, api::Plan& plan) {
-  if (volume.node["metadata"]["annotations"][api::kProvisionedBy].string() != api::kLocalPath)
-    return;
+  if (!is_ours(volume.node)) return;
   const std::string_view phase = volume.node["status"]["phase"].string();
   const bool remove = volume.node["spec"]["persistentVolumeReclaimPolicy"].string() == "Delete";
   if (!volume.ref->deleting()) {
@@ -175,7 +208,8 @@ Result<api::Plan> plan_local_path(const Now& now, const api::Key& key) {
   return plan;
 }
 
-void wake_for_node(const News& change, const api::State& state, Keys& keys) {
+// A node or a class that comes may be what a claim lacked; with a node, its directories go.
+void wake_ours(const News& change, const api::State& state, Keys& keys) {
   if (change.type == api::ChangeType::kModified) return;
   const bool gone = change.type == api::ChangeType::kDeleted;
   const api::Kind& kind = gone ? api::kPersistentVolume : api::kPersistentVolumeClaim;
@@ -187,7 +221,8 @@ void wake_for_node(const News& change, const api::State& state, Keys& keys) {
 
 constexpr Watch kWatches[] = {{&api::kPersistentVolumeClaim, wake_itself},
                               {&api::kPersistentVolume, wake_itself},
-                              {&api::kNode, wake_for_node}};
+                              {&api::kNode, wake_ours},
+                              {&api::kStorageClass, wake_ours}};
 
 }  // namespace
 

@@ -18,17 +18,13 @@ bool is_owned_by(json::Node claim, std::string_view uid) {
 }
 
 // The name of the volume that the claim is bound to.
-Result<std::string> bound_name(const VolumeContext& context,
-                               json::Node volume,
-                               const api::ObjectRef& object) {
-  const json::Node pod = context.pod["metadata"];
+Result<std::string> bound_name(json::Node pod, json::Node volume, const api::ObjectRef& object) {
   json::Tree tree;
   const json::Node claim = object->parse(tree);
-  if (volume["ephemeral"] && !is_owned_by(claim, pod["uid"].string()))
+  if (volume["ephemeral"] && !is_owned_by(claim, pod["metadata"]["uid"].string()))
     return fail(Code::kConflict,
                 join({"PVC ", object->ns(), "/", object->name(), " was not created for pod ",
-                      object->ns(), "/", pod["name"].string(), " (pod is not owner)"}));
-  if (object->deleting()) return fail(Code::kConflict, "PVC is being deleted");
+                      object->ns(), "/", pod["metadata"]["name"].string(), " (pod is not owner)"}));
   if (claim["status"]["phase"].string() != "Bound")
     return fail(Code::kConflict, "PVC is not bound");
   std::string name(claim["spec"]["volumeName"].string());
@@ -36,12 +32,21 @@ Result<std::string> bound_name(const VolumeContext& context,
   return name;
 }
 
-Result<json::Node> find_volume_of(const VolumeContext& context,
-                                  json::Node volume,
-                                  const api::ObjectRef& claim,
-                                  json::Tree& tree) {
-  const std::string name = TRY(bound_name(context, volume, claim));
-  const api::ObjectRef object = context.state.get(api::kPersistentVolume, {}, name);
+// A claim that is being deleted stays for the pods that have it, and takes no others.
+enum class User : uint8_t { kNew, kPresent };
+
+Result<json::Node> find_volume_of(
+    const api::State& state, json::Node pod, json::Node volume, User user, json::Tree& tree) {
+  const std::string wanted = api::claim_of(volume, pod["metadata"]["name"].string());
+  const api::ObjectRef claim =
+      state.get(api::kPersistentVolumeClaim, pod["metadata"]["namespace"].string(), wanted);
+  if (!claim)
+    return fail(Code::kNotFound,
+                join({"failed to fetch PVC from API server: persistentvolumeclaims \"", wanted,
+                      "\" not found"}));
+  if (user == User::kNew && claim->deleting()) return fail(Code::kConflict, "PVC is being deleted");
+  const std::string name = TRY(bound_name(pod, volume, claim));
+  const api::ObjectRef object = state.get(api::kPersistentVolume, {}, name);
   if (!object)
     return fail(Code::kNotFound,
                 join({"failed to fetch PV ", name, " from API server: persistentvolumes \"", name,
@@ -92,22 +97,11 @@ bool is_claim(json::Node volume) {
   return volume["persistentVolumeClaim"] || volume["ephemeral"];
 }
 
-Result<json::Node> claimed_volume(const VolumeContext& context,
+Result<json::Node> claimed_volume(const api::State& state,
+                                  json::Node pod,
                                   json::Node volume,
                                   json::Tree& tree) {
-  const json::Node pod = context.pod["metadata"];
-  const std::string name = api::claim_of(volume, pod["name"].string());
-  const std::string_view ns = pod["namespace"].string();
-  const api::ObjectRef claim = context.state.get(api::kPersistentVolumeClaim, ns, name);
-  const auto explained = [&](const Error& error) {
-    return fail(error.code, join({"error processing PVC ", ns, "/", name, ": ", error.message}));
-  };
-  if (!claim)
-    return explained(fail(Code::kNotFound, join({"failed to fetch PVC from API server: "
-                                                 "persistentvolumeclaims \"",
-                                                 name, "\" not found"})));
-  Result<json::Node> found = find_volume_of(context, volume, claim, tree);
-  return found ? found : Result<json::Node>(explained(found.error()));
+  return find_volume_of(state, pod, volume, User::kPresent, tree);
 }
 
 std::string claimed_path(json::Node persistent_volume) {
@@ -117,13 +111,16 @@ std::string claimed_path(json::Node persistent_volume) {
 
 Result<> prepare_claim(const VolumeContext& context, json::Node volume) {
   json::Tree tree;
-  const Result<json::Node> found = claimed_volume(context, volume, tree);
+  const Result<json::Node> found =
+      find_volume_of(context.state, context.pod, volume, User::kNew, tree);
+  const json::Node pod = context.pod["metadata"];
   const std::string_view own = volume["name"].string();
   if (!found)
     return fail(found.error().code,
                 join({"Unable to attach or mount volumes: unmounted volumes=[", own,
                       "], unattached volumes=[], failed to process volumes=[", own,
-                      "]: ", found.error().message}));
+                      "]: error processing PVC ", pod["namespace"].string(), "/",
+                      api::claim_of(volume, pod["name"].string()), ": ", found.error().message}));
   const std::string_view name = (*found)["metadata"]["name"].string();
   if (!reaches_here(context, *found))
     return fail(Code::kConflict, join({"MountVolume.NodeAffinity check failed for volume \"", name,
@@ -140,7 +137,7 @@ std::vector<GroupVolume> group_volumes(const VolumeContext& context) {
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
     if (!is_claim(volume) || volume["persistentVolumeClaim"]["readOnly"].boolean()) continue;
     json::Tree tree;
-    const Result<json::Node> found = claimed_volume(context, volume, tree);
+    const Result<json::Node> found = claimed_volume(context.state, context.pod, volume, tree);
     if (found && (*found)["spec"]["local"])
       volumes.push_back({std::string(volume["name"].string()), claimed_path(*found)});
   }

@@ -14,11 +14,12 @@ namespace coracle::node {
 
 bool is_claim(json::Node volume);
 
-// The PersistentVolume's spec, in `tree`; the error names what is missing.
-Result<json::Node> claimed_volume(const VolumeContext& context,
+// The PersistentVolume, in `tree`; the error names what is missing.
+Result<json::Node> claimed_volume(const api::State& state,
+                                  json::Node pod,
                                   json::Node volume,
                                   json::Tree& tree);
-// Of such a spec: the directory (or file) on this node.
+// Of such a one: the directory (or file) on this node.
 std::string claimed_path(json::Node persistent_volume);
 
 // Makes what a provisioner left to the node, and checks the rest.

@@ -7,6 +7,7 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/volume_quota.h"
 
 namespace coracle::node {
 
@@ -99,10 +100,11 @@ Supplies Evictor::supplies() const {
 void Evictor::look() {
   short_of_ = shortages(around_.options.eviction, supplies());
   pressure_.see(short_of_, around_.ports.clock.now());
-  const bool limited = std::ranges::any_of(pods_, [](const auto& entry) {
+  const bool limited = std::ranges::any_of(pods_, [&](const auto& entry) {
+    if (!may_be_evicted(*entry.second)) return false;
     json::Tree tree;
-    const PodActor& pod = *entry.second;
-    return may_be_evicted(pod) && has_storage_limits(pod.object()->parse(tree));
+    const json::Node pod = entry.second->object()->parse(tree);
+    return has_storage_limits(pod) || !quota_parts(around_.client.state(), pod).empty();
   });
   if (short_of_.empty()) {
     told_ = {};
@@ -127,7 +129,10 @@ void Evictor::walk() {
   for (const auto& [uid, pod] : pods_) {
     if (!may_be_evicted(*pod)) continue;
     json::Tree tree;
-    add_parts(around_, pod->record(), pod->object()->parse(tree), parts);
+    const json::Node root = pod->object()->parse(tree);
+    add_parts(around_, pod->record(), root, parts);
+    for (FootprintPart& part : quota_parts(around_.client.state(), root))
+      parts.push_back(std::move(part));
   }
   walk_began_ = now;
   FootprintListener& listener = *this;
@@ -142,7 +147,9 @@ void Evictor::on_footprints(const Footprints& footprints) {
     const auto found = pods_.find(uid);
     if (found == pods_.end() || !may_be_evicted(*found->second)) continue;
     json::Tree tree;
-    const std::string why = storage_excess(found->second->object()->parse(tree), footprint);
+    const json::Node pod = found->second->object()->parse(tree);
+    const std::string why =
+        storage_excess(pod, footprint) + quota_excess(around_.client.state(), pod, footprint);
     if (!why.empty()) found->second->evict(why);
   }
   if (!short_of_.empty() && is_storage(short_of_.front().signal))

@@ -50,13 +50,13 @@ void add_parts(const Surroundings& around,
   for (const ContainerState& state : record.containers) {
     if (state.alive())
       parts.push_back(
-          {record.uid, state.name, bundle_path(around, record.uid, state.id()) + "/upper", false});
-    parts.push_back({record.uid, state.name, join({own, "/logs/", state.name}), false});
+          {record.uid, state.name, bundle_path(around, record.uid, state.id()) + "/upper"});
+    parts.push_back({record.uid, state.name, join({own, "/logs/", state.name})});
   }
   for (const json::Node volume : pod["spec"]["volumes"]) {
     const std::string name(volume["name"].string());
     if (is_on_disk(volume))
-      parts.push_back({record.uid, name, join({own, "/volumes/", name}), true});
+      parts.push_back({record.uid, name, join({own, "/volumes/", name}), &Footprint::volumes});
   }
 }
 
@@ -67,8 +67,8 @@ void FootprintJob::run() {
     if (!tree) continue;
     Count sum;
     count(**tree, ".", 0, sum);
-    (part.is_volume ? footprint.volumes : footprint.containers)[part.name] += sum.bytes;
-    footprint.files += sum.files;
+    (footprint.*part.among)[part.name] += sum.bytes;
+    if (part.among != &Footprint::claims) footprint.files += sum.files;
   }
 }
 

@@ -19,8 +19,10 @@
 namespace coracle::node {
 
 struct Footprint {
-  std::map<std::string, uint64_t> containers;  // bytes by name
-  std::map<std::string, uint64_t> volumes;     // of emptyDirs by name
+  using Sizes = std::map<std::string, uint64_t>;  // bytes by name
+  Sizes containers;
+  Sizes volumes;  // emptyDirs
+  Sizes claims;   // with a quota; they outlive the pod, so `files` and total() leave them out
   uint64_t files = 0;
   uint64_t total() const {
     uint64_t sum = 0;
@@ -46,7 +48,7 @@ struct FootprintPart {
   std::string uid;
   std::string name;
   std::string path;
-  bool is_volume = false;
+  Footprint::Sizes Footprint::*among = &Footprint::containers;
 };
 void add_parts(const Surroundings& around,
                const PodRecord& record,

@@ -124,18 +124,6 @@ bool PodActor::create_sandbox(json::Node pod) {
   return ask_for_sandbox(pod, memory_volumes(volumes));
 }
 
-// False: not now; the record says when to try again.
-bool PodActor::prepare(const VolumeContext& volumes) {
-  const Result<> prepared = prepare_volumes(volumes);
-  if (!prepared) {
-    fail_sandbox("FailedMount", prepared.error().message);
-    return false;
-  }
-  if (owner_.ensure(volumes)) return true;
-  record_.retry_at = around_.ports.clock.now() + seconds(30);  // or when the walk is over
-  return false;
-}
-
 bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> mounts) {
   port::SandboxOptions options;
   options.directory = around_.pod_directory(record_.uid) + "/sandbox";

@@ -186,15 +186,6 @@ void PodActor::on_tokens(bool ok, std::string_view why) {
   schedule();
 }
 
-void PodActor::on_owned(const std::string& volume, const Result<>& outcome) {
-  schedule();
-  if (record_.phase != Phase::kNew) return;
-  record_.retry_at = around_.ports.clock.now();
-  if (outcome) return;
-  fail_sandbox("FailedMount", join({"MountVolume.SetUp failed for volume \"", volume,
-                                    "\" : applyFSGroup failed: ", outcome.error().message}));
-}
-
 void PodActor::evict(const std::string& message) {
   record_.failed = true;
   record_.reason = "Evicted";

@@ -14,6 +14,7 @@
 #include "api/client.h"
 #include "api/pod_streams.h"
 #include "node/decide.h"
+#include "node/footprint.h"
 #include "node/hook.h"
 #include "node/probe.h"
 #include "node/record.h"
@@ -34,6 +35,7 @@ class PodActor final : port::SandboxEvents,
                        TokenListener,
                        HookListener,
                        OwnerListener,
+                       FootprintListener,
                        CommandRunner {
  public:
   PodActor(Surroundings& around, PodRecord record);
@@ -83,6 +85,7 @@ class PodActor final : port::SandboxEvents,
   void on_tokens(bool ok, std::string_view why) override;
   void on_hook(size_t container, HookType type, bool ok, std::string_view why) override;
   void on_owned(const std::string& volume, const Result<>& outcome) override;
+  void on_footprints(const Footprints& footprints) override;
   Result<std::unique_ptr<port::Command>> run_in(size_t container,
                                                 const std::vector<std::string>& words,
                                                 port::CommandEvents& events) override;
@@ -99,7 +102,6 @@ class PodActor final : port::SandboxEvents,
 
   // --- Actions (pod_actions.cc)
   bool create_sandbox(json::Node pod);
-  bool prepare(const VolumeContext& volumes);
   bool ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> mounts);
   void fail_sandbox(std::string_view reason, const std::string& message);
   bool try_sandbox(json::Node pod);
@@ -116,6 +118,10 @@ class PodActor final : port::SandboxEvents,
   void delete_object();
   void move(Phase to);
   void clean_up();
+
+  // --- Volumes, before there is a sandbox (pod_volumes.cc)
+  bool prepare(const VolumeContext& volumes);
+  bool ensure_room(json::Node pod);
 
   // --- Containers (pod_containers.cc)
   void container_ready(size_t index, json::Node pod);
@@ -160,6 +166,8 @@ class PodActor final : port::SandboxEvents,
   std::vector<std::unique_ptr<Hook>> dead_hooks_;  // as dead_probes_
   Tokens tokens_;
   VolumeOwner owner_;
+  BoundJobs counts_;           // of its volumes with a quota
+  bool has_room_ = false;      // in them, at the last one
   std::string saved_;          // the record's text on disk
   bool ending_ = false;        // the sandbox was told to end
   bool sandbox_over_ = false;  // on_lost came; the handle is freed at the end of the turn

@@ -41,11 +41,11 @@ std::string replaced(std::string text, const std::string& from, const std::strin
 
 class ClaimsTest : public AgentTest {
  protected:
-  void begin() {
+  void begin(const std::string& pod = kClaiming) {
     start();
     load_busybox();
     run(seconds(1));
-    cluster_.put(api::kPod, kClaiming);
+    cluster_.put(api::kPod, pod);
     settle();
   }
   std::string config() {
@@ -85,6 +85,89 @@ TEST_F(ClaimsTest, APodWaitsUntilItsClaimIsBoundAndThenHasItsDirectory) {
   EXPECT_EQ(made->gid, 3000u) << "fsGroup owns it";
   EXPECT_EQ(made->mode & 02770, 02770u);
   EXPECT_NE(config().find("\"source\":\"/data/storage/pv-1\""), std::string::npos) << config();
+}
+
+TEST_F(ClaimsTest, AClaimThatIsBeingDeletedStaysForThePodThatHasIt) {
+  cluster_.put(api::kPersistentVolumeClaim, kClaim);
+  cluster_.put(api::kPersistentVolume, kVolume);
+  begin();
+  ASSERT_TRUE(phase_becomes("Running"));
+  cluster_.remove(api::kPersistentVolumeClaim, "default", "data", 1);
+  sandboxes_.exit("web-0", 1);
+  run(seconds(1));
+  EXPECT_EQ(sandboxes_.only().starts.size(), 2u);
+  cluster_.put(api::kPod, replaced(kClaiming, "name: web", "name: late"));
+  settle();
+  EXPECT_TRUE(has_event(std::string(kUnmounted) + "PVC is being deleted"));
+}
+
+class QuotaTest : public ClaimsTest {
+ protected:
+  void bind(const std::string& capacity, const std::string& quota = "true") {
+    const std::string sized =
+        replaced(kVolume, "spec:", "spec:\n  capacity: {storage: " + capacity + "}");
+    cluster_.put(api::kPersistentVolumeClaim, kClaim);
+    cluster_.put(
+        api::kPersistentVolume,
+        replaced(sized, "annotations: {", "annotations: {coracle.io/quota: '" + quota + "', "));
+  }
+  void fill(size_t bytes) {
+    ASSERT_TRUE(machine_.disk().make_directories("/data/storage/pv-1", 0777));
+    ASSERT_TRUE(
+        machine_.disk().write_file("/data/storage/pv-1/log", std::string(bytes, 'x'), 0600));
+  }
+  const std::string excess_ =
+      "Usage of PersistentVolumeClaim \"data\" (1025 bytes) exceeds its capacity \"1Ki\". ";
+};
+
+TEST_F(QuotaTest, WhoWritesAByteTooMuchIsEvictedAndTheDataStay) {
+  bind("1Ki");
+  begin();
+  fill(1024);
+  run(seconds(25));
+  EXPECT_EQ(status()["phase"].string(), "Running");
+  fill(1025);
+  run(seconds(25));
+  EXPECT_EQ(status()["reason"].string(), "Evicted");
+  EXPECT_EQ(status()["message"].string(), excess_);
+  EXPECT_TRUE(machine_.disk().stat("/data/storage/pv-1/log"));
+}
+
+TEST_F(QuotaTest, AWriterWaitsUntilTheVolumeHasGrown) {
+  bind("1Ki");
+  fill(1025);
+  begin();
+  run(seconds(70));
+  EXPECT_TRUE(sandboxes_.shims.empty());
+  EXPECT_TRUE(has_event("FailedMount: " + excess_ + "Expand the claim, or mount it read-only."));
+  bind("2Ki");
+  EXPECT_TRUE(phase_becomes("Running"));
+}
+
+TEST_F(QuotaTest, AWriterStartsWhenSomebodyHasMadeRoom) {
+  bind("1Ki");
+  fill(1025);
+  begin();
+  run(seconds(5));
+  EXPECT_EQ(status()["phase"].string(), "Pending");
+  fill(10);
+  EXPECT_TRUE(phase_becomes("Running"));
+}
+
+TEST_F(QuotaTest, AReaderIsLeftAlone) {
+  bind("1Ki");
+  fill(1025);
+  begin(replaced(kClaiming, "mountPath: /d", "mountPath: /d, readOnly: true"));
+  run(seconds(25));
+  EXPECT_EQ(status()["phase"].string(), "Running");
+}
+
+TEST_F(QuotaTest, OtherVolumesHoldWhatTheDiskDoes) {
+  bind("1Ki", "false");
+  fill(1025);
+  begin();
+  run(seconds(25));
+  EXPECT_EQ(status()["phase"].string(), "Running");
 }
 
 TEST_F(ClaimsTest, AClaimBoundToAVolumeOfAnotherNodeOrClaimIsRefused) {
