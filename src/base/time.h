@@ -27,7 +27,12 @@ constexpr Duration nanoseconds(int64_t n) {
 constexpr Duration milliseconds(int64_t n) {
   return {n * 1'000'000};
 }
+// People write 9999999999 for "never". At most 190 years either way, which can still be added to
+// today's date.
 constexpr Duration seconds(int64_t n) {
+  constexpr int64_t kMost = 6'000'000'000;
+  if (n > kMost) n = kMost;
+  if (n < -kMost) n = -kMost;
   return {n * 1'000'000'000};
 }
 constexpr Duration minutes(int64_t n) {

@@ -9,6 +9,12 @@
 namespace coracle {
 namespace {
 
+TEST(Time, MoreSecondsThanFitAreStillALongTime) {
+  const Wall today = *parse_rfc3339("2026-11-20T00:00:00Z");
+  EXPECT_GT(rfc3339(today + seconds(9'999'999'999)), "2200");
+  EXPECT_LT(today + seconds(INT64_MIN), Wall{});
+}
+
 TEST(Time, FormatsAndParsesAcrossLeapYearsAndTheEpoch) {
   for (const char* text : {"1970-01-01T00:00:00Z", "2000-02-29T23:59:59Z", "2026-11-20T21:01:37Z",
                            "1969-12-31T23:59:59Z", "2038-01-19T03:14:08Z"}) {
