@@ -3,13 +3,15 @@
 
 #include <algorithm>
 
+#include "api/quantity.h"
+
 namespace coracle::api {
 
 namespace {
 
 struct Amount {
   int64_t value = 0;
-  void add(Amount other) { value += other.value; }
+  void add(Amount other) { value = capped_sum(value, other.value); }
   void raise_to(Amount other) { value = std::max(value, other.value); }
 };
 

@@ -257,6 +257,12 @@ std::optional<int64_t> quantity_millis(std::string_view text) {
   return amount->negative ? -value : value;
 }
 
+int64_t capped_sum(int64_t a, int64_t b) {
+  int64_t sum = 0;
+  if (!__builtin_add_overflow(a, b, &sum)) return sum;
+  return a < 0 ? -INT64_MAX : INT64_MAX;
+}
+
 std::string bytes_quantity(int64_t bytes) {
   Amount amount;
   amount.negative = bytes < 0;

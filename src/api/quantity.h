@@ -23,5 +23,7 @@ std::optional<int64_t> quantity_millis(std::string_view text);   // rounded up t
 std::string bytes_quantity(int64_t bytes);                       // "16Gi", "1Mi", "1Ki", "123"
 std::string millis_quantity(int64_t millis);                     // "250m", "2"
 int compare_quantities(std::string_view a, std::string_view b);  // both well-formed
+// Of two amounts, capped as each of them is: a sum that came round would pass any limit.
+int64_t capped_sum(int64_t a, int64_t b);
 
 }  // namespace coracle::api

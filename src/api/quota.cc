@@ -16,6 +16,11 @@ namespace {
 constexpr int64_t kOne = 1000;
 constexpr std::string_view kHugePages = "hugepages-";
 
+void charge(QuotaUsage& usage, std::string_view name, int64_t amount) {
+  int64_t& sum = usage[std::string(name)];
+  sum = capped_sum(sum, amount);
+}
+
 // Of every resource that the spec names.
 QuotaUsage amounts_of(json::Node spec, std::string_view which) {
   QuotaUsage total;
@@ -35,38 +40,39 @@ QuotaUsage amounts_of(json::Node spec, std::string_view which) {
 
 void add_pod(json::Node pod, QuotaUsage& usage) {
   if (has_ended(pod)) return;
-  usage["pods"] += kOne;
+  charge(usage, "pods", kOne);
   json::Tree tree;
   const json::Node spec = as_allocated(pod, Deferred::kCounts, tree)["spec"];
   for (const auto& [name, amount] : amounts_of(spec, "requests")) {
-    usage[join({"requests.", name})] += amount;
+    charge(usage, join({"requests.", name}), amount);
     if (name == "cpu" || name == "memory" || name == "ephemeral-storage" ||
         name.starts_with(kHugePages))
-      usage[name] += amount;
+      charge(usage, name, amount);
   }
   for (const auto& [name, amount] : amounts_of(spec, "limits"))
-    usage[join({"limits.", name})] += amount;
+    charge(usage, join({"limits.", name}), amount);
 }
 
 void add_service(json::Node service, QuotaUsage& usage) {
   const std::string_view type = service["spec"]["type"].string();
-  usage["services"] += kOne;
-  if (type == "LoadBalancer") usage["services.loadbalancers"] += kOne;
+  charge(usage, "services", kOne);
+  if (type == "LoadBalancer") charge(usage, "services.loadbalancers", kOne);
   const bool allocates = service["spec"]["allocateLoadBalancerNodePorts"].boolean(true);
   if (type == "NodePort" || (type == "LoadBalancer" && allocates))
-    usage["services.nodeports"] += kOne * static_cast<int64_t>(service["spec"]["ports"].size());
+    charge(usage, "services.nodeports",
+           kOne * static_cast<int64_t>(service["spec"]["ports"].size()));
 }
 
 void add_claim(json::Node claim, QuotaUsage& usage) {
   const int64_t storage =
       quantity_millis(claim["spec"]["resources"]["requests"]["storage"].string()).value_or(0);
-  usage["persistentvolumeclaims"] += kOne;
-  usage["requests.storage"] += storage;
+  charge(usage, "persistentvolumeclaims", kOne);
+  charge(usage, "requests.storage", storage);
   const std::string_view storage_class = claim["spec"]["storageClassName"].string();
   if (storage_class.empty()) return;
   const std::string prefix = join({storage_class, ".storageclass.storage.k8s.io/"});
-  usage[prefix + "persistentvolumeclaims"] += kOne;
-  usage[prefix + "requests.storage"] += storage;
+  charge(usage, prefix + "persistentvolumeclaims", kOne);
+  charge(usage, prefix + "requests.storage", storage);
 }
 
 bool asks_for_nothing(json::Node spec) {
@@ -132,13 +138,13 @@ bool covers(json::Node spec,
 
 void add_quota_usage(const Kind& kind, json::Node object, QuotaUsage& usage) {
   const std::string_view plural = kind.plural;
-  usage[join({"count/", group_resource(kind)})] += kOne;
+  charge(usage, join({"count/", group_resource(kind)}), kOne);
   if (&kind == &kPod) return add_pod(object, usage);
   if (&kind == &kService) return add_service(object, usage);
   if (&kind == &kPersistentVolumeClaim) return add_claim(object, usage);
   if (kind.group.empty() && (plural == "secrets" || plural == "configmaps" ||
                              plural == "replicationcontrollers" || plural == "resourcequotas"))
-    usage[std::string(plural)] += kOne;
+    charge(usage, plural, kOne);
 }
 
 bool quota_counts(json::Node hard, const Kind& kind) {

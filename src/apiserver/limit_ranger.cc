@@ -101,7 +101,7 @@ json::Node total(json::Node spec, std::string_view kind, json::Node names, json:
       const json::Node amount = container["resources"][kind][name.key()];
       if (!amount) continue;
       any = true;
-      sum += api::quantity_millis(text_of(amount)).value_or(0);
+      sum = api::capped_sum(sum, api::quantity_millis(text_of(amount)).value_or(0));
     }
     if (any) sums.set(name.key(), api::quota_quantity(name.key(), sum));
   }

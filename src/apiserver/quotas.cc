@@ -82,7 +82,7 @@ std::string excess(json::Node hard, const QuotaUsage& more, const QuotaUsage& us
     const auto now = used.find(what);
     const int64_t has = now == used.end() ? 0 : now->second;
     const std::string limit = text_of(hard[what]);
-    if (has + amount <= api::quantity_millis(limit).value_or(INT64_MAX)) continue;
+    if (api::capped_sum(has, amount) <= api::quantity_millis(limit).value_or(INT64_MAX)) continue;
     asked[what] = amount;
     taken[what] = has;
     limited += join({limited.empty() ? "" : ",", what, "=", limit});
@@ -196,7 +196,7 @@ QuotaUsage Quotas::used(std::string_view ns, std::string_view name, const Count&
     const auto share = held.shares.find(name);
     if (held.ns != ns || share == held.shares.end()) continue;
     for (const auto& [what, amount] : share->second)
-      all[what] += amount;
+      all[what] = api::capped_sum(all[what], amount);
   }
   return all;
 }

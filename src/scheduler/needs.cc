@@ -18,6 +18,9 @@ namespace {
 // DefaultMemoryRequest).
 constexpr int64_t kDefaultCpu = 100;
 constexpr int64_t kDefaultMemory = 200 * 1024 * 1024;
+// 256 TiB: more than a node has. What the board adds it must be able to take away again, so each
+// amount is capped, not their sum.
+constexpr int64_t kAmountMax = int64_t{1} << 48;
 
 int64_t* find_extended(Amounts& amounts, std::string_view name) {
   for (auto& [key, value] : amounts.extended) {
@@ -130,14 +133,16 @@ Amounts read_amounts(json::Node resource_list) {
   Amounts amounts;
   for (const json::Node entry : resource_list) {
     const std::string_view name = entry.key();
+    const auto unit = name == "cpu" ? api::quantity_millis : api::quantity_value;
+    const int64_t amount = std::min(unit(entry.string()).value_or(0), kAmountMax);
     if (name == "cpu")
-      amounts.cpu = api::quantity_millis(entry.string()).value_or(0);
+      amounts.cpu = amount;
     else if (name == "memory")
-      amounts.memory = api::quantity_value(entry.string()).value_or(0);
+      amounts.memory = amount;
     else if (name == "ephemeral-storage")
-      amounts.storage = api::quantity_value(entry.string()).value_or(0);
+      amounts.storage = amount;
     else if (name != "pods")
-      extended(amounts, std::string(name)) = api::quantity_value(entry.string()).value_or(0);
+      extended(amounts, std::string(name)) = amount;
   }
   return amounts;
 }

@@ -140,7 +140,8 @@ void warn_of_fractions(json::Node resources, const std::string& path, std::strin
   for (const std::string_view list : {"limits", "requests"}) {
     for (const std::string_view name : {"memory", "ephemeral-storage"}) {
       const std::string_view amount = resources[list][name].string();
-      if (quantity_millis(amount).value_or(0) % 1000 == 0) continue;
+      const int64_t millis = quantity_millis(amount).value_or(0);
+      if (millis % 1000 == 0 || millis == INT64_MAX) continue;
       add(out, {path, ".resources.", list, "[", name, "]: fractional byte value \"", amount,
                 "\" is invalid, must be an integer"});
     }
