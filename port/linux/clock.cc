@@ -63,7 +63,7 @@ void LoopTimer::arm(Mono at) {
 }  // namespace
 
 LoopClock::LoopClock(Loop& loop) : loop_(loop) {
-  raise_floor(Wall{} + seconds(build_day_seconds(__DATE__)));
+  raise_floor(unix_time(build_day_seconds(__DATE__)));
 }
 
 Wall LoopClock::wall() const {

@@ -168,7 +168,7 @@ std::optional<CronSchedule> CronSchedule::parse(std::string_view text) {
 
 std::optional<Wall> CronSchedule::next(Wall at) const {
   const int64_t now = at.seconds();
-  if (every_seconds > 0) return Wall{} + seconds(now + every_seconds);
+  if (every_seconds > 0) return unix_time(now + every_seconds);
   constexpr int64_t kDaySeconds = 24 * 60 * 60;
   constexpr int64_t kDaysMax = 5 * 366;
   int64_t date = now / kDaySeconds;
@@ -176,7 +176,7 @@ std::optional<Wall> CronSchedule::next(Wall at) const {
   for (int64_t left = kDaysMax; left > 0; --left, ++date, minute = 0) {
     if (!day_fits(*this, std::chrono::sys_days(std::chrono::days(date)))) continue;
     const int64_t found = minute_of_day(*this, minute);
-    if (found >= 0) return Wall{} + seconds(date * kDaySeconds + found * 60);
+    if (found >= 0) return unix_time(date * kDaySeconds + found * 60);
   }
   return std::nullopt;
 }

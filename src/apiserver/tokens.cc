@@ -130,8 +130,7 @@ Result<Token> Tokens::mint(const TokenTerms& terms) {
   out.member("sub",
              std::string_view(join({"system:serviceaccount:", terms.ns, ":", terms.account})));
   out.end_object();
-  return Token{TRY(pki::sign_token(claims, key_pem_, random_)),
-               Wall{} + seconds(now + terms.seconds)};
+  return Token{TRY(pki::sign_token(claims, key_pem_, random_)), unix_time(now + terms.seconds)};
 }
 
 Result<std::string> Tokens::claims_of(std::string_view token) {

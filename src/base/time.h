@@ -27,10 +27,10 @@ constexpr Duration nanoseconds(int64_t n) {
 constexpr Duration milliseconds(int64_t n) {
   return {n * 1'000'000};
 }
-// People write 9999999999 for "never". At most 190 years either way, which can still be added to
-// today's date.
+// People write 9999999999 for "never". At most a century either way: two of them can be added
+// to today's date.
 constexpr Duration seconds(int64_t n) {
-  constexpr int64_t kMost = 6'000'000'000;
+  constexpr int64_t kMost = 3'155'760'000;
   if (n > kMost) n = kMost;
   if (n < -kMost) n = -kMost;
   return {n * 1'000'000'000};
@@ -53,6 +53,9 @@ struct Wall {  // since 1970-01-01T00:00:00Z
   friend constexpr Duration operator-(Wall a, Wall b) { return {a.ns - b.ns}; }
   constexpr int64_t seconds() const { return ns / 1'000'000'000; }
 };
+constexpr Wall unix_time(int64_t seconds) {
+  return {seconds * 1'000'000'000};
+}
 
 std::string rfc3339(Wall at);        // 2006-01-02T15:04:05Z: metav1.Time
 std::string rfc3339_micro(Wall at);  // 2006-01-02T15:04:05.000000Z: metav1.MicroTime

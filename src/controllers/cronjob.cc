@@ -191,7 +191,7 @@ Wall Cron::earliest(const api::CronSchedule& schedule) const {
   if (from > now_.wall + kClockSlack) {
     const int64_t period = std::max<int64_t>(schedule.every_seconds, 1);
     const int64_t ahead = (from - now_.wall + kLookAgain).seconds();
-    from = from + seconds(-(ahead / period + 1) * period);
+    from = unix_time(from.seconds() - (ahead / period + 1) * period);
   }
   if (const auto last = parse_rfc3339(status_["lastScheduleTime"].string())) from = *last;
   if (const json::Node deadline = spec()["startingDeadlineSeconds"])
@@ -214,7 +214,7 @@ Due find_due(const api::CronSchedule& schedule, Wall from, Wall now) {
   if (from >= now || !is_due(from)) return due;
   if (schedule.every_seconds > 0) {
     const int64_t times = (now - from).seconds() / schedule.every_seconds;
-    due.last = from + seconds(times * schedule.every_seconds);
+    due.last = from + seconds(schedule.every_seconds) * times;
     due.many = times > kTooMany;
     return due;
   }

@@ -21,7 +21,7 @@ class Other final : public http::Site, public streams::Agents {
     options.dns_names = {"hook.default.svc"};
     options.addresses = {*parse_ip4(bench.machine.address())};
     options.usage = pki::Usage::kServerAndClient;
-    options.not_after = Wall{} + minutes(60 * 24 * 365 * 200);
+    options.not_after = unix_time(int64_t{86'400} * 365 * 200);
     own_ = *pki::self_signed(options, bench.machine.random());
     http::TlsServerOptions tls;
     tls.certificate_pem = own_.certificate_pem;

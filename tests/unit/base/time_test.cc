@@ -11,7 +11,8 @@ namespace {
 
 TEST(Time, MoreSecondsThanFitAreStillALongTime) {
   const Wall today = *parse_rfc3339("2026-11-20T00:00:00Z");
-  EXPECT_GT(rfc3339(today + seconds(9'999'999'999)), "2200");
+  EXPECT_GT(rfc3339(today + seconds(9'999'999'999)), "2126");
+  EXPECT_GT(rfc3339(today + seconds(INT64_MAX) + seconds(INT64_MAX)), "2226");
   EXPECT_LT(today + seconds(INT64_MIN), Wall{});
 }
 
