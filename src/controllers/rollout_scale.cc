@@ -31,7 +31,7 @@ int64_t resolve_share(json::Node value, int64_t total, bool round_up, int64_t ot
   if (value.is_string()) {
     std::string_view text = value.string();
     if (text.ends_with('%')) text.remove_suffix(1);
-    percent = parse_signed(text).value_or(otherwise_percent);
+    percent = std::min<int64_t>(parse_signed(text).value_or(otherwise_percent), INT32_MAX);
   }
   return (total * percent + (round_up ? 99 : 0)) / 100;
 }

@@ -33,7 +33,7 @@ void Rollout::count_into(json::Node status) const {
               fresh_ == nullptr ? 0 : fresh_->node["status"]["replicas"].integer());
   set_or_drop(status, "readyReplicas", sum(sets_, "readyReplicas"));
   set_or_drop(status, "availableReplicas", available);
-  set_or_drop(status, "unavailableReplicas", std::max<int64_t>(0, wanted - available));
+  set_or_drop(status, "unavailableReplicas", std::clamp<int64_t>(wanted - available, 0, INT32_MAX));
   status.set("terminatingReplicas", sum(sets_, "terminatingReplicas"));
 }
 
