@@ -96,16 +96,20 @@ class Difference {
  public:
   explicit Difference(const api::Change& change) : change_(change) {}
 
-  void apply(json::Node quota, QuotaUsage& used) {
+  // False: `used` must be counted anew, as nothing can be taken from a sum that was capped.
+  bool apply(json::Node quota, QuotaUsage& used) {
     const api::Kind& kind = change_.after->kind();
-    if (!api::quota_counts(quota["spec"]["hard"], kind)) return;
+    if (!api::quota_counts(quota["spec"]["hard"], kind)) return true;
     parse();
     QuotaUsage gone;
     if (now_ && api::quota_covers(quota, kind, now_)) api::add_quota_usage(kind, now_, used);
     if (before_ && api::quota_covers(quota, kind, before_))
       api::add_quota_usage(kind, before_, gone);
-    for (const auto& [what, amount] : gone)
+    for (const auto& [what, amount] : gone) {
+      if (used[what] == INT64_MAX) return false;
       used[what] -= amount;
+    }
+    return true;
   }
 
  private:
@@ -167,7 +171,7 @@ void Quotas::on_change(const api::Change& change) {
       if (!count.known) continue;
       const api::ObjectRef quota = store_.get(api::kResourceQuota, object.ns(), name);
       json::Tree tree;
-      if (quota) difference.apply(quota->parse(tree), count.used);
+      if (quota) count.known = difference.apply(quota->parse(tree), count.used);
     }
   }
   if (&object.kind() == &api::kResourceQuota) on_quota(change);

@@ -25,8 +25,14 @@ spec:
 YAML
 kn wait --for=condition=Complete job/patient --timeout=60s
 
+boundless='{requests: {memory: 1Mi}, limits: {memory: 1Ei}}'
+pod first "$boundless"
 kn create quota memory --hard limits.memory=1Gi
-eventually_equal 10 0 kn get quota memory -o 'jsonpath={.status.used.*}'
+counted() { kn get quota memory -o 'jsonpath={.status.used.*}' | grep .; }
+eventually 10 counted
+refuses 'exceeded quota: memory' pod small '{limits: {memory: 16Mi}}'
+kn delete pod first
 pod small '{limits: {memory: 16Mi}}'
-refuses 'exceeded quota: memory' pod boundless '{requests: {memory: 1Mi}, limits: {memory: 1Ei}}'
+refuses 'exceeded quota: memory' pod large '{requests: {memory: 1Mi}, limits: {memory: 1Gi}}'
+refuses 'exceeded quota: memory' pod second "$boundless"
 kn delete pod small
