@@ -13,7 +13,7 @@ kn scale deployment/web --replicas 0
 
 kn scale deployment/web --replicas 2
 
-kn label rs -l app=web app=taken --overwrite
+kn label $(kn get rs -l app=web -o name --sort-by '.metadata.annotations.deployment\.kubernetes\.io/revision') app=taken --overwrite
 
 workload StatefulSet db 'replicas: 2, minReadySeconds: 2'; sleep 5
 
