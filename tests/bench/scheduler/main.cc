@@ -19,6 +19,8 @@ namespace coracle::bench {
 namespace {
 
 constexpr size_t kZones = 10;
+constexpr size_t kPods = 10'000;
+constexpr const char* kSmall = "35m";  // of cpu: kPods fit on 100 nodes
 
 double cpu_seconds() {
   timespec now{};
@@ -36,7 +38,7 @@ std::string node_text(size_t index) {
 
 struct PodSpec {
   std::string app;
-  std::string cpu = "100m";
+  std::string cpu = kSmall;
   std::string more = {};  // of the spec, with a comma at its end
   std::string owner = {};
 };
@@ -77,13 +79,13 @@ void put_owned(Town& town, size_t pods) {
   for (size_t i = 0; i < kApps; ++i)
     town.put(api::kReplicaSet, replica_set_text(app_name(i)));
   for (size_t i = 0; i < pods; ++i)
-    town.put(api::kPod, pod_text(i, {app_name(i % kApps), "100m", "", app_name(i % kApps)}));
+    town.put(api::kPod, pod_text(i, {app_name(i % kApps), kSmall, "", app_name(i % kApps)}));
 }
 
 void put_spread(Town& town, size_t pods) {
   for (size_t i = 0; i < pods; ++i) {
     town.put(api::kPod,
-             pod_text(i, {"spread", "100m",
+             pod_text(i, {"spread", kSmall,
                           R"("topologySpreadConstraints":[{"maxSkew":5,"topologyKey":)"
                           R"("topology.kubernetes.io/zone","whenUnsatisfiable":"DoNotSchedule",)"
                           R"("labelSelector":{"matchLabels":{"app":"spread"}}}],)"}));
@@ -96,7 +98,7 @@ void put_apart(Town& town, size_t pods, size_t nodes) {
   for (size_t i = 0; i < pods; ++i) {
     const std::string app = app_name(i % apps);
     town.put(api::kPod,
-             pod_text(i, {app, "100m",
+             pod_text(i, {app, kSmall,
                           join({R"("affinity":{"podAntiAffinity":{)"
                                 R"("requiredDuringSchedulingIgnoredDuringExecution":[{)"
                                 R"("topologyKey":"kubernetes.io/hostname","labelSelector":{)"
@@ -165,8 +167,7 @@ int run_all() {
   for (const char* workload : {"plain", "owned", "spread", "anti-affinity", "preemption"}) {
     for (const size_t nodes : {100u, 1000u, 5000u}) {
       const bool heavy = workload == std::string_view("preemption");
-      const size_t most = heavy ? nodes / 2 : 25 * nodes;
-      done = run({workload, nodes, std::min<size_t>(heavy ? 500 : 10'000, most)}) && done;
+      done = run({workload, nodes, heavy ? std::min<size_t>(500, nodes / 2) : kPods}) && done;
     }
   }
   return done ? 0 : 1;
@@ -175,7 +176,7 @@ int run_all() {
 int main_of(int count, char** words) {
   set_log_sink([](Level, std::string_view) {});
   if (count < 2) return run_all();
-  Task task{"plain", 1000, 10'000};
+  Task task{"plain", 1000, kPods};
   for (int i = 1; i + 1 < count; i += 2) {
     const std::string_view flag = words[i];
     if (flag == "--workload") task.workload = words[i + 1];
