@@ -195,11 +195,10 @@ void Appender::on_grown(LogGrowth growth, Result<> result) {
   busy_ = false;
   if (!result) {
     LOG(kError, "store: log ring did not grow", kv("error", result.error().message));
-    if (parts_.log.must_grow_for(parts_.log.batch_bytes_max())) {
-      parts_.log.keep_behind(UINT64_MAX);  // its entries are free to be recycled
-      start();
-    }
-    return;
+    if (!parts_.log.must_grow_for(parts_.log.batch_bytes_max()))
+      return listener_.on_growth_failed();
+    parts_.log.keep_behind(UINT64_MAX);  // its entries are free to be recycled
+    return start();
   }
   parts_.log.grown(std::move(growth));
   start();

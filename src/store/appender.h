@@ -20,7 +20,8 @@ class AppendListener {
   // Its turn has come and the log rests: install_ended() lets the rest go on.
   virtual void on_install(const raft::Snapshot& snapshot) = 0;
   virtual void on_commit_stored() = 0;
-  virtual void on_log_full() = 0;  // more must become durable first; then call start()
+  virtual void on_log_full() = 0;       // more must become durable first; then call start()
+  virtual void on_growth_failed() = 0;  // of grow(): what waits goes on with a later start()
   virtual void on_log_failed(Error error) = 0;
 
  protected:

@@ -150,6 +150,11 @@ void Flusher::on_alarm(port::Timer&) {
   if (!busy_ && !failed_) start(log_is_low());
 }
 
+void Flusher::assume_full() {
+  full_ = true;
+  timer_->arm(due_ = parts_.clock.now() + kFullRetry);
+}
+
 void Flusher::flush_all() {
   if (!busy_ && !failed_) start(true);
 }

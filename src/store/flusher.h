@@ -65,6 +65,8 @@ class Flusher : private port::Alarm {
   bool stuck() const;  // disk full and no room left for deletions
   // The rows were replaced by a durable state; nothing may be under way.
   void restart(const Applied& applied);
+  // Somebody else found no room: full() until the next flush, which is due after kFullRetry.
+  void assume_full();
   bool full() const { return full_; }
   bool busy() const { return busy_; }
   uint64_t durable() const { return durable_; }

@@ -210,6 +210,7 @@ class ReplicatedStore final : public Store,
   void on_install(const raft::Snapshot& snapshot) override;
   void on_commit_stored() override;
   void on_log_full() override;
+  void on_growth_failed() override { flusher_.assume_full(); }
   void on_log_failed(Error error) override { fail_for_good(error); }
   void on_flushed() override;
   void on_state_failed(Error error) override { fail_for_good(error); }
