@@ -74,6 +74,34 @@ TEST_F(DamageTest, AFullDiskRefusesWritesServesDeletesAndRecoversByItself) {
   EXPECT_NE(bench.put("after", "1"), 0u);
 }
 
+// They are one message of raft, applied only when all of it is in the log.
+TEST_F(DamageTest, DeletionsThatOutgrowTheRingGoOnWhenThereIsRoomAgain) {
+  std::vector<Outcome> outcomes(100);
+  Bench small;
+  small.options.segment_bytes = 8 * 1024;
+  small.options.segments = 2;
+  ASSERT_TRUE(small.open());
+  const auto name = [](size_t i) { return std::string(240, 'n') + std::to_string(i); };
+  std::vector<uint64_t> versions;
+  for (size_t i = 0; i < outcomes.size(); ++i)
+    versions.push_back(small.put(name(i), "1"));
+  small.world.run_for(minutes(20));
+  port_sim::SimDisk& disk = small.machine.disk();
+  for (size_t i = 0; i < outcomes.size(); ++i)
+    small.store->propose({Operation::kDelete, &api::kConfigMap, "d", name(i), "", versions[i]},
+                         outcomes[i]);
+  // Not sooner: a flush that finds the disk full is tried again by itself.
+  const auto grows = [&] { return disk.stat(small.options.directory + "/log/2").has_value(); };
+  ASSERT_TRUE(small.world.run_until(grows, seconds(5)));
+  disk.faults().capacity = disk.platter().bytes_used();
+  small.world.run_for(seconds(12));
+  ASSERT_EQ(outcomes.front().count, 0) << "the ring had room after all";
+  disk.faults().capacity = UINT64_MAX;
+  small.world.run_for(seconds(10));
+  EXPECT_TRUE(outcomes.front().ok());
+  EXPECT_EQ(outcomes.back().count, 1);
+}
+
 TEST_F(DamageTest, SpaceThatComesBackIsFoundWithinTenSeconds) {
   bench.put("a", "1");
   bench.world.run_for(minutes(2));
