@@ -27,6 +27,14 @@ enum class Tooth : uint8_t {
   kUncheckedApply,
   kOldLeaderRefuses,
   kNumbersReused,
+  // From here on, only the simulation of whole servers finds them.
+  kAnswerWithoutReadIndex,
+  kServesBeforeCaughtUp,
+  kWatchGapAfterSnapshot,
+  kPodsKeyedByName,
+  kDeletedPodRevived,
+  kAllocationsUnchecked,
+  kRecoveryWithoutLogTail,
 };
 
 inline constexpr std::string_view kTeeth[] = {
@@ -48,6 +56,13 @@ inline constexpr std::string_view kTeeth[] = {
     "writes are granted and applied whatever the object's version",
     "a leader refuses without proof that it leads",
     "the numbers of proposals and reads start anew in each life",
+    "an answer that does not come from the log skips ReadIndex",
+    "a restarted server serves before it has caught up",
+    "a watch misses changes that a snapshot brings",
+    "a node identifies Pods by name",
+    "a restarted node starts a Pod that it has seen deleted",
+    "allocations are not checked where writes are ordered",
+    "recovery ignores the tail of the survivor's log",
 };
 
 #ifdef CORACLE_TEETH
