@@ -11,13 +11,15 @@ namespace coracle::limits {
 
 // --- HTTP (reached: 413, 431, 414, connection closed, 429)
 inline constexpr size_t kBodyBytesMax = 3 * 1024 * 1024;  // 413 RequestEntityTooLarge
-inline constexpr size_t kHeaderBytesMax = 32 * 1024;      // 431
-inline constexpr size_t kRequestLineBytesMax = 8 * 1024;  // 414
-inline constexpr size_t kConnectionsMax = 512;            // refused before TLS
-inline constexpr size_t kConnectionsPerAddressMax = 128;  // refused before TLS
-inline constexpr size_t kStrangersMax = 64;               // nobody known yet: the oldest is dropped
-inline constexpr size_t kHandshakesMax = 8;               // concurrent; others wait
-inline constexpr size_t kStreamsPerConnectionMax = 100;   // HTTP/2 REFUSED_STREAM
+// As in Go's net/http, the header limit includes the request line.
+inline constexpr size_t kHeaderBytesMax = (1024 + 4) * 1024;  // 431
+inline constexpr size_t kRequestLineBytesMax = 1024 * 1024;   // 414
+inline constexpr size_t kHeaderFieldsMax = 1024;              // 431
+inline constexpr size_t kConnectionsMax = 512;                // refused before TLS
+inline constexpr size_t kConnectionsPerAddressMax = 128;      // refused before TLS
+inline constexpr size_t kStrangersMax = 64;              // nobody known yet: the oldest is dropped
+inline constexpr size_t kHandshakesMax = 8;              // concurrent; others wait
+inline constexpr size_t kStreamsPerConnectionMax = 100;  // HTTP/2 REFUSED_STREAM
 inline constexpr Duration kHeaderReadTimeout = seconds(10);  // closed
 inline constexpr Duration kIdleTimeout = seconds(90);        // closed
 inline constexpr Duration kRequestTimeout = seconds(60);     // 504 Timeout
@@ -28,15 +30,17 @@ inline constexpr Duration kRequestWait = seconds(5);         // likewise
 inline constexpr size_t kSendBufferBytesMax = 64 * 1024;     // producer is paused until drained
 
 // --- JSON and YAML (reached: 400 BadRequest)
-inline constexpr size_t kJsonDepthMax = 64;
-inline constexpr size_t kJsonKeysMax = 10'000;    // per object
+inline constexpr size_t kJsonDepthMax = 256;
+inline constexpr size_t kJsonKeysMax = 131'072;   // per object
 inline constexpr size_t kJsonNodesMax = 262'144;  // per document
 inline constexpr size_t kJsonBytesMax =
     16 * 1024 * 1024;  // a reader of its own lists; bodies: kBodyBytesMax
 inline constexpr size_t kPatchOperationsMax = 10'000;  // 413
 
 // --- Objects (reached: 422 Invalid, 413)
-inline constexpr size_t kObjectBytesMax = 1536 * 1024;
+// Of the stored JSON: upstream's 1.5 MiB of protobuf, and room for base64 and escapes. One object
+// must fit one log segment.
+inline constexpr size_t kObjectBytesMax = (2048 - 64) * 1024;
 inline constexpr size_t kAnnotationsBytesMax = 256 * 1024;
 inline constexpr size_t kConfigMapBytesMax = 1024 * 1024;
 
@@ -64,6 +68,7 @@ inline constexpr size_t kLogBytesMax = 10 * 1024 * 1024;  // rotated
 inline constexpr size_t kLogFilesMax = 3;
 // Versions of custom resources that one process has ever met; further ones are refused.
 inline constexpr size_t kCustomKindsMax = 1024;
-inline constexpr size_t kPidsPerPodMax = 1024;
+// For each container. The highest value that the pids controller of a 32-bit kernel accepts.
+inline constexpr size_t kPidsPerPodMax = 32'768;
 
 }  // namespace coracle::limits

@@ -9,7 +9,6 @@
 namespace coracle::http {
 namespace {
 
-constexpr size_t kFieldsMax = 128;
 constexpr size_t kFieldOverheadBytes = 32;  // RFC 9113 6.5.2
 constexpr size_t kKeptBufferBytes = 4 * 1024;
 
@@ -31,7 +30,8 @@ Exchange::Exchange(Connection& connection, nghttp2_session* session, int32_t id)
 
 void Exchange::add_header(std::string_view name, std::string_view value) {
   header_bytes_ += name.size() + value.size() + kFieldOverheadBytes;
-  if (header_bytes_ > limits::kHeaderBytesMax || request_.headers.size() >= kFieldsMax) {
+  if (header_bytes_ > limits::kHeaderBytesMax ||
+      request_.headers.size() >= limits::kHeaderFieldsMax) {
     refusal_ = {431, "headers too large"};
     request_.headers.clear();
   }

@@ -8,7 +8,6 @@
 namespace coracle::http {
 namespace {
 
-constexpr size_t kFieldsMax = 128;
 constexpr std::string_view kLineEnd = "\r\n";
 
 }  // namespace
@@ -82,7 +81,7 @@ Refusal parse_fields(std::string_view lines, std::vector<Header>& out) {
     const std::string_view value = trim(line.substr(colon + 1));
     if (!is_token(name)) return {400, "malformed header name"};
     if (!is_field_value(value)) return {400, "control character in header value"};
-    if (out.size() >= kFieldsMax) return {431, "too many header lines"};
+    if (out.size() >= limits::kHeaderFieldsMax) return {431, "too many header lines"};
     out.push_back({lower_case(name), std::string(value)});
   }
   return {};

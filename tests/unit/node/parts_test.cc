@@ -180,7 +180,7 @@ spec:
   EXPECT_EQ(resources["memory"]["limit"].integer(), 64 * 1024 * 1024);
   EXPECT_EQ(resources["cpu"]["quota"].integer(), 50'000);
   EXPECT_EQ(resources["cpu"]["shares"].integer(), 256);
-  EXPECT_EQ(resources["pids"]["limit"].integer(), 1024);
+  EXPECT_EQ(resources["pids"]["limit"].integer(), 32768);
   EXPECT_EQ(root["linux"]["seccomp"]["defaultAction"].string(), "SCMP_ACT_ALLOW");
   const std::string refused = json::write(root["linux"]["seccomp"]["syscalls"].first());
   EXPECT_NE(refused.find("\"clock_settime\""), std::string::npos);
