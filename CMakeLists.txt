@@ -134,6 +134,8 @@ room(controllers src/controllers api pki json base)
 room(scheduler src/scheduler api json base)
 room(proxy src/proxy api json base)
 room(node src/node api cel http json pki base PkgConfig::ZLIB PkgConfig::ZSTD)
+room(config src/config node store api json base)
+room(cluster src/cluster config client store api http pki json base)
 room(port_linux port/linux base PkgConfig::UV PkgConfig::MNL PkgConfig::NFTNL)
 room(port_sim port/sim base PkgConfig::SQLITE)
 
@@ -145,7 +147,7 @@ target_precompile_headers(raft PRIVATE ${USUAL_HEADERS})
 foreach(name json http pki cel streams peer proxy node port_linux)
   target_precompile_headers(${name} REUSE_FROM base)
 endforeach()
-foreach(name api client store apiserver controllers scheduler port_sim)
+foreach(name api client store apiserver controllers scheduler config cluster port_sim)
   target_precompile_headers(${name} REUSE_FROM raft)
 endforeach()
 
@@ -159,15 +161,15 @@ set_source_files_properties(
 if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
   file(GLOB daemon_sources CONFIGURE_DEPENDS src/daemon/*.cc)
   add_executable(coracle ${daemon_sources})
-  target_link_libraries(coracle PRIVATE apiserver streams peer client store controllers scheduler proxy node api http pki json
-    raft port_linux base)
+  target_link_libraries(coracle PRIVATE cluster config apiserver streams peer client store controllers scheduler proxy node
+    api http pki json raft port_linux base)
   target_precompile_headers(coracle REUSE_FROM raft)
   execute_process(COMMAND ${CMAKE_COMMAND} -E env TZ=UTC git --git-dir=.git log -1 --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%H|%cd
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE source ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
   if(NOT source MATCHES "^([0-9a-f]+)[|](.+)$")  # not built from a checkout
     string(REGEX MATCH "^(.+)[|](.+)$" source "unknown|1970-01-01T00:00:00Z")
   endif()
-  set_source_files_properties(src/daemon/release.cc PROPERTIES COMPILE_DEFINITIONS
+  set_source_files_properties(src/config/release.cc PROPERTIES COMPILE_DEFINITIONS
     "CORACLE_COMMIT=\"${CMAKE_MATCH_1}\";CORACLE_COMMIT_DATE=\"${CMAKE_MATCH_2}\"")
 endif()
 
@@ -232,24 +234,12 @@ if(CORACLE_TESTS)
   endforeach()
 endif()
 
-# The daemon is one program and no room; some of its parts have tests of their own all the same.
-if(CORACLE_TESTS)
-  file(GLOB daemon_unit_sources CONFIGURE_DEPENDS tests/unit/daemon/*.cc)
-  add_executable(daemon_test ${daemon_unit_sources} src/daemon/agent_identity.cc src/daemon/beacon.cc
-    src/daemon/config.cc src/daemon/identity.cc src/daemon/instance_book.cc src/daemon/layout.cc
-    src/daemon/node_identity.cc src/daemon/release.cc)
-  target_compile_options(daemon_test PRIVATE ${TEST_OPTIONS})
-  target_link_libraries(daemon_test PRIVATE node pki api port_sim GTest::gtest_main)
-  target_precompile_headers(daemon_test REUSE_FROM base_test)
-  add_test(NAME unit.daemon COMMAND daemon_test WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-endif()
-
 # Simulated power cuts and clusters (make sim), and kill -9 of a real writer on a real disk.
 if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/main.cc)
   file(GLOB sim_sources CONFIGURE_DEPENDS tests/sim/*.cc)
   list(FILTER sim_sources EXCLUDE REGEX "(kill9|quorum_[a-z]+|linear).cc$")
   add_executable(coracle_sim ${sim_sources} tests/unit/http/certificates.cc)
-  target_link_libraries(coracle_sim PRIVATE apiserver controllers scheduler store http api json port_sim base)
+  target_link_libraries(coracle_sim PRIVATE cluster apiserver controllers scheduler store http api json port_sim base)
   target_precompile_headers(coracle_sim REUSE_FROM raft)
 endif()
 if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/kill9.cc)

@@ -8,13 +8,14 @@ import subprocess
 import sys
 
 FLOOR = {"base": 0, "port": 1, "json": 2, "raft": 2, "http": 2, "pki": 2, "cel": 2, "api": 3, "store": 4, "client": 4, "streams": 4, "peer": 5, "apiserver": 5,
-         "controllers": 6, "scheduler": 6, "proxy": 6, "node": 6, "daemon": 7}
+         "controllers": 6, "scheduler": 6, "proxy": 6, "node": 6, "config": 7, "cluster": 8, "daemon": 9}
 # Reactors see the API only through floor 3; floors 4 and 5 are the server's own.
 REACTORS = {"controllers", "scheduler", "proxy", "node"}
 # Expressions are evaluated over the trees of their neighbour.
 NEIGHBOURS = {("cel", "json")}
 # Pure libraries know only base; these may also name a port interface (time, randomness, streams).
-MAY_USE_PORT = {"http", "pki", "api", "store", "client", "streams", "peer", "apiserver", "controllers", "scheduler", "proxy", "node", "daemon"}
+MAY_USE_PORT = {"http", "pki", "api", "store", "client", "streams", "peer", "apiserver", "controllers", "scheduler", "proxy", "node",
+                "config", "cluster", "daemon"}
 
 LIBRARY_ROOMS = {
     r"cjson/|yaml\.h": {"src/json"},
@@ -49,7 +50,7 @@ BANNED = {
 }
 BANNED_EVERYWHERE_BUT = {"port/linux": {r"std::thread\b", r"\b(time\(nullptr\)|gettimeofday|clock_gettime|system_clock|steady_clock)\b",
                                         r"\b(usleep|nanosleep|sleep_for)\b|\bsleep\("}}
-FORBIDDEN_SUFFIX = re.compile(r"^\s*(?:class|struct)\s+(\w*(?:Manager|Helper|Utils?|Handler|Impl))\b")
+FORBIDDEN_SUFFIX = re.compile(r"^\s*(?:class|struct)\s+(\w*(?:Manager|Helper|Utils?|Impl))\b")
 FORBIDDEN_FILE = re.compile(r"/(util|utils|common|misc|helpers?)(\.|/|$)")
 COLUMNS = 120
 

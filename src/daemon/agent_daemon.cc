@@ -7,8 +7,8 @@
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "daemon/instance_book.h"
-#include "daemon/join.h"
+#include "cluster/instance_book.h"
+#include "cluster/join.h"
 
 namespace coracle::daemon {
 
@@ -48,8 +48,8 @@ Result<> AgentDaemon::start() {
   TRY(check_data_directory(config_.data_dir, machine_.disk()));
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
   unpack_lane_ = machine_.lane("unpack");
-  time_floor_ = std::make_unique<TimeFloor>(config_.data_dir + "/time", machine_.clock(),
-                                            machine_.disk(), *unpack_lane_);
+  time_floor_ = std::make_unique<cluster::TimeFloor>(config_.data_dir + "/time", machine_.clock(),
+                                                     machine_.disk(), *unpack_lane_);
   TRY(know_identity());
   const client::RemotePorts ports{machine_.clock(), machine_.network(), machine_.random(),
                                   machine_.disk(), *unpack_lane_};
@@ -57,15 +57,15 @@ Result<> AgentDaemon::start() {
       ports, client::RemoteOptions{layout_.node_name,
                                    identity_.servers,
                                    config_.data_dir + "/memory",
-                                   {std::string(kInstanceHeader), instance()}});
+                                   {std::string(cluster::kInstanceHeader), instance()}});
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
   if (!memory && memory.error().code != Code::kNotFound)
     LOG(kWarn, "daemon: nothing remembered", kv("why", memory.error().message));
   node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
-  RenewalListener& renewals = *this;
-  renewal_ = std::make_unique<CertificateRenewal>(machine_.clock(), machine_.network(),
-                                                  machine_.random(), renewals);
+  cluster::RenewalListener& renewals = *this;
+  renewal_ = std::make_unique<cluster::CertificateRenewal>(machine_.clock(), machine_.network(),
+                                                           machine_.random(), renewals);
   TRY(use_certificate());
   look_ = machine_.clock().timer(*this);
   look_later(kLookFirst);
@@ -84,8 +84,8 @@ Result<> AgentDaemon::start() {
 // --- Who we are
 
 Result<> AgentDaemon::know_identity() {
-  const std::string path = agent_identity_path(config_.data_dir);
-  Result<AgentIdentity> known = read_agent_identity(machine_.disk(), path);
+  const std::string path = cluster::agent_identity_path(config_.data_dir);
+  Result<cluster::AgentIdentity> known = cluster::read_agent_identity(machine_.disk(), path);
   if (!known && known.error().code != Code::kNotFound) return known.error();
   const std::string name = TRY(find_node_name(config_, machine_.disk()));
   if (known && known->node_name != name && !config_.node_name.empty())
@@ -93,17 +93,17 @@ Result<> AgentDaemon::know_identity() {
                 join({"this device has joined as \"", known->node_name, "\"; to join as \"", name,
                       "\" remove ", path, " and start with --join and --token"}));
   if (known) {
-    TRY(check_same_cluster(config_, known->authority_pem));
+    TRY(cluster::check_same_cluster(config_, known->authority_pem));
     identity_ = std::move(*known);
   } else {
     // What makes no sense is refused before a token is used.
     TRY(make_layout(config_, machine_.disk(), machine_.links()));
-    identity_ = TRY(join_as_agent(machine_, config_, name));
+    identity_ = TRY(cluster::join_as_agent(machine_, config_, name));
     LOG(kInfo, "daemon: joined", kv("node", name), kv("server", config_.join));
   }
   ++identity_.starts;
   TRY(save_identity());
-  TRY(forget_joining_key(machine_.disk(), config_));
+  TRY(cluster::forget_joining_key(machine_.disk(), config_));
   config_.node_name = identity_.node_name;
   static_cast<ClusterNetworks&>(config_) = identity_;
   config_.node_cidr.clear();
@@ -119,7 +119,8 @@ std::string AgentDaemon::instance() {
 
 Result<> AgentDaemon::save_identity() {
   return machine_.disk()
-      .replace_file(agent_identity_path(config_.data_dir), agent_identity_text(identity_), 0600)
+      .replace_file(cluster::agent_identity_path(config_.data_dir),
+                    cluster::agent_identity_text(identity_), 0600)
       .with("identity");
 }
 
@@ -154,7 +155,7 @@ Result<> AgentDaemon::listen_for_logs() {
 Result<> AgentDaemon::on_renewed(std::string_view answer) {
   json::Tree tree;
   const json::Node said = TRY(tree.parse(answer));
-  TRY(take_join_answer(identity_, said));
+  TRY(cluster::take_join_answer(identity_, said));
   TRY(use_certificate());
   LOG(kInfo, "daemon: certificate renewed");
   if (const Result<> saved = save_identity(); !saved)  // after a restart it is renewed again
@@ -199,10 +200,10 @@ void AgentDaemon::look_later(Duration pause) {
 // Where the servers are if none is where it was.
 void AgentDaemon::look_for_servers() {
   look_later(look_pause_ * 2);
-  BeaconListener& finds = *this;
-  BeaconOptions options;
+  cluster::BeaconListener& finds = *this;
+  cluster::BeaconOptions options;
   options.authority_pem = identity_.authority_pem;
-  auto made = Beacon::open(options, machine_.datagrams(), machine_.links(), finds);
+  auto made = cluster::Beacon::open(options, machine_.datagrams(), machine_.links(), finds);
   if (!made) return;
   beacon_ = std::move(*made);
   beacon_->call();
@@ -210,7 +211,7 @@ void AgentDaemon::look_for_servers() {
 
 void AgentDaemon::on_found(uint64_t, const port::Endpoint& server) {
   if (client_->call(server))
-    LOG(kInfo, "daemon: found a server", kv("server", endpoint_text(server)));
+    LOG(kInfo, "daemon: found a server", kv("server", cluster::endpoint_text(server)));
 }
 
 void AgentDaemon::on_alarm(port::Timer& timer) {

@@ -8,16 +8,16 @@
 #include <vector>
 
 #include "client/remote_client.h"
-#include "daemon/agent_identity.h"
-#include "daemon/beacon.h"
-#include "daemon/certificate_renewal.h"
-#include "daemon/config.h"
+#include "cluster/agent_identity.h"
+#include "cluster/beacon.h"
+#include "cluster/certificate_renewal.h"
+#include "cluster/time_floor.h"
+#include "config/config.h"
+#include "config/layout.h"
 #include "daemon/control.h"
 #include "daemon/image_control.h"
-#include "daemon/layout.h"
 #include "daemon/log_site.h"
 #include "daemon/node_side.h"
-#include "daemon/time_floor.h"
 #include "http/server.h"
 #include "port/linux/machine.h"
 
@@ -27,9 +27,9 @@ class AgentDaemon final : port_linux::SignalEvents,
                           port_linux::LinkEvents,
                           ControlSite,
                           client::RemoteListener,
-                          RenewalListener,
+                          cluster::RenewalListener,
                           api::Feed,
-                          BeaconListener,
+                          cluster::BeaconListener,
                           api::Caller,
                           port::Alarm,
                           port::TurnEnd {
@@ -72,7 +72,7 @@ class AgentDaemon final : port_linux::SignalEvents,
 
   port_linux::Machine& machine_;
   Config config_;
-  AgentIdentity identity_;
+  cluster::AgentIdentity identity_;
   Layout layout_;
   Result<> failure_;
   bool remembered_ = false;
@@ -82,12 +82,12 @@ class AgentDaemon final : port_linux::SignalEvents,
   bool moved_ = false;
   Duration look_pause_;
   std::unique_ptr<port::Timer> look_;
-  std::unique_ptr<Beacon> beacon_;
+  std::unique_ptr<cluster::Beacon> beacon_;
   std::unique_ptr<port::Lane> unpack_lane_;
-  std::unique_ptr<TimeFloor> time_floor_;
+  std::unique_ptr<cluster::TimeFloor> time_floor_;
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<client::RemoteClient> client_;
-  std::unique_ptr<CertificateRenewal> renewal_;
+  std::unique_ptr<cluster::CertificateRenewal> renewal_;
   std::unique_ptr<NodeSide> node_;
   std::unique_ptr<LogSite> log_site_;
   std::unique_ptr<http::Server> log_server_;

@@ -2,10 +2,10 @@
 // `coracle backup FILE` asks the running server; `coracle restore FILE` makes a store where there
 // is none, for the server to be started on.
 #include "base/bytes.h"
+#include "cluster/server_join.h"
+#include "config/layout.h"
 #include "daemon/cli.h"
 #include "daemon/control.h"
-#include "daemon/layout.h"
-#include "daemon/server_join.h"
 #include "store/vault.h"
 
 namespace coracle::daemon {
@@ -24,7 +24,8 @@ Result<int> run_restore(const Arguments& arguments) {
   options.directory = config.data_dir + "/store";
   options.entropy = machine.random().next();
   options.self.name = TRY(make_layout(config, machine.disk(), machine.links())).node_name;
-  store::Vault vault({config.data_dir + kSecretsKeyFile, {}}, machine.disk(), machine.random());
+  store::Vault vault({config.data_dir + cluster::kSecretsKeyFile, {}}, machine.disk(),
+                     machine.random());
   Result<> restored = store::restore_store(options, vault, machine.disk(), arguments.positional[0]);
   if (!restored && restored.error().code == Code::kConflict) {
     return fail(Code::kConflict, join({"there is a store already: move ", options.directory,

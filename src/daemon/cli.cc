@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "daemon/release.h"
+#include "config/release.h"
 #include "port/linux/machine.h"
 
 namespace coracle::daemon {

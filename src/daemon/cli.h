@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "daemon/config.h"
+#include "config/config.h"
 #include "port/disk.h"
 
 namespace coracle::daemon {

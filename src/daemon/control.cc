@@ -88,21 +88,6 @@ class Question final : public port::StreamEvents, public port::Alarm {
   std::unique_ptr<port::Timer> timer_;
 };
 
-class Pause final : port::Alarm {
- public:
-  static void take(port_linux::Machine& machine, Duration length) {
-    Pause pause(machine);
-    const auto timer = machine.clock().timer(pause);
-    timer->arm(machine.clock().now() + length);
-    machine.run();
-  }
-
- private:
-  explicit Pause(port_linux::Machine& machine) : machine_(machine) {}
-  void on_alarm(port::Timer&) override { machine_.stop(); }
-  port_linux::Machine& machine_;
-};
-
 }  // namespace
 
 std::string control_path(const std::string& run_dir) {
@@ -202,10 +187,6 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   if (!answer["ok"].boolean())
     return fail(Code::kUnavailable, std::string(answer["text"].string()));
   return std::string(answer["text"].string());
-}
-
-void pause(port_linux::Machine& machine, Duration length) {
-  Pause::take(machine, length);
 }
 
 }  // namespace coracle::daemon

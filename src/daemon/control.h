@@ -77,7 +77,4 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
                                const std::vector<std::string>& words,
                                NoticeListener* notices = nullptr);
 
-// For commands that have to wait: nothing else happens meanwhile.
-void pause(port_linux::Machine& machine, Duration length);
-
 }  // namespace coracle::daemon

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/owned.h"
+#include "cluster/host.h"
 #include "daemon/cli.h"
 #include "daemon/image_settings.h"
 #include "daemon/local_image_store.h"
@@ -38,7 +39,7 @@ Result<std::string> ask_patiently(port_linux::Machine& machine,
     Result<std::string> answer = ask_daemon(machine, control_path(config.run_dir), words);
     const bool is_absent = !answer && answer.error().code == Code::kNotFound;
     if (!is_absent || asked == kAsksMost || !daemon_lives(machine, config.pid_file)) return answer;
-    pause(machine, kAskAgain);
+    cluster::pause(machine, kAskAgain);
   }
 }
 

@@ -2,7 +2,7 @@
 // The options of the configuration that concern images, for the daemons and `coracle image` alike.
 #pragma once
 
-#include "daemon/config.h"
+#include "config/config.h"
 #include "node/options.h"
 
 namespace coracle::daemon {

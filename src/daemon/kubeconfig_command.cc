@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/bytes.h"
+#include "cluster/identity.h"
+#include "config/layout.h"
 #include "daemon/cli.h"
-#include "daemon/identity.h"
-#include "daemon/layout.h"
 #include "json/tree.h"
 #include "pki/kubeconfig.h"
 #include "port/linux/machine.h"
@@ -40,7 +40,7 @@ Result<int> run_kubeconfig(const Arguments& arguments) {
   }
   options.not_before = Wall{0};
   options.not_after = machine.clock().trusted() + kUserLife;
-  const auto pair = TRY(issue_client(directory, options, machine.disk(), machine.random())
+  const auto pair = TRY(cluster::issue_client(directory, options, machine.disk(), machine.random())
                             .with("needs the data directory of a server"));
   pki::KubeconfigOptions out;
   out.server = TRY(server_url(arguments.config, machine));

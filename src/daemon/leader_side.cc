@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
-#include "daemon/agent_identity.h"
+#include "cluster/agent_identity.h"
 
 namespace coracle::daemon {
 
@@ -152,7 +152,7 @@ void LeaderSide::publish_servers() {
   std::vector<std::string> wanted;
   std::vector<port::Endpoint> servers;
   for (const store::Member& member : store_.membership().members()) {
-    const Result<port::Endpoint> server = parse_server(member.api_address);
+    const Result<port::Endpoint> server = cluster::parse_server(member.api_address);
     if (!server || server->host.starts_with("127.")) continue;
     wanted.push_back(member.api_address);
     servers.push_back(*server);

@@ -4,7 +4,7 @@
 #include "api/certificate_signers.h"
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "daemon/status_answer.h"
+#include "cluster/status_answer.h"
 #include "node/usage.h"
 
 namespace coracle::daemon {
@@ -77,7 +77,7 @@ LogSite::~LogSite() = default;
 
 void LogSite::on_request(http::Request&& request, http::Response& response) {
   const Result<> begun = begin(request, response);
-  if (!begun) answer_status(response, begun.error());
+  if (!begun) cluster::answer_status(response, begun.error());
 }
 
 Result<> LogSite::begin(const http::Request& request, http::Response& response) {

@@ -8,8 +8,8 @@
 
 #include "api/client.h"
 #include "base/result.h"
-#include "daemon/config.h"
-#include "daemon/layout.h"
+#include "config/config.h"
+#include "config/layout.h"
 #include "node/agent.h"
 #include "node/peer_routes.h"
 #include "port/linux/machine.h"

@@ -6,7 +6,7 @@
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "daemon/release.h"
+#include "config/release.h"
 #include "pki/member_name.h"
 
 namespace coracle::daemon {
@@ -44,20 +44,20 @@ store::Member PeerSide::self() const {
   return self;
 }
 
-Result<peer::Credentials> PeerSide::credentials(const Identity& identity,
-                                                const IdentityOptions& options) {
+Result<peer::Credentials> PeerSide::credentials(const cluster::Identity& identity,
+                                                const cluster::IdentityOptions& options) {
   const std::string name =
       pki::member_common_name(membership_->cluster(), membership_->standing().self);
   const pki::KeyAndCertificate own =
-      TRY(member_certificate(options, identity.peer_authority, name, machine_.disk(),
-                             machine_.random(), machine_.clock().trusted()));
+      TRY(cluster::member_certificate(options, identity.peer_authority, name, machine_.disk(),
+                                      machine_.random(), machine_.clock().trusted()));
   return peer::Credentials{identity.peer_authority.certificate_pem, own.certificate_pem,
                            own.key_pem};
 }
 
 Result<> PeerSide::open(store::Membership& membership,
-                        const Identity& identity,
-                        const IdentityOptions& options) {
+                        const cluster::Identity& identity,
+                        const cluster::IdentityOptions& options) {
   if (!reachable_) return {};
   membership_ = &membership;
   peer::PeersOptions peers;
@@ -70,13 +70,13 @@ Result<> PeerSide::open(store::Membership& membership,
   peers_ = TRY(peer::Peers::open(std::move(peers), own, machine_.clock(), machine_.network(),
                                  machine_.random())
                    .with("peers"));
-  BeaconOptions beacon;
+  cluster::BeaconOptions beacon;
   beacon.authority_pem = identity.ca_pem;
   beacon.member = membership.standing().self;
   beacon.peer_port = api::kMemberPort;
   beacon.api_port = layout_.port;
-  BeaconListener& finds = *this;
-  if (auto made = Beacon::open(beacon, machine_.datagrams(), machine_.links(), finds))
+  cluster::BeaconListener& finds = *this;
+  if (auto made = cluster::Beacon::open(beacon, machine_.datagrams(), machine_.links(), finds))
     beacon_ = std::move(*made);
   else
     LOG(kWarn, "daemon: cannot look for servers", kv("why", made.error().message));
@@ -86,7 +86,8 @@ Result<> PeerSide::open(store::Membership& membership,
   return {};
 }
 
-Result<> PeerSide::renew(const Identity& identity, const IdentityOptions& options) {
+Result<> PeerSide::renew(const cluster::Identity& identity,
+                         const cluster::IdentityOptions& options) {
   if (peers_ == nullptr) return {};
   const peer::Credentials own = TRY(credentials(identity, options));
   return peers_->use_credentials(own);

@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "daemon/beacon.h"
-#include "daemon/identity.h"
-#include "daemon/layout.h"
+#include "cluster/beacon.h"
+#include "cluster/identity.h"
+#include "config/layout.h"
 #include "daemon/peer_line.h"
 #include "peer/peers.h"
 #include "port/linux/machine.h"
@@ -18,7 +18,7 @@ namespace coracle::daemon {
 
 class PeerSide final : store::MembershipWaiter,
                        store::StandingListener,
-                       BeaconListener,
+                       cluster::BeaconListener,
                        port::Alarm {
  public:
   PeerSide(port_linux::Machine& machine, const Layout& layout);
@@ -31,13 +31,14 @@ class PeerSide final : store::MembershipWaiter,
   store::Member self() const;  // as the others shall know it
   // Once the store is open and says who we are.
   Result<> open(store::Membership& membership,
-                const Identity& identity,
-                const IdentityOptions& options);
-  Result<> renew(const Identity& identity, const IdentityOptions& options);
+                const cluster::Identity& identity,
+                const cluster::IdentityOptions& options);
+  Result<> renew(const cluster::Identity& identity, const cluster::IdentityOptions& options);
   void close();  // before the store goes
 
  private:
-  Result<peer::Credentials> credentials(const Identity& identity, const IdentityOptions& options);
+  Result<peer::Credentials> credentials(const cluster::Identity& identity,
+                                        const cluster::IdentityOptions& options);
   void on_membership(Result<> outcome) override;
   void on_standing() override;
   void on_alarm(port::Timer& timer) override;
@@ -53,7 +54,7 @@ class PeerSide final : store::MembershipWaiter,
   store::Membership* membership_ = nullptr;
   bool telling_ = false;
   std::unique_ptr<port::Timer> timer_;
-  std::unique_ptr<Beacon> beacon_;
+  std::unique_ptr<cluster::Beacon> beacon_;
   std::unique_ptr<port::Timer> search_;  // while there is no leader
   uint32_t searches_ = 0;
 };

@@ -5,8 +5,8 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "client/answer.h"
-#include "daemon/layout.h"
-#include "daemon/node_identity.h"
+#include "cluster/node_identity.h"
+#include "config/layout.h"
 
 namespace coracle::daemon {
 
@@ -88,7 +88,7 @@ Result<streams::Agent> PodLogRouter::find(const std::string& node) const {
   const api::ObjectRef object = state_.get(api::kNode, {}, node);
   json::Tree tree;
   std::string address;
-  if (object) address = std::string(internal_ip(object->parse(tree)));
+  if (object) address = std::string(cluster::internal_ip(object->parse(tree)));
   if (node == options_.node_name && !options_.address.empty()) address = options_.address;
   if (!parse_ip4(address))
     return fail(Code::kUnavailable, join({"the address of node \"", node, "\" is not known"}));

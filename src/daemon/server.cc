@@ -7,10 +7,10 @@
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "daemon/bootstrap_token.h"
-#include "daemon/release.h"
-#include "daemon/server_join.h"
-#include "daemon/store_mending.h"
+#include "cluster/bootstrap_token.h"
+#include "cluster/server_join.h"
+#include "cluster/store_mending.h"
+#include "config/release.h"
 #include "pki/join_token.h"
 #include "pki/kubeconfig.h"
 
@@ -58,7 +58,7 @@ Server::~Server() {
 Result<> Server::read_options() {
   TRY(timing_of(config_.timing));
   certificate_life_ =
-      TRY(parse_ttl(config_.certificate_life).with("certificate-life")).value_or(kForEver);
+      TRY(cluster::parse_ttl(config_.certificate_life).with("certificate-life")).value_or(kForEver);
   profiles_ = TRY(scheduler::parse_profiles(config_.scheduler_profile));
   if (config_.load_balancer != "nodes" && config_.load_balancer != "none")
     return fail(Code::kBadRequest,
@@ -72,9 +72,9 @@ Result<> Server::start() {
   TRY(check_data_directory(config_.data_dir, machine_.disk()));
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
   unpack_lane_ = machine_.lane("unpack");
-  time_floor_ = std::make_unique<TimeFloor>(config_.data_dir + "/time", machine_.clock(),
-                                            machine_.disk(), *unpack_lane_);
-  std::optional<store::Joining> joining = TRY(join_as_server(machine_, config_));
+  time_floor_ = std::make_unique<cluster::TimeFloor>(config_.data_dir + "/time", machine_.clock(),
+                                                     machine_.disk(), *unpack_lane_);
+  std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
   TRY(load_identity());
   bool is_new = joining.has_value();
@@ -102,8 +102,8 @@ Result<> Server::load_identity() {
   // Before what may fail: it is tried again.
   renewal_->arm(machine_.clock().now() +
                 std::min(kLookEvery, Duration{identity_options_.life.ns / 6}));
-  identity_ = TRY(load_or_make_identity(identity_options_, machine_.disk(), machine_.random(),
-                                        machine_.clock().trusted())
+  identity_ = TRY(cluster::load_or_make_identity(identity_options_, machine_.disk(),
+                                                 machine_.random(), machine_.clock().trusted())
                       .with("identity"));
   return {};
 }
@@ -120,8 +120,9 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   options.timing = TRY(timing_of(config_.timing));
   options.transport = peers_->transport();
   options.joining = std::move(joining);
-  vault_ = store::Vault({config_.data_dir + kSecretsKeyFile, identity_.service_account_key},
-                        machine_.disk(), machine_.random());
+  vault_ =
+      store::Vault({config_.data_dir + cluster::kSecretsKeyFile, identity_.service_account_key},
+                   machine_.disk(), machine_.random());
   const auto open = [&] {
     return store::open_store(options, vault_, machine_.clock(), machine_.disk(), *log_lane_,
                              *state_lane_);
@@ -129,15 +130,16 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   auto opened = open();
   if (!opened && opened.error().code == Code::kCorrupt && options.transport != nullptr) {
     options.joining =
-        TRY(replace_store(machine_, config_, layout_, identity_, opened.error()).with("store"));
+        TRY(cluster::replace_store(machine_, config_, layout_, identity_, opened.error())
+                .with("store"));
     is_new = true;
     opened = open();
   }
   store_ = TRY(std::move(opened).with("store"));
   backups_.open(*store_, *unpack_lane_);
-  TRY(finish_joining(machine_.disk(), config_));
-  TRY(check_same_cluster(config_, identity_.ca_pem));
-  TRY(check_wish_to_join(*store_, machine_.disk(), config_));
+  TRY(cluster::finish_joining(machine_.disk(), config_));
+  TRY(cluster::check_same_cluster(config_, identity_.ca_pem));
+  TRY(cluster::check_wish_to_join(*store_, machine_.disk(), config_));
   TRY(peers_->open(store_->membership(), identity_, identity_options_));
   node_started_ = know_own_pods();
   return {};
@@ -222,9 +224,9 @@ Result<> Server::serve_https() {
   using apiserver::LocalUser;
   join_client_ =
       std::make_unique<LocalClient>(*api_, LocalUser{"system:apiserver", {"system:masters"}});
-  mending_ = std::make_unique<StoreMending>(StoreMending::Parts{
+  mending_ = std::make_unique<cluster::StoreMending>(cluster::StoreMending::Parts{
       machine_, *store_, *join_client_, config_.data_dir + "/store", layout_.node_name, failure_});
-  JoinTerms terms;
+  cluster::JoinTerms terms;
   terms.authority = {identity_.ca_key_pem, identity_.ca_pem};
   terms.cluster_cidr = layout_.cluster_cidr.text();
   terms.service_cidr = layout_.service_cidr.text();
@@ -232,11 +234,11 @@ Result<> Server::serve_https() {
   terms.cluster_domain = config_.cluster_domain;
   terms.own_address = layout_.advertised;
   terms.certificate_life = certificate_life_;
-  join_site_ = std::make_unique<JoinSite>(*api_, *join_client_, machine_.clock(), machine_.random(),
-                                          std::move(terms));
+  join_site_ = std::make_unique<cluster::JoinSite>(*api_, *join_client_, machine_.clock(),
+                                                   machine_.random(), std::move(terms));
   if (peers_->transport() != nullptr) {
-    admission_ = std::make_unique<MemberAdmission>(store_->membership(), machine_.clock(),
-                                                   identity_, vault_);
+    admission_ = std::make_unique<cluster::MemberAdmission>(store_->membership(), machine_.clock(),
+                                                            identity_, vault_);
     join_site_->admit_servers_by(admission_.get());
   }
   http_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *join_site_);
@@ -286,16 +288,16 @@ Result<> Server::keep_token() {
   const bool founder = store_->membership().standing().self == kFounder;
   if (config_.token.empty() || !config_.join.empty() || !founder) return {};
   const pki::JoinToken given = TRY(pki::parse_join_token(config_.token));
-  const std::string name = token_secret_name(given.id);
-  if (store_->get(api::kSecret, kTokenNamespace, name)) return {};
-  BootstrapToken token;
+  const std::string name = cluster::token_secret_name(given.id);
+  if (store_->get(api::kSecret, cluster::kTokenNamespace, name)) return {};
+  cluster::BootstrapToken token;
   token.id = given.id;
   token.secret = given.secret;
   token.role = "server";
   token.description = "given to the first server";
   api::Call call;
-  call.key = {&api::kSecret, std::string(kTokenNamespace), name};
-  call.body = token_secret_body(token);
+  call.key = {&api::kSecret, std::string(cluster::kTokenNamespace), name};
+  call.body = cluster::token_secret_body(token);
   join_client_->submit(std::move(call), *this, 0);
   return {};
 }

@@ -10,24 +10,24 @@
 #include "apiserver/local_client.h"
 #include "apiserver/server.h"
 #include "base/result.h"
+#include "cluster/identity.h"
+#include "cluster/join_site.h"
+#include "cluster/member_admission.h"
+#include "cluster/store_mending.h"
+#include "cluster/time_floor.h"
+#include "config/config.h"
+#include "config/layout.h"
 #include "daemon/audit_log.h"
 #include "daemon/backup_desk.h"
-#include "daemon/config.h"
 #include "daemon/control.h"
-#include "daemon/identity.h"
 #include "daemon/image_control.h"
-#include "daemon/join_site.h"
-#include "daemon/layout.h"
 #include "daemon/leader_side.h"
 #include "daemon/log_site.h"
-#include "daemon/member_admission.h"
 #include "daemon/member_desk.h"
 #include "daemon/node_side.h"
 #include "daemon/peer_side.h"
 #include "daemon/pod_log_router.h"
 #include "daemon/state_confirmation.h"
-#include "daemon/store_mending.h"
-#include "daemon/time_floor.h"
 #include "daemon/usage_router.h"
 #include "http/server.h"
 #include "port/linux/machine.h"
@@ -84,8 +84,8 @@ class Server final : port_linux::SignalEvents,
   Duration certificate_life_;
   std::vector<scheduler::Profile> profiles_;
   Layout layout_;
-  IdentityOptions identity_options_;
-  Identity identity_;
+  cluster::IdentityOptions identity_options_;
+  cluster::Identity identity_;
   Result<> failure_;
   bool node_started_ = false;
   bool moved_ = false;
@@ -93,7 +93,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<port::Lane> log_lane_;
   std::unique_ptr<port::Lane> state_lane_;
   std::unique_ptr<port::Lane> unpack_lane_;
-  std::unique_ptr<TimeFloor> time_floor_;
+  std::unique_ptr<cluster::TimeFloor> time_floor_;
   std::unique_ptr<port::Timer> renewal_;
   std::unique_ptr<port::Timer> farewell_;  // once it stops, if it led
   std::unique_ptr<PeerSide> peers_;        // the store's transport
@@ -104,14 +104,14 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<apiserver::LocalClient> proxy_client_;
   std::unique_ptr<apiserver::LocalClient> node_client_;
   std::unique_ptr<apiserver::LocalClient> join_client_;
-  std::unique_ptr<StoreMending> mending_;
+  std::unique_ptr<cluster::StoreMending> mending_;
   std::unique_ptr<PodLogRouter> logs_;
   std::unique_ptr<UsageRouter> usages_;
   std::unique_ptr<LeaderSide> leader_;
   std::unique_ptr<NodeSide> node_;
   std::unique_ptr<StateConfirmation> confirmation_;
-  std::unique_ptr<MemberAdmission> admission_;
-  std::unique_ptr<JoinSite> join_site_;
+  std::unique_ptr<cluster::MemberAdmission> admission_;
+  std::unique_ptr<cluster::JoinSite> join_site_;
   std::unique_ptr<LogSite> log_site_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<http::Server> log_server_;

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "daemon/api_session.h"
+#include "cluster/api_session.h"
 #include "daemon/cli.h"
 #include "daemon/control.h"
 #include "json/tree.h"
@@ -63,7 +63,7 @@ void print_lines(const Lines& lines) {
   }
 }
 
-Result<> show(ApiSession& session, const std::string& path, bool with_namespace) {
+Result<> show(cluster::ApiSession& session, const std::string& path, bool with_namespace) {
   const std::string text = TRY(session.get(path, {}, kTable));
   json::Tree tree;
   const json::Node table = TRY(tree.parse(text));
@@ -84,7 +84,7 @@ Result<int> run_status(const Arguments& arguments) {
     told = ask_daemon(machine, control, words);
     if (told) print(*told + "\n");
   }
-  auto opened = ApiSession::open(machine, arguments.config.kubeconfig);
+  auto opened = cluster::ApiSession::open(machine, arguments.config.kubeconfig);
   // An agent has no kubeconfig, but knows where to ask.
   if (!opened && !told && told.error().code != Code::kNotFound) return told.error();
   const auto session = TRY(std::move(opened));

@@ -13,7 +13,7 @@ run_daemon() {  # run_daemon N VERB OPTIONS...: in the background, as an init sy
   disown $!
   eventually 5 test -s "$WORK/h$n/coracle.pid"
 }
-# make_release FILE VERSION DIALECT: this program as another release, by writing over src/daemon/release.cc's words
+# make_release FILE VERSION DIALECT: this program as another release, by writing over src/config/release.cc's words
 make_release() {
   python3 - "$CORACLE" "$@" << 'END'
 import os, sys

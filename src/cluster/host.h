@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The port interfaces and the event loop of the machine that this module runs on. Host is a cheap
+// reference to a port_linux::Machine, or to any other type with the same member functions.
+#pragma once
+
+#include <concepts>
+
+#include "port/clock.h"
+#include "port/disk.h"
+#include "port/links.h"
+#include "port/net.h"
+#include "port/random.h"
+
+namespace coracle::cluster {
+
+class Host {
+ public:
+  template <class Machine>
+  requires(!std::same_as<Machine, Host>)
+      Host(Machine& machine)  // NOLINT(google-explicit-constructor): it stands in for a reference
+      : clock_(&machine.clock()),
+        random_(&machine.random()),
+        network_(&machine.network()),
+        disk_(&machine.disk()),
+        links_(&machine.links()),
+        machine_(&machine),
+        run_([](void* self) { static_cast<Machine*>(self)->run(); }),
+        stop_([](void* self) { static_cast<Machine*>(self)->stop(); }) {}
+
+  port::Clock& clock() const { return *clock_; }
+  port::Random& random() const { return *random_; }
+  port::Network& network() const { return *network_; }
+  port::Disk& disk() const { return *disk_; }
+  port::Links& links() const { return *links_; }
+  void run() const { run_(machine_); }  // returns after stop()
+  void stop() const { stop_(machine_); }
+
+ private:
+  port::Clock* clock_;
+  port::Random* random_;
+  port::Network* network_;
+  port::Disk* disk_;
+  port::Links* links_;
+  void* machine_;
+  void (*run_)(void*);
+  void (*stop_)(void*);
+};
+
+// Runs the event loop for `length`.
+void pause(Host host, Duration length);
+
+}  // namespace coracle::cluster

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The device's side of joining: believes a server only after the token vouched for its authority,
+// then asks for a certificate.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "cluster/agent_identity.h"
+#include "cluster/host.h"
+#include "config/config.h"
+#include "http/tls.h"
+#include "port/net.h"
+
+namespace coracle::cluster {
+
+struct Application {
+  std::string role;  // agent, server
+  std::string node_name;
+  std::string public_key;
+  std::string more;  // JSON object whose members are added
+};
+
+// The key that this device joins with, made before it first asks: who loses power before the answer
+// is kept asks again as the same device, and its token counts it once. Then it is forgotten. Cards
+// may be copied meanwhile: a device of another name makes a key of its own.
+Result<std::string> joining_key(Host machine, const Config& config, const std::string& node_name);
+Result<> forget_joining_key(port::Disk& disk, const Config& config);
+
+// The server's answer. Waits for a server that cannot be reached; a refusal ends it.
+Result<std::string> apply_to_join(Host machine,
+                                  const Config& config,
+                                  const Application& application);
+
+// A server that must become a new member: `tls` proves that it is one. Asks until one takes it.
+Result<std::string> apply_to_rejoin(Host machine,
+                                    const std::vector<port::Endpoint>& servers,
+                                    http::TlsClientOptions tls,
+                                    const Application& application);
+
+Result<AgentIdentity> join_as_agent(Host machine,
+                                    const Config& config,
+                                    const std::string& node_name);
+
+// A device stays where it is whatever it is told to join; who means another cluster is told so.
+Result<> check_same_cluster(const Config& config, std::string_view authority_pem);
+
+}  // namespace coracle::cluster

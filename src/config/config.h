@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Configuration: one row per option in kOptions (config.cc). Later sources win: defaults,
+// /etc/coracle/config.yaml, config.yaml.d/*.yaml (sorted), environment (CORACLE_DATA_DIR), flags
+// (--data-dir). Keys are the flag names. An unknown key is refused with a suggestion. Lists (list
+// options) may be given several times; each source replaces the list.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "config/cluster_networks.h"
+#include "port/disk.h"
+
+namespace coracle {
+
+inline constexpr std::string_view kDefaultRegistriesFile = "/etc/coracle/registries.yaml";
+
+struct Config : ClusterNetworks {
+  std::string config = "/etc/coracle/config.yaml";
+  std::string data_dir;
+  std::string run_dir;
+  std::string node_name;
+  std::string node_ip;
+  std::string bind_address;
+  int64_t port = 0;
+  std::string write_kubeconfig;
+  std::vector<std::string> tls_san;
+  std::string node_cidr;
+  std::string bridge;
+  std::string cgroup_parent;
+  std::vector<std::string> node_label;
+  int64_t max_pods = 0;
+  std::string eviction_hard;
+  std::string crun;
+  std::string shim;
+  std::string pid_file;
+  std::string log_level;
+  std::string server;
+  std::string kubeconfig;
+  std::string join;
+  std::string token;
+  std::string ttl;
+  int64_t uses = 0;
+  std::string role;
+  std::string certificate_life;
+  std::string timing;
+  int64_t audit_log_maxsize = 0;
+  std::string load_balancer;
+  std::vector<std::string> scheduler_profile;
+  std::string private_registry;
+  std::string firmware_dir;
+  int64_t image_gc_high_threshold = 0;
+  int64_t image_gc_low_threshold = 0;
+  std::string image_name;
+  std::string platform;
+};
+
+enum class OptionType : uint8_t { kText, kNumber, kList };
+
+// The commands, by what they can be told: a flag of another one is refused, help lists their own.
+enum Commands : uint16_t {
+  kServer = 1,
+  kAgent = 2,
+  kMember = 4,  // and others that ask the daemon
+  kToken = 8,
+  kKubeconfig = 16,
+  kImage = 32,
+  kStatus = 64,
+  kCheck = 128,
+  kStop = 256,
+  kAllCommands = 511,
+};
+
+struct Option {
+  uint16_t commands = 0;  // of Commands
+  std::string_view name;  // "data-dir": flag, key in files, and CORACLE_DATA_DIR
+  OptionType type = OptionType::kText;
+  std::string Config::*text = nullptr;
+  int64_t Config::*number = nullptr;
+  std::vector<std::string> Config::*list = nullptr;
+  std::string_view otherwise = {};  // default
+  std::string_view help = {};
+  int64_t least = 0;  // range of numbers
+  int64_t most = 0;
+  bool flag_only = false;  // it concerns one invocation, so files and the environment cannot set it
+};
+
+std::span<const Option> options();
+
+struct Arguments {
+  Config config;
+  std::vector<std::string> positional;
+  bool help = false;
+};
+
+using Environment = std::span<const std::pair<std::string, std::string>>;
+
+// `arguments` are those behind the name of the command. kBadRequest with a sentence for people.
+Result<Arguments> read_arguments(std::span<const std::string> arguments,
+                                 uint16_t command,
+                                 Environment environment,
+                                 port::Disk& disk);
+
+// "did you mean data-dir?", or empty.
+std::string suggestion(std::string_view unknown, std::span<const std::string_view> known);
+
+}  // namespace coracle

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "config/layout.h"
+
+#include <algorithm>
+
+#include "api/pod_cidrs.h"
+#include "api/processing.h"
+#include "base/bytes.h"
+#include "base/log.h"
+#include "base/sort.h"
+#include "node/pressure.h"
+
+namespace coracle {
+
+namespace {
+
+Result<Networks> networks(std::string_view option, const std::string& text) {
+  const std::optional<Networks> parsed = parse_networks(text);
+  if (!parsed)
+    return fail(Code::kBadRequest, join({option, ": \"", text,
+                                         "\" is neither an IPv4 network nor one of each family, "
+                                         "IPv4 first, as 10.42.0.0/16,fd42::/48"}));
+  Networks masked{{parsed->four.network(), parsed->four.prefix}, {}};
+  if (parsed->six) masked.six = Cidr{parsed->six->network(), parsed->six->prefix};
+  return masked;
+}
+
+Result<Ip4> address(std::string_view option, const std::string& text) {
+  const auto parsed = parse_ip4(text);
+  if (!parsed)
+    return fail(Code::kBadRequest, join({option, ": \"", text, "\" is not an IPv4 address"}));
+  return *parsed;
+}
+
+Result<> find_node_ip(const Config& config, port::Links& links, Layout& layout) {
+  if (!config.node_ip.empty()) {
+    const size_t comma = config.node_ip.find(',');
+    layout.node_ip = TRY(address("node-ip", config.node_ip.substr(0, comma)));
+    if (comma == std::string::npos) return {};
+    layout.node_ip6 = parse_ip(std::string_view(config.node_ip).substr(comma + 1));
+    if (layout.node_ip6 && layout.node_ip6->is_ip6()) return {};
+    return fail(Code::kBadRequest, "node-ip: behind the comma belongs an IPv6 address");
+  }
+  layout.node_ip = Ip4{0x7F000001};
+  for (const port::HostAddress& candidate : TRY(links.addresses())) {
+    const std::optional<Ip4> four = candidate.address.address.ip4();
+    if (!four || candidate.link == config.bridge) continue;
+    layout.node_ip = *four;
+    break;
+  }
+  return {};
+}
+
+// No server would ever register a node with others.
+Result<> check_labels(const std::vector<std::string>& labels) {
+  for (const std::string& label : labels) {
+    const size_t equals = label.find('=');
+    if (equals == std::string::npos)
+      return fail(Code::kBadRequest, join({"node-label: \"", label, "\" is not key=value"}));
+    std::string problem = api::label_key_problem(label.substr(0, equals));
+    if (problem.empty()) problem = api::label_value_problem(label.substr(equals + 1));
+    if (!problem.empty())
+      return fail(Code::kBadRequest, join({"node-label: \"", label, "\": ", problem}));
+  }
+  return {};
+}
+
+Result<> check_family(const Cidr& pods, const Cidr& node, const Cidr& services) {
+  if (!pods.contains(node))
+    return fail(Code::kBadRequest, "node-cidr must lie inside cluster-cidr");
+  if (pods.contains(services) || services.contains(pods))
+    return fail(Code::kBadRequest, "service-cidr and cluster-cidr overlap");
+  return {};
+}
+
+// As upstream's: a /64 for each node, and no more Services than an allocator can look through.
+Result<> check_ip6(const Layout& layout) {
+  const std::optional<Cidr>& pods = layout.cluster_cidr.six;
+  const std::optional<Cidr>& node = layout.node_cidr.six;
+  const std::optional<Cidr>& services = layout.service_cidr.six;
+  if (!pods && !node && !services) return {};
+  if (!pods || !node || !services)
+    return fail(Code::kBadRequest, join({!pods       ? "cluster-cidr"
+                                         : !services ? "service-cidr"
+                                                     : "node-cidr",
+                                         " lacks an IPv6 network: add one behind a comma, or leave "
+                                         "IPv6 out of all networks"}));
+  if (pods->prefix > api::kNodePrefix6)
+    return fail(Code::kBadRequest,
+                "cluster-cidr: the IPv6 network must be /64 or larger, each node gets a /64 of it");
+  if (node->prefix != api::kNodePrefix6)
+    return fail(Code::kBadRequest, "node-cidr: the IPv6 network must be a /64");
+  if (services->prefix < 108 || services->prefix > 126)
+    return fail(Code::kBadRequest, "service-cidr: the IPv6 network must be between /108 and /126");
+  return check_family(*pods, *node, *services);
+}
+
+Result<> check_networks(const Layout& layout) {
+  if (layout.node_cidr.four.prefix > 29)
+    return fail(Code::kBadRequest, "node-cidr: too small for pods, /29 at least");
+  TRY(check_family(layout.cluster_cidr.four, layout.node_cidr.four, layout.service_cidr.four));
+  if (!layout.service_cidr.four.contains(layout.cluster_dns))
+    return fail(Code::kBadRequest, "cluster-dns must lie inside service-cidr");
+  return check_ip6(layout);
+}
+
+// The first part of the cluster's networks.
+Networks first_part(const Networks& cluster) {
+  Networks part{{cluster.four.address, api::node_prefix(cluster.four)}, {}};
+  if (cluster.six) part.six = Cidr{cluster.six->address, api::node_prefix(*cluster.six)};
+  return part;
+}
+
+void name_server(const Config& config, Layout& layout) {
+  layout.server_names = {"localhost",
+                         layout.node_name,
+                         "kubernetes",
+                         "kubernetes.default",
+                         "kubernetes.default.svc",
+                         join({"kubernetes.default.svc.", config.cluster_domain})};
+  layout.server_addresses = {Ip4{0x7F000001}, layout.node_ip, layout.gateway(),
+                             Ip4{layout.service_cidr.four.address.value + 1}};
+  if (layout.bind_address.value != 0) layout.server_addresses.push_back(layout.bind_address);
+  for (const std::string& extra : config.tls_san) {
+    for (const std::string_view each : split(extra, ',')) {
+      if (const auto ip = parse_ip4(each))
+        layout.server_addresses.push_back(*ip);
+      else
+        layout.server_names.emplace_back(each);
+    }
+  }
+  std::vector<Ip4>& all = layout.server_addresses;
+  sort(all);
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+}
+
+}  // namespace
+
+Result<std::string> find_node_name(const Config& config, port::Disk& disk) {
+  std::string name = config.node_name;
+  if (name.empty())
+    name = std::string(trim(TRY(disk.read_file("/proc/sys/kernel/hostname").with("host name"))));
+  name = lower_case(name);
+  std::string problem = api::dns1123_subdomain_problem(name);
+  if (problem.empty()) problem = api::label_value_problem(name);  // kubernetes.io/hostname
+  if (!problem.empty())
+    return fail(Code::kBadRequest, join({"node-name: \"", name, "\": ", problem}));
+  return name;
+}
+
+Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links) {
+  Layout layout;
+  layout.node_name = TRY(find_node_name(config, disk));
+  TRY(check_labels(config.node_label));
+  TRY(node::parse_thresholds(config.eviction_hard).with("eviction-hard"));
+  TRY(find_node_ip(config, links, layout));
+  layout.bind_address = TRY(address("bind-address", config.bind_address));
+  layout.port = static_cast<uint16_t>(config.port);
+  layout.cluster_cidr = TRY(networks("cluster-cidr", config.cluster_cidr));
+  layout.node_cidr = config.node_cidr.empty() ? first_part(layout.cluster_cidr)
+                                              : TRY(networks("node-cidr", config.node_cidr));
+  layout.service_cidr = TRY(networks("service-cidr", config.service_cidr));
+  layout.cluster_dns = TRY(address("cluster-dns", config.cluster_dns));
+  TRY(check_networks(layout));
+  layout.listen_addresses = {layout.bind_address};
+  Ip4 reached_at = layout.node_ip;
+  if (is_loopback(layout.bind_address)) {
+    // Nobody outside may reach the API; pods still do, at their gateway.
+    layout.listen_addresses.push_back(layout.gateway());
+    reached_at = layout.gateway();
+  } else if (layout.bind_address.value != 0) {
+    reached_at = layout.bind_address;
+  }
+  const std::string port = std::to_string(layout.port);
+  layout.advertised = join({reached_at.text(), ":", port});
+  const Ip4 people = is_loopback(layout.bind_address) ? layout.bind_address : reached_at;
+  layout.local_url = join({"https://", people.text(), ":", port});
+  name_server(config, layout);
+  return layout;
+}
+
+bool has_moved(const Config& config, port::Links& links, const Layout& layout) {
+  Layout now;
+  if (!find_node_ip(config, links, now) || is_loopback(now.node_ip)) return false;
+  const auto all = links.addresses();
+  if (!all || std::any_of(all->begin(), all->end(), [&](const port::HostAddress& each) {
+        return each.address.address == layout.node_ip;
+      }))
+    return false;
+  LOG(kInfo, "daemon: this machine has another address; starting anew",
+      kv("from", layout.node_ip.text()), kv("to", now.node_ip.text()));
+  return true;
+}
+
+Result<> check_data_directory(const std::string& path, port::Disk& disk) {
+  TRY(disk.make_directories(path, 0700));
+  const auto mounts = disk.read_file("/proc/self/mounts");
+  if (!mounts) return {};
+  std::string_view best;
+  std::string_view type;
+  for (const std::string_view line : split(*mounts, '\n')) {
+    const auto fields = split(line, ' ');
+    if (fields.size() < 3) continue;
+    const std::string_view at = fields[1];
+    const bool holds =
+        path.starts_with(at) && (at == "/" || path.size() == at.size() || path[at.size()] == '/');
+    if (holds && at.size() >= best.size()) {
+      best = at;
+      type = fields[2];
+    }
+  }
+  if (type == "overlay") {
+    return fail(Code::kBadRequest, join({"data-dir: ", path,
+                                         " is on overlayfs, which cannot hold containers; "
+                                         "mount a data partition there"}));
+  }
+  return {};
+}
+
+}  // namespace coracle

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What a configuration means on this machine: names, addresses and networks filled in and checked.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ip.h"
+#include "base/result.h"
+#include "config/config.h"
+#include "port/disk.h"
+#include "port/links.h"
+
+namespace coracle {
+
+struct Layout {
+  std::string node_name;
+  Ip4 node_ip;
+  std::optional<Ip> node_ip6;  // if --node-ip says so; the node agent looks for one otherwise
+  Ip4 bind_address;
+  uint16_t port = 0;
+  Networks cluster_cidr;
+  Networks node_cidr;
+  Networks service_cidr;
+  Ip4 gateway() const { return {node_cidr.four.address.value + 1}; }  // of the pods on this node
+  Ip4 cluster_dns;
+  std::string advertised;  // "host:port" that pods and nodes reach the API at
+  std::string local_url;   // https URL for people on this machine
+  std::vector<Ip4> listen_addresses;
+  std::vector<std::string> server_names;  // DNS names in the server certificate
+  std::vector<Ip4> server_addresses;      // addresses in it
+};
+
+Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links);
+// Whether this machine has lost the address that `layout` gave it and has another one.
+bool has_moved(const Config& config, port::Links& links, const Layout& layout);
+
+// Of the configuration, else the host's.
+Result<std::string> find_node_name(const Config& config, port::Disk& disk);
+
+// The data directory must be on a file system that overlayfs can use as its upper layer.
+Result<> check_data_directory(const std::string& path, port::Disk& disk);
+
+}  // namespace coracle

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "config/release.h"
+
+#include <string>
+
+#include "base/bytes.h"
+#include "store/transport.h"
+
+namespace coracle {
+
+namespace {
+
+struct Version {
+  uint64_t major = 0;
+  uint64_t minor = 0;
+};
+
+Version read_version(std::string_view text) {
+  const std::vector<std::string_view> parts = split(text, '.');
+  if (parts.size() < 2) return {};
+  return {parse_unsigned(parts[0]).value_or(0), parse_unsigned(parts[1]).value_or(0)};
+}
+
+}  // namespace
+
+const Release kRelease = {"coracle-release", CORACLE_VERSION,
+                          static_cast<uint8_t>(store::Dialect::kNewest)};
+const Source kSource = {CORACLE_COMMIT, CORACLE_COMMIT_DATE};
+
+Result<> check_release(bool server, std::string_view version) {
+  const uint64_t newer_max = server ? 1 : 0;
+  const uint64_t older_max = server ? 0 : 3;
+  const Version theirs = read_version(version);
+  const Version ours = read_version(kRelease.version);
+  const std::string what = join({server ? "a server" : "an agent", " of Coracle ",
+                                 version.empty() ? "(no version)" : version,
+                                 " cannot join a cluster of Coracle ", kRelease.version, "; "});
+  if (version.empty() || theirs.major != ours.major)
+    return fail(Code::kConflict, what + "bring the device to the version of the cluster first");
+  if (theirs.minor > ours.minor + newer_max)
+    return fail(Code::kConflict, what + "upgrade the servers first");
+  if (theirs.minor + older_max < ours.minor)
+    return fail(Code::kConflict, what + "upgrade the device first");
+  return {};
+}
+
+}  // namespace coracle

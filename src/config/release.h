@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Which release this is, and whom it can work with. One place says so and it is read when it is
+// needed, so that tests make another release of the same program by writing over what stands behind
+// the mark (tests/cluster/lib.sh).
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace coracle {
+
+struct Release {
+  char mark[16];
+  char version[15];
+  uint8_t dialect;  // the newest that it speaks with other servers: store/transport.h
+};
+extern const Release kRelease;
+
+// What it was built from, as `kubectl version` tells. The date is the commit's, so that the same
+// source makes the same binary.
+struct Source {
+  std::string_view commit;
+  std::string_view date;  // RFC 3339
+};
+extern const Source kSource;
+
+// Servers are upgraded one by one, so one that joins may be a minor release newer, and never older:
+// it might meet what it does not know. Agents may be up to three older, as kubelets may.
+Result<> check_release(bool server, std::string_view version);
+
+}  // namespace coracle

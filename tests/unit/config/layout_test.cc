@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "config/layout.h"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+#include "port/sim/world.h"
+#include "tests/unit/node/fakes.h"
+
+namespace coracle {
+namespace {
+
+struct LayoutTest : ::testing::Test {
+  LayoutTest() {
+    config.node_name = "gw-1";
+    config.bind_address = "0.0.0.0";
+    config.cluster_cidr = "10.42.0.0/16";
+    config.service_cidr = "10.43.0.0/16";
+    config.cluster_dns = "10.43.0.10";
+  }
+  void use_both() {
+    config.cluster_cidr = "10.42.0.0/16,fd42::/48";
+    config.service_cidr = "10.43.0.0/16,fd43::/112";
+  }
+  Result<Layout> make() { return make_layout(config, world.machine().disk(), links); }
+  // What is said to people, or "fits".
+  std::string answer() {
+    const Result<Layout> made = make();
+    return made ? "fits" : made.error().message;
+  }
+  std::string answer(const std::string& pods, const std::string& services) {
+    config.cluster_cidr = pods;
+    config.service_cidr = services;
+    return answer();
+  }
+
+  port_sim::World world{3};
+  node::FakeLinks links;
+  Config config;
+};
+
+TEST_F(LayoutTest, HasOneFamilyUnlessAskedForTwo) {
+  const Layout layout = *make();
+  EXPECT_FALSE(layout.cluster_cidr.six || layout.node_cidr.six || layout.service_cidr.six);
+  EXPECT_EQ(layout.node_cidr.text(), "10.42.0.0/24");
+  EXPECT_EQ(layout.node_ip.text(), "192.168.7.2");
+}
+
+TEST_F(LayoutTest, GivesTheFirstServerTheFirstPartOfEitherFamily) {
+  use_both();
+  const Layout layout = *make();
+  EXPECT_EQ(layout.cluster_cidr.text(), "10.42.0.0/16,fd42::/48");
+  EXPECT_EQ(layout.node_cidr.text(), "10.42.0.0/24,fd42::/64");
+  EXPECT_EQ(layout.service_cidr.text(), "10.43.0.0/16,fd43::/112");
+  config.node_cidr = "10.42.9.7/24,fd42:0:0:9::7/64";
+  EXPECT_EQ(make()->node_cidr.text(), "10.42.9.0/24,fd42:0:0:9::/64");
+  EXPECT_EQ(make()->gateway().text(), "10.42.9.1");
+}
+
+TEST_F(LayoutTest, RefusesNetworksThatDoNotFitTogether) {
+  const std::string pods = "10.42.0.0/16,fd42::/48";
+  const std::string services = "10.43.0.0/16,fd43::/112";
+  EXPECT_EQ(answer(pods, services), "fits");
+  EXPECT_EQ(answer(pods, "10.43.0.0/16"),
+            "service-cidr lacks an IPv6 network: add one behind a comma, or leave IPv6 out of all "
+            "networks");
+  EXPECT_TRUE(answer("10.42.0.0/16", services).starts_with("cluster-cidr lacks an IPv6 network"));
+  for (const char* wrong : {"fd42::/48,10.42.0.0/16", "fd42::/48", "10.42.0.0/16,10.44.0.0/16", "x",
+                            "10.42.0.0/16,fd42::/48,fd44::/48"})
+    EXPECT_EQ(answer(wrong, services),
+              std::string("cluster-cidr: \"") + wrong +
+                  "\" is neither an IPv4 network nor one of each family, IPv4 first, as "
+                  "10.42.0.0/16,fd42::/48");
+  EXPECT_EQ(answer("10.42.0.0/16,fd42::/72", services),
+            "cluster-cidr: the IPv6 network must be /64 or larger, each node gets a /64 of it");
+  EXPECT_EQ(answer("10.42.0.0/16,fd42::/64", services), "fits");
+  for (const char* wrong : {"10.43.0.0/16,fd43::/64", "10.43.0.0/16,fd43::/127"})
+    EXPECT_EQ(answer(pods, wrong), "service-cidr: the IPv6 network must be between /108 and /126");
+  EXPECT_EQ(answer(pods, "10.43.0.0/16,fd42::/112"), "service-cidr and cluster-cidr overlap");
+  EXPECT_EQ(answer(pods, "10.42.0.0/16,fd43::/112"), "service-cidr and cluster-cidr overlap");
+}
+
+TEST_F(LayoutTest, RefusesAPartThatIsNoneOfTheCluster) {
+  use_both();
+  config.node_cidr = "10.42.1.0/24";
+  EXPECT_TRUE(answer().starts_with("node-cidr lacks an IPv6 network"));
+  config.node_cidr = "10.42.1.0/24,fd44::/64";
+  EXPECT_EQ(answer(), "node-cidr must lie inside cluster-cidr");
+  config.node_cidr = "10.42.1.0/24,fd42::/80";
+  EXPECT_EQ(answer(), "node-cidr: the IPv6 network must be a /64");
+}
+
+TEST_F(LayoutTest, RefusesNamesAndLabelsThatNoNodeCanHave) {
+  config.node_label = {"example.com/site=north", "spare="};
+  EXPECT_EQ(answer(), "fits");
+  config.node_label = {"site"};
+  EXPECT_EQ(answer(), "node-label: \"site\" is not key=value");
+  for (const char* wrong : {"my site=north", "site=my north", "a=b,c=d"}) {
+    config.node_label = {wrong};
+    EXPECT_TRUE(answer().starts_with(std::string("node-label: \"") + wrong + "\": ")) << answer();
+  }
+  config.node_label.clear();
+  config.node_name = std::string(64, 'g');
+  EXPECT_TRUE(answer().ends_with("must be no more than 63 bytes")) << answer();
+}
+
+TEST_F(LayoutTest, TakesFurtherNamesOneByOneOrBetweenCommas) {
+  config.tls_san = {"gw.example,192.0.2.7", "other.example"};
+  const Layout layout = *make();
+  for (const char* name : {"gw.example", "other.example"})
+    EXPECT_EQ(std::ranges::count(layout.server_names, name), 1) << name;
+  EXPECT_EQ(std::ranges::count(layout.server_addresses, *parse_ip4("192.0.2.7")), 1);
+}
+
+TEST_F(LayoutTest, TakesAnAddressOfEachFamilyAsAKubeletDoes) {
+  config.node_ip = "192.0.2.1,2001:db8::1";
+  EXPECT_EQ(make()->node_ip.text(), "192.0.2.1");
+  EXPECT_EQ(make()->node_ip6->text(), "2001:db8::1");
+  config.node_ip = "192.0.2.1,192.0.2.2";
+  EXPECT_EQ(answer(), "node-ip: behind the comma belongs an IPv6 address");
+  config.node_ip = "2001:db8::1,192.0.2.1";
+  EXPECT_EQ(answer(), "node-ip: \"2001:db8::1\" is not an IPv4 address");
+}
+
+}  // namespace
+}  // namespace coracle

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "config/release.h"
+
+#include <gtest/gtest.h>
+
+namespace coracle {
+namespace {
+
+std::string answer(bool server, std::string_view version) {
+  const Result<> fits = check_release(server, version);
+  return fits ? "welcome" : fits.error().message.substr(fits.error().message.rfind("; ") + 2);
+}
+
+// This release is 0.1.
+TEST(Release, AdmitsItsNeighbours) {
+  EXPECT_EQ(answer(true, "0.1.7"), "welcome");
+  EXPECT_EQ(answer(true, "0.2.0"), "welcome") << "servers are upgraded one by one";
+  EXPECT_EQ(answer(true, "0.3.0"), "upgrade the servers first");
+  EXPECT_EQ(answer(true, "0.0.9"), "upgrade the device first");
+  EXPECT_EQ(answer(false, "0.0.9"), "welcome");
+  EXPECT_EQ(answer(false, "0.2.0"), "upgrade the servers first");
+  for (const char* foreign : {"1.1.0", ""})
+    EXPECT_EQ(answer(true, foreign), "bring the device to the version of the cluster first");
+}
+
+}  // namespace
+}  // namespace coracle
