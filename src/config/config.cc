@@ -46,6 +46,25 @@ constexpr Option flag_option(uint16_t commands,
   return option;
 }
 
+constexpr Option flag_only(Option option) {
+  option.flag_only = true;
+  return option;
+}
+
+// A flag that needs no value.
+constexpr Option switch_option(uint16_t commands,
+                               std::string_view name,
+                               bool Config::*at,
+                               std::string_view help) {
+  Option option;
+  option.commands = commands;
+  option.name = name;
+  option.type = OptionType::kSwitch;
+  option.on = at;
+  option.help = help;
+  return flag_only(option);
+}
+
 struct Range {
   int64_t least;
   int64_t most;
@@ -80,7 +99,7 @@ constexpr Option kOptions[] = {
                 &Config::data_dir,
                 "/var/lib/coracle",
                 "the only directory with state; must not be on overlayfs"),
-    text_option(kServer | kAgent | kMember | kImage | kStatus | kStop,
+    text_option(kServer | kAgent | kMember | kKubeconfig | kImage | kStatus | kStop,
                 "run-dir",
                 &Config::run_dir,
                 "/run/coracle",
@@ -224,7 +243,7 @@ constexpr Option kOptions[] = {
                 &Config::server,
                 "",
                 "URL of the API for a written kubeconfig (https://<node-ip>:<port>)"),
-    text_option(kMember | kToken | kStatus,
+    text_option(kMember | kToken | kKubeconfig | kStatus,
                 "kubeconfig",
                 &Config::kubeconfig,
                 "",
@@ -239,8 +258,24 @@ constexpr Option kOptions[] = {
                 &Config::token,
                 "",
                 "join token; not needed again once this device has joined"),
-    text_option(
-        kToken, "ttl", &Config::ttl, "24h", "how long the token admits devices; 0: for ever"),
+    text_option(kToken | kKubeconfig,
+                "ttl",
+                &Config::ttl,
+                "",
+                "lifetime of a token (24h) or a kubeconfig (365d); 0: no expiry"),
+    flag_option(
+        kKubeconfig, "user", &Config::user, "user name of a personal credential (flag only)"),
+    flag_only(list_option(
+        kKubeconfig, "group", &Config::group, "group of that user; may be repeated (flag only)")),
+    switch_option(kCertificateCommand,
+                  "finish",
+                  &Config::finish,
+                  "rotate-ca: end the overlap and refuse all old credentials (flag only)"),
+    switch_option(
+        kNodeCommand | kCertificateCommand,
+        "force",
+        &Config::force,
+        "revoke a name that is unknown; finish although nodes lack the new CA (flag only)"),
     number_option(kToken,
                   "uses",
                   &Config::uses,
@@ -266,6 +301,37 @@ constexpr Option kOptions[] = {
                 &Config::certificate_life,
                 "365d",
                 "life of the certificates that are made; renewed after two thirds of it"),
+    switch_option(kServer,
+                  "cluster-reset",
+                  &Config::cluster_reset,
+                  "make this server a cluster of one with all its data, after the other servers "
+                  "are lost (flag only)"),
+    switch_option(kServer,
+                  "new-ca",
+                  &Config::new_ca,
+                  "create the CAs and keys that are missing although there is cluster state; every "
+                  "agent and kubeconfig must then be renewed (flag only)"),
+    text_option(kServer,
+                "backup-interval",
+                &Config::backup_interval,
+                "0",
+                "time between scheduled backups, such as 6h or 1d; 0: none"),
+    text_option(kServer,
+                "backup-dir",
+                &Config::backup_dir,
+                "",
+                "directory of scheduled backups (<data-dir>/backups)"),
+    number_option(kServer,
+                  "backup-retention",
+                  &Config::backup_retention,
+                  "5",
+                  {1, 10000},
+                  "number of scheduled backups to keep"),
+    flag_option(
+        kBackupCommand,
+        "secrets-key",
+        &Config::secrets_key,
+        "the secrets.key that belongs to the backup (<data-dir>/pki/secrets.key; flag only)"),
 };
 
 const Option* find_option(std::string_view name) {
@@ -290,6 +356,12 @@ Result<> assign(Config& config, const Option& option, std::string_view value) {
       return {};
     case OptionType::kList:
       (config.*option.list).emplace_back(value);
+      return {};
+    case OptionType::kSwitch:
+      if (value != "true" && value != "false")
+        return fail(Code::kBadRequest,
+                    join({option.name, ": \"", value, "\" is neither true nor false"}));
+      config.*option.on = value == "true";
       return {};
     case OptionType::kNumber: {
       const auto number = parse_signed(value);
@@ -391,6 +463,8 @@ Result<ParsedFlags> parse_flags(std::span<const std::string> arguments, uint16_t
       return fail(Code::kBadRequest, join({"flag --", name, " is not one of this command"}));
     if (equals != std::string_view::npos) {
       parsed.flags.push_back({option, std::string(argument.substr(equals + 1))});
+    } else if (option->type == OptionType::kSwitch) {
+      parsed.flags.push_back({option, "true"});
     } else if (i + 1 < arguments.size()) {
       parsed.flags.push_back({option, arguments[++i]});
     } else {

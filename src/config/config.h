@@ -56,9 +56,19 @@ struct Config : ClusterNetworks {
   int64_t image_gc_low_threshold = 0;
   std::string image_name;
   std::string platform;
+  bool cluster_reset = false;
+  bool new_ca = false;
+  std::string backup_interval;
+  std::string backup_dir;
+  int64_t backup_retention = 0;
+  std::string secrets_key;
+  std::string user;
+  std::vector<std::string> group;
+  bool finish = false;
+  bool force = false;
 };
 
-enum class OptionType : uint8_t { kText, kNumber, kList };
+enum class OptionType : uint8_t { kText, kNumber, kList, kSwitch };
 
 // The commands, by what they can be told: a flag of another one is refused, help lists their own.
 enum Commands : uint16_t {
@@ -71,7 +81,10 @@ enum Commands : uint16_t {
   kStatus = 64,
   kCheck = 128,
   kStop = 256,
-  kAllCommands = 511,
+  kBackupCommand = 512,  // backup and restore
+  kNodeCommand = 1024,
+  kCertificateCommand = 2048,
+  kAllCommands = 4095,
 };
 
 struct Option {
@@ -81,6 +94,7 @@ struct Option {
   std::string Config::*text = nullptr;
   int64_t Config::*number = nullptr;
   std::vector<std::string> Config::*list = nullptr;
+  bool Config::*on = nullptr;
   std::string_view otherwise = {};  // default
   std::string_view help = {};
   int64_t least = 0;  // range of numbers

@@ -40,14 +40,15 @@ constexpr Verb kVerbs[] = {
     {"leader", "transfer [NAME]", "let another server lead", "", kMember, 1, 2, run_leader},
     {"secrets", "rotate", "seal the cluster's Secrets with a new key",
      "The keys are in pki/secrets.key below the data directory.", kMember, 1, 1, run_secrets},
-    {"backup", "FILE", "write what the cluster knows into a file",
-     "Asks the server on this machine; work goes on meanwhile. Its Secrets open only with "
-     "pki/secrets.key of the data directory: keep a copy apart.",
-     kMember, 1, 1, run_backup},
-    {"restore", "FILE", "make a new store of one server from a backup",
-     "For the data directory of a server that does not run and has no store. Versions go on above "
-     "those of the backup. On another device, put pki/secrets.key there first.",
-     kServer, 1, 1, run_restore},
+    {"backup", "FILE | verify FILE", "save a snapshot of the cluster state to FILE, or check one",
+     "Asks the server on this machine, which may be without quorum; work goes on meanwhile. "
+     "Secrets, CAs and signing keys in it are encrypted with pki/secrets.key of the data "
+     "directory: keep a copy of that file in another place. verify needs no server.",
+     kMember | kBackupCommand, 1, 2, run_backup},
+    {"restore", "FILE", "make a cluster of one server from a backup",
+     "For the data directory of a server that does not run and has no store. Needs the backup and "
+     "its secrets.key, nothing else. Former servers stop when they meet the restored one.",
+     kServer | kBackupCommand, 1, 1, run_restore},
     {"token", "create | list | revoke ID", "make and end the tokens that devices join with",
      "create prints one line for --token (or a QR code). Runs on a server.", kToken, 1, 2,
      run_token},
@@ -122,6 +123,7 @@ Result<> settle_directories(port::Disk& disk, Config& config) {
   config.run_dir = TRY(absolute_path(disk, config.run_dir));
   if (!config.firmware_dir.empty())
     config.firmware_dir = TRY(absolute_path(disk, config.firmware_dir));
+  if (!config.backup_dir.empty()) config.backup_dir = TRY(absolute_path(disk, config.backup_dir));
   return {};
 }
 

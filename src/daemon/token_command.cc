@@ -25,7 +25,8 @@ Result<> create(const Config& config, port_linux::Machine& machine, cluster::Api
   if (config.role != "agent" && config.role != "server")
     return fail(Code::kBadRequest,
                 join({"role: \"", config.role, "\" is neither agent nor server"}));
-  const std::optional<Duration> ttl = TRY(cluster::parse_ttl(config.ttl).with("ttl"));
+  const std::optional<Duration> ttl =
+      TRY(cluster::parse_ttl(config.ttl.empty() ? "24h" : config.ttl).with("ttl"));
   const std::string text = TRY(session.get("/coracle/v1/authority"));
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(text));
