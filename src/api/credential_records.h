@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the servers record about credentials: which device is a node, which client certificates a
+// user has, and what is revoked. A record is a JSON document in a ConfigMap of kube-system whose
+// name begins with "coracle-auth-". Servers propose records to the store directly; the API refuses
+// every write to such a name, whoever asks. Records hold no secret in plain text.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/client.h"
+#include "json/tree.h"
+
+namespace coracle::api {
+
+inline constexpr std::string_view kRecordNamespace = "kube-system";
+inline constexpr std::string_view kRecordPrefix = "coracle-auth-";
+inline constexpr std::string_view kRecordKey = "record";  // in the data of the ConfigMap
+
+bool is_record(const Kind& kind, std::string_view ns, std::string_view name);
+// `type` is "node", "user" or "token". The subject is hashed, since it can be any text.
+std::string record_name(std::string_view type, std::string_view subject);
+// The document of a ConfigMap; a null Node if there is none.
+json::Node parse_record(const ObjectRef& config_map, json::Tree& tree);
+
+struct NodeRecord {
+  std::string name;
+  std::string identity;     // of the device that joined last; empty while the name is revoked
+  std::string token;        // ID of the token that it joined with
+  int64_t revocations = 0;  // how often the name was revoked
+  uint64_t revoked_at = 0;  // store version of the last revocation
+
+  bool is_revoked() const { return revocations > 0 && identity.empty(); }
+  std::string text() const;
+};
+inline constexpr std::string_view kServerIdentity = "server";  // no agent certificate has it
+
+struct UserRecord {
+  struct Certificate {
+    std::string serial;  // hexadecimal
+    std::vector<std::string> groups;
+    Wall expires;
+    bool revoked = false;
+  };
+  std::string name;
+  std::vector<Certificate> certificates;
+  bool unlisted_revoked = false;  // certificates that are not listed here are refused
+
+  bool accepts(std::string_view serial, Wall now) const;
+  std::string text() const;
+};
+
+// An absent record is an empty one. A record that cannot be read is kCorrupt: callers refuse.
+Result<NodeRecord> find_node_record(const State& state, std::string_view node);
+Result<UserRecord> find_user_record(const State& state, std::string_view user);
+NodeRecord read_node_record(json::Node record);
+UserRecord read_user_record(json::Node record);
+
+// The objects of a namespace whose names begin with `prefix`.
+std::vector<ObjectRef> list_by_prefix(const State& state,
+                                      const Kind& kind,
+                                      std::string_view ns,
+                                      std::string_view prefix);
+
+}  // namespace coracle::api
