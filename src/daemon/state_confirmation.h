@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Whether what a server has applied since its start reaches as far as anything that was ever
-// acknowledged: asks a quorum, again every second while there is none. The node agent ends no pod
-// that it does not know before that.
+// acknowledged: asks a quorum, again every second while there is none. Before that the node agent
+// ends no pod that it does not know, and starts none while a leader is in reach.
 #pragma once
 
 #include <memory>
@@ -24,22 +24,38 @@ class StateConfirmation final : store::ReadWaiter, port::Alarm {
   StateConfirmation& operator=(const StateConfirmation&) = delete;
 
   // True: it is so already. Else `agent` hears of it.
-  bool ask() { return store_.confirm(*this); }
-  void tell(node::Agent& agent) { agent_ = &agent; }
+  bool ask() {
+    confirmed_ = store_.confirm(*this);
+    asking_ = !confirmed_;
+    return confirmed_;
+  }
+  void tell(node::Agent& agent) {
+    agent_ = &agent;
+    if (!confirmed_) timer_->arm(clock_.now() + seconds(1));
+  }
 
  private:
   void on_confirmed(Result<> outcome) override {
-    if (!outcome) return timer_->arm(clock_.now() + seconds(1));
+    asking_ = false;
+    if (!outcome) return;
+    confirmed_ = true;
+    timer_->disarm();
     if (agent_ != nullptr) agent_->confirm();
   }
   void on_alarm(port::Timer&) override {
-    if (ask() && agent_ != nullptr) agent_->confirm();
+    if (!asking_ && ask()) return agent_->confirm();
+    const store::Standing standing = store_.membership().standing();
+    if (standing.leader != raft::kNobody && standing.leader != standing.self)
+      agent_->extend_wait_for_quorum();
+    timer_->arm(clock_.now() + seconds(1));
   }
 
   store::Store& store_;
   port::Clock& clock_;
   std::unique_ptr<port::Timer> timer_;
   node::Agent* agent_ = nullptr;
+  bool asking_ = false;
+  bool confirmed_ = false;
 };
 
 }  // namespace coracle::daemon

@@ -12,6 +12,12 @@ Result<> Agent::adopt_all() {
   const std::vector<std::string> names = TRY(ports_.disk.list(options_.data_directory + "/pods"));
   for (const std::string& uid : names)
     adopt_directory(uid);
+  if (running_.open()) return {};
+  // Older releases kept only the records.
+  for (const auto& [uid, actor] : pods_) {
+    const PodRecord& record = actor->record();
+    if (record.phase < Phase::kStopping && !record.gone) running_.add(uid);
+  }
   return {};
 }
 
@@ -20,14 +26,13 @@ void Agent::adopt_directory(const std::string& uid) {
       ports_.disk.read_file(around_.pod_directory(uid) + "/record.json");
   Result<PodRecord> record = text ? parse_record(*text) : Result<PodRecord>(text.error());
   if (!record || record->uid != uid) record = torn_record(uid);
-  const bool torn = record->torn;
   const api::State& state = client_.state();
   const api::ObjectRef pod = state.get(api::kPod, record->ns, record->name);
   const bool is_unreadable = !pod && !state.lacks(api::kPod, record->ns, record->name);
   auto actor = std::make_unique<PodActor>(around_, std::move(*record));
   if (pod && pod->uid() == uid && is_ours(*pod))
     actor->see(pod);
-  else if (is_unreadable || !(options_.is_confirmed || torn))
+  else if (is_unreadable || !options_.is_confirmed)
     actor->spare();
   else
     actor->lose();
@@ -46,16 +51,6 @@ PodRecord Agent::torn_record(const std::string& uid) const {
   record.phase = Phase::kRunning;
   record.torn = true;
   return record;
-}
-
-// The memory of an agent that was killed may be older than its pods: those that it does not name
-// are spared until a server has spoken.
-void Agent::confirm() {
-  if (options_.is_confirmed) return;
-  options_.is_confirmed = true;
-  for (const auto& [uid, actor] : pods_) {
-    if (actor->is_spared()) actor->lose();
-  }
 }
 
 void Agent::remove_orphans() {

@@ -36,9 +36,10 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
       cgroups_(ports.disk, options_.cgroup_mount, options_.cgroup_parent),
       addresses_(options_.pod_cidr),
       events_(client, ports_.clock, ports_.random, {"kubelet", options_.node_name}),
-      around_{client,           ports,   options_, read_machine(ports.disk),
-              options_.node_ip, images_, cgroups_, addresses_,
-              events_,          *this},
+      running_(ports.clock, ports.disk, ports.workers, options_.data_directory, *this),
+      around_{client,           ports,    options_, read_machine(ports.disk),
+              options_.node_ip, images_,  cgroups_, addresses_,
+              events_,          running_, *this},
       node_events_(events_, options_.node_name),
       registration_(client, ports_.clock, ports_.disk, ports_.links, options_),
       storage_(client,
@@ -46,7 +47,8 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
                events_,
                options_.node_name,
                options_.storage_directory()),
-      evictor_(around_, pods_, *this) {}
+      evictor_(around_, pods_, *this),
+      offline_timer_(ports.clock.timer(*this)) {}
 
 Agent::~Agent() {
   if (started_) client_.unsubscribe(*this);
@@ -80,12 +82,9 @@ Result<> Agent::start() {
   registration_.start({around_.machine, images_.store(), evictor_.pressure(), node_events_, ticks,
                        around_.node_ip});
   TRY(adopt_all());
-  // New ones find the place that the others leave.
-  for (const bool known : {true, false}) {
-    api::for_each(client_.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
-      if ((find(pod->uid()) != nullptr) == known) take(pod);
-    });
-  }
+  take_all();
+  forget_absent_pods();
+  wait_for_quorum();
   remove_orphans();
   storage_.look_at_all();
   images_.start_importing();
@@ -148,9 +147,7 @@ void Agent::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   if (&object.kind() == &api::kPod) {
     if (change.type != api::ChangeType::kDeleted) return take(change.after);
-    PodActor* actor = find(object.uid());
-    if (actor != nullptr) actor->lose();
-    end_spared(object);
+    end_deleted(object);
   } else if (&object.kind() == &api::kConfigMap || &object.kind() == &api::kSecret ||
              &object.kind() == &api::kPersistentVolumeClaim) {
     tell_pods(object);
@@ -169,24 +166,23 @@ void Agent::tell_pods(const api::Object& object) {
   }
 }
 
+// New ones find the place that the others leave.
+void Agent::take_all() {
+  for (const bool known : {true, false}) {
+    api::for_each(client_.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
+      if ((find(pod->uid()) != nullptr) == known) take(pod);
+    });
+  }
+}
+
 void Agent::take(const api::ObjectRef& pod) {
   PodActor* actor = find(pod->uid());
   if (actor != nullptr) {
     if (actor->object() && actor->object()->version() == pod->version()) return;
     return actor->see(pod);
   }
-  if (!is_ours(*pod)) return;
-  end_spared(*pod);
-  admit(pod);
-}
-
-// A pod that could not be read is deleted without its uid, or made anew under another one.
-void Agent::end_spared(const api::Object& namesake) {
-  for (const auto& [uid, pod] : pods_) {
-    const PodRecord& record = pod->record();
-    if (pod->is_spared() && record.ns == namesake.ns() && record.name == namesake.name())
-      pod->lose();
-  }
+  end_namesakes(*pod);
+  if (is_ours(*pod) && may_admit(*pod)) admit(pod);
 }
 
 void Agent::admit(const api::ObjectRef& pod) {
@@ -242,8 +238,16 @@ void Agent::on_pod_over() {
   ports_.clock.at_turn_end(*this);
 }
 
+// A 404 can arrive before the watch shows the deletion. The actor stays until then, so that a late
+// event does not admit its Pod again.
 void Agent::on_turn_end() {
-  std::erase_if(pods_, [](const auto& entry) { return entry.second->removed(); });
+  std::erase_if(pods_, [this](const auto& entry) {
+    if (!entry.second->removed()) return false;
+    const PodRecord& record = entry.second->record();
+    const api::ObjectRef pod = client_.state().get(api::kPod, record.ns, record.name);
+    return !pod || pod->uid() != record.uid || !is_ours(*pod);
+  });
+  wake_blocked_pods();
 }
 
 // --- Logs

@@ -36,6 +36,8 @@ class Agent final : public api::PodLogs,
                     public api::UsageSource,
                     api::Feed,
                     port::TurnEnd,
+                    port::Alarm,
+                    RunningPodsListener,
                     PodHost,
                     LogLife,
                     EvictionHost,
@@ -51,6 +53,8 @@ class Agent final : public api::PodLogs,
   // orphans; if the state is only remembered (options.is_confirmed), when confirm() is called.
   Result<> start();
   void confirm();  // the state is by now what a server says
+  // A quorum is in reach and this node is catching up: Pods wait a little longer for confirm().
+  void extend_wait_for_quorum();
 
   // api::PodLogs
   Result<std::unique_ptr<api::LogStream>> open(const api::Object& pod,
@@ -76,7 +80,11 @@ class Agent final : public api::PodLogs,
  private:
   void on_change(const api::Change& change) override;
   void on_turn_end() override;
+  void on_alarm(port::Timer& timer) override;
+  void on_removals_durable() override { wake_blocked_pods(); }
   void on_pod_over() override;
+  StartPermit start_permit(const PodRecord& record) const override;
+  bool is_state_confirmed() const override { return options_.is_confirmed; }
   void on_lease_tick() override;
   bool free_images() override { return images_.free_all(); }
   void node_is_short(std::string_view resource) override;
@@ -90,10 +98,16 @@ class Agent final : public api::PodLogs,
   void adopt_directory(const std::string& uid);
   PodRecord torn_record(const std::string& uid) const;
   void remove_orphans();
+  void take_all();
   void take(const api::ObjectRef& pod);
   void tell_pods(const api::Object& object);
   void admit(const api::ObjectRef& pod);
-  void end_spared(const api::Object& namesake);
+  void wait_for_quorum();
+  void forget_absent_pods();
+  bool may_admit(const api::Object& pod) const;
+  void end_namesakes(const api::Object& pod);
+  void end_deleted(const api::Object& pod);
+  void wake_blocked_pods();
   void reject_unfit(const api::Object& pod, json::Node root, PodRecord& record);
   bool is_ours(const api::Object& pod) const;
   PodActor* find(std::string_view uid) const;
@@ -107,6 +121,7 @@ class Agent final : public api::PodLogs,
   Cgroups cgroups_;
   Addresses addresses_;
   api::EventRecorder events_;
+  RunningPods running_;
   Surroundings around_;
   NodeEvents node_events_;
   Registration registration_;
@@ -115,6 +130,10 @@ class Agent final : public api::PodLogs,
   Evictor evictor_;
   CpuMeter meter_;
   Duration clock_lead_;  // of the time of day before that of timers
+  std::unique_ptr<port::Timer> offline_timer_;
+  Mono waiting_since_;
+  Mono offline_at_;
+  bool offline_ = false;  // no quorum confirmed the state in time
   bool started_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/pod_phase.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/container_start.h"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr size_t kRoundsMax = 16;  // of deciding in one turn; more would be a bug, not work
 constexpr Duration kConfirmWithin = seconds(5);
+constexpr Duration kSyncWaitMax = seconds(2);  // a hung disk must not keep a deleted Pod running
 constexpr Duration kUpdateAgain = minutes(1);  // files of a running pod, e.g. on a full disk
 
 bool waits_for_image(const ContainerState& state) {
@@ -66,6 +68,13 @@ void PodActor::see(api::ObjectRef pod) {
   volumes_dirty_ = true;  // labels and annotations may be files
   json::Tree tree;
   const json::Node seen = pod_->parse(tree);
+  if (record_.name.empty()) {  // a torn record whose Pod the state did not hold at the start
+    record_.ns = pod_->ns();
+    record_.name = pod_->name();
+    record_.started = around_.ports.clock.wall();
+    record_.since.clear();
+    recall_start();
+  }
   align(record_, seen);
   schedule();
   if (!std::exchange(spared_, false)) return;
@@ -81,6 +90,15 @@ void PodActor::lose() {
 
 void PodActor::spare() {
   spared_ = true;
+}
+
+void PodActor::state_confirmed() {
+  tokens_.renew_placeholders();
+  schedule();
+}
+
+void PodActor::wake_if_blocked() {
+  if (blocked_) schedule();
 }
 
 // Until its probe says otherwise: a daemon that restarts must not take a pod out of its Services.
@@ -227,7 +245,9 @@ void PodActor::step() {
   end_due_hooks(pod);
   for (ContainerState& state : record_.containers)
     state.pulling = images_.is_pulling(state.name);
-  const bool may_decide = !spared_ && !(adopting_ && sandbox_ != nullptr);
+  track_running(pod);
+  blocked_ = waits_for_sync();
+  const bool may_decide = !blocked_ && !spared_ && !(adopting_ && sandbox_ != nullptr);
   if (may_decide) resize(pod);
   for (size_t round = 0; round < kRoundsMax && may_decide; ++round) {
     const Decision decision = decide(pod, record_, around_.ports.clock.now());
@@ -238,18 +258,46 @@ void PodActor::step() {
     if (decision.again_at) wake(*decision.again_at);
     break;
   }
+  track_running(pod);
   refresh_volumes(pod);
   save();
-  if (pod && !record_.gone) write_status(pod);
+  if (pod && !record_.gone && !blocked_) write_status(pod);
   set_timer();
-  if (removed()) around_.host.on_pod_over();
+  if (record_.gone && !blocked_) around_.host.on_pod_over();
+}
+
+// Only a confirmed state adds a Pod: the record of a deleted one may say "Running" after a power
+// cut.
+void PodActor::track_running(json::Node pod) {
+  if (record_.gone || record_.failed || record_.phase >= Phase::kStopping || is_deleting(pod) ||
+      api::has_ended(pod))
+    return around_.running.remove(record_.uid);
+  if (record_.phase != Phase::kNew && around_.host.is_state_confirmed())
+    around_.running.add(record_.uid);
+}
+
+// A Pod stops only when no power cut can bring it back.
+bool PodActor::waits_for_sync() {
+  if (!around_.running.is_removal_pending(record_.uid)) return false;
+  const Mono now = around_.ports.clock.now();
+  if (!stop_latest_) stop_latest_ = now + kSyncWaitMax;
+  if (now >= *stop_latest_) return false;
+  wake(*stop_latest_);
+  return true;
+}
+
+bool PodActor::may_start() {
+  const StartPermit permit = around_.host.start_permit(record_);
+  if (permit == StartPermit::kOffline) tokens_.allow_placeholders();
+  blocked_ = permit == StartPermit::kWait;
+  return !blocked_;
 }
 
 // True if the record moved on, so that deciding again makes sense.
 bool PodActor::perform(const Action& action, json::Node pod) {
   switch (action.type) {
     case ActionType::kCreateSandbox:
-      return create_sandbox(pod);
+      return may_start() && create_sandbox(pod);
     case ActionType::kMove:
       move(action.phase);
       return true;
@@ -263,6 +311,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
         warn(action.reason, action.message);
       return true;
     case ActionType::kStart:
+      if (!may_start()) return false;
       start_container(action.container, pod);
       return true;
     case ActionType::kStop:
@@ -315,7 +364,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
 // Before the call that it describes is made known to anyone: a daemon that dies here finds what it
 // did.
 void PodActor::save() {
-  if (record_.phase == Phase::kRemoved || record_.foreign) return;
+  if (record_.phase == Phase::kRemoved || record_.foreign || record_.name.empty()) return;
   std::string text = record_text(record_);
   if (text == saved_) return;
   const std::string path = around_.pod_directory(record_.uid) + "/record.json";

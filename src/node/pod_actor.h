@@ -49,8 +49,9 @@ class PodActor final : port::SandboxEvents,
   void see(api::ObjectRef pod);  // its newest form
   void lose();                   // it is no longer in the API
   void spare();                  // nobody can say whether it is in the API: it goes on as it is
-  bool is_spared() const { return spared_; }
-  void adopt();  // the sandbox of an earlier daemon, if the record speaks of one
+  void state_confirmed();
+  void wake_if_blocked();  // what kept it from starting or stopping may be over
+  void adopt();            // the sandbox of an earlier daemon, if the record speaks of one
   void object_changed(const api::Kind& kind,
                       std::string_view name);  // a ConfigMap or Secret of its namespace
   void images_changed();
@@ -103,6 +104,9 @@ class PodActor final : port::SandboxEvents,
   void schedule() { around_.ports.clock.at_turn_end(*this); }
   void step();
   bool perform(const Action& action, json::Node pod);
+  bool may_start();
+  void track_running(json::Node pod);
+  bool waits_for_sync();
   void save();
   void wake(Mono at);
   void set_timer();
@@ -181,6 +185,8 @@ class PodActor final : port::SandboxEvents,
   bool sandbox_over_ = false;  // on_lost came; the handle is freed at the end of the turn
   bool adopting_ = false;
   bool spared_ = false;
+  bool blocked_ = false;             // the last step was not allowed to start or to stop it
+  std::optional<Mono> stop_latest_;  // even if its removal from RunningPods is not durable by then
   std::vector<std::string>
       unconfirmed_;  // ids that the record calls alive and the shim has not named yet
   std::optional<Mono> confirm_by_;

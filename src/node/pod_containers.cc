@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What containers report: running, over, lost; and their probes.
 #include <algorithm>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/log.h"
@@ -136,7 +137,12 @@ std::string PodActor::termination_message(const ContainerSpec& spec,
 void PodActor::on_lost(std::string_view why) {
   schedule();
   sandbox_over_ = true;
-  adopting_ = false;
+  // A reboot is no crash of theirs.
+  if (std::exchange(adopting_, false)) {
+    for (ContainerState& state : record_.containers) {
+      if (state.alive()) state.back_off = {};
+    }
+  }
   confirm_by_.reset();
   ending_ = false;
   lose_containers();

@@ -2,6 +2,7 @@
 // What all pods of one agent share. Owned by the Agent, which outlives its pods.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "api/client.h"
@@ -12,6 +13,7 @@
 #include "node/machine.h"
 #include "node/options.h"
 #include "node/remove_later.h"
+#include "node/running_pods.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/links.h"
@@ -32,9 +34,19 @@ struct AgentPorts {
   port::Workers& workers;
 };
 
+struct PodRecord;
+
+enum class StartPermit : uint8_t {
+  kWait,
+  kOffline,  // start, and wait for no answer from the API
+  kGranted,
+};
+
 class PodHost {
  public:
-  virtual void on_pod_over() = 0;  // a pod's removed() became true
+  virtual void on_pod_over() = 0;  // a pod that is gone from the API came closer to removed()
+  virtual StartPermit start_permit(const PodRecord& record) const = 0;
+  virtual bool is_state_confirmed() const = 0;
 
  protected:
   ~PodHost() = default;
@@ -50,6 +62,7 @@ struct Surroundings {
   Cgroups& cgroups;
   Addresses& addresses;
   api::EventRecorder& events;
+  RunningPods& running;
   PodHost& host;
 
   std::string pod_directory(const std::string& uid) const {

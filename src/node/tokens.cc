@@ -9,6 +9,7 @@ namespace coracle::node {
 
 namespace {
 
+constexpr std::string_view kPlaceholder = "offline";  // client/calls.cc answers with the same
 constexpr Duration kRetry = seconds(10);
 constexpr Duration kRenewMax = minutes(60 * 24);
 
@@ -43,6 +44,7 @@ bool Tokens::ensure(json::Node pod) {
   }
   for (size_t i = 0; i < states_.size(); ++i) {
     if (!states_[i].pending && clock_.now() >= states_[i].ask_at) ask(i, pod);
+    if (placeholders_ && texts_[i].text.empty()) texts_[i].text = kPlaceholder;
   }
   return std::ranges::none_of(texts_, [](const TokenText& token) { return token.text.empty(); });
 }
@@ -58,6 +60,13 @@ std::optional<Mono> Tokens::due() const {
 void Tokens::renew() {
   for (State& state : states_)
     state.ask_at = clock_.now();
+}
+
+void Tokens::renew_placeholders() {
+  placeholders_ = false;
+  for (size_t i = 0; i < states_.size(); ++i) {
+    if (texts_[i].text == kPlaceholder) states_[i].ask_at = clock_.now();
+  }
 }
 
 void Tokens::ask(size_t index, json::Node pod) {

@@ -37,6 +37,10 @@ class Tokens final : api::Caller {
   bool ensure(json::Node pod);
   std::optional<Mono> due() const;  // when to call ensure again
   void renew();                     // all of them, with the next ensure
+  // Without a quorum a Pod must not wait for a token that nobody could check: ensure() then fills
+  // in a worthless one and keeps asking.
+  void allow_placeholders() { placeholders_ = true; }
+  void renew_placeholders();  // a quorum is back
   const std::vector<TokenText>& all() const { return texts_; }
 
  private:
@@ -52,6 +56,7 @@ class Tokens final : api::Caller {
   TokenListener& listener_;
   std::vector<TokenText> texts_;  // text empty: not there yet
   std::vector<State> states_;     // parallel
+  bool placeholders_ = false;
 };
 
 }  // namespace coracle::node
