@@ -53,6 +53,14 @@ std::optional<api::Change> Cache::put(const api::ObjectRef& object) {
   return change;
 }
 
+std::optional<api::Change> Cache::remove_replaced(const api::Object& successor) {
+  const api::ObjectRef held = get(successor.kind(), successor.ns(), successor.name());
+  if (!held || held->uid() == successor.uid() || held->version() >= successor.version())
+    return std::nullopt;
+  return remove({&held->kind(), std::string(held->ns()), std::string(held->name())},
+                successor.version());
+}
+
 std::optional<api::Change> Cache::remove(const api::Key& key, uint64_t version) {
   version_ = std::max(version_, version);
   const auto kind = kinds_.find(api::group_resource(*key.kind));

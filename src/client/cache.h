@@ -21,6 +21,8 @@ class Cache final : public api::State {
 
   // The change that it makes; nullopt if the cache holds this version or a newer one.
   std::optional<api::Change> put(const api::ObjectRef& object);
+  // Removes the older object that has the name of `successor` and another UID, if there is one.
+  std::optional<api::Change> remove_replaced(const api::Object& successor);
   // Unless it is newer than `version`; 0: whatever it is.
   std::optional<api::Change> remove(const api::Key& key, uint64_t version);
 

@@ -58,6 +58,7 @@ class Reflector final : http::ClientEvents {
   bool answered() const { return complete_ || refused_; }
   uint64_t version() const { return version_; }
   void remember(uint64_t version) { version_ = version; }  // of what was known before the start
+  bool unavailable() const { return status_ == 503; }      // the server's last answer
   bool ahead() const { return ahead_; }                    // of the server
 
  private:

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/servers_annotation.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
@@ -16,10 +17,12 @@ namespace {
 constexpr size_t kWatchesMax = 80;              // of the 100 streams that a server grants
 constexpr Duration kListedEvery = seconds(60);  // what is beyond them
 constexpr Duration kLeaseEvery = minutes(10);
-constexpr Duration kSaveSoon = seconds(1);  // what decides about Pods
+constexpr Duration kSaveSoon = milliseconds(200);  // what decides about Pods
+constexpr Duration kSaveGapMin = seconds(2);
 constexpr Duration kSaveLater = seconds(60);
-constexpr Duration kSaveAgain = seconds(10);     // where the disk had no room
-constexpr Duration kPatienceFirst = seconds(6);  // with a server that is of no use
+constexpr Duration kSaveAgain = seconds(10);       // where the disk had no room
+constexpr Duration kPatienceFirst = seconds(6);    // with a server that is of no use
+constexpr Duration kPatienceUntried = seconds(1);  // while another server may have a quorum
 constexpr Duration kPatienceMost = minutes(1);
 constexpr std::string_view kLeases = "kube-node-lease";
 
@@ -159,11 +162,17 @@ void RemoteClient::learn_servers(const api::Object& slice) {
   const json::Node node = slice.parse(tree);
   const int64_t port = node["ports"].at(0)["port"].integer();
   std::vector<port::Endpoint> servers;
+  std::set<std::string_view> hosts;
   for (const json::Node endpoint : node["endpoints"]) {
-    for (const json::Node address : endpoint["addresses"]) {
-      if (parse_ip4(address.string()) && port > 0 && port < 65536)
-        servers.push_back({std::string(address.string()), static_cast<uint16_t>(port)});
-    }
+    for (const json::Node address : endpoint["addresses"])
+      hosts.insert(address.string());
+  }
+  for (const std::string_view host :
+       split(node["metadata"]["annotations"][api::kServersAnnotation].string(), ','))
+    hosts.insert(host);
+  for (const std::string_view host : hosts) {
+    if (parse_ip4(host) && port > 0 && port < 65536)
+      servers.push_back({std::string(host), static_cast<uint16_t>(port)});
   }
   if (servers.empty()) return;
   link_.use_servers(servers);
@@ -220,9 +229,14 @@ bool RemoteClient::knows_too_little() const {
 void RemoteClient::leave_if_useless() {
   const Mono now = ports_.clock.now();
   const bool outdated = knows_too_little();
-  if (!alone_ && !outdated) useful_ = now;
-  if (channel_ == nullptr || now - useful_ < patience_) return;
-  patience_ = std::min(patience_ * 2, kPatienceMost);
+  const bool unavailable = alone_ || std::ranges::any_of(base_, [](const auto& each) {
+                             return each->reflector.unavailable();
+                           });
+  if (!unavailable && !outdated) useful_ = now;
+  const bool untried = unavailable && servers_left_ + 1 < link_.servers().size();
+  if (channel_ == nullptr || now - useful_ < (untried ? kPatienceUntried : patience_)) return;
+  ++servers_left_;
+  if (!untried) patience_ = std::min(patience_ * 2, kPatienceMost);
   link_.leave(outdated ? "it is of the cluster before a backup was restored"
                        : "it cannot reach the other servers");
 }
@@ -258,6 +272,7 @@ void RemoteClient::on_list_begins(Reflector& from) {
 
 void RemoteClient::on_object(Reflector& from, api::ObjectRef object) {
   followed_of(from).seen.insert({std::string(object->ns()), std::string(object->name())});
+  tell(cache_.remove_replaced(*object));
   if (&object->kind() == &api::kPod) return take_pod(std::move(object));
   if (&object->kind() == &api::kNode && object->name() != options_.node_name)
     object = slim_node(object);
@@ -385,14 +400,18 @@ void RemoteClient::on_stored(const api::ObjectRef& object) {
     if (&object->kind() == &api::kNode && object->name() != options_.node_name) return;
     if (&object->kind() == &api::kPod && !cache_.get(api::kPod, object->ns(), object->name()))
       return;
-    if (object->version() > each->reflector.version()) tell(cache_.put(object));
-    return;
+    if (object->version() <= each->reflector.version()) return;
+    tell(cache_.remove_replaced(*object));
+    return tell(cache_.put(object));
   }
 }
 
 void RemoteClient::on_sign_of_life(bool taken) {
   alone_ = !taken;
-  if (taken && !knows_too_little()) patience_ = kPatienceFirst;
+  if (taken && !knows_too_little()) {
+    patience_ = kPatienceFirst;
+    servers_left_ = 0;
+  }
   ports_.clock.at_turn_end(*this);
 }
 
@@ -411,17 +430,24 @@ void RemoteClient::plan_save(const api::Change& change) {
   if (&kind == &api::kPod || &kind == &api::kNode) {
     if (is_same_work(change)) return;
   }
-  const Mono at = ports_.clock.now() + (soon ? kSaveSoon : kSaveLater);
-  if (soon || !save_->armed()) save_->arm(at);
+  const Mono at = std::max(ports_.clock.now() + (soon ? kSaveSoon : kSaveLater), save_earliest_);
+  if (save_->armed() && save_at_ <= at) return;  // steady changes must not postpone it for ever
+  save_later(at);
+}
+
+void RemoteClient::save_later(Mono at) {
+  save_at_ = at;
+  save_->arm(at);
 }
 
 void RemoteClient::save() {
   // Before the first list is whole it would forget what it knows.
-  if (!complete_ || saving_ != nullptr) return save_->arm(ports_.clock.now() + kSaveSoon);
+  if (!complete_ || saving_ != nullptr) return save_later(ports_.clock.now() + seconds(1));
   std::string text = memory_text(cache_, kinds_kept());
   const uint32_t sum = crc32c(text);
   if (sum == saved_sum_) return;
   saved_sum_ = sum;
+  save_earliest_ = ports_.clock.now() + kSaveGapMin;
   auto job = std::make_unique<SaveJob>(*this, std::move(text));
   saving_ = job.get();
   ports_.lane.submit(std::move(job));
@@ -431,7 +457,7 @@ void RemoteClient::saved(bool written) {
   saving_ = nullptr;
   if (written) return;
   saved_sum_ = 0;
-  if (!save_->armed()) save_->arm(ports_.clock.now() + kSaveAgain);
+  if (!save_->armed()) save_later(ports_.clock.now() + kSaveAgain);
 }
 
 }  // namespace coracle::client

@@ -106,6 +106,7 @@ class RemoteClient final : public api::Client,
   void tell(std::optional<api::Change> change);
   void learn_servers(const api::Object& slice);
   void plan_save(const api::Change& change);
+  void save_later(Mono at);
   void save();
   void saved(bool written);
   void run_due();
@@ -125,12 +126,15 @@ class RemoteClient final : public api::Client,
   std::unique_ptr<port::Timer> retry_;
   std::unique_ptr<port::Timer> save_;
   SaveJob* saving_ = nullptr;  // under way
+  Mono save_at_;
+  Mono save_earliest_;
   uint32_t saved_sum_ = 0;
   bool needs_changed_ = false;
   bool complete_ = false;
   bool alone_ = false;  // the server, without the others
   Mono useful_;         // the server was, or is new
   Duration patience_;
+  size_t servers_left_ = 0;  // since one last took a sign of life
   http::Channel* channel_ = nullptr;
   Link link_;  // last: its channel points to the others
 };

@@ -32,6 +32,21 @@ TEST(Cache, NeverGoesBackInTime) {
   EXPECT_EQ(cache.version(), 8u);
 }
 
+TEST(Cache, ANewUidUnderAnOldNameIsADeletion) {
+  const auto pod = [](std::string_view uid, uint64_t version) {
+    json::Tree tree;
+    const json::Node root = object(api::kPod, "a", version)->parse(tree);
+    root["metadata"].set("uid", uid);
+    return *api::seal(api::kPod, root, version);
+  };
+  Cache cache;
+  cache.put(pod("first", 5));
+  EXPECT_FALSE(cache.remove_replaced(*pod("first", 6)));
+  EXPECT_FALSE(cache.remove_replaced(*pod("earlier", 4)));
+  EXPECT_EQ(cache.remove_replaced(*pod("second", 9))->after->uid(), "first");
+  EXPECT_EQ(cache.put(pod("second", 9))->type, api::ChangeType::kAdded);
+}
+
 TEST(Cache, ListsANamespaceInOrder) {
   Cache cache;
   for (const char* name : {"c", "a", "b"})
