@@ -42,6 +42,9 @@ struct VirtualService {
   std::vector<Backend> inside = {};
   // Get nothing new, but keep their UDP flows until they are gone. Sorted.
   std::vector<Backend> draining = {};
+  // TCP connections to a backend that is gone are forgotten too, so that their next packet gets a
+  // reset from another backend instead of silence.
+  bool resets_connections = false;
   const std::vector<Backend>& for_inside() const { return inside.empty() ? backends : inside; }
   friend bool operator==(const VirtualService&, const VirtualService&) = default;
 };
@@ -61,7 +64,8 @@ class PacketFilter {
   virtual ~PacketFilter() = default;
   // Makes the kernel hold exactly this of its family: one transaction, all or nothing. The first
   // call after start adopts the table that an earlier daemon left, without a moment in which it is
-  // empty. Flushes the conntrack entries of UDP flows to backends that are gone.
+  // empty. Flushes the conntrack entries of UDP flows, and of the connections of
+  // services with resets_connections, to backends that are gone.
   virtual Result<> apply(const Ruleset& ruleset) = 0;
   virtual Result<> remove() = 0;  // deletes the tables; absent is fine
 };

@@ -50,7 +50,7 @@ struct Search {
 };
 
 struct Flow {
-  bool udp = false;
+  uint8_t protocol = 0;
   bool led = false;       // translated on its way
   port::VirtualPort to;   // as the client sees it
   port::Backend answers;  // who the kernel expects to answer
@@ -65,9 +65,9 @@ Flow flow_of(const nlattr* original, const nlattr* reply, const nlattr* status) 
   const Nested back_proto(back.at[CTA_TUPLE_PROTO]);
   const nlattr* number = there_proto.at[CTA_PROTO_NUM];
   Flow flow;
-  flow.udp = number != nullptr && mnl_attr_get_u8(number) == IPPROTO_UDP;
+  if (number != nullptr) flow.protocol = mnl_attr_get_u8(number);
   flow.led = status == nullptr || (ntohl(mnl_attr_get_u32(status)) & IPS_NAT_MASK) != 0;
-  flow.to = {there_ip.ip(CTA_IP_V4_DST, CTA_IP_V6_DST), port::Transport::kUdp,
+  flow.to = {there_ip.ip(CTA_IP_V4_DST, CTA_IP_V6_DST), static_cast<port::Transport>(flow.protocol),
              there_proto.port(CTA_PROTO_DST_PORT)};
   flow.answers = {back_ip.ip(CTA_IP_V4_SRC, CTA_IP_V6_SRC), back_proto.port(CTA_PROTO_SRC_PORT)};
   return flow;
@@ -82,13 +82,15 @@ const port::VirtualService* find(const port::Ruleset& ruleset, const port::Virtu
 }
 
 bool is_stale(const port::Ruleset& ruleset, const Flow& flow) {
-  if (!flow.udp) return false;
   const auto leads_there = [&flow](const port::VirtualService& service) {
     return std::ranges::any_of(
         std::array{&service.backends, &service.inside, &service.draining},
         [&flow](const auto* list) { return std::ranges::binary_search(*list, flow.answers); });
   };
-  if (const port::VirtualService* service = find(ruleset, flow.to)) return !leads_there(*service);
+  const port::VirtualService* target = find(ruleset, flow.to);
+  if (flow.protocol != IPPROTO_UDP)
+    return target != nullptr && target->resets_connections && !leads_there(*target);
+  if (target != nullptr) return !leads_there(*target);
   if (ruleset.service_cidr.contains(flow.to.address)) return true;
   const Ip& end = flow.answers.address;
   if (flow.led && (end == flow.to.address || !ruleset.pod_cidr.contains(end))) return false;
@@ -120,7 +122,7 @@ int take_flow(const nlmsghdr* header, void* data) {
 
 }  // namespace
 
-Result<size_t> flush_stale_udp(const port::Ruleset& ruleset) {
+Result<size_t> flush_stale_flows(const port::Ruleset& ruleset) {
   const uint8_t family = family_of(ruleset.service_cidr).number;
   Netlink netlink = TRY(Netlink::open(NETLINK_NETFILTER));
   Message list(kGet, NLM_F_DUMP);

@@ -8,9 +8,10 @@ namespace coracle::port_linux {
 
 // Deletes the tracked UDP flows that a change of services left behind: those to a virtual port that
 // do not end at one of its backends, even if they began before it, and those that no service leads
-// any more. TCP flows to vanished backends end by themselves. Flows that lead to a backend are
+// any more. TCP flows to vanished backends end by themselves, unless their service
+// has resets_connections. Flows that lead to a backend are
 // never touched. Returns how many it deleted.
-Result<size_t> flush_stale_udp(const port::Ruleset& ruleset);
+Result<size_t> flush_stale_flows(const port::Ruleset& ruleset);
 
 // How many flows may use up 1/32 of the memory, up to what kube-proxy asks for on any machine.
 uint64_t flows_for(uint64_t memory_bytes);

@@ -120,7 +120,7 @@ Result<> try_conntrack_netlink() {
   TRY(own_network());
   port::Ruleset rules;
   rules.service_cidr = rules.pod_cidr = kNetwork4;
-  TRY(flush_stale_udp(rules));
+  TRY(flush_stale_flows(rules));
   return {};
 }
 

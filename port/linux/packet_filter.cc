@@ -243,6 +243,7 @@ Result<> NftTable::change(const port::Ruleset& ruleset, Leftovers& leftovers) {
     replace_service(batch, ruleset, old_one, new_one);
     leftovers.flows |=
         (new_one != nullptr ? new_one : old_one)->at.transport == port::Transport::kUdp;
+    leftovers.flows |= new_one != nullptr && new_one->resets_connections;
     leftovers.clients |= old_one != nullptr && old_one->affinity_seconds > 0;
   }
   return batch.empty() ? Result<>() : batch.commit(*netlink_);
@@ -307,8 +308,8 @@ void NftTable::flush(const port::Ruleset& ruleset, Leftovers leftovers) {
       LOG(kWarn, "port: could not forget clients", kv("error", forgotten.error().message));
   }
   if (!leftovers.flows) return;
-  const Result<size_t> flushed = flush_stale_udp(ruleset);
-  if (!flushed) LOG(kWarn, "port: could not flush UDP flows", kv("error", flushed.error().message));
+  const Result<size_t> flushed = flush_stale_flows(ruleset);
+  if (!flushed) LOG(kWarn, "port: could not flush flows", kv("error", flushed.error().message));
 }
 
 Result<> NftPacketFilter::apply(const port::Ruleset& ruleset) {

@@ -2,7 +2,9 @@
 #include "daemon/leader_side.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "api/servers_annotation.h"
 #include "api/service_name.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -15,10 +17,10 @@ namespace {
 
 using apiserver::LocalUser;
 
-constexpr Duration kRetryAfter = seconds(5);
+constexpr Duration kRetryAfter = seconds(1);
 constexpr std::string_view kLeases[] = {"kube-controller-manager", "kube-scheduler"};
 
-std::string slice_body(const std::vector<port::Endpoint>& servers) {
+std::string slice_body(const std::vector<port::Endpoint>& servers, std::string_view all_hosts) {
   json::Tree tree;
   const json::Node slice = tree.make_object();
   slice.set("kind", "EndpointSlice");
@@ -26,6 +28,7 @@ std::string slice_body(const std::vector<port::Endpoint>& servers) {
   slice.object("metadata").set("name", "kubernetes");
   slice.object("metadata").set("namespace", "default");
   slice.object("metadata").object("labels").set(api::kServiceName, "kubernetes");
+  slice.object("metadata").object("annotations").set(api::kServersAnnotation, all_hosts);
   slice.set("addressType", "IPv4");
   for (const port::Endpoint& server : servers) {
     const json::Node endpoint = slice.array("endpoints").append_object();
@@ -61,7 +64,7 @@ std::string endpoints_body(const std::vector<port::Endpoint>& servers) {
 
 }  // namespace
 
-LeaderSide::LeaderSide(port_linux::Machine& machine,
+LeaderSide::LeaderSide(cluster::Host machine,
                        store::Store& store,
                        apiserver::ApiServer& api,
                        api::Usages& usages,
@@ -72,7 +75,7 @@ LeaderSide::LeaderSide(port_linux::Machine& machine,
       options_(std::move(options)),
       controller_client_(api, LocalUser{"system:kube-controller-manager", {}, true}),
       scheduler_client_(api, LocalUser{"system:kube-scheduler", {}, true}),
-      own_client_(api, LocalUser{"system:apiserver", {"system:masters"}}),
+      own_client_(api, LocalUser{"system:apiserver", {"system:masters"}, true}),
       metrics_(store, usages, clock_),
       controllers_(controller_client_,
                    clock_,
@@ -80,7 +83,7 @@ LeaderSide::LeaderSide(port_linux::Machine& machine,
                    options_.authority.certificate_pem,
                    options_.cluster_cidr),
       scheduler_(scheduler_client_, clock_, random_),
-      retry_(clock_.timer(*this)) {
+      poll_(clock_.timer(*this)) {
   controllers_.read_zones_from(machine.disk());
   controllers_.read_metrics_from(metrics_);
   controllers_.sign_with(*this);
@@ -107,18 +110,22 @@ void LeaderSide::stop() {
   started_ = false;
   store_.membership().unlisten(*this);
   store_.unsubscribe(*this);
+  poll_->disarm();
   controllers_.stop();
   scheduler_.stop();
 }
 
-// Pods find the servers by these: who deletes all Services takes them away, too.
+// Pods find the servers by these, so whatever others do to them is undone. After our own write the
+// next one changes nothing.
 void LeaderSide::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
-  if (change.type != api::ChangeType::kDeleted || object.name() != "kubernetes" ||
+  if (!leading_ || !keeps_endpoints_ || object.name() != "kubernetes" || object.ns() != "default" ||
       (&object.kind() != &api::kEndpointSlice && &object.kind() != &api::kEndpoints))
     return;
   published_.clear();
-  retry_->arm(clock_.now() + seconds(1));
+  // The controllers first remove the endpoints of a Service that was deleted.
+  if (change.type == api::ChangeType::kDeleted) publish_not_before_ = clock_.now() + kRetryAfter;
+  if (!poll_->armed()) poll_->arm(clock_.now() + kRetryAfter);
 }
 
 void LeaderSide::on_turn_end() {
@@ -128,6 +135,7 @@ void LeaderSide::on_turn_end() {
     controllers_.start();
     scheduler_.start();
     published_.clear();
+    keeps_endpoints_ = false;
   }
   if (!leads && leading_) {
     LOG(kInfo, "daemon: no longer the leader");
@@ -144,23 +152,47 @@ void LeaderSide::on_turn_end() {
     for (const std::string_view lease : kLeases)
       publish_leader(lease);
   }
-  if (company || !published_.empty()) publish_servers();
+  if (company && !std::exchange(keeps_endpoints_, true)) recall_ready_servers();
+  if (keeps_endpoints_) publish_servers();
+  if (company && !poll_->armed())
+    poll_->arm(clock_.now() + cluster::ServerReadiness::kPollInterval);
+}
+
+// An election alone must not change the endpoints.
+void LeaderSide::recall_ready_servers() {
+  readiness_.reset();
+  const api::ObjectRef slice = store_.get(api::kEndpointSlice, "default", "kubernetes");
+  if (!slice) return;
+  json::Tree tree;
+  for (const json::Node endpoint : slice->parse(tree)["endpoints"]) {
+    for (const store::Member& member : store_.membership().members()) {
+      const Result<port::Endpoint> server = cluster::parse_server(member.api_address);
+      if (server && server->host == endpoint["addresses"].at(0).string())
+        readiness_.assume_ready(member.id);
+    }
+  }
 }
 
 // A lone server's endpoints are made when its API starts.
 void LeaderSide::publish_servers() {
-  std::vector<std::string> wanted;
-  std::vector<port::Endpoint> servers;
+  readiness_.observe(store_.membership().standing(), clock_.now());
+  if (clock_.now() < publish_not_before_)
+    return poll_->arm(
+        std::min(publish_not_before_, clock_.now() + cluster::ServerReadiness::kPollInterval));
+  std::string all_hosts;
+  std::vector<port::Endpoint> ready;
   for (const store::Member& member : store_.membership().members()) {
     const Result<port::Endpoint> server = cluster::parse_server(member.api_address);
     if (!server || server->host.starts_with("127.")) continue;
-    wanted.push_back(member.api_address);
-    servers.push_back(*server);
+    all_hosts += join({all_hosts.empty() ? "" : ",", server->host});
+    if (readiness_.is_ready(member.id)) ready.push_back(*server);
   }
-  if (servers.empty() || wanted == published_) return;
-  published_ = std::move(wanted);
-  write(api::kEndpointSlice, "default", "kubernetes", slice_body(servers));
-  write(api::kEndpoints, "default", "kubernetes", endpoints_body(servers));
+  if (ready.empty()) return;
+  std::string slice = slice_body(ready, all_hosts);
+  if (slice == published_) return;
+  published_ = slice;
+  write(api::kEndpointSlice, "default", "kubernetes", std::move(slice));
+  write(api::kEndpoints, "default", "kubernetes", endpoints_body(ready));
 }
 
 // Written once an election: who reads it wants to know who leads, not that it still does.
@@ -196,8 +228,9 @@ void LeaderSide::write(const api::Kind& kind,
 void LeaderSide::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   if (answer || !leading_) return;
   LOG(kWarn, "daemon: servers not published", kv("why", answer.error().message));
-  published_ = {"?"};
-  retry_->arm(clock_.now() + kRetryAfter);
+  published_.clear();
+  publish_not_before_ = clock_.now() + kRetryAfter;
+  poll_->arm(publish_not_before_);
 }
 
 }  // namespace coracle::daemon

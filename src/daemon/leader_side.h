@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What runs on one server of the cluster only, the leader: controllers, scheduler, and the list of
-// API servers behind default/kubernetes. Leases in kube-system show who it is.
+// ready API servers behind default/kubernetes. Leases in kube-system show who it is.
 #pragma once
 
 #include <memory>
@@ -8,9 +8,10 @@
 #include <vector>
 
 #include "apiserver/local_client.h"
+#include "cluster/host.h"
+#include "cluster/server_readiness.h"
 #include "controllers/runner.h"
 #include "controllers/usage_metrics.h"
-#include "port/linux/machine.h"
 #include "scheduler/scheduler.h"
 #include "store/store.h"
 
@@ -31,7 +32,7 @@ class LeaderSide final : store::StandingListener,
                          api::Caller,
                          controllers::Signer {
  public:
-  LeaderSide(port_linux::Machine& machine,
+  LeaderSide(cluster::Host machine,
              store::Store& store,
              apiserver::ApiServer& api,
              api::Usages& usages,
@@ -54,6 +55,7 @@ class LeaderSide final : store::StandingListener,
                            std::string_view public_key) override {
     return pki::certify_der(options, public_key, options_.authority, random_);
   }
+  void recall_ready_servers();
   void publish_servers();
   void publish_leader(std::string_view name);
   void write(const api::Kind& kind, std::string_view ns, std::string_view name, std::string body);
@@ -68,9 +70,12 @@ class LeaderSide final : store::StandingListener,
   controllers::UsageMetrics metrics_;
   controllers::Runner controllers_;
   scheduler::Scheduler scheduler_;
-  std::unique_ptr<port::Timer> retry_;
-  std::vector<std::string> published_;
-  raft::Term announced_ = 0;  // in the Leases
+  std::unique_ptr<port::Timer> poll_;
+  cluster::ServerReadiness readiness_;
+  std::string published_;         // the EndpointSlice as last submitted; empty: to be written again
+  Mono publish_not_before_;       // after a failure
+  bool keeps_endpoints_ = false;  // it has had other members while it led
+  raft::Term announced_ = 0;      // in the Leases
   bool started_ = false;
   bool leading_ = false;
 };

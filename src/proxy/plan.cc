@@ -144,6 +144,12 @@ bool is_at_nodes(json::Node spec) {
   return spec["type"].string() == "NodePort" || spec["type"].string() == "LoadBalancer";
 }
 
+// Its backends leave only when they are dead or cut off, and its clients keep one connection open.
+bool is_api_service(json::Node service) {
+  const json::Node metadata = service["metadata"];
+  return metadata["name"].string() == "kubernetes" && metadata["namespace"].string() == "default";
+}
+
 // What one of its cluster IPs stands for. `slices` are of that family.
 void plan_family(const Ip& address,
                  json::Node service,
@@ -165,6 +171,7 @@ void plan_family(const Ip& address,
     inner.affinity_seconds = affinity_seconds(spec);
     if (inner.at.transport == port::Transport::kUdp)
       inner.draining = chosen(port, slices, {Wanted::kServingWhileTerminating, {}});
+    inner.resets_connections = is_api_service(service);
     port::VirtualService outer = inner;
     inner.backends = backends_of(port, slices, inside_local ? local : any);
     planned.push_back(std::move(inner));
