@@ -42,6 +42,10 @@ Result<> check_condemned(const std::string& directory, port::Disk& disk) {
   return fail(Code::kCorrupt, why ? *why : std::string("the store was found to be damaged"));
 }
 
+Result<> remove_condemnation(const std::string& directory, port::Disk& disk) {
+  return disk.remove(directory + kCondemned);
+}
+
 Result<> set_aside(const std::string& directory, port::Disk& disk) {
   TRY(disk.remove_tree(directory + kAside));
   TRY(disk.rename(directory, directory + kAside));

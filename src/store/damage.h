@@ -30,6 +30,7 @@ Result<Joining> read_remains(const std::string& directory, port::Disk& disk);
 // From now on the store in the directory cannot be opened.
 Result<> condemn(const std::string& directory, std::string_view why, port::Disk& disk);
 Result<> check_condemned(const std::string& directory, port::Disk& disk);  // kCorrupt: it is
+Result<> remove_condemnation(const std::string& directory, port::Disk& disk);
 
 // Moves it to "<directory>.damaged"; what was there before is deleted.
 Result<> set_aside(const std::string& directory, port::Disk& disk);

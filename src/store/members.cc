@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "store/fence.h"
 #include "store/replicated_store.h"
 
 namespace coracle::store {
@@ -241,6 +242,15 @@ void ReplicatedStore::roster_changed() {
     for (const std::string& address : member.addresses) {
       if (auto endpoint = endpoint_of(address)) peer.endpoints.push_back(std::move(*endpoint));
     }
+  }
+  raft::NodeId former = kFirstFormerMember;
+  for (const std::string& address : former_addresses_) {
+    const bool in_use = std::ranges::any_of(roster_.members(), [&](const Member& member) {
+      return std::ranges::find(member.addresses, address) != member.addresses.end();
+    });
+    const std::optional<port::Endpoint> endpoint = endpoint_of(address);
+    if (endpoint && !in_use) peers.push_back({former, {*endpoint}});
+    former++;
   }
   parts_.options.transport->set_members(peers);
 }

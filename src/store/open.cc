@@ -7,7 +7,9 @@
 #include "base/log.h"
 #include "base/tooth.h"
 #include "store/damage.h"
+#include "store/fence.h"
 #include "store/replicated_store.h"
+#include "store/reset.h"
 
 namespace coracle::store {
 namespace {
@@ -77,6 +79,7 @@ Result<> ReplicatedStore::start(const Applied& applied) {
   LOG(kInfo, "store: opened", kv("member", parts_.identity.member),
       kv("applied", last_applied_.index), kv("replayed", found - applied.last.index));
   if (parts_.options.transport == nullptr) return {};
+  former_addresses_ = former_addresses(parts_.options.directory, parts_.disk);
   parts_.options.transport->start(*this);
   roster_changed();
   arm_tick();
@@ -211,20 +214,6 @@ Result<> sync_directories(port::Disk& disk, std::string path) {
   }
 }
 
-// The state's file; others are what a crash left behind.
-Result<std::string> current_state(const std::string& directory, port::Disk& disk) {
-  const std::string pointer = directory + "/" + kCurrentFile;
-  std::string name = kStateFiles[0];
-  if (disk.stat(pointer)) name = TRY(disk.read_file(pointer));
-  bool known = false;
-  for (const char* file : kStateFiles) {
-    known = known || name == file;
-    if (name != file) TRY(remove_database(disk, directory + "/" + file));
-  }
-  if (!known) return fail(Code::kCorrupt, "the name of the state's file is damaged");
-  return directory + "/" + name;
-}
-
 // SQLite needs a little room to open its files, and must open on a full disk.
 template <class Open>
 auto open_with_reserve(const StoreOptions& options, port::Disk& disk, Open open)
@@ -262,6 +251,20 @@ Result<Applied> first_start(const StoreOptions& options, Writer& writer, Identit
 
 }  // namespace
 
+// The state's file; others are what a crash left behind.
+Result<std::string> current_state(const std::string& directory, port::Disk& disk) {
+  const std::string pointer = directory + "/" + kCurrentFile;
+  std::string name = kStateFiles[0];
+  if (disk.stat(pointer)) name = TRY(disk.read_file(pointer));
+  bool known = false;
+  for (const char* file : kStateFiles) {
+    known = known || name == file;
+    if (name != file) TRY(remove_database(disk, directory + "/" + file));
+  }
+  if (!known) return fail(Code::kCorrupt, "the name of the state's file is damaged");
+  return directory + "/" + name;
+}
+
 uint64_t cluster_id(uint64_t entropy) {
   return mixed(entropy) | 1;
 }
@@ -295,7 +298,22 @@ Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
                                           port::Lane& log_lane,
                                           port::Lane& state_lane) {
   TRY(disk.make_directories(options.directory).with("open store"));
+  if (reset_was_interrupted(options.directory, disk)) {
+    LOG(kWarn, "store: completing an interrupted cluster reset");
+    TRY(reset_store(options, vault, disk, {.now = clock.trusted()}).with("cluster reset"));
+  }
+  TRY(check_not_fenced(options.directory, disk));
   TRY(check_condemned(options.directory, disk).with("open store"));
+  return std::unique_ptr<Store>(
+      TRY(open_as_it_is(options, vault, clock, disk, log_lane, state_lane)));
+}
+
+Result<std::unique_ptr<ReplicatedStore>> open_as_it_is(const StoreOptions& options,
+                                                       Vault& vault,
+                                                       port::Clock& clock,
+                                                       port::Disk& disk,
+                                                       port::Lane& log_lane,
+                                                       port::Lane& state_lane) {
   const std::string path = TRY(current_state(options.directory, disk).with("open store"));
   const LogOptions ring{options.directory + "/log",
                         options.segment_bytes != 0 ? options.segment_bytes : limits::kSegmentBytes,
@@ -323,7 +341,7 @@ Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
   auto store = std::make_unique<ReplicatedStore>(std::move(parts));
   TRY(store->start(*applied).with("open store"));
   store->keep_reserve();
-  return std::unique_ptr<Store>(std::move(store));
+  return store;
 }
 
 }  // namespace coracle::store

@@ -37,6 +37,16 @@ inline constexpr const char* kCurrentFile = "current";
 inline constexpr raft::NodeId kFounder = 1;
 uint64_t cluster_id(uint64_t entropy);
 Result<> remove_database(port::Disk& disk, const std::string& path);  // absent is fine
+Result<std::string> current_state(const std::string& directory, port::Disk& disk);  // its path
+
+class ReplicatedStore;
+// open_store() without regard to a fence, a condemnation or an interrupted reset.
+Result<std::unique_ptr<ReplicatedStore>> open_as_it_is(const StoreOptions& options,
+                                                       Vault& vault,
+                                                       port::Clock& clock,
+                                                       port::Disk& disk,
+                                                       port::Lane& log_lane,
+                                                       port::Lane& state_lane);
 
 class ReplicatedStore final : public Store,
                               private Membership,
@@ -64,6 +74,11 @@ class ReplicatedStore final : public Store,
   ~ReplicatedStore() override;
   void keep_reserve() { static_cast<void>(reserve_.keep()); }  // before anybody is served
   Result<> start(const Applied& applied);  // reads the log; a single voter leads when it returns
+
+  // For backups and recovery (reset.cc): the durable entries after the applied one, and applying
+  // them without a quorum. The store is of no further use after that.
+  Result<std::vector<raft::Entry>> unapplied_entries() const;
+  Result<raft::EntryId> apply_unconfirmed(std::span<const raft::Entry> entries);
 
   void propose(Proposal proposal, Waiter& waiter) override;
   void forget(Waiter& waiter) override { proposer_.forget(waiter); }
@@ -155,6 +170,7 @@ class ReplicatedStore final : public Store,
   void hear(const Word& word);
   void on_absent(raft::NodeId member) override;
   void on_removed() override;
+  void on_superseded(uint64_t later_cluster) override;  // fence.cc
   bool was_removed(raft::NodeId member) const override { return roster_.was_removed(member); }
   void replace_absent_leader();
   void keep_early(raft::Message message);
@@ -227,6 +243,7 @@ class ReplicatedStore final : public Store,
   Flusher flusher_;
   RaftLog raft_log_;
   Roster roster_;
+  std::vector<std::string> former_addresses_;  // fence.h
   std::unique_ptr<raft::Core> core_;
   std::optional<Appender> appender_;  // once the log is recovered
   Proposer proposer_;

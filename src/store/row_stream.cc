@@ -102,15 +102,23 @@ Result<std::unique_ptr<RowLoader>> RowLoader::open(const std::string& path,
 }
 
 Result<> RowLoader::add(std::string_view chunk) {
-  rest_ += chunk;
-  std::string_view bytes = rest_;
-  while (TRY(take_one(bytes))) {
+  decoder_.add(chunk);
+  RowFields row;
+  while (TRY(decoder_.next(row))) {
+    lacks_key = lacks_key || !vault_.can_open(row.value);
+    if (lacks_key) return vault_.missing();
+    TRY(writer_->put(row));
   }
-  rest_.erase(0, rest_.size() - bytes.size());
   return {};
 }
 
-Result<bool> RowLoader::take_one(std::string_view& bytes) {
+void RowDecoder::add(std::string_view chunk) {
+  buffer_.erase(0, std::exchange(taken_, 0));
+  buffer_ += chunk;
+}
+
+Result<bool> RowDecoder::next(RowFields& row) {
+  const std::string_view bytes = std::string_view(buffer_).substr(taken_);
   if (bytes.empty()) return false;
   if (ended_) return broken();
   if (bytes.size() < kHeadBytes) return false;
@@ -122,29 +130,25 @@ Result<bool> RowLoader::take_one(std::string_view& bytes) {
   if (bytes.size() < whole) return false;
   const uint32_t crc = get_u32(bytes.data());
   if (crc32c(bytes.substr(4, whole - 4)) != crc) return broken();
-  RowFields row;
   row.create_rev = get_u64(&bytes[12]);
   row.mod_rev = get_u64(&bytes[20]);
   row.revisions = get_u64(&bytes[28]);
   row.flags = get_u32(&bytes[36]);
   row.key = bytes.substr(kHeadBytes, key_bytes);
   row.value = bytes.substr(kHeadBytes + key_bytes, value_bytes);
-  bytes.remove_prefix(whole);
+  taken_ += whole;
   if (row.key.empty()) {
     ended_ = true;
-    if (row.create_rev != rows_ || row.flags != sum_) return broken();
-    return true;
+    if (row.create_rev != rows_ || row.flags != sum_ || !complete()) return broken();
+    return false;
   }
-  lacks_key = lacks_key || !vault_.can_open(row.value);
-  if (lacks_key) return vault_.missing();
-  TRY(writer_->put(row));
   rows_++;
   sum_ += crc;
   return true;
 }
 
 Result<> RowLoader::finish(const Applied& about, const Identity& identity) {
-  if (!ended_ || !rest_.empty()) return broken();
+  if (!decoder_.complete()) return broken();
   TRY(writer_->set_identity(identity));
   return writer_->commit(about);
 }

@@ -49,6 +49,23 @@ class RowStream final : public SnapshotSource {
   bool ended_ = false;
 };
 
+// Takes such a stream apart and checks it.
+class RowDecoder {
+ public:
+  void add(std::string_view chunk);
+  // False: more bytes are needed, or the stream has ended. `row` is valid until the next add().
+  Result<bool> next(RowFields& row);
+  bool complete() const { return ended_ && taken_ == buffer_.size(); }
+  uint64_t rows() const { return rows_; }
+
+ private:
+  std::string buffer_;
+  size_t taken_ = 0;
+  uint64_t rows_ = 0;
+  uint32_t sum_ = 0;
+  bool ended_ = false;
+};
+
 // Fills a new database file from such a stream. Nothing of it counts before the store takes it.
 class RowLoader {
  public:
@@ -66,14 +83,10 @@ class RowLoader {
 
  private:
   explicit RowLoader(const Vault& vault) : vault_(vault) {}
-  Result<bool> take_one(std::string_view& bytes);
 
   const Vault& vault_;
   std::unique_ptr<Writer> writer_;
-  std::string rest_;
-  uint64_t rows_ = 0;
-  uint32_t sum_ = 0;
-  bool ended_ = false;
+  RowDecoder decoder_;
 };
 
 }  // namespace coracle::store

@@ -51,6 +51,7 @@ class TransportEvents {
   virtual void on_unreachable(raft::NodeId member) = 0;  // a message to it was dropped
   virtual void on_absent(raft::NodeId) {}  // its machine says that nobody listens there any more
   virtual void on_removed() {}             // another member says that this one was removed
+  virtual void on_superseded(uint64_t) {}  // by the recovered cluster with this id: fence.h
   virtual bool was_removed(raft::NodeId) const { return false; }  // for good: ids are used once
   // The end of send_snapshot: the receiver has it whole (failed: it broke off).
   virtual void on_snapshot_sent(raft::NodeId to, bool failed) = 0;

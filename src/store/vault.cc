@@ -59,6 +59,11 @@ void Vault::keep() {
   if (!kept) LOG(kError, "store: key not kept yet", kv("error", kept.error().message));
 }
 
+Result<> Vault::check_kept() const {
+  if (!unsaved_) return {};
+  return fail(Code::kIo, join({"cannot write a new key to ", sealing_.file}));
+}
+
 std::string Vault::wrapping() const {
   return pki::sha256(join({kAbout, sealing_.secret}));
 }
@@ -102,10 +107,13 @@ bool Vault::is_current(std::string_view key, std::string_view text) const {
 }
 
 std::string Vault::seal(std::string_view key, std::string_view text) const {
-  if (is_current(key, text)) return {};
+  return is_current(key, text) ? std::string() : encrypt(key, text);
+}
+
+std::string Vault::encrypt(std::string_view purpose, std::string_view text) const {
   std::string out(1, kSealed);
   put_u32(out, keys_.front().id);
-  return out + pki::seal(keys_.front().bytes, key, text, *random_);
+  return out + pki::seal(keys_.front().bytes, purpose, text, *random_);
 }
 
 bool Vault::can_open(std::string_view text) const {

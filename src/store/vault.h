@@ -48,10 +48,17 @@ class Vault {
   // The leader is asked for a new key; then all Secrets are written again.
   Result<> renew() { return owner_->renew_key(); }
 
+  // With the newest key, which must exist. open() decrypts, given `purpose` as the key.
+  std::string encrypt(std::string_view purpose, std::string_view text) const;
+  // After the ServiceAccount key was rotated.
+  void use_secret(std::string secret) { sealing_.secret = std::move(secret); }
+  const Sealing& sealing() const { return sealing_; }
+
   // For the store.
   void serve(Owner& owner) { owner_ = random_ == nullptr ? nullptr : &owner; }
   Result<> load();
   void keep();  // writes the file, if that is still to be done
+  Result<> check_kept() const;
   bool lacks_keys() const { return random_ != nullptr && keys_.empty(); }
 
   std::string new_key() const;  // the payload of an entry
