@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "cluster/join.h"
 #include "store/damage.h"
+#include "store/fence.h"
 
 namespace coracle::cluster {
 
@@ -87,7 +88,14 @@ StoreMending::~StoreMending() {
 }
 
 void StoreMending::on_standing() {
-  if (!parts_.store.membership().standing().damaged) return;
+  const store::Standing standing = parts_.store.membership().standing();
+  if (standing.removed) {
+    Result<> fenced = store::check_not_fenced(parts_.directory, parts_.machine.disk());
+    if (fenced) return;
+    parts_.failure = std::move(fenced);
+    return parts_.machine.stop();
+  }
+  if (!standing.damaged) return;
   parts_.failure = fail(Code::kCorrupt,
                         "the store is damaged; at its next start this server asks the others "
                         "for a new one");

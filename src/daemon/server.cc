@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/bootstrap_token.h"
+#include "cluster/cluster_reset.h"
 #include "cluster/server_join.h"
 #include "cluster/store_mending.h"
 #include "config/release.h"
@@ -57,6 +58,7 @@ Server::~Server() {
 // What makes no sense is refused before keys and a store are made, or another server is asked.
 Result<> Server::read_options() {
   TRY(timing_of(config_.timing));
+  TRY(check_backup_options(config_));
   certificate_life_ =
       TRY(cluster::parse_ttl(config_.certificate_life).with("certificate-life")).value_or(kForEver);
   profiles_ = TRY(scheduler::parse_profiles(config_.scheduler_profile));
@@ -123,6 +125,7 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   vault_ =
       store::Vault({config_.data_dir + cluster::kSecretsKeyFile, identity_.service_account_key},
                    machine_.disk(), machine_.random());
+  TRY(cluster::reset_cluster_if_asked(machine_, config_, identity_, options, vault_));
   const auto open = [&] {
     return store::open_store(options, vault_, machine_.clock(), machine_.disk(), *log_lane_,
                              *state_lane_);
@@ -136,7 +139,7 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
     opened = open();
   }
   store_ = TRY(std::move(opened).with("store"));
-  backups_.open(*store_, *unpack_lane_);
+  backups_.open({*store_, vault_, machine_.clock(), *unpack_lane_, config_, layout_.node_name});
   TRY(cluster::finish_joining(machine_.disk(), config_));
   TRY(cluster::check_same_cluster(config_, identity_.ca_pem));
   TRY(cluster::check_wish_to_join(*store_, machine_.disk(), config_));

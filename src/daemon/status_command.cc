@@ -5,9 +5,11 @@
 
 #include "base/bytes.h"
 #include "cluster/api_session.h"
+#include "cluster/cluster_reset.h"
 #include "daemon/cli.h"
 #include "daemon/control.h"
 #include "json/tree.h"
+#include "store/fence.h"
 
 namespace coracle::daemon {
 
@@ -74,25 +76,53 @@ Result<> show(cluster::ApiSession& session, const std::string& path, bool with_n
   return {};
 }
 
+constexpr std::string_view kNoQuorum = "\nquorum: no";
+
+std::string without_quorum(port::Disk& disk, const Config& config) {
+  std::string text =
+      "Start the other servers. If they are lost for good, stop this server and start it with\n"
+      "`coracle server --cluster-reset`: it becomes a cluster of one and keeps all that it has.\n";
+  const std::string seen = config.data_dir + cluster::kResetSeenFile;
+  if (disk.stat(seen)) text += join({"That flag was used before: remove ", seen, " first.\n"});
+  return text;
+}
+
+Result<> show_objects(cluster::ApiSession& session) {
+  print("Nodes\n");
+  TRY(show(session, "/api/v1/nodes", false));
+  print("\nPods\n");
+  return show(session, "/api/v1/pods", true);
+}
+
 }  // namespace
 
 Result<int> run_status(const Arguments& arguments) {
   port_linux::Machine machine;
-  const std::string control = control_path(arguments.config.run_dir);
-  Result<std::string> told = std::string();
-  for (const auto& words : {std::vector<std::string>{"standing"}, {"member", "list"}}) {
-    told = ask_daemon(machine, control, words);
-    if (told) print(*told + "\n");
+  const Config& config = arguments.config;
+  const std::string control = control_path(config.run_dir);
+  const auto lacks_quorum = [](const Result<std::string>& standing) {
+    return standing && standing->find(kNoQuorum) != std::string::npos;
+  };
+  TRY(store::check_not_fenced(config.data_dir + "/store", machine.disk()));
+  Result<std::string> standing = ask_daemon(machine, control, {"standing"});
+  if (standing) {
+    const Result<std::string> backup = ask_daemon(machine, control, {"backup"});
+    print(join({*standing, backup ? *backup : "", "\n"}));
+    if (const auto members = ask_daemon(machine, control, {"member", "list"}))
+      print(*members + "\n");
   }
-  auto opened = cluster::ApiSession::open(machine, arguments.config.kubeconfig);
-  // An agent has no kubeconfig, but knows where to ask.
-  if (!opened && !told && told.error().code != Code::kNotFound) return told.error();
-  const auto session = TRY(std::move(opened));
-  print("Nodes\n");
-  TRY(show(*session, "/api/v1/nodes", false));
-  print("\nPods\n");
-  TRY(show(*session, "/api/v1/pods", true));
-  return 0;
+  if (!lacks_quorum(standing)) {
+    auto opened = cluster::ApiSession::open(machine, config.kubeconfig);
+    // An agent has no kubeconfig, but knows where to ask.
+    if (!opened && !standing && standing.error().code != Code::kNotFound) return standing.error();
+    const auto session = TRY(std::move(opened));
+    const Result<> shown = show_objects(*session);
+    if (shown) return 0;
+    standing = ask_daemon(machine, control, {"standing"});  // it may have noticed only now
+    if (!lacks_quorum(standing)) return shown.error();
+  }
+  print(without_quorum(machine.disk(), config));
+  return fail(Code::kUnavailable, "this server has no quorum");
 }
 
 }  // namespace coracle::daemon

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The files of scheduled backups: <backup-dir>/<node>-<number>-<time>.backup.
+//
+// Only the number orders them, so a wrong clock never makes retention delete the newest ones. A
+// backup is deleted only after a newer one is complete. Files with other names are left alone, so
+// several servers can share a directory.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "base/time.h"
+#include "config/config.h"
+#include "port/disk.h"
+
+namespace coracle::daemon {
+
+inline constexpr const char* kPartialSuffix = ".part";  // of a backup that is being written
+
+Result<> check_backup_options(const Config& config);
+
+// Holds no state that changes, so a lane may use a copy.
+class BackupSchedule {
+ public:
+  // Nothing if scheduled backups are off.
+  static std::optional<BackupSchedule> of(const Config& config, const std::string& node_name);
+
+  Duration interval() const { return interval_; }
+  // From the start of the server to its first backup.
+  Duration first_delay(port::Disk& disk, Wall now) const;
+  // The path for the next backup. An error if a file of that size would nearly fill the disk.
+  Result<std::string> prepare(port::Disk& disk, Wall now, uint64_t bytes) const;
+  Result<> prune(port::Disk& disk) const;
+
+ private:
+  struct Entry {
+    uint64_t number = 0;
+    std::string path;
+  };
+  std::vector<Entry> list(port::Disk& disk, std::string_view suffix) const;  // oldest first
+
+  std::string directory_;
+  std::string prefix_;
+  Duration interval_;
+  size_t retention_ = 0;
+};
+
+}  // namespace coracle::daemon
