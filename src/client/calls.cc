@@ -18,6 +18,8 @@ constexpr Duration kPatience = seconds(10);  // for a connection
 constexpr Duration kOfflineToken = seconds(75);
 constexpr Duration kTokenPatience = seconds(2);
 constexpr Duration kAnswerMax = seconds(30);  // for an answer
+// The node must reach another server well within its 40 s, also if this one never answers.
+constexpr Duration kLeaseAnswerMax = seconds(8);
 
 std::string_view method_of(api::CallVerb verb) {
   switch (verb) {
@@ -176,7 +178,8 @@ void Calls::begin(Running& running) {
   Result<http::Request> request = request_of(running.call);
   if (!request) return ended(running, std::move(request).error());
   running.sent = true;
-  running.until = clock_.now() + kAnswerMax;
+  running.until =
+      clock_.now() + (running.call.key.kind == &api::kLease ? kLeaseAnswerMax : kAnswerMax);
   channel_->send(std::move(*request), running);
 }
 

@@ -106,8 +106,17 @@ void Agent::watch_clock() {
   const Duration lead{ports_.clock.trusted().ns - ports_.clock.now().ns};
   if (std::abs((lead - clock_lead_).ns) < kJump.ns) return;
   clock_lead_ = lead;
+  renew_tokens();
+}
+
+void Agent::renew_tokens() {
   for (const auto& [uid, actor] : pods_)
     actor->clock_jumped();
+}
+
+bool Agent::is_renewing_tokens() const {
+  return std::ranges::any_of(pods_,
+                             [](const auto& pod) { return pod.second->is_renewing_tokens(); });
 }
 
 // Routers announce addresses of IPv6 some time after the start, and others later on. What was told

@@ -56,6 +56,9 @@ class Agent final : public api::PodLogs,
   // A quorum is in reach and this node is catching up: Pods wait a little longer for confirm().
   void extend_wait_for_quorum();
 
+  void renew_tokens();              // every Pod requests its ServiceAccount tokens again now
+  bool is_renewing_tokens() const;  // a running Pod still has a token from before that call
+
   // api::PodLogs
   Result<std::unique_ptr<api::LogStream>> open(const api::Object& pod,
                                                const api::LogOptions& options,

@@ -56,7 +56,10 @@ class PodActor final : port::SandboxEvents,
                       std::string_view name);  // a ConfigMap or Secret of its namespace
   void images_changed();
   void node_changed() { schedule(); }  // it has another address
-  void clock_jumped();
+  void clock_jumped();                 // it asks for its tokens again
+  bool is_renewing_tokens() const {
+    return record_.phase == Phase::kRunning && pod_ && tokens_.is_renewing();
+  }
   void evict(const std::string& message);  // ends it as Failed, at once
   const PodRecord& record() const { return record_; }
   const api::ObjectRef& object() const { return pod_; }

@@ -58,8 +58,14 @@ std::optional<Mono> Tokens::due() const {
 }
 
 void Tokens::renew() {
-  for (State& state : states_)
+  for (State& state : states_) {
     state.ask_at = clock_.now();
+    state.stale = state.request_stale = true;
+  }
+}
+
+bool Tokens::is_renewing() const {
+  return std::ranges::any_of(states_, &State::stale);
 }
 
 void Tokens::renew_placeholders() {
@@ -78,6 +84,7 @@ void Tokens::ask(size_t index, json::Node pod) {
               std::string(account)};
   call.body = request_body(pod, texts_[index].wanted);
   states_[index].pending = true;
+  states_[index].request_stale = false;
   client_.submit(std::move(call), *this, index);
 }
 
@@ -99,7 +106,8 @@ void Tokens::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   const Duration life =
       std::min(*expires - clock_.trusted(), seconds(texts_[index].wanted.expiration_seconds));
   const Duration wait = std::clamp(Duration{life.ns / 5 * 4}, kRetry, kRenewMax);
-  state.ask_at = clock_.now() + wait;
+  state.stale = state.request_stale;
+  state.ask_at = clock_.now() + (state.stale ? Duration{} : wait);
   listener_.on_tokens(true, {});
 }
 

@@ -37,6 +37,7 @@ class Tokens final : api::Caller {
   bool ensure(json::Node pod);
   std::optional<Mono> due() const;  // when to call ensure again
   void renew();                     // all of them, with the next ensure
+  bool is_renewing() const;         // one is still from before renew()
   // Without a quorum a Pod must not wait for a token that nobody could check: ensure() then fills
   // in a worthless one and keeps asking.
   void allow_placeholders() { placeholders_ = true; }
@@ -46,6 +47,8 @@ class Tokens final : api::Caller {
  private:
   struct State {
     bool pending = false;
+    bool stale = false;          // the text is from before renew()
+    bool request_stale = false;  // the last request is
     Mono ask_at;
   };
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
