@@ -289,6 +289,7 @@ bool PodActor::waits_for_sync() {
 bool PodActor::may_start() {
   const StartPermit permit = around_.host.start_permit(record_);
   if (permit == StartPermit::kOffline) tokens_.allow_placeholders();
+  images_.set_offline(permit == StartPermit::kOffline);
   blocked_ = permit == StartPermit::kWait;
   return !blocked_;
 }

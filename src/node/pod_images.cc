@@ -114,6 +114,10 @@ EnsuredImages PodImages::ensure_one(json::Node pod, const Need& need) {
 }
 
 const Image* PodImages::local_image(json::Node pod, const Need& need) const {
+  if (offline_) {
+    const Image* used = images_.store().find_id(used_.id_of(need.container, need.reference));
+    if (used != nullptr) return used;
+  }
   const Image* image = images_.store().find(need.reference);
   if (image == nullptr) return nullptr;
   const Result<api::ImageReference> reference = api::parse_image_reference(need.reference);

@@ -53,6 +53,9 @@ class PodImages final : ImageTaskListener {
   // The container's own image and those of the image volumes that it mounts. After kReady or
   // kFailed, the next call starts over.
   EnsuredImages ensure(json::Node pod, json::Node container);
+  // While set, a container starts from the image that it ran before, whatever its pull policy. A
+  // node that boots without a quorum may have no network at all, and must not wait for a registry.
+  void set_offline(bool offline) { offline_ = offline; }
   void record_start(json::Node pod, json::Node container, const ContainerImages& images);
   bool is_pulling(std::string_view container) const;
   // Whether ensure() would succeed without a registry.
@@ -96,6 +99,7 @@ class PodImages final : ImageTaskListener {
   UsedImages used_;
   PodImagesListener& listener_;
   std::vector<std::unique_ptr<Pull>> pulls_;
+  bool offline_ = false;
 };
 
 bool names_pull_secret(json::Node pod, std::string_view secret);
