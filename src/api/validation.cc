@@ -7,6 +7,7 @@
 #include "api/kinds/cidr.h"
 #include "api/metadata.h"
 #include "api/place.h"
+#include "api/pod_host_rules.h"
 #include "api/processing.h"
 #include "api/quantity.h"
 #include "api/structural.h"
@@ -195,6 +196,8 @@ void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) 
   if (kind.validate != nullptr) kind.validate(object, errors);
   if (old && kind.validate_update != nullptr) kind.validate_update(object, old, errors);
   check_ranges_of(kind, object, old, errors);
+  check_host_sysctls(kind, object, old, errors);
+  if (&kind == &kPod) check_mirror_annotation(object, old, errors);
 }
 
 }  // namespace
@@ -228,6 +231,7 @@ Result<> validate_status_update(const Kind& kind, json::Node object, json::Node 
   rules.one_field(*kind.message, object, "status");
   check_size(object, errors);
   check_custom(kind, object, old, errors);
+  if (&kind == &kPod) check_mirror_annotation(object, old, errors);
   if (kind.validate_status != nullptr) kind.validate_status(object, old, errors);
   return outcome(kind, object, errors);
 }

@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/authorizer.h"
 
-#include <algorithm>
-
-#include "api/claims.h"
 #include "api/selector.h"
-#include "api/skim.h"
-#include "apiserver/node_pods.h"
+#include "apiserver/node_authorizer.h"
 #include "apiserver/rbac.h"
 #include "base/bytes.h"
 
@@ -29,29 +25,9 @@ constexpr Rule kProxy[] = {
     {"get,list,watch", "networking.k8s.io", "networkpolicies"},
     {"create,patch,update", "-,events.k8s.io", "events"},
 };
-constexpr Rule kNodes[] = {
-    {"create", "authentication.k8s.io", "tokenreviews"},
-    {"create", "authorization.k8s.io", "subjectaccessreviews,localsubjectaccessreviews"},
-    {"get,list,watch", "-", "services,endpoints,namespaces,pods"},
-    {"get,list,watch", "discovery.k8s.io", "endpointslices"},
-    {"get,list,watch", "networking.k8s.io", "networkpolicies"},
-    {"create,get,list,watch,update,patch", "-", "nodes"},
-    {"get,update,patch", "-", "nodes/status"},
-    {"create,patch,update", "-,events.k8s.io", "events"},
-    {"create,delete", "-", "pods"},
-    {"get,update,patch", "-", "pods/status"},
-    {"create", "-", "pods/eviction"},
-    {"get,list,watch", "-", "secrets,configmaps,persistentvolumeclaims,persistentvolumes"},
-    {"patch,update", "-", "persistentvolumes"},  // see node_restriction
-    {"get", "-", "serviceaccounts"},
-    {"create", "-", "serviceaccounts/token"},
-    {"get,create,update,patch,delete", "coordination.k8s.io", "leases"},
-    {"create,get,list,watch", "certificates.k8s.io", "certificatesigningrequests"},
-    {"create", "certificates.k8s.io", "certificatesigningrequests/selfnodeclient"},
-};
 
 constexpr Grant kGrants[] = {
-    {"system:masters", kAnything},
+    {"system:masters", kAnything, true},
     {"system:kube-controller-manager", kAnything},
     {"system:kube-scheduler", kScheduler},
     {"system:kube-proxy", kProxy},
@@ -67,15 +43,6 @@ bool path_matches(std::string_view patterns, std::string_view path) {
   return false;
 }
 
-bool rule_allows(const Rule& rule, const Attributes& asked) {
-  if (!set_contains(rule.verbs, asked.verb)) return false;
-  if (asked.resource.empty()) return path_matches(rule.paths, asked.path);
-  if (rule.resources.empty()) return false;
-  if (!set_contains(rule.groups, asked.group.empty() ? "-" : asked.group)) return false;
-  if (asked.subresource.empty()) return set_contains(rule.resources, asked.resource);
-  return set_contains(rule.resources, join({asked.resource, "/", asked.subresource}));
-}
-
 bool any_allows(std::span<const Rule> rules, const Attributes& asked) {
   for (const Rule& rule : rules) {
     if (rule_allows(rule, asked)) return true;
@@ -84,7 +51,7 @@ bool any_allows(std::span<const Rule> rules, const Attributes& asked) {
 }
 
 bool applies(const Grant& grant, const User& user) {
-  return user.name == grant.subject || user.in(grant.subject);
+  return grant.is_group ? user.in(grant.subject) : user.name == grant.subject;
 }
 
 WordSet words_of(std::string_view set) {
@@ -101,83 +68,6 @@ PolicyRule policy_of(const Rule& rule) {
           words_of(rule.resources),
           {},
           words_of(rule.paths)};
-}
-
-bool source_names(json::Node source, std::string_view resource, std::string_view name) {
-  if (resource == "secrets") {
-    return source["secret"]["secretName"].string() == name ||
-           source["secret"]["name"].string() == name;
-  }
-  return source["configMap"]["name"].string() == name;
-}
-
-bool volumes_name(json::Node volumes, std::string_view resource, std::string_view name) {
-  for (const json::Node volume : volumes) {
-    if (source_names(volume, resource, name)) return true;
-    for (const json::Node source : volume["projected"]["sources"]) {
-      if (source_names(source, resource, name)) return true;
-    }
-  }
-  return false;
-}
-
-bool environment_names(json::Node container, std::string_view resource, std::string_view name) {
-  const char* from = resource == "secrets" ? "secretRef" : "configMapRef";
-  const char* key = resource == "secrets" ? "secretKeyRef" : "configMapKeyRef";
-  for (const json::Node source : container["envFrom"]) {
-    if (source[from]["name"].string() == name) return true;
-  }
-  for (const json::Node variable : container["env"]) {
-    if (variable["valueFrom"][key]["name"].string() == name) return true;
-  }
-  return false;
-}
-
-// plugin/pkg/auth/authorizer/node/graph.go: the edges from a Pod to what it reads.
-bool pod_needs(json::Node pod, std::string_view resource, std::string_view name) {
-  const json::Node spec = pod["spec"];
-  if (resource == "persistentvolumeclaims") {
-    const std::vector<std::string> claims = api::claims_of(pod);
-    return std::ranges::find(claims, name) != claims.end();
-  }
-  if (resource == "serviceaccounts") return spec["serviceAccountName"].string() == name;
-  if (volumes_name(spec["volumes"], resource, name)) return true;
-  for (const char* list : {"containers", "initContainers", "ephemeralContainers"}) {
-    for (const json::Node container : spec[list]) {
-      if (environment_names(container, resource, name)) return true;
-    }
-  }
-  if (resource != "secrets") return false;
-  for (const json::Node pull : spec["imagePullSecrets"]) {
-    if (pull["name"].string() == name) return true;
-  }
-  return false;
-}
-
-struct NeedSearch final : api::Visitor {
-  std::string_view resource;
-  std::string_view name;
-  bool found = false;
-
-  bool visit(const api::ObjectRef& object) override {
-    // Cheap refusal before a tree is built: the name must occur in the text.
-    if (object->text().find(name) == std::string_view::npos) return true;
-    json::Tree tree;
-    found = pod_needs(object->parse(tree), resource, name);
-    return !found;
-  }
-};
-
-// registry/core/pod: a node follows the Pods that are bound to it, and no others
-// (AuthorizeNodeWithSelectors).
-bool selects_node(std::string_view selector, std::string_view node) {
-  const Result<api::FieldSelector> fields = api::FieldSelector::parse(api::kPod, selector);
-  return fields && fields->required("spec.nodeName") == node;
-}
-
-bool is_pod_bound(std::string_view resource) {
-  return resource == "secrets" || resource == "configmaps" || resource == "serviceaccounts" ||
-         resource == "persistentvolumeclaims";
 }
 
 Error forbidden(const User& user, const Attributes& asked, std::string_view reason) {
@@ -202,6 +92,15 @@ Error forbidden(const User& user, const Attributes& asked, std::string_view reas
 }
 
 }  // namespace
+
+bool rule_allows(const Rule& rule, const Attributes& asked) {
+  if (!set_contains(rule.verbs, asked.verb)) return false;
+  if (asked.resource.empty()) return path_matches(rule.paths, asked.path);
+  if (rule.resources.empty()) return false;
+  if (!set_contains(rule.groups, asked.group.empty() ? "-" : asked.group)) return false;
+  if (asked.subresource.empty()) return set_contains(rule.resources, asked.resource);
+  return set_contains(rule.resources, join({asked.resource, "/", asked.subresource}));
+}
 
 bool set_contains(std::string_view set, std::string_view word) {
   return set == "*" || has_word(set, ',', word);
@@ -236,6 +135,18 @@ std::string_view verb_of(const Request& request) {
   return method.empty() ? verb_name(request.verb) : std::string_view();  // none: in process
 }
 
+// A list or watch that selects one metadata.name is authorized as a read of that name, so that
+// `resourceNames` covers it (requestinfo.go). Only where the selector is certain to be applied.
+std::string selected_name(const Request& request, const Attributes& asked) {
+  const bool lists = asked.verb == "list" || asked.verb == "watch";
+  if (!lists || !asked.name.empty() || asked.fields.empty()) return {};
+  if (request.kind == nullptr && !request.foreign) return {};
+  // Of another API server's kind we only know the fields that every kind has.
+  const api::Kind& kind = request.kind == nullptr ? api::kConfigMap : request.spoken();
+  const Result<api::FieldSelector> selector = api::FieldSelector::parse(kind, asked.fields);
+  return selector ? std::string(selector->required("metadata.name")) : std::string();
+}
+
 }  // namespace
 
 Attributes attributes_of(const Request& request) {
@@ -265,7 +176,7 @@ Decision Authorizer::decide(const User& user, const Attributes& attributes) cons
     if (applies(grant, user) && any_allows(grant.rules, attributes)) return {true, {}};
   }
   if (const std::string_view node = user.node(); !node.empty()) {
-    Decision decision = decide_node(node, attributes);
+    Decision decision = authorize_node(state_, node_pods_, node, attributes);
     if (decision.allowed || !rbac_.allows(user, attributes)) return decision;
   } else if (!rbac_.allows(user, attributes)) {
     return {};
@@ -273,53 +184,10 @@ Decision Authorizer::decide(const User& user, const Attributes& attributes) cons
   return {true, {}};
 }
 
-// plugin/pkg/auth/authorizer/node/node_authorizer.go
-Decision Authorizer::decide_node(std::string_view node, const Attributes& asked) const {
-  if (!any_allows(kNodes, asked)) return {};
-  if (asked.resource == "nodes" && asked.verb == "get" && asked.name != node) {
-    return {false,
-            join({"node '", node, "' cannot read '", asked.name, "', only its own Node object"})};
-  }
-  if (asked.resource == "leases" && asked.ns != "kube-node-lease") {
-    return {false, "can only access leases in the \"kube-node-lease\" system namespace"};
-  }
-  if (asked.resource == "leases" && asked.verb != "create" && asked.name != node) {
-    return {false, "can only access node lease with the same name as the requesting node"};
-  }
-  if (asked.resource == "pods" && asked.subresource.empty()) return decide_pods(node, asked);
-  if (!is_pod_bound(asked.resource)) return {true, {}};
-  if (asked.name.empty()) return {false, "No Object name found"};
-  NeedSearch search;
-  search.resource = asked.resource;
-  search.name = asked.name;
-  node_pods_.visit(node, asked.ns, search);
-  if (search.found) return {true, {}};
-  return {false, join({"no relationship found between node '", node, "' and this object"})};
-}
-
-// Creating and deleting is judged at admission, where the Pod is known.
-Decision Authorizer::decide_pods(std::string_view node, const Attributes& asked) const {
-  if (asked.verb == "create" || asked.verb == "delete") return {true, {}};
-  if (asked.verb != "get") {
-    if (selects_node(asked.fields, node)) return {true, {}};
-    return {false, "can only list/watch pods with spec.nodeName field selector"};
-  }
-  const api::ObjectRef pod = state_.get(api::kPod, asked.ns, asked.name);
-  const bool own = !pod || api::node_of(pod->text()) == node;
-  if (own) return {true, {}};
-  return {false, join({"no relationship found between node '", node, "' and this object"})};
-}
-
 Result<> Authorizer::authorize(const Request& request) const {
   Attributes asked = attributes_of(request);
-  std::string selected;
-  // A list or watch of one name is a read of that name (how a kubelet follows one ConfigMap).
-  if (asked.name.empty() && request.kind != nullptr && !request.options.field_selector.empty()) {
-    const Result<api::FieldSelector> selector =
-        api::FieldSelector::parse(*request.kind, request.options.field_selector);
-    if (selector) selected = std::string(selector->required("metadata.name"));
-    if (!request.user.node().empty()) asked.name = selected;
-  }
+  const std::string selected = selected_name(request, asked);
+  if (!selected.empty()) asked.name = selected;
   const Decision decision = decide(request.user, asked);
   if (decision.allowed) return {};
   return forbidden(request.user, asked, decision.reason);

@@ -38,8 +38,9 @@ struct Rule {
   std::string_view paths = {};
 };
 struct Grant {
-  std::string_view subject;  // a user's or a group's name
+  std::string_view subject;
   std::span<const Rule> rules;
+  bool is_group = false;  // else `subject` is a user
 };
 
 class NodePods;
@@ -59,15 +60,13 @@ class Authorizer {
   const Rbac& rbac() const { return rbac_; }
 
  private:
-  Decision decide_node(std::string_view node, const Attributes& attributes) const;
-  Decision decide_pods(std::string_view node, const Attributes& attributes) const;
-
   const api::State& state_;
   NodePods& node_pods_;
   Rbac& rbac_;
 };
 
 Attributes attributes_of(const Request& request);
+bool rule_allows(const Rule& rule, const Attributes& asked);
 bool set_contains(std::string_view set, std::string_view word);
 
 }  // namespace coracle::apiserver

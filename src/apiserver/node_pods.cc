@@ -39,8 +39,8 @@ void NodePods::visit(std::string_view node, std::string_view ns, api::Visitor& v
   if (found == names_.end()) return;
   const std::vector<api::PodNames::Name> names = found->second.list();
   for (auto each = names.rbegin(); each != names.rend(); ++each) {
-    if (each->ns != ns) continue;
-    const api::ObjectRef pod = store_.get(api::kPod, ns, each->name);
+    if (!ns.empty() && each->ns != ns) continue;
+    const api::ObjectRef pod = store_.get(api::kPod, each->ns, each->name);
     if (pod && !visitor.visit(pod)) return;
   }
 }

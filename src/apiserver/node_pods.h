@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Which Pods were given to each node: what a node may read follows from them (authorizer.cc), and a
-// cluster has too many to look through all for each Secret that one asks for.
+// Which Pods were given to each node: what a node may read follows from them (node_authorizer.cc),
+// and a cluster has too many to look through all for each Secret that one asks for.
 #pragma once
 
 #include <map>
@@ -19,8 +19,8 @@ class NodePods final : api::Feed {
   NodePods(const NodePods&) = delete;
   NodePods& operator=(const NodePods&) = delete;
 
-  // Those of a node in a namespace, the newest first, until the visitor has seen enough. Reads all
-  // Pods when it is asked for the first time.
+  // Those of a node in a namespace (empty: in all), the newest first, until the visitor has seen
+  // enough. Reads all Pods when it is asked for the first time.
   void visit(std::string_view node, std::string_view ns, api::Visitor& visitor);
 
  private:

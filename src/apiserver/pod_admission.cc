@@ -7,6 +7,7 @@
 #include "api/skim.h"
 #include "apiserver/admission.h"
 #include "apiserver/metadata.h"
+#include "apiserver/pod_references.h"
 #include "base/bytes.h"
 #include "base/search.h"
 
@@ -21,8 +22,16 @@ constexpr std::string_view kOverheadAlone =
 constexpr std::string_view kOverheadDiffers =
     "Pod's Overhead doesn't match RuntimeClass's defined Overhead";
 
-bool is_mirror(json::Node pod) {
-  return static_cast<bool>(pod["metadata"]["annotations"]["kubernetes.io/config.mirror"]);
+// plugin/pkg/admission/serviceaccount: whoever creates it, a mirror Pod has no credentials.
+Result<> check_mirror_pod(const Request& request) {
+  const json::Node spec = request.object["spec"];
+  if (!spec["serviceAccountName"].string(spec["serviceAccount"].string()).empty())
+    return forbidden(request, "a mirror pod may not reference service accounts");
+  if (!secrets_of(request.object).empty())
+    return forbidden(request, "a mirror pod may not reference secrets");
+  if (!token_audiences_of(request.object).empty())
+    return forbidden(request, "a mirror pod may not use ServiceAccountToken volume projections");
+  return {};
 }
 
 bool wants_token(json::Node spec, json::Node account) {
@@ -128,7 +137,7 @@ std::optional<Priority> find_priority(Parts& parts, std::string_view name) {
 }  // namespace
 
 Result<> admit_service_account(Parts& parts, Request& request) {
-  if (is_mirror(request.object)) return {};
+  if (is_mirror_pod(request.object)) return check_mirror_pod(request);
   const json::Node spec = request.object["spec"];
   if (!spec.is_object()) return {};  // validation says so
   std::string name(spec["serviceAccountName"].string(spec["serviceAccount"].string()));

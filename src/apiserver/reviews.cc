@@ -46,8 +46,22 @@ Result<> check_access_spec(const ReviewKind& kind, json::Node spec, const User& 
   return {};
 }
 
+// The text of a review's field selector. Only equalities can narrow what is asked for.
+std::string selector_text(json::Node selector) {
+  std::string text(selector["rawSelector"].string());
+  if (!text.empty()) return text;
+  for (const json::Node each : selector["requirements"]) {
+    if (each["operator"].string() != "In" || each["values"].size() != 1) continue;
+    const std::string term = join({each["key"].string(), "=", each["values"].first().string()});
+    if (term.find(',') == std::string::npos) text += join({text.empty() ? "" : ",", term});
+  }
+  return text;
+}
+
 Decision decide(Parts& parts, json::Node spec, const User& asked) {
   Attributes attributes;
+  const std::string fields = selector_text(spec["resourceAttributes"]["fieldSelector"]);
+  attributes.fields = fields;
   if (const json::Node resource = spec["resourceAttributes"]; resource.is_object()) {
     attributes.verb = resource["verb"].string();
     attributes.group = resource["group"].string();

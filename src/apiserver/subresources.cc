@@ -6,6 +6,7 @@
 #include "apiserver/authorizer.h"
 #include "apiserver/decode.h"
 #include "apiserver/metadata.h"
+#include "apiserver/node_restriction.h"
 #include "apiserver/options.h"
 #include "apiserver/pod_admission.h"
 #include "apiserver/pod_changes.h"
@@ -82,6 +83,7 @@ Result<> decode_eviction(Parts& parts, Request& request) {
     return fail(Code::kBadRequest, "name in URL does not match name in Eviction object");
   }
   TRY(read_delete_options(request.body["deleteOptions"], request));
+  TRY(admit_node_delete(parts, request));  // before a disruption budget is charged
   const api::ObjectRef pod = parts.store.get(api::kPod, request.ns, request.name);
   if (pod) TRY(parts.evictions.admit(parts.store, *pod, !request.options.dry_run));
   request.evicting = true;

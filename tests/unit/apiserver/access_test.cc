@@ -389,7 +389,8 @@ TEST(Access, ANodeReadsTheClaimsOfItsPodsAndReleasesItsOwnVolumesOnly) {
   EXPECT_EQ(as_node("GET", join({kClaims, "/other"}), {}), 403);
   bench.create(kVolumes, volume("here", "n1"));
   bench.create(kVolumes, volume("there", "n2"));
-  EXPECT_EQ(as_node("GET", kVolumes, {}), 200);
+  EXPECT_EQ(as_node("GET", join({kVolumes, "?watch=1&timeoutSeconds=1"}), {}), 200);
+  EXPECT_EQ(as_node("GET", kVolumes, {}), 403);
   constexpr std::string_view kRelease =
       R"({"metadata":{"finalizers":["a/b","kubernetes.io/pv-protection"]}})";
   EXPECT_EQ(as_node("PATCH", join({kVolumes, "/here"}), kRelease), 403) << "nobody deleted it";

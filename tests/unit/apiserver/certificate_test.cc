@@ -67,7 +67,7 @@ TEST(Certificates, NameWhoAsked) {
   EXPECT_EQ(refused->status, 403) << refused->body;
 }
 
-TEST(Certificates, AreApprovedAtOnceForANodeItself) {
+TEST(Certificates, AreApprovedAtOnceForANodeItselfWhereARoleAllowsIt) {
   Bench bench;
   const auto ask = [&](std::string_view name, std::string_view user) {
     return bench.call({.method = "POST",
@@ -76,12 +76,18 @@ TEST(Certificates, AreApprovedAtOnceForANodeItself) {
                        .user = user,
                        .groups = {"system:nodes"}});
   };
+  auto waiting = ask("waiting", "system:node:n1");
+  ASSERT_EQ(waiting->status, 201) << waiting->body;
+  EXPECT_FALSE(waiting->json()["status"]["conditions"]);
+  bench.create("/apis/rbac.authorization.k8s.io/v1/clusterrolebindings", R"({
+      "metadata":{"name":"renew"},"subjects":[{"kind":"Group","name":"system:nodes"}],
+      "roleRef":{"kind":"ClusterRole",
+                 "name":"system:certificates.k8s.io:certificatesigningrequests:selfnodeclient"}})");
   auto own = ask("own", "system:node:n1");
   ASSERT_EQ(own->status, 201) << own->body;
   EXPECT_EQ(own->json()["status"]["conditions"].at(0)["reason"].string(), "AutoApproved");
   auto others = ask("others", "system:node:n2");
-  ASSERT_EQ(others->status, 201) << others->body;
-  EXPECT_FALSE(others->json()["status"]["conditions"]);
+  EXPECT_EQ(others->status, 403) << others->body;
 }
 
 TEST(Certificates, AreApprovedAndSignedByWhoMay) {
