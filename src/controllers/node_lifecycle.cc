@@ -160,6 +160,9 @@ Duration silence_left(const Now& now, const Parsed& node) {
   return std::max(kStartGrace - age, kGrace - now.ages.since_change(*node.ref));
 }
 
+// The Pods of a silent node leave their Services this long before it is shown as not ready.
+constexpr Duration kPodsFirst = seconds(2);
+
 api::Plan plan_one(const Now& now, const std::string& name) {
   api::Plan plan;
   const api::ObjectRef object = now.state.get(api::kNode, {}, name);
@@ -168,7 +171,8 @@ api::Plan plan_one(const Now& now, const std::string& name) {
   const Parsed next = parse(object);
   const Duration left = silence_left(now, node);
   if (left.ns > 0) {
-    plan.again_after = left;
+    plan.again_after = left > kPodsFirst ? left - kPodsFirst : left;
+    if (left <= kPodsFirst) mark_pods(now, name, plan);
   } else {
     const bool was_ready = status_of(node.node, "Ready") == "True";
     if (mark_unknown(now, next.node)) {
