@@ -35,6 +35,10 @@ void Exchange::add_header(std::string_view name, std::string_view value) {
     refusal_ = {431, "headers too large"};
     request_.headers.clear();
   }
+  if (!refusal_ && !share_.grow_to(header_bytes_)) {
+    refusal_ = {429, "too many large requests"};
+    request_.headers.clear();
+  }
   if (refusal_) return;
   if (name == ":method") {
     request_.method = value;
@@ -75,13 +79,15 @@ void Exchange::add_body(std::string_view bytes) {
   if (request_.body.size() + bytes.size() > limits::kBodyBytesMax)
     return refuse(413, "limit is 3145728");
   request_.body.append(bytes);
-  if (!share_.grow_to(request_.body.size())) refuse(429, "too many large requests");
+  if (!share_.grow_to(header_bytes_ + request_.body.size())) refuse(429, "too many large requests");
 }
 
 void Exchange::end_body() {
   receiving_refused_ = false;
   if (phase_ != Phase::kReceiving) return;
   phase_ = Phase::kWaiting;
+  // A large head counts only while it arrives: a watch would hold its share for good.
+  if (request_.body.size() <= BodyBudget::kFreeBytes) share_.give_back();
   if (share_.begin_work()) on_room();
 }
 

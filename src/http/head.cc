@@ -8,6 +8,7 @@
 namespace coracle::http {
 namespace {
 
+constexpr size_t kKeptBytesMax = 16 * 1024;  // of the buffer, between requests
 constexpr std::string_view kLineEnd = "\r\n";
 
 }  // namespace
@@ -63,6 +64,7 @@ std::string_view HeadBuffer::field_lines() const {
 }
 
 void HeadBuffer::clear() {
+  if (text_.capacity() > kKeptBytesMax) std::string().swap(text_);
   text_.clear();
   start_line_end_ = line_start_ = 0;
   skipped_line_ = false;

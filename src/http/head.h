@@ -28,6 +28,7 @@ class HeadBuffer {
   // refused.
   bool add(std::string_view& input);
   bool empty() const { return text_.empty() && !skipped_line_; }
+  size_t size() const { return text_.size(); }
   Refusal refusal() const { return refusal_; }
   std::string_view start_line() const;   // without CRLF
   std::string_view field_lines() const;  // each with its CRLF; without the empty line

@@ -82,9 +82,11 @@ void Http1::process(std::string_view& input) {
     const RequestParser::Phase phase = parser_.feed(input);
     if (phase == RequestParser::Phase::kRefused) {
       refuse(parser_.refusal().status, parser_.refusal().why);
-    } else if (!share_.grow_to(parser_.request().body.size())) {
+    } else if (!share_.grow_to(parser_.held_bytes())) {
       refuse(429, "too many large requests");
     } else if (phase == RequestParser::Phase::kDone) {
+      // A large head counts only while it arrives: a watch would hold its share for good.
+      if (parser_.request().body.size() <= BodyBudget::kFreeBytes) share_.give_back();
       held_ = !share_.begin_work();
       if (held_) {
         connection_.expire_never();

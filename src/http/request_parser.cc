@@ -40,6 +40,7 @@ RequestParser::Phase RequestParser::feed(std::string_view& input) {
 }
 
 void RequestParser::restart() {
+  head_bytes_ = 0;
   phase_ = Phase::kHead;
   head_.clear();
   request_ = {};
@@ -64,6 +65,7 @@ RequestParser::Phase RequestParser::begin_body() {
 Refusal RequestParser::read_head() {
   if (const Refusal refusal = read_request_line(head_.start_line())) return refusal;
   if (const Refusal refusal = parse_fields(head_.field_lines(), request_.headers)) return refusal;
+  head_bytes_ = head_.size();
   head_.clear();
   if (const Refusal refusal = read_framing(request_.headers, framing_)) return refusal;
   if (http10_ && framing_.chunked) return {400, "transfer-encoding in HTTP/1.0"};

@@ -26,6 +26,7 @@ class RequestParser {
   bool started() const { return phase_ != Phase::kHead || !head_.empty(); }
   Refusal refusal() const { return refusal_; }
   Request& request() { return request_; }
+  size_t held_bytes() const { return head_.size() + head_bytes_ + request_.body.size(); }
   bool keeps_alive() const { return keeps_alive_; }
   bool is_http10() const { return http10_; }
   bool take_continue() { return std::exchange(wants_continue_, false); }  // 100 is due, once
@@ -41,6 +42,7 @@ class RequestParser {
 
   Phase phase_ = Phase::kHead;
   HeadBuffer head_;
+  size_t head_bytes_ = 0;  // of the head that is in request_
   Request request_;
   Framing framing_;
   ChunkedDecoder chunks_;

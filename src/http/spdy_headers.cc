@@ -5,11 +5,12 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/limits.h"
 #include "http/syntax.h"
 
 namespace coracle::http {
 namespace {
+
+constexpr size_t kUnpackedBytesMax = 32 * 1024;  // a stream has a few short headers
 
 constexpr size_t kHeadersMax = 64;
 
@@ -107,8 +108,7 @@ Result<std::string> SpdyInflater::inflate_block(std::string_view block) {
     } else {
       plain.append(piece, sizeof piece - stream.avail_out);
     }
-    if (plain.size() > limits::kHeaderBytesMax)
-      return fail(Code::kTooLarge, "SPDY headers too large");
+    if (plain.size() > kUnpackedBytesMax) return fail(Code::kTooLarge, "SPDY headers too large");
   } while (status == Z_OK && stream.avail_out == 0);
   if (status != Z_OK && status != Z_BUF_ERROR)
     return fail(Code::kBadRequest, "SPDY headers are not compressed as agreed");

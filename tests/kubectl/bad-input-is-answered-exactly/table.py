@@ -96,10 +96,10 @@ def framing():
         ("unknown method", b"BREW / HTTP/1.1\r\n" + host + b"\r\n", 501),
         ("HTTP/2.0", b"GET / HTTP/2.0\r\n" + host + b"\r\n", 505),
         ("expect", begin + b"expect: tea\r\ncontent-length: 2\r\n\r\n", 417),
-        ("long header", line + host + b"a: " + b"x" * 40000 + b"\r\n\r\n", 431),
-        ("many headers", line + host + b"a: b\r\n" * 200 + b"\r\n", 431),
-        ("long line", b"GET /" + b"x" * 9000 + b" HTTP/1.1\r\n" + host + b"\r\n", 414),
-        ("long query", b"GET /api?" + b"x" * 9000 + b" HTTP/1.1\r\n" + host + b"\r\n", 414),
+        ("long header", line + host + b"a: " + b"x" * (MIB + 4096) + b"\r\n\r\n", 431),
+        ("many headers", line + host + b"a: b\r\n" * 1100 + b"\r\n", 431),
+        ("long line", b"GET /" + b"x" * MIB + b" HTTP/1.1\r\n" + host + b"\r\n", 414),
+        ("long query", b"GET /api?" + b"x" * MIB + b" HTTP/1.1\r\n" + host + b"\r\n", 414),
     ]
     for what, data, status in rows:
         connection = Connection(ADMIN)
@@ -140,8 +140,8 @@ def framing():
 
 
 def bodies():
-    depth = '{"a":' * 70 + "1" + "}" * 70
-    keys = json.dumps(config_map("k", data={f"k{i}": "" for i in range(10001)}))
+    depth = '{"a":' * 300 + "1" + "}" * 300
+    keys = json.dumps(config_map("k", data={f"k{i}": "" for i in range(131073)}))
     late = '"}'
     rows = [
         ("empty", ""), ("brace", "{"), ("array", "[]"), ("string", '"x"'), ("number", "1"), ("null", "null"),
@@ -169,8 +169,8 @@ def bodies():
     post("3 MiB and a byte", MAPS, " " * (3 * MIB + 1), 413, "RequestEntityTooLarge", "limit is 3145728")
     post("exactly 3 MiB", MAPS, " " * (3 * MIB), 400, "BadRequest")
     large = deployment("large")
-    large["spec"]["template"]["spec"]["containers"][0]["args"] = ["x" * (1600 * 1024)]
-    post("object above 1.5 MiB", DEPLOYMENTS, large, 413, "RequestEntityTooLarge", "1572864")
+    large["spec"]["template"]["spec"]["containers"][0]["args"] = ["x" * (2000 * 1024)]
+    post("object too large", DEPLOYMENTS, large, 413, "RequestEntityTooLarge", "2031616")
     head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y}\n"
     rows = [
         ("YAML anchor", head + "data: {a: &x b}\n"), ("YAML alias", head + "data: {a: &x b, c: *x}\n"),

@@ -121,7 +121,7 @@ std::vector<Row> refused_heads() {
       {get("/",
            [] {
              std::string many;
-             for (int i = 0; i < 200; i++)
+             for (size_t i = 0; i <= limits::kHeaderFieldsMax; i++)
                many += "a: b\r\n";
              return many;
            }()),

@@ -112,14 +112,28 @@ TEST(Server, ClientChecksTheName) {
   EXPECT_TRUE(has(wrong_address.why, "does not match")) << wrong_address.why;
 }
 
+TEST(Server, LargeUnfinishedHeadsShareOneBudget) {
+  World world;
+  std::vector<std::unique_ptr<Peer>> peers;
+  size_t refused = 0;
+  for (int i = 0; i < 10; i++) {
+    peers.push_back(std::make_unique<Peer>(world));
+    world.network.run();
+    peers.back()->stream.write("GET /" + std::string(1'000'000, 'a'));
+    world.network.run();
+    if (peers.back()->take().starts_with("HTTP/1.1 429 ")) refused++;
+  }
+  EXPECT_EQ(refused, 3u);
+}
+
 TEST(Server, MalformedRequestsAreAnsweredAndTheConnectionCloses) {
   const std::pair<std::string, int> rows[] = {
       {"garbage\r\n\r\n", 400},
       {"GET / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n", 400},
       {"GET /a/../b HTTP/1.1\r\nHost: a\r\n\r\n", 400},
       {"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 3145729\r\n\r\n", 413},
-      {"GET /" + std::string(9000, 'a'), 414},
-      {"GET / HTTP/1.1\r\nA: " + std::string(40'000, 'a'), 431},
+      {"GET /" + std::string(limits::kRequestLineBytesMax, 'a'), 414},
+      {"GET / HTTP/1.1\r\nA: " + std::string(limits::kHeaderBytesMax, 'a'), 431},
       {"BREW / HTTP/1.1\r\nHost: a\r\n\r\n", 501},
   };
   World world;

@@ -143,7 +143,7 @@ TEST(JsonPatch, KeepsItsBounds) {
   doubling.back() = ']';
   EXPECT_EQ(patched(R"({"a":{"x":"y"}})", doubling), "413");
   std::string nesting = "[";
-  for (int i = 0; i < 70; i++) {
+  for (int i = 0; i < 300; i++) {
     nesting += R"({"op":"move","from":"/a","path":"/b"},{"op":"add","path":"/a","value":{}},)"
                R"({"op":"move","from":"/b","path":"/a/c"},)";
   }
