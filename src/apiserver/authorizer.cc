@@ -171,7 +171,8 @@ Attributes attributes_of(const Request& request) {
 Decision Authorizer::decide(const User& user, const Attributes& attributes) const {
   // apiserver pkg/server/options: --authorization-always-allow-paths
   const std::string_view path = attributes.resource.empty() ? attributes.path : "";
-  if (path == "/healthz" || path == "/livez" || path == "/readyz") return {true, {}};
+  const bool is_health = path == "/healthz" || path == "/livez" || path == "/readyz";
+  if (is_health && (attributes.verb == "get" || attributes.verb == "head")) return {true, {}};
   for (const Grant& grant : kGrants) {
     if (applies(grant, user) && any_allows(grant.rules, attributes)) return {true, {}};
   }

@@ -203,7 +203,7 @@ constexpr Row kRows[] = {
     {{"create", "authorization.k8s.io", "subjectaccessreviews,localsubjectaccessreviews"}, allow},
     {{kRead, "-", "services"}, allow},
     {{"get", "-", "endpoints"}, allow},
-    {{"create,update,patch", "-,events.k8s.io", "events"}, allow},
+    {{"create,update,patch", "-", "events"}, allow},
     {{"create,get,list,watch", "certificates.k8s.io", "certificatesigningrequests"}, allow},
     {{kRead, kStorage, "csidrivers"}, allow},
     {{kRead, "node.k8s.io", "runtimeclasses"}, allow},
