@@ -128,6 +128,29 @@ Result<ObjectRef> make_object(const Kind& kind, std::string text, uint64_t versi
   return reference;
 }
 
+namespace {
+
+// Up to this size, the stored text escapes <, > and & as Go does, at six bytes each. Earlier
+// releases stored nothing larger, so the text of no existing object changes.
+constexpr size_t kHtmlEscapedBytesMax = 1536 * 1024;
+
+std::string without_html_escapes(std::string_view text) {
+  std::string out;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const std::string_view escape = text[at] == '\\' ? text.substr(at, 6) : std::string_view();
+    if (escape == "\\u003c" || escape == "\\u003e" || escape == "\\u0026") {
+      out += escape[5] == 'c' ? '<' : escape[5] == 'e' ? '>' : '&';
+      at += 5;
+      continue;
+    }
+    out += text[at];
+    if (!escape.empty()) out += text[++at];  // the escaped character may be a backslash
+  }
+  return out;
+}
+
+}  // namespace
+
 std::string normal_text(const Kind& kind, json::Node object) {
   std::string out;
   out.reserve(2048);
@@ -141,6 +164,7 @@ std::string normal_text(const Kind& kind, json::Node object) {
   writer.end_object();
   write_members(writer, out, object, {"kind", "apiVersion", "metadata"});
   writer.end_object();
+  if (out.size() > kHtmlEscapedBytesMax) return without_html_escapes(out);
   return out;
 }
 

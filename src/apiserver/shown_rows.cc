@@ -6,7 +6,8 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr size_t kAheadMax = 500;  // objects of one question
+constexpr size_t kSliceBytes = 128 * 1024;  // read in one turn of the loop, plus one object
+constexpr size_t kAheadMax = 500;           // objects of one question
 constexpr size_t kAheadBytesMax = 256 * 1024;
 
 }  // namespace
@@ -21,8 +22,27 @@ ShownRows::ShownRows(Parts& parts,
       reader_(reader),
       converts_(as.is_custom && !api::custom(as)->converter.empty()) {}
 
+ShownRows::~ShownRows() {
+  parts_.clock.cancel_turn_end(*this);
+}
+
+void ShownRows::on_turn_end() {
+  slice_bytes_ = 0;
+  reader_.on_drained();
+}
+
+Result<bool> ShownRows::next_stored(store::Rows::Row& row) {
+  const bool found = TRY(rows_->next(row));
+  if (found) slice_bytes_ += row.text.size();
+  return found;
+}
+
 Result<ShownRows::Read> ShownRows::next(store::Rows::Row& row) {
-  if (!converts_) return TRY(rows_->next(row)) ? Read::kRow : Read::kEnd;
+  if (slice_bytes_ >= kSliceBytes) {
+    parts_.clock.at_turn_end(*this);
+    return Read::kWait;
+  }
+  if (!converts_) return TRY(next_stored(row)) ? Read::kRow : Read::kEnd;
   if (conversion_) return Read::kWait;
   if (!outcome_) return outcome_.error();
   if (at_ == keys_.size()) return fill();
@@ -38,7 +58,7 @@ Result<ShownRows::Read> ShownRows::fill() {
   Texts texts;
   store::Rows::Row row;
   for (size_t bytes = 0; bytes < kAheadBytesMax && texts.size() < kAheadMax;) {
-    if (!TRY(rows_->next(row))) break;
+    if (!TRY(next_stored(row))) break;
     keys_.emplace_back(row.key);
     versions_.push_back(row.version);
     texts.emplace_back(row.text);

@@ -12,7 +12,7 @@
 
 namespace coracle::apiserver {
 
-class ShownRows final : public Conversion::Taker {
+class ShownRows final : public Conversion::Taker, port::TurnEnd {
  public:
   // `reader` is told by on_drained() that what it waited for is there.
   ShownRows(Parts& parts, const api::Kind& as, std::unique_ptr<store::Rows> rows, Stream& reader);
@@ -22,8 +22,15 @@ class ShownRows final : public Conversion::Taker {
   uint64_t version() const { return rows_->version(); }
 
   Completion completion;  // for those who show them
+  ~ShownRows();
 
  private:
+  // After a slice of stored bytes, next() says kWait until the next turn of the loop, however
+  // little of them the reader has sent.
+  void on_turn_end() override;
+  Result<bool> next_stored(store::Rows::Row& row);
+
+  size_t slice_bytes_ = 0;
   Result<Read> fill();
   void on_converted(Texts& texts, const Error* why) override;
 

@@ -57,6 +57,39 @@ void Census::see(const News& change) {
     see_pod(change);
   else if (&object.kind() == &api::kService)
     see_service(change);
+  else if (counts(object.kind()))
+    see_counted(change);
+}
+
+bool Census::counts(const api::Kind& kind) {
+  return &kind == &api::kSecret || &kind == &api::kConfigMap;
+}
+
+void Census::see_counted(const api::Change& change) {
+  const api::Object& object = *change.after;
+  const bool deleted = change.type == api::ChangeType::kDeleted;
+  api::Key key{&object.kind(), std::string(object.ns()), {}};
+  if (change.type == api::ChangeType::kAdded) ++counts_[key];
+  if (deleted && --counts_[key] <= 0) counts_.erase(key);
+  if (&object.kind() != &api::kSecret) return;
+  key.name = std::string(object.name());
+  if (!deleted && contains(object.text(), "kubernetes.io/service-account-token"))
+    account_tokens_.insert(std::move(key));
+  else
+    account_tokens_.erase(key);
+}
+
+int64_t Census::count(const api::Kind& kind, std::string_view ns) const {
+  const auto found = counts_.find({&kind, std::string(ns), {}});
+  return found == counts_.end() ? 0 : found->second;
+}
+
+std::vector<api::Key> Census::account_tokens(std::string_view ns) const {
+  std::vector<api::Key> keys;
+  auto at = account_tokens_.lower_bound({&api::kSecret, std::string(ns), {}});
+  for (; at != account_tokens_.end() && at->ns == ns; ++at)
+    keys.push_back(*at);
+  return keys;
 }
 
 void Census::see_node(const api::Change& change) {

@@ -63,8 +63,14 @@ class Census {
   std::vector<api::ObjectRef> services_for(const api::State& state,
                                            std::string_view ns,
                                            json::Node labels) const;
+  // Secrets and ConfigMaps are large, so plans use these instead of reading a namespace's worth.
+  static bool counts(const api::Kind& kind);
+  int64_t count(const api::Kind& kind, std::string_view ns) const;
+  // The Secrets of a namespace that may be of the type kubernetes.io/service-account-token.
+  std::vector<api::Key> account_tokens(std::string_view ns) const;
 
  private:
+  void see_counted(const api::Change& change);
   static Node read(const api::Object& node);
   void see_node(const api::Change& change);
   void see_pod(const News& change);
@@ -78,6 +84,8 @@ class Census {
   // Names of Services behind the hash of their namespace and one label that they select.
   std::set<std::pair<size_t, std::string>> selecting_;
   size_t ended_ = 0;
+  std::map<api::Key, int64_t> counts_;  // by kind and namespace
+  std::set<api::Key> account_tokens_;
 };
 
 // Seen without parsing: true for every pod that has ended, and hardly for another.

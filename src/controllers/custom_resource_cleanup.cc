@@ -15,7 +15,8 @@ namespace coracle::controllers {
 namespace {
 
 constexpr std::string_view kFinalizer = "customresourcecleanup.apiextensions.k8s.io";
-constexpr size_t kDeletionsMax = 100;  // of one plan
+constexpr size_t kDeletedBytesMax = 512 * 1024;  // of one plan
+constexpr size_t kDeletionsMax = 100;            // of one plan
 
 void tell_of_cleanup(const Now& now, const Parsed& definition, api::Plan& plan) {
   const json::Node status = definition.node.object("status");
@@ -27,6 +28,22 @@ void tell_of_cleanup(const Now& now, const Parsed& definition, api::Plan& plan) 
   plan.calls.push_back(update_call(definition, api::Subresource::kStatus));
 }
 
+// Stops reading when the plan has as many deletions as it may.
+struct Deleter final : api::Visitor {
+  explicit Deleter(api::Plan& plan_in) : plan(plan_in) {}
+  bool is_full() const { return plan.calls.size() >= kDeletionsMax || bytes >= kDeletedBytesMax; }
+  bool visit(const api::ObjectRef& instance) override {
+    found = true;
+    if (instance->deleting()) return true;
+    plan.calls.push_back(delete_call(*instance));
+    bytes += instance->text().size();
+    return !is_full();
+  }
+  api::Plan& plan;
+  size_t bytes = 0;
+  bool found = false;
+};
+
 Result<api::Plan> plan(const Now& now, const api::Key& key) {
   api::Plan plan;
   register_group(now, std::string_view(key.name).substr(key.name.find('.') + 1), plan);
@@ -36,16 +53,10 @@ Result<api::Plan> plan(const Now& now, const api::Key& key) {
   const json::Node spec = definition.node["spec"];
   const api::CustomKind* kind =
       api::find_custom_kind(spec["group"].string(), spec["names"]["plural"].string(), {});
-  size_t left = 0;
-  if (kind != nullptr) {
-    api::for_each(now.state, *kind, {}, [&](const api::ObjectRef& instance) {
-      ++left;
-      if (plan.calls.size() < kDeletionsMax && !instance->deleting())
-        plan.calls.push_back(delete_call(*instance));
-    });
-  }
-  if (left > 0) {
-    if (plan.calls.size() >= kDeletionsMax) plan.again_after = milliseconds(1);
+  Deleter deleter(plan);
+  if (kind != nullptr) now.state.list(*kind, {}, deleter);
+  if (deleter.found) {
+    if (deleter.is_full()) plan.again_after = milliseconds(1);
     tell_of_cleanup(now, definition, plan);
     return plan;
   }

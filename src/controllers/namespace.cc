@@ -15,6 +15,7 @@ namespace coracle::controllers {
 namespace {
 
 constexpr size_t kDeletesPerPlan = 256;
+constexpr size_t kBytesPerPlan = 512 * 1024;  // of objects to delete: each is read once more
 
 // What is left, counted as the conditions tell it; sorted, so that they change only when it does.
 struct Remains {
@@ -22,6 +23,7 @@ struct Remains {
   Counts kinds;  // "pods." -> 2
   Counts finalizers;
   bool empty() const { return kinds.empty(); }
+  size_t deleted_bytes = 0;  // by this plan
 };
 
 std::string tell(const Remains::Counts& counts, std::string_view between) {
@@ -32,6 +34,10 @@ std::string tell(const Remains::Counts& counts, std::string_view between) {
   return out;
 }
 
+bool is_full(const api::Plan& plan, const Remains& remains) {
+  return plan.calls.size() >= kDeletesPerPlan || remains.deleted_bytes >= kBytesPerPlan;
+}
+
 // Deletes what is not being deleted yet; counts what is left, unless there is more to delete than
 // one plan may.
 class Sweep final : public api::Visitor {
@@ -39,7 +45,8 @@ class Sweep final : public api::Visitor {
   Sweep(api::Plan& plan, Remains& remains) : plan_(plan), remains_(remains) {}
   bool visit(const api::ObjectRef& object) override {
     if (!object->deleting()) {
-      if (plan_.calls.size() >= kDeletesPerPlan) return false;
+      if (is_full(plan_, remains_)) return false;
+      remains_.deleted_bytes += object->text().size();
       plan_.calls.push_back(delete_call(*object));
     }
     ++left;
@@ -58,6 +65,7 @@ class Sweep final : public api::Visitor {
 
 bool empty_kind(
     const Now& now, const api::Kind& kind, std::string_view ns, api::Plan& plan, Remains& remains) {
+  if (is_full(plan, remains)) return false;
   Sweep sweep(plan, remains);
   now.state.list(kind, ns, sweep);
   if (sweep.left > 0) remains.kinds[join({kind.plural, ".", kind.group})] = sweep.left;
@@ -123,7 +131,7 @@ Result<api::Plan> plan_namespace(const Now& now, const api::Key& key) {
   if (!object || !object->deleting()) return plan;
   const Parsed ns = parse(object);
   const Remains remains = empty(now, key.name, plan);
-  if (plan.calls.size() >= kDeletesPerPlan) {
+  if (is_full(plan, remains)) {
     plan.again_after = milliseconds(1);  // the rest, as soon as these are done
     return plan;
   }

@@ -42,6 +42,14 @@ Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {
   api::QuotaUsage usage;
   for (const api::Kind* kind : api::all_kinds()) {
     if (!kind->namespaced || !api::quota_counts(hard, *kind)) continue;
+    if (Census::counts(*kind)) {
+      if (!api::quota_covers(quota.node, *kind, {})) continue;
+      api::QuotaUsage one;
+      api::add_quota_usage(*kind, {}, one);
+      for (const auto& [name, amount] : one)
+        usage[name] += amount * now.census.count(*kind, key.ns);
+      continue;
+    }
     api::for_each(now.state, *kind, key.ns, [&](const api::ObjectRef& each) {
       json::Tree tree;
       const json::Node node = is_measured(*kind) ? each->parse(tree) : json::Node();

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/search.h"
+#include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/rows.h"
@@ -70,12 +71,10 @@ void wake_token(const News& change, const api::State& state, Keys& keys) {
   if (contains(text, kBootstrap) || contains(text, kAccountToken)) wake_itself(change, state, keys);
 }
 
-void wake_tokens_of(const News& change, const api::State& state, Keys& keys) {
+void wake_tokens_of(const News& change, const api::State&, Keys& keys) {
   if (change.type != api::ChangeType::kDeleted) return;
-  api::for_each(state, api::kSecret, change.after->ns(), [&](const api::ObjectRef& object) {
-    if (contains(object->text(), kAccountToken))
-      keys.insert({&api::kSecret, std::string(object->ns()), std::string(object->name())});
-  });
+  for (api::Key& key : change.census.account_tokens(change.after->ns()))
+    keys.insert(std::move(key));
 }
 
 constexpr Watch kWatches[] = {{&api::kSecret, wake_token}, {&api::kServiceAccount, wake_tokens_of}};

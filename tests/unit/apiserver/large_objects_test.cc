@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Objects as large as upstream takes them, and reading many without holding up the event loop.
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include <gtest/gtest.h>
+
+#include "base/bytes.h"
+#include "port/clock.h"
+#include "tests/unit/apiserver/bench.h"
+
+namespace coracle::apiserver {
+namespace {
+
+// Counts the turns of the loop until an answer contains `end`.
+struct TurnCounter final : port::TurnEnd {
+  TurnCounter(port::Clock& clock_in, const Answer& answer_in, std::string_view end_in)
+      : clock(clock_in),
+        answer(answer_in),
+        end(end_in) {}
+  bool is_done() const { return answer.body.find(end) != std::string::npos; }
+  void on_turn_end() override {
+    if (!is_done() && ++turns < 1000) clock.at_turn_end(*this);
+  }
+  port::Clock& clock;
+  const Answer& answer;
+  std::string_view end;
+  size_t turns = 0;
+};
+
+TEST(LargeObjects, AreReadOneATurnHoweverLittleIsSent) {
+  constexpr size_t kObjects = 12;
+  Bench bench;
+  for (size_t at = 0; at < kObjects; ++at)
+    bench.create(kMaps, config_map("m" + std::to_string(at), std::string(200'000, 'x')));
+  const auto turns = [&](std::string_view query, std::string_view accept, std::string_view end) {
+    const auto answer = bench.begin({.path = join({kMaps, query}), .accept = accept});
+    TurnCounter counter(bench.machine.clock(), *answer, end);
+    bench.machine.clock().at_turn_end(counter);
+    bench.world.run_until([&] { return answer->finished; }, seconds(30));
+    bench.machine.clock().cancel_turn_end(counter);
+    EXPECT_TRUE(counter.is_done()) << query << answer->body.substr(0, 200);
+    return counter.turns;
+  };
+  EXPECT_GE(turns("?labelSelector=no", {}, "]}\n"), kObjects - 1);
+  EXPECT_GE(turns("", "application/json;as=Table;v=v1;g=meta.k8s.io", "]}\n"), kObjects - 1);
+  EXPECT_GE(turns("?labelSelector=no&watch=1&timeoutSeconds=5&allowWatchBookmarks=true"
+                  "&sendInitialEvents=true&resourceVersionMatch=NotOlderThan",
+                  {}, "initial-events-end"),
+            kObjects - 1);
+}
+
+TEST(LargeObjects, EscapesDoNotCountAgainstTheSize) {
+  Bench bench;
+  std::string sent;
+  std::string value;
+  while (value.size() < 990'000) {
+    sent += R"(<a b=\"c\">&\\u003c\\</a>\n)";
+    value += "<a b=\"c\">&\\u003c\\</a>\n";
+  }
+  ASSERT_EQ(bench.create(kMaps, config_map("xml", sent))->status, 201);
+  const auto read = bench.get(join({kMaps, "/xml"}));
+  EXPECT_TRUE(read->json()["data"]["v"].string() == value);
+  const auto same = bench.merge(join({kMaps, "/xml"}), "{}");
+  EXPECT_EQ(same->json()["metadata"]["resourceVersion"].string(),
+            read->json()["metadata"]["resourceVersion"].string());
+  std::string quotes;
+  while (quotes.size() < 2 * 990'000)
+    quotes += "\\\"";
+  EXPECT_EQ(bench.create(kMaps, config_map("quotes", quotes))->status, 201);
+}
+
+TEST(LargeObjects, AConfigMapMayHaveManyKeys) {
+  Bench bench;
+  std::string body = R"({"metadata":{"name":"keys"},"data":{"k":"")";
+  for (size_t at = 0; at < 50'000; ++at)
+    body += join({",\"", std::to_string(at), R"(":"")"});
+  ASSERT_EQ(bench.create(kMaps, body + "}}")->status, 201);
+  const auto patched = bench.merge(join({kMaps, "/keys"}), R"({"data":{"k":null}})");
+  EXPECT_EQ(patched->json()["data"].size(), 50'000U);
+}
+
+}  // namespace
+}  // namespace coracle::apiserver
