@@ -139,8 +139,8 @@ TEST(List, ALongOneIsSentInChunksAsTheClientReads) {
   bench.begin({.path = kMaps}, *answer);
   int rounds = 0;
   for (; !answer->finished && rounds < 100; ++rounds) {
-    bench.settle();
     bench.drain(*answer);
+    bench.settle();
   }
   EXPECT_GT(rounds, 3);
   EXPECT_LT(answer->most_unsent, 2 * limits::kListChunkBytes + 20'000);

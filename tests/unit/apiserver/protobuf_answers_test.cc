@@ -91,8 +91,10 @@ TEST(ProtobufAnswers, OfLongListsAreSentAsTheClientReads) {
   // What is written meanwhile is not of this list.
   bench.create(kMaps, config_map("late"));
   bench.remove(join({kMaps, "/m7"}));
-  while (!answer.finished)
+  while (!answer.finished) {
     bench.drain(answer);
+    bench.settle();
+  }
   EXPECT_LE(answer.most_unsent, 2 * limits::kSendBufferBytesMax);
   const auto envelope = api::open_protobuf(answer.body);
   ASSERT_TRUE(envelope);
