@@ -468,7 +468,7 @@ def strangers():
         check.answer("stranger " + path, outside.request("GET", path), 401, "Unauthorized", "Unauthorized")
     for path in ("/livez", "/readyz", "/healthz", "/version"):
         check.that("stranger " + path, outside.request("GET", path).status == 200, "refused")
-    check.answer("stranger writes health", outside.request("POST", "/healthz", "{}"), 405, "MethodNotAllowed")
+    check.answer("stranger writes health", outside.request("POST", "/healthz", "{}"), 403, "Forbidden")
     for value in ("Bearer", "Bearer ", "Bearer a.b.c", "Basic YTpi", "Bearer " + "x" * 20000, "bearer x", "Token x", "Bearer a b"):
         check.answer("credentials " + value[:12], outside.request("GET", MAPS, b"", [("authorization", value)]), 401, "Unauthorized")
     check.answer("proxy headers", outside.request("GET", MAPS, b"", [("x-remote-user", "admin"), ("x-remote-group", "system:masters")]), 401, "Unauthorized")

@@ -190,7 +190,7 @@ def node():
     check.answer("another's node name", node.request("POST", "/api/v1/nodes", {"metadata": {"name": "node-9"}}), 403, "Forbidden")
 
     # What a pod on the node needs becomes readable to that node only, while it is there.
-    pod = {"metadata": {"name": "wears"}, "spec": {"nodeName": "node-1", "automountServiceAccountToken": False, "containers": [
+    pod = {"metadata": {"name": "wears"}, "spec": {"nodeName": "node-1", "containers": [
         {"name": "a", "image": "coracle.local/none:1", "env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "jewel", "key": "a"}}}]}]}}
     uid = admin.request("POST", HOME + "/pods", pod).json()["metadata"]["uid"]
     check.that("its pod's secret", node.request("GET", HOME + "/secrets/jewel").status == 200)
