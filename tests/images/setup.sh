@@ -45,21 +45,27 @@ await_event() {
   has_event "$1" "$2"
 }
 
+# insert_card N SIZE: the data directory of a host that is off becomes an ext4 file system of its own
+insert_card() {
+  mkdir -p "$WORK/h$1/data"
+  truncate -s "$2" "$WORK/h$1/card"
+  mkfs.ext4 -q -m 0 -N 20000 "$WORK/h$1/card"
+  mount -o loop "$WORK/h$1/card" "$WORK/h$1/data"
+}
+
 # own_agent N [OPTIONS...]: a further node for this case, whose data directory is an ext4 file system of 160 MiB
 own_agent() {
   own_hosts "$1"
   trap 'drop_own_hosts $?; kn delete pod --all --force &> /dev/null; ks 1 delete node "h$OWN" > /dev/null
     umount -l "$WORK/h$OWN/data"' EXIT
   crash "$1"
-  truncate -s 160M "$WORK/h$1/card"
-  mkfs.ext4 -q -m 0 -N 20000 "$WORK/h$1/card"
-  mount -o loop "$WORK/h$1/card" "$WORK/h$1/data"
+  insert_card "$1" 160M
   boot "$1"
   start_agent "$@" --join "$(address 1)" --token "$(new_token agent)"
   eventually 20 image "$1" ls
 }
 
-# power_cut N: the file system of own_agent loses all that was not synced; then the host boots, without its daemon.
+# power_cut N: the card loses all that was not synced; then the host boots, without its daemon.
 power_cut() {
   python3 -c 'import fcntl, os, struct, sys  # EXT4_IOC_SHUTDOWN, without a flush of the journal
 fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, struct.pack("I", 2))' "$WORK/h$1/data"
@@ -130,6 +136,7 @@ build_images() {
   push "oci:$LAYOUT:mosquitto" library/mosquitto:2
 }
 
+for n in $SERVERS; do insert_card "$n" 1G; done
 private_etc
 start_registries
 build_images
