@@ -119,7 +119,8 @@ void snapshot(Cluster& cluster) {
   isolate(cluster, behind);
   delete_pod_on(cluster, leader, cluster.server(behind));
   cluster.create(leader, std::string(kPods), pod_on(cluster.server(behind)));
-  for (int i = 0; i < 24; ++i) {
+  cluster.run_for(seconds(2));  // the leader keeps its log for a member that it heard lately
+  for (int i = 0; i < 32; ++i) {
     std::string noise(12'000, '\0');
     cluster.dice.fill(noise.data(), noise.size());
     cluster.call(leader, api_request("PATCH", maps + "/ballast",
