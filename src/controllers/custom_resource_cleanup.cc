@@ -15,7 +15,7 @@ namespace coracle::controllers {
 namespace {
 
 constexpr std::string_view kFinalizer = "customresourcecleanup.apiextensions.k8s.io";
-constexpr size_t kDeletedBytesMax = 512 * 1024;  // of one plan
+constexpr size_t kDeletedBytesMax = 128 * 1024;  // of one plan
 constexpr size_t kDeletionsMax = 100;            // of one plan
 
 void tell_of_cleanup(const Now& now, const Parsed& definition, api::Plan& plan) {

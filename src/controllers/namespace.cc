@@ -15,7 +15,7 @@ namespace coracle::controllers {
 namespace {
 
 constexpr size_t kDeletesPerPlan = 256;
-constexpr size_t kBytesPerPlan = 512 * 1024;  // of objects to delete: each is read once more
+constexpr size_t kBytesPerPlan = 128 * 1024;  // of objects to delete: each is read once more
 
 // What is left, counted as the conditions tell it; sorted, so that they change only when it does.
 struct Remains {
@@ -45,11 +45,11 @@ class Sweep final : public api::Visitor {
   Sweep(api::Plan& plan, Remains& remains) : plan_(plan), remains_(remains) {}
   bool visit(const api::ObjectRef& object) override {
     if (!object->deleting()) {
-      if (is_full(plan_, remains_)) return false;
       remains_.deleted_bytes += object->text().size();
       plan_.calls.push_back(delete_call(*object));
     }
     ++left;
+    if (is_full(plan_, remains_)) return false;
     if (!contains(object->text(), "\"finalizers\":[\"")) return true;
     json::Tree tree;
     for (const json::Node finalizer : object->parse(tree)["metadata"]["finalizers"])
