@@ -1,12 +1,31 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/node_side.h"
 
+#include "api/node_labels.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "daemon/image_settings.h"
 #include "daemon/runtime_version.h"
 
 namespace coracle::daemon {
+
+namespace {
+
+// The API would refuse the whole registration because of such a label.
+void drop_restricted_labels(const api::State& state, node::AgentOptions& options) {
+  const api::ObjectRef own = state.get(api::kNode, {}, options.node_name);
+  json::Tree tree;
+  const json::Node present = own ? own->parse(tree)["metadata"]["labels"] : json::Node();
+  std::erase_if(options.labels, [&](const auto& label) {
+    if (api::node_may_set_label(label.first)) return false;
+    if (!present[label.first] || present[label.first].string() != label.second)
+      LOG(kWarn, "node: an agent may not set this label; use kubectl label node",
+          kv("label", label.first));
+    return true;
+  });
+}
+
+}  // namespace
 
 NodeSide::NodeSide(port_linux::Machine& machine, const Config& config, port::Lane& unpack_lane)
     : machine_(machine),
@@ -49,7 +68,9 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   const node::AgentPorts ports{machine_.clock(),   machine_.disk(),      machine_.random(),
                                machine_.links(),   machine_.sandboxes(), unpack_lane_,
                                machine_.network(), machine_.workers()};
-  agent_ = std::make_unique<node::Agent>(clients.node, ports, TRY(options(layout, role)));
+  node::AgentOptions chosen = TRY(options(layout, role));
+  if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
+  agent_ = std::make_unique<node::Agent>(clients.node, ports, std::move(chosen));
   proxy_->start();
   dns_->start();
   routes_->start();
