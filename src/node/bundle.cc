@@ -403,7 +403,8 @@ std::string forbidden_sysctl(json::Node pod) {
   for (const json::Node sysctl : pod["spec"]["securityContext"]["sysctls"]) {
     const std::string_view name = sysctl["name"].string();
     const bool is_safe = std::ranges::find(kSafeSysctls, name) != kSafeSysctls.end();
-    const bool is_hosts = pod["spec"]["hostNetwork"].boolean() && name.starts_with("net.");
+    const bool is_hosts =
+        pod["spec"][name.starts_with("net.") ? "hostNetwork" : "hostIPC"].boolean();
     if (!is_safe || is_hosts) return join({"forbidden sysctl: \"", name, "\" not allowlisted"});
   }
   return {};

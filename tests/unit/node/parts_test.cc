@@ -226,6 +226,9 @@ TEST_F(PartsTest, UnsafeSysctlsAreNamed) {
   EXPECT_EQ(forbidden_sysctl(
                 pod("spec: {securityContext: {sysctls: [{name: kernel.msgmax, value: \"1\"}]}}")),
             "forbidden sysctl: \"kernel.msgmax\" not allowlisted");
+  EXPECT_NE(forbidden_sysctl(pod("spec: {hostIPC: true, securityContext: {sysctls: [{name: "
+                                 "kernel.shm_rmid_forced, value: \"1\"}]}}")),
+            "");
 }
 
 TEST_F(PartsTest, VolumesHaveModesItemsAndGroups) {
