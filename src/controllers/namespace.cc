@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/search.h"
+#include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
@@ -169,7 +170,10 @@ void wake_deleting_namespace(const News& change, const api::State& state, Keys& 
   if (!ns || !ns->deleting()) return;
   // Events go by the plan's own calls, at whose end it looks again: no need to ask at each of them.
   First first;
-  if (deleted && &object.kind() != &api::kEvent) state.list(object.kind(), object.ns(), first);
+  if (deleted && Census::counts(object.kind()))
+    first.found = change.census.count(object.kind(), object.ns()) > 0;
+  else if (deleted && &object.kind() != &api::kEvent)
+    state.list(object.kind(), object.ns(), first);
   if (!first.found) keys.insert({&api::kNamespace, {}, std::string(ns->name())});
 }
 
