@@ -17,7 +17,51 @@ Result<json::Node> find(const State& state, const std::string& name, json::Tree&
   return fail(Code::kCorrupt, join({"cannot read ConfigMap ", kRecordNamespace, "/", name}));
 }
 
+// Devices that joined before there were records have only the annotation on their Node.
+std::string expected_identity(const State& state, const NodeRecord& record) {
+  if (record.revocations > 0 || record.identity == kServerIdentity) return record.identity;
+  const ObjectRef node = state.get(kNode, {}, record.name);
+  if (!node || node->text().find(kIdentityAnnotation) == std::string_view::npos)
+    return record.identity;
+  json::Tree tree;
+  return std::string(
+      node->parse(tree)["metadata"]["annotations"][kIdentityAnnotation].string(record.identity));
+}
+
 }  // namespace
+
+std::string_view certified_node(std::string_view common_name) {
+  return common_name.starts_with(kNodeUser) ? common_name.substr(kNodeUser.size())
+                                            : std::string_view();
+}
+
+std::string_view identity_of(const std::vector<std::string>& organizations) {
+  for (const std::string& each : organizations) {
+    if (each.starts_with(kIdentityGroup))
+      return std::string_view(each).substr(kIdentityGroup.size());
+  }
+  return {};
+}
+
+Result<> check_node_certificate(const State& state,
+                                std::string_view common_name,
+                                const std::vector<std::string>& organizations) {
+  const std::string_view name = certified_node(common_name);
+  if (name.empty()) return {};
+  const NodeRecord record = TRY(find_node_record(state, name));
+  const std::string_view identity = identity_of(organizations);
+  if (!record.is_revoked()) {
+    const std::string expected = expected_identity(state, record);
+    if (expected.empty() || expected == identity) return {};
+    if (expected == kServerIdentity && identity.empty() && record.revocations == 0) return {};
+  }
+  if (record.revocations > 0)
+    return fail(Code::kUnauthorized,
+                join({"the certificate of node \"", name,
+                      "\" was revoked; to return, start with --join and a new --token"}));
+  return fail(Code::kUnauthorized, join({"another device has joined as \"", name,
+                                         "\"; this one may join again under another name"}));
+}
 
 bool is_record(const Kind& kind, std::string_view ns, std::string_view name) {
   return &kind == &kConfigMap && ns == kRecordNamespace && name.starts_with(kRecordPrefix);
@@ -42,14 +86,14 @@ std::string NodeRecord::text() const {
   to.set("identity", identity);
   to.set("token", token);
   to.set("revocations", revocations);
-  to.set("revokedAt", static_cast<int64_t>(revoked_at));
+  to.set("refusedTokens", refused_tokens);
   return json::write(to);
 }
 
 NodeRecord read_node_record(json::Node record) {
   return {std::string(record["name"].string()), std::string(record["identity"].string()),
           std::string(record["token"].string()), record["revocations"].integer(),
-          static_cast<uint64_t>(record["revokedAt"].integer())};
+          std::string(record["refusedTokens"].string())};
 }
 
 Result<NodeRecord> find_node_record(const State& state, std::string_view node) {
@@ -76,6 +120,7 @@ std::string UserRecord::text() const {
     row.set("serial", each.serial);
     for (const std::string& group : each.groups)
       row.array("groups").append(std::string_view(group));
+    row.set("issuer", each.issuer);
     row.set("expires", rfc3339(each.expires));
     row.set("revoked", each.revoked);
   }
@@ -91,6 +136,7 @@ UserRecord read_user_record(json::Node record) {
     certificate.serial = row["serial"].string();
     for (const json::Node group : row["groups"])
       certificate.groups.emplace_back(group.string());
+    certificate.issuer = row["issuer"].string();
     certificate.expires = parse_rfc3339(row["expires"].string()).value_or(Wall{});
     certificate.revoked = row["revoked"].boolean();
   }

@@ -19,7 +19,7 @@ inline constexpr std::string_view kRecordPrefix = "coracle-auth-";
 inline constexpr std::string_view kRecordKey = "record";  // in the data of the ConfigMap
 
 bool is_record(const Kind& kind, std::string_view ns, std::string_view name);
-// `type` is "node", "user" or "token". The subject is hashed, since it can be any text.
+// `type` is "node", "user", "server" or "token". The subject is hashed, since it can be any text.
 std::string record_name(std::string_view type, std::string_view subject);
 // The document of a ConfigMap; a null Node if there is none.
 json::Node parse_record(const ObjectRef& config_map, json::Tree& tree);
@@ -29,17 +29,31 @@ struct NodeRecord {
   std::string identity;     // of the device that joined last; empty while the name is revoked
   std::string token;        // ID of the token that it joined with
   int64_t revocations = 0;  // how often the name was revoked
-  uint64_t revoked_at = 0;  // store version of the last revocation
+  // UIDs of the join tokens that existed at the last revocation, separated by spaces.
+  std::string refused_tokens;
 
   bool is_revoked() const { return revocations > 0 && identity.empty(); }
   std::string text() const;
 };
 inline constexpr std::string_view kServerIdentity = "server";  // no agent certificate has it
 
+inline constexpr std::string_view kIdentityAnnotation = "coracle.io/identity";
+inline constexpr std::string_view kIdentityGroup = "coracle:identity:";
+inline constexpr std::string_view kNodeUser = "system:node:";
+
+// Whether an agent certificate with this common name and these organizations belongs to the device
+// that is the node now. kUnauthorized names the reason. Certificates of others pass.
+Result<> check_node_certificate(const State& state,
+                                std::string_view common_name,
+                                const std::vector<std::string>& organizations);
+std::string_view certified_node(std::string_view common_name);  // empty: not the name of a node
+std::string_view identity_of(const std::vector<std::string>& organizations);
+
 struct UserRecord {
   struct Certificate {
     std::string serial;  // hexadecimal
     std::vector<std::string> groups;
+    std::string issuer;  // pin of the CA
     Wall expires;
     bool revoked = false;
   };

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/authenticator.h"
 
+#include "api/credential_records.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
 namespace {
 
 constexpr std::string_view kAuthenticated = "system:authenticated";
+constexpr size_t kAcceptedMax = 256;
 
 std::string_view bearer_of(std::string_view header) {
   constexpr std::string_view kBearer = "bearer ";
@@ -31,10 +33,31 @@ bool is_public_path(std::string_view path) {
          path == "/version" || path == "/version/";
 }
 
+Result<> Authenticator::check_certificate(const http::PeerIdentity& peer) {
+  if (accepted_at_ != state_.version() || accepted_.size() >= kAcceptedMax) accepted_.clear();
+  accepted_at_ = state_.version();
+  std::string key = join({peer.serial, " ", peer.common_name});
+  if (accepted_.contains(key)) return {};
+  TRY(api::check_node_certificate(state_, peer.common_name, peer.organizations));
+  const api::UserRecord user = TRY(api::find_user_record(state_, peer.common_name));
+  if (!user.accepts(peer.serial, clock_.trusted()))
+    return fail(Code::kUnauthorized, "the client certificate was revoked or has expired");
+  if (user.certificates.empty()) accepted_.insert(std::move(key));  // the others expire
+  return {};
+}
+
+bool Authenticator::is_still_valid(const http::Request& request) {
+  const http::PeerIdentity& peer = request.peer;
+  if (peer.verified && !peer.common_name.empty()) return check_certificate(peer).has_value();
+  const std::string_view token = bearer_of(request.header("authorization"));
+  return token.empty() || tokens_.verify(token, {}).has_value();
+}
+
 Result<> Authenticator::authenticate(Request& request) {
   User& user = request.user;
   const http::PeerIdentity& peer = request.http.peer;
   if (peer.verified && !peer.common_name.empty()) {
+    TRY(check_certificate(peer));
     user.name = peer.common_name;
     user.groups = peer.organizations;
     user.groups.emplace_back(kAuthenticated);

@@ -170,6 +170,7 @@ Bootstrap::~Bootstrap() {
 }
 
 void Bootstrap::start() {
+  steps_.clear();
   add_steps();
   timer_->arm(parts_.clock.now());
 }

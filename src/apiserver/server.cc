@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/server.h"
 
+#include "api/credential_records.h"
 #include "api/custom_kinds.h"
 #include "api/protobuf_answer.h"
 #include "apiserver/admission_policies.h"
@@ -63,9 +64,20 @@ std::string quoted_warning(std::string_view text) {
   return out + "\"";
 }
 
+// Whether a log, exec, attach, port-forward or proxy stream ends at a node that is revoked.
+bool leads_to_revoked_node(const api::State& state, const Request& request) {
+  if (!request.connects() && request.subresource != api::Subresource::kLog) return false;
+  std::string_view node = request.old["spec"]["nodeName"].string();
+  if (request.kind == &api::kNode)
+    node = std::string_view(request.name).substr(0, request.name.find(':'));
+  if (node.empty()) return false;
+  const Result<api::NodeRecord> record = api::find_node_record(state, node);
+  return record && record->is_revoked();
+}
+
 }  // namespace
 
-class ApiServer::State {
+class ApiServer::State final : public api::Feed, public port::TurnEnd {
  public:
   State(port::Clock& clock,
         port::Random& random,
@@ -80,8 +92,11 @@ class ApiServer::State {
   void note(HttpExchange& exchange);
   void abandon(HttpExchange& exchange);
   void stop();
+  void cut(HttpExchange& exchange, const Error& why);
+  void on_change(const api::Change& change) override;
+  void on_turn_end() override;  // ends the streams whose credentials were revoked
 
-  const ServerOptions options;
+  ServerOptions options;
   DrawnAhead drawn;
   Tokens tokens;
   Authenticator authenticator;
@@ -129,6 +144,9 @@ class ApiServer::State::HttpExchange final : public Exchange,
   void close() override { state_.end(*this); }
   void lasts() override {
     state_.note(*this);
+    credential = std::make_unique<http::Request>();
+    credential->peer = request.http.peer;
+    credential->headers = {{"authorization", std::string(request.http.header("authorization"))}};
     leave_place();
   }
   Next take_common_place() override {
@@ -137,6 +155,7 @@ class ApiServer::State::HttpExchange final : public Exchange,
   }
 
   Hall& hall;
+  std::unique_ptr<http::Request> credential;  // of a stream: a watch frees the request itself
   bool inside = false;
   Places* waits_in = nullptr;
   bool gone = false;  // nobody is there to be answered
@@ -225,7 +244,7 @@ ApiServer::State::State(port::Clock& clock,
     : options(std::move(given)),
       drawn(random),
       tokens(clock, random, store, options.token_key_pem),
-      authenticator(tokens),
+      authenticator(tokens, store, clock),
       node_pods(store),
       rbac(store),
       authorizer(store, node_pods, rbac),
@@ -242,9 +261,13 @@ ApiServer::State::State(port::Clock& clock,
       parts{clock,         drawn,      store,     logs,     options,     tokens,
             authenticator, authorizer, addresses, watches,  pages,       pipeline,
             quotas,        policies,   outbound,  webhooks, aggregation, meter},
-      pipeline(parts) {}
+      pipeline(parts) {
+  store.subscribe(*this);
+}
 
 ApiServer::State::~State() {
+  parts.store.unsubscribe(*this);
+  parts.clock.cancel_turn_end(*this);
   while (HttpExchange* exchange = running.front()) {
     if (exchange->waiting) parts.store.forget(*exchange);
     end(*exchange);
@@ -318,12 +341,42 @@ void ApiServer::State::abandon(HttpExchange& exchange) {
   exchange.gone = true;
 }
 
+// A relay that still waits for its node has not begun its response.
+void ApiServer::State::cut(HttpExchange& exchange, const Error& why) {
+  if (!exchange.response()->is_started()) return exchange.fail(why, {});
+  exchange.response()->finish();
+  end(exchange);
+}
+
 void ApiServer::State::stop() {
   for (HttpExchange* exchange = running.front(); exchange != nullptr;) {
     HttpExchange* next = running.next(exchange);
-    if (!exchange->inside && exchange->stream) {
-      exchange->response()->finish();
-      end(*exchange);
+    if (!exchange->inside && exchange->stream && !exchange->gone)
+      cut(*exchange, fail(Code::kUnavailable, "the server is stopping"));
+    exchange = next;
+  }
+}
+
+void ApiServer::State::on_change(const api::Change& change) {
+  const api::Object& object = *change.after;
+  if (!api::is_record(object.kind(), object.ns(), object.name())) return;
+  json::Tree tree;
+  const json::Node record = api::parse_record(change.after, tree);
+  const bool first_join = change.type == api::ChangeType::kAdded &&
+                          !record["identity"].string().empty() &&
+                          record["revocations"].integer() == 0;
+  if (!first_join) parts.clock.at_turn_end(*this);
+}
+
+void ApiServer::State::on_turn_end() {
+  for (HttpExchange* exchange = running.front(); exchange != nullptr;) {
+    HttpExchange* next = running.next(exchange);
+    const Request& request = exchange->request;
+    if (exchange->credential && exchange->stream && !exchange->gone &&
+        (!authenticator.is_still_valid(*exchange->credential) ||
+         leads_to_revoked_node(parts.store, request))) {
+      cut(*exchange,
+          fail(Code::kUnauthorized, "the credential of this request or of its node was revoked"));
     }
     exchange = next;
   }
@@ -359,6 +412,15 @@ void ApiServer::use_zones_of(port::Disk& disk) {
 }
 void ApiServer::use_audit(AuditSink* audit) {
   state_->audit = audit;
+}
+void ApiServer::use_keys(std::string token_key_pem, std::string ca_pem) {
+  ServerOptions& options = state_->options;
+  if (options.token_key_pem == token_key_pem && options.ca_pem == ca_pem) return;
+  state_->tokens.use_keys(token_key_pem);
+  options.token_key_pem = std::move(token_key_pem);
+  options.ca_pem = std::move(ca_pem);
+  if (state_->bootstrap) state_->bootstrap->start();
+  state_->parts.clock.at_turn_end(*state_);
 }
 bool ApiServer::ready() const {
   return state_->pages.ready();

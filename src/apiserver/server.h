@@ -66,6 +66,8 @@ class ApiServer final : public http::Site {
   void use_usages(api::Usages* usages);
   void use_audit(AuditSink* audit);
   void use_zones_of(port::Disk& disk);  // to refuse time zones that nobody knows
+  // Replaces those of ServerOptions, and ends the streams of tokens that are no longer valid.
+  void use_keys(std::string token_key_pem, std::string ca_pem);
   // Takes Service addresses into account and makes the objects every cluster has. Ready follows
   // once they are stored.
   void start();

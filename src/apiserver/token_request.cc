@@ -50,7 +50,7 @@ Result<> read_bound(Parts& parts, const Request& request, json::Node reference, 
   const std::string_view node = spec["nodeName"].string();
   if (node.empty()) return {};
   const api::ObjectRef stored = parts.store.get(api::kNode, {}, node);
-  if (stored) terms.node = {"Node", std::string(node), std::string(stored->uid())};
+  terms.node = {"Node", std::string(node), std::string(stored ? stored->uid() : "")};
   return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/credential_records.h"
 #include "base/bytes.h"
 #include "json/writer.h"
 #include "pki/digest.h"
@@ -11,7 +12,9 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr size_t kCheckedMax = 64;
+constexpr size_t kCheckedMax = 1024;
+constexpr int64_t kExtendedSeconds = int64_t{365} * 86'400;
+constexpr std::string_view kRevocations = "coracle.io/node-revocations";
 constexpr std::string_view kPrivate = "kubernetes.io";
 
 Error unauthorized() {
@@ -25,7 +28,7 @@ void write_reference(json::Writer& out,
   out.key(key);
   out.begin_object();
   out.member("name", name);
-  out.member("uid", uid);
+  if (!uid.empty()) out.member("uid", uid);
   out.end_object();
 }
 
@@ -37,7 +40,14 @@ std::string lower(std::string_view text) {
   return out;
 }
 
-void write_private_claims(json::Writer& out, const TokenTerms& terms) {
+// registry/core/serviceaccount/storage/token.go: clients that read their token once keep working.
+bool is_extended(const TokenTerms& terms) {
+  const auto is_own = [](const std::string& audience) { return audience == kIssuer; };
+  return terms.bound.kind == "Pod" && terms.seconds == kTokenSecondsProjected &&
+         std::ranges::all_of(terms.audiences, is_own);
+}
+
+void write_private_claims(json::Writer& out, const TokenTerms& terms, int64_t now) {
   out.key(kPrivate);
   out.begin_object();
   out.member("namespace", std::string_view(terms.ns));
@@ -48,6 +58,7 @@ void write_private_claims(json::Writer& out, const TokenTerms& terms) {
     write_reference(out, "node", terms.bound.name, terms.bound.uid);
   }
   write_reference(out, "serviceaccount", terms.account, terms.account_uid);
+  if (is_extended(terms)) out.member("warnafter", now + terms.seconds);
   out.end_object();
 }
 
@@ -121,11 +132,16 @@ Result<Token> Tokens::mint(const TokenTerms& terms) {
     out.value(std::string_view(audience));
   if (terms.audiences.empty()) out.value(kIssuer);
   out.end_array();
-  out.member("exp", now + terms.seconds);
+  const BoundObject& node = terms.bound.kind == "Node" ? terms.bound : terms.node;
+  if (!node.name.empty()) {
+    const int64_t revocations = TRY(api::find_node_record(state_, node.name)).revocations;
+    if (revocations > 0) out.member(kRevocations, revocations);
+  }
+  out.member("exp", now + (is_extended(terms) ? kExtendedSeconds : terms.seconds));
   out.member("iat", now);
   out.member("iss", kIssuer);
   out.member("jti", std::string_view(make_uuid(random_)));
-  write_private_claims(out, terms);
+  write_private_claims(out, terms, now);
   out.member("nbf", now);
   out.member("sub",
              std::string_view(join({"system:serviceaccount:", terms.ns, ":", terms.account})));
@@ -133,18 +149,31 @@ Result<Token> Tokens::mint(const TokenTerms& terms) {
   return Token{TRY(pki::sign_token(claims, key_pem_, random_)), unix_time(now + terms.seconds)};
 }
 
+void Tokens::use_keys(std::string key_pem) {
+  if (key_pem != key_pem_) checked_.clear();
+  key_pem_ = std::move(key_pem);
+}
+
 Result<std::string> Tokens::claims_of(std::string_view token) {
-  const std::string digest = pki::sha256(token);
-  for (const Checked& seen : checked_) {
-    if (pki::equal_in_constant_time(seen.digest, digest)) return seen.claims;
-  }
+  std::string digest = pki::sha256(token);
+  const auto next = checked_.lower_bound(digest);
+  if (next != checked_.end() && *next == digest)
+    return from_base64url(split(token, '.')[1]).value_or("");
   std::string claims = TRY(pki::verify_token(token, key_pem_));
-  if (checked_.size() < kCheckedMax) {
-    checked_.push_back({digest, claims});
-  } else {
-    checked_[next_++ % kCheckedMax] = {digest, claims};
-  }
+  // Digests are uniform, so dropping a neighbour is random eviction.
+  if (checked_.size() >= kCheckedMax)
+    checked_.erase(next == checked_.end() ? checked_.begin() : next);
+  checked_.insert(std::move(digest));
   return claims;
+}
+
+// The device that a node was revoked for holds the tokens of its Pods, also after a replacement has
+// joined. A count is compared instead of times, since clocks differ.
+bool Tokens::is_of_revoked_node(json::Node claims) const {
+  const std::string_view node = claims[kPrivate]["node"]["name"].string();
+  if (node.empty()) return false;
+  const Result<api::NodeRecord> record = api::find_node_record(state_, node);
+  return !record || record->is_revoked() || claims[kRevocations].integer() < record->revocations;
 }
 
 bool Tokens::still_exists(json::Node own) const {
@@ -183,7 +212,7 @@ Result<Tokens::Bearer> Tokens::verify(std::string_view token,
   Bearer bearer;
   bearer.audiences = shared_audiences(claims["aud"], audiences.empty() ? own : audiences);
   if (bearer.audiences.empty()) return unauthorized();
-  if (!still_exists(claims[kPrivate])) return unauthorized();
+  if (!still_exists(claims[kPrivate]) || is_of_revoked_node(claims)) return unauthorized();
   bearer.user = user_of(claims);
   return bearer;
 }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Service-account tokens (JWT, ES256): minted by the token subresource, verified for bearers. A
 // token is good only while the account it names, and the Pod, Secret or Node it is bound to, exist
-// with the same uid.
+// with the same uid, and the node of that Pod was not revoked since the token was minted.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,9 @@ namespace coracle::apiserver {
 inline constexpr std::string_view kIssuer = "https://kubernetes.default.svc.cluster.local";
 inline constexpr int64_t kTokenSecondsMin = 600;
 inline constexpr int64_t kTokenSecondsDefault = 3600;
+// A token that is asked for with exactly this lifetime may be extended to a year (upstream's
+// --service-account-extend-token-expiration).
+inline constexpr int64_t kTokenSecondsProjected = 3607;
 inline constexpr int64_t kTokenSecondsMax = int64_t{1} << 32;
 
 struct BoundObject {
@@ -46,6 +50,8 @@ class Tokens {
  public:
   Tokens(port::Clock& clock, port::Random& random, const api::State& state, std::string key_pem);
 
+  void use_keys(std::string key_pem);  // as in pki/token.h
+
   Result<Token> mint(const TokenTerms& terms);
 
   struct Bearer {
@@ -56,19 +62,16 @@ class Tokens {
   Result<Bearer> verify(std::string_view token, const std::vector<std::string>& audiences);
 
  private:
-  struct Checked {
-    std::string digest;  // of the token
-    std::string claims;
-  };
   Result<std::string> claims_of(std::string_view token);
   bool still_exists(json::Node private_claims) const;
+  bool is_of_revoked_node(json::Node claims) const;
 
   port::Clock& clock_;
   port::Random& random_;
   const api::State& state_;
-  const std::string key_pem_;
-  std::vector<Checked> checked_;  // good signatures seen lately: checking one costs a millisecond
-  size_t next_ = 0;
+  std::string key_pem_;
+  // Digests of the tokens whose signature was good: checking one costs milliseconds.
+  std::set<std::string> checked_;
 };
 
 std::string make_uuid(port::Random& random);  // RFC 9562 version 4

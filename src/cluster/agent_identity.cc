@@ -6,10 +6,15 @@
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/ip.h"
+#include "cluster/checked_json.h"
 
 namespace coracle::cluster {
 
 namespace {
+
+constexpr std::string_view kRemedy =
+    "remove it and start with --join and a token of `coracle token create`; Pods, images and "
+    "volumes stay";
 
 Result<> read_terms(AgentIdentity& identity, json::Node from) {
   const auto text = [&](std::string_view name, std::string& to) -> Result<> {
@@ -40,14 +45,19 @@ std::string agent_identity_path(const std::string& data_directory) {
 Result<AgentIdentity> read_agent_identity(port::Disk& disk, const std::string& path) {
   const std::string text = TRY(disk.read_file(path));
   json::Tree tree;
-  const json::Node root = TRY(tree.parse(text).with(path));
+  const json::Node root = TRY(parse_checked(tree, text, path, kRemedy));
   AgentIdentity identity;
   identity.node_name = std::string(root["nodeName"].string());
   identity.own.key_pem = std::string(root["key"].string());
   identity.starts = static_cast<uint64_t>(std::max<int64_t>(0, root["starts"].integer()));
-  TRY(read_terms(identity, root).with(path));
+  identity.token_digest = root["tokenDigest"].string();
+  if (const Result<> read = read_terms(identity, root); !read)
+    return damaged_file(path, read.error().message, kRemedy);
   if (identity.node_name.empty() || identity.own.key_pem.empty() || identity.servers.empty())
-    return fail(Code::kCorrupt, path + ": not complete; remove it and join again with a token");
+    return damaged_file(path, "it is not complete", kRemedy);
+  if (!pki::read_certificate(identity.own.certificate_pem) ||
+      !pki::read_certificate(identity.authority_pem))
+    return damaged_file(path, "a certificate cannot be read", kRemedy);
   return identity;
 }
 
@@ -61,11 +71,12 @@ std::string agent_identity_text(const AgentIdentity& identity) {
   put("key", identity.own.key_pem);
   put("certificate", identity.own.certificate_pem);
   put("authority", identity.authority_pem);
+  put("tokenDigest", identity.token_digest);
   put_networks(root, identity);
   root.set("starts", static_cast<int64_t>(identity.starts));
   for (const port::Endpoint& server : identity.servers)
     root.array("servers").append(std::string_view(endpoint_text(server)));
-  return json::write(root);
+  return write_checked(root);
 }
 
 Result<> take_join_answer(AgentIdentity& identity, json::Node answer) {

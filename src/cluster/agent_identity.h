@@ -18,9 +18,10 @@ namespace coracle::cluster {
 struct AgentIdentity : ClusterNetworks {
   std::string node_name;
   pki::KeyAndCertificate own;
-  std::string authority_pem;
+  std::string authority_pem;  // two CAs during a rotation; the one that signs comes first
   std::vector<port::Endpoint> servers;
-  uint64_t starts = 0;  // tells copies apart: see instance_book.h
+  std::string token_digest;  // of the last --token that it was started with
+  uint64_t starts = 0;       // tells copies apart: see instance_book.h
 };
 
 std::string agent_identity_path(const std::string& data_directory);

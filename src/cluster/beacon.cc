@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/beacon.h"
 
+#include <algorithm>
+
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "config/layout.h"
+#include "pki/bundle.h"
 #include "pki/certificate.h"
 #include "pki/digest.h"
 
@@ -27,9 +30,17 @@ uint64_t cluster_of(std::string_view authority_pem) {
 
 Beacon::Beacon(const BeaconOptions& options, port::Links& links, BeaconListener& listener)
     : options_(options),
-      cluster_(cluster_of(options.authority_pem)),
       links_(links),
-      listener_(listener) {}
+      listener_(listener) {
+  use_authorities(options.authority_pem);
+}
+
+void Beacon::use_authorities(std::string_view bundle) {
+  clusters_.clear();
+  for (const std::string_view authority : pki::split_bundle(bundle))
+    clusters_.push_back(cluster_of(authority));
+  if (clusters_.empty()) clusters_.push_back(cluster_of(bundle));
+}
 
 Result<std::unique_ptr<Beacon>> Beacon::open(const BeaconOptions& options,
                                              port::DatagramNetwork& network,
@@ -41,12 +52,12 @@ Result<std::unique_ptr<Beacon>> Beacon::open(const BeaconOptions& options,
   return beacon;
 }
 
-std::string Beacon::text(char what) const {
+std::string Beacon::text(char what, uint64_t cluster) const {
   std::string out(kMagic);
   out += what;
   put_u32(out, options_.peer_port);
   put_u32(out, options_.api_port);
-  put_u64(out, cluster_);
+  put_u64(out, cluster);
   put_u64(out, options_.member);
   return out;
 }
@@ -59,7 +70,9 @@ void Beacon::call() {
     const std::optional<Cidr4> own = each.address.cidr4();
     if (!own || is_loopback(own->address) || own->prefix > 30) continue;
     const Ip4 everybody{own->address.value | ~own->mask()};
-    if (const auto sent = socket_->send(text(kCall), {everybody.text(), api::kMemberPort}); !sent)
+    if (const auto sent =
+            socket_->send(text(kCall, clusters_.front()), {everybody.text(), api::kMemberPort});
+        !sent)
       LOG(kDebug, "daemon: call not sent", kv("link", each.link), kv("why", sent.error().message));
   }
 }
@@ -71,9 +84,11 @@ void Beacon::on_datagram(std::string_view bytes, const port::Endpoint& from) {
   const uint32_t api_port = get_u32(bytes.data() + 9);
   const uint64_t cluster = get_u64(bytes.data() + 13);
   const uint64_t member = get_u64(bytes.data() + 21);
-  if (cluster != cluster_ || (member == options_.member && member != 0)) return;
+  if (std::ranges::find(clusters_, cluster) == clusters_.end() ||
+      (member == options_.member && member != 0))
+    return;
   // An answer is no longer than the question, so nobody can use it against others.
-  if (what == kCall && options_.member != 0) (void)socket_->send(text(kAnswer), from);
+  if (what == kCall && options_.member != 0) (void)socket_->send(text(kAnswer, cluster), from);
   const uint32_t port = options_.member != 0 ? peer_port : api_port;
   if (member == 0 || port == 0 || port > UINT16_MAX) return;
   listener_.on_found(member, {from.host, static_cast<uint16_t>(port)});

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "port/datagrams.h"
 #include "port/links.h"
@@ -21,8 +22,9 @@ class BeaconListener {
 };
 
 struct BeaconOptions {
-  std::string authority_pem;  // of the cluster's API: who has another one is not meant
-  uint64_t member = 0;        // of the store; 0: an agent, which is told of API ports
+  // The CAs of the cluster's API: who has none of them is not meant. Calls name the first.
+  std::string authority_pem;
+  uint64_t member = 0;  // of the store; 0: an agent, which is told of API ports
   uint16_t peer_port = 0;
   uint16_t api_port = 0;
 };
@@ -33,15 +35,16 @@ class Beacon final : port::DatagramEvents {
                                               port::DatagramNetwork& network,
                                               port::Links& links,
                                               BeaconListener& listener);
+  void use_authorities(std::string_view bundle);
   void call();  // answers come as on_found
 
  private:
   Beacon(const BeaconOptions& options, port::Links& links, BeaconListener& listener);
   void on_datagram(std::string_view bytes, const port::Endpoint& from) override;
-  std::string text(char what) const;
+  std::string text(char what, uint64_t cluster) const;
 
   const BeaconOptions options_;
-  uint64_t cluster_ = 0;
+  std::vector<uint64_t> clusters_;  // one for each CA
   port::Links& links_;
   BeaconListener& listener_;
   std::unique_ptr<port::Datagrams> socket_;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/bootstrap_token.h"
 
+#include "api/credential_records.h"
+#include "api/kind.h"
 #include "base/bytes.h"
 
 namespace coracle::cluster {
@@ -54,6 +56,10 @@ BootstrapToken read_token_secret(json::Node secret) {
                       secret["type"].string() == kTokenType;
   if (usable) token.secret = value_of(secret, "token-secret");
   return token;
+}
+
+std::vector<api::ObjectRef> list_token_secrets(const api::State& state) {
+  return api::list_by_prefix(state, api::kSecret, kTokenNamespace, token_secret_name(""));
 }
 
 Result<std::optional<Duration>> parse_ttl(std::string_view text) {

@@ -7,7 +7,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "api/client.h"
 #include "base/time.h"
 #include "json/tree.h"
 
@@ -20,6 +22,7 @@ struct BootstrapToken {
   std::optional<Wall> expires;  // unset: never
   std::optional<int64_t> uses;  // left; unset: any number
   std::string description;
+  std::string uid;      // of the Secret that it was read from
   std::string devices;  // those that its uses were counted for, the latest, one behind the other
 };
 
@@ -30,6 +33,8 @@ std::string token_secret_name(std::string_view id);
 std::string token_secret_body(const BootstrapToken& token);  // JSON of the Secret
 // Fields that are absent or malformed make a token that admits nobody (empty secret).
 BootstrapToken read_token_secret(json::Node secret);
+
+std::vector<api::ObjectRef> list_token_secrets(const api::State& state);
 
 // "24h", "30m", "7d", "90s"; "0" is no end (nullopt inside). kBadRequest otherwise.
 Result<std::optional<Duration>> parse_ttl(std::string_view text);

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "client/answer.h"
+#include "cluster/node_identity.h"
 #include "json/writer.h"
 #include "pki/token.h"
 
@@ -24,6 +25,27 @@ Wall renewal_time(const pki::CertificateFacts& facts) {
   const Wall issued = facts.not_before + kCertificateBackdate;
   const Duration life = facts.not_after - issued;
   return life.ns > 0 ? issued + Duration{life.ns / 3 * 2} : facts.not_before;
+}
+
+Result<http::Request> renewal_request(const pki::KeyAndCertificate& own, port::Random& random) {
+  const std::string public_key = TRY(pki::public_key_pem(own.key_pem, random));
+  std::string claims;
+  json::Writer claim(claims);
+  claim.begin_object();
+  claim.member("publicKey", std::string_view(public_key));
+  claim.end_object();
+  http::Request request;
+  request.method = "POST";
+  request.path = "/coracle/v1/renew";
+  request.headers = {{"accept", "application/json"}, {"content-type", "application/json"}};
+  const std::string proof = TRY(pki::sign_token(claims, own.key_pem, random));
+  json::Writer out(request.body);
+  out.begin_object();
+  out.member("certificate", std::string_view(own.certificate_pem));
+  out.member("publicKey", std::string_view(public_key));
+  out.member("proof", std::string_view(proof));
+  out.end_object();
+  return request;
 }
 
 CertificateRenewal::CertificateRenewal(port::Clock& clock,
@@ -46,6 +68,13 @@ void CertificateRenewal::watch(const AgentIdentity& identity) {
   timer_->arm(clock_.now());
 }
 
+void CertificateRenewal::renew_now() {
+  due_ = Wall{};
+  if (client_ != nullptr) client_->close();
+  ++attempts_;  // a request that is still open may be to a server that is gone
+  timer_->arm(clock_.now());
+}
+
 void CertificateRenewal::on_alarm(port::Timer&) {
   const Duration left = due_ - clock_.trusted();
   if (left.ns > 0) return timer_->arm(clock_.now() + std::min(left, kLookEvery));
@@ -54,26 +83,11 @@ void CertificateRenewal::on_alarm(port::Timer&) {
 
 Result<> CertificateRenewal::ask() {
   const port::Endpoint& server = servers_[attempts_ % servers_.size()];
-  const std::string public_key = TRY(pki::public_key_pem(own_.key_pem, random_));
-  std::string claims;
-  json::Writer claim(claims);
-  claim.begin_object();
-  claim.member("publicKey", std::string_view(public_key));
-  claim.end_object();
-  http::Request request;
-  request.method = "POST";
-  request.path = "/coracle/v1/renew";
-  request.headers = {{"accept", "application/json"}, {"content-type", "application/json"}};
-  const std::string proof = TRY(pki::sign_token(claims, own_.key_pem, random_));
-  json::Writer out(request.body);
-  out.begin_object();
-  out.member("certificate", std::string_view(own_.certificate_pem));
-  out.member("publicKey", std::string_view(public_key));
-  out.member("proof", std::string_view(proof));
-  out.end_object();
+  const http::Request request = TRY(renewal_request(own_, random_));
   http::TlsClientOptions tls;
   tls.ca_pem = authority_;
   tls.server_name = "kubernetes";
+  tls.server_subject = kApiServerSubject;
   auto context = TRY(http::make_tls_client(tls, random_));
   client_ = std::make_unique<http::Client>(clock_, network_, server, std::move(context));
   status_ = 0;

@@ -34,6 +34,7 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
   CertificateRenewal& operator=(const CertificateRenewal&) = delete;
 
   void watch(const AgentIdentity& identity);
+  void renew_now();  // whatever the age of the certificate
   void use_servers(std::vector<port::Endpoint> servers) { servers_ = std::move(servers); }
 
  private:
@@ -59,6 +60,8 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
   std::string body_;
   std::unique_ptr<http::Client> client_;
 };
+
+Result<http::Request> renewal_request(const pki::KeyAndCertificate& own, port::Random& random);
 
 // When a certificate of ours shall be renewed: they are backdated by a fixed time.
 Wall renewal_time(const pki::CertificateFacts& facts);

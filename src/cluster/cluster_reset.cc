@@ -25,7 +25,7 @@ class QuorumProbe final : port::Alarm {
   // The name of a server that has a quorum; empty if none answers in time.
   Result<std::string> run(const store::Joining& former, const Identity& identity) {
     http::TlsClientOptions options;
-    options.ca_pem = identity.ca_pem;
+    options.ca_pem = identity.ca_bundle;
     options.certificate_pem = identity.admin.certificate_pem;
     options.key_pem = identity.admin.key_pem;
     options.server_name = "kubernetes";

@@ -6,6 +6,8 @@
 #include "api/certificate_signers.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "cluster/node_identity.h"
+#include "pki/integrity.h"
 #include "pki/member_name.h"
 
 namespace coracle::cluster {
@@ -13,7 +15,6 @@ namespace coracle::cluster {
 namespace {
 
 constexpr Duration kDay = seconds(86'400);
-constexpr Duration kAuthorityLife = kDay * (30 * 365);
 constexpr Duration kBackdate =
     kDay * 3650;  // peers with a wrong clock must not find a certificate "not yet valid"
 
@@ -36,54 +37,9 @@ Result<pki::KeyAndCertificate> load(port::Disk& disk, const std::string& path) {
   return pair;
 }
 
-// Present files that cannot be read are an error: a new CA would lock every client out.
-Result<bool> exists(port::Disk& disk, const std::string& path) {
-  const auto stat = disk.stat(path);
-  if (stat) return true;
-  if (stat.error().code == Code::kNotFound) return false;
-  return stat.error();
-}
-
-// After two thirds of its life an authority certifies itself anew, with the same name and key: what
-// it has signed is valid under both, and whoever holds the old certificate has ten years to hear of
-// the new one. Each server does so by itself.
-Result<pki::KeyAndCertificate> renewed(pki::KeyAndCertificate own,
-                                       const std::string& path,
-                                       port::Disk& disk,
-                                       port::Random& random,
-                                       Wall now) {
-  const pki::CertificateFacts facts = TRY(pki::read_certificate(own.certificate_pem));
-  if (facts.not_after - now > Duration{kAuthorityLife.ns / 3}) return own;
-  pki::CertificateOptions options;
-  options.common_name = facts.common_name;
-  options.usage = pki::Usage::kAuthority;
-  options.not_before = facts.not_before;
-  options.not_after = now + kAuthorityLife;
-  const std::string public_key = TRY(pki::public_key_pem(own.key_pem, random));
-  own.certificate_pem = TRY(pki::certify(options, public_key, own, random));
-  try_to_keep(disk, path, own);
-  LOG(kInfo, "daemon: cluster authority renewed", kv("path", path),
-      kv("until", rfc3339(options.not_after)));
-  return own;
-}
-
-Result<pki::KeyAndCertificate> authority(const std::string& directory,
-                                         std::string_view name,
-                                         port::Disk& disk,
-                                         port::Random& random,
-                                         Wall now) {
-  const std::string path = join({directory, "/", name});
-  if (TRY(exists(disk, path + ".crt")))
-    return renewed(TRY(load(disk, path)), path, disk, random, now);
-  pki::CertificateOptions options;
-  options.common_name = join({"coracle-", name, "@", std::to_string(now.seconds())});
-  options.usage = pki::Usage::kAuthority;
-  options.not_before = Wall{std::max<int64_t>(0, now.ns - kBackdate.ns)};
-  options.not_after = now + kAuthorityLife;
-  pki::KeyAndCertificate made = TRY(pki::self_signed(options, random));
-  TRY(save(disk, path, made));
-  LOG(kInfo, "daemon: made a cluster authority", kv("path", path));
-  return made;
+void append_block(std::string& bundle, std::string_view block) {
+  if (!bundle.ends_with('\n')) bundle += '\n';
+  bundle += block;
 }
 
 struct Issuing {
@@ -107,6 +63,9 @@ bool is_fit(const Issuing& by,
   const auto facts = pki::read_certificate(pair.certificate_pem);
   if (!facts || facts->common_name != wanted.common_name) return false;
   if (!belong_together(pair, by.random)) return false;
+  if (!pair.certificate_pem.ends_with("-----\n") || !pki::check_key(pair.key_pem, by.random) ||
+      !pki::check_issued_by(pair.certificate_pem, by.authority.certificate_pem))
+    return false;
   const Wall renew_at{facts->not_after.ns - by.life.ns / 3};
   if (by.now >= renew_at) return false;
   for (const std::string& name : wanted.dns_names) {
@@ -121,10 +80,8 @@ bool is_fit(const Issuing& by,
 Result<pki::KeyAndCertificate> leaf(const Issuing& by,
                                     const std::string& path,
                                     pki::CertificateOptions wanted) {
-  if (TRY(exists(by.disk, path + ".crt"))) {
-    auto kept = load(by.disk, path);
-    if (kept && is_fit(by, *kept, wanted)) return std::move(kept).value();
-  }
+  auto kept = load(by.disk, path);
+  if (kept && is_fit(by, *kept, wanted)) return std::move(kept).value();
   wanted.not_before = Wall{std::max<int64_t>(0, by.now.ns - kBackdate.ns)};
   wanted.not_after = by.now + by.life;
   pki::KeyAndCertificate made = TRY(pki::issue(wanted, by.authority, by.random));
@@ -139,14 +96,25 @@ Result<Identity> load_or_make_identity(const IdentityOptions& options,
                                        port::Random& random,
                                        Wall now) {
   TRY(disk.make_directories(options.directory, 0700));
-  const pki::KeyAndCertificate ca = TRY(authority(options.directory, "ca", disk, random, now));
-  const Issuing by{ca, disk, random, now, options.life};
+  const SharedKeys keys =
+      TRY(load_shared_keys(options.directory, options.creation, disk, random, now));
+  const Issuing by{keys.current.ca, disk, random, now, options.life};
   Identity identity;
-  identity.ca_pem = ca.certificate_pem;
-  identity.ca_key_pem = ca.key_pem;
-  identity.peer_authority = TRY(authority(options.directory, "peer-ca", disk, random, now));
+  identity.ca_bundle = identity.ca_pem = keys.current.ca.certificate_pem;
+  identity.ca_key_pem = keys.current.ca.key_pem;
+  identity.peer_authority = keys.current.peer_ca;
+  identity.peer_bundle = keys.current.peer_ca.certificate_pem;
+  identity.token_keys = identity.service_account_key = keys.current.service_account_key;
+  identity.ca_chain = keys.chain;
+  identity.rotation = keys.rotation;
+  if (keys.rotation) {
+    const KeySet& other = keys.rotation->switched ? keys.rotation->from : keys.rotation->to;
+    append_block(identity.ca_bundle, other.ca.certificate_pem);
+    append_block(identity.peer_bundle, other.peer_ca.certificate_pem);
+    append_block(identity.token_keys, other.service_account_key);
+  }
   pki::CertificateOptions server;
-  server.common_name = "coracle-apiserver";
+  server.common_name = kApiServerSubject;
   server.dns_names = options.dns_names;
   server.addresses = options.addresses;
   server.usage = pki::Usage::kServer;
@@ -158,13 +126,8 @@ Result<Identity> load_or_make_identity(const IdentityOptions& options,
   pki::CertificateOptions kubelet_client;
   kubelet_client.common_name = api::kServersAsClient;
   identity.kubelet_client = TRY(leaf(by, options.directory + "/kubelet-client", kubelet_client));
-  const std::string key_path = options.directory + "/service-account.key";
-  if (TRY(exists(disk, key_path))) {
-    identity.service_account_key = TRY(disk.read_file(key_path));
-  } else {
-    identity.service_account_key = TRY(pki::make_key(random));
-    TRY(disk.replace_file(key_path, identity.service_account_key, 0600));
-  }
+  identity.server.certificate_pem += keys.chain;
+  identity.kubelet_client.certificate_pem += keys.chain;
   return identity;
 }
 
@@ -182,12 +145,8 @@ Result<pki::KeyAndCertificate> member_certificate(const IdentityOptions& options
   return leaf(by, options.directory + "/peer", wanted);
 }
 
-Result<pki::KeyAndCertificate> issue_client(const std::string& directory,
-                                            const pki::CertificateOptions& options,
-                                            port::Disk& disk,
-                                            port::Random& random) {
-  const pki::KeyAndCertificate ca = TRY(load(disk, directory + "/ca"));
-  return pki::issue(options, ca, random);
+Result<> discard_admin_certificate(const IdentityOptions& options, port::Disk& disk) {
+  return disk.remove(options.directory + "/admin.crt");
 }
 
 }  // namespace coracle::cluster

@@ -9,6 +9,7 @@
 #include "base/ip.h"
 #include "base/result.h"
 #include "base/time.h"
+#include "cluster/key_set.h"
 #include "pki/certificate.h"
 #include "port/disk.h"
 #include "port/random.h"
@@ -23,6 +24,21 @@ struct Identity {
   pki::KeyAndCertificate server;          // API server; its chain ends at the CA
   pki::KeyAndCertificate admin;           // CN=admin, O=system:masters
   std::string service_account_key;        // signs service-account tokens
+  // What is trusted: that which signs comes first, then the other one of a rotation.
+  std::string ca_bundle;
+  std::string peer_bundle;
+  std::string token_keys;
+  std::string ca_chain;  // as in SharedKeys
+  std::optional<RotationKeys> rotation;
+
+  SharedKeys shared() const {
+    return {{{ca_key_pem, ca_pem}, peer_authority, service_account_key}, ca_chain, rotation};
+  }
+  // Possession of it shows that a device is a server of the cluster and was not removed before the
+  // latest rotation began.
+  const std::string& newest_ca_key() const {
+    return rotation ? rotation->to.ca.key_pem : ca_key_pem;
+  }
 };
 
 struct IdentityOptions {
@@ -30,6 +46,7 @@ struct IdentityOptions {
   std::vector<std::string> dns_names;  // of the API server
   std::vector<Ip4> addresses;
   Duration life;  // of all certificates but the authority's
+  Creation creation = Creation::kMissing;
 };
 
 // `now` is judged as max(build time, clock): a board that boots in 1970 gets certificates that are
@@ -47,10 +64,7 @@ Result<pki::KeyAndCertificate> member_certificate(const IdentityOptions& options
                                                   port::Random& random,
                                                   Wall now);
 
-// A client certificate from the CA in `directory`, for `coracle kubeconfig`.
-Result<pki::KeyAndCertificate> issue_client(const std::string& directory,
-                                            const pki::CertificateOptions& options,
-                                            port::Disk& disk,
-                                            port::Random& random);
+// Makes the next load_or_make_identity() issue a new administrator's key and certificate.
+Result<> discard_admin_certificate(const IdentityOptions& options, port::Disk& disk);
 
 }  // namespace coracle::cluster

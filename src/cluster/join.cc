@@ -4,9 +4,14 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/api_session.h"
+#include "cluster/certificate_renewal.h"
+#include "cluster/key_set.h"
+#include "cluster/node_identity.h"
 #include "config/release.h"
 #include "pki/digest.h"
+#include "pki/integrity.h"
 #include "pki/join_token.h"
+#include "pki/token.h"
 
 namespace coracle::cluster {
 
@@ -31,7 +36,7 @@ Result<std::string> fetch_authority(Attempt& attempt) {
   const auto session = TRY(ApiSession::open(attempt.machine, attempt.server, tls));
   const Result<std::string> text =
       session->get("/coracle/v1/authority", "token=" + attempt.token.id);
-  attempt.reached = session->status() != 0;
+  attempt.reached = session->status() != 0 && session->status() < 500;
   if (!text) return text.error();
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(*text));
@@ -78,6 +83,7 @@ Result<std::string> request_body(const Application& application) {
 Result<std::string> try_once(Attempt& attempt, const std::string& body) {
   http::TlsClientOptions tls;
   tls.server_name = std::string(kServerName);
+  tls.server_subject = kApiServerSubject;
   tls.ca_pem = TRY(fetch_authority(attempt));
   const auto session = TRY(ApiSession::open(attempt.machine, attempt.server, tls));
   http::Request request;
@@ -94,6 +100,10 @@ Result<std::string> try_once(Attempt& attempt, const std::string& body) {
   return answer;
 }
 
+std::string token_digest(const Config& config) {
+  return hex(pki::sha256(config.token).substr(0, 4));
+}
+
 std::string joining_key_path(const Config& config) {
   return config.data_dir + "/joining.key";
 }
@@ -105,7 +115,7 @@ Result<std::string> joining_key(Host machine, const Config& config, const std::s
   const std::string head = node_name + "\n";
   const Result<std::string> kept = machine.disk().read_file(path);
   std::string key = kept && kept->starts_with(head) ? kept->substr(head.size()) : "";
-  if (pki::public_key_pem(key, machine.random())) return key;
+  if (pki::check_key(key, machine.random())) return key;
   key = TRY(pki::make_key(machine.random()));
   TRY(machine.disk().replace_file(path, head + key, 0600));
   return key;
@@ -143,6 +153,10 @@ Result<std::string> apply_to_rejoin(Host machine,
   request.path = "/coracle/v1/join";
   request.headers = {{"accept", "application/json"}, {"content-type", "application/json"}};
   request.body = TRY(request_body(application));
+  request.headers.push_back({std::string(kServerProofHeader),
+                             TRY(pki::sign_token(server_proof_claims(request.body),
+                                                 application.ca_key_pem, machine.random()))});
+  tls.server_subject = kApiServerSubject;
   for (size_t attempt = 0;; ++attempt) {
     const port::Endpoint& server = servers[attempt % servers.size()];
     Result<std::string> answer = fail(Code::kUnavailable, "not asked");
@@ -158,13 +172,56 @@ Result<std::string> apply_to_rejoin(Host machine,
   }
 }
 
-Result<> check_same_cluster(const Config& config, std::string_view authority_pem) {
+std::string server_proof_claims(std::string_view request_body) {
+  return join({R"({"rejoin":")", hex(pki::sha256(request_body)), R"("})"});
+}
+
+bool is_token_of(const Config& config, std::string_view ca_bundle) {
   const Result<pki::JoinToken> token = pki::parse_join_token(config.token);
-  if (config.join.empty() || !token || token->pin.empty()) return {};
-  if (TRY(pki::authority_pin(authority_pem)) == token->pin) return {};
+  if (config.join.empty() || !token || token->pin.empty()) return true;
+  return has_word(bundle_pins(ca_bundle), ',', token->pin);
+}
+
+Result<> rejoin_if_refused(Host machine, const Config& config, AgentIdentity& identity) {
+  if (config.join.empty() || !pki::parse_join_token(config.token)) return {};
+  const std::string digest = token_digest(config);
+  if (digest == identity.token_digest) return {};
+  const bool plausible = is_token_of(config, identity.authority_pem);
+  // Release 0.1.0 kept no digest: this is most likely the token that the device joined with.
+  if (plausible && identity.token_digest.empty()) {
+    identity.token_digest = digest;
+    return {};
+  }
+  // After a rotation the server's chain still leads to the CA that this device knows.
+  http::TlsClientOptions tls;
+  tls.server_name = std::string(kServerName);
+  tls.server_subject = kApiServerSubject;
+  tls.ca_pem = identity.authority_pem;
+  const port::Endpoint server = TRY(parse_server(config.join));
+  const auto session = TRY(ApiSession::open(machine, server, tls));
+  const Result<std::string> renewed =
+      session->ask(TRY(renewal_request(identity.own, machine.random())));
+  if (renewed) {
+    json::Tree tree;
+    const json::Node answer = TRY(tree.parse(*renewed));
+    TRY(take_join_answer(identity, answer));
+  } else if (session->status() == 401 || session->status() == 403) {
+    LOG(kWarn, "cluster: the certificate is refused; joining again with the token",
+        kv("error", renewed.error().message));
+    identity = TRY(join_as_agent(machine, config, identity.node_name));
+  } else if (plausible) {
+    return {};  // asked again at the next start
+  }
+  if (is_token_of(config, identity.authority_pem)) {
+    identity.token_digest = digest;
+    return {};
+  }
   return fail(Code::kConflict,
-              join({"--token is of another cluster than this device; to move it, empty ",
-                    config.data_dir, " first; to leave it where it is, start without --join"}));
+              join({"--token is of another cluster than this device, or the server cannot be "
+                    "reached; if the CA of this cluster was replaced, remove ",
+                    agent_identity_path(config.data_dir),
+                    " (the data stays); to move to another cluster, empty ", config.data_dir,
+                    " first; to leave it where it is, start without --join"}));
 }
 
 Result<AgentIdentity> join_as_agent(Host machine,
@@ -176,6 +233,7 @@ Result<AgentIdentity> join_as_agent(Host machine,
                 "--token TOKEN (`coracle token create` on a server prints one)");
   AgentIdentity identity;
   identity.node_name = node_name;
+  identity.token_digest = token_digest(config);
   TRY(pki::parse_join_token(config.token));
   identity.own.key_pem = TRY(joining_key(machine, config, node_name));
   Application application;

@@ -19,8 +19,13 @@ struct Application {
   std::string role;  // agent, server
   std::string node_name;
   std::string public_key;
-  std::string more;  // JSON object whose members are added
+  std::string more;             // JSON object whose members are added
+  std::string ca_key_pem = {};  // apply_to_rejoin() signs the request with it
 };
+
+// A JWT that binds a request to join to the key of the cluster's CA, which only servers hold.
+inline constexpr std::string_view kServerProofHeader = "coracle-server-proof";
+std::string server_proof_claims(std::string_view request_body);
 
 // The key that this device joins with, made before it first asks: who loses power before the answer
 // is kept asks again as the same device, and its token counts it once. Then it is forgotten. Cards
@@ -33,7 +38,8 @@ Result<std::string> apply_to_join(Host machine,
                                   const Config& config,
                                   const Application& application);
 
-// A server that must become a new member: `tls` proves that it is one. Asks until one takes it.
+// A server that must become a new member: the CA's key proves that it is one. Asks until one takes
+// it.
 Result<std::string> apply_to_rejoin(Host machine,
                                     const std::vector<port::Endpoint>& servers,
                                     http::TlsClientOptions tls,
@@ -43,7 +49,12 @@ Result<AgentIdentity> join_as_agent(Host machine,
                                     const Config& config,
                                     const std::string& node_name);
 
-// A device stays where it is whatever it is told to join; who means another cluster is told so.
-Result<> check_same_cluster(const Config& config, std::string_view authority_pem);
+// An agent that has joined and is started with a token that it has not seen before asks whether its
+// certificate is still accepted, and joins again if not: after a revocation, or a rotation that it
+// missed. All its data stays. A token of another cluster is an error.
+Result<> rejoin_if_refused(Host machine, const Config& config, AgentIdentity& identity);
+
+// Whether --token may be of the cluster with these CAs. A token without a pin always may.
+bool is_token_of(const Config& config, std::string_view ca_bundle);
 
 }  // namespace coracle::cluster

@@ -3,14 +3,17 @@
 
 #include <algorithm>
 
+#include "api/credential_records.h"
 #include "api/processing.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/certificate_renewal.h"
+#include "cluster/join.h"
 #include "cluster/node_identity.h"
 #include "cluster/status_answer.h"
 #include "config/release.h"
 #include "pki/digest.h"
+#include "pki/integrity.h"
 #include "pki/join_token.h"
 #include "pki/token.h"
 
@@ -39,6 +42,8 @@ Result<Wish> read_wish(json::Node body) {
     return fail(Code::kBadRequest, "role: agent or server");
   const std::string problem = api::dns1123_subdomain_problem(wish.node);
   if (!problem.empty()) return fail(Code::kBadRequest, join({"nodeName: ", problem}));
+  if (wish.role == "agent" && wish.public_key.empty())
+    return fail(Code::kBadRequest, "publicKey: required");
   return wish;
 }
 
@@ -54,11 +59,12 @@ Error busy() {
   return fail(Code::kUnavailable, "many devices join at this moment");
 }
 
-// Whoever can make such a certificate holds the cluster's authority, as servers do: one whose store
-// is damaged comes back without a token.
-bool is_a_server(const http::PeerIdentity& peer) {
-  const auto& groups = peer.organizations;
-  return peer.verified && std::ranges::find(groups, kMasters) != groups.end();
+// A revoked device may still hold any token that existed when it was revoked.
+Result<> check_token_is_new(const api::NodeRecord& record, const BootstrapToken& token) {
+  if (record.revocations == 0 || !has_word(record.refused_tokens, ' ', token.uid)) return {};
+  return fail(Code::kForbidden,
+              join({"node \"", record.name, "\" was revoked, and the token is older than that; ",
+                    kMakeToken}));
 }
 
 std::string node_body(std::string_view name, std::string_view identity) {
@@ -68,7 +74,7 @@ std::string node_body(std::string_view name, std::string_view identity) {
   node.set("apiVersion", "v1");
   const json::Node metadata = node.object("metadata");
   metadata.set("name", name);
-  if (!identity.empty()) metadata.object("annotations").set(kIdentityAnnotation, identity);
+  if (!identity.empty()) metadata.object("annotations").set(api::kIdentityAnnotation, identity);
   return json::write(node);
 }
 
@@ -76,14 +82,17 @@ std::string node_body(std::string_view name, std::string_view identity) {
 
 // --- One device on its way in
 
-class JoinSite::Joining final : public api::Caller, public ServerAdmission::Applicant {
+class JoinSite::Joining final : public api::Caller,
+                                public ServerAdmission::Applicant,
+                                public RecordUpdate::Editor {
  public:
   Joining(JoinSite& site, http::Response& response, http::Request request, Wish wish)
       : site_(site),
         response_(&response),
         request_(std::move(request)),
         wish_(std::move(wish)),
-        device_(device_of(wish_)) {}
+        device_(device_of(wish_)),
+        record_(site.context_, *this) {}
   ~Joining() {
     site_.client_.forget(*this);
     if (site_.servers_ != nullptr) site_.servers_->forget(*this);
@@ -96,9 +105,13 @@ class JoinSite::Joining final : public api::Caller, public ServerAdmission::Appl
   enum class Step : uint8_t { kCount, kAdmit, kNode, kGiveBack };
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_admitted(Result<std::string> answer_json) override;
+  Result<std::string> revise(json::Node record) override;
+  void on_updated(Result<> outcome) override;
+  Result<> check_name_is_free() const;
   bool count(int64_t uses);
   void give_back(Error why);
   void admit();
+  void put_record();
   void put_node();
   void finish();
   void fail_with(const Error& error);
@@ -109,6 +122,8 @@ class JoinSite::Joining final : public api::Caller, public ServerAdmission::Appl
   const http::Request request_;
   const Wish wish_;
   const std::string device_;
+  RecordUpdate record_;
+  BootstrapToken given_;  // without an ID: a server that comes back
   Step step_ = Step::kCount;
   std::string for_server_;  // JSON
   uint32_t attempts_ = 0;
@@ -118,16 +133,26 @@ class JoinSite::Joining final : public api::Caller, public ServerAdmission::Appl
 
 void JoinSite::Joining::start() {
   step_ = Step::kCount;
-  if (wish_.role == "server" && is_a_server(request_.peer)) return admit();
+  if (wish_.role == "server" && site_.is_a_server(request_, wish_.node)) return admit();
   const Result<BootstrapToken> token = site_.gate_.check(request_, wish_.role, device_);
   if (!token) return fail_with(token.error());
-  if (const api::ObjectRef node = site_.client_.state().get(api::kNode, {}, wish_.node)) {
-    const Result<> free = check_name(*node, wish_.role == "agent", request_.peer_address);
-    if (!free) return fail_with(free.error());
-  }
+  given_ = *token;
+  if (const Result<> free = check_name_is_free(); !free) return fail_with(free.error());
   if (!token->uses) return admit();
   token_ = token->id;
   if (!count(-1)) fail_with(unknown_token());
+}
+
+Result<> JoinSite::Joining::check_name_is_free() const {
+  const api::State& state = site_.client_.state();
+  const bool agent = wish_.role == "agent";
+  if (agent) TRY(site_.check_agent_name(wish_.node));
+  const api::NodeRecord record = TRY(api::find_node_record(state, wish_.node));
+  TRY(check_token_is_new(record, given_));
+  // The Node of a revoked device stays Ready for a while.
+  const api::ObjectRef node = state.get(api::kNode, {}, wish_.node);
+  if (!node || record.is_revoked() || (!device_.empty() && record.identity == device_)) return {};
+  return check_name(*node, agent, request_.peer_address);
 }
 
 // False: there is nothing to count.
@@ -147,7 +172,7 @@ void JoinSite::Joining::give_back(Error why) {
 
 void JoinSite::Joining::admit() {
   step_ = Step::kAdmit;
-  if (wish_.role != "server") return put_node();
+  if (wish_.role != "server") return put_record();
   json::Tree tree;
   const Result<json::Node> body = tree.parse(request_.body);
   site_.servers_->admit(body ? *body : json::Node(), *this);
@@ -156,6 +181,27 @@ void JoinSite::Joining::admit() {
 void JoinSite::Joining::on_admitted(Result<std::string> answer_json) {
   if (!answer_json) return fail_with(answer_json.error());
   for_server_ = std::move(*answer_json);
+  put_record();
+}
+
+void JoinSite::Joining::put_record() {
+  if (given_.id.empty()) return put_node();
+  record_.start(api::record_name("node", wish_.node));
+}
+
+Result<std::string> JoinSite::Joining::revise(json::Node record) {
+  api::NodeRecord node = api::read_node_record(record);
+  TRY(check_token_is_new(node, given_));
+  // The state is confirmed now; before, this server may not have seen the token's deletion.
+  if (site_.gate_.find(given_.id).uid != given_.uid) return unknown_token();
+  node.name = wish_.node;
+  node.identity = wish_.role == "agent" ? std::string_view(device_) : api::kServerIdentity;
+  node.token = given_.id;
+  return node.text();
+}
+
+void JoinSite::Joining::on_updated(Result<> outcome) {
+  if (!outcome) return fail_with(outcome.error());
   put_node();
 }
 
@@ -219,16 +265,16 @@ void JoinSite::Joining::refuse(const Error& error) {
 
 JoinSite::JoinSite(http::Site& next,
                    api::Client& client,
-                   port::Clock& clock,
-                   port::Random& random,
+                   const RecordContext& context,
+                   const Identity& identity,
                    JoinTerms terms)
     : next_(next),
       client_(client),
-      clock_(clock),
-      random_(random),
+      context_(context),
+      identity_(identity),
       terms_(std::move(terms)),
-      gate_(client, clock),
-      instances_(client, clock) {}
+      gate_(client, context.clock),
+      instances_(client, context.clock) {}
 
 JoinSite::~JoinSite() = default;
 
@@ -245,24 +291,58 @@ void JoinSite::on_request(http::Request&& request, http::Response& response) {
     return answer_status(response, fail(Code::kMethodNotAllowed, "this path takes another method"));
   if (const Result<> open = gate_.check_patience(request.peer_address); !open)
     return answer_status(response, open.error());
+  if (records_ != nullptr && records_->is_token_pending() &&
+      (request.path == kJoin || !request.query.empty()))
+    return answer_status(response, fail(Code::kUnavailable, "the server is starting"));
   if (get) return show_authority(request, response);
   if (request.path == kRenew) return renew(request, response);
   begin_join(request, response);
 }
 
-// The certificate of a device that was replaced is still valid by itself.
+// The authenticator refuses a device that was replaced or revoked; that one must not count as an
+// instance of its node.
 Result<> JoinSite::check_device(const http::Request& request) {
   const http::PeerIdentity& peer = request.peer;
-  const std::string_view name = node_of(peer.common_name);
-  if (!peer.verified || name.empty()) return {};
+  const std::string_view name = api::certified_node(peer.common_name);
+  const std::string_view instance = request.header(kInstanceHeader);
+  if (!peer.verified || name.empty() || instance.empty()) return {};
   const api::ObjectRef node = client_.state().get(api::kNode, {}, name);
-  if (!node) return {};
-  if (!is_replaced(*node, identity_of(peer.organizations)))
-    return instances_.admit(*node, identity_of(peer.organizations),
-                            request.header(kInstanceHeader));
-  return fail(Code::kUnauthorized, join({"another device has joined as \"", name,
-                                         "\"; this one may join again under "
-                                         "another name"}));
+  if (!node || node->text().find(instance) != std::string_view::npos) return {};
+  TRY(api::check_node_certificate(client_.state(), peer.common_name, peer.organizations));
+  return instances_.admit(*node, api::identity_of(peer.organizations), instance);
+}
+
+// A server whose store is damaged comes back without a token. It signs its request with the CA's
+// key. One of release 0.1.0 shows only the administrator's certificate, which people hold too: that
+// counts only for a present member, from the address of that member.
+bool JoinSite::is_a_server(const http::Request& request, std::string_view name) const {
+  const Result<std::string> claims =
+      pki::verify_token(request.header(kServerProofHeader), identity_.newest_ca_key());
+  if (claims) return *claims == server_proof_claims(request.body);
+  const http::PeerIdentity& peer = request.peer;
+  if (!peer.verified || std::ranges::find(peer.organizations, kMasters) == peer.organizations.end())
+    return false;
+  const Result<api::UserRecord> user = api::find_user_record(context_.store, peer.common_name);
+  if (!user || !user->accepts(peer.serial, context_.clock.trusted())) return false;
+  return std::ranges::any_of(
+      context_.store.membership().members(), [&](const store::Member& member) {
+        const Result<port::Endpoint> address = parse_server(member.api_address);
+        return member.name == name && address && address->host == request.peer_address;
+      });
+}
+
+// An agent's certificate is valid for serving under its name.
+Result<> JoinSite::check_agent_name(std::string_view name) const {
+  const auto& members = context_.store.membership().members();
+  if (std::ranges::any_of(members, [&](const store::Member& each) { return each.name == name; }))
+    return fail(
+        Code::kConflict,
+        join({"\"", name,
+              "\" is the name of a server of this cluster; choose another with --node-name"}));
+  if (!is_reserved_name(context_.store, terms_.server_names, name)) return {};
+  return fail(Code::kConflict, join({"\"", name,
+                                     "\" is a name by which clients know the API servers or a "
+                                     "Service; choose another with --node-name"}));
 }
 
 void JoinSite::on_drained(http::Response& response) {
@@ -286,7 +366,7 @@ void JoinSite::ended(Joining& joining) {
 void JoinSite::show_authority(const http::Request& request, http::Response& response) {
   json::Tree tree;
   const json::Node answer = tree.make_object();
-  answer.set("authority", std::string_view(terms_.authority.certificate_pem));
+  answer.set("authority", std::string_view(identity_.ca_pem));
   for (const auto& [name, id] : http::parse_query(request.query)) {
     if (name != "token") continue;
     const BootstrapToken token = gate_.find(id);
@@ -294,8 +374,7 @@ void JoinSite::show_authority(const http::Request& request, http::Response& resp
       gate_.count_failure(request.peer_address);
       continue;
     }
-    answer.set("code", std::string_view(
-                           pki::authority_code(terms_.authority.certificate_pem, token.secret)));
+    answer.set("code", std::string_view(pki::authority_code(identity_.ca_pem, token.secret)));
   }
   response.answer(200, "application/json", json::write(answer));
 }
@@ -323,17 +402,24 @@ Result<std::string> JoinSite::issue(std::string_view node,
                                     std::string_view public_key) {
   pki::CertificateOptions options;
   options.common_name = join({"system:node:", node});
-  options.organizations = {"system:nodes", join({kIdentityGroup, identity})};
+  options.organizations = {"system:nodes", join({api::kIdentityGroup, identity})};
   options.dns_names = {std::string(node)};
-  options.usage = pki::Usage::kServerAndClient;
-  const Wall now = clock_.trusted();
+  // Release 0.1.0 admitted agents under such names. They keep their access, but cannot serve.
+  const bool reserved = is_reserved_name(context_.store, terms_.server_names, node);
+  if (reserved)
+    LOG(kWarn,
+        "cluster: a node has a reserved name; logs and exec fail until it joins under another",
+        kv("node", node));
+  options.usage = reserved ? pki::Usage::kClient : pki::Usage::kServerAndClient;
+  const Wall now = context_.clock.trusted();
   options.not_before = Wall{std::max<int64_t>(0, now.ns - kCertificateBackdate.ns)};
   options.not_after = now + terms_.certificate_life;
-  return pki::certify(options, public_key, terms_.authority, random_);
+  return pki::certify(options, public_key, {identity_.ca_key_pem, identity_.ca_pem},
+                      context_.random);
 }
 
 void JoinSite::add_terms(json::Node answer) const {
-  answer.set("authority", std::string_view(terms_.authority.certificate_pem));
+  answer.set("authority", std::string_view(identity_.ca_bundle));
   put_networks(answer, terms_);
   const json::Node servers = answer.array("servers");
   servers.append(std::string_view(terms_.own_address));
@@ -343,10 +429,10 @@ void JoinSite::add_terms(json::Node answer) const {
 
 Result<std::string> JoinSite::make_renewal(json::Node body) {
   const std::string_view certificate = body["certificate"].string();
-  TRY(pki::check_issued_by(certificate, terms_.authority.certificate_pem));
+  TRY(pki::check_issued_by(certificate, identity_.ca_bundle));
   const pki::CertificateFacts facts = TRY(pki::read_certificate(certificate));
-  const std::string_view name = node_of(facts.common_name);
-  const std::string_view identity = identity_of(facts.organizations);
+  const std::string_view name = api::certified_node(facts.common_name);
+  const std::string_view identity = api::identity_of(facts.organizations);
   if (name.empty() || identity.empty())
     return fail(Code::kForbidden, "only certificates of agents are renewed here");
   const std::string old_key = TRY(pki::certificate_public_key(certificate));
@@ -362,10 +448,16 @@ Result<std::string> JoinSite::make_renewal(json::Node body) {
                                         "\" was removed from the cluster; join "
                                         "again with a token: ",
                                         kMakeToken}));
-  if (is_replaced(*node, identity))
-    return fail(Code::kForbidden, join({"another device has joined as \"", name,
-                                        "\"; join again "
-                                        "under another name"}));
+  TRY(api::check_node_certificate(client_.state(), facts.common_name, facts.organizations));
+  if (!TRY(api::find_user_record(client_.state(), facts.common_name))
+           .accepts(TRY(pki::serial_number(certificate)), context_.clock.trusted()))
+    return fail(Code::kUnauthorized, "the certificate was revoked");
+  // Whoever has the old CA's key can forge the certificate, but not the key that the identity is a
+  // hash of.
+  if (identity_.rotation && device_of({"agent", std::string(name), old_key}) != identity)
+    return fail(Code::kForbidden, join({"the certificate is not for the key that the node joined "
+                                        "with; join again with a token: ",
+                                        kMakeToken}));
   return issue(name, identity, public_key);
 }
 

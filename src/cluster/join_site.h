@@ -11,7 +11,9 @@
 #include <string>
 
 #include "api/client.h"
+#include "cluster/identity.h"
 #include "cluster/instance_book.h"
+#include "cluster/server_records.h"
 #include "cluster/token_gate.h"
 #include "config/cluster_networks.h"
 #include "http/server.h"
@@ -23,8 +25,8 @@ namespace coracle::cluster {
 
 // What those who join are told, beside their certificate.
 struct JoinTerms : ClusterNetworks {
-  pki::KeyAndCertificate authority;
-  std::string own_address;  // "192.0.2.1:6443", if the API names no servers yet
+  std::vector<std::string> server_names;  // in the certificate of this server
+  std::string own_address;                // "192.0.2.1:6443", if the API names no servers yet
   Duration certificate_life;
 };
 
@@ -48,16 +50,19 @@ class ServerAdmission {
 
 class JoinSite final : public http::Site {
  public:
-  // `client` acts with all rights. `servers` may be null: then only agents are admitted.
+  // `identity` is borrowed and may change. `client` acts with all rights. `servers` may be null:
+  // then only agents are admitted.
   JoinSite(http::Site& next,
            api::Client& client,
-           port::Clock& clock,
-           port::Random& random,
+           const RecordContext& context,
+           const Identity& identity,
            JoinTerms terms);
   ~JoinSite();
   JoinSite(const JoinSite&) = delete;
   JoinSite& operator=(const JoinSite&) = delete;
   void admit_servers_by(ServerAdmission* servers) { servers_ = servers; }
+  // While the first token is not stored yet, devices are asked to come again instead of refused.
+  void await_token_of(const ServerRecords* records) { records_ = records; }
 
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
@@ -69,6 +74,8 @@ class JoinSite final : public http::Site {
  private:
   class Joining;
   Result<> check_device(const http::Request& request);
+  bool is_a_server(const http::Request& request, std::string_view name) const;
+  Result<> check_agent_name(std::string_view name) const;
   void show_authority(const http::Request& request, http::Response& response);
   void begin_join(const http::Request& request, http::Response& response);
   void renew(const http::Request& request, http::Response& response);
@@ -81,10 +88,11 @@ class JoinSite final : public http::Site {
 
   http::Site& next_;
   api::Client& client_;
-  port::Clock& clock_;
-  port::Random& random_;
+  const RecordContext context_;
+  const Identity& identity_;
   const JoinTerms terms_;
   ServerAdmission* servers_ = nullptr;
+  const ServerRecords* records_ = nullptr;
   TokenGate gate_;
   InstanceBook instances_;
   std::map<http::Response*, std::unique_ptr<Joining>> joining_;

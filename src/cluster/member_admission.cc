@@ -109,9 +109,7 @@ void MemberAdmission::answer(Result<std::string> text) {
 
 std::string MemberAdmission::welcome(const store::Member& member) const {
   Welcome welcome;
-  welcome.authority = {identity_.ca_key_pem, identity_.ca_pem};
-  welcome.peer_authority = identity_.peer_authority;
-  welcome.service_account_key = identity_.service_account_key;
+  welcome.keys = identity_.shared();
   welcome.joining = {membership_.cluster(), member.id, membership_.members()};
   welcome.secrets_keys = vault_.text();
   return welcome_text(welcome);

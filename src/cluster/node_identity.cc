@@ -2,6 +2,7 @@
 #include "cluster/node_identity.h"
 
 #include "api/conditions.h"
+#include "api/credential_records.h"
 #include "base/bytes.h"
 
 namespace coracle::cluster {
@@ -10,7 +11,33 @@ namespace {
 
 constexpr std::string_view kServerLabel = "node-role.kubernetes.io/control-plane";
 
+bool matches(std::string_view pattern, std::string_view name) {
+  const size_t dot = name.find('.');
+  if (pattern.starts_with("*.") && dot != name.npos)
+    return lower_case(pattern.substr(1)) == name.substr(dot);
+  return lower_case(pattern) == name;
+}
+
 }  // namespace
+
+bool is_reserved_name(const api::State& state,
+                      const std::vector<std::string>& own_names,
+                      std::string_view name) {
+  // Webhooks and aggregated APIs without a caBundle are verified as <service>.<namespace>.svc.
+  if (name.ends_with(".svc")) return true;
+  for (const std::string& own : own_names) {
+    if (matches(own, name)) return true;
+  }
+  const std::string prefix = join({api::kRecordPrefix, "server-"});
+  for (const api::ObjectRef& server :
+       api::list_by_prefix(state, api::kConfigMap, api::kRecordNamespace, prefix)) {
+    json::Tree tree;
+    for (const json::Node other : api::parse_record(server, tree)["names"]) {
+      if (matches(other.string(), name)) return true;
+    }
+  }
+  return false;
+}
 
 std::string_view internal_ip(json::Node node) {
   for (const json::Node each : node["status"]["addresses"]) {

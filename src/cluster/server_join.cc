@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
+#include "cluster/checked_json.h"
 #include "cluster/join.h"
 #include "pki/join_token.h"
 
@@ -70,9 +71,12 @@ void take_option(std::string_view name, json::Node kept, std::string& own) {
 }
 
 Result<> take_networks(port::Disk& disk, const std::string& path, Config& config) {
+  constexpr std::string_view kRemedy =
+      "copy cluster.json or networks.json of another server over it, or write {} into it and start "
+      "with the cluster's --cluster-cidr, --service-cidr, --cluster-dns and --cluster-domain";
   const std::string text = TRY(disk.read_file(path));
   json::Tree tree;
-  const json::Node from = TRY(tree.parse(text).with(path));
+  const json::Node from = TRY(parse_checked(tree, text, path, kRemedy));
   take_option("cluster-cidr", from["clusterCidr"], config.cluster_cidr);
   take_option("service-cidr", from["serviceCidr"], config.service_cidr);
   take_option("cluster-dns", from["clusterDns"], config.cluster_dns);
@@ -84,27 +88,23 @@ Result<> keep_networks(port::Disk& disk, const std::string& path, const Config& 
   json::Tree tree;
   const json::Node to = tree.make_object();
   put_networks(to, config);
-  return disk.replace_file(path, json::write(to), 0600);
+  return disk.replace_file(path, write_checked(to), 0600);
 }
 
 Result<Welcome> load_welcome(port::Disk& disk, const std::string& path) {
   const std::string text = TRY(disk.read_file(path));
   json::Tree tree;
-  const json::Node from = TRY(tree.parse(text).with(path));
-  return read_welcome(from).with(path);
+  constexpr std::string_view kRemedy =
+      "remove it and the directory store, and start with --join and --token";
+  const Result<Welcome> welcome = read_welcome(TRY(parse_checked(tree, text, path, kRemedy)));
+  return welcome ? welcome : damaged_file(path, welcome.error().message, kRemedy);
 }
 
 // The files that load_or_make_identity then finds.
 Result<> save_keys(port::Disk& disk, const Paths& paths, const Welcome& welcome) {
-  const auto save = [&](std::string_view name, const pki::KeyAndCertificate& pair) -> Result<> {
-    TRY(disk.replace_file(join({paths.pki, "/", name, ".key"}), pair.key_pem, 0600));
-    return disk.replace_file(join({paths.pki, "/", name, ".crt"}), pair.certificate_pem, 0600);
-  };
-  TRY(save("ca", welcome.authority));
-  TRY(save("peer-ca", welcome.peer_authority));
   if (!welcome.secrets_keys.empty())
     TRY(disk.replace_file(paths.secrets, welcome.secrets_keys, 0600));
-  return disk.replace_file(paths.pki + "/service-account.key", welcome.service_account_key, 0600);
+  return save_shared_keys(paths.pki, welcome.keys, disk);
 }
 
 // A member that could not keep the log would count as one that is silent; its token would be used.
@@ -138,9 +138,11 @@ Result<> apply(Host machine, const Config& config) {
 std::string welcome_text(const Welcome& welcome) {
   json::Tree tree;
   const json::Node to = tree.make_object();
-  put_pair(to, "authority", welcome.authority);
-  put_pair(to, "peerAuthority", welcome.peer_authority);
-  to.set("serviceAccountKey", std::string_view(welcome.service_account_key));
+  put_pair(to, "authority", welcome.keys.current.ca);
+  put_pair(to, "peerAuthority", welcome.keys.current.peer_ca);
+  to.set("serviceAccountKey", std::string_view(welcome.keys.current.service_account_key));
+  to.set("caChain", welcome.keys.chain);
+  if (welcome.keys.rotation) to.set("rotation", welcome.keys.rotation->text());
   to.set("secretsKeys", std::string_view(welcome.secrets_keys));
   to.set("cluster", std::string_view(number_text(welcome.joining.cluster)));
   to.set("member", std::string_view(number_text(welcome.joining.member)));
@@ -154,14 +156,18 @@ std::string welcome_text(const Welcome& welcome) {
     for (const std::string& address : member.addresses)
       row.array("addresses").append(std::string_view(address));
   }
-  return json::write(to);
+  return write_checked(to);
 }
 
 Result<Welcome> read_welcome(json::Node from) {
   Welcome welcome;
-  welcome.authority = pair_of(from["authority"]);
-  welcome.peer_authority = pair_of(from["peerAuthority"]);
-  welcome.service_account_key = std::string(from["serviceAccountKey"].string());
+  KeySet& keys = welcome.keys.current;
+  keys.ca = pair_of(from["authority"]);
+  keys.peer_ca = pair_of(from["peerAuthority"]);
+  keys.service_account_key = std::string(from["serviceAccountKey"].string());
+  welcome.keys.chain = from["caChain"].string();
+  if (from["rotation"])
+    welcome.keys.rotation = TRY(parse_rotation_keys(from["rotation"].string(), "rotation"));
   welcome.secrets_keys = std::string(from["secretsKeys"].string());
   welcome.joining.cluster = number_of(from["cluster"]);
   welcome.joining.member = number_of(from["member"]);
@@ -176,9 +182,8 @@ Result<Welcome> read_welcome(json::Node from) {
       member.addresses.emplace_back(address.string());
     welcome.joining.members.push_back(std::move(member));
   }
-  const bool whole = !welcome.authority.key_pem.empty() &&
-                     !welcome.peer_authority.key_pem.empty() &&
-                     !welcome.service_account_key.empty() && welcome.joining.cluster != 0 &&
+  const bool whole = !keys.ca.key_pem.empty() && !keys.peer_ca.key_pem.empty() &&
+                     !keys.service_account_key.empty() && welcome.joining.cluster != 0 &&
                      welcome.joining.member != 0 && !welcome.joining.members.empty();
   if (!whole) return fail(Code::kCorrupt, "what a new server is given is not complete");
   return welcome;
@@ -204,7 +209,7 @@ Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string&
   const Welcome welcome = TRY(read_welcome(answer["server"]).with("the server's answer"));
   answer.remove("server");
   TRY(disk.make_directories(paths.pki, 0700));
-  TRY(disk.replace_file(paths.cluster, json::write(answer), 0600));
+  TRY(disk.replace_file(paths.cluster, write_checked(answer), 0600));
   TRY(disk.replace_file(paths.welcome, welcome_text(welcome), 0600));
   LOG(kInfo, "daemon: joined", kv("member", welcome.joining.member));
   return {};
@@ -240,6 +245,24 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
   Welcome welcome = TRY(load_welcome(disk, paths.welcome));
   TRY(save_keys(disk, paths, welcome));
   return std::optional(std::move(welcome.joining));
+}
+
+Creation key_creation(port::Disk& disk, const Config& config) {
+  if (config.new_ca) return Creation::kMissingOrDamaged;
+  const Paths paths(config);
+  const bool has_state =
+      disk.stat(paths.store) || disk.stat(paths.current) || disk.stat(paths.cluster);
+  return has_state ? Creation::kNothing : Creation::kMissing;
+}
+
+Result<> check_same_cluster(const Config& config, const Identity& identity) {
+  // After a rotation the token in the configuration names a CA that is gone.
+  if (!identity.ca_chain.empty() || is_token_of(config, identity.ca_bundle)) return {};
+  return fail(Code::kConflict,
+              join({"--token is of another cluster than this device; if this server was removed "
+                    "and the CA rotated since, move ",
+                    config.data_dir, "/store away; to move it to another cluster, empty ",
+                    config.data_dir, " first; to leave it where it is, start without --join"}));
 }
 
 Result<> check_wish_to_join(store::Store& store, port::Disk& disk, const Config& config) {

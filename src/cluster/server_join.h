@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "cluster/host.h"
+#include "cluster/identity.h"
 #include "cluster/join.h"
 #include "config/config.h"
 #include "config/layout.h"
@@ -21,9 +22,7 @@ inline constexpr const char* kSecretsKeyFile = "/pki/secrets.key";
 
 // All that servers share. Goes only over a connection that the token vouched for.
 struct Welcome {
-  pki::KeyAndCertificate authority;
-  pki::KeyAndCertificate peer_authority;
-  std::string service_account_key;
+  SharedKeys keys;
   std::string secrets_keys;  // store/vault.h
   store::Joining joining;
 };
@@ -39,6 +38,12 @@ Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string&
 Result<std::optional<store::Joining>> join_as_server(Host machine, Config& config);
 // The store was opened: from now on it knows who it is, and the networks are settled.
 Result<> finish_joining(port::Disk& disk, const Config& config);
+
+// Whether keys that are missing may be created: not over the state of a cluster, unless asked.
+Creation key_creation(port::Disk& disk, const Config& config);
+
+// A server stays where it is whatever it is told to join; who means another cluster is told so.
+Result<> check_same_cluster(const Config& config, const Identity& identity);
 
 // Who is told to join and has founded a cluster before would otherwise stay alone without a word.
 Result<> check_wish_to_join(store::Store& store, port::Disk& disk, const Config& config);

@@ -53,11 +53,12 @@ Result<store::Joining> replace_store(Host machine,
       kv("why", damage.message), kv("member", remains->member), kv("servers", others.size()));
   static_cast<void>(store::condemn(directory, damage.message, disk));
   http::TlsClientOptions tls;
-  tls.ca_pem = identity.ca_pem;
+  tls.ca_pem = identity.ca_bundle;
   tls.certificate_pem = identity.admin.certificate_pem;
   tls.key_pem = identity.admin.key_pem;
-  const std::string answer =
-      TRY(apply_to_rejoin(machine, others, std::move(tls), server_application(layout)));
+  Application application = server_application(layout);
+  application.ca_key_pem = identity.newest_ca_key();
+  const std::string answer = TRY(apply_to_rejoin(machine, others, std::move(tls), application));
   TRY(keep_welcome(disk, config, answer));
   TRY(store::set_aside(directory, disk));
   Config same = config;

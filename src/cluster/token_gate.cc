@@ -19,7 +19,10 @@ constexpr size_t kDevicesBytesMax = 1024;
 
 BootstrapToken read(const api::ObjectRef& secret) {
   json::Tree tree;
-  return secret ? read_token_secret(secret->parse(tree)) : BootstrapToken();
+  if (!secret) return {};
+  BootstrapToken token = read_token_secret(secret->parse(tree));
+  token.uid = secret->uid();
+  return token;
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "cluster/instance_book.h"
 #include "cluster/join.h"
+#include "cluster/node_identity.h"
 
 namespace coracle::daemon {
 
@@ -67,6 +68,9 @@ Result<> AgentDaemon::start() {
   renewal_ = std::make_unique<cluster::CertificateRenewal>(machine_.clock(), machine_.network(),
                                                            machine_.random(), renewals);
   TRY(use_certificate());
+  cluster::AgentRotation::Owner& owner = *this;
+  rotation_ = std::make_unique<cluster::AgentRotation>(*client_, machine_.clock(),
+                                                       layout_.node_name, owner);
   look_ = machine_.clock().timer(*this);
   look_later(kLookFirst);
   client_->subscribe(*this);
@@ -93,8 +97,8 @@ Result<> AgentDaemon::know_identity() {
                 join({"this device has joined as \"", known->node_name, "\"; to join as \"", name,
                       "\" remove ", path, " and start with --join and --token"}));
   if (known) {
-    TRY(cluster::check_same_cluster(config_, known->authority_pem));
     identity_ = std::move(*known);
+    TRY(cluster::rejoin_if_refused(machine_, config_, identity_));
   } else {
     // What makes no sense is refused before a token is used.
     TRY(make_layout(config_, machine_.disk(), machine_.links()));
@@ -118,10 +122,20 @@ std::string AgentDaemon::instance() {
 }
 
 Result<> AgentDaemon::save_identity() {
-  return machine_.disk()
-      .replace_file(cluster::agent_identity_path(config_.data_dir),
-                    cluster::agent_identity_text(identity_), 0600)
-      .with("identity");
+  TRY(machine_.disk()
+          .replace_file(cluster::agent_identity_path(config_.data_dir),
+                        cluster::agent_identity_text(identity_), 0600)
+          .with("identity"));
+  saved_bundle_ = identity_.authority_pem;
+  return {};
+}
+
+void AgentDaemon::renew_pod_tokens() {
+  if (node_->agent() != nullptr) node_->agent()->renew_tokens();
+}
+
+bool AgentDaemon::is_renewing_pod_tokens() const {
+  return node_->agent() != nullptr && node_->agent()->is_renewing_tokens();
 }
 
 Result<> AgentDaemon::use_certificate() {
@@ -130,6 +144,7 @@ Result<> AgentDaemon::use_certificate() {
   tls.certificate_pem = identity_.own.certificate_pem;
   tls.key_pem = identity_.own.key_pem;
   tls.server_name = "kubernetes";
+  tls.server_subject = cluster::kApiServerSubject;
   tls.http2 = true;
   client_->use_tls(TRY(http::make_tls_client(tls, machine_.random()).with("certificate")));
   renewal_->watch(identity_);
@@ -160,6 +175,7 @@ Result<> AgentDaemon::on_renewed(std::string_view answer) {
   LOG(kInfo, "daemon: certificate renewed");
   if (const Result<> saved = save_identity(); !saved)  // after a restart it is renewed again
     LOG(kError, "daemon: certificate not saved", kv("why", saved.error().message));
+  rotation_->check();
   return {};
 }
 
@@ -190,6 +206,7 @@ void AgentDaemon::on_connection(bool up) {
   beacon_.reset();
   look_->disarm();
   if (!up) look_later(kLookFirst);
+  if (up) rotation_->check();
 }
 
 void AgentDaemon::look_later(Duration pause) {

@@ -9,6 +9,7 @@
 
 #include "client/remote_client.h"
 #include "cluster/agent_identity.h"
+#include "cluster/agent_rotation.h"
 #include "cluster/beacon.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/time_floor.h"
@@ -28,6 +29,7 @@ class AgentDaemon final : port_linux::SignalEvents,
                           ControlSite,
                           client::RemoteListener,
                           cluster::RenewalListener,
+                          cluster::AgentRotation::Owner,
                           api::Feed,
                           cluster::BeaconListener,
                           api::Caller,
@@ -64,6 +66,10 @@ class AgentDaemon final : port_linux::SignalEvents,
   void on_connection(bool up) override;
   void on_servers(const std::vector<port::Endpoint>& servers) override;
   Result<> on_renewed(std::string_view answer) override;
+  std::string saved_ca_bundle() const override { return saved_bundle_; }
+  void renew_certificate() override { renewal_->renew_now(); }
+  void renew_pod_tokens() override;
+  bool is_renewing_pod_tokens() const override;
   void on_change(const api::Change& change) override;
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_alarm(port::Timer& timer) override;
@@ -73,6 +79,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   port_linux::Machine& machine_;
   Config config_;
   cluster::AgentIdentity identity_;
+  std::string saved_bundle_;
   Layout layout_;
   Result<> failure_;
   bool remembered_ = false;
@@ -88,6 +95,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<client::RemoteClient> client_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
+  std::unique_ptr<cluster::AgentRotation> rotation_;
   std::unique_ptr<NodeSide> node_;
   std::unique_ptr<LogSite> log_site_;
   std::unique_ptr<http::Server> log_server_;

@@ -52,11 +52,22 @@ constexpr Verb kVerbs[] = {
     {"token", "create | list | revoke ID", "make and end the tokens that devices join with",
      "create prints one line for --token (or a QR code). Runs on a server.", kToken, 1, 2,
      run_token},
-    {"kubeconfig", "[USER [GROUP...]]", "print a kubeconfig",
-     "Without arguments the administrator's. With a user and groups: one with a client certificate "
-     "of that name,\n"
-     "signed by the cluster authority in the data directory.",
+    {"kubeconfig", "[--user USER [--group GROUP]... | USER [GROUP...]]", "print a kubeconfig",
+     "Without a user, the administrator's. Its certificate is signed by the CA in the data "
+     "directory, and `coracle credential` lists and revokes it.",
      kKubeconfig, 0, 16, run_kubeconfig},
+    {"credential", "list | revoke ID | revoke USER", "list and revoke the certificates of people",
+     "revoke USER also ends the certificates that are not listed, such as those of an older "
+     "release. After `revoke admin` each server writes a new admin kubeconfig.",
+     kMember | kNodeCommand, 1, 2, run_credential},
+    {"node", "revoke NAME", "end the access of a lost device",
+     "Ends its certificate, its open connections, the tokens of its Pods and the token that it "
+     "joined with. Runs on a server.",
+     kMember | kNodeCommand, 2, 2, run_node},
+    {"certificate", "rotate-ca [--finish] | status", "replace the CAs and the ServiceAccount key",
+     "rotate-ca deletes all join tokens and begins an overlap in which old and new credentials "
+     "work. --finish ends it. No Pod restarts. Runs on a server.",
+     kMember | kCertificateCommand, 1, 1, run_certificate},
     {"image", kImageUsage, "manage the images in the node's flash",
      "pull    download an image from its registry; an interrupted pull resumes\n"
      "load    read a docker archive or an OCI layout: a tar file (plain, gzip or zstd), a "
@@ -87,7 +98,7 @@ std::string overview() {
       "Coracle: Kubernetes for small devices, in one binary.\n\nUsage: coracle COMMAND "
       "[OPTIONS]\n\n";
   for (const Verb& verb : kVerbs)
-    out += join({"  ", cell(verb.name, 12), verb.summary, "\n"});
+    out += join({"  ", cell(verb.name, 13), verb.summary, "\n"});
   out += "\n`coracle COMMAND --help` explains a command and its options.\n";
   return out;
 }

@@ -51,8 +51,7 @@ Result<peer::Credentials> PeerSide::credentials(const cluster::Identity& identit
   const pki::KeyAndCertificate own =
       TRY(cluster::member_certificate(options, identity.peer_authority, name, machine_.disk(),
                                       machine_.random(), machine_.clock().trusted()));
-  return peer::Credentials{identity.peer_authority.certificate_pem, own.certificate_pem,
-                           own.key_pem};
+  return peer::Credentials{identity.peer_bundle, own.certificate_pem, own.key_pem};
 }
 
 Result<> PeerSide::open(store::Membership& membership,
@@ -71,7 +70,7 @@ Result<> PeerSide::open(store::Membership& membership,
                                  machine_.random())
                    .with("peers"));
   cluster::BeaconOptions beacon;
-  beacon.authority_pem = identity.ca_pem;
+  beacon.authority_pem = identity.ca_bundle;
   beacon.member = membership.standing().self;
   beacon.peer_port = api::kMemberPort;
   beacon.api_port = layout_.port;
@@ -89,6 +88,7 @@ Result<> PeerSide::open(store::Membership& membership,
 Result<> PeerSide::renew(const cluster::Identity& identity,
                          const cluster::IdentityOptions& options) {
   if (peers_ == nullptr) return {};
+  if (beacon_ != nullptr) beacon_->use_authorities(identity.ca_bundle);
   const peer::Credentials own = TRY(credentials(identity, options));
   return peers_->use_credentials(own);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/pod_log_router.h"
 
+#include "api/credential_records.h"
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -92,7 +93,15 @@ Result<streams::Agent> PodLogRouter::find(const std::string& node) const {
   if (node == options_.node_name && !options_.address.empty()) address = options_.address;
   if (!parse_ip4(address))
     return fail(Code::kUnavailable, join({"the address of node \"", node, "\" is not known"}));
+  const api::NodeRecord record = TRY(api::find_node_record(state_, node));
+  if (record.is_revoked())
+    return fail(Code::kUnavailable, join({"node \"", node, "\" is revoked"}));
   http::TlsClientOptions tls;
+  // The revoked device still has a certificate for this name.
+  if (record.revocations > 0)
+    tls.server_subject = record.identity == api::kServerIdentity
+                             ? std::string(cluster::kApiServerSubject)
+                             : join({api::kIdentityGroup, record.identity});
   tls.ca_pem = options_.authority_pem;
   tls.certificate_pem = options_.client.certificate_pem;
   tls.key_pem = options_.client.key_pem;

@@ -35,7 +35,10 @@ class PodLogRouter final : public api::PodLogs, public streams::Agents, port::Tu
   PodLogRouter& operator=(const PodLogRouter&) = delete;
 
   void use_local(api::PodLogs* local) { local_ = local; }  // null: none yet
-  void use_client(pki::KeyAndCertificate client) { options_.client = std::move(client); }
+  void use_client(std::string authority_pem, pki::KeyAndCertificate client) {
+    options_.authority_pem = std::move(authority_pem);
+    options_.client = std::move(client);
+  }
 
   Result<std::unique_ptr<api::LogStream>> open(const api::Object& pod,
                                                const api::LogOptions& options,

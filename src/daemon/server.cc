@@ -49,7 +49,6 @@ Server::~Server() {
   if (api_) api_->use_usages(nullptr);
   images_.close();
   backups_.close();
-  if (join_client_) join_client_->forget(*this);
   if (store_) store_->unsubscribe(*this);
   if (farewell_) store_->membership().forget(*this);
   if (peers_) peers_->close();
@@ -87,7 +86,7 @@ Result<> Server::start() {
   TRY(serve_logs());
   leader_->start();
   if (node_started_) TRY(start_node());
-  TRY(keep_token());
+  TRY(start_credentials());
   TRY(write_kubeconfig());
   TRY(control_.listen(machine_.network(), control_path(config_.run_dir)));
   machine_.watch_signals(*this);
@@ -101,6 +100,9 @@ Result<> Server::load_identity() {
   identity_options_ = {
       config_.data_dir + "/pki", layout_.server_names, layout_.server_addresses, {}};
   identity_options_.life = certificate_life_;
+  const bool is_first = identity_.ca_pem.empty();
+  identity_options_.creation =
+      is_first ? cluster::key_creation(machine_.disk(), config_) : cluster::Creation::kNothing;
   // Before what may fail: it is tried again.
   renewal_->arm(machine_.clock().now() +
                 std::min(kLookEvery, Duration{identity_options_.life.ns / 6}));
@@ -136,12 +138,14 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
         TRY(cluster::replace_store(machine_, config_, layout_, identity_, opened.error())
                 .with("store"));
     is_new = true;
+    TRY(load_identity());  // the others may have rotated the keys
+    vault_.use_secret(identity_.service_account_key);
     opened = open();
   }
   store_ = TRY(std::move(opened).with("store"));
   backups_.open({*store_, vault_, machine_.clock(), *unpack_lane_, config_, layout_.node_name});
   TRY(cluster::finish_joining(machine_.disk(), config_));
-  TRY(cluster::check_same_cluster(config_, identity_.ca_pem));
+  TRY(cluster::check_same_cluster(config_, identity_));
   TRY(cluster::check_wish_to_join(*store_, machine_.disk(), config_));
   TRY(peers_->open(store_->membership(), identity_, identity_options_));
   node_started_ = know_own_pods();
@@ -181,8 +185,8 @@ bool Server::know_own_pods() {
 
 Result<> Server::start_api() {
   apiserver::ServerOptions options;
-  options.token_key_pem = identity_.service_account_key;
-  options.ca_pem = identity_.ca_pem;
+  options.token_key_pem = identity_.token_keys;
+  options.ca_pem = identity_.ca_bundle;
   options.service_cidr = layout_.service_cidr.text();
   options.pod_cidr = layout_.cluster_cidr.text();
   options.cluster_dns = layout_.cluster_dns.text();
@@ -204,7 +208,7 @@ Result<> Server::start_api() {
       *store_, machine_.clock(), machine_.network(), machine_.random(),
       LogRouterOptions{layout_.node_name,
                        is_loopback(layout_.bind_address) ? layout_.bind_address.text() : "",
-                       identity_.ca_pem, identity_.kubelet_client});
+                       identity_.ca_bundle, identity_.kubelet_client});
   usages_ = std::make_unique<UsageRouter>(machine_.clock(), *logs_);
   api_->use_pod_logs(logs_.get());
   api_->use_usages(usages_.get());
@@ -212,12 +216,7 @@ Result<> Server::start_api() {
   node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
   // The bridge carries an address that a server on loopback listens on.
   if (node_started_) TRY(node_->set_up_links(layout_));
-  leader_ = std::make_unique<LeaderSide>(machine_, *store_, *api_, *usages_,
-                                         LeaderOptions{layout_.node_name,
-                                                       {identity_.ca_key_pem, identity_.ca_pem},
-                                                       layout_.cluster_cidr.text(),
-                                                       profiles_,
-                                                       config_.load_balancer == "nodes"});
+  make_leader_side();
   members_ = std::make_unique<MemberDesk>(store_->membership(), control_);
   return serve_https();
 }
@@ -230,15 +229,16 @@ Result<> Server::serve_https() {
   mending_ = std::make_unique<cluster::StoreMending>(cluster::StoreMending::Parts{
       machine_, *store_, *join_client_, config_.data_dir + "/store", layout_.node_name, failure_});
   cluster::JoinTerms terms;
-  terms.authority = {identity_.ca_key_pem, identity_.ca_pem};
+  terms.server_names = layout_.server_names;
   terms.cluster_cidr = layout_.cluster_cidr.text();
   terms.service_cidr = layout_.service_cidr.text();
   terms.cluster_dns = layout_.cluster_dns.text();
   terms.cluster_domain = config_.cluster_domain;
   terms.own_address = layout_.advertised;
   terms.certificate_life = certificate_life_;
-  join_site_ = std::make_unique<cluster::JoinSite>(*api_, *join_client_, machine_.clock(),
-                                                   machine_.random(), std::move(terms));
+  join_site_ = std::make_unique<cluster::JoinSite>(
+      *api_, *join_client_, cluster::RecordContext{*store_, machine_.clock(), machine_.random()},
+      identity_, std::move(terms));
   if (peers_->transport() != nullptr) {
     admission_ = std::make_unique<cluster::MemberAdmission>(store_->membership(), machine_.clock(),
                                                             identity_, vault_);
@@ -257,7 +257,7 @@ Result<> Server::use_certificates() {
   http::TlsServerOptions tls;
   tls.certificate_pem = identity_.server.certificate_pem;
   tls.key_pem = identity_.server.key_pem;
-  tls.client_ca_pem = identity_.ca_pem;
+  tls.client_ca_pem = identity_.ca_bundle;
   const auto context = TRY(http::make_tls_server(tls, machine_.random()).with("tls"));
   http_->use_tls(context);
   if (log_server_ != nullptr) log_server_->use_tls(context);
@@ -278,36 +278,62 @@ Result<> Server::serve_logs() {
 }
 
 void Server::renew() {
-  Result<> renewed = load_identity();
-  if (renewed) renewed = use_certificates();
-  if (renewed) renewed = peers_->renew(identity_, identity_options_);
-  if (renewed) renewed = write_kubeconfig();
-  logs_->use_client(identity_.kubelet_client);
+  const Result<> renewed = reload_identity();
   if (!renewed) LOG(kError, "daemon: certificates not renewed", kv("why", renewed.error().message));
 }
 
-// A token agreed on beforehand, so that a whole cluster starts with the same words everywhere.
-Result<> Server::keep_token() {
-  const bool founder = store_->membership().standing().self == kFounder;
-  if (config_.token.empty() || !config_.join.empty() || !founder) return {};
-  const pki::JoinToken given = TRY(pki::parse_join_token(config_.token));
-  const std::string name = cluster::token_secret_name(given.id);
-  if (store_->get(api::kSecret, cluster::kTokenNamespace, name)) return {};
-  cluster::BootstrapToken token;
-  token.id = given.id;
-  token.secret = given.secret;
-  token.role = "server";
-  token.description = "given to the first server";
-  api::Call call;
-  call.key = {&api::kSecret, std::string(cluster::kTokenNamespace), name};
-  call.body = cluster::token_secret_body(token);
-  join_client_->submit(std::move(call), *this, 0);
-  return {};
+Result<> Server::reload_identity() {
+  TRY(load_identity());
+  vault_.use_secret(identity_.service_account_key);
+  TRY(use_certificates());
+  TRY(peers_->renew(identity_, identity_options_));
+  logs_->use_client(identity_.ca_bundle, identity_.kubelet_client);
+  api_->use_keys(identity_.token_keys, identity_.ca_bundle);
+  if (leader_bundle_ != identity_.ca_bundle) {
+    make_leader_side();
+    leader_->start();
+  }
+  records_->check();
+  return write_kubeconfig();
 }
 
-void Server::on_answer(uint64_t, Result<api::ObjectRef> answer) {
-  if (!answer && answer.error().code != Code::kAlreadyExists)
-    LOG(kError, "daemon: the token was not kept", kv("why", answer.error().message));
+// The controllers publish the bundle and sign with its first CA.
+void Server::make_leader_side() {
+  leader_.reset();
+  leader_bundle_ = identity_.ca_bundle;
+  leader_ = std::make_unique<LeaderSide>(machine_, *store_, *api_, *usages_,
+                                         LeaderOptions{layout_.node_name,
+                                                       {identity_.ca_key_pem, identity_.ca_bundle},
+                                                       layout_.cluster_cidr.text(),
+                                                       profiles_,
+                                                       config_.load_balancer == "nodes"});
+}
+
+void Server::renew_pod_tokens() {
+  if (node_->agent() != nullptr) node_->agent()->renew_tokens();
+}
+
+bool Server::is_renewing_pod_tokens() const {
+  return node_->agent() != nullptr && node_->agent()->is_renewing_tokens();
+}
+
+Result<> Server::start_credentials() {
+  cluster::ServerRecordOptions options{layout_.node_name, {}, !config_.tls_san.empty()};
+  // A token agreed on beforehand, so that a whole cluster starts with the same words everywhere.
+  const bool founder = store_->membership().standing().self == kFounder;
+  if (!config_.token.empty() && config_.join.empty() && founder)
+    options.first_token = TRY(pki::parse_join_token(config_.token));
+  const cluster::CredentialContext context{{*store_, machine_.clock(), machine_.random()},
+                                           *join_client_,
+                                           machine_.disk(),
+                                           vault_,
+                                           identity_,
+                                           identity_options_,
+                                           *this};
+  records_ = std::make_unique<cluster::ServerRecords>(context, std::move(options));
+  join_site_->await_token_of(records_.get());
+  credentials_ = std::make_unique<CredentialHandler>(context, control_);
+  return {};
 }
 
 Result<> Server::start_node() {
@@ -347,7 +373,7 @@ void Server::on_turn_end() {
 Result<> Server::write_kubeconfig() {
   pki::KubeconfigOptions options;
   options.server = layout_.local_url;
-  options.ca_pem = identity_.ca_pem;
+  options.ca_pem = identity_.ca_bundle;
   options.certificate_pem = identity_.admin.certificate_pem;
   options.key_pem = identity_.admin.key_pem;
   const std::string text = pki::kubeconfig(options);
@@ -415,11 +441,17 @@ void Server::stop() {
 }
 
 void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
-  const bool taken =
-      images_.take(token, words) || members_->take(token, words) || backups_.take(token, words);
+  const bool taken = images_.take(token, words) || members_->take(token, words) ||
+                     backups_.take(token, words) || credentials_->take(token, words);
   if (taken) return;
   if (words.size() != 2 || words[0] != "secrets" || words[1] != "rotate")
     return control_.answer(token, fail(Code::kBadRequest, "unknown command"));
+  // Servers may disagree about the key that wraps the new one.
+  const cluster::RotationPhase phase = cluster::find_rotation_record(*store_).phase;
+  if (phase == cluster::RotationPhase::kDistributing || phase == cluster::RotationPhase::kSwitching)
+    return control_.answer(
+        token, fail(Code::kConflict,
+                    "the servers are changing their CA; see `coracle certificate status`"));
   Result<> asked = vault_.renew();
   if (!asked) return control_.answer(token, std::move(asked).error());
   control_.answer(token, std::string("a new key seals all Secrets from now on\n"));

@@ -20,6 +20,7 @@
 #include "daemon/audit_log.h"
 #include "daemon/backup_desk.h"
 #include "daemon/control.h"
+#include "daemon/credential_handler.h"
 #include "daemon/image_control.h"
 #include "daemon/leader_side.h"
 #include "daemon/log_site.h"
@@ -39,7 +40,7 @@ namespace coracle::daemon {
 class Server final : port_linux::SignalEvents,
                      port_linux::LinkEvents,
                      ControlSite,
-                     api::Caller,
+                     cluster::CredentialUser,
                      api::Feed,
                      store::MembershipWaiter,
                      port::TurnEnd,
@@ -66,11 +67,14 @@ class Server final : port_linux::SignalEvents,
   void catch_up();
   bool know_own_pods();
   void renew();
+  void make_leader_side();
+  Result<> reload_identity() override;
+  void renew_pod_tokens() override;
+  bool is_renewing_pod_tokens() const override;
   Result<> write_kubeconfig();
-  Result<> keep_token();
+  Result<> start_credentials();
   void on_signal(int signal) override;
   void on_command(uint64_t token, const std::vector<std::string>& words) override;
-  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_change(const api::Change& change) override;
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
@@ -86,6 +90,7 @@ class Server final : port_linux::SignalEvents,
   Layout layout_;
   cluster::IdentityOptions identity_options_;
   cluster::Identity identity_;
+  std::string leader_bundle_;  // the CAs that leader_ was made with
   Result<> failure_;
   bool node_started_ = false;
   bool moved_ = false;
@@ -119,6 +124,8 @@ class Server final : port_linux::SignalEvents,
   ImageControl images_;
   BackupDesk backups_;
   std::unique_ptr<MemberDesk> members_;
+  std::unique_ptr<cluster::ServerRecords> records_;
+  std::unique_ptr<CredentialHandler> credentials_;
 };
 
 }  // namespace coracle::daemon

@@ -62,6 +62,9 @@ class Connection final : private SecureEvents, private port::StreamEvents, priva
   bool is_waiting() const { return greeted_ && secure_ == nullptr && !retired_; }
   bool is_shaking_hands() const { return secure_ != nullptr && protocol_ == nullptr && !retired_; }
   bool is_stranger() const { return protocol_ != nullptr && !known_ && !retired_; }
+  bool is_trusted_by(const TlsServerContext& tls) const {
+    return secure_ == nullptr || secure_->tls().is_trusted_by(tls);
+  }
   bool is_known() const { return known_; }
   bool is_retired() const { return retired_; }
   Mono started() const { return started_; }

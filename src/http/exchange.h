@@ -33,6 +33,7 @@ class Exchange final : public Response, private BodyBudget::Listener {
   void start(int status, std::span<const Header> headers) override;
   void write(std::string_view bytes) override;
   void finish() override;
+  bool is_started() const override { return phase_ == Phase::kAnswering; }
   size_t backlog() const override { return body_.size() - moved_; }
   void vouch() override { connection_.vouch(); }
 

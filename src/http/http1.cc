@@ -31,6 +31,7 @@ class Http1 final : public Protocol, public Response, private BodyBudget::Listen
   void start(int status, std::span<const Header> headers) override;
   void write(std::string_view bytes) override;
   void finish() override;
+  bool is_started() const override { return started_; }
   size_t backlog() const override { return connection_.stream().unsent(); }
   void vouch() override { connection_.vouch(); }
   bool upgrade(std::span<const Header> headers, Upgraded& to) override;

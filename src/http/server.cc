@@ -34,6 +34,7 @@ class Server::State final : public port::Acceptor,
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void stop_accepting();
+  void drop_untrusted();
 
   std::shared_ptr<const TlsServerContext> tls;
   std::vector<std::unique_ptr<port::Listener>> listeners;
@@ -159,12 +160,19 @@ void Server::State::stop_accepting() {
     each->stop();
 }
 
+void Server::State::drop_untrusted() {
+  for (const auto& each : connections_) {
+    if (!each->is_retired() && !each->is_trusted_by(*tls)) each->drop();
+  }
+}
+
 Server::Server(port::Clock& clock, port::Random&, Site& site)
     : state_(std::make_unique<State>(clock, site)) {}
 Server::~Server() = default;
 
 void Server::use_tls(std::shared_ptr<const TlsServerContext> tls) {
   state_->tls = std::move(tls);
+  if (state_->tls != nullptr) state_->drop_untrusted();
 }
 
 Result<> Server::listen(port::Network& network, const port::Endpoint& at) {

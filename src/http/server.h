@@ -36,8 +36,9 @@ class Response {
   // connection header are added.
   virtual void start(int status, std::span<const Header> headers) = 0;
   virtual void write(
-      std::string_view bytes) = 0;     // body; leaves with the end of the turn at the latest
-  virtual void finish() = 0;           // the Response is gone after this
+      std::string_view bytes) = 0;  // body; leaves with the end of the turn at the latest
+  virtual void finish() = 0;        // the Response is gone after this
+  virtual bool is_started() const { return true; }  // by start() or upgrade(); finish() needs it
   virtual size_t backlog() const = 0;  // body bytes accepted and not yet sent; stay below
                                        // limits::kSendBufferBytesMax and wait for on_drained
   void answer(int status,
@@ -82,6 +83,7 @@ class Server final {
   Server& operator=(const Server&) = delete;
 
   // tls may be replaced later (certificate rotation): new connections use the new one.
+  // Connections of clients whose CA is no longer trusted are closed.
   void use_tls(std::shared_ptr<const TlsServerContext> tls);
   Result<> listen(port::Network& network, const port::Endpoint& at);
   port::Endpoint local() const;

@@ -161,6 +161,7 @@ Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientO
   }
   auto context = std::make_shared<TlsClientContext>();
   context->server_name = options.server_name;
+  context->server_subject = options.server_subject;
   TlsSettings& settings = context->settings;
   TRY(settings.set_up(MBEDTLS_SSL_IS_CLIENT, random));
   context->single_use = options.single_use;

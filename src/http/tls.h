@@ -34,6 +34,8 @@ struct TlsClientOptions {
   std::string certificate_pem;  // optional client certificate
   std::string key_pem;
   std::string server_name;  // checked against the certificate (DNS name or address); never empty
+  // If set, the server's certificate must have this as its common name or as an organization.
+  std::string server_subject;
   bool any_server = false;  // instead of server_name: the caller judges by TlsSession::peer()
   bool http2 = false;  // ALPN offers h2 before http/1.1; http::Client itself speaks only HTTP/1.1
   // Believes any server: only to fetch what is checked by other means afterwards.

@@ -47,6 +47,7 @@ class TlsClientContext {
  public:
   TlsSettings settings;
   std::string server_name;
+  std::string server_subject;
   bool single_use = false;
   mutable TlsTicket last;  // TlsSession::remember()
 };

@@ -41,6 +41,25 @@ bool names_address(const mbedtls_x509_crt& certificate, const Ip& address) {
   return false;
 }
 
+bool has_subject(const mbedtls_x509_crt& certificate, std::string_view value) {
+  for (const auto* each = &certificate.subject; each != nullptr; each = each->next) {
+    const bool counts = view(each->oid) == kCommonName || view(each->oid) == kOrganization;
+    if (counts && view(each->val) == value) return true;
+  }
+  return false;
+}
+
+// A CA is its key: a renewed CA certificate is the same anchor.
+bool keeps_anchors(const mbedtls_x509_crt& before, const mbedtls_x509_crt& after) {
+  for (const auto* old = &before; old != nullptr; old = old->next) {
+    const auto* each = &after;
+    while (each != nullptr && view(each->pk_raw) != view(old->pk_raw))
+      each = each->next;
+    if (each == nullptr) return false;
+  }
+  return true;
+}
+
 bool is_printable(std::string_view name) {
   return std::ranges::none_of(
       name, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
@@ -123,6 +142,9 @@ int TlsSession::Core::verify(void* self,
   if ((*problems & MBEDTLS_X509_BADCERT_EXPIRED) != 0)
     core.validity_limit = text(certificate->valid_to);
   if (core.client == nullptr || depth != 0) return 0;
+  const std::string& subject = core.client->server_subject;
+  if (!subject.empty() && !has_subject(*certificate, subject))
+    *problems |= MBEDTLS_X509_BADCERT_CN_MISMATCH;
   const auto address = parse_ip(core.client->server_name);
   if (address && !names_address(*certificate, *address)) {
     *problems |= MBEDTLS_X509_BADCERT_CN_MISMATCH;
@@ -294,6 +316,19 @@ PeerIdentity TlsSession::peer() const {
   identity.serial = hex(view(peer->serial));
   identity.verified = true;
   return identity;
+}
+
+bool TlsSession::is_trusted_by(const TlsServerContext& context) const {
+  mbedtls_x509_crt& anchors = context.settings.anchors;
+  if (keeps_anchors(core_->server->settings.anchors, anchors)) return true;
+  if (core_->state != State::kOpen) return false;
+  const mbedtls_x509_crt* peer = mbedtls_ssl_get_peer_cert(&core_->ssl);
+  if (peer == nullptr) return true;
+  uint32_t problems = 0;
+  // The library does not change the certificate, although it is not declared const.
+  mbedtls_x509_crt_verify(const_cast<mbedtls_x509_crt*>(peer), &anchors, nullptr, nullptr,
+                          &problems, nullptr, nullptr);
+  return (problems & ~kTimeFlags) == 0;
 }
 
 bool TlsSession::resumed() const {

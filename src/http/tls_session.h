@@ -58,7 +58,10 @@ class TlsSession {
   std::string explain_failure() const;
   bool chose_http2() const;
   PeerIdentity peer() const;  // once open
-  bool resumed() const;       // client side: the handshake skipped the certificates
+  // Server side: false if `context` no longer trusts the CA that this client relies on, or may yet
+  // rely on in an unfinished handshake.
+  bool is_trusted_by(const TlsServerContext& context) const;
+  bool resumed() const;  // client side: the handshake skipped the certificates
   void save(TlsTicket& ticket) const;
   // For the next session of the same context that brings no ticket, with whatever server.
   void remember() const;

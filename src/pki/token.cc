@@ -2,6 +2,7 @@
 #include "pki/token.h"
 
 #include "base/bytes.h"
+#include "pki/bundle.h"
 #include "pki/der.h"
 #include "pki/digest.h"
 #include "pki/mbedtls.h"
@@ -65,8 +66,9 @@ Error refused() {
 Result<std::string> sign_token(std::string_view claims,
                                std::string_view key_pem,
                                port::Random& random) {
+  const std::vector<std::string_view> keys = split_bundle(key_pem);
   Key key;
-  TRY(parse_private_key(key, key_pem, random));
+  TRY(parse_private_key(key, keys.empty() ? key_pem : keys.front(), random));
   const std::string public_key = TRY(public_key_der(key));
   std::string token = join({base64url(header(public_key)), ".", base64url(claims)});
   const std::string signature = TRY(sign(key, token, random));
@@ -74,7 +76,9 @@ Result<std::string> sign_token(std::string_view claims,
   return token += base64url(raw_signature(signature));
 }
 
-Result<std::string> verify_token(std::string_view token, std::string_view key_pem) {
+namespace {
+
+Result<std::string> verify_with(std::string_view token, std::string_view key_pem) {
   if (token.size() > kTokenBytesMax) return refused();
   const std::vector<std::string_view> parts = split(token, '.');
   if (parts.size() != 3) return refused();
@@ -95,7 +99,7 @@ Result<std::string> verify_token(std::string_view token, std::string_view key_pe
   return std::move(*claims);
 }
 
-Result<std::string> token_key(std::string_view key_pem) {
+Result<std::string> web_key(std::string_view key_pem) {
   Key key;
   TRY(parse_public_half(key, key_pem));
   const std::string der = TRY(public_key_der(key));  // ends with the point: x, y
@@ -103,6 +107,28 @@ Result<std::string> token_key(std::string_view key_pem) {
   return join({R"({"use":"sig","kty":"EC","crv":"P-256","x":")",
                base64url(point.substr(0, kScalarBytes)), R"(","y":")",
                base64url(point.substr(kScalarBytes)), R"(",)", header(der).substr(1)});
+}
+
+}  // namespace
+
+Result<std::string> verify_token(std::string_view token, std::string_view key_pem) {
+  const std::vector<std::string_view> keys = split_bundle(key_pem);
+  if (keys.size() < 2) return verify_with(token, key_pem);
+  for (const std::string_view key : keys) {
+    if (Result<std::string> claims = verify_with(token, key)) return claims;
+  }
+  return refused();
+}
+
+Result<std::string> token_key(std::string_view key_pem) {
+  const std::vector<std::string_view> keys = split_bundle(key_pem);
+  if (keys.size() < 2) return web_key(key_pem);
+  std::string all;
+  for (const std::string_view key : keys) {
+    const std::string one = TRY(web_key(key));
+    all += all.empty() ? one : "," + one;
+  }
+  return all;
 }
 
 }  // namespace coracle::pki

@@ -136,11 +136,11 @@ Result<> Server::serve_https() {
       *daemon_->api, apiserver::LocalUser{"system:apiserver", {"system:masters"}});
   cluster::JoinTerms terms;
   static_cast<ClusterNetworks&>(terms) = config_;
-  terms.authority = {identity_.ca_key_pem, identity_.ca_pem};
   terms.own_address = layout_.advertised;
   terms.certificate_life = kCertificateLife;
-  daemon_->join_site = std::make_unique<cluster::JoinSite>(*daemon_->api, *daemon_->join_client,
-                                                           clock(), random(), std::move(terms));
+  daemon_->join_site = std::make_unique<cluster::JoinSite>(
+      *daemon_->api, *daemon_->join_client, cluster::RecordContext{store(), clock(), random()},
+      identity_, std::move(terms));
   daemon_->admission = std::make_unique<cluster::MemberAdmission>(store().membership(), clock(),
                                                                   identity_, daemon_->vault);
   daemon_->join_site->admit_servers_by(daemon_->admission.get());

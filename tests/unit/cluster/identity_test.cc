@@ -55,6 +55,36 @@ TEST_F(IdentityTest, AFullDiskStopsNoRenewal) {
   EXPECT_GT(until(second), until(first));
 }
 
+TEST_F(IdentityTest, ADamagedSharedKeyIsNamedAndNeverReplaced) {
+  load();
+  const IdentityOptions options{"/pki", {"kubernetes"}, {}, seconds(1000), Creation::kNothing};
+  for (const std::string name :
+       {"ca.crt", "ca.key", "peer-ca.crt", "peer-ca.key", "service-account.key"}) {
+    const std::string path = "/pki/" + name;
+    const std::string whole = *disk.read_file(path);
+    const auto changed = [&](size_t at) {
+      std::string text = whole;
+      text[at] = text[at] == 'A' ? 'B' : 'A';
+      return text;
+    };
+    for (const std::string& text :
+         {std::string(), whole.substr(0, 100), changed(50), changed(150), std::string("missing")}) {
+      ASSERT_TRUE(text == "missing" ? disk.remove(path) : disk.replace_file(path, text, 0600));
+      const Result<Identity> identity = load_or_make_identity(options, disk, random, now);
+      ASSERT_FALSE(identity) << path << "\n" << text;
+      EXPECT_TRUE(identity.error().message.starts_with(path)) << identity.error().message;
+    }
+    ASSERT_TRUE(disk.replace_file(path, whole, 0600));
+  }
+}
+
+TEST_F(IdentityTest, ACertificateOfAnotherCaIsIssuedAgain) {
+  load();
+  ASSERT_TRUE(disk.remove("/pki/ca.crt"));
+  const Identity second = load();
+  EXPECT_TRUE(pki::check_issued_by(second.server.certificate_pem, second.ca_pem));
+}
+
 TEST(AgentIdentity, TakesAnAnswerWholeOrNotAtAll) {
   AgentIdentity identity;
   identity.authority_pem = "old authority";

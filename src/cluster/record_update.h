@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A read-modify-write of one credential record (api/credential_records.h). It reads after a quorum
+// has confirmed the local state, and repeats when another server was faster. It proposes to the
+// store directly, so no webhook, policy or quota can prevent or alter a revocation.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "json/tree.h"
+#include "port/clock.h"
+#include "port/random.h"
+#include "store/store.h"
+
+namespace coracle::cluster {
+
+struct RecordContext {
+  store::Store& store;
+  port::Clock& clock;
+  port::Random& random;
+};
+
+class RecordUpdate final : store::Waiter, store::ReadWaiter, port::Alarm {
+ public:
+  class Editor {
+   public:
+    // The new document; empty: nothing is to be written. `record` is null if there is none yet.
+    virtual Result<std::string> revise(json::Node record) = 0;
+    // Never from inside start(). The RecordUpdate may be destroyed or started again.
+    virtual void on_updated(Result<> outcome) = 0;
+
+   protected:
+    ~Editor() = default;
+  };
+
+  RecordUpdate(const RecordContext& context, Editor& editor);
+  ~RecordUpdate();
+  RecordUpdate(const RecordUpdate&) = delete;
+  RecordUpdate& operator=(const RecordUpdate&) = delete;
+
+  void start(std::string name);
+  bool is_running() const { return !name_.empty(); }
+
+ private:
+  void on_alarm(port::Timer& timer) override;
+  void on_confirmed(Result<> outcome) override;
+  void on_outcome(Result<api::Change> outcome) override;
+  void end(Result<> outcome);
+
+  RecordContext context_;
+  Editor& editor_;
+  std::unique_ptr<port::Timer> timer_;
+  std::string name_;
+  uint32_t attempts_ = 0;
+  std::optional<Result<>> outcome_;  // reported by the timer
+};
+
+}  // namespace coracle::cluster

@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/server_records.h"
+
+#include <algorithm>
+
+#include "api/credential_records.h"
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/bootstrap_token.h"
+#include "cluster/token_gate.h"
+#include "pki/integrity.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr Duration kRetryFirst = milliseconds(20);
+constexpr uint32_t kDoublingsMax = 8;
+constexpr size_t kCertificatesMax = 1000;  // of one user
+
+}  // namespace
+
+Result<std::string> add_certificate(json::Node record,
+                                    std::string_view certificate_pem,
+                                    const Identity& identity,
+                                    Wall now) {
+  const pki::CertificateFacts facts = TRY(pki::read_certificate(certificate_pem));
+  if (!pki::check_issued_by(certificate_pem, identity.ca_bundle))
+    return fail(Code::kConflict, "the running server has another CA than the data directory");
+  const std::string pins = bundle_pins(identity.ca_bundle);
+  const bool by_current = pki::check_issued_by(certificate_pem, identity.ca_pem).has_value();
+  const std::vector<std::string_view> issuers = split(pins, ',');
+  api::UserRecord user = api::read_user_record(record);
+  user.name = facts.common_name;
+  // A revoked certificate stays listed while that alone refuses it: the clock may be wrong.
+  std::erase_if(user.certificates, [&](const api::UserRecord::Certificate& each) {
+    if (!has_word(pins, ',', each.issuer)) return true;
+    return each.revoked ? user.unlisted_revoked : each.expires < now;
+  });
+  if (user.certificates.size() >= kCertificatesMax)
+    return fail(Code::kConflict,
+                join({"user \"", user.name, "\" has too many credentials; revoke the user first"}));
+  user.certificates.push_back({TRY(pki::serial_number(certificate_pem)), facts.organizations,
+                               std::string(by_current ? issuers.front() : issuers.back()),
+                               facts.not_after, false});
+  return user.text();
+}
+
+ServerRecords::ServerRecords(const CredentialContext& context, ServerRecordOptions options)
+    : context_(context),
+      options_(std::move(options)),
+      admin_record_(api::record_name("user", "admin")),
+      timer_(context.clock.timer(*this)),
+      update_(context, *this) {
+  context_.store.subscribe(*this);
+  if (options_.first_token &&
+      context_.store.get(api::kConfigMap, api::kRecordNamespace,
+                         api::record_name("token", options_.first_token->id))) {
+    const BootstrapToken stored =
+        TokenGate(context_.client, context_.clock).find(options_.first_token->id);
+    if (stored.secret != options_.first_token->secret)
+      LOG(kWarn,
+          "cluster: --token is ignored: a token with its ID was stored before; use another ID, or "
+          "`coracle token create`",
+          kv("id", options_.first_token->id));
+    options_.first_token.reset();
+  }
+  check();
+}
+
+ServerRecords::~ServerRecords() {
+  context_.store.unsubscribe(*this);
+  context_.client.forget(*this);
+}
+
+void ServerRecords::check() {
+  timer_->arm(context_.clock.now());
+}
+
+bool ServerRecords::is_token_pending() const {
+  return options_.first_token && !token_stored_;
+}
+
+void ServerRecords::on_change(const api::Change& change) {
+  if (change.after->name() == admin_record_) check();
+}
+
+void ServerRecords::on_alarm(port::Timer&) {
+  if (update_.is_running() || storing_token_) return;
+  if (options_.first_token)
+    return start(Task::kToken, api::record_name("token", options_.first_token->id));
+  json::Tree tree;
+  const auto stored = [&](const std::string& name) {
+    return api::parse_record(context_.store.get(api::kConfigMap, api::kRecordNamespace, name),
+                             tree);
+  };
+  if (!is_admin_accepted(stored(admin_record_))) return start(Task::kAdmin, admin_record_);
+  const std::string name = api::record_name("server", options_.node_name);
+  const json::Node names = stored(name);
+  if (names ? json::write(names) != names_text() : options_.has_extra_names)
+    start(Task::kNames, name);
+}
+
+void ServerRecords::start(Task task, std::string record) {
+  task_ = task;
+  update_.start(std::move(record));
+}
+
+Result<std::string> ServerRecords::revise(json::Node record) {
+  if (task_ == Task::kToken && record) token_stored_ = true;
+  if (task_ == Task::kAdmin) {
+    if (is_admin_accepted(record)) return std::string();
+    TRY(discard_admin_certificate(context_.options, context_.disk));
+    TRY(context_.user.reload_identity());
+    return add_certificate(record, context_.identity.admin.certificate_pem, context_.identity,
+                           context_.clock.trusted());
+  }
+  // At a first start the API server is still creating the namespaces.
+  if (!context_.store.get(api::kNamespace, {}, api::kRecordNamespace))
+    return fail(Code::kUnavailable, "kube-system does not exist yet");
+  if (task_ == Task::kNames) return names_text();
+  return token_stored_ ? join({R"({"id":")", options_.first_token->id, R"("})"}) : "";
+}
+
+void ServerRecords::on_updated(Result<> outcome) {
+  if (!outcome) {
+    if (++failures_ == kDoublingsMax)
+      LOG(kWarn, "cluster: cannot write a credential record yet",
+          kv("error", outcome.error().message));
+    return timer_->arm(context_.clock.now() +
+                       kRetryFirst * (int64_t{1} << std::min(failures_, kDoublingsMax)));
+  }
+  if (task_ == Task::kToken && !token_stored_) return store_token();
+  if (task_ == Task::kToken) options_.first_token.reset();
+  if (task_ == Task::kAdmin) LOG(kInfo, "cluster: the administrator's kubeconfig was renewed");
+  failures_ = 0;
+  check();
+}
+
+void ServerRecords::store_token() {
+  BootstrapToken token;
+  token.id = options_.first_token->id;
+  token.secret = options_.first_token->secret;
+  token.role = "server";
+  token.description = "given to the first server";
+  api::Call call;
+  call.key = {&api::kSecret, std::string(kTokenNamespace), token_secret_name(token.id)};
+  call.body = token_secret_body(token);
+  storing_token_ = true;
+  context_.client.submit(std::move(call), *this, 0);
+}
+
+void ServerRecords::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  storing_token_ = false;
+  token_stored_ = answer || answer.error().code == Code::kAlreadyExists;
+  token_stored_ ? check() : on_updated(answer.error());
+}
+
+std::string ServerRecords::names_text() const {
+  json::Tree tree;
+  const json::Node names = tree.make_object().array("names");
+  for (const std::string& name : context_.options.dns_names) {
+    if (name != options_.node_name) names.append(std::string_view(name));
+  }
+  return json::write(tree.root());
+}
+
+// Expiry is left to the periodic renewal.
+bool ServerRecords::is_admin_accepted(json::Node record) const {
+  if (!record) return true;
+  const Result<std::string> serial = pki::serial_number(context_.identity.admin.certificate_pem);
+  return !serial || api::read_user_record(record).accepts(*serial, Wall{});
+}
+
+}  // namespace coracle::cluster

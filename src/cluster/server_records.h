@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What a server keeps up to date in the store about itself. Each task is retried until it is done:
+// - the token given to the first server, stored once, so that it stays revoked after a restart;
+// - the extra DNS names of its certificate, which no agent may take;
+// - a new administrator's certificate, when the one that it has was revoked.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/ca_rotation.h"
+#include "pki/join_token.h"
+
+namespace coracle::cluster {
+
+struct ServerRecordOptions {
+  std::string node_name;
+  std::optional<pki::JoinToken> first_token;
+  bool has_extra_names = false;  // by --tls-san
+};
+
+// Adds a client certificate of this cluster to the record of its user.
+Result<std::string> add_certificate(json::Node record,
+                                    std::string_view certificate_pem,
+                                    const Identity& identity,
+                                    Wall now);
+
+class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::Alarm {
+ public:
+  ServerRecords(const CredentialContext& context, ServerRecordOptions options);
+  ~ServerRecords();
+  ServerRecords(const ServerRecords&) = delete;
+  ServerRecords& operator=(const ServerRecords&) = delete;
+
+  void check();  // after the identity has changed
+  bool is_token_pending() const;
+
+ private:
+  enum class Task : uint8_t { kToken, kNames, kAdmin };
+  Result<std::string> revise(json::Node record) override;
+  void on_updated(Result<> outcome) override;
+  void on_change(const api::Change& change) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_alarm(port::Timer& timer) override;
+  void store_token();
+  void start(Task task, std::string record);
+  std::string names_text() const;
+  bool is_admin_accepted(json::Node record) const;
+
+  CredentialContext context_;
+  ServerRecordOptions options_;
+  const std::string admin_record_;
+  std::unique_ptr<port::Timer> timer_;
+  RecordUpdate update_;
+  Task task_ = Task::kToken;
+  bool token_stored_ = false;
+  bool storing_token_ = false;
+  uint32_t failures_ = 0;
+};
+
+}  // namespace coracle::cluster

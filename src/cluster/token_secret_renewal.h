@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Gives Secrets of type kubernetes.io/service-account-token a new token after the ServiceAccount
+// key was rotated. It scans in slices, since a cluster may hold many large Secrets.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "api/client.h"
+#include "port/clock.h"
+
+namespace coracle::cluster {
+
+class TokenSecretRenewal final : api::Visitor, api::Caller, port::Alarm {
+ public:
+  TokenSecretRenewal(api::Client& client, port::Clock& clock)
+      : client_(client),
+        clock_(clock),
+        timer_(clock.timer(*this)) {}
+  ~TokenSecretRenewal() { client_.forget(*this); }
+  TokenSecretRenewal(const TokenSecretRenewal&) = delete;
+  TokenSecretRenewal& operator=(const TokenSecretRenewal&) = delete;
+
+  void start(std::string old_key_pem);  // renews the tokens that this key has signed
+  bool is_running() const { return !old_key_.empty(); }
+
+ private:
+  bool visit(const api::ObjectRef& secret) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_alarm(port::Timer& timer) override;
+  bool has_old_token(const api::Object& secret) const;
+
+  api::Client& client_;
+  port::Clock& clock_;
+  std::unique_ptr<port::Timer> timer_;
+  std::string old_key_;
+  std::string after_;   // storage key of the last Secret that is done
+  std::string asking_;  // likewise, of the one that is being written
+  size_t slice_bytes_ = 0;
+};
+
+}  // namespace coracle::cluster

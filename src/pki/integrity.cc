@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "pki/integrity.h"
+
+#include <mbedtls/asn1.h>
+
+#include "base/bytes.h"
+#include "pki/digest.h"
+#include "pki/mbedtls.h"
+
+namespace coracle::pki {
+namespace {
+
+bool verifies(mbedtls_pk_context& key, std::string_view message, std::string_view signature) {
+  const std::string digest = sha256(message);
+  return mbedtls_pk_verify(&key, MBEDTLS_MD_SHA256, raw(digest), digest.size(), raw(signature),
+                           signature.size()) == 0;
+}
+
+// The signature follows the signed part and the algorithm. mbedTLS 3.6 keeps its own copy private.
+std::string_view signature_of(const mbedtls_x509_crt& crt) {
+  unsigned char* at = crt.tbs.p + crt.tbs.len;
+  const unsigned char* end = crt.raw.p + crt.raw.len;
+  size_t length = 0;
+  if (mbedtls_asn1_get_tag(&at, end, &length, MBEDTLS_ASN1_CONSTRUCTED | MBEDTLS_ASN1_SEQUENCE) !=
+      0)
+    return {};
+  at += length;
+  if (mbedtls_asn1_get_bitstring_null(&at, end, &length) != 0) return {};
+  return {reinterpret_cast<const char*>(at), length};
+}
+
+}  // namespace
+
+Result<> check_key(std::string_view key_pem, port::Random& random) {
+  constexpr std::string_view kMessage = "integrity check";
+  Key key;
+  TRY(parse_private_key(key, key_pem, random));
+  const std::string signature = TRY(sign(key, kMessage, random));
+  if (verifies(key.pk, kMessage, signature)) return {};
+  return fail(Code::kCorrupt, "the private key does not match its public key");
+}
+
+Result<> check_signature(std::string_view certificate_pem, std::string_view issuer_pem) {
+  Chain chain;
+  Chain issuer;
+  TRY(parse_certificates(chain, certificate_pem));
+  TRY(parse_certificates(issuer, issuer_pem));
+  if (verifies(issuer.crt.pk, view(chain.crt.tbs), signature_of(chain.crt))) return {};
+  return fail(Code::kCorrupt, "the signature of the certificate is wrong");
+}
+
+Result<std::string> serial_number(std::string_view certificate_pem) {
+  Chain chain;
+  TRY(parse_certificates(chain, certificate_pem));
+  return hex(view(chain.crt.serial));
+}
+
+}  // namespace coracle::pki
