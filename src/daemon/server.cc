@@ -9,11 +9,13 @@
 #include "base/log.h"
 #include "cluster/bootstrap_token.h"
 #include "cluster/cluster_reset.h"
+#include "cluster/pod_network.h"
 #include "cluster/server_join.h"
 #include "cluster/store_mending.h"
 #include "config/release.h"
 #include "pki/join_token.h"
 #include "pki/kubeconfig.h"
+#include "store/fence.h"
 
 namespace coracle::daemon {
 
@@ -177,8 +179,13 @@ bool Server::know_own_pods() {
   if (!config_.node_cidr.empty()) return true;
   const api::ObjectRef own = store_->get(api::kNode, {}, layout_.node_name);
   json::Tree tree;
-  const auto pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
-  if (!pods) return store_->membership().standing().self == kFounder;
+  auto pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+  const bool founder = store_->membership().standing().self == kFounder;
+  const bool recovered = store::first_version_of(store_->membership().cluster()) != 0;
+  // A server on loopback listens on the gateway of the first part, and has no other nodes.
+  if (!pods && founder && recovered && !is_loopback(layout_.bind_address))
+    pods = cluster::first_free_pod_network(*store_, layout_.cluster_cidr);
+  if (!pods) return founder;
   layout_.node_cidr = *pods;
   return true;
 }
