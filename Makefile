@@ -8,6 +8,8 @@
 #   make analyze clang-analyzer, file by file: minutes, later only what changed
 #   make sim     simulated power cuts and clusters (SEED=n replays one, WORLDS=n of them live on for HOURS=n), then a real writer killed 1,000 times
 #   make sim-teeth  plant faults one by one and see that the simulator finds each
+#   make upgrade-test  build the last release from git and upgrade a live cluster from it (RELEASED=its ready binary)
+#   make damage-test   damage every file of a server's and an agent's data directory in four ways (SEED=n)
 #   make beside  the same stories told to Coracle and to upstream's control plane, compared field by field
 #   make golden  rewrite the golden files after a wanted change (ROOM=x for one room); read the diff
 #   make fuzz    run every fuzz target for a while (SECONDS_EACH=20)
@@ -30,7 +32,7 @@ ROOM ?=
 CROSS ?=
 
 .DEFAULT_GOAL := all
-.PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth beside golden fuzz bench flash budget image clean
+.PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test damage-test beside golden fuzz bench flash budget image clean
 
 deps:
 	@tools/deps.sh
@@ -68,6 +70,12 @@ sim: configure
 
 sim-teeth: deps
 	@tools/sim_teeth.sh
+
+upgrade-test: coracle
+	@tests/upgrade/run.sh $(BUILD)
+
+damage-test: coracle
+	@SAMPLE=all SEED=$(SEED) SERVERS=1 AGENTS= tests/cluster/run.sh $(BUILD) one-damaged-file-is-rebuilt-or-named
 
 beside: coracle
 	@tests/beside/run.sh $(BUILD)

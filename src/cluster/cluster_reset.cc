@@ -98,8 +98,10 @@ Result<> reset(Host host,
   const auto report =
       store::reset_store(options, vault, disk, recovery_options(host, config.data_dir));
   if (!report && report.error().code == Code::kCorrupt) {
-    return fail(Code::kCorrupt, join({options.directory, ": ", report.error().message,
-                                      "; reset another server, or `coracle restore` a backup"}));
+    return fail(Code::kCorrupt,
+                join({options.directory, ": ", report.error().message,
+                      "; reset another server or `coracle restore` a backup. If only the "
+                      "log is damaged, moving it away keeps all but the latest writes"}));
   }
   if (!report) return report.error();
   LOG(kWarn, "daemon: cluster reset: this server is now a cluster of one",

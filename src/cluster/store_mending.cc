@@ -17,10 +17,6 @@ constexpr Duration kTellAfter = seconds(1);
 constexpr Duration kLookAgain = minutes(10);
 constexpr size_t kDamagedMax = 256;
 constexpr std::string_view kCondition = "StoreDamaged";
-constexpr std::string_view kNoOthers =
-    "; there is no other server to get the state from: `coracle restore <backup>` makes a new "
-    "store "
-    "of a backup";
 
 std::vector<port::Endpoint> other_servers(const store::Joining& remains) {
   std::vector<port::Endpoint> others;
@@ -32,6 +28,15 @@ std::vector<port::Endpoint> other_servers(const store::Joining& remains) {
 }
 
 }  // namespace
+
+Error without_other_servers(const Config& config, const Error& damage) {
+  const std::string directory = config.data_dir + "/store";
+  return fail(Code::kCorrupt,
+              join({damage.message, "; there is no other server to get the state from: move ",
+                    directory, " away and `coracle restore <backup>`. If only the log is damaged, ",
+                    "moving ", directory, "/log away and starting with --cluster-reset keeps all ",
+                    "but the latest writes"}));
+}
 
 Result<store::Joining> replace_store(Host machine,
                                      const Config& config,
@@ -48,7 +53,7 @@ Result<store::Joining> replace_store(Host machine,
                       " away and start once with --join and --token, or use `coracle restore "
                       "<backup>`"}));
   const std::vector<port::Endpoint> others = other_servers(*remains);
-  if (others.empty()) return fail(Code::kCorrupt, join({damage.message, kNoOthers}));
+  if (others.empty()) return without_other_servers(config, damage);
   LOG(kError, "daemon: the store is damaged; asking the other servers for a new one",
       kv("why", damage.message), kv("member", remains->member), kv("servers", others.size()));
   static_cast<void>(store::condemn(directory, damage.message, disk));

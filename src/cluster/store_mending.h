@@ -29,6 +29,9 @@ Result<store::Joining> replace_store(Host machine,
                                      const Identity& identity,
                                      const Error& damage);
 
+// `damage` with the remedies of a server that is alone.
+Error without_other_servers(const Config& config, const Error& damage);
+
 // While a server runs: ends it when its store is found to be damaged, and tells of a replaced one
 // when that has a vote again. Tells by an Event and by the Node's condition StoreDamaged, which is
 // True until all can be read again, and for ten minutes at least.

@@ -144,6 +144,8 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
     vault_.use_secret(identity_.service_account_key);
     opened = open();
   }
+  if (!opened && opened.error().code == Code::kCorrupt && options.transport == nullptr)
+    opened = cluster::without_other_servers(config_, opened.error());
   store_ = TRY(std::move(opened).with("store"));
   backups_.open({*store_, vault_, machine_.clock(), *unpack_lane_, config_, layout_.node_name});
   TRY(cluster::finish_joining(machine_.disk(), config_));

@@ -8,6 +8,7 @@
 #include "base/tooth.h"
 #include "store/damage.h"
 #include "store/fence.h"
+#include "store/file_check.h"
 #include "store/replicated_store.h"
 #include "store/reset.h"
 
@@ -256,12 +257,22 @@ Result<std::string> current_state(const std::string& directory, port::Disk& disk
   const std::string pointer = directory + "/" + kCurrentFile;
   std::string name = kStateFiles[0];
   if (disk.stat(pointer)) name = TRY(disk.read_file(pointer));
-  bool known = false;
+  const auto exists = [&](const char* file) {
+    return disk.stat(directory + "/" + file).has_value();
+  };
+  const bool first = exists(kStateFiles[0]);
+  const bool second = exists(kStateFiles[1]);
+  const bool known = name == kStateFiles[0] || name == kStateFiles[1];
+  // Where the pointer is lost or damaged and there is one state, that one is meant.
+  if (first != second && (!known || (second && !disk.stat(pointer)))) {
+    name = kStateFiles[first ? 0 : 1];
+    TRY(disk.replace_file(pointer, name, 0600));
+  } else if (!known) {
+    return fail(Code::kCorrupt, join({pointer, " is damaged"}));
+  }
   for (const char* file : kStateFiles) {
-    known = known || name == file;
     if (name != file) TRY(remove_database(disk, directory + "/" + file));
   }
-  if (!known) return fail(Code::kCorrupt, "the name of the state's file is damaged");
   return directory + "/" + name;
 }
 
@@ -323,8 +334,9 @@ Result<std::unique_ptr<ReplicatedStore>> open_as_it_is(const StoreOptions& optio
   parts.writer = TRY(open_with_reserve(options, disk, [&] {
                        return Writer::open(path, disk.sqlite_vfs());
                      }).with("open store"));
-  parts.log = TRY(Log::open(ring, disk).with("open store"));
   std::optional<Applied> applied = TRY(parts.writer->applied().with("open store"));
+  if (applied) TRY(check_segments(ring, *applied, disk).with("open store"));
+  parts.log = TRY(Log::open(ring, disk).with("open store"));
   if (applied) {
     const auto identity = TRY(parts.writer->identity().with("open store"));
     if (!identity) return fail(Code::kCorrupt, "open store: the database has no identity");

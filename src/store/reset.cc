@@ -116,6 +116,31 @@ Result<bool> state_is_rewritten(const std::string& directory, port::Disk& disk, 
   return *former != cluster;
 }
 
+// The operator has moved a damaged log away: the state alone is kept.
+Result<> forget_missing_log(const StoreOptions& options, port::Disk& disk) {
+  const std::string& directory = options.directory;
+  const Result<port::FileStat> log = disk.stat(directory + "/log");
+  if (log || log.error().code != Code::kNotFound) return {};
+  const std::string path = TRY(current_state(directory, disk));
+  const auto writer = TRY(Writer::open(path, disk.sqlite_vfs()));
+  std::optional<Applied> applied = TRY(writer->applied());
+  if (!applied) return {};
+  // From here on this member must not vote under its former identity.
+  TRY(condemn(directory, "the log was removed", disk));
+  const raft::Term term = std::max(applied->point.term, applied->last.term);
+  applied->point = {};
+  applied->point.next_index = applied->last.index + 1;
+  applied->point.term = term;
+  TRY(writer->sync_commits(true));
+  TRY(writer->begin());
+  TRY(writer->commit(*applied));
+  TRY(Log::open({directory + "/log",
+                 options.segment_bytes != 0 ? options.segment_bytes : limits::kSegmentBytes,
+                 options.segments != 0 ? options.segments : limits::kSegments},
+                disk));
+  return {};
+}
+
 struct StateFacts {
   uint64_t cluster = 0;
   raft::Index applied = 0;
@@ -145,8 +170,10 @@ Result<RecoveryReport> reset_store(const StoreOptions& options,
   const std::string& directory = options.directory;
   const uint64_t cluster = TRY(read_state(directory, disk)).cluster;
   RecoveryReport report;
-  if (!TRY(state_is_rewritten(directory, disk, cluster)))
+  if (!TRY(state_is_rewritten(directory, disk, cluster))) {
+    TRY(forget_missing_log(options, disk));
     report = TRY(rewrite_state(options, vault, disk, recovery));
+  }
   report.first_version = TRY(read_state(directory, disk)).applied;
   const std::string path = TRY(current_state(directory, disk));
   const auto reader = TRY(Reader::open(path, disk.sqlite_vfs()));

@@ -128,6 +128,33 @@ TEST(Reset, LiftsAFenceAndGoesAboveTheClusterThatSetIt) {
   EXPECT_TRUE(supersedes(outage.survivor->store->membership().cluster(), later));
 }
 
+TEST(Reset, KeepsTheStateOnceADamagedLogIsMovedAway) {
+  Outage outage(600);
+  const std::string log = outage.survivor->options.directory + "/log";
+  ASSERT_TRUE(outage.disk().remove(log + "/3"));
+  const Result<> opened = outage.group.open(*outage.survivor);
+  ASSERT_FALSE(opened);
+  EXPECT_NE(opened.error().message.find(log + "/3 is missing"), std::string::npos);
+  EXPECT_FALSE(outage.reset());
+  ASSERT_TRUE(outage.disk().rename(log, "/damaged-log"));
+  const Result<RecoveryReport> report = outage.reset();
+  ASSERT_TRUE(report) << report.error().message;
+  ASSERT_TRUE(outage.group.open(*outage.survivor));
+  EXPECT_GT(outage.writes_in(*outage.survivor->store), 0);
+}
+
+TEST(Reset, FindsTheStateWhoseNameIsDamaged) {
+  Outage outage(3);  // this member got its state by a snapshot, in the second file
+  const std::string pointer = outage.survivor->options.directory + "/current";
+  for (const bool missing : {true, false}) {
+    ASSERT_TRUE(missing ? outage.disk().remove(pointer)
+                        : outage.disk().write_file(pointer, "", 0600));
+    ASSERT_TRUE(outage.group.open(*outage.survivor));
+    outage.group.kill(*outage.survivor);
+  }
+  EXPECT_EQ(outage.reset().value().objects, 3u);
+}
+
 TEST(Backup, OfAMemberWithoutQuorumHasItsWholeLog) {
   Outage outage(5);
   ASSERT_TRUE(outage.group.open(*outage.survivor));
