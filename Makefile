@@ -63,13 +63,14 @@ unit: all
 	@cd $(BUILD) && ctest --output-on-failure -j2
 
 sim: configure
-	@ninja -C $(BUILD) coracle_sim coracle_quorum coracle_kill9
+	@ninja -C $(BUILD) coracle_sim coracle_quorum coracle_kill9 coracle_servers
+	@$(BUILD)/coracle_servers $(if $(SEED),--seed $(SEED) --worlds 1,--worlds 100)
 	@$(BUILD)/coracle_quorum $(if $(SEED),--seed $(SEED) --worlds 1,--worlds $(MEMBERS_WORLDS))
 	@$(BUILD)/coracle_sim --hours $(HOURS) $(if $(SEED),--seed $(SEED) --cuts 50 --worlds 1,--cuts $(CUTS) --worlds $(WORLDS))
 	@$(if $(SEED),true,$(BUILD)/coracle_kill9 --rounds $(KILLS))
 
-sim-teeth: deps
-	@tools/sim_teeth.sh
+sim-teeth: configure
+	@BUILD=$(BUILD) tools/sim_teeth.sh
 
 upgrade-test: coracle
 	@tests/upgrade/run.sh $(BUILD)

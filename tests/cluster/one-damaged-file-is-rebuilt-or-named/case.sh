@@ -24,7 +24,7 @@ done
 # One file of each kind. The contents of volumes, of container file systems and of unpacked layers carry no checksums.
 trials() {
   (cd "$WORK" && find h6/intact h7/intact -type f ! -path '*/storage/*' ! -path '*/upper/*' ! -path '*/layers/*' | sort) |
-    awk '{ kind = $0; gsub(/[0-9a-f-]{32,}/, "", kind) } !seen[kind]++' |
+    awk '{ kind = $0; gsub(/[0-9a-f]+-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+-[0-9a-f]+/, "", kind) } !seen[kind]++' |
     while read -r file; do
       echo "${file/intact/data} missing"
       [ ! -s "$WORK/$file" ] || printf '%s\n' "${file/intact/data} "{emptied,truncated,flipped}
@@ -56,7 +56,7 @@ whole() {
 named() {  # named FILE: or the store that it belongs to, which is replaced as a whole
   local name=${1#h?/data/}
   case $name in store/*) name=data/store ;; esac
-  grep -F "$name" "$WORK/${1%%/*}/log" | grep -v '^I ' | grep -E 'coracle restore|--join|copy|coracle image'
+  grep -F "$name" "$WORK/${1%%/*}/log" | grep -v '^I ' | grep -E 'coracle restore|--join|copy|load or pull'
 }
 trial() {  # trial FILE HOW
   local n until=$((SECONDS + ${PATIENCE:-80}))

@@ -146,6 +146,8 @@ TEST(Reset, KeepsTheStateOnceADamagedLogIsMovedAway) {
 TEST(Reset, FindsTheStateWhoseNameIsDamaged) {
   Outage outage(3);  // this member got its state by a snapshot, in the second file
   const std::string pointer = outage.survivor->options.directory + "/current";
+  ASSERT_TRUE(outage.group.open(*outage.survivor));  // removes the first file
+  outage.group.kill(*outage.survivor);
   for (const bool missing : {true, false}) {
     ASSERT_TRUE(missing ? outage.disk().remove(pointer)
                         : outage.disk().write_file(pointer, "", 0600));
