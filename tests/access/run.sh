@@ -31,6 +31,7 @@ fi
 start_server
 for user in view edit admin "system:node:gw1 system:nodes"; do
   # shellcheck disable=SC2086
-  "$CORACLE" kubeconfig $user --data-dir "$WORK/data" --server https://127.0.0.1:6443 > "$WORK/${user%% *}.kubeconfig"
+  "$CORACLE" kubeconfig $user --data-dir "$WORK/data" --run-dir "$WORK/run" --server https://127.0.0.1:6443 \
+    > "$WORK/${user%% *}.kubeconfig"
 done
 python3 -B "$TOP/tests/access/compare.py" "${@:2}"
