@@ -56,6 +56,7 @@ whole() {
 named() {  # named FILE: or the store that it belongs to, which is replaced as a whole
   local name=${1#h?/data/}
   case $name in store/*) name=data/store ;; esac
+  [ "$name" != agent.json ] || [ -e "$WORK/$1" ] || name="has not joined"  # it is like a new device then
   grep -F "$name" "$WORK/${1%%/*}/log" | grep -v '^I ' | grep -E 'coracle restore|--join|copy|load or pull'
 }
 trial() {  # trial FILE HOW
