@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "peer/bounds.h"
 #include "peer/remedy.h"
+#include "store/fence.h"
 
 namespace coracle::peer {
 namespace {
@@ -73,6 +74,17 @@ void Link::on_open() {
   }
   member_ = name->member;
   hello_.cluster = name->cluster;
+  // Older releases, too, stop serving when they are told that they were removed.
+  if (store::supersedes(around_.own.cluster, name->cluster)) return refuse(removal(member_));
+  if (store::supersedes(name->cluster, around_.own.cluster)) {
+    leave("the cluster of this member was replaced");
+    if (around_.delivery.events != nullptr) around_.delivery.events->on_superseded(name->cluster);
+    return;
+  }
+  if (store::is_former_member(calls_)) {
+    refused_ = true;
+    return leave("no former member is at this address");
+  }
   if (side_ == Side::kCaller) greet();
 }
 

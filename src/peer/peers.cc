@@ -10,6 +10,7 @@
 #include "peer/remedy.h"
 #include "pki/certificate.h"
 #include "pki/member_name.h"
+#include "store/fence.h"
 
 namespace coracle::peer {
 namespace {
@@ -155,7 +156,7 @@ void Peers::set_members(std::span<const store::PeerAddress> members) {
 
 void Peers::remove(Remote& gone) {
   gone.unlist();
-  LOG(kInfo, "peer: removed", kv("member", gone.id()));
+  if (!store::is_former_member(gone.id())) LOG(kInfo, "peer: removed", kv("member", gone.id()));
   if (gone.current != nullptr) gone.current->refuse(removal(gone.id()));
   if (gone.calling != nullptr) gone.calling->leave("removed");
   if (gone.contender != nullptr) gone.contender->refuse(removal(gone.id()));
@@ -244,6 +245,11 @@ void Peers::on_open(Link& link) {
   tell_others(link);
 }
 
+void Peers::reconnect() {
+  for (size_t i = 0; i < links_.size(); i++)
+    links_[i]->cut("the peer CA changed");
+}
+
 store::Dialect Peers::dialect(raft::NodeId member) const {
   const auto found = remotes_.find(member);
   if (found == remotes_.end() || found->second->current == nullptr) return store::Dialect::kFirst;
@@ -290,6 +296,7 @@ void Peers::lost(Remote& from, const Link& link) {
 }
 
 void Peers::say_lost(Remote& from, const Link& link) {
+  if (store::is_former_member(from.id()) && !link.was_refused()) return;
   if (link.in_peace() || !from.news.is_new(link.why(), clock_.now())) return;
   LOG(kWarn, link.opened() != Mono() ? "peer: lost" : "peer: not reached", kv("member", from.id()),
       kv("address", link.address().host), kv("error", with_remedy(link.why())));

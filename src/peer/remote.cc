@@ -4,11 +4,13 @@
 #include <algorithm>
 
 #include "peer/bounds.h"
+#include "store/fence.h"
 
 namespace coracle::peer {
 
 namespace {
 constexpr uint32_t kDoublingsMax = 8;
+constexpr uint32_t kFormerMemberTries = 1000;  // about an hour; then it is called less often
 }  // namespace
 
 void Remote::list(const std::vector<port::Endpoint>& endpoints) {
@@ -81,6 +83,7 @@ void Remote::lost(port::Random& random, bool refused, Duration lasted) {
 // Half of the wait is left to chance, so that members do not call in step.
 void Remote::retry(port::Random& random, bool refused, Duration patience) {
   if (!listed_) return;
+  if (store::is_former_member(id()) && failures_ > kFormerMemberTries) refused = true;
   const Duration first = refused ? kRefusedFirst : kRetryFirst;
   const Duration doubled = first * (int64_t{1} << std::min(failures_, kDoublingsMax));
   const Duration most = std::min(doubled, refused ? kRefusedMost : kRetryMost);
