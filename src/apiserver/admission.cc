@@ -8,11 +8,13 @@
 #include "apiserver/certificate_requests.h"
 #include "apiserver/custom_resources.h"
 #include "apiserver/limit_ranger.h"
+#include "apiserver/network_claims.h"
 #include "apiserver/node_restriction.h"
 #include "apiserver/pod_admission.h"
 #include "apiserver/pod_security.h"
 #include "apiserver/quotas.h"
 #include "apiserver/rbac_admission.h"
+#include "apiserver/record_protection.h"
 #include "apiserver/token_request.h"
 #include "base/bytes.h"
 #include "port/disk.h"
@@ -119,10 +121,28 @@ Result<> admit_quota(Parts& parts, Request& request) {
   return parts.quotas.admit(request);
 }
 
-// The last word is the quota's: nothing that is refused may hold a share of it.
+// A new object must not outlive its namespace or its definition. Webhooks may have taken long, so
+// both are checked again, and the leader makes sure that neither has changed since.
+Result<> claim_containers(Parts& parts, Request& request) {
+  TRY(namespace_lifecycle(parts, request));
+  if (request.kind->namespaced) {
+    request.claims.push_back(
+        {api::storage_key(api::kNamespace, {}, request.ns), 0, 0, parts.store.version()});
+  }
+  if (!request.kind->is_custom) return {};
+  TRY(admit_custom(parts, request));
+  const std::string definition = join({request.kind->plural, ".", request.kind->group});
+  request.claims.push_back({api::storage_key(api::kCustomResourceDefinition, {}, definition), 0, 0,
+                            parts.store.delivered_version()});
+  return {};
+}
+
 constexpr AdmissionRule kWholeRules[] = {
     {"PodSecurity", &api::kNamespace, true, true, admit_security_labels},
     {"PodSecurity", nullptr, true, true, admit_pod_security},
+    {"CredentialRecords", &api::kConfigMap, true, true, protect_records},
+    {"NamespaceLifecycle", nullptr, true, false, claim_containers},
+    {"PodNetworks", &api::kNode, true, true, claim_pod_networks},
     {"ResourceQuota", nullptr, true, true, admit_quota},
 };
 
@@ -198,6 +218,7 @@ Result<> admit_whole(Parts& parts, Request& request) {
 }
 
 Result<> admit_delete(Parts& parts, Request& request) {
+  TRY(protect_records(parts, request));
   if (request.kind == &api::kNamespace) {
     for (const std::string_view name : kImmortal) {
       if (request.name == name) return forbidden(request, "this namespace may not be deleted");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/evictions.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "api/conditions.h"
@@ -11,8 +12,6 @@
 namespace coracle::apiserver {
 
 namespace {
-
-constexpr size_t kBudgetsMax = 1024;  // then all are forgotten: their versions have moved on
 
 // A pod that does no work yet or any more is no loss.
 bool is_no_loss(const api::Object& pod, json::Node node) {
@@ -43,9 +42,45 @@ std::vector<api::ObjectRef> budgets_of(const api::State& state,
   return found;
 }
 
+// As the budget's controller counts them.
+int64_t count_healthy(const api::State& state, std::string_view ns, json::Node budget) {
+  const api::LabelSelector selector = api::LabelSelector::from_object(budget["spec"]["selector"]);
+  int64_t healthy = 0;
+  api::for_each(state, api::kPod, ns, [&](const api::ObjectRef& object) {
+    if (object->deleting() || budget["status"]["disruptedPods"][object->name()]) return;
+    json::Tree tree;
+    const json::Node pod = object->parse(tree);
+    if (selector.matches(pod["metadata"]["labels"]) && is_ready(pod)) ++healthy;
+  });
+  return healthy;
+}
+
+Result<store::Claim> claim_disruption(const api::State& state,
+                                      const api::Object& budget,
+                                      json::Node node) {
+  const json::Node status = node["status"];
+  if (status["observedGeneration"].integer() < node["metadata"]["generation"].integer()) {
+    Error error = refusal(join(
+        {"The disruption budget ", budget.name(), " is still being processed by the server."}));
+    error.retry_after_s = 10;
+    return error;
+  }
+  const int64_t counted = status["currentHealthy"].integer();
+  const int64_t allowed = status["disruptionsAllowed"].integer();
+  const int64_t healthy =
+      allowed > 0 ? std::min(counted, count_healthy(state, budget.ns(), node)) : counted;
+  const int64_t left = allowed - (counted - healthy);
+  if (left > 0) return store::Claim{join({"disruption/", budget.uid()}), 1, left, state.version()};
+  return refusal(join({"The disruption budget ", budget.name(), " needs ",
+                       std::to_string(status["desiredHealthy"].integer()), " healthy pods and has ",
+                       std::to_string(healthy), " currently"}));
+}
+
 }  // namespace
 
-Result<> Evictions::admit(const api::State& state, const api::Object& pod, bool spend) {
+Result<> admit_eviction(const api::State& state,
+                        const api::Object& pod,
+                        std::vector<store::Claim>& claims) {
   json::Tree tree;
   const json::Node node = pod.parse(tree);
   if (is_no_loss(pod, node)) return {};
@@ -65,27 +100,7 @@ Result<> Evictions::admit(const api::State& state, const api::Object& pod, bool 
     if (budget["spec"]["unhealthyPodEvictionPolicy"].string() == "AlwaysAllow") return {};
     if (desired > 0 && status["currentHealthy"].integer() >= desired) return {};
   }
-  return this->spend(*budgets[0], budget, spend);
-}
-
-Result<> Evictions::spend(const api::Object& budget, json::Node node, bool really) {
-  const json::Node status = node["status"];
-  if (status["observedGeneration"].integer() < node["metadata"]["generation"].integer()) {
-    Error error = refusal(join(
-        {"The disruption budget ", budget.name(), " is still being processed by the server."}));
-    error.retry_after_s = 10;
-    return error;
-  }
-  if (spent_.size() >= kBudgetsMax) spent_.clear();
-  Spent& spent = spent_[{std::string(budget.ns()), std::string(budget.name())}];
-  if (spent.version != budget.version()) spent = {budget.version(), 0};
-  if (status["disruptionsAllowed"].integer() - spent.pods <= 0) {
-    const int64_t healthy = status["currentHealthy"].integer() - spent.pods;
-    return refusal(join({"The disruption budget ", budget.name(), " needs ",
-                         std::to_string(status["desiredHealthy"].integer()),
-                         " healthy pods and has ", std::to_string(healthy), " currently"}));
-  }
-  if (really) ++spent.pods;
+  claims.push_back(TRY(claim_disruption(state, *budgets[0], budget)));
   return {};
 }
 

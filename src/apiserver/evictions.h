@@ -1,34 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Disruption budgets of evictions (upstream registry/core/pod/storage/eviction.go).
 //
-// The budget's controller counts again after every change of a pod. Evictions that come before it
-// has done so, as those of one `kubectl drain` do, are remembered here against the version of the
-// budget that they were judged by.
+// A budget's status lags behind its Pods, so the healthy ones are counted here again. An eviction
+// claims one of the disruptions that remain, which covers evictions that are not applied yet.
 #pragma once
 
-#include <map>
-#include <string>
-#include <utility>
+#include <vector>
 
 #include "api/client.h"
 #include "base/result.h"
-#include "json/tree.h"
+#include "store/store.h"
 
 namespace coracle::apiserver {
 
-class Evictions {
- public:
-  // 429 if the pod's budget does not allow it now. `spend`: it will be carried out.
-  Result<> admit(const api::State& state, const api::Object& pod, bool spend);
-
- private:
-  struct Spent {
-    uint64_t version = 0;  // of the budget
-    int64_t pods = 0;
-  };
-  Result<> spend(const api::Object& budget, json::Node node, bool really);
-
-  std::map<std::pair<std::string, std::string>, Spent> spent_;
-};
+// 429 if the Pod's budget does not allow it now.
+Result<> admit_eviction(const api::State& state,
+                        const api::Object& pod,
+                        std::vector<store::Claim>& claims);
 
 }  // namespace coracle::apiserver

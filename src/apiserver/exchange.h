@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/pod_logs.h"
-#include "apiserver/evictions.h"
+#include "apiserver/consistency.h"
 #include "apiserver/request.h"
 #include "base/result.h"
 #include "http/server.h"
@@ -69,7 +69,6 @@ struct Parts {
   streams::Agents* agents = nullptr;   // of the others
   api::Usages* usages = nullptr;       // what nodes use
   port::Disk* disk = nullptr;          // that may have a database of time zones
-  Evictions evictions = {};
 };
 
 struct Reply {
@@ -117,10 +116,11 @@ class Exchange : public store::Waiter {
   std::unique_ptr<Pending> pending;  // Pipeline::go_on() ends it
   size_t stage = 0;                  // of the pipeline
   bool waiting = false;              // a proposal is on its way
+  Consistency consistency;
 
   // Whether what is stored here is as new as anything acknowledged before. False: the pipeline goes
   // on when it is.
-  bool confirm(store::Store& store);
+  bool confirm(store::Store& store, const store::ReadOptions& options);
 
  private:
   struct Confirmation final : store::ReadWaiter {

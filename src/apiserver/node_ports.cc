@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/node_ports.h"
 
+#include <algorithm>
+
 #include "api/errors.h"
 #include "base/bytes.h"
 
@@ -35,57 +37,74 @@ int64_t shared_node_port(json::Node ports, size_t index) {
   return 0;
 }
 
-}  // namespace
-
-Result<bool> NodePorts::fill(json::Node service, const std::string& owner) {
-  bool took = false;
-  for (size_t i = 0; i < service["spec"]["ports"].size(); ++i) {
-    Result<bool> filled = fill_port(service, i, owner);
-    if (!filled) return filled;
-    took |= *filled;
+bool has_node_port(json::Node service, int64_t node_port) {
+  for (const json::Node port : service["spec"]["ports"]) {
+    if (port["nodePort"].integer() == node_port) return true;
   }
-  return took;
+  return false;
 }
 
-Result<bool> NodePorts::fill_port(json::Node service, size_t index, const std::string& owner) {
+}  // namespace
+
+Result<std::vector<int64_t>> NodePorts::fill(json::Node service,
+                                             json::Node old,
+                                             const std::string& owner) {
+  std::vector<int64_t> taken;
+  const json::Node ports = service["spec"]["ports"];
+  for (size_t i = 0; i < ports.size(); ++i) {
+    TRY(fill_port(service, old, i, owner));
+    const int64_t port = ports.at(i)["nodePort"].integer();
+    if (port != 0 && !has_node_port(old, port) && std::ranges::find(taken, port) == taken.end())
+      taken.push_back(port);
+  }
+  return taken;
+}
+
+Result<> NodePorts::fill_port(json::Node service,
+                              json::Node old,
+                              size_t index,
+                              const std::string& owner) {
   const json::Node spec = service["spec"];
   const json::Node port = spec["ports"].at(index);
   const std::string path = api::field(api::item("spec.ports", index), "nodePort");
   const int64_t wanted = port["nodePort"].integer();
-  if (wanted == 0 && !needs_node_ports(spec)) return false;
+  if (wanted == 0 && !needs_node_ports(spec)) return {};
   if (wanted == 0) {
     const int64_t shared = shared_node_port(spec["ports"], index);
-    port.set("nodePort", shared != 0 ? shared : TRY(take_free(service, path, owner)));
-    return true;
+    port.set("nodePort", shared != 0 ? shared : TRY(find_free(service, path, owner)));
+    return {};
   }
   if (wanted < kNodePortFirst || wanted > kNodePortLast)
     return refuse(service, path, wanted,
                   "provided port is not in the valid range. The range of valid ports is "
                   "30000-32767");
-  const auto [place, is_new] = owners_.try_emplace(wanted, owner);
-  if (!is_new && place->second != owner)
+  if (!has_node_port(old, wanted) &&
+      allocations_.held_by_other(static_cast<uint64_t>(wanted), owner))
     return refuse(service, path, wanted, "provided port is already allocated");
-  return is_new;
+  return {};
 }
 
-Result<int64_t> NodePorts::take_free(json::Node service,
+// At random, so that concurrent requests seldom choose the same one.
+Result<int64_t> NodePorts::find_free(json::Node service,
                                      const std::string& path,
                                      const std::string& owner) {
-  for (int tries = 0; tries < kRandomTries; ++tries) {
-    const int64_t port = kNodePortFirst + static_cast<int64_t>(lots_.draw(uint64_t{kNodePorts}));
-    if (owners_.try_emplace(port, owner).second) return port;
-  }
-  for (int64_t port = kNodePortFirst; port <= kNodePortLast; ++port) {
-    if (owners_.try_emplace(port, owner).second) return port;
+  uint64_t offset = 0;
+  for (int64_t tries = 0; tries < kRandomTries + kNodePorts; ++tries) {
+    offset = (tries < kRandomTries ? random_.next() : offset + 1) % uint64_t{kNodePorts};
+    const int64_t port = kNodePortFirst + static_cast<int64_t>(offset);
+    if (!allocations_.held_by_other(static_cast<uint64_t>(port), owner) &&
+        !has_node_port(service, port))
+      return port;
   }
   return refuse(service, path, 0, "failed to allocate a nodePort: range is full");
 }
 
-void NodePorts::settle(const std::string& owner, json::Node service) {
-  std::erase_if(owners_, [&owner](const auto& each) { return each.second == owner; });
-  for (const json::Node port : service["spec"]["ports"]) {
+void NodePorts::update(const std::string& owner, json::Node before, json::Node after) {
+  for (const json::Node port : before["spec"]["ports"])
+    allocations_.remove(static_cast<uint64_t>(port["nodePort"].integer()), owner);
+  for (const json::Node port : after["spec"]["ports"]) {
     if (const int64_t taken = port["nodePort"].integer(); taken != 0)
-      owners_.try_emplace(taken, owner);
+      allocations_.add(static_cast<uint64_t>(taken), owner);
   }
 }
 

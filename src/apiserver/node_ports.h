@@ -4,12 +4,13 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
+#include <vector>
 
-#include "apiserver/lots.h"
+#include "apiserver/allocations.h"
 #include "base/result.h"
 #include "json/tree.h"
+#include "port/random.h"
 
 namespace coracle::apiserver {
 
@@ -18,21 +19,21 @@ inline constexpr int64_t kNodePortLast = 32'767;
 
 class NodePorts {
  public:
-  explicit NodePorts(Lots lots) : lots_(lots) {}
+  explicit NodePorts(port::Random& random) : random_(random) {}
 
-  // Gives a port to each port of a Service that needs one. True: some are taken from now on, until
-  // settle() says what came of it.
-  Result<bool> fill(json::Node service, const std::string& owner);
-  // `service` is what is stored of the owner; null: nothing. Its ports are its own, all others that
-  // it had are free.
-  void settle(const std::string& owner, json::Node service);
+  // Gives a node port to each port of a Service that needs one. Returns those that `old`, which may
+  // be a null Node, does not have.
+  Result<std::vector<int64_t>> fill(json::Node service, json::Node old, const std::string& owner);
+  // What is stored of `owner` has changed. Either may be a null Node.
+  void update(const std::string& owner, json::Node before, json::Node after);
+  const Allocations& allocations() const { return allocations_; }
 
  private:
-  Result<bool> fill_port(json::Node service, size_t index, const std::string& owner);
-  Result<int64_t> take_free(json::Node service, const std::string& path, const std::string& owner);
+  Result<> fill_port(json::Node service, json::Node old, size_t index, const std::string& owner);
+  Result<int64_t> find_free(json::Node service, const std::string& path, const std::string& owner);
 
-  Lots lots_;
-  std::map<int64_t, std::string> owners_;  // bounded by the range
+  port::Random& random_;
+  Allocations allocations_;
 };
 
 }  // namespace coracle::apiserver

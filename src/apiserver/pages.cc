@@ -147,11 +147,13 @@ Reply Pages::issuer() const {
 // apiserver pkg/server/healthz: "ok", or one line a check if asked for or if one fails.
 Reply Pages::health(const Request& request, std::string_view root) const {
   const bool ready = root != "/livez";
-  const Check checks[] = {
-      {"ping", true},
-      {"store", !ready || !store_.figures().read_only},
-      {"quorum", !ready || store_.membership().standing().leader != raft::kNobody},
-      {"poststarthook/bootstrap", ready_ || !ready}};
+  const store::Standing standing = store_.membership().standing();
+  const bool writable = !store_.figures().read_only && !standing.stalled;
+  const bool follows = standing.leader != raft::kNobody && store_.may_serve_cached();
+  const Check checks[] = {{"ping", true},
+                          {"store", ready ? writable : !standing.failed},
+                          {"quorum", !ready || follows},
+                          {"poststarthook/bootstrap", ready_ || !ready}};
   std::string_view one = request.http.path;
   one.remove_prefix(std::min(one.size(), root.size() + 1));
   bool good = true;

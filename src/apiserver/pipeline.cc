@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/pipeline.h"
 
+#include <memory>
+#include <utility>
+
 #include "api/custom_kinds.h"
 #include "api/errors.h"
 #include "api/metadata.h"
@@ -38,10 +41,9 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr uint32_t kAttemptsMax = 8;  // of a write that loses races
-
 Result<Next> route_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
+  exchange.consistency.judged_at = parts.store.delivered_version();
   Result<> options = read_options(request);
   route(request);
   request.foreign = parts.aggregation.serves(request.http.path);
@@ -56,13 +58,24 @@ Result<Next> authenticate_stage(Parts& parts, Exchange& exchange) {
   const User& user = exchange.request.user;
   if (response != nullptr && user.in("system:authenticated")) response->vouch();
   const bool first = user.in("system:nodes") || user.in("system:masters");
-  return first ? Next::kGoOn : exchange.take_common_place();
+  const bool queued = std::exchange(exchange.consistency.queued, true);
+  return first || queued ? Next::kGoOn : exchange.take_common_place();
 }
 
 Result<Next> authorize_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   TRY(impersonate(parts, request));
   TRY(parts.authorizer.authorize(request));
+  return Next::kGoOn;
+}
+
+Result<Next> confirm_stage(Parts& parts, Exchange& exchange) {
+  const bool fresh = parts.pipeline.reach(exchange, freshness_to_run(parts, exchange.request));
+  return fresh ? Next::kGoOn : Next::kDone;
+}
+
+Result<Next> check_stage(Parts&, Exchange& exchange) {
+  Request& request = exchange.request;
   if (request.http.path.empty()) return Next::kGoOn;  // in process: well-formed by construction
   if (request.foreign) return Next::kGoOn;
   if (request.target == Target::kNowhere) {
@@ -72,25 +85,6 @@ Result<Next> authorize_stage(Parts& parts, Exchange& exchange) {
   TRY(check_method(request));
   if (request.bad_options) return std::move(*request.bad_options);
   return Next::kGoOn;
-}
-
-// Reads of the newest state, and writes that are prepared by another member than the leader, must
-// miss nothing that was acknowledged before. Calls in process come from reactors: they carry the
-// version they mean.
-bool wants_newest(const Parts& parts, const Request& request) {
-  if (request.target != Target::kObjects || request.http.path.empty() || request.foreign)
-    return false;
-  const bool reads =
-      request.verb == Verb::kGet || request.verb == Verb::kList || request.verb == Verb::kWatch;
-  if (!reads) return !parts.store.membership().standing().leading;
-  const std::string& wanted = request.options.resource_version;
-  const std::optional<uint64_t> version = parse_unsigned(wanted);
-  return wanted.empty() || (version && *version > parts.store.version());
-}
-
-Result<Next> confirm_stage(Parts& parts, Exchange& exchange) {
-  if (!wants_newest(parts, exchange.request)) return Next::kGoOn;
-  return exchange.confirm(parts.store) ? Next::kGoOn : Next::kDone;
 }
 
 // Streams into Pods are no writes, but webhooks may refuse them.
@@ -187,6 +181,7 @@ Result<Next> decode_stage(Parts& parts, Exchange& exchange) {
   request.annotations.clear();
   request.patched = false;
   request.hearers.clear();
+  request.claims.clear();
   if (request.target == Target::kReview) {
     TRY(decode_review(request));
   } else if (request.verb == Verb::kDelete || request.verb == Verb::kDeleteCollection) {
@@ -311,7 +306,7 @@ Result<Next> validate_stage(Parts& parts, Exchange& exchange) {
   // Whoever judges the object sees it whole; what the server gives out belongs to no manager.
   const bool stays = request.subresource == api::Subresource::kNone && !completes_deletion(request);
   if (&kind == &api::kService && stays)
-    TRY(parts.addresses.fill(request.object, request.old, request.reserved_addresses));
+    TRY(parts.addresses.fill(request.object, request.old, request.claims));
   TRY(parts.policies.judge(parts, request));
   return Next::kGoOn;
 }
@@ -348,16 +343,27 @@ struct Stage {
   Result<Next> (*run)(Parts& parts, Exchange& exchange);
 };
 constexpr Stage kStages[] = {
-    {"route", route_stage},         {"authenticate", authenticate_stage},
-    {"authorize", authorize_stage}, {"confirm", confirm_stage},
-    {"connect", connect_stage},     {"recall", recall},
-    {"read", read_stage},           {"owners", translate_owners},
-    {"decode", decode_stage},       {"admit", admit_stage},
-    {"default", default_stage},     {"mutate", mutate_stage},
-    {"repeat", repeat_stage},       {"prepare", prepare_stage},
-    {"validate", validate_stage},   {"judge", judge_stage},
-    {"review", review_stage},       {"accept", accept_stage},
-    {"plan", plan_stage},           {"convert", convert_written},
+    {"route", route_stage},
+    {"authenticate", authenticate_stage},
+    {"authorize", authorize_stage},
+    {"confirm", confirm_stage},
+    {"check", check_stage},
+    {"connect", connect_stage},
+    {"recall", recall},
+    {"read", read_stage},
+    {"owners", translate_owners},
+    {"decode", decode_stage},
+    {"admit", admit_stage},
+    {"default", default_stage},
+    {"mutate", mutate_stage},
+    {"repeat", repeat_stage},
+    {"prepare", prepare_stage},
+    {"validate", validate_stage},
+    {"judge", judge_stage},
+    {"review", review_stage},
+    {"accept", accept_stage},
+    {"plan", plan_stage},
+    {"convert", convert_written},
     {"propose", propose},
 };
 
@@ -368,52 +374,21 @@ consteval size_t stage(std::string_view name) {
   return at;
 }
 
-bool lost_a_race(const Error& error) {
-  return error.code == Code::kConflict || error.code == Code::kAlreadyExists;
-}
-
-// What may be run again with the newer object, because its sender did not say which version it
-// meant.
-bool may_run_again(const Request& request) {
-  if (request.attempts >= kAttemptsMax) return false;
-  if (deletes(request)) return true;  // preconditions are checked again
-  if (request.verb == Verb::kPatch || request.subresource == api::Subresource::kBinding)
-    return true;
-  if (request.creating()) return request.generated_name || request.verb == Verb::kUpdate;
-  return request.unconditional;
-}
-
 }  // namespace
 
-Exchange::Exchange(Pipeline& pipeline) : pipeline_(pipeline) {}
-
-Exchange::~Exchange() {
-  if (confirmation_.asked != nullptr) confirmation_.asked->forget(confirmation_);
-}
-
-bool Exchange::confirm(store::Store& store) {
-  if (store.confirm(confirmation_)) return true;
-  confirmation_.asked = &store;
-  return false;
-}
-
-void Exchange::Confirmation::on_confirmed(Result<> outcome) {
-  asked = nullptr;
-  owner.pipeline_.on_confirmed(owner, std::move(outcome));
-}
-
-void Exchange::on_outcome(Result<api::Change> outcome) {
-  waiting = false;
-  pipeline_.on_outcome(*this, std::move(outcome));
-}
-
 void Pipeline::start(Exchange& exchange) {
+  begin(exchange);
   run(exchange, stage("route"));
 }
 void Pipeline::start_trusted(Exchange& exchange) {
+  begin(exchange);
+  // The leader's reactors plan on the newest state, and are stopped when another server leads.
+  if (exchange.request.for_leader) exchange.consistency.reached = Freshness::kQuorum;
   run(exchange, stage("authorize"));
 }
 void Pipeline::start_allowed(Exchange& exchange) {
+  begin(exchange);
+  exchange.consistency.reached = Freshness::kQuorum;  // by the request that it is a part of
   run(exchange, stage("recall"));
 }
 
@@ -421,42 +396,28 @@ void Pipeline::run(Exchange& exchange, size_t at) {
   for (; at < std::size(kStages); ++at) {
     exchange.stage = at;
     Result<Next> next = kStages[at].run(parts_, exchange);
-    if (!next) {
-      release_reservation(parts_, exchange.request);
-      return exchange.fail(next.error());
-    }
+    if (!next) return refuse(exchange, std::move(next).error());
     if (*next == Next::kDone) return;
   }
 }
 
-void Pipeline::on_confirmed(Exchange& exchange, Result<> outcome) {
-  if (!outcome) return exchange.fail(outcome.error());
-  run(exchange, stage("connect"));
+// The leadership that the request relied on may have ended.
+void Pipeline::run_again(Exchange& exchange) {
+  exchange.stage = stage("recall");
+  if (reach(exchange, freshness_to_run(parts_, exchange.request))) run(exchange, exchange.stage);
 }
 
-void Pipeline::go_on(Exchange& exchange, Result<> outcome) {
-  exchange.pending.reset();
-  if (!outcome) {
-    release_reservation(parts_, exchange.request);
-    return exchange.fail(outcome.error());
-  }
-  run(exchange, exchange.stage + 1);
-}
-
-void Pipeline::on_outcome(Exchange& exchange, Result<api::Change> outcome) {
+// Which kinds exist, who the client is and what it may do are all decided again.
+void Pipeline::restart(Exchange& exchange) {
   Request& request = exchange.request;
-  if (outcome) {
-    parts_.quotas.settle(request, outcome->version);
-    request.reserved_addresses.clear();  // the store's change holds it from now on
-    return answer_write(parts_, exchange, as_spoken(request, outcome->after));
-  }
-  release_reservation(parts_, request);
-  if (!lost_a_race(outcome.error())) return exchange.fail(outcome.error());
-  if (may_run_again(request)) {
-    ++request.attempts;
-    return run(exchange, stage("recall"));
-  }
-  exchange.fail(race_error(request));
+  if (request.http.path.empty()) return run(exchange, stage("authorize"));
+  http::Request http = std::move(request.http);
+  const uint32_t attempts = request.attempts;
+  std::destroy_at(&request);
+  std::construct_at(&request);
+  request.http = std::move(http);
+  request.attempts = attempts;
+  run(exchange, stage("route"));
 }
 
 }  // namespace coracle::apiserver

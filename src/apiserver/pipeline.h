@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The life of a request: a table of stages in pipeline.cc, run in order until one answers, waits or
 // fails. A write that lost a race it may run again starts over at recall with the newer object.
+// Nothing is answered from a state that is older than consistency.h demands (pipeline_waits.cc).
 #pragma once
 
 #include "apiserver/exchange.h"
@@ -17,9 +18,16 @@ class Pipeline {
   void on_confirmed(Exchange& exchange, Result<> outcome);
   // What the exchange had pending is over; the stages after the one that waited follow.
   void go_on(Exchange& exchange, Result<> outcome);
+  // Whether the state is as new as `needed`. False: the present stage runs again when it is, or the
+  // whole request if the state has moved meanwhile.
+  bool reach(Exchange& exchange, Freshness needed);
 
  private:
+  void begin(Exchange& exchange);
   void run(Exchange& exchange, size_t stage);
+  void run_again(Exchange& exchange);
+  void restart(Exchange& exchange);
+  void refuse(Exchange& exchange, Error error);
 
   Parts& parts_;
 };

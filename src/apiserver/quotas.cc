@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/quotas.h"
 
+#include <algorithm>
 #include <set>
 
 #include "api/quantity.h"
@@ -168,17 +169,13 @@ void Quotas::on_change(const api::Change& change) {
   if (found != namespaces_.end()) {
     Difference difference(change);
     for (auto& [name, count] : found->second) {
-      if (!count.known) continue;
+      if (!count.known || change.version <= count.counted_at) continue;
       const api::ObjectRef quota = store_.get(api::kResourceQuota, object.ns(), name);
       json::Tree tree;
       if (quota) count.known = difference.apply(quota->parse(tree), count.used);
     }
   }
   if (&object.kind() == &api::kResourceQuota) on_quota(change);
-  counted_ = change.version;
-  std::erase_if(held_, [this](const auto& entry) {
-    return entry.second.version > 0 && entry.second.version <= counted_;
-  });
 }
 
 void Quotas::count(json::Node quota, std::string_view ns, Count& count) const {
@@ -192,17 +189,7 @@ void Quotas::count(json::Node quota, std::string_view ns, Count& count) const {
     });
   }
   count.known = true;
-}
-
-QuotaUsage Quotas::used(std::string_view ns, std::string_view name, const Count& count) const {
-  QuotaUsage all = count.used;
-  for (const auto& [ticket, held] : held_) {
-    const auto share = held.shares.find(name);
-    if (held.ns != ns || share == held.shares.end()) continue;
-    for (const auto& [what, amount] : share->second)
-      all[what] = api::capped_sum(all[what], amount);
-  }
-  return all;
+  count.counted_at = store_.version();
 }
 
 // Changes do not tell when a pod is lost: this is asked only before one is refused for want of
@@ -222,10 +209,7 @@ void Quotas::forget_lost(json::Node quota, std::string_view ns, QuotaUsage& used
     used[what] -= amount;
 }
 
-Result<> Quotas::check(const Request& request,
-                       json::Node quota,
-                       Count& counted,
-                       Shares& shares) const {
+Result<> Quotas::check(Request& request, json::Node quota, Count& counted) const {
   const json::Node hard = quota["spec"]["hard"];
   const std::string name(quota["metadata"]["name"].string());
   if (!api::quota_counts(hard, *request.kind)) return {};
@@ -234,17 +218,22 @@ Result<> Quotas::check(const Request& request,
     const std::string missing = unsaid(request.object, hard);
     if (!missing.empty()) return forbidden(request, join({"failed quota: ", name, ": ", missing}));
   }
-  QuotaUsage more = added(request, quota);
+  const QuotaUsage more = added(request, quota);
   if (more.empty()) return {};
   if (!counted.known) count(quota, request.ns, counted);
-  QuotaUsage all = used(request.ns, name, counted);
+  QuotaUsage all = counted.used;
   std::string beyond = excess(hard, more, all);
   if (!beyond.empty() && request.kind == &api::kPod) {
     forget_lost(quota, request.ns, all);
     beyond = excess(hard, more, all);
   }
   if (!beyond.empty()) return forbidden(request, join({"exceeded quota: ", name, ", ", beyond}));
-  shares[name] = std::move(more);
+  const uint64_t since = std::max(counted.counted_at, store_.delivered_version());
+  for (const auto& [what, amount] : more) {
+    const int64_t limit = api::quantity_millis(text_of(hard[what])).value_or(INT64_MAX);
+    request.claims.push_back({join({"quota/", request.ns, "/", name, "/", what}), amount,
+                              limit - std::max<int64_t>(all[what], 0), since});
+  }
   return {};
 }
 
@@ -253,30 +242,13 @@ Result<> Quotas::admit(Request& request) {
   const bool counts = request.subresource == api::Subresource::kNone ||
                       request.subresource == api::Subresource::kResize;
   if (found == namespaces_.end() || !counts) return {};
-  Shares shares;
   for (auto& [name, count] : found->second) {
     const api::ObjectRef stored = store_.get(api::kResourceQuota, request.ns, name);
     if (!stored) continue;
     json::Tree tree;
-    TRY(check(request, stored->parse(tree), count, shares));
+    TRY(check(request, stored->parse(tree), count));
   }
-  if (shares.empty() || request.options.dry_run) return {};
-  request.quota_ticket = ++tickets_;
-  held_[request.quota_ticket] = {request.ns, std::move(shares), 0};
   return {};
-}
-
-void Quotas::settle(Request& request, uint64_t version) {
-  if (version <= counted_) return release(request);
-  const auto found = held_.find(request.quota_ticket);
-  if (found != held_.end()) found->second.version = version;
-  request.quota_ticket = 0;
-}
-
-void Quotas::release(Request& request) {
-  if (request.quota_ticket == 0) return;
-  held_.erase(request.quota_ticket);
-  request.quota_ticket = 0;
 }
 
 }  // namespace coracle::apiserver

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Refuses what a ResourceQuota has no room for (upstream plugin resourcequota). What a namespace
-// uses is counted when it is first asked for and kept up by the changes that follow; writes that
-// are on their way count too, so that two in one turn cannot both take the last place.
+// uses is counted when it is first asked for and kept up by the changes that follow. A write
+// claims what it adds (store::Claim), so that two cannot both take the last place, through
+// whichever servers.
 #pragma once
 
 #include <map>
@@ -25,30 +26,20 @@ class Quotas final : api::Feed {
   Quotas& operator=(const Quotas&) = delete;
 
   void start();
-  // 403 `exceeded quota`, or the request holds its share until release() or, if it was written,
-  // until the change of this version is counted.
-  Result<> admit(Request& request);
-  void release(Request& request);
-  void settle(Request& request, uint64_t version);
+  Result<> admit(Request& request);  // 403 `exceeded quota`, or adds to the request's claims
 
  private:
   struct Count {
-    bool known = false;  // else counted when it is next needed
+    bool known = false;       // else counted when it is next needed
+    uint64_t counted_at = 0;  // changes up to this version were in the state that was counted
     api::QuotaUsage used;
   };
-  using Counts = std::map<std::string, Count, std::less<>>;            // by the quota's name
-  using Shares = std::map<std::string, api::QuotaUsage, std::less<>>;  // likewise
-  struct Held {
-    std::string ns;
-    Shares shares;
-    uint64_t version = 0;  // 0: not written yet
-  };
+  using Counts = std::map<std::string, Count, std::less<>>;  // by the quota's name
 
   void on_change(const api::Change& change) override;
   void on_quota(const api::Change& change);
   void count(json::Node quota, std::string_view ns, Count& count) const;
-  api::QuotaUsage used(std::string_view ns, std::string_view name, const Count& count) const;
-  Result<> check(const Request& request, json::Node quota, Count& count, Shares& shares) const;
+  Result<> check(Request& request, json::Node quota, Count& count) const;
 
   void forget_lost(json::Node quota, std::string_view ns, api::QuotaUsage& used) const;
 
@@ -56,9 +47,6 @@ class Quotas final : api::Feed {
   port::Clock& clock_;
   bool started_ = false;
   std::map<std::string, Counts, std::less<>> namespaces_;  // those that have quotas
-  std::map<uint64_t, Held> held_;                          // by ticket
-  uint64_t tickets_ = 0;
-  uint64_t counted_ = 0;  // version of the last change that was heard of
 };
 
 }  // namespace coracle::apiserver

@@ -158,9 +158,8 @@ struct Request {
 
   // store
   Effect effect;
-  std::string said;                // what is written, in the version of the request, likewise
-  uint64_t quota_ticket = 0;       // what it takes of quotas, held until the outcome is known
-  std::string reserved_addresses;  // of a Service, held until the outcome is known
+  std::string said;                  // what is written, in the version of the request, likewise
+  std::vector<store::Claim> claims;  // what admission relied on, for the leader to check
   int success_code = 200;
 
   std::optional<About> about;

@@ -12,6 +12,7 @@
 #include "apiserver/bootstrap.h"
 #include "apiserver/custom_resources.h"
 #include "apiserver/drawn_ahead.h"
+#include "apiserver/duplicate_report.h"
 #include "apiserver/event_expiry.h"
 #include "apiserver/exchange.h"
 #include "apiserver/format.h"
@@ -119,6 +120,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd {
   CustomResources custom_resources{parts.store, pages};
   std::unique_ptr<Bootstrap> bootstrap;
   EventExpiry event_expiry{parts};
+  DuplicateReport duplicates{parts};
   List<HttpExchange> running;
   AuditSink* audit = nullptr;
 };
@@ -331,12 +333,9 @@ void ApiServer::State::end(HttpExchange& exchange) {
   delete &exchange;
 }
 
-// Its client has left. What was proposed is seen through: a reservation hangs on the outcome.
+// Its client has left. What was proposed is seen through, for the audit log.
 void ApiServer::State::abandon(HttpExchange& exchange) {
-  if (!exchange.waiting) {
-    release_reservation(parts, exchange.request);
-    return end(exchange);
-  }
+  if (!exchange.waiting) return end(exchange);
   exchange.leave_place();
   exchange.gone = true;
 }
@@ -440,6 +439,7 @@ void ApiServer::start() {
   state_->bootstrap = std::make_unique<Bootstrap>(state_->parts);
   state_->bootstrap->start();
   state_->event_expiry.start();
+  state_->duplicates.start();
 }
 
 void ApiServer::on_request(http::Request&& request, http::Response& response) {

@@ -7,8 +7,7 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr int kRandomTries = 64;
-constexpr std::string_view kOnlyPorts = "ports";  // reserved, but no address
+constexpr uint32_t kRandomTries = 64;
 
 std::string owner_of(json::Node service) {
   return join(
@@ -20,15 +19,6 @@ bool holds(json::Node list, std::string_view text) {
     if (each.string() == text) return true;
   }
   return false;
-}
-
-std::string addresses_of(const api::ObjectRef& object) {
-  std::string text;
-  if (!object) return text;
-  json::Tree tree;
-  for (const json::Node each : object->parse(tree)["spec"]["clusterIPs"])
-    text += join({each.string(), ","});
-  return text;
 }
 
 // The last 32 bits: a range of IPv6 has 20 at most.
@@ -50,9 +40,9 @@ ServiceAddresses::ServiceAddresses(store::Store& store,
                                    port::Random& random,
                                    const Networks& ranges)
     : store_(store),
-      lots_(random, &store),
+      random_(random),
       ranges_(ranges),
-      node_ports_(lots_) {
+      node_ports_(random) {
   store_.subscribe(*this);
 }
 
@@ -64,50 +54,52 @@ void ServiceAddresses::load() {
   api::for_each(store_, api::kService, {}, [this](const api::ObjectRef& object) {
     json::Tree tree;
     const json::Node service = object->parse(tree);
-    const std::string owner = owner_of(service);
-    node_ports_.settle(owner, service);
-    note(service, owner);
+    update(owner_of(service), {}, service);
   });
 }
 
-Result<> ServiceAddresses::fill(json::Node service, json::Node old, std::string& reserved) {
+Result<> ServiceAddresses::fill(json::Node service,
+                                json::Node old,
+                                std::vector<store::Claim>& claims) {
   api::Errors errors;
   settle_families(service, old, ranges_.six.has_value(), errors);
   if (!errors.empty()) return errors.to_error("Service", service["metadata"]["name"].string());
-  TRY(fill_addresses(service, old, reserved));
-  const Result<bool> took = node_ports_.fill(service, owner_of(service));
-  if (reserved.empty() && (!took || *took)) reserved = kOnlyPorts;
-  return took ? Result<>() : took.error();
+  const std::vector<std::string> addresses = TRY(fill_addresses(service, old));
+  const std::vector<int64_t> ports = TRY(node_ports_.fill(service, old, owner_of(service)));
+  const uint64_t since = store_.delivered_version();
+  for (const std::string& address : addresses)
+    claims.push_back({join({"clusterIP/", address}), 1, 1, since});
+  for (const int64_t port : ports)
+    claims.push_back({join({"nodePort/", std::to_string(port)}), 1, 1, since});
+  return {};
 }
 
-Result<> ServiceAddresses::fill_addresses(json::Node service,
-                                          json::Node old,
-                                          std::string& reserved) {
+// Returns the addresses that `old` does not have, in their canonical form.
+Result<std::vector<std::string>> ServiceAddresses::fill_addresses(json::Node service,
+                                                                  json::Node old) {
+  std::vector<std::string> taken;
   const json::Node spec = service["spec"];
-  if (spec["type"].string() == "ExternalName" || spec["clusterIP"].string() == "None") return {};
+  if (spec["type"].string() == "ExternalName" || spec["clusterIP"].string() == "None") return taken;
   const std::string owner = owner_of(service);
   const json::Node addresses = spec.array("clusterIPs");
   size_t index = 0;
   for (const json::Node family : spec["ipFamilies"]) {
     const std::string_view given = addresses.at(index++).string();
     if (holds(old["spec"]["clusterIPs"], given)) continue;
-    std::string taken(given);
     if (given.empty()) {
-      taken = TRY(take_free(family.string() == "IPv6", owner));
-      addresses.append(taken);
-    } else if (!TRY(take(service, given, owner))) {
-      continue;
+      taken.push_back(TRY(find_free(family.string() == "IPv6", owner)));
+      addresses.append(taken.back());
+    } else {
+      taken.push_back(TRY(check_given(service, given, owner)));
     }
-    reserved += join({taken, ","});
   }
   spec.set("clusterIP", addresses.first().string());
-  return {};
+  return taken;
 }
 
-// False: the owner has it already.
-Result<bool> ServiceAddresses::take(json::Node service,
-                                    std::string_view address,
-                                    const std::string& owner) {
+Result<std::string> ServiceAddresses::check_given(json::Node service,
+                                                  std::string_view address,
+                                                  const std::string& owner) const {
   const auto refuse = [&](std::string_view why) {
     api::Errors errors;
     errors.invalid("spec.clusterIPs", service["spec"]["clusterIPs"],
@@ -122,28 +114,22 @@ Result<bool> ServiceAddresses::take(json::Node service,
   if (offset == 0 || offset > hosts_of(range))
     return refuse(join({"the provided IP (", address,
                         ") is not in the valid range. The range of valid IPs is ", range.text()}));
-  const auto [taken, is_new] = owners_.try_emplace(*place(ip), owner);
-  if (taken->second != owner) return refuse("provided IP is already allocated");
-  return is_new;
+  if (addresses_.held_by_other(*place(ip), owner))
+    return refuse("provided IP is already allocated");
+  return ip->text();
 }
 
-// .1 and .10 are kept for the two Services that clients find by habit.
-Result<std::string> ServiceAddresses::take_free(bool six, const std::string& owner) {
+// .1 and .10 are kept for the two Services that clients find by habit. At random, so that
+// concurrent requests seldom choose the same one.
+Result<std::string> ServiceAddresses::find_free(bool six, const std::string& owner) {
   const Cidr range = six ? *ranges_.six : Cidr(ranges_.four);
   const uint32_t hosts = hosts_of(range);
-  const auto try_at = [&](uint32_t offset) {
-    const Ip address = range.nth(1 + offset % hosts);
-    if (address == Ip(first()) || address == Ip(dns())) return std::string();
-    const bool taken = !owners_.try_emplace(*place(address), owner).second;
-    return taken ? std::string() : address.text();
-  };
-  for (int tries = 0; tries < kRandomTries; ++tries) {
-    std::string found = try_at(static_cast<uint32_t>(lots_.draw(hosts)));
-    if (!found.empty()) return found;
-  }
-  for (uint32_t offset = 0; offset < hosts; ++offset) {
-    std::string found = try_at(offset);
-    if (!found.empty()) return found;
+  uint64_t offset = 0;
+  for (uint32_t tries = 0; tries < kRandomTries + hosts; ++tries) {
+    offset = (tries < kRandomTries ? random_.next() : offset + 1) % hosts;
+    const Ip address = range.nth(1 + offset);
+    if (address == Ip(first()) || address == Ip(dns())) continue;
+    if (!addresses_.held_by_other(*place(address), owner)) return address.text();
   }
   return fail(Code::kInternal, "failed to allocate a serviceIP: range is full");
 }
@@ -154,37 +140,28 @@ std::optional<uint64_t> ServiceAddresses::place(const std::optional<Ip>& address
   return uint64_t{address->is_ip6()} << 32 | tail(*address);
 }
 
-void ServiceAddresses::note(json::Node service, const std::string& owner) {
-  for (const json::Node each : service["spec"]["clusterIPs"]) {
-    const std::optional<uint64_t> place = this->place(parse_ip(each.string()));
-    if (place) owners_.try_emplace(*place, owner);
-  }
+std::string ServiceAddresses::address_text(uint64_t value) const {
+  const Cidr range = (value >> 32) != 0 ? *ranges_.six : Cidr(ranges_.four);
+  return range.nth(static_cast<uint32_t>(value) - tail(range.network())).text();
 }
 
-// What is stored of the owner keeps its addresses: its name may have been taken again, and another
-// request for the same may have won.
-void ServiceAddresses::release(std::string_view reserved, const std::string& owner) {
-  const size_t slash = owner.find('/');
-  const api::ObjectRef stored =
-      store_.get(api::kService, owner.substr(0, slash), owner.substr(slash + 1));
-  json::Tree tree;
-  const json::Node service = stored ? stored->parse(tree) : json::Node();
-  node_ports_.settle(owner, service);
-  for (const std::string_view text : split(reserved, ',')) {
-    const std::optional<uint64_t> place = this->place(parse_ip(text));
-    if (!place || holds(service["spec"]["clusterIPs"], text)) continue;
-    const auto found = owners_.find(*place);
-    if (found != owners_.end() && found->second == owner) owners_.erase(found);
+void ServiceAddresses::update(const std::string& owner, json::Node before, json::Node after) {
+  node_ports_.update(owner, before, after);
+  for (const json::Node each : before["spec"]["clusterIPs"]) {
+    if (const auto value = place(parse_ip(each.string()))) addresses_.remove(*value, owner);
+  }
+  for (const json::Node each : after["spec"]["clusterIPs"]) {
+    if (const auto value = place(parse_ip(each.string()))) addresses_.add(*value, owner);
   }
 }
 
 void ServiceAddresses::on_change(const api::Change& change) {
   if (&change.after->kind() != &api::kService) return;
-  const std::string owner = join({change.after->ns(), "/", change.after->name()});
-  release(addresses_of(change.before), owner);
-  if (change.type == api::ChangeType::kDeleted) return;
-  json::Tree tree;
-  note(change.after->parse(tree), owner);
+  json::Tree before;
+  json::Tree after;
+  update(join({change.after->ns(), "/", change.after->name()}),
+         change.before ? change.before->parse(before) : json::Node(),
+         change.type == api::ChangeType::kDeleted ? json::Node() : change.after->parse(after));
 }
 
 }  // namespace coracle::apiserver

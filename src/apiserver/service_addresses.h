@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Which addresses of the Service CIDRs, one a family, are taken. Rebuilt from the store at start;
-// the store's changes keep it right afterwards. An address is reserved from before its Service is
-// proposed, so two proposals never share one.
+// the store's changes keep it right afterwards. A write claims the addresses and node ports that it
+// takes (store::Claim), so two Services never get the same one, through whichever servers.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
+#include <vector>
 
 #include "api/client.h"
 #include "api/errors.h"
@@ -30,26 +30,29 @@ class ServiceAddresses final : public api::Feed {
   Ip4 first() const { return {ranges_.four.network().value + 1}; }  // default/kubernetes
   Ip4 dns() const { return {ranges_.four.network().value + 10}; }   // kube-system/kube-dns
 
-  // Fills in clusterIP, clusterIPs, ipFamilies, ipFamilyPolicy and node ports of a Service.
-  // `reserved` says what was taken for it, also if this fails: give it back with release() unless
-  // the Service is written. `old` may be a null Node.
-  Result<> fill(json::Node service, json::Node old, std::string& reserved);
-  void release(std::string_view reserved, const std::string& owner);
+  // Fills in clusterIP, clusterIPs, ipFamilies, ipFamilyPolicy and node ports of a Service, and
+  // adds what it takes to `claims`. `old` may be a null Node.
+  Result<> fill(json::Node service, json::Node old, std::vector<store::Claim>& claims);
+
+  const Allocations& addresses() const { return addresses_; }
+  const Allocations& node_ports() const { return node_ports_.allocations(); }
+  std::string address_text(uint64_t value) const;  // of a value of addresses()
 
  private:
   void on_change(const api::Change& change) override;
-  Result<> fill_addresses(json::Node service, json::Node old, std::string& reserved);
-  Result<bool> take(json::Node service, std::string_view address, const std::string& owner);
-  Result<std::string> take_free(bool six, const std::string& owner);
-  void note(json::Node service, const std::string& owner);
+  Result<std::vector<std::string>> fill_addresses(json::Node service, json::Node old);
+  Result<std::string> check_given(json::Node service,
+                                  std::string_view address,
+                                  const std::string& owner) const;
+  Result<std::string> find_free(bool six, const std::string& owner);
+  void update(const std::string& owner, json::Node before, json::Node after);
   std::optional<uint64_t> place(const std::optional<Ip>& address) const;
 
   store::Store& store_;
-  Lots lots_;
+  port::Random& random_;
   const Networks ranges_;
   NodePorts node_ports_;
-  // By place(); never iterated; bounded by the ranges.
-  std::unordered_map<uint64_t, std::string> owners_;
+  Allocations addresses_;  // by place()
 };
 
 }  // namespace coracle::apiserver

@@ -5,6 +5,7 @@
 #include "api/processing.h"
 #include "apiserver/authorizer.h"
 #include "apiserver/decode.h"
+#include "apiserver/evictions.h"
 #include "apiserver/metadata.h"
 #include "apiserver/node_restriction.h"
 #include "apiserver/options.h"
@@ -85,7 +86,7 @@ Result<> decode_eviction(Parts& parts, Request& request) {
   TRY(read_delete_options(request.body["deleteOptions"], request));
   TRY(admit_node_delete(parts, request));  // before a disruption budget is charged
   const api::ObjectRef pod = parts.store.get(api::kPod, request.ns, request.name);
-  if (pod) TRY(parts.evictions.admit(parts.store, *pod, !request.options.dry_run));
+  if (pod) TRY(admit_eviction(parts.store, *pod, request.claims));
   request.evicting = true;
   request.success_code = 201;
   return {};

@@ -6,12 +6,14 @@
 #include "apiserver/watcher.h"
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "base/tooth.h"
 
 namespace coracle::apiserver {
 namespace {
 
 constexpr int64_t kTimeoutSecondsMin =
     1800;  // without timeoutSeconds: a random time between this and twice this
+constexpr Duration kSuspendAfter = seconds(4);  // longer than an election on healthy disks
 
 WatchTerms start_of(const Options& options, uint64_t newest) {
   WatchTerms terms;
@@ -34,17 +36,48 @@ Watches::Watches(port::Clock& clock, port::Random& random, store::Store& store)
       random_(random),
       store_(store),
       timer_(clock.timer(*this)),
+      suspend_timer_(clock.timer(*this)),
+      snapshots_seen_(store.snapshots_installed()),
       delivered_(store.version()) {
   store_.subscribe(*this);
+  store_.membership().listen(*this);
+  on_standing();
 }
 
 Watches::~Watches() {
+  store_.membership().unlisten(*this);
   store_.unsubscribe(*this);
+}
+
+// A lone server whose disk has failed still shows all that was ever acknowledged.
+void Watches::on_standing() {
+  const store::Standing standing = store_.membership().standing();
+  const bool alone = store_.membership().members().size() == 1 && !standing.removed;
+  if (alone || (standing.leader != raft::kNobody && !standing.stalled)) {
+    suspended_ = false;
+    suspend_timer_->disarm();
+  } else if (!suspended_ && !suspend_timer_->armed()) {
+    suspend_timer_->arm(clock_.now() + (standing.stalled ? seconds(1) : kSuspendAfter));
+  }
+}
+
+void Watches::suspend() {
+  suspended_ = true;
+  while (Watcher* watcher = watchers_.front())
+    watcher->end();
+}
+
+void Watches::expire_all() {
+  snapshots_seen_ = store_.snapshots_installed();
+  if (bites(Tooth::kWatchGapAfterSnapshot)) return;
+  while (Watcher* watcher = watchers_.front())
+    watcher->expire();
 }
 
 Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
   const Request& request = exchange.request;
   TRY(check_list_options(request));
+  if (snapshots_seen_ != store_.snapshots_installed()) expire_all();
   WatchTerms terms = start_of(request.options, store_.version());
   terms.format = TRY(negotiate(request));
   terms.protobuf = wants_protobuf(request);
@@ -74,6 +107,7 @@ Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
 }
 
 void Watches::on_change(const api::Change& change) {
+  if (snapshots_seen_ != store_.snapshots_installed()) expire_all();
   delivered_ = change.version;
   SharedChange shared(change, clock_.wall());
   for (Watcher* watcher = watchers_.front(); watcher != nullptr;) {
@@ -97,7 +131,8 @@ void Watches::look_again_at(Mono when) {
   timer_->arm(when);
 }
 
-void Watches::on_alarm(port::Timer&) {
+void Watches::on_alarm(port::Timer& timer) {
+  if (&timer == suspend_timer_.get()) return suspend();
   const Mono now = clock_.now();
   for (Watcher* watcher = watchers_.front(); watcher != nullptr;) {
     Watcher* next = watchers_.next(watcher);

@@ -106,7 +106,7 @@ void Watcher::start() {
     seen_ = rows_->version();
   } else {
     seen_ = terms_.from;
-    const Result<store::Position> position = watches_.store_.position_after(seen_);
+    const Result<store::Position> position = position_after_seen();
     if (!position) return send_error(too_old(seen_, watches_.store_.version()));
     position_ = *position;
     phase_ = Phase::kCatchingUp;
@@ -149,7 +149,7 @@ bool Watcher::send_initial() {
   }
   rows_.reset();
   if (terms_.mark_end_of_initial) send_bookmark(seen_, true);
-  const Result<store::Position> position = watches_.store_.position_after(seen_);
+  const Result<store::Position> position = position_after_seen();
   if (!position) {
     send_error(too_old(seen_, watches_.store_.version()));
     return false;
@@ -186,7 +186,7 @@ void Watcher::offer(SharedChange& shared) {
 
 // From now on the ring is read; the next change to read is the one after the last delivered.
 void Watcher::fall_behind() {
-  const Result<store::Position> position = watches_.store_.position_after(seen_);
+  const Result<store::Position> position = position_after_seen();
   if (!position) return end();
   position_ = *position;
   phase_ = Phase::kCatchingUp;
@@ -279,6 +279,14 @@ void Watcher::bookmark_if_due(Mono now, uint64_t delivered) {
 Mono Watcher::next_look() const {
   if (!exchange_.request.options.bookmarks) return terms_.deadline;
   return std::min(terms_.deadline, next_bookmark_);
+}
+
+Result<store::Position> Watcher::position_after_seen() const {
+  return watches_.store_.position_after(seen_, api::storage_prefix(*exchange_.request.kind));
+}
+
+void Watcher::expire() {
+  send_error(too_old(seen_, watches_.store_.version()));
 }
 
 void Watcher::end() {

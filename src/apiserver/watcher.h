@@ -65,7 +65,8 @@ class Watcher final : public Stream, public Link<Watcher> {
   bool overdue(Mono now) const { return now >= terms_.deadline; }
   void bookmark_if_due(Mono now, uint64_t delivered);
   Mono next_look() const;
-  void end();  // a clean end of the stream; *this is gone
+  void end();     // a clean end of the stream; *this is gone
+  void expire();  // with 410: the client must list again
 
  private:
   enum class Phase : uint8_t { kInitial, kCatchingUp, kLive };
@@ -74,6 +75,7 @@ class Watcher final : public Stream, public Link<Watcher> {
   bool tell(SharedChange& shared);
   bool send_initial();  // false: wait, or gone
   bool catch_up();
+  Result<store::Position> position_after_seen() const;
   void fall_behind();
   void write(std::string_view event);
   bool send(std::string_view event);  // false: the buffer is full

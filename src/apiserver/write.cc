@@ -3,9 +3,9 @@
 
 #include <memory>
 
+#include "apiserver/authorizer.h"
 #include "apiserver/deletion.h"
-#include "apiserver/quotas.h"
-#include "apiserver/service_addresses.h"
+#include "apiserver/pipeline.h"
 #include "apiserver/status.h"
 #include "apiserver/subresources.h"
 #include "base/bytes.h"
@@ -14,9 +14,7 @@
 namespace coracle::apiserver {
 namespace {
 
-std::string owner_of(const Request& request) {
-  return join({request.ns, "/", request.name});
-}
+constexpr uint32_t kContendedAfter = 2;  // races lost
 
 Error already_exists(const Request& request) {
   return fail(Code::kAlreadyExists, join({qualified_resource(request.group, request.resource),
@@ -37,7 +35,6 @@ void forget_trees(Request& request) {
 
 Result<Next> answer_dry(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
-  release_reservation(parts, request);
   if (request.effect.what != Effect::What::kPut) {
     answer_write(parts, exchange, request.stored);
     return Next::kDone;
@@ -48,19 +45,40 @@ Result<Next> answer_dry(Parts& parts, Exchange& exchange) {
   return Next::kDone;
 }
 
+Result<Next> answer_without_entry(Parts& parts, Exchange& exchange) {
+  Request& request = exchange.request;
+  // Who writes a node's Lease as it is says that the node lives, and no more.
+  const bool heartbeat =
+      request.kind == &api::kLease && request.ns == "kube-node-lease" && !request.options.dry_run;
+  const bool own_heartbeat = heartbeat && request.http.path.empty();
+  if (!own_heartbeat && !parts.pipeline.reach(exchange, Freshness::kQuorum)) return Next::kDone;
+  if (request.options.dry_run) return answer_dry(parts, exchange);
+  if (heartbeat && !parts.store.vouch(request.name))
+    return fail(Code::kUnavailable, "the leader listens to written Leases alone: renew it");
+  answer_write(parts, exchange, request.stored);
+  return Next::kDone;
+}
+
+void warn_if_nearly_full(Parts& parts, Request& request) {
+  const store::Store::Figures figures = parts.store.figures();
+  if (!figures.nearly_full()) return;
+  request.warnings.push_back(
+      join({"the cluster's database holds ", std::to_string(figures.database_bytes >> 20), " of ",
+            std::to_string(figures.database_capacity >> 20),
+            " MiB: delete objects, free disk space or raise --max-store-size"}));
+}
+
 }  // namespace
 
 Result<Next> propose(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
-  if (request.options.dry_run) return answer_dry(parts, exchange);
-  if (request.effect.what == Effect::What::kNothing) {
-    // Who writes a node's Lease as it is says that the node lives, and no more.
-    if (request.kind == &api::kLease && request.ns == "kube-node-lease" &&
-        !parts.store.vouch(request.name))
-      return fail(Code::kUnavailable, "the leader listens to written Leases alone: renew it");
-    answer_write(parts, exchange, request.stored);
-    return Next::kDone;
-  }
+  const Consistency& consistency = exchange.consistency;
+  // A right may have been revoked while the request waited for a webhook, or lost a race.
+  if (!request.http.path.empty() && consistency.judged_at != parts.store.delivered_version())
+    TRY(parts.authorizer.authorize(request));
+  if (request.options.dry_run || request.effect.what == Effect::What::kNothing)
+    return answer_without_entry(parts, exchange);
+  if (request.creating()) warn_if_nearly_full(parts, request);
   store::Proposal proposal;
   const bool put = request.effect.what == Effect::What::kPut;
   proposal.operation = put ? store::Operation::kPut : store::Operation::kDelete;
@@ -70,6 +88,10 @@ Result<Next> propose(Parts& parts, Exchange& exchange) {
   proposal.text = std::move(request.effect.text);
   proposal.expected = request.stored ? request.stored->version() : 0;
   proposal.for_leader = request.for_leader;
+  proposal.claims = std::move(request.claims);
+  if (consistency.reached == Freshness::kLeader) proposal.leader_term = consistency.leader_term;
+  proposal.contended = request.attempts >= kContendedAfter;
+  proposal.deadline = consistency.deadline;
   exchange.waiting = true;
   forget_trees(request);
   parts.store.propose(std::move(proposal), exchange);
@@ -110,13 +132,6 @@ void answer_write(Parts& parts, Exchange& exchange, api::ObjectRef object) {
     return exchange.reply({200, {}, success_status(request, object->uid(), 200)});
   }
   exchange.reply({request.success_code, std::move(object), {}});
-}
-
-void release_reservation(Parts& parts, Request& request) {
-  parts.quotas.release(request);
-  if (request.reserved_addresses.empty()) return;
-  parts.addresses.release(request.reserved_addresses, owner_of(request));
-  request.reserved_addresses.clear();
 }
 
 Error race_error(const Request& request) {

@@ -10,7 +10,6 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange);  // Request::effect
 Result<Next> propose(Parts& parts, Exchange& exchange);
 Result<Next> delete_collection(Parts& parts, Exchange& exchange);  // sweep.cc
 void answer_write(Parts& parts, Exchange& exchange, api::ObjectRef object);
-void release_reservation(Parts& parts, Request& request);
 Error race_error(const Request& request);  // 409 for a write that lost and may not be run again
 
 }  // namespace coracle::apiserver

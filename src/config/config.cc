@@ -232,6 +232,11 @@ constexpr Option kOptions[] = {
                 "file with the daemon's process id (<run-dir>/coracle.pid)"),
     text_option(
         kServer | kAgent, "log-level", &Config::log_level, "info", "error, warn, info or debug"),
+    text_option(kServer,
+                "max-store-size",
+                &Config::max_store_size,
+                "2Gi",
+                "size of the cluster's database beyond which no object is created"),
     number_option(kServer,
                   "audit-log-maxsize",
                   &Config::audit_log_maxsize,

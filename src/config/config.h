@@ -47,6 +47,7 @@ struct Config : ClusterNetworks {
   std::string role;
   std::string certificate_life;
   std::string timing;
+  std::string max_store_size;
   int64_t audit_log_maxsize = 0;
   std::string load_balancer;
   std::vector<std::string> scheduler_profile;

@@ -5,6 +5,7 @@
 
 #include "api/pod_cidrs.h"
 #include "api/ports.h"
+#include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/bootstrap_token.h"
@@ -28,6 +29,14 @@ constexpr Duration kForEver = seconds(int64_t{30} * 365 * 86'400);
 constexpr raft::NodeId kFounder = 1;
 constexpr Duration kLookEvery = minutes(60);
 constexpr Duration kFarewell = seconds(1);
+
+Result<uint64_t> store_size_of(std::string_view text) {
+  constexpr int64_t kSmallest = int64_t{4} << 20;
+  const std::optional<int64_t> bytes = api::quantity_value(text);
+  if (bytes && *bytes >= kSmallest) return static_cast<uint64_t>(*bytes);
+  return fail(Code::kBadRequest, join({"max-store-size: invalid size \"", text,
+                                       "\": use at least 4Mi, for example 512Mi or 2Gi"}));
+}
 
 Result<store::Timing> timing_of(std::string_view name) {
   if (name == "flash") return store::kSlowDisks;
@@ -59,6 +68,7 @@ Server::~Server() {
 // What makes no sense is refused before keys and a store are made, or another server is asked.
 Result<> Server::read_options() {
   TRY(timing_of(config_.timing));
+  TRY(store_size_of(config_.max_store_size));
   TRY(check_backup_options(config_));
   certificate_life_ =
       TRY(cluster::parse_ttl(config_.certificate_life).with("certificate-life")).value_or(kForEver);
@@ -124,6 +134,7 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   options.self = peers_->self();
   options.directory = config_.data_dir + "/store";
   options.timing = TRY(timing_of(config_.timing));
+  options.bytes_max = TRY(store_size_of(config_.max_store_size));
   options.transport = peers_->transport();
   options.joining = std::move(joining);
   vault_ =

@@ -88,4 +88,13 @@ void Machine::count_vote(const Message& message) {
   broadcast_append();
 }
 
+// A pre-vote changes neither term nor vote, so the votes of this term are as good as before.
+void Machine::count_late_vote(const Message& message) {
+  std::swap(tracker_.votes, *open_votes_);
+  tracker_.record_vote(message.from, !message.reject);
+  if (tracker_.tally().result != Vote::kWon) return std::swap(tracker_.votes, *open_votes_);
+  become_leader();
+  broadcast_append();
+}
+
 }  // namespace coracle::raft

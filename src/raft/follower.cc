@@ -26,7 +26,11 @@ Result<> Machine::step_candidate(Message message) {
       note_message(Fact::kTimeoutIgnored, message);
       return {};
     default:
-      if (message.type == own_reply) count_vote(message);
+      if (message.type == own_reply) {
+        count_vote(message);
+      } else if (message.type == MessageType::kVoteReply && open_votes_) {
+        count_late_vote(message);
+      }
       return {};
   }
 }

@@ -85,6 +85,7 @@ void Machine::reset(Term term) {
   draw_election_timeout();
   transferee_ = kNobody;
   tracker_.votes.clear();
+  open_votes_.reset();
   Index last = log_.last_index();
   for (auto& [id, member] : tracker_.progress) {
     Progress fresh(last + 1, options_.window);
@@ -108,6 +109,7 @@ void Machine::become_follower(Term term, NodeId leader) {
 // Neither term nor vote change: a pre-vote only asks.
 void Machine::become_pre_candidate() {
   ASSERT(role_ != Role::kLeader);
+  if (role_ == Role::kCandidate && options_.count_late_votes) open_votes_ = tracker_.votes;
   tracker_.votes.clear();
   leader_ = kNobody;
   role_ = Role::kPreCandidate;

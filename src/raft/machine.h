@@ -85,6 +85,7 @@ class Machine {
   bool change_unapplied() const;
   void answer_vote(const Message& message);
   void count_vote(const Message& message);
+  void count_late_vote(const Message& message);
 
   // follower.cc
   Result<> step_follower(Message message);
@@ -146,6 +147,7 @@ class Machine {
   uint32_t heartbeat_elapsed_ = 0;
   uint32_t election_timeout_ = 0;  // in [election_ticks, 2 * election_ticks)
   uint64_t random_;
+  std::optional<decltype(Tracker::votes)> open_votes_;  // of an election that has timed out
   ReadQueue read_queue_;
   std::vector<Message> postponed_reads_;  // until an entry of this term is committed
   std::vector<Message> messages_;

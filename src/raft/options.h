@@ -24,6 +24,9 @@ struct Options {
   size_t reads_max = 1024;                      // waiting for confirmation
   bool check_quorum = false;
   bool pre_vote = false;
+  // A candidate that has timed out into a pre-vote still wins by votes of its term, which a slow
+  // disk has delayed. etcd ignores them.
+  bool count_late_votes = false;
   Reads reads = Reads::kQuorum;
   bool forward_proposals = true;
   bool validate_changes = true;  // at proposal time, against the active configuration

@@ -107,6 +107,22 @@ bool Appender::take(Waiting& waiting, Batch& batch) const {
   return true;
 }
 
+// The commit index costs no sync of its own here, and a restart resumes at most one batch back.
+void Appender::record_commit(Batch& batch) const {
+  const LogPoint& end = parts_.log.end();
+  LogItem state{RecordType::kHardState, 0, end.term, end.vote, {}, end.commit};
+  for (const LogItem& item : batch.items) {
+    if (item.type == RecordType::kHardState) state = item;
+  }
+  const raft::Index commit = listener_.commit_to_record();
+  const size_t bytes = batch.bytes + bytes_in_log(state);
+  if (batch.entries.empty() || commit <= state.commit || bytes > parts_.log.batch_bytes_max())
+    return;
+  state.commit = commit;
+  batch.items.push_back(state);
+  batch.bytes = bytes;
+}
+
 // Those whose turn it is and of which nothing is left to be written. True: there is work.
 bool Appender::deliver_done() {
   while (!waiting_.empty() && !busy_) {
@@ -145,6 +161,7 @@ void Appender::start() {
     if (!take(waiting, batch)) break;
   }
   ASSERT(!batch.items.empty());
+  record_commit(batch);
   if (batch.bytes > parts_.log.batch_bytes_max()) {
     failed_ = true;
     return listener_.on_log_failed(
@@ -155,6 +172,7 @@ void Appender::start() {
   if (!grows) append = parts_.log.plan(batch.items);
   if (append) {
     busy_ = true;
+    started_ = parts_.clock.now();
     parts_.lane.submit(
         std::make_unique<AppendJob>(*this, std::move(*append), std::move(batch.entries)));
     return;
@@ -170,6 +188,7 @@ void Appender::on_appended(const LogAppend& append,
                            std::vector<raft::Entry> entries,
                            Result<> result) {
   busy_ = false;
+  started_.reset();
   if (!result) {
     failed_ = true;
     return listener_.on_log_failed(std::move(result).error());

@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "port/clock.h"
 #include "port/disk.h"
 #include "raft/message.h"
 #include "store/log.h"
@@ -23,6 +24,8 @@ class AppendListener {
   virtual void on_log_full() = 0;       // more must become durable first; then call start()
   virtual void on_growth_failed() = 0;  // of grow(): what waits goes on with a later start()
   virtual void on_log_failed(Error error) = 0;
+  // A commit index that the next batch of entries may record; 0: none is needed.
+  virtual raft::Index commit_to_record() const = 0;
 
  protected:
   ~AppendListener() = default;
@@ -35,6 +38,7 @@ class Appender {
     RaftLog& raft_log;
     port::Disk& disk;
     port::Lane& lane;
+    port::Clock& clock;
   };
   Appender(const Parts& parts, AppendListener& listener);
 
@@ -46,6 +50,8 @@ class Appender {
   bool idle() const { return waiting_.empty() && !busy_; }
   bool stuck() const { return !waiting_.empty() && !busy_; }
   size_t waiting_bytes() const { return waiting_bytes_; }
+  // For how long the write that is under way has lasted; zero if there is none.
+  Duration writing_for() const { return started_ ? parts_.clock.now() - *started_ : Duration{}; }
   uint64_t appends() const { return appends_; }
 
  private:
@@ -66,7 +72,7 @@ class Appender {
   bool deliver_done();
   bool take(Waiting& waiting, Batch& batch) const;
   void take_hard_state(const Waiting& waiting, Batch& batch) const;
-  void send(const Batch& batch);
+  void record_commit(Batch& batch) const;
   void on_appended(const LogAppend& append, std::vector<raft::Entry> entries, Result<> result);
   void on_grown(LogGrowth growth, Result<> result);
 
@@ -75,6 +81,7 @@ class Appender {
   std::deque<Waiting> waiting_;
   size_t waiting_bytes_ = 0;
   uint64_t appends_ = 0;
+  std::optional<Mono> started_;
   bool busy_ = false;
   bool failed_ = false;
 };

@@ -11,6 +11,18 @@
 namespace coracle::store {
 namespace {
 
+// Longer than the slowest sync that a working card is expected to take.
+constexpr Duration kStallAfter = seconds(6);
+// After this long without a leader a read waits only briefly, so that requests do not pile up.
+constexpr Duration kElectionMax = seconds(4);
+constexpr Duration kShortReadWait = seconds(1);
+
+Error disk_stalled() {
+  Error error = fail(Code::kUnavailable, "the disk of this server does not respond");
+  error.retry_after_s = 1;
+  return error;
+}
+
 Error disk_failed() {
   Error error =
       fail(Code::kUnavailable, "the disk failed: the store is read-only until it restarts");
@@ -22,6 +34,7 @@ Error disk_failed() {
 
 void ReplicatedStore::propose(Proposal proposal, Waiter& waiter) {
   Result<> taken;
+  if (told_.stalled) taken = disk_stalled();
   if (failed_) taken = disk_failed();
   if (removed_) taken = removal();
   if (closing_) taken = fail(Code::kUnavailable, "the store is closing");
@@ -47,8 +60,23 @@ Stance ReplicatedStore::stance() const {
   return last_applied_.term == machine.term() ? Stance::kLeading : Stance::kWaiting;
 }
 
+raft::Term ReplicatedStore::leading_term() const {
+  return stance() == Stance::kLeading ? core_->machine().term() : 0;
+}
+
+// What an earlier process applied was committed, so a leader that cuts the log leaves it in place.
+// A member that starts with nothing has replaced its store, or is new: it needs a snapshot first.
+bool ReplicatedStore::may_serve_cached() const {
+  if (bites(Tooth::kServesBeforeCaughtUp)) return true;
+  const raft::Index needed = std::min(recovered_end_, core_->machine().log().last_index());
+  return !removed_ && state_.delivered() >= std::max<raft::Index>(needed, 1);
+}
+
+// Feeds come first: whoever hears of a refusal or a confirmed read relies on their indexes.
 void ReplicatedStore::on_turn_end() {
   if (gone_) return;
+  state_.deliver_changes();
+  proposer_.release_deferred(state_.applied());
   proposer_.deliver_refusals();
   desk_.deliver();
   if (removed_) {
@@ -57,18 +85,26 @@ void ReplicatedStore::on_turn_end() {
     reads_.end(removal());
   }
   if (!failed_) {
+    release_reads();
     take_early();
     propose_batch();
     ask_reads();
     pump();
     seal_again();
-    reads_.applied(bites(Tooth::kReadBeforeApplied) ? UINT64_MAX : state_.applied());
   }
   state_.deliver_changes();
+  release_reads();
   tell_standing();
   arm_tick();
   if (proposer_.has_refusals() || desk_.has_answers() || state_.has_fresh())
     parts_.clock.at_turn_end(*this);
+}
+
+void ReplicatedStore::release_reads() {
+  reads_.applied(bites(Tooth::kReadBeforeApplied) ? UINT64_MAX : state_.delivered());
+  if (reads_.idle() || sole_voter()) return;
+  if (failed_) return reads_.end(disk_failed());
+  if (told_.stalled) reads_.end(disk_stalled());
 }
 
 void ReplicatedStore::on_alarm(port::Timer& timer) {
@@ -82,10 +118,29 @@ void ReplicatedStore::arm_tick() {
   tick_timer_->arm(parts_.clock.now() + parts_.options.timing.tick);
 }
 
+// Such a member cannot vote, not even for itself, and a vote that it has given is still being
+// written. A campaign would only cancel the election that is under way.
+bool ReplicatedStore::waits_for_disk() const {
+  return appender_->writing_for() >= parts_.options.timing.tick;
+}
+
+bool ReplicatedStore::stalled() const {
+  if (appender_->writing_for() >= kStallAfter) return true;
+  return blocked_since_ && parts_.clock.now() - *blocked_since_ >= kStallAfter * 2;
+}
+
+// A flush may need several syncs, so the state lane is given longer than the log.
+void ReplicatedStore::note_progress() {
+  if (applying_.empty() || !flusher_.busy()) return blocked_since_.reset();
+  if (!blocked_since_) blocked_since_ = parts_.clock.now();
+}
+
 void ReplicatedStore::on_tick() {
   if (stopped()) return;
   const Mono now = parts_.clock.now();
-  give({.kind = raft::Input::Kind::kTick});
+  note_progress();
+  if (core_->machine().leader() != raft::kNobody) leader_known_at_ = now;
+  if (leads() || !waits_for_disk()) give({.kind = raft::Input::Kind::kTick});
   // A learner never campaigns, so raft does not tell it that the leader is gone.
   const uint32_t patience = 2 * parts_.options.timing.election_ticks;
   if (!leads() && core_->machine().leader() != raft::kNobody && ++silent_ticks_ > patience) {
@@ -95,11 +150,16 @@ void ReplicatedStore::on_tick() {
   proposer_.expire(now, stance());
   reads_.expire(now);
   desk_.expire(now);
+  if (told_.stalled && !leads()) {
+    proposer_.end(disk_stalled(), fail(Code::kTimeout,
+                                       "the disk of this server does not respond: it is unknown "
+                                       "whether the write was stored"));
+  }
+  if (leads()) hand_over_if_unfit();
   if (stance() != Stance::kLeading) return;
   for (MemberRequest& request : std::exchange(undecided_, {}))
     take_change(std::move(request));
   promote_who_caught_up();
-  hand_over_if_unfit();
   if (vault_.lacks_keys() && all_speak(Dialect::kSealed)) make_key();
 }
 
@@ -114,6 +174,9 @@ void ReplicatedStore::propose_batch() {
   const raft::Machine& machine = core_->machine();
   proposer_.need_quorum(!sole_voter() && !bites(Tooth::kOldLeaderRefuses));
   proposer_.may_pack(all_speak(Dialect::kPacked));
+  proposer_.may_forward_claims(now == Stance::kFollowing && parts_.options.transport != nullptr &&
+                               parts_.options.transport->dialect(machine.leader()) >=
+                                   Dialect::kClaims);
   std::vector<raft::Payload> batch =
       proposer_.form(now, machine.log().last_index() + 1, machine.term());
   if (batch.empty()) return;
@@ -133,11 +196,20 @@ void ReplicatedStore::ask_reads() {
 }
 
 // Free where nobody else can have acknowledged anything.
-bool ReplicatedStore::confirm(ReadWaiter& waiter) {
-  const bool up_to_date = state_.applied() >= core_->machine().log().committed();
-  if (sole_voter() && (failed_ || (leads() && up_to_date))) return true;
+bool ReplicatedStore::confirm(ReadWaiter& waiter, const ReadOptions& options) {
+  const raft::Index committed = core_->machine().log().committed();
+  if (sole_voter() && (failed_ || (leads() && state_.applied() >= committed))) return true;
   if (bites(Tooth::kStaleRead)) return true;
-  reads_.add(waiter);
+  if (options.trust_leadership && stance() == Stance::kLeading) {
+    if (state_.delivered() >= committed || bites(Tooth::kAnswerWithoutReadIndex)) return true;
+    reads_.add_at(committed, waiter, parts_.clock.now(), options.deadline);
+  } else {
+    const Mono now = parts_.clock.now();
+    std::optional<Mono> deadline = options.deadline;
+    if (core_->machine().leader() == raft::kNobody && now - leader_known_at_ >= kElectionMax)
+      deadline = std::min(deadline.value_or(now + kShortReadWait), now + kShortReadWait);
+    reads_.add(waiter, now, deadline);
+  }
   parts_.clock.at_turn_end(*this);
   return false;
 }
@@ -329,6 +401,7 @@ void ReplicatedStore::on_log_full() {
 
 void ReplicatedStore::on_flushed() {
   if (gone_) return;
+  blocked_since_.reset();
   vault_.keep();
   try_install();
   if (stopped()) return;

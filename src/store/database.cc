@@ -25,6 +25,7 @@ constexpr const char* kWriterSettings =
     "PRAGMA wal_autocheckpoint=0;"
     "PRAGMA journal_size_limit=4194304;"
     "PRAGMA temp_store=MEMORY;";
+constexpr const char* kShrinkable = "PRAGMA page_size=4096; PRAGMA auto_vacuum=INCREMENTAL;";
 constexpr const char* kFillSettings =
     "PRAGMA page_size=4096;"
     "PRAGMA journal_mode=OFF;"
@@ -133,6 +134,14 @@ class Use {
   int bound_ = 0;
 };
 
+Result<uint64_t> read_number(const SqliteDatabase& database, const char* sql) {
+  SqliteStatement statement;
+  TRY(compile(database, sql, statement));
+  Use use(statement);
+  TRY(use.step("prepare the database"));
+  return use.integer(0);
+}
+
 uint32_t checksum(const RowFields& row) {
   std::string numbers;
   put_u64(numbers, row.create_rev);
@@ -174,8 +183,12 @@ Result<std::unique_ptr<Writer>> Writer::open(const std::string& path,
                                              Purpose purpose) {
   std::unique_ptr<Writer> writer(new Writer());
   writer->database_ = TRY(open_database(path, vfs, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE));
+  // This takes effect only before the first table; later it would cost a write.
+  if (TRY(read_number(writer->database_, "PRAGMA page_count")) == 0)
+    TRY(run(writer->database_, kShrinkable));
   TRY(run(writer->database_, purpose == Purpose::kFill ? kFillSettings : kWriterSettings));
   TRY(writer->prepare());
+  writer->can_shrink_ = TRY(read_number(writer->database_, "PRAGMA auto_vacuum")) != 0;
   return writer;
 }
 
@@ -293,7 +306,25 @@ Result<> Writer::measure() {
   const uint64_t total = pages.integer(0);
   const uint64_t unused = free_pages.integer(0);
   bytes_used_ = (total > unused ? total - unused : 0) * 4096;
+  bytes_free_ = unused * 4096;
   return {};
+}
+
+Result<> Writer::shrink(uint64_t pages) {
+  const std::string sql = join({"PRAGMA incremental_vacuum(", std::to_string(pages), ")"});
+  TRY(run(database_, sql.c_str()));
+  return measure();
+}
+
+Result<> Writer::copy_to(const std::string& path) {
+  TRY(run(database_, kShrinkable));
+  SqliteStatement vacuum;
+  TRY(compile(database_, "VACUUM INTO ?1", vacuum));
+  return Use(vacuum).text(path).finish("copy the database");
+}
+
+Result<> Writer::overwrite_deleted(bool overwrite) {
+  return run(database_, overwrite ? "PRAGMA secure_delete=ON" : "PRAGMA secure_delete=FAST");
 }
 
 void Writer::release_memory() {

@@ -73,7 +73,16 @@ class Writer {
   Result<bool> checkpoint();
   uint64_t wal_pages() const { return wal_pages_; }
   uint64_t bytes_used() const { return bytes_used_; }  // after the last commit, without free pages
+  uint64_t bytes_free() const { return bytes_free_; }  // in the file, unused
   Result<> measure();
+  // Whether shrink() works: not in a file that a release without it has created.
+  bool can_shrink() const { return can_shrink_; }
+  // Moves up to `pages` unused pages to the end of the file; the next checkpoint cuts them off.
+  Result<> shrink(uint64_t pages);
+  // Writes a compact copy that can shrink. It is not synced.
+  Result<> copy_to(const std::string& path);
+  // Deleted data is overwritten with zeros, which takes as much room in the WAL.
+  Result<> overwrite_deleted(bool overwrite);
   void release_memory();
 
  private:
@@ -84,6 +93,8 @@ class Writer {
   SqliteStatement begin_, commit_, put_, remove_, set_meta_, get_meta_, page_count_, free_count_;
   uint64_t wal_pages_ = 0;
   uint64_t bytes_used_ = 0;
+  uint64_t bytes_free_ = 0;
+  bool can_shrink_ = false;
 };
 
 class Reader {

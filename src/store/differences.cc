@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/tooth.h"
 #include "store/state_machine.h"
 
 namespace coracle::store {
@@ -40,39 +41,46 @@ class Walk {
   size_t at_ = 0;
 };
 
-Result<api::ObjectRef> object_in(const api::Kind& kind, const ViewRow& row, uint64_t version) {
-  if (row.object && row.object->version() == version) return row.object;
-  const std::string_view text = row.object ? row.object->text() : std::string_view(row.text);
-  return api::make_object(kind, std::string(text), version);
+// Only rows that differ are decrypted and unpacked.
+Result<api::ObjectRef> object_in(const api::Kind& kind, const ViewRow* row, const Vault& vault) {
+  if (row == nullptr) return api::ObjectRef();
+  if (row->object) return row->object;
+  std::string text = row->text;
+  TRY(vault.open(row->key, text));
+  return api::make_object(kind, std::move(text), row->version);
 }
 
 }  // namespace
 
+// An object that was replaced under its name is deleted and added, as it was in the log.
 Result<> StateMachine::tell(const ViewRow* was, const ViewRow* is) {
   const api::StoredName name = api::parse_storage_key(is != nullptr ? is->key : was->key);
   if (name.kind == nullptr) return {};
   if ((was != nullptr && !was->intact) || (is != nullptr && !is->intact)) return {};
-  api::Change change;
-  change.version = applied_;
-  if (was != nullptr) change.before = TRY(object_in(*name.kind, *was, was->version));
-  change.type = was == nullptr  ? api::ChangeType::kAdded
-                : is == nullptr ? api::ChangeType::kDeleted
-                                : api::ChangeType::kModified;
-  change.after = is != nullptr ? TRY(object_in(*name.kind, *is, is->version))
-                               : TRY(object_in(*name.kind, *was, applied_));
-  fresh_.push_back(std::move(change));
-  deliver_changes();
+  const api::ObjectRef before = TRY(object_in(*name.kind, was, vault_));
+  const api::ObjectRef after = TRY(object_in(*name.kind, is, vault_));
+  if (before && after && (before->uid() == after->uid() || bites(Tooth::kPodsKeyedByName))) {
+    notify_feeds({api::ChangeType::kModified, applied_, before, after});
+    return {};
+  }
+  if (before) {
+    api::ObjectRef last = TRY(api::make_object(*name.kind, std::string(before->text()), applied_));
+    notify_feeds({api::ChangeType::kDeleted, applied_, before, std::move(last)});
+  }
+  if (after) notify_feeds({api::ChangeType::kAdded, applied_, {}, after});
   return {};
 }
 
 void StateMachine::tell_differences(const View& old) {
   if (feeds_.empty()) return;
+  const View stored(memtable_, reader_, nullptr);
   Walk before(old);
-  Walk after(view_);
+  Walk after(stored);
+  delivering_ = true;
   for (;;) {
     const ViewRow* was = before.row();
     const ViewRow* is = after.row();
-    if (was == nullptr && is == nullptr) return;
+    if (was == nullptr && is == nullptr) break;
     const bool gone = is == nullptr || (was != nullptr && was->key < is->key);
     const bool fresh = was == nullptr || (is != nullptr && is->key < was->key);
     const bool same = !gone && !fresh && was->version == is->version;
@@ -83,6 +91,7 @@ void StateMachine::tell_differences(const View& old) {
     if (!fresh) before.next();
     if (!gone) after.next();
   }
+  delivering_ = false;
 }
 
 }  // namespace coracle::store

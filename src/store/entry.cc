@@ -12,6 +12,9 @@ namespace {
 constexpr char kPutNumber = 1;
 constexpr char kDeleteNumber = 2;
 constexpr char kRefusalNumber = 3;
+constexpr char kForwardedNumber = 8;
+constexpr size_t kForwardedBytes = 1 + 1 + 4;
+constexpr size_t kClaimBytes = 8 + 8 + 8 + 4;
 constexpr size_t kOriginBytes = 1 + 8 + 8;
 constexpr size_t kFixedBytes = kOriginBytes + 8 + 4;
 constexpr size_t kRefusalBytes = kOriginBytes + 4 + 4;
@@ -57,6 +60,38 @@ std::optional<Mutation> Mutation::decode(std::string_view payload) {
   mutation.key = payload.substr(kFixedBytes, key_bytes);
   mutation.text = payload.substr(kFixedBytes + key_bytes);
   return mutation;
+}
+
+std::string Forwarded::encode() const {
+  std::string out{kForwardedNumber, static_cast<char>(contended)};
+  put_u32(out, static_cast<uint32_t>(claims.size()));
+  for (const Claim& claim : claims) {
+    put_u64(out, static_cast<uint64_t>(claim.amount));
+    put_u64(out, static_cast<uint64_t>(claim.available));
+    put_u64(out, claim.since);
+    put_u32(out, static_cast<uint32_t>(claim.name.size()));
+    out += claim.name;
+  }
+  out += mutation;
+  return out;
+}
+
+std::optional<Forwarded> Forwarded::decode(std::string_view payload) {
+  if (payload.size() < kForwardedBytes || payload[0] != kForwardedNumber) return std::nullopt;
+  Forwarded forwarded;
+  forwarded.contended = (payload[1] & 1) != 0;
+  uint32_t count = get_u32(&payload[2]);
+  for (payload.remove_prefix(kForwardedBytes); count > 0; --count) {
+    if (payload.size() < kClaimBytes) return std::nullopt;
+    const size_t name_bytes = get_u32(&payload[24]);
+    if (name_bytes > payload.size() - kClaimBytes) return std::nullopt;
+    forwarded.claims.push_back({std::string(payload.substr(kClaimBytes, name_bytes)),
+                                static_cast<int64_t>(get_u64(payload.data())),
+                                static_cast<int64_t>(get_u64(&payload[8])), get_u64(&payload[16])});
+    payload.remove_prefix(kClaimBytes + name_bytes);
+  }
+  forwarded.mutation = payload;
+  return forwarded;
 }
 
 std::string Refusal::encode() const {

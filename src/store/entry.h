@@ -30,6 +30,16 @@ struct Mutation {
   static std::optional<Mutation> decode(std::string_view payload);
 };
 
+// A mutation on its way to the leader, with what only the leader needs. Never in the log.
+struct Forwarded {
+  std::vector<Claim> claims;
+  bool contended = false;
+  std::string_view mutation;  // encoded
+
+  std::string encode() const;
+  static std::optional<Forwarded> decode(std::string_view payload);
+};
+
 // Tells the proposer, through the log, that the leader did not take its proposal.
 struct Refusal {
   Origin origin;

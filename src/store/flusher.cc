@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "store/flusher.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/log.h"
@@ -17,6 +18,14 @@ constexpr size_t kStuckFactor = 4;
 constexpr Duration kLazyAgeMax = minutes(6 * 60);
 constexpr Duration kFewAgeMax = minutes(10);
 constexpr size_t kFewRows = 32;
+constexpr Duration kFreedAgeMax = milliseconds(500);  // of deletions in a store that is full
+constexpr Duration kShrinkPause = milliseconds(50);
+
+uint64_t capacity_of(const Writer& writer, port::Disk& disk, const StoreOptions& options) {
+  const Result<port::Space> space = disk.space(options.directory);
+  if (!space) return options.bytes_max;
+  return std::min(options.bytes_max, writer.bytes_used() + writer.bytes_free() + space->available);
+}
 
 Result<> write_rows(Writer& writer, const Generation& generation) {
   for (const auto& [key, row] : generation.rows) {
@@ -82,40 +91,77 @@ class Flusher::FlushJob : public port::Job {
         reserve_(owner.parts_.reserve),
         generation_(generation),
         applied_(std::move(applied)),
-        durability_(durability) {}
+        durability_(durability),
+        pinned_(owner.parts_.pins->streams > 0) {}
   void run() override {
     outcome = flush(writer_, generation_, applied_, durability_);
     const bool full = !outcome.result && is_full(outcome.result.error());
-    if (full && !outcome.committed && reserve_.release())
-      outcome = flush(writer_, generation_, applied_, durability_);
+    if (full && !outcome.committed) flush_on_full_disk();
+    if (outcome.result && !pinned_)
+      outcome.result = owner_.shrinker_.step(writer_, !reserve_.keep());
     tight = outcome.result ? !reserve_.keep() : is_full(outcome.result.error());
+    shrinks = owner_.shrinker_.wanted(writer_, tight);
     bytes_used = writer_.bytes_used();
+    capacity = capacity_of(writer_, owner_.parts_.disk, owner_.parts_.options);
   }
   void done() override { owner_.finish(*this); }
   const Applied& applied() const { return applied_; }
 
   FlushOutcome outcome;
-  bool tight = false;  // no room, or only what was reserved
+  bool tight = false;    // no room, or only what was reserved
+  bool shrinks = false;  // the file has more to give back
   uint64_t bytes_used = 0;
+  uint64_t capacity = 0;
+  bool pinned() const { return pinned_; }
 
  private:
+  // After a checkpoint the WAL starts over in the room that it has.
+  void flush_on_full_disk() {
+    static_cast<void>(reserve_.release());
+    const Result<bool> emptied = writer_.checkpoint();
+    if (!emptied && !is_full(emptied.error())) {
+      outcome.result = emptied.error();
+      return;
+    }
+    if (!writer_.overwrite_deleted(false)) return;
+    outcome = flush(writer_, generation_, applied_, durability_);
+    static_cast<void>(writer_.overwrite_deleted(true));
+  }
+
   Flusher& owner_;
   Writer& writer_;
   Reserve& reserve_;
   const Generation* generation_;
   Applied applied_;
   Durability durability_;
+  bool pinned_;  // a snapshot or backup is being read: checkpoints cannot complete
 };
 
 Flusher::Flusher(const Parts& parts, FlushListener& listener)
     : parts_(parts),
       listener_(listener),
-      timer_(parts.clock.timer(*this)),
-      bytes_used_(parts.writer->bytes_used()) {}
+      timer_(parts.clock.timer(*this)) {
+  note_size(parts.writer->bytes_used(), capacity_of(*parts.writer, parts.disk, parts.options));
+}
+
+void Flusher::note_size(uint64_t bytes_used, uint64_t capacity) {
+  bytes_used_ = bytes_used;
+  capacity_ = capacity;
+  const bool nearly_full =
+      Store::Figures{.database_bytes = bytes_used, .database_capacity = capacity}.nearly_full();
+  if (nearly_full && !warned_) {
+    LOG(kWarn, "store: the database is over 80 % full: delete objects, or raise its limit",
+        kv("bytes", bytes_used), kv("capacity", capacity),
+        kv("limit", capacity < bytes_max() ? "the disk" : "--max-store-size"));
+  }
+  warned_ = nearly_full;
+}
 
 bool Flusher::over() const {
   const Generation& young = parts_.memtable.young();
-  return young.rows.size() >= limits::kMemtableRowsMax || young.bytes >= limits::kMemtableBytesMax;
+  // Rows that are deleted only in memory are still read by every list.
+  return young.rows.size() >= limits::kMemtableRowsMax ||
+         young.bytes + young.freed_bytes >= limits::kMemtableBytesMax;
 }
 
 bool Flusher::stuck() const {
@@ -130,13 +176,23 @@ bool Flusher::log_is_low() const {
 }
 
 void Flusher::consider() {
-  if (busy_ || failed_ || full_) return;
+  if (busy_ || failed_) return;
+  if (frees_room()) flush_within(kFreedAgeMax);
+  if (full_) return;
   const bool low = log_is_low() && durable_ < listener_.applied_now().last.index;
   if (low || over()) return start(low);
-  if (parts_.memtable.clean()) return;
-  const Mono due = parts_.clock.now() + patience();
-  if (timer_->armed() && due_ <= due) return;
-  timer_->arm(due_ = due);
+  if (!parts_.memtable.clean()) flush_within(patience());
+}
+
+bool Flusher::frees_room() const {
+  const uint64_t freed = parts_.memtable.young().freed_bytes;
+  if (parts_.memtable.old() != nullptr) return false;  // it is stuck behind a flush that failed
+  return freed > 0 && (full_ || over_limit());
+}
+
+void Flusher::flush_within(Duration wait) {
+  const Mono due = parts_.clock.now() + wait;
+  if (!timer_->armed() || due < due_) timer_->arm(due_ = due);
 }
 
 Duration Flusher::patience() const {
@@ -179,13 +235,13 @@ void Flusher::restart(const Applied& applied) {
   timer_->disarm();
   full_ = false;
   durable_ = applied.last.index;
-  bytes_used_ = parts_.writer->bytes_used();
+  note_size(parts_.writer->bytes_used(), capacity_of(*parts_.writer, parts_.disk, parts_.options));
   parts_.log.set_durable(durable_, applied.point);
 }
 
 void Flusher::finish(const FlushJob& job) {
   busy_ = false;
-  bytes_used_ = job.bytes_used;
+  note_size(job.bytes_used, job.capacity);
   if (job.outcome.committed) parts_.memtable.drop_old();
   if (job.outcome.durable) {
     durable_ = job.applied().last.index;
@@ -208,6 +264,8 @@ void Flusher::finish(const FlushJob& job) {
   } else {
     consider();
   }
+  if (job.shrinks && !busy_)
+    flush_within(job.pinned() || !job.outcome.result ? kFullRetry : kShrinkPause);
   listener_.on_flushed();
 }
 

@@ -13,6 +13,8 @@
 #include "store/memtable.h"
 #include "store/reserve.h"
 #include "store/row_stream.h"
+#include "store/shrinker.h"
+#include "store/store.h"
 
 namespace coracle::store {
 
@@ -55,6 +57,8 @@ class Flusher : private port::Alarm {
     port::Lane& lane;
     std::shared_ptr<const StreamPins> pins;
     Reserve& reserve;
+    port::Disk& disk;
+    const StoreOptions& options;
   };
   Flusher(const Parts& parts, FlushListener& listener);
 
@@ -71,12 +75,18 @@ class Flusher : private port::Alarm {
   bool busy() const { return busy_; }
   uint64_t durable() const { return durable_; }
   uint64_t bytes_used() const { return bytes_used_; }
+  uint64_t bytes_max() const { return parts_.options.bytes_max; }
+  bool over_limit() const { return bytes_used_ > bytes_max(); }
+  uint64_t capacity() const { return capacity_; }  // as of the last flush
 
  private:
   class FlushJob;
   void on_alarm(port::Timer& timer) override;
   bool log_is_low() const;
   Duration patience() const;  // how long what is in memory may stay there
+  bool frees_room() const;
+  void flush_within(Duration wait);
+  void note_size(uint64_t bytes_used, uint64_t capacity);
   void start(bool durably);
   void finish(const FlushJob& job);
 
@@ -87,6 +97,9 @@ class Flusher : private port::Alarm {
   Applied old_applied_;   // of the old generation
   uint64_t durable_ = 0;  // unknown after opening, until the first checkpoint
   uint64_t bytes_used_ = 0;
+  uint64_t capacity_ = 0;
+  Shrinker shrinker_;  // of the state lane
+  bool warned_ = false;
   bool busy_ = false;
   bool full_ = false;
   bool failed_ = false;

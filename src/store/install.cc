@@ -30,6 +30,22 @@ Result<> make_current(port::Disk& disk, const std::string& path) {
 
 }  // namespace
 
+// Without room for the copy the store works as before, and the next start tries again.
+Result<> make_shrinkable(ReplicatedStore::Parts& parts) {
+  if (parts.writer->can_shrink()) return {};
+  const std::string copy = other_file(parts.path);
+  if (const Result<> copied = parts.writer->copy_to(copy); !copied) {
+    LOG(kWarn, "store: cannot convert the database; its file will not shrink",
+        kv("error", copied.error().message));
+    return remove_database(parts.disk, copy);
+  }
+  TRY(make_current(parts.disk, copy));
+  parts.writer.reset();
+  TRY(remove_database(parts.disk, std::exchange(parts.path, copy)));
+  parts.writer = TRY(Writer::open(parts.path, parts.disk.sqlite_vfs()));
+  return {};
+}
+
 class ReplicatedStore::InstallJob : public port::Job {
  public:
   InstallJob(ReplicatedStore& store, Applied applied)
@@ -135,6 +151,8 @@ void ReplicatedStore::on_installed(const Applied& applied, Result<> result) {
   install_runs_ = false;
   const raft::Snapshot snapshot = *std::exchange(installing_, std::nullopt);
   if (gone_) return;
+  state_.deliver_changes();
+  snapshots_installed_++;
   std::optional<Roster> roster = Roster::decode(applied.roster);
   if (result && !roster) result = fail(Code::kCorrupt, "the snapshot's members are damaged");
   const std::string old = std::exchange(parts_.path, other_file(parts_.path));
@@ -152,7 +170,7 @@ void ReplicatedStore::on_installed(const Applied& applied, Result<> result) {
   proposer_.reset();
   flusher_.restart(applied);
   if (old_rows) {
-    state_.tell_differences(View(old_memory, **old_rows, &vault_));
+    state_.tell_differences(View(old_memory, **old_rows, nullptr));
     old_rows->reset();
   }
   static_cast<void>(remove_database(parts_.disk, old));  // else at the next start

@@ -46,6 +46,8 @@ Standing ReplicatedStore::standing() const {
   standing.commit = machine.log().committed();
   standing.applied = last_applied_.index;
   standing.removed = removed_;
+  standing.failed = failed_;
+  standing.stalled = !failed_ && stalled();
   if (!leads()) return standing;
   for (const auto& [id, progress] : machine.tracker().progress)
     standing.members.push_back({id, progress.match(), hears(id)});
@@ -74,8 +76,12 @@ void ReplicatedStore::tell_standing() {
   const Standing now = standing();
   const bool same = now.leader == told_.leader && now.term == told_.term &&
                     now.leading == told_.leading && now.removed == told_.removed &&
-                    now.damaged == told_.damaged && !members_changed_;
+                    now.damaged == told_.damaged && now.failed == told_.failed &&
+                    now.stalled == told_.stalled && !members_changed_;
   if (same) return;
+  if (now.stalled && !told_.stalled)
+    LOG(kError, "store: the disk does not complete writes; this server is not ready");
+  if (!now.stalled && told_.stalled && !now.failed) LOG(kInfo, "store: the disk responds again");
   if (now.leader != told_.leader || now.leading != told_.leading) {
     LOG(kInfo, "store: leader", kv("id", now.leader), kv("term", now.term),
         kv("here", now.leading ? "yes" : "no"));
@@ -296,7 +302,8 @@ void ReplicatedStore::promote_who_caught_up() {
 // A leader without room must refuse what others could store, and one with damaged rows cannot judge
 // writes to them. Whether the next one can is not known: each is tried in turn, then not too often.
 void ReplicatedStore::hand_over_if_unfit() {
-  const bool unfit = flusher_.full() || state_.damaged_rows() > damage_known_;
+  const bool hangs = stalled();
+  const bool unfit = hangs || flusher_.full() || state_.damaged_rows() > damage_known_;
   if (!unfit) handed_to_ = raft::kNobody;
   if (!unfit || sole_voter() || parts_.clock.now() < next_hand_over_) return;
   const raft::Machine& machine = core_->machine();
@@ -304,6 +311,7 @@ void ReplicatedStore::hand_over_if_unfit() {
     const raft::Progress* progress = machine.tracker().find(member.id);
     return member.id != parts_.identity.member && member.role == MemberRole::kVoter &&
            progress != nullptr && progress->recently_active &&
+           (!hangs || progress->match() > last_applied_.index) &&
            progress->match() + kCaughtUp >= machine.log().committed();
   };
   const Member* chosen = nullptr;
@@ -319,7 +327,9 @@ void ReplicatedStore::hand_over_if_unfit() {
   handed_to_ = chosen->id;
   damage_known_ = state_.damaged_rows();
   LOG(kWarn, "store: unfit to lead, handing over", kv("to", chosen->id),
-      kv("why", flusher_.full() ? "disk full" : "damaged rows"));
+      kv("why", hangs             ? "the disk does not respond"
+                : flusher_.full() ? "disk full"
+                                  : "damaged rows"));
   give({.kind = raft::Input::Kind::kTransfer, .node = chosen->id});
 }
 

@@ -35,6 +35,8 @@ struct Standing {
   uint64_t commit = 0;
   uint64_t applied = 0;
   bool removed = false;  // it is no member any more: nothing is served
+  bool failed = false;   // a write or sync failed: nothing is acknowledged until a restart
+  bool stalled = false;  // its disk has not completed a write for several seconds
   struct Lag {
     raft::NodeId id = raft::kNobody;
     uint64_t match = 0;   // known to be on its disk

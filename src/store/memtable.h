@@ -37,6 +37,7 @@ struct Generation {
   std::map<std::string, MemoryRow, std::less<>> rows;
   size_t bytes = 0;
   bool only_lazy = true;
+  uint64_t freed_bytes = 0;  // by which its changes have made objects smaller
 };
 
 class Memtable {
@@ -58,6 +59,8 @@ class Memtable {
     young_->only_lazy = young_->only_lazy && row.lazy;
     place = std::move(row);
   }
+
+  void note_freed(size_t bytes) { young_->freed_bytes += bytes; }
 
   const Generation& young() const { return *young_; }
   const Generation* old() const { return old_.get(); }

@@ -40,7 +40,7 @@ ReplicatedStore::ReplicatedStore(Parts parts)
       vault_(parts_.vault),
       state_(parts_.clock, *parts_.reader, vault_),
       flusher_({parts_.writer, state_.memtable(), *parts_.log, parts_.clock, parts_.state_lane,
-                pins_, reserve_},
+                pins_, reserve_, parts_.disk, parts_.options},
                *this),
       raft_log_(*parts_.log),
       proposer_({parts_.clock, state_, flusher_, *parts_.log, appender_},
@@ -71,9 +71,12 @@ Result<> ReplicatedStore::start(const Applied& applied) {
   raft_log_.applied(applied.last);
   raft_log_.configured(roster_);
   TRY(open_core());
-  appender_.emplace(Appender::Parts{*parts_.log, raft_log_, parts_.disk, parts_.log_lane},
-                    static_cast<AppendListener&>(*this));
+  appender_.emplace(
+      Appender::Parts{*parts_.log, raft_log_, parts_.disk, parts_.log_lane, parts_.clock},
+      static_cast<AppendListener&>(*this));
   const raft::Index found = raft_log_.last_index();
+  recovered_end_ = found;
+  leader_known_at_ = parts_.clock.now();
   TRY(apply_committed());
   if (sole_voter()) TRY(lead_alone());
   flusher_.consider();
@@ -106,6 +109,7 @@ Result<> ReplicatedStore::open_core() {
   options.window = {64, 1024 * 1024};
   options.check_quorum = true;
   options.pre_vote = true;
+  options.count_late_votes = true;
   options.step_down_on_removal = true;
   options.seed = mixed(parts_.options.entropy + 2);
   core_ = TRY(raft::Core::open(options, raft_log_, nullptr));
@@ -164,6 +168,7 @@ Store::Figures ReplicatedStore::figures() const {
   figures.entries = entries_;
   figures.log_bytes = parts_.log->bytes();
   figures.database_bytes = flusher_.bytes_used();
+  figures.database_capacity = flusher_.capacity();
   figures.damaged_rows = state_.damaged_rows();
   figures.damaged_log = raft_log_.damaged();
   figures.read_only = failed_ || flusher_.full();
@@ -281,7 +286,7 @@ uint64_t cluster_id(uint64_t entropy) {
 }
 
 Result<> remove_database(port::Disk& disk, const std::string& path) {
-  for (const char* suffix : {"", "-wal", "-shm"})
+  for (const char* suffix : {"", "-wal", "-shm", "-journal"})
     TRY(disk.remove(path + suffix));
   return {};
 }
@@ -341,13 +346,14 @@ Result<std::unique_ptr<ReplicatedStore>> open_as_it_is(const StoreOptions& optio
     const auto identity = TRY(parts.writer->identity().with("open store"));
     if (!identity) return fail(Code::kCorrupt, "open store: the database has no identity");
     parts.identity = *identity;
+    TRY(make_shrinkable(parts).with("open store"));
   } else if (!parts.log->pristine()) {
     return fail(Code::kCorrupt, "open store: there is a log but no state: the database was lost");
   } else {
     applied = TRY(first_start(options, *parts.writer, parts.identity).with("open store"));
   }
   parts.reader = TRY(open_with_reserve(options, disk, [&] {
-                       return Reader::open(path, disk.sqlite_vfs());
+                       return Reader::open(parts.path, disk.sqlite_vfs());
                      }).with("open store"));
   TRY(sync_directories(disk, options.directory).with("open store"));
   auto store = std::make_unique<ReplicatedStore>(std::move(parts));

@@ -38,6 +38,11 @@ void ReplicatedStore::on_message(raft::NodeId from, raft::Message message) {
   if (message.type == raft::MessageType::kSnapshot) return;  // comes behind its stream
   if (for_leader(message.type) && stance() != Stance::kLeading)
     return keep_early(std::move(message));
+  // The answer would wait behind this member's vote, and then cancel the election that it decides.
+  const LogPoint& durable = parts_.log->end();
+  const bool voting =
+      durable.term != core_->machine().term() || durable.vote != core_->machine().vote();
+  if (message.type == raft::MessageType::kPreVote && voting && waits_for_disk()) return;
   parts_.clock.at_turn_end(*this);
   if (message.type == raft::MessageType::kPropose) return take_proposal(std::move(message));
   if (from_leader(message.type)) silent_ticks_ = 0;
@@ -156,7 +161,7 @@ void ReplicatedStore::on_absent(raft::NodeId member) {
 
 // Unless another one was faster.
 void ReplicatedStore::replace_absent_leader() {
-  if (stopped() || leads()) return;
+  if (stopped() || leads() || waits_for_disk()) return;
   const raft::Machine& machine = core_->machine();
   if (machine.leader() != raft::kNobody || machine.term() != absent_term_) return;
   give({.kind = raft::Input::Kind::kCampaign});

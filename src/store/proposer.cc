@@ -8,6 +8,7 @@
 #include "base/tooth.h"
 #include "store/heartbeat.h"
 #include "store/pack.h"
+#include "store/write_effect.h"
 
 namespace coracle::store {
 namespace {
@@ -16,8 +17,10 @@ constexpr size_t kFormBytes = 256 * 1024;  // of entries at a time; a larger one
 constexpr size_t kKeyRoom = 1024;
 constexpr size_t kLogReserve = 512;  // for what raft itself must write
 constexpr uint32_t kFullRetryAfter = 10;
-constexpr Duration kLeaderWait = seconds(2);    // for a leader to be found
-constexpr Duration kOutcomeWait = seconds(10);  // for a proposal to be applied
+constexpr Duration kLeaderWait = seconds(2);  // for a leader to be found
+// For a proposal to be applied: while there is no leader, and behind several slow syncs.
+constexpr Duration kLeaderlessOutcomeWait = seconds(4);
+constexpr Duration kOutcomeWait = seconds(20);
 
 Error unavailable(std::string message, uint32_t retry_after_s) {
   Error error = fail(Code::kUnavailable, std::move(message));
@@ -27,6 +30,20 @@ Error unavailable(std::string message, uint32_t retry_after_s) {
 
 Error full_error() {
   return unavailable("the disk is full: only deletions are accepted", kFullRetryAfter);
+}
+
+Error limit_error(uint64_t bytes_max) {
+  return unavailable(join({"the database is at its limit of ", std::to_string(bytes_max >> 20),
+                           " MiB: delete objects, or raise --max-store-size on every server"}),
+                     kFullRetryAfter);
+}
+
+Error not_leader_error() {
+  return fail(Code::kUnavailable, "write rejected: this server is no longer the leader");
+}
+
+Error stale_error() {
+  return fail(Code::kConflict, "the state that the write was admitted on has changed");
 }
 
 Error unknown_outcome() {
@@ -47,6 +64,12 @@ Result<> Proposer::propose(Proposal proposal, Waiter& waiter) {
 }
 
 void Proposer::take_foreign(raft::Payload payload) {
+  Proposal conditions;
+  if (std::optional<Forwarded> forwarded = Forwarded::decode(payload.view())) {
+    conditions.claims = std::move(forwarded->claims);
+    conditions.contended = forwarded->contended;
+    payload = raft::Payload(forwarded->mutation);
+  }
   const std::optional<Mutation> mutation = Mutation::decode(payload.view());
   if (!mutation || queue_.full()) return;  // its proposer will wait in vain, but not for ever
   const api::StoredName name = api::parse_storage_key(mutation->key);
@@ -55,7 +78,7 @@ void Proposer::take_foreign(raft::Payload payload) {
   std::string text(name.kind == &api::kNode ? mutation->text : "");
   if (!parts_.state.vault().open(mutation->key, text)) return;
   const bool lazy = is_lazy(*name.kind, name.ns, name.name, text);
-  queue_.push({{}, std::move(payload), nullptr, parts_.clock.now(), lazy});
+  queue_.push({std::move(conditions), std::move(payload), nullptr, parts_.clock.now(), lazy});
 }
 
 bool Proposer::is_lazy(const api::Kind& kind,
@@ -69,6 +92,7 @@ bool Proposer::is_lazy(const api::Kind& kind,
 
 void Proposer::forget(Waiter& waiter) {
   queue_.forget(waiter);
+  turns_.forget(waiter);
   for (auto& [refused, error] : refusals_) {
     if (refused == &waiter) refused = nullptr;
   }
@@ -114,39 +138,53 @@ std::vector<raft::Payload> Proposer::form(Stance stance, raft::Index first_index
   size_t bytes = 0;
   formed_from_ = next_.sequence;
   undo_.clear();
+  if (stance == Stance::kLeading) ledger_.continue_at(term, first_index);
   while (stance != Stance::kWaiting && !queue_.empty() && bytes < kFormBytes) {
     if (!has_room(queue_.front(), stance)) break;
     if (bytes > 0 && bytes + queue_.front().bytes() + kKeyRoom > parts_.log.room()) break;
     Pending pending = queue_.pop();
+    if (waits_for_turn(pending)) continue;
     const raft::Index index = first_index + batch.size();
     if (pending.foreign.size() > 0) {
-      if (stance == Stance::kLeading) batch.push_back(admit_foreign(pending.foreign, index));
+      if (stance == Stance::kLeading) batch.push_back(admit_foreign(pending, index));
       bytes += pending.bytes();
       continue;
     }
     bytes += pending.bytes();
-    Result<Admitted> admitted = admit(pending.proposal, stance, index);
+    Result<Admitted> admitted = admit(pending.proposal, stance, {term, index});
     if (!admitted) {
       const Code code = admitted.error().code;
       const bool of_state = code == Code::kConflict || code == Code::kAlreadyExists;
-      if (!of_state || !quorum_needed_) {
+      if (!of_state || !quorum_needed_ || stance != Stance::kLeading) {
         refuse_in_time(pending, std::move(admitted).error());
         continue;
       }
       admitted = Admitted{raft::Payload(Refusal{next_, std::move(admitted).error()}.encode()), {}};
     }
     sent_[next_.sequence++] = {pending.waiter, std::move(admitted->object), term,
-                               parts_.clock.now()};
+                               parts_.clock.now(), pending.proposal.deadline};
     batch.push_back(std::move(admitted->payload));
   }
   return batch;
 }
 
+bool Proposer::waits_for_turn(Pending& pending) {
+  if (turns_.empty()) return false;
+  const Proposal& own = pending.proposal;
+  if (pending.foreign.size() == 0)
+    return turns_.delay(api::storage_key(*own.kind, own.ns, own.name), next_.member, pending);
+  const std::optional<Mutation> mutation = Mutation::decode(pending.foreign.view());
+  return turns_.delay(mutation->key, mutation->origin.member, pending);
+}
+
+// The proposer must be able to see what it was refused for.
 void Proposer::refuse_in_time(const Pending& pending, Error error) {
   const Proposal& proposal = pending.proposal;
   const auto planned = planned_.find(api::storage_key(*proposal.kind, proposal.ns, proposal.name));
-  if (planned == planned_.end()) return refuse(pending.waiter, std::move(error));
-  deferred_.push_back({planned->second.index, pending.waiter, std::move(error)});
+  raft::Index cause = planned == planned_.end() ? 0 : planned->second.index;
+  if (!quorum_needed_) cause = std::max(cause, ledger_.conflict(proposal.claims));
+  if (cause <= parts_.state.applied()) return refuse(pending.waiter, std::move(error));
+  deferred_.push_back({cause, pending.waiter, std::move(error)});
 }
 
 void Proposer::release_deferred(raft::Index applied) {
@@ -154,7 +192,7 @@ void Proposer::release_deferred(raft::Index applied) {
     refuse(deferred_.front().waiter, std::move(deferred_.front().error));
 }
 
-Result<> Proposer::check_room(Operation operation, size_t text_bytes) const {
+Result<> Proposer::check_room(const Mutation& mutation, size_t text_bytes) const {
   const size_t most = parts_.log.batch_bytes_max() - 2 * kRecordHeaderBytes - kKeyRoom;
   if (text_bytes > limits::kObjectBytesMax || text_bytes > most) {
     return fail(Code::kTooLarge,
@@ -165,12 +203,26 @@ Result<> Proposer::check_room(Operation operation, size_t text_bytes) const {
   const uint64_t needed =
       parts_.appender->waiting_bytes() + record_bytes(text_bytes + kKeyRoom) + kLogReserve;
   if (parts_.flusher.full() && needed > parts_.log.room()) return full_error();
-  if (operation == Operation::kDelete) return {};
+  if (!parts_.flusher.full() && !parts_.flusher.over_limit()) return {};
+  const WriteEffect effect = effect_of(mutation, parts_.state);
+  if (effect == WriteEffect::kDeletion) return {};
   if (parts_.flusher.full()) return full_error();
-  if (parts_.flusher.bytes_used() > limits::kDatabaseBytesMax) {
-    return unavailable("the database is at its limit: only deletions are accepted",
-                       kFullRetryAfter);
+  if (effect == WriteEffect::kSmallUpdate) return {};
+  return limit_error(parts_.flusher.bytes_max());
+}
+
+// On the leader: everything that decides whether the mutation becomes the entry at `index`.
+Result<> Proposer::order(const Mutation& mutation, const Proposal& proposal, raft::Index index) {
+  if (ledger_.conflict(proposal.claims) != 0) return stale_error();
+  Result<> expected = check_expectation(mutation, index);
+  if (!expected) {
+    const bool lost_race = expected.error().code == Code::kConflict;
+    if (lost_race && proposal.contended && quorum_needed_)
+      turns_.reserve(mutation.key, mutation.origin.member, index);
+    return expected;
   }
+  ledger_.grant(mutation.key, proposal.claims, index);
+  turns_.used(mutation.key, mutation.origin.member, queue_);
   return {};
 }
 
@@ -203,18 +255,26 @@ Result<> Proposer::check_expectation(const Mutation& mutation, raft::Index index
               "the object has been modified; please apply your changes to the latest version");
 }
 
-Result<Proposer::Admitted> Proposer::admit(Proposal& proposal, Stance stance, raft::Index index) {
-  if (proposal.for_leader && stance != Stance::kLeading)
-    return fail(Code::kUnavailable, "another member leads now, and plans anew");
-  TRY(check_room(proposal.operation, proposal.text.size()));
+Result<Proposer::Admitted> Proposer::admit(Proposal& proposal, Stance stance, raft::EntryId entry) {
+  const raft::Index index = entry.index;
+  if (proposal.for_leader && stance != Stance::kLeading) return not_leader_error();
+  if (proposal.leader_term != 0 &&
+      (stance != Stance::kLeading || proposal.leader_term != entry.term))
+    return stale_error();
   const std::string key = api::storage_key(*proposal.kind, proposal.ns, proposal.name);
+  TRY(check_room({proposal.operation, proposal.expected, key, proposal.text},
+                 proposal.text.size()));
   std::string stored = parts_.state.vault().seal(key, proposal.text);
   if (stored.empty() && may_pack_) stored = pack(proposal.text);
   const Mutation mutation{proposal.operation, proposal.expected, key,
                           stored.empty() ? std::string_view(proposal.text) : stored, next_};
   Admitted admitted;
-  if (stance == Stance::kLeading) TRY(check_expectation(mutation, index));
-  admitted.payload = raft::Payload(mutation.encode());
+  if (stance == Stance::kLeading) TRY(order(mutation, proposal, index));
+  std::string encoded = mutation.encode();
+  const bool conditional = !proposal.claims.empty() || proposal.contended;
+  if (stance == Stance::kFollowing && conditional && may_forward_claims_)
+    encoded = Forwarded{std::move(proposal.claims), proposal.contended, encoded}.encode();
+  admitted.payload = raft::Payload(encoded);
   if (proposal.operation == Operation::kDelete) return admitted;
   // Of a follower the index is not known yet: then the object only proves that it can be made.
   Result<api::ObjectRef> object = api::make_object(*proposal.kind, std::move(proposal.text), index);
@@ -228,11 +288,12 @@ Result<Proposer::Admitted> Proposer::admit(Proposal& proposal, Stance stance, ra
   return fail(Code::kInternal, "the object's name differs from its key");
 }
 
-raft::Payload Proposer::admit_foreign(const raft::Payload& payload, raft::Index index) {
+raft::Payload Proposer::admit_foreign(const Pending& pending, raft::Index index) {
+  const raft::Payload& payload = pending.foreign;
   std::optional<Mutation> mutation = Mutation::decode(payload.view());
   ASSERT(mutation);
-  Result<> allowed = check_room(mutation->operation, mutation->text.size());
-  if (allowed) allowed = check_expectation(*mutation, index);
+  Result<> allowed = check_room(*mutation, mutation->text.size());
+  if (allowed) allowed = order(*mutation, pending.proposal, index);
   if (!allowed)
     return raft::Payload(Refusal{mutation->origin, std::move(allowed).error()}.encode());
   const Vault& vault = parts_.state.vault();
@@ -277,13 +338,12 @@ void Proposer::lost_leadership() {
   for (Deferred& deferred : std::exchange(deferred_, {}))
     refuse(deferred.waiter, unavailable("the leader changed before the write was tried", 1));
   parts_.state.forget_lookups();
-  std::vector<Pending> own;
-  while (!queue_.empty()) {
-    Pending pending = queue_.pop();
-    if (pending.foreign.size() == 0) own.push_back(std::move(pending));
-  }
-  for (Pending& pending : own)
-    queue_.push(std::move(pending));
+  turns_.end_all(queue_);
+  const auto needs_leadership = [](const Pending& pending) {
+    return pending.foreign.size() > 0 || pending.proposal.for_leader;
+  };
+  for (const Pending& pending : queue_.take_if(needs_leadership))
+    refuse(pending.waiter, not_leader_error());
 }
 
 void Proposer::new_term_applied(raft::Term term) {
@@ -324,13 +384,22 @@ void Proposer::not_proposed() {
 }
 
 void Proposer::expire(Mono now, Stance stance) {
-  while (stance == Stance::kWaiting && !queue_.empty() &&
-         queue_.front().arrived + kLeaderWait <= now) {
-    refuse(queue_.pop().waiter, unavailable("there is no leader: no quorum of the servers", 1));
+  turns_.expire(now, parts_.state.applied(), queue_);
+  const bool leaderless = stance == Stance::kWaiting;
+  const auto overdue = [&](const Pending& pending) {
+    const std::optional<Mono>& deadline = pending.proposal.deadline;
+    return pending.arrived + (leaderless ? kLeaderWait : kOutcomeWait) <= now ||
+           (deadline && *deadline <= now);
+  };
+  for (const Pending& pending : queue_.take_if(overdue)) {
+    refuse(pending.waiter, unavailable(leaderless ? "there is no leader: no quorum of the servers"
+                                                  : "the disk is too slow: the write was not tried",
+                                       1));
   }
+  const Duration wait = leaderless ? kLeaderlessOutcomeWait : kOutcomeWait;
   for (auto sent = sent_.begin(); sent != sent_.end();) {
     const auto next = std::next(sent);
-    if (sent->second.at + kOutcomeWait <= now) {
+    if (sent->second.at + wait <= now || (sent->second.deadline && *sent->second.deadline <= now)) {
       refuse(sent->second.waiter,
              fail(Code::kTimeout, "no quorum: it is unknown whether the write was stored"));
       sent_.erase(sent);
@@ -340,6 +409,7 @@ void Proposer::expire(Mono now, Stance stance) {
 }
 
 void Proposer::end(const Error& queued, const Error& sent) {
+  turns_.end_all(queue_);
   while (!queue_.empty())
     refuse(queue_.pop().waiter, Error(queued));
   for (Deferred& deferred : std::exchange(deferred_, {}))

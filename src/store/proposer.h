@@ -12,8 +12,10 @@
 
 #include "port/clock.h"
 #include "store/appender.h"
+#include "store/claim_ledger.h"
 #include "store/entry.h"
 #include "store/flusher.h"
+#include "store/key_turns.h"
 #include "store/queue.h"
 #include "store/state_machine.h"
 
@@ -64,6 +66,8 @@ class Proposer {
   // the log, too.
   void need_quorum(bool needed) { quorum_needed_ = needed; }
   void may_pack(bool may) { may_pack_ = may; }  // texts: all members can read them
+  void may_forward_claims(bool may) { may_forward_claims_ = may; }  // the leader can read them
+  void release_deferred(raft::Index applied);
   void expire(Mono now, Stance stance);
   void end(const Error& queued, const Error& sent);  // nothing is taken any more
   // A number of its own for any other request.
@@ -76,6 +80,7 @@ class Proposer {
     api::ObjectRef object;
     raft::Term term = 0;
     Mono at;
+    std::optional<Mono> deadline;
   };
   struct Planned {
     uint64_t version = 0;  // 0: deleted
@@ -97,12 +102,13 @@ class Proposer {
                std::string_view name,
                std::string_view text) const;
   void refuse_in_time(const Pending& pending, Error error);
-  void release_deferred(raft::Index applied);
+  bool waits_for_turn(Pending& pending);
   bool has_room(const Pending& pending, Stance stance) const;
-  Result<> check_room(Operation operation, size_t text_bytes) const;
+  Result<> check_room(const Mutation& mutation, size_t text_bytes) const;
+  Result<> order(const Mutation& mutation, const Proposal& proposal, raft::Index index);
   Result<> check_expectation(const Mutation& mutation, raft::Index index);
-  Result<Admitted> admit(Proposal& proposal, Stance stance, raft::Index index);
-  raft::Payload admit_foreign(const raft::Payload& payload, raft::Index index);
+  Result<Admitted> admit(Proposal& proposal, Stance stance, raft::EntryId entry);
+  raft::Payload admit_foreign(const Pending& pending, raft::Index index);
   Waiter* take_sent(const Origin& origin);
   void undo_last();
 
@@ -110,6 +116,9 @@ class Proposer {
   Origin next_;
   bool quorum_needed_ = false;
   bool may_pack_ = false;
+  bool may_forward_claims_ = false;
+  ClaimLedger ledger_;
+  KeyTurns turns_;
   uint64_t formed_from_ = 0;  // sequence of the first one formed last
   ProposalQueue queue_;
   std::vector<std::pair<Waiter*, Error>> refusals_;

@@ -3,9 +3,11 @@
 // that may not takes all before it along.
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "base/time.h"
@@ -15,7 +17,7 @@
 namespace coracle::store {
 
 struct Pending {
-  Proposal proposal;         // of this member
+  Proposal proposal;         // of this member; of another one only the claims and `contended`
   raft::Payload foreign;     // or, on the leader, of another one: the encoded mutation
   Waiter* waiter = nullptr;  // null: forgotten, or foreign
   Mono arrived;
@@ -44,6 +46,17 @@ class ProposalQueue {
     for (Pending& pending : pending_) {
       if (pending.waiter == &waiter) pending.waiter = nullptr;
     }
+  }
+  // Takes out those for which `matches` says true.
+  template <class F>
+  std::vector<Pending> take_if(F&& matches) {
+    std::vector<Pending> taken;
+    if (std::ranges::none_of(pending_, matches)) return taken;
+    for (size_t left = pending_.size(); left > 0; --left) {
+      Pending pending = pop();
+      matches(pending) ? taken.push_back(std::move(pending)) : push(std::move(pending));
+    }
+    return taken;
   }
   // When the first batch may wait no longer.
   Mono due() const {

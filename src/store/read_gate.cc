@@ -7,13 +7,30 @@
 namespace coracle::store {
 namespace {
 
-constexpr Duration kReadWait = seconds(5);
+constexpr Duration kQuorumWait = seconds(4);
+constexpr Duration kApplyWait = seconds(15);  // for this member's own disk, after the answer
 constexpr Duration kAskAgain = milliseconds(1000);
+
+Error retry_error(std::string message) {
+  Error error = fail(Code::kUnavailable, std::move(message));
+  error.retry_after_s = 1;
+  return error;
+}
 
 }  // namespace
 
-void ReadGate::add(ReadWaiter& waiter) {
-  fresh_.push_back({&waiter, {}});
+void ReadGate::add(ReadWaiter& waiter, Mono now, std::optional<Mono> deadline) {
+  fresh_.push_back({&waiter, now, deadline});
+  readers_++;
+}
+
+void ReadGate::add_at(raft::Index index,
+                      ReadWaiter& waiter,
+                      Mono now,
+                      std::optional<Mono> deadline) {
+  const bool shared = !rounds_.empty() && rounds_.back().answered && rounds_.back().index == index;
+  if (!shared) rounds_.push_back({0, index, true, now, {}});
+  rounds_.back().readers.push_back({&waiter, now, deadline});
   readers_++;
 }
 
@@ -31,9 +48,6 @@ void ReadGate::forget(ReadWaiter& waiter) {
 
 std::optional<uint64_t> ReadGate::ask(Mono now) {
   if (fresh_.empty()) return std::nullopt;
-  for (Waiting& reader : fresh_) {
-    if (reader.since == Mono{}) reader.since = now;
-  }
   rounds_.push_back({next_, 0, false, now, std::exchange(fresh_, {})});
   return next_++;
 }
@@ -79,24 +93,29 @@ void ReadGate::applied(raft::Index index) {
 }
 
 void ReadGate::expire(Mono now) {
+  if (idle()) return;
   const bool slow = std::ranges::any_of(rounds_, [now](const Round& round) {
     return !round.answered && round.asked + kAskAgain <= now;
   });
   if (slow) ask_again();
-  Error error = fail(Code::kUnavailable, "there is no leader: no quorum of the servers");
-  error.retry_after_s = 1;
+  fail_overdue(now, false, retry_error("there is no leader: no quorum of the servers"));
+  fail_overdue(now, true, retry_error("this server has not caught up with the leader"));
+}
+
+void ReadGate::fail_overdue(Mono now, bool answered, const Error& error) {
+  const auto overdue = [&](const Waiting& reader) {
+    return reader.since + (answered ? kApplyWait : kQuorumWait) <= now ||
+           (reader.deadline && *reader.deadline <= now);
+  };
   Round late;
   const auto split = [&](std::vector<Waiting>& readers) {
-    for (const Waiting& reader : readers) {
-      if (reader.since != Mono{} && reader.since + kReadWait <= now) late.readers.push_back(reader);
-    }
-    std::erase_if(readers, [now](const Waiting& reader) {
-      return reader.since != Mono{} && reader.since + kReadWait <= now;
-    });
+    std::ranges::copy_if(readers, std::back_inserter(late.readers), overdue);
+    std::erase_if(readers, overdue);
   };
-  split(fresh_);
-  for (Round& round : rounds_)
-    split(round.readers);
+  if (!answered) split(fresh_);
+  for (Round& round : rounds_) {
+    if (round.answered == answered) split(round.readers);
+  }
   if (!late.readers.empty()) finish(std::move(late), error);
 }
 

@@ -20,7 +20,9 @@ class ReadGate {
   explicit ReadGate(uint64_t first_request) : first_(first_request), next_(first_request) {}
 
   bool full() const { return readers_ >= kReadersMax; }
-  void add(ReadWaiter& waiter);
+  void add(ReadWaiter& waiter, Mono now, std::optional<Mono> deadline = {});
+  // Without a question: the reader only waits until `index` is applied.
+  void add_at(raft::Index index, ReadWaiter& waiter, Mono now, std::optional<Mono> deadline);
   void forget(ReadWaiter& waiter);
   // The number of the question to ask now, if there is one.
   std::optional<uint64_t> ask(Mono now);
@@ -36,7 +38,8 @@ class ReadGate {
  private:
   struct Waiting {
     ReadWaiter* waiter = nullptr;
-    Mono since;  // the first question
+    Mono since;
+    std::optional<Mono> deadline;
   };
   struct Round {
     uint64_t request = 0;  // 0: to be asked
@@ -45,6 +48,7 @@ class ReadGate {
     Mono asked;
     std::vector<Waiting> readers;
   };
+  void fail_overdue(Mono now, bool answered, const Error& error);
   void finish(Round round, const std::optional<Error>& error);
 
   const uint64_t first_;  // of this life: the leader may still answer one before

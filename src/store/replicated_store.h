@@ -82,7 +82,11 @@ class ReplicatedStore final : public Store,
 
   void propose(Proposal proposal, Waiter& waiter) override;
   void forget(Waiter& waiter) override { proposer_.forget(waiter); }
-  bool confirm(ReadWaiter& waiter) override;
+  bool confirm(ReadWaiter& waiter, const ReadOptions& options) override;
+  raft::Term leading_term() const override;
+  bool may_serve_cached() const override;
+  uint64_t delivered_version() const override { return state_.delivered(); }
+  uint64_t snapshots_installed() const override { return snapshots_installed_; }
   void forget(ReadWaiter& waiter) override { reads_.forget(waiter); }
   Membership& membership() override { return *this; }
   bool vouch(std::string_view node) override;
@@ -105,8 +109,8 @@ class ReplicatedStore final : public Store,
   }
   void subscribe(api::Feed& feed) override { state_.subscribe(feed); }
   void unsubscribe(api::Feed& feed) override { state_.unsubscribe(feed); }
-  Result<Position> position_after(uint64_t version) const override {
-    return state_.position_after(version);
+  Result<Position> position_after(uint64_t version, std::string prefix) const override {
+    return state_.position_after(version, std::move(prefix));
   }
   RingRead read(Position& position, api::Change& change) const override {
     return state_.read(position, change);
@@ -200,6 +204,10 @@ class ReplicatedStore final : public Store,
   void on_alarm(port::Timer& timer) override;
   void on_tick();
   void arm_tick();
+  bool waits_for_disk() const;
+  bool stalled() const;
+  void note_progress();
+  void release_reads();
   bool sole_voter() const;
   bool alone() const;  // nobody else, not even a learner
   bool leads() const { return core_->machine().role() == raft::Role::kLeader; }
@@ -228,6 +236,7 @@ class ReplicatedStore final : public Store,
   void on_log_full() override;
   void on_growth_failed() override { flusher_.assume_full(); }
   void on_log_failed(Error error) override { fail_for_good(error); }
+  raft::Index commit_to_record() const override { return sole_voter() ? 0 : last_applied_.index; }
   void on_flushed() override;
   void on_state_failed(Error error) override { fail_for_good(error); }
   Applied applied_now() override;
@@ -274,10 +283,15 @@ class ReplicatedStore final : public Store,
   std::deque<raft::Message> applying_;  // committed, in order
   size_t applied_in_first_ = 0;         // entries of the first one
   uint64_t entries_ = 0;
-  raft::Index commit_asked_ = 0;  // to be made durable
-  raft::Index key_asked_ = 0;     // the entry of the last new key lies before it
-  std::string sealed_to_;         // where seal_again() goes on; empty: at the start
-  bool seals_again_ = false;      // there may be Secrets that the newest key did not seal
+  uint64_t snapshots_installed_ = 0;
+  // The end of the log that was found at the start: an earlier process may have applied all of it.
+  raft::Index recovered_end_ = 0;
+  Mono leader_known_at_;               // at the last tick with a leader, or the start
+  std::optional<Mono> blocked_since_;  // committed entries wait for this member's disk
+  raft::Index commit_asked_ = 0;       // to be made durable
+  raft::Index key_asked_ = 0;          // the entry of the last new key lies before it
+  std::string sealed_to_;              // where seal_again() goes on; empty: at the start
+  bool seals_again_ = false;           // there may be Secrets that the newest key did not seal
   bool found_unsealed_ = false;
   bool install_runs_ = false;
   bool pumping_ = false;
@@ -288,5 +302,8 @@ class ReplicatedStore final : public Store,
   bool removed_ = false;  // from the members
   bool gone_ = false;     // being destroyed: nobody is told anything
 };
+
+// Replaces a database file that cannot give space back by a copy that can (install.cc).
+Result<> make_shrinkable(ReplicatedStore::Parts& parts);
 
 }  // namespace coracle::store

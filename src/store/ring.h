@@ -2,14 +2,21 @@
 // The last changes in order, for watchers and for lists at a version. Bounded by bytes and by
 // count; beyond a quarter of the bytes also by age. A change is named by its sequence number, which
 // only grows.
+//
+// When the bytes run out, the resource that holds most of them loses its oldest change, so that a
+// few large objects do not cost other resources their history.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "api/client.h"
 #include "base/limits.h"
 #include "base/time.h"
+#include "store/store.h"
 
 namespace coracle::store {
 
@@ -26,28 +33,37 @@ class Ring {
   void start(uint64_t version);
   void push(const api::Change& change, Mono now);
 
-  // History reaches back to `version`: all changes after it are here.
-  bool reaches(uint64_t version) const { return version >= floor_; }
+  // History reaches back to `version`: all later changes of keys below `prefix` are here.
+  bool reaches(uint64_t version, std::string_view prefix) const;
   uint64_t sequence_after(uint64_t version) const;  // of the first change after it
-  uint64_t begin() const { return first_; }
-  uint64_t end() const { return first_ + changes_.size(); }
-  const api::Change& at(uint64_t sequence) const {
-    return changes_[static_cast<size_t>(sequence - first_)].change;
-  }
+  RingRead read(Position& position, api::Change& change) const;
   size_t bytes() const { return bytes_; }
 
  private:
   struct Kept {
-    api::Change change;
-    size_t bytes;
+    api::Change change;  // only its version once it has been evicted
+    size_t bytes;        // of its objects
+    size_t resource;     // in resources_
     Mono at;
   };
-  bool too_much(Mono now) const;
+  struct Resource {
+    const api::Kind* kind = nullptr;
+    std::string prefix;
+    size_t bytes = 0;
+    uint64_t floor = 0;   // the version of its newest evicted change
+    uint64_t oldest = 0;  // none of its changes has a lower sequence number
+  };
+  uint64_t end() const { return first_ + changes_.size(); }
+  size_t resource_of(const api::Kind& kind);
+  void evict(Kept& kept);
+  void evict_from_largest();
+  void pop_front();
 
   Bounds bounds_;
   std::deque<Kept> changes_;
+  std::vector<Resource> resources_;  // one for each that was ever written; kinds are never freed
   uint64_t first_ = 0;
-  uint64_t floor_ = 0;
+  uint64_t floor_ = 0;  // for all resources
   size_t bytes_ = 0;
 };
 

@@ -23,7 +23,7 @@ RowsAt::RowsAt(const View& view, const Ring& ring, From from)
       end_(prefix_end(from.prefix)),
       cursor_(std::move(from.after)),
       version_(from.version),
-      ring_next_(ring.sequence_after(from.version)) {}
+      position_{ring.sequence_after(from.version), from.version, std::move(from.prefix)} {}
 
 Result<bool> RowsAt::next(Row& row) {
   while (in_chunk_ == chunk_.rows.size()) {
@@ -42,9 +42,10 @@ Result<bool> RowsAt::next(Row& row) {
 }
 
 Result<> RowsAt::catch_up() {
-  if (ring_next_ < ring_.begin()) return expired();
-  for (; ring_next_ < ring_.end(); ++ring_next_) {
-    const api::Change& change = ring_.at(ring_next_);
+  for (api::Change change;;) {
+    const RingRead read = ring_.read(position_, change);
+    if (read == RingRead::kLost) return expired();
+    if (read == RingRead::kEnd) break;
     std::string key = change.after->key();
     if (key <= cursor_ || key >= end_) continue;
     const bool is_new = before_.emplace(std::move(key), change.before).second;

@@ -33,7 +33,7 @@ class RowsAt : public Rows {
   std::string end_;
   std::string cursor_;
   uint64_t version_;
-  uint64_t ring_next_;
+  Position position_;
   std::map<std::string, api::ObjectRef>
       before_;  // state at version_ of keys changed since; null: absent
   size_t before_bytes_ = 0;

@@ -32,6 +32,7 @@ StateMachine::StateMachine(port::Clock& clock, Reader& reader, const Vault& vaul
       ring_(Ring::Bounds{}) {}
 
 Result<> StateMachine::start(uint64_t version) {
+  delivered_ = applied_;
   applied_ = version;
   if (!bites(Tooth::kSnapshotKeepsMemory)) memtable_ = Memtable();
   owners_ = Owners();
@@ -136,21 +137,32 @@ void StateMachine::commit(const Mutation& mutation,
   }
   if (before) owners_.remove(*before->object, key);
   if (row.stored.object) owners_.add(*row.stored.object, key);
+  const size_t bytes_before = before ? before->object->text().size() : 0;
+  const size_t bytes_after = row.stored.object ? row.stored.object->text().size() : 0;
   memtable_.put(key, std::move(row));
+  if (bytes_before > bytes_after) memtable_.note_freed(bytes_before - bytes_after);
+  if (fresh_.empty() && !delivering_) delivered_ = applied_ - 1;
   ring_.push(change, clock_.now());
   fresh_.push_back(change);
 }
 
 // Feeds may subscribe, unsubscribe and propose from inside a change.
+void StateMachine::notify_feeds(const api::Change& change) {
+  for (size_t i = 0; i < feeds_.size(); ++i) {
+    const Subscription subscription = feeds_[i];
+    if (subscription.feed == nullptr || change.version <= subscription.since) continue;
+    subscription.feed->on_change(change);
+  }
+}
+
 void StateMachine::deliver_changes() {
   const std::vector<api::Change> changes = std::exchange(fresh_, {});
+  delivering_ = true;
   for (const api::Change& change : changes) {
-    for (size_t i = 0; i < feeds_.size(); ++i) {
-      const Subscription subscription = feeds_[i];
-      if (subscription.feed == nullptr || change.version <= subscription.since) continue;
-      subscription.feed->on_change(change);
-    }
+    notify_feeds(change);
+    delivered_ = change.version;
   }
+  delivering_ = false;
   std::erase_if(feeds_,
                 [](const Subscription& subscription) { return subscription.feed == nullptr; });
 }
@@ -332,7 +344,7 @@ Result<std::unique_ptr<Rows>> StateMachine::rows(const std::string& prefix,
                                                  uint64_t at) const {
   const uint64_t version = at == 0 ? applied_ : at;
   if (version > applied_) return future_error(version, applied_);
-  if (version < applied_ && !ring_.reaches(version)) return expired_error();
+  if (version < applied_ && !ring_.reaches(version, prefix)) return expired_error();
   return std::unique_ptr<Rows>(std::make_unique<RowsAt>(
       view_, ring_, RowsAt::From{prefix, std::max(prefix, after), version}));
 }
@@ -341,17 +353,14 @@ Result<uint64_t> StateMachine::count(const std::string& prefix, const std::strin
   return view_.count(std::max(prefix, after), prefix_end(prefix));
 }
 
-Result<Position> StateMachine::position_after(uint64_t version) const {
+Result<Position> StateMachine::position_after(uint64_t version, std::string prefix) const {
   if (version > applied_) return future_error(version, applied_);
-  if (!ring_.reaches(version)) return expired_error();
-  return Position{ring_.sequence_after(version)};
+  if (!ring_.reaches(version, prefix)) return expired_error();
+  return Position{ring_.sequence_after(version), version, std::move(prefix)};
 }
 
 RingRead StateMachine::read(Position& position, api::Change& change) const {
-  if (position.sequence < ring_.begin()) return RingRead::kLost;
-  if (position.sequence >= ring_.end()) return RingRead::kEnd;
-  change = ring_.at(position.sequence++);
-  return RingRead::kChange;
+  return ring_.read(position, change);
 }
 
 }  // namespace coracle::store

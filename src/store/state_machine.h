@@ -32,7 +32,7 @@ class StateMachine {
   // `object` is what the proposer already made of the text, if it has the right version.
   Result<api::Change> apply(const Mutation& mutation, uint64_t index, api::ObjectRef object);
   // The state was replaced: tells the feeds what is different now, as if it had just changed. All
-  // these changes have one version.
+  // these changes have one version. `old` shows its rows as they are stored.
   void tell_differences(const View& old);
   void skip(uint64_t index) { applied_ = index; }  // an entry that changes nothing
   // A proposal will look the key up when it is applied: keeps the answer until then.
@@ -41,6 +41,7 @@ class StateMachine {
   void forget_lookups() { looked_up_.clear(); }
 
   uint64_t applied() const { return applied_; }
+  uint64_t delivered() const { return fresh_.empty() && !delivering_ ? applied_ : delivered_; }
   Memtable& memtable() { return memtable_; }
   const View& view() const { return view_; }
   const Vault& vault() const { return vault_; }
@@ -65,7 +66,7 @@ class StateMachine {
   Result<uint64_t> count(const std::string& prefix, const std::string& after) const;
   void subscribe(api::Feed& feed) { feeds_.push_back({&feed, applied_}); }
   void unsubscribe(api::Feed& feed);
-  Result<Position> position_after(uint64_t version) const;
+  Result<Position> position_after(uint64_t version, std::string prefix) const;
   RingRead read(Position& position, api::Change& change) const;
 
  private:
@@ -87,6 +88,7 @@ class StateMachine {
               const api::Change& change,
               const std::optional<Stored>& before);
   Result<> index_owners();
+  void notify_feeds(const api::Change& change);
   Result<> tell(const ViewRow* was, const ViewRow* is);
 
   port::Clock& clock_;
@@ -98,6 +100,8 @@ class StateMachine {
   Owners owners_;
   mutable Recent recent_;
   uint64_t applied_ = 0;
+  uint64_t delivered_ = 0;  // while changes wait or are being delivered
+  bool delivering_ = false;
   std::map<std::string, std::optional<Stored>, std::less<>> looked_up_;
   std::vector<Subscription> feeds_;
   std::vector<api::Change> fresh_;  // applied in this turn

@@ -25,6 +25,19 @@ namespace coracle::store {
 
 enum class Operation : uint8_t { kPut, kDelete };
 
+// Something that a write relies on beside its own object. The proposer has seen `available` units
+// of `name` in the state at version `since`, and takes `amount` of them. The leader refuses the
+// write with kConflict if entries after `since` have taken so much that the rest does not suffice.
+//
+// Every write of a Namespace or a CustomResourceDefinition takes one unit of its storage key, so a
+// claim of nothing on that key, with nothing available, requires the object to be unchanged.
+struct Claim {
+  std::string name;
+  int64_t amount = 0;
+  int64_t available = 0;
+  uint64_t since = 0;
+};
+
 struct Proposal {
   Operation operation = Operation::kPut;
   const api::Kind* kind = nullptr;
@@ -33,6 +46,12 @@ struct Proposal {
   std::string text;         // kPut: normal form (api/object.h)
   uint64_t expected = 0;    // version that the stored object must have; 0: no such object may exist
   bool for_leader = false;  // planned by who acts for the leader: refused once another one leads
+  std::vector<Claim> claims = {};
+  // If set, the write was admitted without a quorum read by the leader of this term. It is refused
+  // with kConflict once that leadership has ended.
+  raft::Term leader_term = 0;
+  bool contended = false;  // it has lost several races: the leader lets its next attempt go first
+  std::optional<Mono> deadline = {};  // the client waits no longer
 };
 
 // Outlives the proposal or calls Store::forget first.
@@ -58,6 +77,13 @@ class ReadWaiter {
   ~ReadWaiter() = default;
 };
 
+struct ReadOptions {
+  // The leader only waits for what it knows to be committed, and does not ask a quorum whether it
+  // still leads. Sufficient for a write that carries Proposal::leader_term.
+  bool trust_leadership = false;
+  std::optional<Mono> deadline = {};
+};
+
 class SnapshotSource;  // store/transport.h
 class Transport;
 
@@ -77,6 +103,8 @@ struct Joining {
   std::vector<Member> members;  // as known so far, this one included
 };
 
+inline constexpr uint64_t kDefaultStoreBytes = uint64_t{2} << 30;
+
 struct StoreOptions {
   std::string directory;     // e.g. /var/lib/coracle/store; made if absent
   size_t segment_bytes = 0;  // 0: limits.h
@@ -90,11 +118,14 @@ struct StoreOptions {
   Member self = {};
   std::optional<Joining> joining = {};  // ... or it joins one.
   Timing timing = {};
+  uint64_t bytes_max = kDefaultStoreBytes;  // of the database; beyond it no object is created
 };
 
 // Where a watcher stands in the ring of recent changes.
 struct Position {
   uint64_t sequence = 0;
+  uint64_t version = 0;     // of the change before it
+  std::string prefix = {};  // of the keys that the watcher needs; changes of others may be skipped
 };
 
 enum class RingRead : uint8_t {
@@ -128,8 +159,17 @@ class Store : public api::State {
 
   // Asks a quorum that reads from here on miss nothing that was acknowledged before. True: they do
   // not, and nobody is called; so it always is for a single voter.
-  virtual bool confirm(ReadWaiter& waiter) = 0;
+  virtual bool confirm(ReadWaiter& waiter, const ReadOptions& options = {}) = 0;
   virtual void forget(ReadWaiter& waiter) = 0;
+  // Standing::term while Standing::leading, otherwise 0.
+  virtual raft::Term leading_term() const = 0;
+  // Whether the state may be shown without confirm(): it is no older than anything that this member
+  // showed before its restart, and the member has not been removed.
+  virtual bool may_serve_cached() const = 0;
+  // The feeds have received every change up to this version. It lags version() within a loop turn.
+  virtual uint64_t delivered_version() const = 0;
+  // Grows when a snapshot replaces the state. The feeds then get the differences, not the history.
+  virtual uint64_t snapshots_installed() const = 0;
 
   virtual Membership& membership() = 0;
   // A node has shown that it lives: the listeners of the leader are told, and nothing is written.
@@ -160,8 +200,8 @@ class Store : public api::State {
   virtual void unsubscribe(api::Feed& feed) = 0;
 
   // Watchers: pull. A Feed tells when there is something new. kExpired if `version` is older than
-  // the ring reaches.
-  virtual Result<Position> position_after(uint64_t version) const = 0;
+  // the ring reaches for the keys below `prefix` (empty: for all keys).
+  virtual Result<Position> position_after(uint64_t version, std::string prefix = {}) const = 0;
   virtual RingRead read(Position& position,
                         api::Change& change) const = 0;  // kChange: position moved on
 
@@ -176,10 +216,12 @@ class Store : public api::State {
     uint64_t entries = 0;
     uint64_t log_bytes = 0;
     uint64_t database_bytes = 0;
+    uint64_t database_capacity = 0;  // StoreOptions::bytes_max, or less if the disk has less room
     uint64_t damaged_rows =
         0;  // reads that met a row with a wrong checksum (left out of State's lists)
     bool damaged_log = false;  // an entry could not be read back
     bool read_only = false;    // disk full or failed
+    bool nearly_full() const { return database_bytes >= database_capacity / 5 * 4; }
   };
   virtual Figures figures() const = 0;
 };

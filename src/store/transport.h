@@ -28,7 +28,8 @@ enum class Dialect : uint8_t {
   kWords = 2,   // entry.h
   kSealed = 3,  // Secrets: vault.h
   kPacked = 4,  // the text of objects: pack.h
-  kNewest = kPacked
+  kClaims = 5,  // forwarded proposals carry claims: entry.h
+  kNewest = kClaims
 };
 
 // Where a member can be reached. Ids are never used twice in the life of a cluster.

@@ -81,7 +81,7 @@ Result<Chunk> View::chunk(const std::string& after, const std::string& end) cons
   SomeRows stored;
   TRY(reader_.scan(after, end, stored));
   for (ViewRow& row : stored.rows) {
-    if (vault_ != nullptr && row.intact)
+    if (vault_ != nullptr && row.intact && memtable_.find(row.key) == nullptr)
       row.intact = static_cast<bool>(vault_->open(row.key, row.text));
   }
   Chunk chunk;

@@ -72,6 +72,22 @@ struct Ask {
   std::vector<http::Header> headers = {};
 };
 
+inline http::Request request_of(const Ask& ask) {
+  http::Request request;
+  request.method = std::string(ask.method);
+  const size_t mark = ask.path.find('?');
+  request.path = std::string(ask.path.substr(0, mark));
+  if (mark != std::string_view::npos) request.query = std::string(ask.path.substr(mark + 1));
+  request.body = std::string(ask.body);
+  request.headers = ask.headers;
+  if (!ask.type.empty()) request.headers.push_back({"content-type", std::string(ask.type)});
+  if (!ask.accept.empty()) request.headers.push_back({"accept", std::string(ask.accept)});
+  request.peer.verified = !ask.user.empty();
+  request.peer.common_name = std::string(ask.user);
+  request.peer.organizations = ask.groups;
+  return request;
+}
+
 class Bench {
  public:
   explicit Bench(bool ready = true, std::string_view service_cidr = "10.43.0.0/16") {
@@ -104,21 +120,7 @@ class Bench {
     begin(ask, *answer);
     return answer;
   }
-  void begin(const Ask& ask, Answer& answer) {
-    http::Request request;
-    request.method = std::string(ask.method);
-    const size_t mark = ask.path.find('?');
-    request.path = std::string(ask.path.substr(0, mark));
-    if (mark != std::string_view::npos) request.query = std::string(ask.path.substr(mark + 1));
-    request.body = std::string(ask.body);
-    request.headers = ask.headers;
-    if (!ask.type.empty()) request.headers.push_back({"content-type", std::string(ask.type)});
-    if (!ask.accept.empty()) request.headers.push_back({"accept", std::string(ask.accept)});
-    request.peer.verified = !ask.user.empty();
-    request.peer.common_name = std::string(ask.user);
-    request.peer.organizations = ask.groups;
-    server->on_request(std::move(request), answer);
-  }
+  void begin(const Ask& ask, Answer& answer) { server->on_request(request_of(ask), answer); }
   std::unique_ptr<Answer> call(const Ask& ask) {
     auto answer = begin(ask);
     world.run_until([&] { return answer->finished; }, seconds(30));

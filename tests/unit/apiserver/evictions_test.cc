@@ -21,10 +21,14 @@ class OneBudget final : public api::State {
     for (const api::ObjectRef& budget : budgets) {
       if (&kind == &api::kPodDisruptionBudget) visitor.visit(budget);
     }
+    for (const api::ObjectRef& pod : pods) {
+      if (&kind == &api::kPod) visitor.visit(pod);
+    }
   }
   void list_owned_by(std::string_view, api::Visitor&) const override {}
   uint64_t version() const override { return 1; }
   std::vector<api::ObjectRef> budgets;
+  std::vector<api::ObjectRef> pods;
 };
 
 api::ObjectRef budget(int allowed, uint64_t version) {
@@ -44,33 +48,34 @@ api::ObjectRef pod(const std::string& phase, const std::string& ready) {
               5);
 }
 
-TEST(Evictions, SpendTheBudgetOnceUntilItIsCountedAgain) {
+TEST(Evictions, CountThePodsThatTheStatusStillIncludes) {
   OneBudget state;
-  Evictions evictions;
+  std::vector<store::Claim> claims;
   state.budgets = {budget(1, 7)};
-  EXPECT_TRUE(evictions.admit(state, *pod("Running", "True"), false));  // dry
-  EXPECT_TRUE(evictions.admit(state, *pod("Running", "True"), true));
-  const auto refused = evictions.admit(state, *pod("Running", "True"), true);
+  state.pods = {pod("Running", "True"), pod("Running", "True")};
+  ASSERT_TRUE(admit_eviction(state, *state.pods[0], claims));
+  ASSERT_EQ(claims.size(), 1u);
+  EXPECT_EQ(claims[0].available, 1);
+  state.pods.pop_back();
+  const auto refused = admit_eviction(state, *state.pods[0], claims);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, Code::kTooManyRequests);
   EXPECT_EQ(refused.error().causes[0].message,
             "The disruption budget b needs 1 healthy pods and has 1 currently");
-  state.budgets = {budget(1, 8)};
-  EXPECT_TRUE(evictions.admit(state, *pod("Running", "True"), true));
 }
 
 TEST(Evictions, LetGoWhatIsNoLoss) {
   OneBudget state;
-  Evictions evictions;
+  std::vector<store::Claim> claims;
   state.budgets = {budget(0, 7)};
-  EXPECT_TRUE(evictions.admit(state, *pod("Pending", "False"), true));
-  EXPECT_TRUE(evictions.admit(state, *pod("Failed", "False"), true));
-  EXPECT_TRUE(evictions.admit(state, *pod("Running", "False"), true));  // enough others work
-  EXPECT_FALSE(evictions.admit(state, *pod("Running", "True"), true));
+  EXPECT_TRUE(admit_eviction(state, *pod("Pending", "False"), claims));
+  EXPECT_TRUE(admit_eviction(state, *pod("Failed", "False"), claims));
+  EXPECT_TRUE(admit_eviction(state, *pod("Running", "False"), claims));  // enough others work
+  EXPECT_FALSE(admit_eviction(state, *pod("Running", "True"), claims));
   state.budgets.push_back(budget(5, 9));
-  EXPECT_EQ(evictions.admit(state, *pod("Running", "True"), true).error().code, Code::kInternal);
+  EXPECT_EQ(admit_eviction(state, *pod("Running", "True"), claims).error().code, Code::kInternal);
   state.budgets.clear();
-  EXPECT_TRUE(evictions.admit(state, *pod("Running", "True"), true));
+  EXPECT_TRUE(admit_eviction(state, *pod("Running", "True"), claims));
 }
 
 }  // namespace

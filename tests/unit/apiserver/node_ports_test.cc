@@ -16,28 +16,28 @@ class NodePortsTest : public ::testing::Test {
   std::string fill(std::string_view text, const std::string& owner) {
     json::Tree tree;
     const json::Node service = tree.parse(text).value();
-    const Result<bool> took = ports_.fill(service, owner);
+    const auto took = ports_.fill(service, {}, owner);
     if (!took) return took.error().message;
+    ports_.update(owner, {}, service);
     std::string all;
     for (const json::Node port : service["spec"]["ports"])
       all += std::to_string(port["nodePort"].integer()) + " ";
     return all;
   }
   port_sim::Dice dice_{3};
-  NodePorts ports_{Lots(dice_)};
+  NodePorts ports_{dice_};
 };
 
 constexpr const char* kFixed =
     R"({"metadata":{"name":"a"},"spec":{"type":"NodePort","ports":[{"port":80,"nodePort":30080}]}})";
 
-TEST_F(NodePortsTest, BelongToOneServiceUntilItIsSettled) {
+TEST_F(NodePortsTest, BelongToOneServiceUntilItGivesThemUp) {
   EXPECT_EQ(fill(kFixed, "d/a"), "30080 ");
   EXPECT_EQ(fill(kFixed, "d/a"), "30080 ") << "its own";
   EXPECT_NE(fill(kFixed, "d/b").find("provided port is already allocated"), std::string::npos);
-  ports_.settle("d/a", {});
-  EXPECT_EQ(fill(kFixed, "d/b"), "30080 ");
   json::Tree tree;
-  ports_.settle("d/b", tree.parse(kFixed).value());
+  ports_.update("d/a", tree.parse(kFixed).value(), {});
+  EXPECT_EQ(fill(kFixed, "d/b"), "30080 ");
   EXPECT_NE(fill(kFixed, "d/a").find("already allocated"), std::string::npos);
 }
 

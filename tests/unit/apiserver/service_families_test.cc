@@ -202,22 +202,6 @@ TEST(ServiceAddresses, AreGivenBackWhenAWriteFails) {
   EXPECT_EQ(make("d", ""), 201);
 }
 
-// Each draws from an eighth of its own, so that neither need know what the other gives out.
-TEST(ServiceAddresses, OfTwoServersNeverMeet) {
-  Bench bench;
-  const uint64_t self = bench.store->membership().standing().self;
-  for (int i = 0; i < 30; ++i) {
-    const auto made =
-        bench.create(kServices, join({R"({"metadata":{"name":"s)", std::to_string(i),
-                                      R"("},"spec":{"type":"NodePort","ports":[{"port":80}]}})"}));
-    const json::Node spec = made->json()["spec"];
-    const uint32_t address = parse_ip4(spec["clusterIP"].string())->value;
-    EXPECT_EQ((address - parse_ip4("10.43.0.1")->value) % 8, self);
-    EXPECT_EQ((spec["ports"].at(0)["nodePort"].integer() - kNodePortFirst) % 8,
-              static_cast<int64_t>(self));
-  }
-}
-
 TEST(ServiceAddresses, AreKnownAfterARestart) {
   Bench bench(true, "10.43.0.0/16,fd43::/126");
   std::set<std::string> given;

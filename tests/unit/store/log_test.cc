@@ -253,10 +253,14 @@ TEST(Ring, ForgetsTheOldestWhenItIsFull) {
   for (uint64_t version = 11; version <= 15; ++version) {
     ring.push({api::ChangeType::kAdded, version, {}, object_at(version)}, Mono{0});
   }
-  EXPECT_FALSE(ring.reaches(11));
-  EXPECT_TRUE(ring.reaches(12));
-  EXPECT_EQ(ring.at(ring.sequence_after(12)).version, 13u);
-  EXPECT_EQ(ring.sequence_after(15), ring.end());
+  EXPECT_FALSE(ring.reaches(11, {}));
+  EXPECT_TRUE(ring.reaches(12, {}));
+  api::Change change;
+  Position oldest{ring.sequence_after(12), 12};
+  ASSERT_EQ(ring.read(oldest, change), RingRead::kChange);
+  EXPECT_EQ(change.version, 13u);
+  Position newest{ring.sequence_after(15), 15};
+  EXPECT_EQ(ring.read(newest, change), RingRead::kEnd);
 }
 
 TEST(Ring, ForgetsByAgeOnlyBeyondAQuarterOfItsBytes) {
@@ -268,11 +272,11 @@ TEST(Ring, ForgetsByAgeOnlyBeyondAQuarterOfItsBytes) {
     ring.push({api::ChangeType::kAdded, version + 1, {}, object_at(version + 1)}, Mono{0});
   }
   ring.push({api::ChangeType::kAdded, 21, {}, object_at(21)}, Mono{minutes(60).ns});
-  EXPECT_TRUE(ring.reaches(0));
+  EXPECT_TRUE(ring.reaches(0, {}));
   for (version = 22; version < 150; ++version) {
     ring.push({api::ChangeType::kAdded, version, {}, object_at(version)}, Mono{minutes(60).ns});
   }
-  EXPECT_FALSE(ring.reaches(0));
+  EXPECT_FALSE(ring.reaches(0, {}));
   EXPECT_LE(ring.bytes(), one * 400);
 }
 

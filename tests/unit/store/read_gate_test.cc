@@ -14,7 +14,7 @@ struct Reader final : ReadWaiter {
 TEST(ReadGate, TakesNoAnswerToAnEarlierLife) {
   ReadGate gate(1000);
   Reader reader;
-  gate.add(reader);
+  gate.add(reader, Mono{1});
   ASSERT_EQ(gate.ask(Mono{1}), 1000u);
   gate.answered({.index = 5, .request = 999});
   gate.answered({.index = 5, .request = 70'000});  // lives begin anywhere
