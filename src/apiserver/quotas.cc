@@ -182,6 +182,19 @@ void Quotas::count(json::Node quota, std::string_view ns, Count& count) const {
   count.used.clear();
   for (const api::Kind* kind : api::all_kinds()) {
     if (!kind->namespaced || !api::quota_counts(quota["spec"]["hard"], *kind)) continue;
+    // Of other kinds only the number counts, and the store counts without decoding objects.
+    const bool is_measured =
+        kind == &api::kPod || kind == &api::kService || kind == &api::kPersistentVolumeClaim;
+    if (!is_measured) {
+      const Result<uint64_t> number = store_.count(join({api::storage_prefix(*kind), ns, "/"}), {});
+      if (number) {
+        QuotaUsage one;
+        if (api::quota_covers(quota, *kind, {})) api::add_quota_usage(*kind, {}, one);
+        for (const auto& [name, amount] : one)
+          count.used[name] += amount * static_cast<int64_t>(*number);
+        continue;
+      }
+    }
     api::for_each(store_, *kind, ns, [&](const api::ObjectRef& each) {
       json::Tree tree;
       const json::Node object = each->parse(tree);

@@ -15,8 +15,9 @@ namespace coracle::apiserver {
 namespace {
 
 constexpr size_t kInFlightMax = 32;
+constexpr size_t kSliceBytes = 128 * 1024;  // read in one turn of the loop, plus one object
 
-class Sweep final : public Stream {
+class Sweep final : public Stream, port::TurnEnd {
  public:
   Sweep(Parts& parts, Exchange& exchange, Selection selection)
       : parts_(parts),
@@ -35,6 +36,10 @@ class Sweep final : public Stream {
   void done(const One& one, const Error* why);
   void settle(Result<> result);
   void answer();
+  void on_turn_end() override {
+    slice_bytes_ = 0;
+    settle(fill());
+  }
 
   Parts& parts_;
   Exchange& exchange_;
@@ -42,6 +47,7 @@ class Sweep final : public Stream {
   std::unique_ptr<store::Rows> rows_;
   uint64_t version_ = 0;  // before the first was deleted
   std::vector<std::unique_ptr<One>> in_flight_;
+  size_t slice_bytes_ = 0;
   bool filling_ = false;
   std::optional<Error> error_;
 };
@@ -58,6 +64,7 @@ class Sweep::One final : public Exchange {
 };
 
 Sweep::~Sweep() {
+  parts_.clock.cancel_turn_end(*this);
   for (const std::unique_ptr<One>& one : in_flight_) {
     if (one->waiting) parts_.store.forget(*one);
   }
@@ -81,7 +88,12 @@ Result<> Sweep::fill() {
   store::Rows::Row row;
   Result<> result;
   while (rows_ && !error_ && in_flight_.size() < kInFlightMax) {
+    if (slice_bytes_ >= kSliceBytes) {
+      parts_.clock.at_turn_end(*this);
+      break;
+    }
     const Result<bool> more = rows_->next(row);
+    if (more && *more) slice_bytes_ += row.text.size();
     if (!more) {
       result = more.error();
       rows_.reset();
