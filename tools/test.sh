@@ -50,7 +50,9 @@ if nice tools/check.sh "$build"; then count 1 0; else count 0 1; fi
 step unit tools/unit.sh "$build"
 [ -x "$build/coracle_sim" ] && step sim "$build/coracle_sim" --cuts "${CUTS:-5000}"
 [ -x "$build/coracle_quorum" ] && step members "$build/coracle_quorum" --worlds "${MEMBERS_WORLDS:-150}" --seconds 20
+[ -x "$build/coracle_servers" ] && step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
 [ -x "$build/coracle_kill9" ] && step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
+step access tests/access/run.sh "$build"
 
 step kubectl outcome_of $kubectl build/test-kubectl.out
 step images outcome_of $kubectl build/test-images.out
