@@ -101,6 +101,11 @@ void StoreMending::on_standing() {
     parts_.failure = std::move(fenced);
     return parts_.machine.stop();
   }
+  if (standing.failed && !standing.damaged) {
+    parts_.failure = fail(Code::kIo, join({"a write or sync failed in ", parts_.directory,
+                                           ": the server exits, to be started again"}));
+    return parts_.machine.stop();
+  }
   if (!standing.damaged) return;
   parts_.failure = fail(Code::kCorrupt,
                         "the store is damaged; at its next start this server asks the others "

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "config/release.h"
+#include "pki/bundle.h"
 #include "pki/member_name.h"
 
 namespace coracle::daemon {
@@ -79,6 +80,7 @@ Result<> PeerSide::open(store::Membership& membership,
     beacon_ = std::move(*made);
   else
     LOG(kWarn, "daemon: cannot look for servers", kv("why", made.error().message));
+  authorities_ = pki::split_bundle(identity.peer_bundle).size();
   line_.connect(*peers_);
   membership.listen(*this);
   timer_->arm(machine_.clock().now());
@@ -90,7 +92,11 @@ Result<> PeerSide::renew(const cluster::Identity& identity,
   if (peers_ == nullptr) return {};
   if (beacon_ != nullptr) beacon_->use_authorities(identity.ca_bundle);
   const peer::Credentials own = TRY(credentials(identity, options));
-  return peers_->use_credentials(own);
+  TRY(peers_->use_credentials(own));
+  // Links that were made under a retired CA must end.
+  const size_t trusted = pki::split_bundle(identity.peer_bundle).size();
+  if (std::exchange(authorities_, trusted) > trusted) peers_->reconnect();
+  return {};
 }
 
 void PeerSide::on_standing() {

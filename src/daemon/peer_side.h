@@ -57,6 +57,7 @@ class PeerSide final : store::MembershipWaiter,
   std::unique_ptr<cluster::Beacon> beacon_;
   std::unique_ptr<port::Timer> search_;  // while there is no leader
   uint32_t searches_ = 0;
+  size_t authorities_ = 0;  // how many peer CAs are trusted
 };
 
 }  // namespace coracle::daemon
