@@ -31,6 +31,7 @@ ninja -C "$build" coracle coracle-shim coracle_herd || exit 1
 {
   tests/kubectl/run.sh "$build" > build/test-kubectl.out 2>&1
   tests/images/run.sh "$build" > build/test-images.out 2>&1
+  SUITE=history AGENTS='' tests/cluster/run.sh "$build" > build/test-history.out 2>&1
 } &
 kubectl=$!
 {
@@ -56,6 +57,7 @@ step access tests/access/run.sh "$build"
 
 step kubectl outcome_of $kubectl build/test-kubectl.out
 step images outcome_of $kubectl build/test-images.out
+step history outcome_of $kubectl build/test-history.out
 step cluster outcome_of $others build/test-cluster.out
 step conformance outcome_of $others build/test-conformance.out
 
