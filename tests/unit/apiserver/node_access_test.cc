@@ -37,7 +37,7 @@ class NodeAccess : public testing::Test {
                                                         .body = body,
                                                         .type = type,
                                                         .user = "system:node:n1",
-                                                        .groups = {"system:nodes"}});
+                                                        .groups = {"system:nodes", "coracle:identity:a"}});
     return answer->status;
   }
   std::string mirror_pod(std::string_view more) const {
