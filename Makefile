@@ -9,6 +9,8 @@
 #   make sim     simulated power cuts and clusters (SEED=n replays one, WORLDS=n of them live on for HOURS=n), then a real writer killed 1,000 times
 #   make sim-teeth  plant faults one by one and see that the simulator finds each
 #   make upgrade-test  build the last release from git and upgrade a live cluster from it (RELEASED=its ready binary)
+#   make history-test  clients and faults against three real servers, and a check of their history (SEED=n, HISTORY_SECONDS=60)
+#   make large-store-test  three servers with 640 MiB of Secrets; needs 5 GiB of disk
 #   make damage-test   damage every file of a server's and an agent's data directory in four ways (SEED=n)
 #   make beside  the same stories told to Coracle and to upstream's control plane, compared field by field
 #   make golden  rewrite the golden files after a wanted change (ROOM=x for one room); read the diff
@@ -32,7 +34,7 @@ ROOM ?=
 CROSS ?=
 
 .DEFAULT_GOAL := all
-.PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test damage-test beside golden fuzz bench flash budget image clean
+.PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test history-test large-store-test damage-test beside golden fuzz bench flash budget image clean
 
 deps:
 	@tools/deps.sh
@@ -74,6 +76,13 @@ sim-teeth: configure
 
 upgrade-test: coracle
 	@tests/upgrade/run.sh $(BUILD)
+
+history-test: coracle
+	@SUITE=history AGENTS= SEED=$(SEED) tests/cluster/run.sh $(BUILD); status=$$?; tail -n 5 build/test-history/servers-*.log; exit $$status
+
+large-store-test: coracle
+	@ninja -C $(BUILD) coracle_bench
+	@SUITE=large AGENTS= tests/cluster/run.sh $(BUILD); status=$$?; cat build/test-large/a-*.log; exit $$status
 
 damage-test: coracle
 	@SAMPLE=all SEED=$(SEED) SERVERS=1 AGENTS= tests/cluster/run.sh $(BUILD) one-damaged-file-is-rebuilt-or-named

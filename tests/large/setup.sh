@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+# Sourced by tests/cluster/run.sh with SUITE=large (`make large-store-test`).
+. "$TOP/tools/bench_measure.sh"
+
+outer_pid() {  # outer_pid N: of its daemon, as this namespace counts
+  local pid space
+  space=$(readlink "/proc/$(cat "$WORK/h$1/init")/ns/pid")
+  for pid in $(pgrep -x coracle); do
+    [ "$(readlink "/proc/$pid/ns/pid")" != "$space" ] || echo "$pid"
+  done
+}
+newest_term() { grep -ho 'term=[0-9]*' "$WORK"/h*/log | cut -d= -f2 | sort -n | tail -n 1; }
+
+if [ -d /sys/fs/cgroup/cpu ]; then CPU_ROOT=/sys/fs/cgroup/cpu; else CPU_ROOT=/sys/fs/cgroup; fi
+throttle() {  # throttle N: to a twentieth of a core
+  local group=$CPU_ROOT/$CGROUP_PARENT-slow$1
+  mkdir "$group"
+  if [ -e "$group/cpu.max" ]; then
+    echo '1000 20000' > "$group/cpu.max"
+  else
+    echo 20000 > "$group/cpu.cfs_period_us"
+    echo 1000 > "$group/cpu.cfs_quota_us"
+  fi
+  outer_pid "$1" > "$group/cgroup.procs"
+}
+unthrottle() {
+  [ -d "$CPU_ROOT/$CGROUP_PARENT-slow$1" ] || return 0
+  outer_pid "$1" > "$CPU_ROOT/cgroup.procs"
+  rmdir "$CPU_ROOT/$CGROUP_PARENT-slow$1"
+}
