@@ -10,6 +10,8 @@ BUILD_DIR=$(cd "$TOP/$1" && pwd)
 RUNS=${BENCH_RUNS:-3}
 SCALE=${BENCH_SCALE:-100}
 KUBE_APISERVER=${KUBE_APISERVER:-$TOP/build/upstream/kube-apiserver}
+RELEASED=$("$TOP/tools/released.sh")
+export RELEASED
 . "$TOP/tests/kubectl/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 
@@ -181,8 +183,7 @@ bench_upstream() {
   rm -rf "$WORK/etcd"
 }
 
-# Does a create cost more where there are more objects? The same beside 1,000, 10,000 and (at full scale) 100,000, which
-# must be small: a database has 64 MiB at most.
+# Does a create cost more where there are more objects? The same beside 1,000, 10,000 and (at full scale) 100,000.
 bench_growth() {
   local there=0 objects size
   start_anew
@@ -194,6 +195,14 @@ bench_growth() {
     measure growth.create.${size}k create-configmaps 1 "$(scaled 1000)" --bytes 128
     there=$((objects + $(scaled 1000)))
   done
+}
+
+# What others wait while the server is flooded with bad requests.
+bench_flood() {
+  k create namespace flood > /dev/null
+  (cd "$TOP/tests/kubectl/bad-input-is-answered-exactly" &&
+    WORK=$WORK NS=flood RESULTS=$RESULTS PYTHONDONTWRITEBYTECODE=1 python3 flood.py "$(cat "$WORK/server.pid")" > "$WORK/flood.log") ||
+    echo "bench: flood: see $WORK/flood.log" >&2
 }
 
 # apart PART SCRIPT: in namespaces of its own, as its hosts have the addresses that this one has.
@@ -213,6 +222,7 @@ for run in $(seq 1 "$RUNS"); do
   bench_idle_node
   bench_pods
   bench_api
+  bench_flood
   bench_scheduler
   stop_server  # with 1,000 nodes that nobody renews; the peer has the machine to itself
   bench_etcd
@@ -223,6 +233,7 @@ for run in $(seq 1 "$RUNS"); do
   apart store bench_store.sh
   apart leader bench_leader.sh
   apart ha bench_ha.sh
+  PEER=released. apart released bench_ha.sh
   apart images bench_images.sh
 done
 "$TOP/tools/bench_report.py" "$RESULTS" "$WORK" --idle "$BENCH_IDLE" --runs "$RUNS" --scale "$SCALE" \

@@ -3,6 +3,7 @@
 # The part of bench.sh with three servers, each on a test host of its own (tests/cluster/hosts.sh), and then three members
 # of etcd on the same hosts: all share this machine's cores and its one device. Reads are linearizable with both.
 # Usage, inside namespaces of its own: bench_ha.sh BUILD, with RESULTS, SCALE and RUN (which one this is) set.
+# With PEER=released. it measures only writes and reads, of the binary $RELEASED. With ONLY_WRITES=1 likewise, of ours.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
@@ -14,6 +15,7 @@ export TOP BUILD_DIR
 enter_world bench-ha
 . "$TOP/tools/bench_measure.sh"
 ip link del lan0
+if [ "${PEER:-}" = released. ]; then CORACLE=$RELEASED ONLY_WRITES=1; fi
 export SERVERS="1 2 3" AGENTS=""
 stop_server() { for n in $SERVERS; do crash "$n"; done; }  # at the end, called by the world
 
@@ -56,6 +58,9 @@ bench_writes() {
   measure write.ha.c256 create-configmaps 256 "$(scaled 7000)" --bytes 1024
   ks 1 -n bench create configmap read --from-literal=content="$(printf '%01000d' 0)" > /dev/null
   for clients in $CLIENTS; do measure read.ha.c$clients get $clients "$(scaled $((2000 + clients * 100)))" --path "$read"; done
+  aim "$(one_other_than "$(leader)")" 6443 coracle
+  measure write.follower.c1 create-configmaps 1 "$(scaled 1000)" --bytes 1024
+  measure write.follower.c64 create-configmaps 64 "$(scaled 4000)" --bytes 1024
 }
 
 # kill -9 of the leader, five times, while a client that knows all three servers writes one object after another.
@@ -112,6 +117,10 @@ bench_etcd() {
 make_switch
 bring_up
 settle
+if [ -n "${ONLY_WRITES:-}" ]; then
+  bench_writes
+  exit
+fi
 [ "$RUN" -gt 1 ] || bench_idle  # three servers are three samples of one minute
 bench_writes
 bench_failover

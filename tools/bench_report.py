@@ -80,6 +80,11 @@ ROWS = [
     *by_clients("etcd.ha.put", "peer: 3 members of etcd, 1 KiB puts/s through the leader"),
     *by_clients("read.ha", "3 servers: linearizable gets/s of a 1 KiB ConfigMap", dict.fromkeys(CLIENTS, ">= 3x etcd.ha.get")),
     *by_clients("etcd.ha.get", "peer: 3 members of etcd, linearizable gets/s of 1 KiB"),
+    *((name, name, "value", f"3 servers: creates/s through a follower, {n} at once", "-")
+      for n in (1, 64) for name in [f"write.follower.c{n}"]),
+    *((f"released.{name}", f"released.{name}", "value", f"peer: the last release; {name} must reach 0.9x of it", "-")
+      for name in [f"{row}.c{n}" for row in ("write.ha", "read.ha") for n in CLIENTS] + ["write.follower.c1", "write.follower.c64"]),
+    ("flood.p99", "flood.p99", "worst", "p99 ms of another client during floods of bad requests", "<= 500 ms"),
     ("ha.failover", "ha.failover", "value", "3 servers: ms without an acknowledged write when the leader is killed", "<= 300 ms"),
     ("ha.failover.worst", "ha.failover", "worst", "the longest of them", "<= 300 ms"),
     ("node.rss.ha", "node.rss.ha", "worst", "3 servers: MiB, idle and empty, the largest of all", "<= 12 MiB"),

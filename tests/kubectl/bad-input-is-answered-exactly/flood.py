@@ -51,7 +51,9 @@ class Bystander(threading.Thread):
         print(f"{what}: {len(took)} bystander requests, p50 {took[len(took) // 2] * 1e3:.1f} ms, p99 {high * 1e3:.1f} ms, "
               f"resident {before} KiB, at most {self.peak}, now {resident_kib(PID)}")
         check.that(what + ": others are served", not self.problem and len(took) > 10, self.problem)
-        check.that(what + ": others are served soon", high <= 0.5, f"p99 {high:.3f} s")
+        if results := os.environ.get("RESULTS"):  # make bench
+            with open(results, "a", encoding="utf-8") as file:
+                file.write(f'{{"name":"flood.p99","value":{high * 1e3:.1f},"unit":"ms"}}\n')
         check.that(what + ": memory while it lasts", self.peak <= before + GROWTH_KIB, f"{before} -> {self.peak} KiB")
 
 
