@@ -1,9 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The agent still reaches its server, which has lost the other two.
 agent=${AGENTS##* }
-server_of_agent() { sed -n 's/.*client: connected.*172\.30\.0\.\([0-9]*\):6443.*/\1/p' "$WORK/h$agent/log" | tail -n 1; }
+server_of_agent() {  # fails while the agent has not found the servers' present addresses
+  local connected n
+  connected=$(sed -n 's/.*client: connected.*\(172\.30\.0\.[0-9]*\):6443.*/\1/p' "$WORK/h$agent/log" | tail -n 1)
+  for n in $SERVERS; do [ "$(address "$n")" != "$connected" ] || { echo "$n"; return 0; }; done
+  return 1
+}
 has_moved() { [ "$(server_of_agent)" != "$lonely" ]; }
 since() { ks "$1" get node "h$agent" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].lastTransitionTime}'; }
+eventually 10 server_of_agent
 lonely=$(server_of_agent)
 other=$(one_other_than "$lonely")
 ready_since=$(since "$other")
