@@ -84,6 +84,7 @@ struct World {
                                 .certificate_pem = identity.certificate,
                                 .key_pem = identity.key,
                                 .server_name = name,
+                                .server_subject = {},
                                 .http2 = offers_http2},
                                random);
     ASSERT(tls.has_value());
