@@ -135,12 +135,25 @@ void ReplicatedStore::note_progress() {
   if (!blocked_since_) blocked_since_ = parts_.clock.now();
 }
 
+// A busy loop delays ticks, while the followers' clocks run on. After a late tick the heartbeat is
+// due at once, and it does not wait for the rest of the turn.
+void ReplicatedStore::keep_heartbeat_interval(Mono now) {
+  const Timing& timing = parts_.options.timing;
+  const bool late = now - std::exchange(last_tick_, now) >= timing.tick * timing.heartbeat_ticks;
+  if (!late || !leads()) return;
+  for (uint32_t tick = 1; tick < timing.heartbeat_ticks && leads(); ++tick)
+    give({.kind = raft::Input::Kind::kTick});
+  pump();
+  arm_tick();
+}
+
 void ReplicatedStore::on_tick() {
   if (stopped()) return;
   const Mono now = parts_.clock.now();
   note_progress();
   if (core_->machine().leader() != raft::kNobody) leader_known_at_ = now;
   if (leads() || !waits_for_disk()) give({.kind = raft::Input::Kind::kTick});
+  keep_heartbeat_interval(now);
   // A learner never campaigns, so raft does not tell it that the leader is gone.
   const uint32_t patience = 2 * parts_.options.timing.election_ticks;
   if (!leads() && core_->machine().leader() != raft::kNobody && ++silent_ticks_ > patience) {

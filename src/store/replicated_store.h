@@ -207,6 +207,7 @@ class ReplicatedStore final : public Store,
   bool waits_for_disk() const;
   bool stalled() const;
   void note_progress();
+  void keep_heartbeat_interval(Mono now);
   void release_reads();
   bool sole_voter() const;
   bool alone() const;  // nobody else, not even a learner
@@ -286,6 +287,7 @@ class ReplicatedStore final : public Store,
   uint64_t snapshots_installed_ = 0;
   // The end of the log that was found at the start: an earlier process may have applied all of it.
   raft::Index recovered_end_ = 0;
+  Mono last_tick_;
   Mono leader_known_at_;               // at the last tick with a leader, or the start
   std::optional<Mono> blocked_since_;  // committed entries wait for this member's disk
   raft::Index commit_asked_ = 0;       // to be made durable
