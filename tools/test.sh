@@ -31,12 +31,12 @@ ninja -C "$build" coracle coracle-shim coracle_herd || exit 1
 {
   tests/kubectl/run.sh "$build" > build/test-kubectl.out 2>&1
   tests/images/run.sh "$build" > build/test-images.out 2>&1
-  SUITE=history AGENTS='' tests/cluster/run.sh "$build" > build/test-history.out 2>&1
 } &
 kubectl=$!
 {
   tests/cluster/run.sh "$build" > build/test-cluster.out 2>&1
   tests/conformance/run.sh "$build" > build/test-conformance.out 2>&1
+  SUITE=history AGENTS='' tests/cluster/run.sh "$build" > build/test-history.out 2>&1
 } &
 others=$!
 outcome_of() {  # outcome_of PID OUTPUT: shows it to its end; fails if it does not say how it went
@@ -57,9 +57,9 @@ step access tests/access/run.sh "$build"
 
 step kubectl outcome_of $kubectl build/test-kubectl.out
 step images outcome_of $kubectl build/test-images.out
-step history outcome_of $kubectl build/test-history.out
 step cluster outcome_of $others build/test-cluster.out
 step conformance outcome_of $others build/test-conformance.out
+step history outcome_of $others build/test-history.out
 
 if [ "$failed" != 0 ]; then  # once more at the end, for those who see nothing else: what failed, and its last words
   echo

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # Sourced by the tests of upgrades and of damaged files: a cluster that runs workloads.yaml, and what shows that it is whole.
 
 FIXTURE=$TOP/tests/upgrade/release-0.1.0.tar.gz

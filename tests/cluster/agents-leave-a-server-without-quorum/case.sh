@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # The agent still reaches its server, which has lost the other two.
 agent=${AGENTS##* }
 server_of_agent() {  # fails while the agent has not found the servers' present addresses

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # The data directories of a server and an agent, and a backup, all written by release 0.1.0, open whole. No workload rolls,
 # and the credentials of that release work. tests/upgrade/the-release-writes-the-fixture made them.
 . "$TOP/tests/upgrade/setup.sh"

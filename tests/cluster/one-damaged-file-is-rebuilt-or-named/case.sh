@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # After a power cut, one file of the only server (h6) or of its agent (h7) is emptied, truncated, changed in one byte or
 # missing. Either everything comes back unchanged, or the daemon names the file and a remedy.
 # SAMPLE: how many of the trials to run, or `all`. SEED chooses them and the bytes. ONLY: a pattern for the trials.

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # Power fails everywhere and one follower returns. It is reset and keeps every acknowledged write. The two others return
 # together and are fenced. Then that server is lost as well, and a scheduled backup brings the cluster back on a device
 # with another name and address.

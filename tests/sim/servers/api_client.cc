@@ -7,7 +7,7 @@
 
 namespace coracle::sim {
 
-http::Request api_request(std::string_view method, std::string path, std::string body) {
+http::Request api_request(std::string_view method, const std::string& path, std::string body) {
   http::Request request;
   request.method = method;
   const size_t query = path.find('?');

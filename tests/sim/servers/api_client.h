@@ -38,7 +38,7 @@ class Receiver {
 };
 
 // The content type follows from the method and the body.
-http::Request api_request(std::string_view method, std::string path, std::string body = {});
+http::Request api_request(std::string_view method, const std::string& path, std::string body = {});
 
 class ApiClient final : port::Alarm {
  public:

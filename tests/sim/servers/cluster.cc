@@ -118,7 +118,7 @@ Reply Cluster::call(size_t to, http::Request request, Duration limit) {
   return awaited.reply.value_or(Reply{to, 0, {}});
 }
 
-void Cluster::create(size_t through, std::string path, std::string body) {
+void Cluster::create(size_t through, const std::string& path, const std::string& body) {
   Reply reply;
   for (int attempt = 0; attempt < 20 && findings.none(); ++attempt) {
     reply = call(through, api_request("POST", path, body));

@@ -46,7 +46,7 @@ class Cluster {
   Duration up_to(Duration most);  // a random time
 
   Reply call(size_t server, http::Request request, Duration limit = seconds(7));
-  void create(size_t server, std::string path, std::string body);  // until it exists
+  void create(size_t server, const std::string& path, const std::string& body);  // until it exists
 
   void heal();      // ends all faults, and waits until the three servers are ready
   size_t leader();  // kServers: none

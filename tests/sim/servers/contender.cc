@@ -26,8 +26,8 @@ std::string path_in(std::string_view ns, std::string_view plural) {
   return join({"/api/v1/namespaces/", ns, "/", plural});
 }
 
-http::Request create(std::string path, std::string_view name, std::string_view rest = {}) {
-  return api_request("POST", std::move(path),
+http::Request create(const std::string& path, std::string_view name, std::string_view rest = {}) {
+  return api_request("POST", path,
                      join({R"({"metadata":{"name":")", name, R"(","labels":{"app":"sim"}})",
                            rest.empty() ? "" : ",", rest, "}"}));
 }

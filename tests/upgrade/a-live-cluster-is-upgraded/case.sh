@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # Three servers and an agent of the binary $RELEASED are upgraded one by one while writes go on. No write is lost, no
 # container restarts, no workload rolls and no Node becomes NotReady. At each step both releases lead once.
 SERVERS="6 7 8"

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # Writes $FIXTURE with the binary $RELEASED: the data directories of a server (h6) and an agent (h7) after a power cut, a
 # backup, and the objects as that release served them. Run it with `tests/upgrade/run.sh BUILD fixture`. Its keys protect
 # nothing. The CAs are valid for 180 years, and all other credentials for the 100 years that an option can give them.
