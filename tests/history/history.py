@@ -256,7 +256,9 @@ def judge(ops, watches):
         if op["verb"] == "list" and op["code"] == 200 and not beyond:
             then = [past[name][rvs[bisect.bisect_right(rvs, op["rv"]) - 1]] for name, rvs in sorted(order.items())]
             whole = [(state["name"], state["rv"]) for state in then if selected(state, op["side"])]
-            expect(op["after"] <= op["rv"] < op["before"], "a list is stale", op)
+            is_last = op["before"] > horizon  # no later write of a ConfigMap bounds its version
+            expect(op["after"] <= op["rv"] and (is_last or op["rv"] < op["before"]), "a list is stale",
+                   {key: op[key] for key in ("server", "after", "rv", "before")})
             expect(whole == sorted((each["name"], each["rv"]) for each in op["items"]), "a list is no snapshot", op)
         elif op["verb"] != "list" and op["code"] in (200, 201, 404, 409) and not beyond:
             expect(fits(op), f"no state of its time explains a {op['code']} to {op['verb']}", op)
