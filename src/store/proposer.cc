@@ -32,10 +32,11 @@ Error full_error() {
   return unavailable("the disk is full: only deletions are accepted", kFullRetryAfter);
 }
 
+// Clients retry ten times before they show the message, so the interval is short.
 Error limit_error(uint64_t bytes_max) {
   return unavailable(join({"the database is at its limit of ", std::to_string(bytes_max >> 20),
                            " MiB: delete objects, or raise --max-store-size on every server"}),
-                     kFullRetryAfter);
+                     1);
 }
 
 Error not_leader_error() {
