@@ -12,6 +12,7 @@ checked() { git ls-files -co --exclude-standard "$@" | grep -vxFf tools/lint_exe
 checked '*.sh' | xargs -r shellcheck --external-sources --exclude=SC1091,SC2153,SC2034 || status=1
 checked '*.py' | xargs -r /usr/bin/flake8 --max-line-length 140 || status=1
 checked 'tests/*.cc' | xargs -r -P 2 -I FILE clang-tidy-14 --quiet --checks=-clang-analyzer-*,-readability-function-size \
-  --header-filter='tests/unit/node/image/' FILE -- -std=c++20 -fno-exceptions -fno-rtti -Isrc -I. 2> build/lint.log || status=1
+  --header-filter='tests/unit/node/image/' FILE -- -std=c++20 -fno-exceptions -fno-rtti -DCORACLE_VERSION='"0"' -Isrc -I. \
+  2> build/lint.log || status=1
 echo "lint: $(checked '*.sh' '*.py' 'tests/*.cc' | wc -l) files, $([ $status = 0 ] && echo no || echo some) findings"
 exit $status

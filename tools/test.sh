@@ -45,8 +45,9 @@ outcome_of() {  # outcome_of PID OUTPUT: shows it to its end; fails if it does n
 }
 nice ninja -C "$build" || { kill $kubectl $others; exit 1; }
 
-echo "== check"
-if nice tools/check.sh "$build"; then count 1 0; else count 0 1; fi
+# The steps below use one core each, so the checks run beside them.
+nice tools/check.sh "$build" > build/test-check.out 2>&1 &
+check=$!
 
 step unit tools/unit.sh "$build"
 [ -x "$build/coracle_sim" ] && step sim "$build/coracle_sim" --cuts "${CUTS:-5000}"
@@ -54,6 +55,10 @@ step unit tools/unit.sh "$build"
 [ -x "$build/coracle_servers" ] && step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
 [ -x "$build/coracle_kill9" ] && step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
 step access tests/access/run.sh "$build"
+
+echo "== check"
+if wait $check; then count 1 0; else count 0 1; fi
+cat build/test-check.out
 
 step kubectl outcome_of $kubectl build/test-kubectl.out
 step images outcome_of $kubectl build/test-images.out
