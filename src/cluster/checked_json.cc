@@ -27,7 +27,7 @@ Result<json::Node> parse_checked(json::Tree& tree,
                                  std::string_view text,
                                  std::string_view path,
                                  std::string_view remedy) {
-  const Result<json::Node> object = tree.parse(text);
+  Result<json::Node> object = tree.parse(text);
   if (!object || !object->is_object())
     return damaged_file(path, text.empty() ? "it is empty" : "it is not a JSON object", remedy);
   if (!(*object)["checksum"]) return object;

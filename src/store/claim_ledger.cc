@@ -14,9 +14,9 @@ size_t hash_of(std::string_view name) {
 }
 
 bool contains_objects(std::string_view key) {
-  static const std::string namespaces = api::storage_prefix(api::kNamespace);
-  static const std::string definitions = api::storage_prefix(api::kCustomResourceDefinition);
-  return key.starts_with(namespaces) || key.starts_with(definitions);
+  static const std::string kNamespaces = api::storage_prefix(api::kNamespace);
+  static const std::string kDefinitions = api::storage_prefix(api::kCustomResourceDefinition);
+  return key.starts_with(kNamespaces) || key.starts_with(kDefinitions);
 }
 
 }  // namespace

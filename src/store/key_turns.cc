@@ -49,7 +49,7 @@ void KeyTurns::end_all(ProposalQueue& queue) {
     end(turns_.begin(), queue);
 }
 
-void KeyTurns::end(std::deque<Turn>::iterator turn, ProposalQueue& queue) {
+void KeyTurns::end(const std::deque<Turn>::iterator& turn, ProposalQueue& queue) {
   for (Pending& pending : turn->delayed)
     queue.push(std::move(pending));
   turns_.erase(turn);

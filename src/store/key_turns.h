@@ -36,7 +36,7 @@ class KeyTurns {
     std::vector<Pending> delayed = {};
   };
   std::deque<Turn>::iterator current(std::string_view key);
-  void end(std::deque<Turn>::iterator turn, ProposalQueue& queue);
+  void end(const std::deque<Turn>::iterator& turn, ProposalQueue& queue);
 
   std::deque<Turn> turns_;  // at most one for each key and member
 };
