@@ -12,6 +12,15 @@ namespace {
 
 constexpr size_t kBatchBytes = 256 * 1024;  // a larger entry goes alone
 
+// What the log will say once `items` are appended at `end`.
+LogItem hard_state_after(const LogPoint& end, const std::vector<LogItem>& items) {
+  LogItem state{RecordType::kHardState, 0, end.term, end.vote, {}, end.commit};
+  for (const LogItem& item : items) {
+    if (item.type == RecordType::kHardState) state = item;
+  }
+  return state;
+}
+
 }  // namespace
 
 class Appender::AppendJob : public port::Job {
@@ -63,11 +72,7 @@ void Appender::push_commit(raft::Index commit) {
 // Term and vote when they change; the commit index need not be durable, unless that is asked for.
 void Appender::take_hard_state(const Waiting& waiting, Batch& batch) const {
   const raft::Message& message = waiting.message;
-  const LogPoint& end = parts_.log.end();
-  LogItem now{RecordType::kHardState, 0, end.term, end.vote, {}, end.commit};
-  for (const LogItem& item : batch.items) {
-    if (item.type == RecordType::kHardState) now = item;
-  }
+  LogItem now = hard_state_after(parts_.log.end(), batch.items);
   const bool votes = !waiting.is_commit && (message.term != 0 || message.vote != 0);
   const bool same_vote = message.vote == now.vote || bites(Tooth::kVoteNotStored);
   const bool same = !votes || (message.term == now.term && same_vote);
@@ -109,11 +114,7 @@ bool Appender::take(Waiting& waiting, Batch& batch) const {
 
 // The commit index costs no sync of its own here, and a restart resumes at most one batch back.
 void Appender::record_commit(Batch& batch) const {
-  const LogPoint& end = parts_.log.end();
-  LogItem state{RecordType::kHardState, 0, end.term, end.vote, {}, end.commit};
-  for (const LogItem& item : batch.items) {
-    if (item.type == RecordType::kHardState) state = item;
-  }
+  LogItem state = hard_state_after(parts_.log.end(), batch.items);
   const raft::Index commit = listener_.commit_to_record();
   const size_t bytes = batch.bytes + bytes_in_log(state);
   if (batch.entries.empty() || commit <= state.commit || bytes > parts_.log.batch_bytes_max())
