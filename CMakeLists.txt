@@ -96,7 +96,7 @@ find_library(MBEDCRYPTO mbedcrypto REQUIRED)
 
 # room(<name> <folder> <linked rooms and libraries...>)
 function(room name folder)
-  file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cc ${folder}/*/*.cc)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/shim/")
   if(NOT sources)
     add_library(${name} INTERFACE)
@@ -132,6 +132,9 @@ room(proxy src/proxy api json base)
 room(node src/node api cel http json pki base PkgConfig::ZLIB PkgConfig::ZSTD)
 room(config src/config node store api json base)
 room(cluster src/cluster config client store api http pki json base)
+room(nodeapi src/nodeapi cluster config node streams client api http pki base)
+room(control src/control cluster config node store api json port_linux base)
+room(cli src/cli control cluster config node store pki json port_linux base)
 room(port_linux port/linux base PkgConfig::UV PkgConfig::MNL PkgConfig::NFTNL)
 room(port_sim port/sim base PkgConfig::SQLITE)
 
@@ -143,21 +146,21 @@ target_precompile_headers(raft PRIVATE ${USUAL_HEADERS})
 foreach(name json http pki cel streams peer proxy node port_linux)
   target_precompile_headers(${name} REUSE_FROM base)
 endforeach()
-foreach(name api client store apiserver controllers scheduler config cluster port_sim)
+foreach(name api client store apiserver controllers scheduler config cluster nodeapi control cli port_sim)
   target_precompile_headers(${name} REUSE_FROM raft)
 endforeach()
 
 # What every request passes through many times: 4 KiB buy a twentieth of its steps. Measure before adding to this list.
 set_source_files_properties(
   src/base/arena.cc src/json/scanner.cc src/json/item.cc src/json/tree.cc src/json/write.cc
-  src/api/skim.cc src/api/fields.cc src/api/defaults.cc src/api/object.cc src/http/head.cc src/store/pack.cc
+  src/api/skim.cc src/api/schema/fields.cc src/api/schema/defaults.cc src/api/object.cc src/http/head.cc src/store/disk/pack.cc
   src/pki/sha256_x86.cc
   PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2> SKIP_PRECOMPILE_HEADERS ON)
 
 if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
   file(GLOB daemon_sources CONFIGURE_DEPENDS src/daemon/*.cc)
   add_executable(coracle ${daemon_sources})
-  target_link_libraries(coracle PRIVATE cluster config apiserver streams peer client store controllers scheduler proxy node
+  target_link_libraries(coracle PRIVATE cli control nodeapi cluster config apiserver streams peer client store controllers scheduler proxy node
     api http pki json raft port_linux base)
   target_precompile_headers(coracle REUSE_FROM raft)
   execute_process(COMMAND ${CMAKE_COMMAND} -E env TZ=UTC git --git-dir=.git log -1 --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%H|%cd
@@ -208,7 +211,7 @@ if(CORACLE_TESTS)
   list(REMOVE_ITEM unit_rooms base)
   list(PREPEND unit_rooms base)  # the others take its precompiled header
   foreach(unit ${unit_rooms})
-    file(GLOB unit_sources CONFIGURE_DEPENDS tests/unit/${unit}/*.cc tests/unit/${unit}/*/*.cc)
+    file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS tests/unit/${unit}/*.cc)
     if(unit_sources AND TARGET ${unit})
       add_executable(${unit}_test ${unit_sources})
       target_compile_options(${unit}_test PRIVATE ${TEST_OPTIONS})
@@ -264,7 +267,7 @@ if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/servers/main.cc)
 
   # make sim-teeth: only the files with a planted fault are compiled again. The linker takes them instead of the libraries' own.
   file(GLOB_RECURSE product_sources src/*.cc)
-  list(FILTER product_sources EXCLUDE REGEX "/src/daemon/")
+  list(FILTER product_sources EXCLUDE REGEX "/src/(daemon|cli|control)/")
   foreach(source ${product_sources})
     file(STRINGS ${source} hook REGEX "bites[(]" LIMIT_COUNT 1)
     if(hook)

@@ -8,14 +8,14 @@ import subprocess
 import sys
 
 FLOOR = {"base": 0, "port": 1, "json": 2, "raft": 2, "http": 2, "pki": 2, "cel": 2, "api": 3, "store": 4, "client": 4, "streams": 4, "peer": 5, "apiserver": 5,
-         "controllers": 6, "scheduler": 6, "proxy": 6, "node": 6, "config": 7, "cluster": 8, "daemon": 9}
+         "controllers": 6, "scheduler": 6, "proxy": 6, "node": 6, "config": 7, "cluster": 8, "nodeapi": 9, "control": 9, "cli": 10, "daemon": 11}
 # Reactors see the API only through floor 3; floors 4 and 5 are the server's own.
 REACTORS = {"controllers", "scheduler", "proxy", "node"}
 # Expressions are evaluated over the trees of their neighbour.
 NEIGHBOURS = {("cel", "json")}
 # Pure libraries know only base; these may also name a port interface (time, randomness, streams).
 MAY_USE_PORT = {"http", "pki", "api", "store", "client", "streams", "peer", "apiserver", "controllers", "scheduler", "proxy", "node",
-                "config", "cluster", "daemon"}
+                "config", "cluster", "nodeapi", "control", "cli", "daemon"}
 
 LIBRARY_ROOMS = {
     r"cjson/|yaml\.h": {"src/json"},
@@ -74,7 +74,7 @@ def check_include(path, room, target, complain):
     if first not in FLOOR or "/" not in target:
         return
     if first == "port" and target.startswith(("port/linux", "port/sim")):
-        if room not in ("daemon", "port/linux", "port/sim"):
+        if room not in ("daemon", "cli", "control", "port/linux", "port/sim"):
             complain(f"names {target}: only daemon and tests may")
         return
     if room.startswith("port/"):
@@ -120,7 +120,7 @@ def check_file(path, errors):
             for pattern, rooms in LIBRARY_ROOMS.items():
                 if re.match(pattern, target) and folder_of(path) not in rooms:
                     complain(f"{target} has one room: {', '.join(sorted(rooms))}", number)
-            if OS_HEADERS.match(target) and folder_of(path) != "port/linux" and room not in ("daemon",) and not shim:
+            if OS_HEADERS.match(target) and folder_of(path) != "port/linux" and room not in ("daemon", "cli", "control") and not shim:
                 complain(f"OS header {target} outside port/linux", number)
         if len(line) > COLUMNS and "http" not in line and path.startswith(("src/", "port/")):  # tests hold data
             complain(f"line of {len(line)} columns", number)

@@ -13,13 +13,13 @@
 #include "port/linux/datagrams.h"
 #include "port/linux/disk.h"
 #include "port/linux/lane.h"
-#include "port/linux/link_watch.h"
-#include "port/linux/links.h"
 #include "port/linux/net.h"
-#include "port/linux/packet_filter.h"
+#include "port/linux/netlink/link_watch.h"
+#include "port/linux/netlink/links.h"
+#include "port/linux/nft/packet_filter.h"
 #include "port/linux/process.h"
 #include "port/linux/random.h"
-#include "port/linux/sandbox.h"
+#include "port/linux/sandbox/sandbox.h"
 #include "port/linux/worker.h"
 
 namespace coracle::port_linux {

@@ -2,7 +2,7 @@
 #include "api/bodies.h"
 
 #include "api/meta.h"
-#include "api/processing.h"
+#include "api/schema/processing.h"
 
 namespace coracle::api {
 namespace {

@@ -6,7 +6,7 @@
 #include <span>
 #include <string_view>
 
-#include "api/schema.h"
+#include "api/schema/schema.h"
 
 namespace coracle::api {
 

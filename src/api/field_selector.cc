@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Field selectors as apimachinery pkg/fields reads them.
-#include "api/custom_kinds.h"
+#include "api/crd/custom_kinds.h"
+#include "api/crd/structural.h"
 #include "api/kinds/checks.h"
 #include "api/selector.h"
-#include "api/structural.h"
 #include "base/bytes.h"
 
 namespace coracle::api {

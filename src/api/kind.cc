@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/kind.h"
 
-#include "api/custom_kinds.h"
+#include "api/crd/custom_kinds.h"
 #include "base/bytes.h"
 
 namespace coracle::api {

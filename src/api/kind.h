@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "api/errors.h"
-#include "api/schema.h"
+#include "api/schema/errors.h"
+#include "api/schema/schema.h"
 #include "base/time.h"
 #include "json/tree.h"
 #include "json/writer.h"
@@ -107,7 +107,7 @@ struct Kind {
   void (*to_stored)(json::Node object, json::Node old) = nullptr;
   void (*from_stored)(json::Node object) = nullptr;
 
-  bool is_custom = false;  // declared by a CustomResourceDefinition (api/custom_kinds.h)
+  bool is_custom = false;  // declared by a CustomResourceDefinition (api/crd/custom_kinds.h)
 
   bool serves(Subresource s) const { return (subresources & bit(s)) != 0; }
 };

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <vector>
 
-#include "api/custom_kinds.h"
+#include "api/crd/custom_kinds.h"
 #include "api/kind.h"
-#include "api/kinds/admission_policy.h"
-#include "api/kinds/webhook_configuration.h"
+#include "api/kinds/admissionregistration/admission_policy.h"
+#include "api/kinds/admissionregistration/webhook_configuration.h"
 #include "base/limits.h"
 
 namespace coracle::api {

@@ -2,7 +2,7 @@
 // Label selectors as apimachinery pkg/labels reads and prints them.
 #include <algorithm>
 
-#include "api/processing.h"
+#include "api/schema/processing.h"
 #include "api/selector.h"
 #include "base/bytes.h"
 #include "base/sort.h"

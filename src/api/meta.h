@@ -3,7 +3,7 @@
 // objects. They are constant-initialized: constexpr Field tables of other files may refer to them.
 #pragma once
 
-#include "api/schema.h"
+#include "api/schema/schema.h"
 
 namespace coracle::api {
 

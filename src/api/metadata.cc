@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "api/processing.h"
+#include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/sort.h"

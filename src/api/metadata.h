@@ -2,8 +2,8 @@
 // The rules of metadata that hold for every kind (apimachinery pkg/api/validation/objectmeta.go).
 #pragma once
 
-#include "api/errors.h"
 #include "api/kind.h"
+#include "api/schema/errors.h"
 
 namespace coracle::api {
 

@@ -3,7 +3,7 @@
 
 #include <charconv>
 
-#include "api/custom_kinds.h"
+#include "api/crd/custom_kinds.h"
 #include "api/skim.h"
 #include "base/assert.h"
 #include "json/writer.h"

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "api/allocated.h"
-#include "api/pod_amounts.h"
-#include "api/pod_phase.h"
+#include "api/pod/allocated.h"
+#include "api/pod/pod_amounts.h"
+#include "api/pod/pod_phase.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/search.h"

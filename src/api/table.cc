@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // metav1.Table: columns and cells, as `kubectl get` prints them.
-#include "api/custom_kinds.h"
-#include "api/processing.h"
-#include "api/structural.h"
+#include "api/crd/custom_kinds.h"
+#include "api/crd/structural.h"
+#include "api/schema/processing.h"
 
 namespace coracle::api {
 namespace {

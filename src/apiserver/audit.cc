@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/audit.h"
 
-#include "apiserver/tokens.h"
+#include "apiserver/auth/tokens.h"
 #include "base/bytes.h"
 #include "json/writer.h"
 

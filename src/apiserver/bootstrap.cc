@@ -4,15 +4,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/custom_kinds.h"
+#include "api/crd/custom_kinds.h"
+#include "api/discovery/resources.h"
 #include "api/ports.h"
-#include "api/resources.h"
-#include "apiserver/aggregation.h"
+#include "apiserver/auth/rbac_defaults.h"
+#include "apiserver/extension/aggregation.h"
 #include "apiserver/pages.h"
 #include "apiserver/pipeline.h"
-#include "apiserver/rbac_defaults.h"
+#include "apiserver/resources/service_addresses.h"
 #include "apiserver/server.h"
-#include "apiserver/service_addresses.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "json/writer.h"

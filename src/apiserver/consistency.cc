@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "apiserver/authenticator.h"
+#include "apiserver/auth/authenticator.h"
 #include "apiserver/exchange.h"
-#include "apiserver/subresources.h"
-#include "apiserver/watch.h"
+#include "apiserver/resources/subresources.h"
+#include "apiserver/rest/watch.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "cel/library.h"

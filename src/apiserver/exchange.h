@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/pod_logs.h"
+#include "api/pod/pod_logs.h"
 #include "apiserver/consistency.h"
 #include "apiserver/request.h"
 #include "base/result.h"

@@ -3,10 +3,10 @@
 
 #include <vector>
 
-#include "api/custom_kinds.h"
-#include "api/processing.h"
+#include "api/crd/custom_kinds.h"
+#include "api/crd/structural.h"
+#include "api/schema/processing.h"
 #include "api/skim.h"
-#include "api/structural.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "json/writer.h"

@@ -31,7 +31,7 @@ struct Format {
 };
 
 // By the Accept header: 406 if nothing that it takes is served. Who takes JSON gets it; who takes
-// protobuf alone gets what JSON would say, as protobuf (api/protobuf_answer.h).
+// protobuf alone gets what JSON would say, as protobuf (api/protobuf/protobuf_answer.h).
 Result<Format> negotiate(const Request& request);
 // Where only plain JSON is served (reviews, subresources without objects).
 Result<> accept_json(const Request& request);

@@ -2,7 +2,7 @@
 #include "apiserver/openapi_v2.h"
 
 #include "api/kind.h"
-#include "api/wire.h"
+#include "api/protobuf/wire.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/tree.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/openapi.h"
+#include "api/discovery/openapi.h"
 #include "apiserver/exchange.h"
 
 namespace coracle::apiserver {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/options.h"
 
-#include "api/errors.h"
+#include "api/schema/errors.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {

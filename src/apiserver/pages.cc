@@ -3,10 +3,10 @@
 
 #include <vector>
 
+#include "apiserver/auth/tokens.h"
 #include "apiserver/format.h"
 #include "apiserver/openapi_v2.h"
 #include "apiserver/server.h"
-#include "apiserver/tokens.h"
 #include "base/bytes.h"
 #include "json/writer.h"
 #include "pki/token.h"

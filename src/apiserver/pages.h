@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/discovery.h"
+#include "api/discovery/discovery.h"
 #include "apiserver/exchange.h"
 #include "port/clock.h"
 #include "store/store.h"

@@ -2,9 +2,9 @@
 // How a request goes on after it has waited: for a quorum, for others, or for its log entry.
 #include <utility>
 
-#include "apiserver/conversion.h"
+#include "apiserver/extension/conversion.h"
 #include "apiserver/pipeline.h"
-#include "apiserver/write.h"
+#include "apiserver/rest/write.h"
 #include "base/limits.h"
 #include "base/tooth.h"
 

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/apply.h"
+#include "api/apply/apply.h"
 #include "api/kind.h"
 #include "api/object.h"
 #include "base/arena.h"

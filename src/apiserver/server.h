@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "api/pod_logs.h"
-#include "api/pod_streams.h"
+#include "api/pod/pod_logs.h"
+#include "api/pod/pod_streams.h"
 #include "api/usage.h"
 #include "base/result.h"
 #include "http/server.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "client/needs.h"
 
-#include "api/claims.h"
+#include "api/pod/claims.h"
 
 namespace coracle::client {
 

@@ -15,8 +15,8 @@ namespace {
 constexpr Duration kPauseFirst = milliseconds(250);
 constexpr Duration kPauseMax = seconds(10);
 constexpr Duration kLivedLong = seconds(1);  // its end is no failure
-// When a backup is restored versions jump by more (store/backup.cc): a server that is so far behind
-// has the store from before.
+// When a backup is restored versions jump by more (store/backup/backup.cc): a server that is so far
+// behind has the store from before.
 constexpr uint64_t kBehindMax = uint64_t{1} << 31;
 constexpr size_t kLineBytesMax = limits::kBodyBytesMax + 64 * 1024;
 

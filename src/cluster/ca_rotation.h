@@ -10,10 +10,10 @@
 #include <string>
 
 #include "cluster/identity.h"
+#include "cluster/join/token_secret_renewal.h"
 #include "cluster/record_update.h"
 #include "cluster/rotation_record.h"
-#include "cluster/token_secret_renewal.h"
-#include "store/vault.h"
+#include "store/disk/vault.h"
 
 namespace coracle::cluster {
 

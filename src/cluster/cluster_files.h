@@ -10,7 +10,7 @@
 #include "base/result.h"
 #include "config/config.h"
 #include "port/disk.h"
-#include "store/vault.h"
+#include "store/disk/vault.h"
 
 namespace coracle::cluster {
 

@@ -10,7 +10,7 @@
 
 #include "api/client.h"
 #include "json/tree.h"
-#include "store/membership.h"
+#include "store/replication/membership.h"
 
 namespace coracle::cluster {
 

@@ -8,7 +8,7 @@
 #include <map>
 
 #include "base/time.h"
-#include "store/membership.h"
+#include "store/replication/membership.h"
 
 namespace coracle::cluster {
 

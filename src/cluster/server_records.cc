@@ -6,8 +6,8 @@
 #include "api/credential_records.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/bootstrap_token.h"
-#include "cluster/token_gate.h"
+#include "cluster/join/bootstrap_token.h"
+#include "cluster/join/token_gate.h"
 #include "pki/integrity.h"
 
 namespace coracle::cluster {

@@ -4,11 +4,11 @@
 #include <algorithm>
 
 #include "api/pod_cidrs.h"
-#include "api/processing.h"
+#include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/sort.h"
-#include "node/pressure.h"
+#include "node/eviction/pressure.h"
 
 namespace coracle {
 

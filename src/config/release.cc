@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/bytes.h"
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle {
 

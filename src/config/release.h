@@ -14,7 +14,7 @@ namespace coracle {
 struct Release {
   char mark[16];
   char version[15];
-  uint8_t dialect;  // the newest that it speaks with other servers: store/transport.h
+  uint8_t dialect;  // the newest that it speaks with other servers: store/replication/transport.h
 };
 extern const Release kRelease;
 

@@ -3,7 +3,7 @@
 // is built with (kubernetes pkg/controlplane/controller/crdregistration).
 #include "controllers/api_registration.h"
 
-#include "api/custom_kinds.h"
+#include "api/crd/custom_kinds.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/owners.h"

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "api/client.h"
-#include "api/pod_names.h"
+#include "api/pod/pod_names.h"
 #include "api/selector.h"
 #include "base/ip.h"
 #include "controllers/news.h"

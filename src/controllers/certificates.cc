@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Signs what was approved for upstream's signers (kubernetes pkg/controller/certificates/signer)
-// and takes old requests away (cleaner). Who approves: apiserver/certificate_requests.cc.
+// and takes old requests away (cleaner). Who approves: apiserver/admission/certificate_requests.cc.
 #include <algorithm>
 
 #include "api/certificate_signers.h"

@@ -3,7 +3,7 @@
 // finalizer (apiextensions-apiserver pkg/controller/finalizer). Its group is registered as long as
 // definitions serve it.
 #include "api/conditions.h"
-#include "api/custom_kinds.h"
+#include "api/crd/custom_kinds.h"
 #include "base/bytes.h"
 #include "controllers/api_registration.h"
 #include "controllers/controller.h"

@@ -11,9 +11,9 @@
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
-#include "controllers/rollout.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
+#include "controllers/workload/rollout.h"
 
 namespace coracle::controllers {
 

@@ -6,7 +6,7 @@
 #include "base/search.h"
 #include "controllers/census.h"
 #include "controllers/controller.h"
-#include "controllers/job_run.h"
+#include "controllers/workload/job_run.h"
 
 namespace coracle::controllers {
 

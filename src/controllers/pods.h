@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "api/conditions.h"
-#include "api/pod_phase.h"
+#include "api/pod/pod_phase.h"
 #include "base/time.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"

@@ -16,7 +16,7 @@
 #include "controllers/census.h"
 #include "controllers/chronicle.h"
 #include "controllers/controller.h"
-#include "controllers/time_zone.h"
+#include "controllers/workload/time_zone.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/random.h"

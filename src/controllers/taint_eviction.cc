@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/node_terms.h"
+#include "api/pod/node_terms.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/census.h"

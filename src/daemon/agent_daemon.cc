@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/instance_book.h"
-#include "cluster/join.h"
+#include "cluster/join/join.h"
 #include "cluster/node_identity.h"
 
 namespace coracle::daemon {

@@ -15,11 +15,11 @@
 #include "cluster/time_floor.h"
 #include "config/config.h"
 #include "config/layout.h"
-#include "daemon/control.h"
-#include "daemon/image_control.h"
-#include "daemon/log_site.h"
+#include "control/control.h"
+#include "control/image_control.h"
 #include "daemon/node_side.h"
 #include "http/server.h"
+#include "nodeapi/log_site.h"
 #include "port/linux/machine.h"
 
 namespace coracle::daemon {

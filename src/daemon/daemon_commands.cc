@@ -4,9 +4,9 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "cli/cli.h"
+#include "config/image_settings.h"
 #include "daemon/agent_daemon.h"
-#include "daemon/cli.h"
-#include "daemon/image_settings.h"
 #include "daemon/server.h"
 
 namespace coracle::daemon {

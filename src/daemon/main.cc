@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-#include "daemon/cli.h"
+#include "cli/cli.h"
 
 extern "C" char** environ;  // NOLINT: the name is POSIX's
 

@@ -4,8 +4,8 @@
 #include "api/node_labels.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "daemon/image_settings.h"
-#include "daemon/runtime_version.h"
+#include "config/image_settings.h"
+#include "control/runtime_version.h"
 
 namespace coracle::daemon {
 

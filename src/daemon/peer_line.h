@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle::daemon {
 

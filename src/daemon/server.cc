@@ -8,15 +8,15 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/bootstrap_token.h"
-#include "cluster/cluster_reset.h"
+#include "cluster/join/bootstrap_token.h"
+#include "cluster/join/server_join.h"
 #include "cluster/pod_network.h"
-#include "cluster/server_join.h"
-#include "cluster/store_mending.h"
+#include "cluster/recovery/cluster_reset.h"
+#include "cluster/recovery/store_mending.h"
 #include "config/release.h"
 #include "pki/join_token.h"
 #include "pki/kubeconfig.h"
-#include "store/fence.h"
+#include "store/backup/fence.h"
 
 namespace coracle::daemon {
 

@@ -11,7 +11,7 @@
 
 #include "http/message.h"
 #include "http/proxy_settings.h"
-#include "http/tls.h"
+#include "http/tls/tls.h"
 #include "http/url.h"
 #include "port/worker.h"
 

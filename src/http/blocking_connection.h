@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "http/response_parser.h"
-#include "http/tls_session.h"
+#include "http/tls/tls_session.h"
 #include "port/worker.h"
 
 namespace coracle::http {

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/owned.h"
-#include "http/secure_stream.h"
+#include "http/tls/secure_stream.h"
 
 namespace coracle::http {
 namespace {

@@ -7,8 +7,8 @@
 #include "base/ip.h"
 #include "base/limits.h"
 #include "http/response_parser.h"
-#include "http/secure_stream.h"
 #include "http/syntax.h"
+#include "http/tls/secure_stream.h"
 
 namespace coracle::http {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "base/limits.h"
 #include "http/body_budget.h"
-#include "http/secure_stream.h"
 #include "http/server.h"
+#include "http/tls/secure_stream.h"
 
 namespace coracle::http {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "http/message.h"
-#include "http/tls.h"
+#include "http/tls/tls.h"
 #include "port/clock.h"
 #include "port/net.h"
 #include "port/random.h"

@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <string_view>
 
-#include "api/allocated.h"
-#include "api/host_ports.h"
-#include "api/node_terms.h"
+#include "api/pod/allocated.h"
+#include "api/pod/host_ports.h"
+#include "api/pod/node_terms.h"
 #include "base/bytes.h"
-#include "node/spec.h"
+#include "node/pod/spec.h"
 
 namespace coracle::node {
 

@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "node/agent.h"
-#include "node/links.h"
+#include "node/runtime/links.h"
 
 namespace coracle::node {
 

@@ -5,14 +5,14 @@
 #include <cstdlib>
 #include <utility>
 
-#include "api/pod_phase.h"
+#include "api/pod/pod_phase.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/admission.h"
-#include "node/container_start.h"
 #include "node/machine.h"
-#include "node/status.h"
+#include "node/pod/status.h"
+#include "node/runtime/container_start.h"
 
 namespace coracle::node {
 

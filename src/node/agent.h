@@ -14,18 +14,18 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
-#include "api/pod_logs.h"
-#include "api/pod_streams.h"
+#include "api/pod/pod_logs.h"
+#include "api/pod/pod_streams.h"
 #include "api/usage.h"
-#include "node/evictor.h"
+#include "node/eviction/evictor.h"
 #include "node/image/node_images.h"
-#include "node/local_storage.h"
 #include "node/logs.h"
 #include "node/options.h"
-#include "node/pod_actor.h"
+#include "node/pod/pod_actor.h"
 #include "node/registration.h"
 #include "node/surroundings.h"
 #include "node/usage.h"
+#include "node/volume/local_storage.h"
 
 namespace coracle::node {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "api/pod_logs.h"
+#include "api/pod/pod_logs.h"
 #include "base/result.h"
 #include "port/disk.h"
 

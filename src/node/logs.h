@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "api/pod_logs.h"
+#include "api/pod/pod_logs.h"
 #include "node/log_reader.h"
 #include "port/clock.h"
 #include "port/disk.h"

@@ -5,10 +5,10 @@
 #include <string_view>
 
 #include "json/tree.h"
+#include "node/eviction/pressure.h"
 #include "node/image/images.h"
 #include "node/machine.h"
 #include "node/options.h"
-#include "node/pressure.h"
 #include "port/clock.h"
 #include "port/disk.h"
 

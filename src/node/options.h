@@ -8,9 +8,9 @@
 
 #include "base/ip.h"
 #include "base/limits.h"
+#include "node/eviction/pressure.h"
 #include "node/image/collector.h"
-#include "node/image/registry_session.h"
-#include "node/pressure.h"
+#include "node/image/registry/registry_session.h"
 
 namespace coracle::node {
 

@@ -3,12 +3,12 @@
 
 #include <algorithm>
 
-#include "api/claims.h"
+#include "api/pod/claims.h"
 #include "api/pod_cidrs.h"
 #include "base/bytes.h"
 #include "base/log.h"
-#include "node/addresses.h"
 #include "node/node_status.h"
+#include "node/runtime/addresses.h"
 
 namespace coracle::node {
 

@@ -13,11 +13,11 @@
 
 #include "api/client.h"
 #include "json/tree.h"
+#include "node/eviction/pressure.h"
 #include "node/image/images.h"
 #include "node/machine.h"
 #include "node/node_events.h"
 #include "node/options.h"
-#include "node/pressure.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/links.h"

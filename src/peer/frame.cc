@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "peer/bounds.h"
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle::peer {
 namespace {

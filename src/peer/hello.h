@@ -11,7 +11,7 @@
 
 #include "base/result.h"
 #include "pki/member_name.h"
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle::peer {
 

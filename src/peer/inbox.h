@@ -6,7 +6,7 @@
 #include <string>
 
 #include "peer/frame.h"
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle::peer {
 

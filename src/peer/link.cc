@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "peer/bounds.h"
 #include "peer/remedy.h"
-#include "store/fence.h"
+#include "store/backup/fence.h"
 
 namespace coracle::peer {
 namespace {

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "http/secure_stream.h"
+#include "http/tls/secure_stream.h"
 #include "peer/hello.h"
 #include "peer/inbox.h"
 #include "peer/outbox.h"

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "raft/message.h"
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle::peer {
 

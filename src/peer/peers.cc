@@ -10,7 +10,7 @@
 #include "peer/remedy.h"
 #include "pki/certificate.h"
 #include "pki/member_name.h"
-#include "store/fence.h"
+#include "store/backup/fence.h"
 
 namespace coracle::peer {
 namespace {

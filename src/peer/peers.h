@@ -13,7 +13,7 @@
 #include "peer/remote.h"
 #include "port/net.h"
 #include "port/random.h"
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle::peer {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "peer/bounds.h"
-#include "store/fence.h"
+#include "store/backup/fence.h"
 
 namespace coracle::peer {
 

@@ -12,7 +12,7 @@
 #include "peer/news.h"
 #include "port/clock.h"
 #include "port/random.h"
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle::peer {
 

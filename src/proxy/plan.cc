@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "api/host_ports.h"
-#include "api/pod_phase.h"
+#include "api/pod/host_ports.h"
+#include "api/pod/pod_phase.h"
 #include "base/sort.h"
 
 namespace coracle::proxy {

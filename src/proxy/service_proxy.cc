@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <list>
 
-#include "api/host_ports.h"
+#include "api/pod/host_ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/sort.h"

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "api/claims.h"
+#include "api/pod/claims.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/sort.h"

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "api/claims.h"
-#include "api/image_name.h"
-#include "api/pod_amounts.h"
+#include "api/pod/claims.h"
+#include "api/pod/image_name.h"
+#include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/sort.h"

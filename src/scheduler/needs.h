@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/host_ports.h"
+#include "api/pod/host_ports.h"
 #include "api/selector.h"
 #include "json/tree.h"
 #include "scheduler/terms.h"

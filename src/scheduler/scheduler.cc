@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "api/allocated.h"
-#include "api/pod_phase.h"
+#include "api/pod/allocated.h"
+#include "api/pod/pod_phase.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/limits.h"

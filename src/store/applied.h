@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "raft/message.h"
-#include "store/record.h"
+#include "store/disk/record.h"
 
 namespace coracle::store {
 

@@ -6,11 +6,11 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/tooth.h"
-#include "store/damage.h"
-#include "store/fence.h"
-#include "store/file_check.h"
+#include "store/backup/fence.h"
+#include "store/backup/reset.h"
+#include "store/disk/damage.h"
+#include "store/disk/file_check.h"
 #include "store/replicated_store.h"
-#include "store/reset.h"
 
 namespace coracle::store {
 namespace {

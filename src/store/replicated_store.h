@@ -16,18 +16,18 @@
 #include <vector>
 
 #include "raft/core.h"
-#include "store/appender.h"
-#include "store/flusher.h"
-#include "store/member_desk.h"
-#include "store/proposer.h"
-#include "store/raft_log.h"
-#include "store/read_gate.h"
-#include "store/roster.h"
-#include "store/row_stream.h"
+#include "store/backup/row_stream.h"
+#include "store/disk/appender.h"
+#include "store/disk/flusher.h"
+#include "store/disk/vault.h"
+#include "store/replication/member_desk.h"
+#include "store/replication/proposer.h"
+#include "store/replication/raft_log.h"
+#include "store/replication/read_gate.h"
+#include "store/replication/roster.h"
+#include "store/replication/transport.h"
 #include "store/state_machine.h"
 #include "store/store.h"
-#include "store/transport.h"
-#include "store/vault.h"
 
 namespace coracle::store {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "api/custom_kinds.h"
+#include "api/crd/custom_kinds.h"
 
 namespace coracle::store {
 

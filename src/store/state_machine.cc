@@ -9,8 +9,8 @@
 #include "base/log.h"
 #include "base/search.h"
 #include "base/tooth.h"
-#include "store/heartbeat.h"
-#include "store/pack.h"
+#include "store/disk/pack.h"
+#include "store/replication/heartbeat.h"
 
 namespace coracle::store {
 

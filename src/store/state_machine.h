@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "port/clock.h"
+#include "store/disk/rows.h"
 #include "store/entry.h"
 #include "store/memtable.h"
 #include "store/owners.h"
 #include "store/recent.h"
 #include "store/ring.h"
-#include "store/rows.h"
 #include "store/store.h"
 #include "store/view.h"
 

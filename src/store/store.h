@@ -19,7 +19,7 @@
 #include "base/result.h"
 #include "port/clock.h"
 #include "port/disk.h"
-#include "store/membership.h"
+#include "store/replication/membership.h"
 
 namespace coracle::store {
 
@@ -84,7 +84,7 @@ struct ReadOptions {
   std::optional<Mono> deadline = {};
 };
 
-class SnapshotSource;  // store/transport.h
+class SnapshotSource;  // store/replication/transport.h
 class Transport;
 
 // How soon a silent leader is given up: after one to two election timeouts.

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "api/client.h"
-#include "store/database.h"
+#include "store/disk/database.h"
+#include "store/disk/vault.h"
 #include "store/memtable.h"
-#include "store/vault.h"
 
 namespace coracle::store {
 

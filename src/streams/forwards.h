@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/pod_streams.h"
+#include "api/pod/pod_streams.h"
 #include "base/result.h"
 #include "port/net.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "http/secure_stream.h"
+#include "http/tls/secure_stream.h"
 #include "json/tree.h"
 
 namespace coracle::streams {

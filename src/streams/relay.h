@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "http/tls.h"
+#include "http/tls/tls.h"
 #include "pki/certificate.h"
 #include "port/net.h"
 #include "streams/session.h"

@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "api/pod_streams.h"
+#include "api/pod/pod_streams.h"
 #include "http/server.h"
 #include "port/clock.h"
 

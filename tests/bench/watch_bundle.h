@@ -9,7 +9,7 @@
 #include <nghttp2/nghttp2.h>
 
 #include "base/owned.h"
-#include "http/secure_stream.h"
+#include "http/tls/secure_stream.h"
 #include "tests/bench/target.h"
 
 namespace coracle::bench {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Texts from disk and from members: whatever the bytes, unpack() gives a text or kCorrupt; and what
 // pack() made, it gives back.
-#include "store/pack.h"
+#include "store/disk/pack.h"
 
 #include <cstdint>
 

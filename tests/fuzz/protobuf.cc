@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "api/kind.h"
-#include "api/processing.h"
+#include "api/schema/processing.h"
 #include "json/tree.h"
 
 using namespace coracle;

@@ -4,8 +4,8 @@
 #include <set>
 #include <string_view>
 
-#include "api/claims.h"
-#include "api/pod_phase.h"
+#include "api/pod/claims.h"
+#include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/search.h"

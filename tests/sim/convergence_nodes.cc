@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <set>
 
-#include "api/node_terms.h"
-#include "api/pod_phase.h"
+#include "api/pod/node_terms.h"
+#include "api/pod/pod_phase.h"
 #include "tests/sim/convergence.h"
 #include "tests/sim/convergence_rules.h"
 #include "tests/sim/placement.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "api/pod_phase.h"
+#include "api/pod/pod_phase.h"
 #include "base/search.h"
 #include "tests/sim/convergence_rules.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "api/claims.h"
+#include "api/pod/claims.h"
 #include "base/search.h"
 #include "tests/sim/convergence_rules.h"
 #include "tests/sim/gauges.h"

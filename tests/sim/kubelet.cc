@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "api/claims.h"
-#include "api/pod_phase.h"
+#include "api/pod/claims.h"
+#include "api/pod/pod_phase.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "port/sim/dice.h"
-#include "store/transport.h"
+#include "store/replication/transport.h"
 
 namespace coracle::sim {
 

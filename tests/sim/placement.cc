@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <map>
 
-#include "api/claims.h"
-#include "api/node_terms.h"
-#include "api/pod_phase.h"
+#include "api/pod/claims.h"
+#include "api/pod/node_terms.h"
+#include "api/pod/pod_phase.h"
 #include "tests/sim/convergence_rules.h"
 
 namespace coracle::sim {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Disks that rot: a member that notices gives up its store and comes back as a new one.
 #include "base/bytes.h"
-#include "store/damage.h"
-#include "store/record.h"
+#include "store/disk/damage.h"
+#include "store/disk/record.h"
 #include "tests/sim/quorum_life.h"
 
 namespace coracle::sim {

@@ -9,9 +9,9 @@
 
 #include "base/bytes.h"
 #include "port/sim/world.h"
-#include "store/damage.h"
+#include "store/disk/damage.h"
+#include "store/disk/vault.h"
 #include "store/store.h"
-#include "store/vault.h"
 #include "tests/sim/peer_net.h"
 
 namespace coracle::sim {

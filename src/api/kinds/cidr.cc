@@ -2,7 +2,7 @@
 #include "api/kinds/cidr.h"
 
 #include "api/kinds/checks.h"
-#include "api/place.h"
+#include "api/schema/place.h"
 
 namespace coracle::api {
 namespace {

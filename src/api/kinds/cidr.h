@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "api/errors.h"
+#include "api/schema/errors.h"
 #include "base/ip.h"
 #include "json/tree.h"
 

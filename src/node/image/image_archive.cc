@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/image/image_archive.h"
 
-#include "api/image_name.h"
+#include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "node/image/archive_catalog.h"
 #include "node/image/string_list.h"

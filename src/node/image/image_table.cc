@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/image/image_table.h"
 
-#include "api/image_name.h"
+#include "api/pod/image_name.h"
 #include "base/log.h"
 #include "node/image/layer_import.h"
 #include "node/image/manifest.h"

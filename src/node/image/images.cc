@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/image_name.h"
+#include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/image/image_table.h"

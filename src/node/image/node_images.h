@@ -6,12 +6,12 @@
 
 #include <string>
 
+#include "node/eviction/pressure.h"
 #include "node/image/collector.h"
 #include "node/image/images.h"
 #include "node/image/import_directory.h"
 #include "node/image/loader.h"
-#include "node/image/puller.h"
-#include "node/pressure.h"
+#include "node/image/registry/puller.h"
 
 namespace coracle::node {
 

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "api/pod_cidrs.h"
-#include "cluster/join.h"
+#include "cluster/join/join.h"
 
 namespace coracle::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "cluster/bootstrap_token.h"
+#include "cluster/join/bootstrap_token.h"
 #include "tests/sim/servers/invariants.h"
 
 namespace coracle::sim {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "api/pod_phase.h"
+#include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "tests/sim/servers/cluster.h"

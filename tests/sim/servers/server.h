@@ -10,7 +10,7 @@
 
 #include "cluster/identity.h"
 #include "config/layout.h"
-#include "http/tls.h"
+#include "http/tls/tls.h"
 #include "store/store.h"
 #include "tests/sim/peer_net.h"
 #include "tests/sim/servers/device.h"

@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "api/processing.h"
+#include "api/schema/processing.h"
 
 namespace coracle::api {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <gtest/gtest.h>
 
-#include "api/wire.h"
+#include "api/protobuf/wire.h"
 #include "tests/unit/apiserver/bench.h"
 
 namespace coracle::apiserver {

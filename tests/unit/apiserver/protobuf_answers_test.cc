@@ -2,7 +2,7 @@
 // Clients that accept nothing but protobuf.
 #include <gtest/gtest.h>
 
-#include "api/processing.h"
+#include "api/schema/processing.h"
 #include "tests/unit/apiserver/bench.h"
 
 namespace coracle::apiserver {

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "cluster/node_identity.h"
-#include "http/tls.h"
-#include "http/tls_session.h"
+#include "http/tls/tls.h"
+#include "http/tls/tls_session.h"
 #include "pki/certificate.h"
 #include "port/sim/world.h"
 

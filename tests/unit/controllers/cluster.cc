@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "api/processing.h"
+#include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "json/merge.h"
 

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "http/secure_stream.h"
 #include "http/server.h"
+#include "http/tls/secure_stream.h"
 #include "tests/unit/http/certificates.h"
 #include "tests/unit/http/loopback.h"
 #include "tests/unit/pki/counting_random.h"

@@ -2,7 +2,7 @@
 // Somebody who speaks TLS to a member and whatever else the test wants.
 #pragma once
 
-#include "http/secure_stream.h"
+#include "http/tls/secure_stream.h"
 #include "peer/frame.h"
 #include "peer/hello.h"
 #include "tests/unit/peer/members.h"

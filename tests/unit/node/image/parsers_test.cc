@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <csignal>
 
-#include "node/image/auth_challenge.h"
-#include "node/image/registry_config.h"
-#include "node/image/registry_response.h"
+#include "node/image/registry/auth_challenge.h"
+#include "node/image/registry/registry_config.h"
+#include "node/image/registry/registry_response.h"
 #include "node/image/stop_signal.h"
 #include "tests/unit/node/image/store_fixture.h"
 

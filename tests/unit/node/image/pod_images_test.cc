@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tests/unit/node/agent_fixture.h"
-#include "tests/unit/node/image/fake_registry.h"
+#include "tests/unit/node/image/registry/fake_registry.h"
 
 namespace coracle::node {
 namespace {

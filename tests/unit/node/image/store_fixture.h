@@ -11,7 +11,7 @@
 #include "node/image/node_images.h"
 #include "port/sim/world.h"
 #include "tests/unit/node/image/awaited_task.h"
-#include "tests/unit/node/image/fake_registry.h"
+#include "tests/unit/node/image/registry/fake_registry.h"
 
 namespace coracle::node {
 

@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "port/linux/nft/packet_filter.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include <arpa/inet.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "port/linux/netlink/sysctl.h"
+#include "port/linux/nft/clients.h"
+#include "port/linux/nft/conntrack.h"
+
+namespace coracle::port_linux {
+namespace {
+
+constexpr size_t kElementBytes = 37;  // of a slot, in a batch, beside its addresses
+
+Registers slot_key(const port::VirtualPort& at, uint32_t slot) {
+  const std::string_view number(reinterpret_cast<const char*>(&slot), sizeof slot);
+  return Registers().put(at).put(number);  // numgen: the host's order
+}
+
+Registers backend_value(const port::Backend& backend) {
+  return Registers().put(backend.address).put(backend.port);
+}
+
+void replace_slots(
+    NftBatch& batch, const port::VirtualPort& at, Backends before, Backends after, bool inside) {
+  if (after.size() > kBackendsMax && before.size() <= kBackendsMax)
+    LOG(kWarn, "port: used only some backends", kv("service", at.address.text()),
+        kv("used", kBackendsMax), kv("of", after.size()));
+  const SlotMap* old_map = slot_map(before);
+  const SlotMap* new_map = slot_map(after);
+  const auto old_slots = assign_slots(before, old_map != nullptr ? old_map->slots : 0);
+  const auto new_slots = assign_slots(after, new_map != nullptr ? new_map->slots : 0);
+  const auto key = [&](const SlotMap& map, uint32_t slot) {
+    return slot_key(at, slot + (inside ? map.slots : 0));
+  };
+  const auto stays = [&](uint32_t slot) {
+    return old_map == new_map && *old_slots[slot] == *new_slots[slot];
+  };
+  for (uint32_t slot = 0; slot < old_slots.size(); slot++) {
+    if (!stays(slot)) batch.delete_element(old_map->name, key(*old_map, slot));
+  }
+  for (uint32_t slot = 0; slot < new_slots.size(); slot++) {
+    if (!stays(slot))
+      batch.put_element(new_map->name, key(*new_map, slot), backend_value(*new_slots[slot]));
+  }
+}
+
+// One element per set that says something about the port of a service.
+struct Mark {
+  const char* set = nullptr;  // null: it has none
+  uint32_t seconds = 0;       // of the affinity
+  friend bool operator==(const Mark&, const Mark&) = default;
+};
+using Marks = std::array<Mark, 3>;
+
+Marks marks_of(const port::VirtualService& service) {
+  Marks marks;
+  if (service.backends.empty())
+    marks[0] = {kRefusedSet};
+  else if (service.masquerade)
+    marks[1] = {kMasqueradeSet};
+  if (service.affinity_seconds > 0 && !service.for_inside().empty())
+    marks[2] = {kAffineMap, service.affinity_seconds};
+  return marks;
+}
+
+void put_mark(NftBatch& batch, const port::VirtualService& service, const Mark& mark) {
+  if (mark.set == nullptr) return;
+  const Registers key = Registers().put(service.at);
+  if (mark.seconds == 0) return batch.put_element(mark.set, key, {});
+  batch.put_jump(mark.set, key, affinity_chain(service.at, mark.seconds).c_str());
+}
+
+int take_handle(const nlmsghdr* header, void* out) {
+  const auto take = [](const nlattr* attribute, void* handle) {
+    if (mnl_attr_get_type(attribute) == NFTA_TABLE_HANDLE)
+      *static_cast<uint64_t*>(handle) = mnl_attr_get_u64(attribute);
+    return static_cast<int>(MNL_CB_OK);
+  };
+  mnl_attr_parse(header, sizeof(nfgenmsg), take, out);
+  return MNL_CB_OK;
+}
+
+// Else the kernel drops what leaves with an address of loopback, and its answers. The table, which
+// stands by now, keeps out all else that the link would bring there.
+Result<> admit_loopback(const port::Ruleset& ruleset) {
+  const bool is_asked_for = !ruleset.service_cidr.is_ip6() &&
+                            std::ranges::any_of(ruleset.services, [](const auto& service) {
+                              return is_loopback(service.at.address);
+                            });
+  if (!is_asked_for) return {};
+  return set_sysctl(join({"ipv4/conf/", ruleset.pod_link, "/route_localnet"}), "1");
+}
+
+uint64_t read_table_handle(Netlink& netlink, const Family& family) {
+  Message message((NFNL_SUBSYS_NFTABLES << 8) | NFT_MSG_GETTABLE, NLM_F_ACK);
+  message.extra<nfgenmsg>().nfgen_family = family.number;
+  mnl_attr_put_strz(message.get(), NFTA_TABLE_NAME, kNftTable);
+  uint64_t handle = 0;
+  const Result<> read = netlink.dump(message, take_handle, &handle, "read table");
+  return read ? handle : 0;
+}
+
+}  // namespace
+
+// A kernel that cannot tell its own addresses serves everything but node ports, and the inside as
+// all others.
+Result<> NftTable::apply(const port::Ruleset& ruleset) {
+  if (!netlink_) netlink_ = TRY(Netlink::open(NETLINK_NETFILTER));
+  if (!lacks_fib_) {
+    Result<> done = apply_all(ruleset);
+    if (done || !shape_of(ruleset).node_ports || knows("fib")) return done;
+    lacks_fib_ = true;
+    LOG(kError, "port: node ports not served", kv("kernel_lacks", family_.fib));
+  }
+  port::Ruleset rest = ruleset;
+  std::erase_if(rest.services, [](const auto& service) { return is_node_port(service.at); });
+  for (port::VirtualService& service : rest.services)
+    service.inside.clear();
+  return apply_all(rest);
+}
+
+// ENOENT says that the kernel does not know the name; a known expression is refused with another
+// error, as there is nothing in it. Either way the batch fails and changes nothing.
+bool NftTable::knows(const char* expression) {
+  NftBatch batch(family_);
+  batch.add_table();
+  batch.add_chain({"refuse", nullptr});
+  batch.add_bare_rule("refuse", expression);
+  const Result<> tried = batch.commit(*netlink_);
+  return tried || tried.error().code != Code::kNotFound;
+}
+
+Result<> NftTable::apply_all(const port::Ruleset& ruleset) {
+  const bool fits = applied_ && applied_->service_cidr == ruleset.service_cidr &&
+                    applied_->pod_cidr == ruleset.pod_cidr && shape_.covers(shape_of(ruleset)) &&
+                    table_stands();
+  Leftovers leftovers;
+  Result<> done = fits ? change(ruleset, leftovers) : rebuild(ruleset);
+  // A change that the kernel refuses met a table that is not what we remember.
+  if (!done && fits) done = rebuild(ruleset);
+  if (!done) return done;
+  if (applied_) {
+    applied_->services = ruleset.services;  // keeps the memory it has
+  } else {
+    applied_ = ruleset;
+    leftovers = {true, true};
+    allow_flows();  // not before: only a table that asks for it loads what tracks them
+  }
+  flush(ruleset, leftovers);
+  return admit_loopback(ruleset).with("packets from loopback");
+}
+
+Result<> NftTable::remove() {
+  if (!netlink_) netlink_ = TRY(Netlink::open(NETLINK_NETFILTER));
+  forget();
+  NftBatch batch(family_);
+  batch.delete_table();
+  Result<> deleted = batch.commit(*netlink_);
+  return deleted || deleted.error().code == Code::kNotFound ? Result<>() : deleted;
+}
+
+void NftTable::forget() {
+  applied_.reset();
+  backend_addresses_.clear();
+  cluster_addresses_.clear();
+}
+
+bool NftTable::table_stands() {
+  return table_handle_ != 0 && read_table_handle(*netlink_, family_) == table_handle_;
+}
+
+// One transaction, so no packet ever meets a table that is half made. The chains of a table that an
+// earlier daemon left stay hooked: between two tables, a packet that passed the new one before the
+// transaction and the old one after it would meet no rule at all. A table of another shape has to
+// go.
+Result<> NftTable::rebuild(const port::Ruleset& ruleset) {
+  if (rebuild(ruleset, Old::kRefill)) return {};
+  Result<> done = rebuild(ruleset, Old::kDelete);
+  if (done || done.error().code != Code::kNotFound) return done;
+  return std::move(done).with("the kernel lacks a part of nftables");
+}
+
+Result<> NftTable::rebuild(const port::Ruleset& ruleset, Old old) {
+  forget();
+  shape_ = shape_of(ruleset);
+  size_t slots = 0;
+  for (const port::VirtualService& service : ruleset.services) {
+    slots += 2;
+    for (const Backends backends : {Backends(service.backends), Backends(service.inside)}) {
+      const SlotMap* map = slot_map(backends);
+      if (map != nullptr) slots += map->slots;
+    }
+  }
+  NftBatch batch(family_, slots * (kElementBytes + 2 * family_.address_bytes));
+  batch.add_table();
+  if (old == Old::kDelete) {
+    batch.delete_table();
+    batch.add_table();
+  } else {
+    empty_frame(batch, shape_, TRY(list_affinity_chains(*netlink_, family_)));
+  }
+  add_frame(batch, ruleset, shape_);
+  // All elements of one map after the other: one message carries many.
+  for (const port::VirtualService& service : ruleset.services) {
+    replace_slots(batch, service.at, {}, service.backends, false);
+    replace_slots(batch, service.at, {}, service.inside, true);
+  }
+  for (const port::VirtualService& service : ruleset.services) {
+    for (const Mark& mark : marks_of(service))
+      put_mark(batch, service, mark);
+  }
+  for (const port::VirtualService& service : ruleset.services)
+    count_backends(batch, service, 1);
+  for (const port::VirtualService& service : ruleset.services)
+    count_address(batch, ruleset, service.at.address, 1);
+  Result<> committed = batch.commit(*netlink_);
+  table_handle_ = committed ? read_table_handle(*netlink_, family_) : 0;
+  return committed;
+}
+
+// Both lists are sorted: one walk finds what came, went and changed.
+Result<> NftTable::change(const port::Ruleset& ruleset, Leftovers& leftovers) {
+  NftBatch batch(family_);
+  auto before = applied_->services.begin();
+  auto after = ruleset.services.begin();
+  while (before != applied_->services.end() || after != ruleset.services.end()) {
+    const bool only_before = after == ruleset.services.end() ||
+                             (before != applied_->services.end() && before->at < after->at);
+    const bool only_after =
+        !only_before && (before == applied_->services.end() || after->at < before->at);
+    const port::VirtualService* old_one = only_after ? nullptr : &*before++;
+    const port::VirtualService* new_one = only_before ? nullptr : &*after++;
+    if (old_one != nullptr && new_one != nullptr && *old_one == *new_one) continue;
+    replace_service(batch, ruleset, old_one, new_one);
+    leftovers.flows |=
+        (new_one != nullptr ? new_one : old_one)->at.transport == port::Transport::kUdp;
+    leftovers.flows |= new_one != nullptr && new_one->resets_connections;
+    leftovers.clients |= old_one != nullptr && old_one->affinity_seconds > 0;
+  }
+  return batch.empty() ? Result<>() : batch.commit(*netlink_);
+}
+
+void NftTable::replace_service(NftBatch& batch,
+                               const port::Ruleset& ruleset,
+                               const port::VirtualService* before,
+                               const port::VirtualService* after) {
+  const Marks old_marks = before != nullptr ? marks_of(*before) : Marks{};
+  const Marks new_marks = after != nullptr ? marks_of(*after) : Marks{};
+  for (size_t i = 0; i < old_marks.size(); i++) {
+    if (old_marks[i] != new_marks[i] && old_marks[i].set != nullptr)
+      batch.delete_element(old_marks[i].set, Registers().put(before->at));
+  }
+  const port::VirtualService none;
+  const port::VirtualService& old_one = before != nullptr ? *before : none;
+  const port::VirtualService& new_one = after != nullptr ? *after : none;
+  const port::VirtualPort& at = after != nullptr ? after->at : before->at;
+  replace_slots(batch, at, old_one.backends, new_one.backends, false);
+  replace_slots(batch, at, old_one.inside, new_one.inside, true);
+  for (size_t i = 0; i < new_marks.size(); i++) {
+    if (old_marks[i] != new_marks[i]) put_mark(batch, *after, new_marks[i]);
+  }
+  if (after != nullptr) count_backends(batch, *after, 1);
+  if (before != nullptr) count_backends(batch, *before, -1);
+  if (after != nullptr) count_address(batch, ruleset, after->at.address, 1);
+  if (before != nullptr) count_address(batch, ruleset, before->at.address, -1);
+}
+
+void NftTable::count_backends(NftBatch& batch, const port::VirtualService& service, int step) {
+  for (const port::Backend& backend : service.for_inside()) {
+    uint32_t& uses = backend_addresses_[backend.address];
+    const Registers pair = Registers().put(backend.address).put(backend.address);
+    if (step > 0 && uses++ == 0) batch.put_element(kHairpinSet, pair, {});
+    if (step < 0 && --uses == 0) {
+      batch.delete_element(kHairpinSet, pair);
+      backend_addresses_.erase(backend.address);
+    }
+  }
+}
+
+void NftTable::count_address(NftBatch& batch,
+                             const port::Ruleset& ruleset,
+                             const Ip& address,
+                             int step) {
+  if (!ruleset.service_cidr.contains(address)) return;
+  uint32_t& uses = cluster_addresses_[address];
+  if (step > 0 && uses++ == 0) batch.put_element(kAddressSet, address.bytes(), {});
+  if (step < 0 && --uses == 0) {
+    batch.delete_element(kAddressSet, address.bytes());
+    cluster_addresses_.erase(address);
+  }
+}
+
+// Without connection tracking by netlink the Services work; only old UDP flows keep their old
+// backends. A client of a backend that is gone tries in vain until it is forgotten.
+void NftTable::flush(const port::Ruleset& ruleset, Leftovers leftovers) {
+  if (leftovers.clients) {
+    const Result<size_t> forgotten = forget_stale_clients(*netlink_, ruleset);
+    if (!forgotten)
+      LOG(kWarn, "port: could not forget clients", kv("error", forgotten.error().message));
+  }
+  if (!leftovers.flows) return;
+  const Result<size_t> flushed = flush_stale_flows(ruleset);
+  if (!flushed) LOG(kWarn, "port: could not flush flows", kv("error", flushed.error().message));
+}
+
+Result<> NftPacketFilter::apply(const port::Ruleset& ruleset) {
+  return ruleset.service_cidr.is_ip6() ? six_.apply(ruleset).with("IPv6") : four_.apply(ruleset);
+}
+
+Result<> NftPacketFilter::remove() {
+  TRY(four_.remove());
+  return six_.remove();
+}
+
+}  // namespace coracle::port_linux

@@ -1,0 +1,284 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "port/linux/nft/table_frame.h"
+
+#include <algorithm>
+
+#include <linux/netfilter.h>
+
+#include "base/bytes.h"
+#include "port/linux/nft/nft_expressions.h"
+
+namespace coracle::port_linux {
+namespace {
+
+constexpr NftSet kSets[] = {
+    {kRefusedSet, {Part::kAddress, Part::kProtocol, Part::kPort}},
+    {kAddressSet, {Part::kAddress}},
+    {kHairpinSet, {Part::kAddress, Part::kAddress}},
+    {kMasqueradeSet, {Part::kAddress, Part::kProtocol, Part::kPort}},
+    {kAffineMap, {Part::kAddress, Part::kProtocol, Part::kPort}, {}, true},
+};
+constexpr NftSet kClients{kClientMap,
+                          {Part::kAddress, Part::kAddress, Part::kProtocol, Part::kPort},
+                          {Part::kAddress, Part::kPort},
+                          false,
+                          true,
+                          kClientsMax};
+
+constexpr NftSet slot_set(const SlotMap& map) {
+  return {map.name,
+          {Part::kAddress, Part::kProtocol, Part::kPort, Part::kSlot},
+          {Part::kAddress, Part::kPort}};
+}
+
+constexpr int32_t kDestinationNat = -100;
+constexpr int32_t kFilter = 0;
+constexpr int32_t kSourceNat = 100;
+constexpr NftChain kChains[] = {
+    {"refuse", nullptr},
+    {"services", nullptr},
+    {"node_ports", nullptr},
+    {"prerouting", "nat", NF_INET_PRE_ROUTING, kDestinationNat},
+    {"output", "nat", NF_INET_LOCAL_OUT, kDestinationNat},
+    {"input", "nat", NF_INET_LOCAL_IN, kSourceNat},
+    {"postrouting", "nat", NF_INET_POST_ROUTING, kSourceNat},
+    {"refuse_input", "filter", NF_INET_LOCAL_IN, kFilter},
+    {"refuse_forward", "filter", NF_INET_FORWARD, kFilter},
+    {"refuse_output", "filter", NF_INET_LOCAL_OUT, kFilter},
+};
+
+constexpr std::string_view kAffinityPrefix = "affinity_";
+constexpr std::string_view kNodeAffinityPrefix = "node_affinity_";
+// What a rule compares: the address that the packet goes to, or that of node ports.
+enum class Entrance : uint8_t { kAddress, kNode };
+
+NftRuleText& load_port(NftRuleText& rule, Entrance entrance) {
+  if (entrance == Entrance::kNode) rule.any_address();
+  if (entrance == Entrance::kAddress) rule.destination_address();
+  return rule.protocol().destination_port();
+}
+
+// The same, once the destination is translated.
+NftRuleText& load_original_port(NftRuleText& rule, Entrance entrance) {
+  if (entrance == Entrance::kNode) rule.any_address();
+  if (entrance == Entrance::kAddress) rule.original_destination();
+  return rule.protocol().original_port();
+}
+
+std::string affinity_chain(Entrance entrance, uint32_t seconds) {
+  const bool node = entrance == Entrance::kNode;
+  return join({node ? kNodeAffinityPrefix : kAffinityPrefix, std::to_string(seconds)});
+}
+
+// A client that is known goes where it went; another one gets a slot by chance.
+void fill_entrance(
+    NftBatch& batch, const Shape& shape, Entrance entrance, const char* chain, bool inside) {
+  if (!shape.timeouts.empty()) {
+    NftRuleText known(batch, chain);
+    batch.add_rule(load_port(known.source_address(), entrance).dnat_by(kClientMap).get());
+  }
+  for (const SlotMap& map : kSlotMaps) {
+    if (!shape.has(map)) continue;
+    NftRuleText rule(batch, chain);
+    batch.add_rule(load_port(rule, entrance)
+                       .random(map.slots, inside ? map.slots : 0)
+                       .dnat_by(map.name)
+                       .get());
+  }
+}
+
+// Clients are remembered behind the translation, where the packet itself says which backend it got:
+// nft 1.0.6 cannot list a rule that takes what it remembers from another map.
+void add_affinity_chain(NftBatch& batch, Entrance entrance, uint32_t seconds) {
+  const std::string chain = affinity_chain(entrance, seconds);
+  batch.add_chain({chain.c_str(), nullptr});
+  NftRuleText rule(batch, chain.c_str());
+  load_original_port(rule.source_address(), entrance).destination_address().destination_port();
+  batch.add_rule(rule.remember(kClientMap, seconds).get());
+}
+
+void add_affinity(NftBatch& batch,
+                  const port::Ruleset& ruleset,
+                  const Shape& shape,
+                  Entrance entrance) {
+  for (const uint32_t seconds : shape.timeouts)
+    add_affinity_chain(batch, entrance, seconds);
+  for (const char* chain : {"input", "postrouting"}) {
+    NftRuleText rule(batch, chain);
+    rule.if_dnat();
+    if (entrance == Entrance::kNode) rule.original_destination().not_in(ruleset.service_cidr);
+    batch.add_rule(load_original_port(rule, entrance).jump_by(kAffineMap).get());
+  }
+}
+
+// What starts inside comes by the pods' link or from the node itself. Pods of other nodes do not
+// count: answers to them would not come back this way.
+void add_entrance(NftBatch& batch,
+                  const port::Ruleset& ruleset,
+                  const Shape& shape,
+                  Entrance entrance,
+                  bool inside) {
+  const bool node = entrance == Entrance::kNode;
+  const char* to = node ? "node_ports" : "services";
+  if (inside) {
+    to = node ? "inside_node_ports" : "inside_services";
+    batch.add_chain({to, nullptr});
+  }
+  fill_entrance(batch, shape, entrance, to, inside);
+  for (const char* chain : {"prerouting", "output"}) {
+    NftRuleText rule(batch, chain);
+    if (inside && chain == std::string_view("prerouting")) rule.if_entering_by(ruleset.pod_link);
+    if (node) rule.if_destination_not_in(batch.family().loopback).if_to_this_node();
+    batch.add_rule(rule.jump(to).get());
+  }
+}
+
+// An answer that is out of its connection's window is not translated back. Whoever gets it does not
+// know the sender, and would reset the connection to a Service (kubernetes/kubernetes#74839). Pods
+// may answer to clients outside past the node that these asked: there it is right as it is.
+void add_lost_rules(NftBatch& batch, const Cidr& pods) {
+  NftRuleText input(batch, "refuse_input");
+  batch.add_rule(input.if_lost().if_tcp().if_source_in(pods).drop().get());
+  NftRuleText forward(batch, "refuse_forward");
+  forward.if_lost().if_tcp().if_source_in(pods).if_destination_in(pods);
+  batch.add_rule(forward.drop().get());
+}
+
+void add_refuse_rules(NftBatch& batch, const Shape& shape) {
+  for (const char* chain : {"refuse_input", "refuse_forward", "refuse_output"}) {
+    NftRuleText port(batch, chain);
+    load_port(port.if_new(), Entrance::kAddress).in_set(kRefusedSet).go_to("refuse");
+    batch.add_rule(port.get());
+    NftRuleText address(batch, chain);
+    address.if_new().destination_address().in_set(kAddressSet).go_to("refuse");
+    batch.add_rule(address.get());
+  }
+  const Cidr& loopback = batch.family().loopback;
+  if (!loopback.is_ip6()) {
+    // A link that takes packets from loopback (Ruleset::pod_link) would take any to there, too.
+    NftRuleText stranger(batch, "refuse_input");
+    stranger.if_new().if_entering().if_destination_in(loopback).go_to("refuse");
+    batch.add_rule(stranger.get());
+  }
+  if (shape.node_ports) {
+    NftRuleText node(batch, "refuse_input");
+    load_port(node.if_new(), Entrance::kNode).in_set(kRefusedSet);
+    node.if_destination_not_in(loopback).if_to_this_node().go_to("refuse");
+    batch.add_rule(node.get());
+  }
+  batch.add_rule(NftRuleText(batch, "refuse").if_tcp().reset().get());
+  batch.add_rule(NftRuleText(batch, "refuse").refuse().get());
+}
+
+void add_postrouting_rules(NftBatch& batch, const port::Ruleset& ruleset, const Shape& shape) {
+  if (!shape.timeouts.empty()) {
+    add_affinity(batch, ruleset, shape, Entrance::kAddress);
+    if (shape.node_ports) add_affinity(batch, ruleset, shape, Entrance::kNode);
+  }
+  // A pod that reaches itself through a Service would see a packet from its own address. The node
+  // that does so does not mind, and must not seem to come from another of its addresses.
+  NftRuleText hairpin(batch, "postrouting");
+  hairpin.if_dnat().if_leaving().source_address().destination_address();
+  batch.add_rule(hairpin.in_set(kHairpinSet).masquerade().get());
+  if (!ruleset.pod_cidr.is_ip6()) {
+    NftRuleText own(batch, "postrouting");  // nobody else can answer to an address of loopback
+    own.if_dnat().if_leaving().if_source_in(batch.family().loopback).masquerade();
+    batch.add_rule(own.get());
+  }
+  // Who comes from outside to a cluster address knows this node as the way there: a pod of another
+  // node would answer past it.
+  NftRuleText guest(batch, "postrouting");
+  guest.if_dnat().if_leaving().source_address().not_in(ruleset.pod_cidr);
+  batch.add_rule(guest.original_destination().in_set(kAddressSet).masquerade().get());
+  NftRuleText hidden(batch, "postrouting");
+  load_original_port(hidden.if_dnat(), Entrance::kAddress);
+  batch.add_rule(hidden.in_set(kMasqueradeSet).masquerade().get());
+  if (shape.node_ports) {
+    NftRuleText node(batch, "postrouting");
+    node.if_dnat().original_destination().not_in(ruleset.service_cidr);
+    load_original_port(node, Entrance::kNode);
+    batch.add_rule(node.in_set(kMasqueradeSet).masquerade().get());
+  }
+  if (shape.inside) {
+    // The node chose its address for the way to the service, not for that to a backend elsewhere.
+    NftRuleText own(batch, "postrouting");
+    own.if_dnat().if_leaving().original_destination().not_in(ruleset.service_cidr);
+    batch.add_rule(own.if_from_this_node().masquerade().get());
+  }
+  NftRuleText leaving(batch, "postrouting");
+  leaving.if_source_in(ruleset.pod_cidr).if_destination_not_in(ruleset.pod_cidr);
+  batch.add_rule(leaving.if_destination_not_in(ruleset.service_cidr).masquerade().get());
+}
+
+}  // namespace
+
+bool Shape::covers(const Shape& needed) const {
+  return (needed.maps & ~maps) == 0 && (node_ports || !needed.node_ports) &&
+         (inside || !needed.inside) &&
+         std::includes(timeouts.begin(), timeouts.end(), needed.timeouts.begin(),
+                       needed.timeouts.end());
+}
+
+Shape shape_of(const port::Ruleset& ruleset) {
+  Shape shape;
+  for (const port::VirtualService& service : ruleset.services) {
+    shape.node_ports |= is_node_port(service.at) || !service.inside.empty();
+    shape.inside |= !service.inside.empty();
+    if (service.for_inside().empty()) continue;
+    if (service.affinity_seconds > 0) shape.timeouts.insert(service.affinity_seconds);
+    for (const Backends backends : {Backends(service.backends), Backends(service.inside)}) {
+      if (const SlotMap* map = slot_map(backends))
+        shape.maps |= 1u << static_cast<unsigned>(map - kSlotMaps.data());
+    }
+  }
+  return shape;
+}
+
+bool is_node_port(const port::VirtualPort& at) {
+  return at.address.is_any();
+}
+
+std::string affinity_chain(const port::VirtualPort& at, uint32_t seconds) {
+  return affinity_chain(is_node_port(at) ? Entrance::kNode : Entrance::kAddress, seconds);
+}
+
+bool is_affinity_chain(std::string_view name) {
+  return name.starts_with(kAffinityPrefix) || name.starts_with(kNodeAffinityPrefix);
+}
+
+// Each set is added first, so that what follows finds it. Adding one that exists changes nothing.
+void empty_frame(NftBatch& batch, const Shape& shape, const std::set<std::string>& chains) {
+  batch.delete_rules();
+  for (const NftSet& set : kSets) {
+    batch.add_set(set);
+    batch.empty_set(set.name);
+  }
+  for (const SlotMap& map : kSlotMaps) {
+    batch.add_set(slot_set(map));
+    if (shape.has(map)) batch.empty_set(map.name);
+    if (!shape.has(map)) batch.delete_set(map.name);
+  }
+  for (const std::string& chain : chains)
+    batch.delete_chain(chain.c_str());
+}
+
+void add_frame(NftBatch& batch, const port::Ruleset& ruleset, const Shape& shape) {
+  for (const NftSet& set : kSets)
+    batch.add_set(set);
+  if (!shape.timeouts.empty()) batch.add_set(kClients);
+  for (const SlotMap& map : kSlotMaps) {
+    if (shape.has(map)) batch.add_set(slot_set(map));
+  }
+  for (const NftChain& chain : kChains)
+    batch.add_chain(chain);
+  for (const Entrance entrance : {Entrance::kAddress, Entrance::kNode}) {
+    if (entrance == Entrance::kNode && !shape.node_ports) continue;
+    if (shape.inside) add_entrance(batch, ruleset, shape, entrance, true);
+    add_entrance(batch, ruleset, shape, entrance, false);
+  }
+  add_lost_rules(batch, ruleset.pod_cidr);
+  add_refuse_rules(batch, shape);
+  add_postrouting_rules(batch, ruleset, shape);
+}
+
+}  // namespace coracle::port_linux

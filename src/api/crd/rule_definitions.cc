@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Rules while a definition is written. Texts: apiextensions-apiserver pkg/apis/apiextensions
+// validation.
+#include <algorithm>
+#include <cstdio>
+
+#include "api/crd/rules.h"
+#include "api/crd/structural.h"
+#include "api/kinds/checks.h"
+#include "base/bytes.h"
+#include "cel/checker.h"
+
+namespace coracle::api {
+namespace {
+
+constexpr double kRuleCostMax = 10'000'000;
+constexpr std::string_view kReasons =
+    "FieldValueDuplicate|FieldValueForbidden|FieldValueInvalid|FieldValueRequired";
+
+class RuleCheck {
+ public:
+  RuleCheck(Errors& errors, std::string_view root) : errors_(errors), root_(root) {}
+
+  // `times`: how often values of this schema may occur in one object. `loose`: the path of a list
+  // around it whose items cannot be told apart.
+  void schema(json::Node schema, const std::string& path, double times, std::string_view loose) {
+    cel::Declared self = cel::declared(schema);
+    self.resource = self.resource || path == root_;
+    rules(schema, self, path, times, loose);
+    size_t index = 0;
+    for (const json::Node part : schema["allOf"])
+      rules(part, self, item(field(path, "allOf"), index++), times, loose);
+    for (const json::Node each : schema["properties"])
+      this->schema(each, entry(field(path, "properties"), each.key()), times, loose);
+    if (self.type != cel::Type::kList && self.type != cel::Type::kMap) return;
+    const char* const inner = self.type == cel::Type::kList ? "items" : "additionalProperties";
+    if (!schema[inner].is_object()) return;
+    const bool keyed = self.type == cel::Type::kMap ||
+                       schema["x-kubernetes-list-type"].string() == "map" || !loose.empty();
+    this->schema(schema[inner], field(path, inner), times * std::max(1.0, self.most),
+                 keyed ? loose : std::string_view(path));
+  }
+
+ private:
+  void rules(json::Node schema,
+             const cel::Declared& self,
+             const std::string& path,
+             double times,
+             std::string_view loose) {
+    size_t index = 0;
+    for (const json::Node each : schema["x-kubernetes-validations"])
+      rule(each, self, item(field(path, "x-kubernetes-validations"), index++), times, loose);
+  }
+
+  // The type of an expression; kError if it was refused.
+  cel::Type check(json::Node rule,
+                  const char* member,
+                  const cel::Declared& self,
+                  const std::string& path,
+                  bool& transition,
+                  double times) {
+    const json::Node source = rule[member];
+    const Result<cel::Expression> expression =
+        cel::Expression::parse(source.string(), kRuleFunctions);
+    cel::Checker checker;
+    cel::Declared old = self;
+    if (rule["optionalOldSelf"].boolean()) {
+      old = {};
+      old.type = cel::Type::kOptional;
+      old.of = &self;
+    }
+    checker.declare("self", self);
+    checker.declare("oldSelf", old);
+    const Result<cel::Type> type =
+        expression ? checker.check(*expression) : Result<cel::Type>(expression.error());
+    const std::string at = field(path, member);
+    if (!type) {
+      errors_.invalid(at, source, join({"compilation failed: ", type.error().message}));
+      return cel::Type::kError;
+    }
+    transition = expression->names("oldSelf");
+    const double factor = checker.cost() * times / kRuleCostMax;
+    if (factor > 1) too_dear(at, factor);
+    return *type;
+  }
+
+  void too_dear(const std::string& at, double factor) {
+    char by[32] = "more than 100";
+    if (factor <= 100) static_cast<void>(std::snprintf(by, sizeof by, "%.1f", factor));
+    errors_.forbidden(at, join({"estimated rule cost exceeds budget by factor of ", by,
+                                "x (try simplifying the rule, or adding maxItems, maxProperties, "
+                                "and maxLength where arrays, maps, and strings are declared)"}));
+  }
+
+  void rule(json::Node rule,
+            const cel::Declared& self,
+            const std::string& path,
+            double times,
+            std::string_view loose) {
+    const auto refuse = [&](const char* member, std::string_view why) {
+      errors_.invalid(field(path, member), rule[member], why);
+    };
+    const auto broken = [&](const char* member) {
+      return trim(rule[member].string()).find('\n') != std::string_view::npos;
+    };
+    if (trim(rule["rule"].string()).empty())
+      return errors_.required(field(path, "rule"), "rule is not specified");
+    if (broken("message")) refuse("message", "message must not contain line breaks");
+    const json::Node made = rule["messageExpression"];
+    if (broken("rule") && rule["message"].string().empty() && made.string().empty())
+      errors_.required(field(path, "message"),
+                       "message must be specified if rule contains line breaks");
+    if (rule["reason"] && !is_one_of(rule["reason"].string(), kReasons))
+      errors_.not_supported(field(path, "reason"), rule["reason"], kReasons);
+    const std::string_view below = rule["fieldPath"].string();
+    if (!below.empty() && !schema_at(self.schema, below))
+      refuse("fieldPath", "fieldPath must be a valid path: does not refer to a valid field");
+    bool transition = false;
+    const cel::Type type = check(rule, "rule", self, path, transition, times);
+    if (type == cel::Type::kError) return;
+    if (type != cel::Type::kBool && type != cel::Type::kAny)
+      refuse("rule", "cel expression must evaluate to a bool");
+    if (transition && !loose.empty())
+      refuse("rule", join({"oldSelf cannot be used on the uncorrelatable portion of the schema "
+                           "within ",
+                           loose}));
+    if (!transition && rule["optionalOldSelf"].boolean())
+      refuse("optionalOldSelf", "may not be set if oldSelf is not used in rule");
+    if (made.string().empty()) return;
+    const cel::Type says = check(rule, "messageExpression", self, path, transition, times);
+    if (says != cel::Type::kError && says != cel::Type::kString && says != cel::Type::kAny)
+      refuse("messageExpression", "messageExpression must evaluate to a string");
+  }
+
+  Errors& errors_;
+  std::string_view root_;
+};
+
+}  // namespace
+
+void check_rules(json::Node schema, std::string_view path, Errors& errors) {
+  RuleCheck(errors, path).schema(schema, std::string(path), 1, {});
+}
+
+}  // namespace coracle::api

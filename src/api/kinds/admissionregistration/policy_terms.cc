@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The texts are those of kubernetes pkg/apis/admissionregistration/validation.
+#include "api/kinds/admissionregistration/policy_terms.h"
+
+#include "api/kinds/cells.h"
+#include "api/kinds/checks.h"
+#include "api/meta.h"
+#include "base/bytes.h"
+
+namespace coracle::api {
+namespace {
+
+constexpr uint16_t kInner = 2;            // ruleWithOperations
+constexpr uint16_t kInmost = 2 * 16 + 2;  // its rule
+
+// What a list of a rule must be: * stands alone.
+void check_words(json::Node list, std::string_view path, Errors& errors) {
+  size_t index = 0;
+  for (const json::Node each : list) {
+    constexpr std::string_view kOperations = "*|CONNECT|CREATE|DELETE|UPDATE";
+    const std::string_view name = path.substr(path.rfind('.') + 1);
+    if (each.string() == "*" && list.size() > 1)
+      errors.invalid(path, list, join({"if '*' is present, must not specify other ", name}));
+    if (name == "operations" && !is_one_of(each.string(), kOperations))
+      errors.not_supported(item(path, index), each, kOperations);
+    ++index;
+  }
+}
+
+// The members of a rule that may not be left out.
+void check_rules(json::Node rules, std::string_view path, Errors& errors) {
+  size_t index = 0;
+  for (const json::Node rule : rules) {
+    const std::string at = item(path, index++);
+    for (const char* name : {"operations", "apiGroups", "apiVersions", "resources"}) {
+      if (rule[name].size() == 0) errors.required(field(at, name));
+    }
+  }
+}
+
+constexpr Field kRuleFields[] = {
+    list_of("resourceNames", 1, Type::kString).about("Only objects of these names."),
+    list_of("operations", 1, Type::kString)
+        .within(kInner)
+        .must(check_words)
+        .about("CREATE, UPDATE, DELETE, CONNECT or *."),
+    list_of("apiGroups", 1, Type::kString).within(kInmost).must(check_words).about("Groups, or *."),
+    list_of("apiVersions", 2, Type::kString)
+        .within(kInmost)
+        .must(check_words)
+        .about("Versions, or *."),
+    list_of("resources", 3, Type::kString)
+        .within(kInmost)
+        .about("Such as pods, pods/status or */*."),
+    text("scope", 4)
+        .within(kInmost)
+        .otherwise("\"*\"")
+        .one_of("*|Cluster|Namespaced")
+        .about("Cluster, Namespaced or *."),
+};
+constexpr Message kNamedRule{"io.k8s.api.admissionregistration.v1.NamedRuleWithOperations",
+                             kRuleFields};
+
+constexpr Field kMatchFields[] = {
+    object("namespaceSelector", 1, kLabelSelector)
+        .otherwise("{}")
+        .must(check_label_selector)
+        .about("Only objects in such namespaces."),
+    object("objectSelector", 2, kLabelSelector)
+        .otherwise("{}")
+        .must(check_label_selector)
+        .about("Only such objects."),
+    list("resourceRules", 3, kNamedRule).must(check_rules).about("Which requests are judged."),
+    list("excludeResourceRules", 4, kNamedRule).must(check_rules).about("Which of them are not."),
+    text("matchPolicy", 7)
+        .otherwise("\"Equivalent\"")
+        .one_of("Equivalent|Exact")
+        .about("Whether rules mean other versions of a resource too."),
+};
+
+constexpr Field kParamKindFields[] = {
+    text("apiVersion", 1).about("Group and version of the parameters."),
+    text("kind", 2).about("Kind of the parameters."),
+};
+
+constexpr Field kParamRefFields[] = {
+    text("name", 1).about("Name of the parameters."),
+    text("namespace", 2).about("Their namespace; if absent, that of the request."),
+    object("selector", 3, kLabelSelector).about("Instead of a name."),
+    text("parameterNotFoundAction", 4).one_of("Allow|Deny").about("What if there are none."),
+};
+
+constexpr Field kVariableFields[] = {
+    text("name", 1).listed().about("Read as variables.<name>."),
+    text("expression", 2).listed().about("Its value, in CEL."),
+};
+
+void param_ref_cell(json::Node object, Wall, json::Writer& out) {
+  const json::Node ref = object["spec"]["paramRef"];
+  const std::string_view ns = ref["namespace"].string();
+  out.value(!ref              ? std::string("<unset>")
+            : ref["selector"] ? std::string("*")
+                              : join({ns, ns.empty() ? "" : "/", ref["name"].string()}));
+}
+
+}  // namespace
+
+constinit const Column kPolicyBindingColumns[3] = {
+    text_column("PolicyName", text_at<"spec.policyName">),
+    {.name = "ParamRef", .cell = param_ref_cell},
+    kAgeColumn,
+};
+
+constinit const Message kMatchResources{"io.k8s.api.admissionregistration.v1.MatchResources",
+                                        kMatchFields};
+
+constinit const Message kParamKind{"io.k8s.api.admissionregistration.v1.ParamKind",
+                                   kParamKindFields};
+
+constinit const Message kParamRef{"io.k8s.api.admissionregistration.v1.ParamRef", kParamRefFields};
+
+constinit const Message kPolicyVariable{"io.k8s.api.admissionregistration.v1.Variable",
+                                        kVariableFields};
+
+void param_kind_cell(json::Node object, Wall, json::Writer& out) {
+  const json::Node kind = object["spec"]["paramKind"];
+  out.value(kind ? join({kind["apiVersion"].string(), "/", kind["kind"].string()}) : "<unset>");
+}
+
+AdmissionTerms check_policy_terms(json::Node spec, Errors& errors) {
+  const json::Node match = spec["matchConstraints"];
+  if (!match) errors.required("spec.matchConstraints");
+  if (match && match["resourceRules"].size() == 0)
+    errors.required("spec.matchConstraints.resourceRules");
+  for (const char* name : {"apiVersion", "kind"}) {
+    if (spec["paramKind"] && spec["paramKind"][name].string().empty())
+      errors.required(field("spec.paramKind", name));
+  }
+  AdmissionTerms terms{.params = static_cast<bool>(spec["paramKind"])};
+  check_match_conditions(spec["matchConditions"], "spec.matchConditions", terms, errors);
+  terms.variables = spec["variables"];
+  size_t index = 0;
+  for (const json::Node variable : spec["variables"]) {
+    const std::string at = item("spec.variables", index++);
+    if (variable["name"].string().empty())
+      errors.required(field(at, "name"), "name is not specified");
+    check_admission_expression(variable["expression"], field(at, "expression"), cel::Type::kAny,
+                               terms, errors);
+  }
+  return terms;
+}
+
+void check_param_ref(json::Node ref, Errors& errors) {
+  if (!ref) return;
+  if (static_cast<bool>(ref["selector"]) == !ref["name"].string().empty())
+    errors.required("spec.paramRef.name", "one of name or selector must be specified");
+  if (ref["parameterNotFoundAction"].string().empty())
+    errors.required("spec.paramRef.parameterNotFoundAction");
+}
+
+}  // namespace coracle::api

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "api/pod/pod_changes.h"
+
+#include "api/kind.h"
+#include "api/kinds/checks.h"
+#include "api/kinds/core/pod_template.h"
+#include "api/kinds/pod/pod_validation.h"
+#include "api/schema/processing.h"
+#include "base/bytes.h"
+
+namespace coracle::api {
+namespace {
+
+constexpr std::string_view kEphemeral = "spec.ephemeralContainers";
+
+json::Node named(json::Node list, std::string_view name) {
+  for (const json::Node each : list) {
+    if (each["name"].string() == name) return each;
+  }
+  return {};
+}
+
+Result<> outcome(json::Node pod, const Errors& errors) {
+  if (errors.empty()) return {};
+  return errors.to_error("Pod", pod["metadata"]["name"].string());
+}
+
+void check_amounts(json::Node now, json::Node old, std::string_view list, Errors& errors) {
+  const std::string_view what = list == "limits" ? "limits" : "requests";
+  for (const json::Node before : old) {
+    if (!now[before.key()])
+      errors.forbidden("spec", join({"resource ", what, " cannot be removed"}));
+  }
+  for (const json::Node amount : now) {
+    const bool mutable_one = amount.key() == "cpu" || amount.key() == "memory";
+    if (!mutable_one && !json::equal(amount, old[amount.key()]))
+      errors.forbidden("spec", "only cpu and memory resources are mutable");
+  }
+}
+
+}  // namespace
+
+Result<> validate_ephemeral_containers(json::Node pod, json::Node old) {
+  TRY(validate_changed(kPod, pod));
+  Errors errors;
+  PodRules rules;
+  Errors known;  // what is stored was judged when it was made
+  check_volumes(pod["spec"]["volumes"], "spec.volumes", rules, known);
+  for (std::string_view list : {"containers", "initContainers"}) {
+    for (const json::Node container : pod["spec"][list])
+      rules.containers.insert(container["name"].string());
+  }
+  check_ephemeral_containers(pod["spec"]["ephemeralContainers"], kEphemeral, rules, errors);
+  for (const json::Node before : old["spec"]["ephemeralContainers"]) {
+    const std::string_view name = before["name"].string();
+    const json::Node now = named(pod["spec"]["ephemeralContainers"], name);
+    if (now && json::equal(now, before)) continue;
+    errors.forbidden(kEphemeral, join({"existing ephemeral containers \"", name, "\" may not be ",
+                                       now ? "changed" : "removed"}));
+  }
+  return outcome(pod, errors);
+}
+
+Result<> validate_resize(json::Node pod, json::Node old) {
+  TRY(validate_changed(kPod, pod));
+  Errors errors;
+  for (std::string_view list : {"containers", "initContainers"}) {
+    for (const json::Node container : pod["spec"][list]) {
+      const json::Node now = container["resources"];
+      const json::Node before = named(old["spec"][list], container["name"].string())["resources"];
+      if (json::equal(now, before)) continue;
+      if (list == "initContainers" && container["restartPolicy"].string() != "Always")
+        errors.forbidden("spec", "resources for non-sidecar init containers are immutable");
+      for (std::string_view each : {"limits", "requests"})
+        check_amounts(now[each], before[each], each, errors);
+    }
+  }
+  const std::string_view quality = quality_of_service(pod["spec"]);
+  if (quality != quality_of_service(old["spec"]))
+    errors.invalid("spec", quality, "Pod QOS Class may not change as a result of resizing");
+  return outcome(pod, errors);
+}
+
+}  // namespace coracle::api

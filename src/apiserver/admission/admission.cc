@@ -1,0 +1,230 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/admission/admission.h"
+
+#include <span>
+
+#include "api/cron.h"
+#include "api/schema/processing.h"
+#include "apiserver/admission/certificate_requests.h"
+#include "apiserver/admission/limit_ranger.h"
+#include "apiserver/admission/node_restriction.h"
+#include "apiserver/admission/pod_admission.h"
+#include "apiserver/admission/pod_security.h"
+#include "apiserver/admission/quotas.h"
+#include "apiserver/admission/rbac_admission.h"
+#include "apiserver/admission/record_protection.h"
+#include "apiserver/auth/token_request.h"
+#include "apiserver/extension/custom_resources.h"
+#include "apiserver/resources/network_claims.h"
+#include "base/bytes.h"
+#include "port/disk.h"
+
+namespace coracle::apiserver {
+namespace {
+
+using Admit = Result<> (*)(Parts& parts, Request& request);
+
+struct AdmissionRule {
+  std::string_view name;
+  const api::Kind* kind;  // null: all
+  bool create;
+  bool update;
+  Admit admit;
+};
+
+constexpr std::string_view kImmortal[] = {"default", "kube-system", "kube-public"};
+
+// plugin/pkg/admission/namespace/lifecycle
+Result<> namespace_lifecycle(Parts& parts, Request& request) {
+  if (!request.kind->namespaced) return {};
+  const api::ObjectRef ns = parts.store.get(api::kNamespace, {}, request.ns);
+  if (!ns) {
+    request.about = About{"", "namespaces", request.ns};
+    return not_found("namespaces", request.ns);
+  }
+  if (!request.creating() || !ns->deleting()) return {};
+  Error error = forbidden(request, join({"unable to create new content in namespace ", request.ns,
+                                         " because it is being terminated"}));
+  error.causes.push_back({"NamespaceTerminating",
+                          join({"namespace ", request.ns, " is being terminated"}),
+                          "metadata.namespace"});
+  return error;
+}
+
+// plugin/pkg/admission/storage/storageobjectinuseprotection: from the very start, so that nothing
+// that is in use can slip away.
+Result<> protect_storage(Parts&, Request& request) {
+  const bool is_claim = request.kind == &api::kPersistentVolumeClaim;
+  const std::string_view name =
+      is_claim ? "kubernetes.io/pvc-protection" : "kubernetes.io/pv-protection";
+  const json::Node finalizers = request.object.object("metadata").array("finalizers");
+  for (const json::Node each : finalizers) {
+    if (each.string() == name) return {};
+  }
+  finalizers.append(name);
+  return {};
+}
+
+// apis/core/validation ValidatePodCreate
+Result<> refuse_ephemeral(Parts&, Request& request) {
+  if (request.object["spec"]["ephemeralContainers"].size() == 0) return {};
+  api::Errors errors;
+  errors.forbidden("spec.ephemeralContainers", "cannot be set on create");
+  return errors.to_error("Pod", request.name);
+}
+
+// apis/batch/validation validateTimeZone, as far as the machine knows: one without a database, or
+// with a part of it that lacks even UTC, leaves it to the controller.
+Result<> check_time_zone(Parts& parts, Request& request) {
+  const json::Node zone = request.object["spec"]["timeZone"];
+  const std::string_view name = zone.string();
+  const bool well_formed = !name.empty() && name.find('.') == std::string_view::npos;
+  if (parts.disk == nullptr || !well_formed || json::equal(zone, request.old["spec"]["timeZone"]))
+    return {};
+  const auto has = [&parts](std::string_view each) {
+    const Result<port::FileStat> stat = parts.disk->stat(join({api::kZoneFolder, each}));
+    return stat && stat->type == port::FileType::kFile;
+  };
+  if (has(name) || !has("UTC")) return {};
+  api::Errors errors;
+  errors.invalid("spec.timeZone", zone, join({"unknown time zone ", name}));
+  return errors.to_error("CronJob.batch", request.name);
+}
+
+constexpr AdmissionRule kRules[] = {
+    {"NamespaceLifecycle", nullptr, true, true, namespace_lifecycle},
+    {"EphemeralContainers", &api::kPod, true, false, refuse_ephemeral},
+    {"LimitRanger", &api::kPod, true, true, admit_limits},
+    {"LimitRanger", &api::kPersistentVolumeClaim, true, true, admit_claim_limits},
+    {"PersistentVolumeClaimResize", &api::kPersistentVolumeClaim, false, true, admit_claim_growth},
+    {"DefaultStorageClass", &api::kPersistentVolumeClaim, true, false, admit_storage_class},
+    {"StorageObjectInUseProtection", &api::kPersistentVolumeClaim, true, false, protect_storage},
+    {"StorageObjectInUseProtection", &api::kPersistentVolume, true, false, protect_storage},
+    {"ServiceAccount", &api::kPod, true, false, admit_service_account},
+    {"ServiceAccount", &api::kSecret, true, true, admit_account_secret},
+    {"DefaultTolerationSeconds", &api::kPod, true, true, admit_tolerations},
+    {"Priority", &api::kPod, true, true, admit_priority},
+    {"RuntimeClass", &api::kPod, true, false, admit_runtime_class},
+    {"PodTopologyLabels", &api::kPod, true, false, admit_topology},
+    {"NodeRestriction", nullptr, true, true, admit_node_write},
+    {"CustomResource", nullptr, true, true, admit_custom},
+    {"CustomResourceDefinition", &api::kCustomResourceDefinition, true, true, admit_definition},
+    {"TimeZone", &api::kCronJob, true, true, check_time_zone},
+    {"Certificates", &api::kCertificateSigningRequest, true, true, admit_certificate_request},
+    {"RoleEscalation", &api::kRole, true, true, admit_role},
+    {"RoleEscalation", &api::kClusterRole, true, true, admit_role},
+    {"BindingEscalation", &api::kRoleBinding, true, true, admit_binding},
+    {"BindingEscalation", &api::kClusterRoleBinding, true, true, admit_binding},
+};
+
+Result<> admit_quota(Parts& parts, Request& request) {
+  return parts.quotas.admit(request);
+}
+
+// A new object must not outlive its namespace or its definition. Webhooks may have taken long, so
+// both are checked again, and the leader makes sure that neither has changed since.
+Result<> claim_containers(Parts& parts, Request& request) {
+  TRY(namespace_lifecycle(parts, request));
+  if (request.kind->namespaced) {
+    request.claims.push_back(
+        {api::storage_key(api::kNamespace, {}, request.ns), 0, 0, parts.store.version()});
+  }
+  if (!request.kind->is_custom) return {};
+  TRY(admit_custom(parts, request));
+  const std::string definition = join({request.kind->plural, ".", request.kind->group});
+  request.claims.push_back({api::storage_key(api::kCustomResourceDefinition, {}, definition), 0, 0,
+                            parts.store.delivered_version()});
+  return {};
+}
+
+constexpr AdmissionRule kWholeRules[] = {
+    {"PodSecurity", &api::kNamespace, true, true, admit_security_labels},
+    {"PodSecurity", nullptr, true, true, admit_pod_security},
+    {"CredentialRecords", &api::kConfigMap, true, true, protect_records},
+    {"NamespaceLifecycle", nullptr, true, false, claim_containers},
+    {"PodNetworks", &api::kNode, true, true, claim_pod_networks},
+    {"ResourceQuota", nullptr, true, true, admit_quota},
+};
+
+Result<> run(std::span<const AdmissionRule> rules, Parts& parts, Request& request) {
+  for (const AdmissionRule& rule : rules) {
+    if (rule.kind != nullptr && rule.kind != request.kind) continue;
+    if (request.creating() ? !rule.create : !rule.update) continue;
+    TRY(rule.admit(parts, request));
+  }
+  return {};
+}
+
+// What neither webhooks nor policies decide: where the object is and what the server said about it.
+constexpr std::string_view kKept[] = {"name",
+                                      "namespace",
+                                      "uid",
+                                      "creationTimestamp",
+                                      "deletionTimestamp",
+                                      "deletionGracePeriodSeconds",
+                                      "generation",
+                                      "managedFields",
+                                      "resourceVersion"};
+
+}  // namespace
+
+Error internal_error(std::string_view why) {
+  return fail(Code::kInternal, join({"Internal error occurred: ", why}));
+}
+
+Result<> take_patched(Request& request, json::Node patched, const api::Kind& as) {
+  if (!patched.is_object()) return internal_error("the patch does not leave an object");
+  const Result<std::vector<std::string>> unknown = api::check_fields(as, patched);
+  if (!unknown) return internal_error(unknown.error().message);
+  if (as.to_stored != nullptr) as.to_stored(patched, request.old);
+  const json::Node metadata = patched.object("metadata");
+  for (const std::string_view name : kKept)
+    metadata.set(name, request.object["metadata"][name]);
+  if (request.writes_status()) {
+    request.object.set("status", patched["status"]);
+    request.object.set("metadata", metadata);
+  } else {
+    if (request.kind->has_status) patched.set("status", request.object["status"]);
+    request.object = request.object_tree.make_root(patched);
+  }
+  api::apply_defaults(*request.kind, request.object);
+  return {};
+}
+
+const Hearer* find_hearer(const Request& request, std::string_view name) {
+  for (const Hearer& hearer : request.hearers) {
+    if (hearer.name == name) return &hearer;
+  }
+  return nullptr;
+}
+
+void outdate(Request& request) {
+  for (Hearer& hearer : request.hearers)
+    hearer.stale = true;
+}
+
+Error forbidden(const Request& request, std::string_view why) {
+  const std::string resource = qualified_resource(request.group, request.resource);
+  if (request.name.empty()) return fail(Code::kForbidden, join({resource, " is forbidden: ", why}));
+  return fail(Code::kForbidden, join({resource, " \"", request.name, "\" is forbidden: ", why}));
+}
+
+Result<> admit(Parts& parts, Request& request) {
+  return run(kRules, parts, request);
+}
+
+Result<> admit_whole(Parts& parts, Request& request) {
+  return run(kWholeRules, parts, request);
+}
+
+Result<> admit_delete(Parts& parts, Request& request) {
+  TRY(protect_records(parts, request));
+  if (request.kind == &api::kNamespace) {
+    for (const std::string_view name : kImmortal) {
+      if (request.name == name) return forbidden(request, "this namespace may not be deleted");
+    }
+  }
+  return admit_node_delete(parts, request);
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/admission/admission_review.h"
+
+#include <algorithm>
+
+#include "api/discovery/resources.h"
+#include "apiserver/format.h"
+#include "apiserver/resources/scale.h"
+#include "base/bytes.h"
+#include "client/answer.h"
+#include "json/writer.h"
+
+namespace coracle::apiserver {
+namespace {
+
+using Name = api::Subresource;
+
+bool deletes(const Inquiry& inquiry) {
+  return inquiry.operation == "DELETE";
+}
+
+struct Triple {
+  std::string_view group;
+  std::string_view version;
+  std::string_view last;  // a kind or a resource
+};
+
+void write_triple(json::Writer& out, std::string_view key, std::string_view last, Triple what) {
+  out.key(key);
+  out.begin_object();
+  out.member("group", what.group);
+  out.member("version", what.version);
+  out.member(last, what.last);
+  out.end_object();
+}
+
+Triple kind_of(const Request& request, const api::Kind& as) {
+  if (!carries_object(request)) {
+    const std::string name = join({as.plural, "/", request.subresource_text});
+    for (const api::ServedResource& each : api::served_resources({as.group, as.version})) {
+      if (each.name == name) return {each.type.group, each.type.version, each.type.kind};
+    }
+  }
+  return {as.group, as.version, as.name};
+}
+
+void write_coordinates(json::Writer& out, const Request& request, const api::Kind& as) {
+  const std::string_view subresource = request.subresource_text;
+  const api::Kind& spoken = request.spoken();
+  write_triple(out, "kind", "kind", kind_of(request, as));
+  write_triple(out, "resource", "resource", {as.group, as.version, as.plural});
+  if (!subresource.empty()) out.member("subResource", subresource);
+  write_triple(out, "requestKind", "kind", kind_of(request, spoken));
+  write_triple(out, "requestResource", "resource", {spoken.group, spoken.version, spoken.plural});
+  if (!subresource.empty()) out.member("requestSubResource", subresource);
+}
+
+void write_words(json::Writer& out, std::string_view key, const std::vector<std::string>& words) {
+  out.key(key);
+  out.begin_array();
+  for (const std::string& word : words)
+    out.value(std::string_view(word));
+  out.end_array();
+}
+
+void write_user(json::Writer& out, const User& user) {
+  out.key("userInfo");
+  out.begin_object();
+  out.member("username", std::string_view(user.name));
+  if (!user.uid.empty()) out.member("uid", std::string_view(user.uid));
+  write_words(out, "groups", user.groups);
+  if (!user.extra.empty()) {
+    out.key("extra");
+    out.begin_object();
+    for (size_t at = 0; at < user.extra.size();) {  // equal keys stand side by side
+      const std::string& key = user.extra[at].first;
+      std::vector<std::string> values;
+      for (; at < user.extra.size() && user.extra[at].first == key; ++at)
+        values.push_back(user.extra[at].second);
+      write_words(out, key, values);
+    }
+    out.end_object();
+  }
+  out.end_object();
+}
+
+void write_options(json::Writer& out, const Request& request, const Inquiry& inquiry) {
+  out.key("options");
+  if (inquiry.operation == "CONNECT") return out.null();
+  out.begin_object();
+  out.member("kind", deletes(inquiry)                ? "DeleteOptions"
+                     : inquiry.operation == "CREATE" ? "CreateOptions"
+                     : request.verb == Verb::kPatch  ? "PatchOptions"
+                                                     : "UpdateOptions");
+  out.member("apiVersion", "meta.k8s.io/v1");
+  if (request.options.dry_run) write_words(out, "dryRun", {"All"});
+  if (!request.options.field_manager.empty())
+    out.member("fieldManager", std::string_view(request.options.field_manager));
+  if (deletes(inquiry) && request.deletion.grace_seconds)
+    out.member("gracePeriodSeconds", *request.deletion.grace_seconds);
+  if (deletes(inquiry) && !request.deletion.propagation.empty())
+    out.member("propagationPolicy", std::string_view(request.deletion.propagation));
+  out.end_object();
+}
+
+std::string old_object(Parts& parts, const Request& request, const Inquiry& inquiry) {
+  if (!request.stored || inquiry.operation == "CREATE" || inquiry.operation == "CONNECT") return {};
+  if (!inquiry.old.empty()) return inquiry.old;
+  if (request.subresource == Name::kScale) return show_scale(parts, request, request.stored).text;
+  std::string text;
+  append_object(text, {inquiry.as, request.stored->text(), request.stored->version()});
+  return text;
+}
+
+}  // namespace
+
+bool carries_object(const Request& request) {
+  switch (request.subresource) {
+    case Name::kScale:
+    case Name::kBinding:
+    case Name::kEviction:
+    case Name::kToken:
+    case Name::kExec:
+    case Name::kAttach:
+    case Name::kPortForward:
+      return false;
+    default:
+      return request.target == Target::kObjects;
+  }
+}
+
+std::string_view operation_of(const Request& request) {
+  if (request.verb == Verb::kDelete) return "DELETE";
+  if (request.verb == Verb::kCreate || request.creating()) return "CREATE";
+  return "UPDATE";
+}
+
+Result<std::string> object_of(Parts& parts, const Request& request, const Inquiry& inquiry) {
+  if (deletes(inquiry)) return std::string();
+  if (request.subresource != Name::kScale && !carries_object(request))
+    return json::write(request.body);
+  const uint64_t version = request.stored ? request.stored->version() : 0;
+  const std::string text = api::normal_text(*request.kind, request.object);
+  if (request.subresource == Name::kScale)
+    return show_scale(parts, request, TRY(api::make_object(*request.kind, text, version))).text;
+  std::string out;
+  append_object(out, {inquiry.as, text, version});
+  return out;
+}
+
+std::string write_review(Parts& parts,
+                         const Request& request,
+                         const Inquiry& inquiry,
+                         std::string_view object) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object();
+  out.member("kind", "AdmissionReview");
+  out.member("apiVersion", "admission.k8s.io/v1");
+  out.key("request");
+  out.begin_object();
+  out.member("uid", std::string_view(inquiry.uid));
+  write_coordinates(out, request, *inquiry.as);
+  if (!request.name.empty()) out.member("name", std::string_view(request.name));
+  // Upstream tells the name of a Namespace twice.
+  const bool is_namespace = request.kind == &api::kNamespace;
+  const std::string& ns = is_namespace ? request.name : request.ns;
+  if (!ns.empty()) out.member("namespace", std::string_view(ns));
+  out.member("operation", inquiry.operation);
+  write_user(out, request.user);
+  const std::string old = old_object(parts, request, inquiry);
+  out.key("object");
+  out.raw(object.empty() ? "null" : object);
+  out.key("oldObject");
+  out.raw(old.empty() ? "null" : std::string_view(old));
+  out.member("dryRun", request.options.dry_run);
+  write_options(out, request, inquiry);
+  out.end_object();
+  out.end_object();
+  return text;
+}
+
+Result<Verdict> read_verdict(json::Tree& tree, const Heard& heard, std::string_view uid) {
+  if (heard.status != 200) return client::read_error(heard.status, heard.body);
+  const auto bad = [](std::initializer_list<std::string_view> words) {
+    return fail(Code::kInternal, join({"received invalid webhook response: ", join(words)}));
+  };
+  const Result<json::Node> root = tree.parse(heard.body);
+  if (!root) return bad({root.error().message});
+  const std::string_view kind = (*root)["kind"].string();
+  const std::string_view version = (*root)["apiVersion"].string();
+  Verdict verdict{(*root)["response"], {}};
+  if (!verdict.response.is_object()) return bad({"webhook response was absent"});
+  if (const std::string_view said = verdict.response["uid"].string(); said != uid)
+    return bad({"expected response.uid=\"", uid, "\", got \"", said, "\""});
+  if (kind != "AdmissionReview" || version != "admission.k8s.io/v1") {
+    return bad({"expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got ",
+                version, ", Kind=", kind});
+  }
+  const std::string_view patch = verdict.response["patch"].string();
+  const std::string_view type = verdict.response["patchType"].string();
+  if (patch.empty() && type.empty()) return verdict;
+  if (type.empty()) return bad({"webhook returned response.patch but not response.patchType"});
+  if (patch.empty()) return bad({"webhook returned response.patchType but not response.patch"});
+  if (type != "JSONPatch") return bad({"webhook returned invalid response.patchType of ", type});
+  std::optional<std::string> decoded = from_base64(patch);
+  if (!decoded) return bad({"response.patch is not base64"});
+  verdict.patch = std::move(*decoded);
+  return verdict;
+}
+
+// apiserver pkg/admission/plugin/webhook/errors ToStatusErr
+Error denial(std::string_view webhook, json::Node status) {
+  const int64_t code = std::clamp<int64_t>(status["code"].integer(), 400, 599);
+  Error error = client::read_error(static_cast<int>(code), status ? json::write(status) : "{}");
+  std::string_view why = status["message"].string();
+  if (why.empty()) why = status["reason"].string();
+  error.message = join({"admission webhook \"", webhook, "\" denied the request",
+                        why.empty() ? " without explanation" : ": ", why});
+  return error;
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What webhooks are told and answer: AdmissionReview of admission.k8s.io/v1.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "apiserver/exchange.h"
+#include "apiserver/extension/outbound.h"
+
+namespace coracle::apiserver {
+
+struct Inquiry {
+  std::string uid;
+  std::string_view operation;     // CREATE, UPDATE, DELETE, CONNECT
+  const api::Kind* as = nullptr;  // the version of the resource that the webhook knows
+  std::string old = {};           // what is stored, in that version, if it had to be converted
+};
+
+// Whether it is about the object itself, not a body of its own, as some subresources have.
+bool carries_object(const Request& request);
+std::string_view operation_of(const Request& request);
+
+// The object to be written, as the webhook sees it; empty for a deletion.
+Result<std::string> object_of(Parts& parts, const Request& request, const Inquiry& inquiry);
+std::string write_review(Parts& parts,
+                         const Request& request,
+                         const Inquiry& inquiry,
+                         std::string_view object);
+
+struct Verdict {
+  json::Node response;  // of the tree that was given
+  std::string patch;    // a JSON Patch; empty: nothing is changed
+};
+// An error is a malformed answer, worded as upstream's VerifyAdmissionResponse.
+Result<Verdict> read_verdict(json::Tree& tree, const Heard& heard, std::string_view uid);
+// `admission webhook "x" denied the request: why`
+Error denial(std::string_view webhook, json::Node status);
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/admission/node_restriction.h"
+
+#include <algorithm>
+#include <map>
+
+#include "api/certificate_signers.h"
+#include "api/node_labels.h"
+#include "api/pod/claims.h"
+#include "api/pod/node_terms.h"
+#include "api/skim.h"
+#include "apiserver/admission/admission.h"
+#include "apiserver/auth/authorizer.h"
+#include "apiserver/auth/pod_references.h"
+#include "base/bytes.h"
+
+namespace coracle::apiserver {
+namespace {
+
+// Servers record in these which device holds a node's name.
+constexpr std::string_view kServerAnnotations[] = {"coracle.io/identity", "coracle.io/instance"};
+
+Error refuse(const Request& request, std::string_view node, std::string_view what) {
+  return forbidden(request, join({"node \"", node, "\" ", what}));
+}
+
+// An absent, a null and an empty list or map are the same.
+bool differs(json::Node one, json::Node other) {
+  const auto is_empty = [](json::Node value) {
+    return !value || value.is_null() ||
+           ((value.is_object() || value.is_array()) && value.size() == 0);
+  };
+  return !(is_empty(one) && is_empty(other)) && !json::equal(one, other);
+}
+
+bool changes(const Request& request, std::string_view part, std::string_view field) {
+  return differs(request.object[part][field], request.old[part][field]);
+}
+
+// Whether a member other than the comma-separated `exempt` ones differs.
+bool differs_except(json::Node one, json::Node other, std::string_view exempt) {
+  for (const json::Node side : {one, other}) {
+    for (const json::Node member : side) {
+      const std::string_view key = member.key();
+      if (!has_word(exempt, ',', key) && differs(one[key], other[key])) return true;
+    }
+  }
+  return false;
+}
+
+// The sorted keys of the labels that are added, changed or removed, and not the node's to set.
+std::string forbidden_labels(const Request& request) {
+  std::map<std::string_view, json::Node> changed;
+  for (const json::Node label : request.old["metadata"]["labels"])
+    changed[label.key()] = label;
+  for (const json::Node label : request.object["metadata"]["labels"]) {
+    const auto [at, is_new] = changed.try_emplace(label.key(), label);
+    if (!is_new && json::equal(at->second, label)) changed.erase(at);
+  }
+  std::string keys;
+  for (const auto& [key, value] : changed) {
+    if (!api::node_may_set_label(key)) keys += join({keys.empty() ? "" : ", ", key});
+  }
+  return keys;
+}
+
+Result<> check_labels(const Request& request, std::string_view node) {
+  // A server's own agent calls in process. Its device holds the CA's key, so there is nothing to
+  // protect, and `--node-label node-role.kubernetes.io/...` keeps working there.
+  if (request.http.path.empty()) return {};
+  const std::string keys = forbidden_labels(request);
+  if (keys.empty()) return {};
+  if (!request.creating())
+    return forbidden(request, join({"is not allowed to modify labels: ", keys}));
+  return refuse(request, node, join({"is not allowed to set the following labels: ", keys}));
+}
+
+Result<> check_own_name(const Request& request, std::string_view node) {
+  if (request.kind == &api::kLease && request.ns != "kube-node-lease")
+    return forbidden(request, "can only access leases in the \"kube-node-lease\" system namespace");
+  if (request.name == node) return {};
+  if (request.kind == &api::kNode)
+    return refuse(request, node, join({"is not allowed to modify node \"", request.name, "\""}));
+  return forbidden(
+      request, join({"can only access ", request.kind == &api::kLease ? "node lease" : "CSINode",
+                     " with the same name as the requesting node"}));
+}
+
+Result<> check_node(const Request& request, std::string_view node) {
+  TRY(check_own_name(request, node));
+  if (request.object["spec"]["configSource"].is_object() &&
+      changes(request, "spec", "configSource"))
+    return refuse(request, node, "is not allowed to set configSource");
+  for (const std::string_view key : kServerAnnotations) {
+    if (differs(request.object["metadata"]["annotations"][key],
+                request.old["metadata"]["annotations"][key]))
+      return refuse(request, node, join({"is not allowed to modify the annotation ", key}));
+  }
+  if (!request.creating()) {
+    if (changes(request, "spec", "taints"))
+      return refuse(request, node, "is not allowed to modify taints");
+    // CVE-2025-5187: an owner that does not exist has the garbage collector delete the node.
+    if (changes(request, "metadata", "ownerReferences"))
+      return refuse(request, node, "is not allowed to modify ownerReferences");
+  }
+  return check_labels(request, node);
+}
+
+Result<> check_mirror_owner(Parts& parts, const Request& request, std::string_view node) {
+  const json::Node owners = request.object["metadata"]["ownerReferences"];
+  const json::Node owner = owners.first();
+  if (owners.size() > 1)
+    return refuse(request, node,
+                  "can only create pods with a single owner reference set to itself");
+  if (owner["apiVersion"].string() != "v1" || owner["kind"].string() != "Node" ||
+      owner["name"].string() != node)
+    return refuse(request, node, "can only create pods with an owner reference set to itself");
+  if (!owner["controller"].boolean())
+    return refuse(request, node,
+                  "can only create pods with a controller owner reference set to itself");
+  if (owner["blockOwnerDeletion"].boolean())
+    return refuse(request, node, "must not set blockOwnerDeletion on an owner reference");
+  const api::ObjectRef self = parts.store.get(api::kNode, {}, node);
+  if (!self) return not_found("nodes", node);
+  if (owner["uid"].string() == self->uid()) return {};
+  return forbidden(request, join({"node ", node, " UID mismatch: expected ", owner["uid"].string(),
+                                  " got ", self->uid()}));
+}
+
+// A mirror Pod may refer to nothing: the node could otherwise read whatever it names there.
+Result<> check_new_pod(Parts& parts, const Request& request, std::string_view node) {
+  if (!is_mirror_pod(request.object)) {
+    return forbidden(
+        request, join({"pod does not have \"", kMirrorAnnotation, "\" annotation, node \"", node,
+                       "\" can only create mirror pods"}));
+  }
+  if (request.object["spec"]["nodeName"].string() != node)
+    return refuse(request, node, "can only create pods with spec.nodeName set to itself");
+  TRY(check_mirror_owner(parts, request, node));
+  const std::string_view resource = referenced_resource(request.object);
+  if (resource.empty()) return {};
+  return refuse(request, node, join({"can not create pods that reference ", resource}));
+}
+
+Result<> check_pod(Parts& parts, const Request& request, std::string_view node) {
+  if (request.creating()) return check_new_pod(parts, request, node);
+  if (request.subresource == api::Subresource::kNone) {
+    return forbidden(request, join({"unexpected operation \"UPDATE\", node \"", node,
+                                    "\" can only create and delete mirror pods"}));
+  }
+  if (request.subresource != api::Subresource::kStatus) {
+    return forbidden(request, join({"unexpected pod subresource \"", request.subresource_text,
+                                    "\", only 'status' and 'eviction' are allowed"}));
+  }
+  if (request.old["spec"]["nodeName"].string() != node)
+    return refuse(request, node,
+                  "can only update pod status for pods with spec.nodeName set to itself");
+  // With other labels the Pod would join other Services.
+  if (changes(request, "metadata", "labels"))
+    return refuse(request, node, "cannot update labels through pod status");
+  for (const char* field : {"resourceClaimStatuses", "extendedResourceClaimStatus",
+                            "nodeAllocatableResourceClaimStatuses"}) {
+    if (changes(request, "status", field))
+      return refuse(request, node, join({"cannot update status.", field}));
+  }
+  return {};
+}
+
+bool changes_metadata_except(const Request& request, std::string_view exempt) {
+  return differs_except(request.object["metadata"], request.old["metadata"],
+                        join({"resourceVersion,managedFields,", exempt}));
+}
+
+Result<> check_claim(const Request& request, std::string_view node) {
+  if (request.subresource != api::Subresource::kStatus)
+    return forbidden(request, "may only update PVC status");
+  if (!changes_metadata_except(request, {}) &&
+      !differs_except(request.object["status"], request.old["status"],
+                      "capacity,conditions,allocatedResources,allocatedResourceStatuses"))
+    return {};
+  return refuse(request, node,
+                "is not allowed to update fields other than status.capacity and status.conditions");
+}
+
+// Not in upstream, where a node writes no volumes. When a node has removed the directory of a
+// deleted local-path volume, it removes that finalizer. It may change nothing else.
+Result<> check_volume(Parts& parts, const Request& request, std::string_view node) {
+  json::Tree tree;
+  const json::Node remaining = tree.detached_array();
+  const json::Node before = request.old["metadata"];
+  for (const json::Node finalizer : before["finalizers"]) {
+    if (finalizer.string() != api::kLocalPath) remaining.append(finalizer);
+  }
+  const bool releases = before["deletionTimestamp"] &&
+                        remaining.size() < before["finalizers"].size() &&
+                        !differs(remaining, request.object["metadata"]["finalizers"]);
+  const bool keeps_rest =
+      !differs_except(request.object, request.old, "apiVersion,kind,metadata") &&
+      !changes_metadata_except(request, "finalizers");
+  const api::ObjectRef self = parts.store.get(api::kNode, {}, node);
+  const json::Node terms = request.old["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"];
+  json::Tree node_tree;
+  if (releases && keeps_rest && self && api::any_term_matches(terms, self->parse(node_tree)))
+    return {};
+  return refuse(request, node,
+                "can only remove the finalizer of deleted volumes that are directories of its own");
+}
+
+Result<> check_certificate_request(const Request& request, std::string_view node) {
+  const json::Node spec = request.object["spec"];
+  const std::string_view signer = spec["signerName"].string();
+  if (!request.creating() ||
+      (signer != api::kNodeClientSigner && signer != api::kNodeServingSigner))
+    return {};
+  const auto pem = from_base64(spec["request"].string());
+  const auto wanted = pki::read_signing_request(pem ? std::string_view(*pem) : std::string_view());
+  if (!wanted) return forbidden(request, join({"unable to parse csr: ", wanted.error().message}));
+  const std::string own = join({"system:node:", node});
+  if (wanted->common_name == own) return {};
+  return forbidden(request, join({"can only create a node CSR with CN=", own}));
+}
+
+// The CSI driver behind a volume of the Pod; empty if it has none.
+std::string csi_driver_of(const api::State& state, const api::Object& pod, json::Node volume) {
+  const std::string name = api::claim_of(volume, pod.name());
+  if (name.empty()) return std::string(volume["csi"]["driver"].string());
+  const api::ObjectRef claim = state.get(api::kPersistentVolumeClaim, pod.ns(), name);
+  const std::string_view bound = claim ? api::skim(claim->text(), {"spec", "volumeName"}) : "";
+  if (bound.empty()) return {};
+  const api::ObjectRef backing = state.get(api::kPersistentVolume, {}, bound);
+  return std::string(backing ? api::skim(backing->text(), {"spec", "csi", "driver"}) : "");
+}
+
+bool uses_audience(const api::State& state, const api::Object& object, std::string_view audience) {
+  json::Tree tree;
+  const json::Node pod = object.parse(tree);
+  const std::vector<std::string_view> projected = token_audiences_of(pod);
+  if (std::ranges::find(projected, audience) != projected.end()) return true;
+  for (const json::Node volume : pod["spec"]["volumes"]) {
+    const std::string name = csi_driver_of(state, object, volume);
+    const api::ObjectRef driver =
+        name.empty() ? api::ObjectRef() : state.get(api::kCSIDriver, {}, name);
+    if (!driver) continue;
+    json::Tree driver_tree;
+    for (const json::Node wanted : driver->parse(driver_tree)["spec"]["tokenRequests"]) {
+      if (wanted["audience"].string() == audience) return true;
+    }
+  }
+  return false;
+}
+
+Result<> check_audience(Parts& parts,
+                        const Request& request,
+                        const api::Object& pod,
+                        json::Node audiences) {
+  if (audiences.size() > 1) return forbidden(request, "node may only request 0 or 1 audiences");
+  const std::string_view audience = audiences.first().string();
+  if (uses_audience(parts.store, pod, audience)) return {};
+  Attributes asked;
+  asked.verb = "request-serviceaccounts-token-audience";
+  asked.resource = audience;
+  asked.ns = request.ns;
+  asked.name = request.name;
+  if (audience.empty()) asked.resource = "*";  // an empty resource would mean a path
+  if (parts.authorizer.decide(request.user, asked).allowed) return {};
+  return forbidden(request,
+                   join({request.user.name, " is not authorized to request tokens for audience \"",
+                         audience, "\""}));
+}
+
+bool is_named_after_node(const api::Kind* kind) {
+  return kind == &api::kNode || kind == &api::kLease || kind == &api::kCSINode;
+}
+
+}  // namespace
+
+Result<> admit_node_write(Parts& parts, Request& request) {
+  const std::string_view node = request.user.node();
+  if (node.empty()) return {};
+  const api::Kind* kind = request.kind;
+  if (kind == &api::kNode) return check_node(request, node);
+  if (is_named_after_node(kind)) return check_own_name(request, node);
+  if (kind == &api::kPod) return check_pod(parts, request, node);
+  if (kind == &api::kPersistentVolumeClaim) return check_claim(request, node);
+  if (kind == &api::kPersistentVolume) return check_volume(parts, request, node);
+  if (kind == &api::kCertificateSigningRequest) return check_certificate_request(request, node);
+  return {};
+}
+
+Result<> admit_node_delete(Parts& parts, Request& request) {
+  const std::string_view node = request.user.node();
+  if (node.empty()) return {};
+  if (is_named_after_node(request.kind)) return check_own_name(request, node);
+  if (request.kind == &api::kPersistentVolumeClaim)
+    return forbidden(request, "may only update PVC status");
+  if (request.kind != &api::kPod) return {};
+  const api::ObjectRef pod = parts.store.get(api::kPod, request.ns, request.name);
+  if (!pod || api::node_of(pod->text()) == node) return {};  // 404 comes later
+  const bool evicts = request.subresource == api::Subresource::kEviction;
+  return refuse(
+      request, node,
+      join({"can only ", evicts ? "evict" : "delete", " pods with spec.nodeName set to itself"}));
+}
+
+Result<> admit_node_token(Parts& parts, const Request& request, json::Node body) {
+  const std::string_view node = request.user.node();
+  if (node.empty()) return {};
+  const json::Node bound = body["spec"]["boundObjectRef"];
+  const std::string_view name = bound["name"].string();
+  const std::string_view uid = bound["uid"].string();
+  if (bound["apiVersion"].string() != "v1" || bound["kind"].string() != "Pod" || name.empty())
+    return forbidden(request, "node requested token not bound to a pod");
+  if (uid.empty())
+    return forbidden(request, "node requested token with a pod binding without a uid");
+  const api::ObjectRef pod = parts.store.get(api::kPod, request.ns, name);
+  if (!pod) return not_found("pods", name);
+  if (pod->uid() != uid) {
+    return forbidden(request, join({"the UID in the bound object reference (", uid,
+                                    ") does not match the UID in record. The object might have "
+                                    "been deleted and then recreated"}));
+  }
+  if (api::node_of(pod->text()) != node)
+    return forbidden(request, "node requested token bound to a pod scheduled on a different node");
+  return check_audience(parts, request, *pod, body["spec"]["audiences"]);
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// apiserver pkg/admission/plugin/policy/matching
+#include "apiserver/admission/policy_rules.h"
+
+#include "api/crd/custom_kinds.h"
+#include "api/selector.h"
+#include "apiserver/admission/admission_review.h"
+#include "apiserver/admission/admission_variables.h"
+#include "apiserver/extension/conversion.h"
+
+namespace coracle::apiserver {
+namespace {
+
+bool lists(json::Node list, std::string_view word) {
+  for (const json::Node each : list) {
+    if (each.string() == "*" || each.string() == word) return true;
+  }
+  return false;
+}
+
+// "pods" means Pods alone, "pods/*" their subresources too, "*/*" everything.
+bool lists_resource(json::Node list, std::string_view resource, std::string_view subresource) {
+  for (const json::Node each : list) {
+    const std::string_view text = each.string();
+    const size_t slash = std::min(text.find('/'), text.size());
+    const std::string_view main = text.substr(0, slash);
+    const std::string_view sub = slash < text.size() ? text.substr(slash + 1) : std::string_view();
+    if ((main == "*" || main == resource) && (sub == "*" || sub == subresource)) return true;
+  }
+  return false;
+}
+
+bool names(json::Node rules,
+           const Request& request,
+           std::string_view operation,
+           const api::Kind& kind) {
+  for (const json::Node rule : rules) {
+    const std::string_view scope = rule["scope"].string("*");
+    if (scope != "*" && (scope == "Namespaced") != kind.namespaced) continue;
+    if (rule["resourceNames"].size() > 0 && !lists(rule["resourceNames"], request.name)) continue;
+    if (lists(rule["operations"], operation) && lists(rule["apiGroups"], kind.group) &&
+        lists(rule["apiVersions"], kind.version) &&
+        lists_resource(rule["resources"], kind.plural, request.subresource_text))
+      return true;
+  }
+  return false;
+}
+
+// Of a Namespace its own labels count; other cluster-scoped objects are never left out.
+bool selects_namespace(Parts& parts, const Request& request, json::Node match) {
+  const api::LabelSelector selector = api::LabelSelector::from_object(match["namespaceSelector"]);
+  if (selector.empty()) return true;
+  if (request.kind == &api::kNamespace)
+    return selector.matches((request.object ? request.object : request.old)["metadata"]["labels"]);
+  const api::ObjectRef ns = parts.store.get(api::kNamespace, {}, request.ns);
+  json::Tree tree;
+  return !ns || selector.matches(ns->parse(tree)["metadata"]["labels"]);
+}
+
+bool selects_object(const Request& request, json::Node match) {
+  const api::LabelSelector selector = api::LabelSelector::from_object(match["objectSelector"]);
+  if (selector.empty()) return true;
+  for (const json::Node object : {request.object, request.old}) {
+    if (object && selector.matches(object["metadata"]["labels"])) return true;
+  }
+  json::Tree tree;
+  return !request.object && request.stored &&
+         selector.matches(request.stored->parse(tree)["metadata"]["labels"]);
+}
+
+bool names_any(json::Node match, std::string_view list, const Request& request) {
+  const bool exact = match["matchPolicy"].string() == "Exact";
+  return version_named(match[list], request, operation_judged(request), exact) != nullptr;
+}
+
+}  // namespace
+
+const api::Kind* version_named(json::Node rules,
+                               const Request& request,
+                               std::string_view operation,
+                               bool exact) {
+  const api::Kind& spoken = request.spoken();
+  if (names(rules, request, operation, spoken)) return &spoken;
+  if (exact) return nullptr;
+  if (names(rules, request, operation, *request.kind)) return request.kind;
+  for (const api::Kind* twin : api::twin_kinds()) {
+    if (twin->stored_as == request.kind && names(rules, request, operation, *twin)) return twin;
+  }
+  for (const api::CustomKind* version : api::custom_kinds()) {
+    if (version->served && api::same_resource(*version, *request.kind) &&
+        names(rules, request, operation, *version))
+      return version;
+  }
+  return nullptr;
+}
+
+bool is_selected(Parts& parts, const Request& request, json::Node match) {
+  return selects_object(request, match) && selects_namespace(parts, request, match);
+}
+
+bool is_matched(Parts& parts, const Request& request, json::Node match) {
+  const bool any = match["resourceRules"].size() == 0;
+  return (any || names_any(match, "resourceRules", request)) &&
+         !names_any(match, "excludeResourceRules", request) && is_selected(parts, request, match);
+}
+
+const api::Kind* version_to_make(const Request& request, json::Node spec) {
+  if (request.kind == nullptr || !request.kind->is_custom || !carries_object(request))
+    return nullptr;
+  const json::Node match = spec["matchConstraints"];
+  const api::Kind* as = version_named(match["resourceRules"], request, operation_judged(request),
+                                      match["matchPolicy"].string() == "Exact");
+  return as != nullptr && is_converted(*request.kind, *as) ? as : nullptr;
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,301 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/admission/webhooks.h"
+
+#include <algorithm>
+
+#include "api/kinds/admissionregistration/webhook_configuration.h"
+#include "api/schema/processing.h"
+#include "apiserver/admission/admission.h"
+#include "apiserver/admission/admission_review.h"
+#include "apiserver/admission/admission_variables.h"
+#include "apiserver/admission/policy_rules.h"
+#include "apiserver/auth/tokens.h"
+#include "apiserver/extension/conversion.h"
+#include "apiserver/format.h"
+#include "apiserver/pipeline.h"
+#include "base/bytes.h"
+#include "base/log.h"
+
+namespace coracle::apiserver {
+
+class Webhooks::Round final : public Pending, public Conversion::Taker, Listener {
+ public:
+  Round(Parts& parts, Exchange& exchange, const Terms& terms)
+      : parts_(parts),
+        exchange_(exchange),
+        configurations_(terms.configurations),
+        mutating_(terms.mutating),
+        repeating_(terms.repeating) {
+    inquiry_.operation = terms.operation;
+  }
+
+  // Asks the next one; false: there is none.
+  Result<bool> advance();
+
+ private:
+  void on_heard(Result<Heard> heard) override;
+  void on_converted(Texts& texts, const Error* why) override;
+  bool next();
+  bool is_due() const;
+  std::string name() const;
+  void note_asked();
+  Result<bool> ask();
+  Result<bool> send();
+  void convert(Texts texts, const api::Kind& to);
+  void go_on(Result<bool> waits);
+  Result<bool> take_converted(const Texts& texts);
+  Result<> judge(Result<Heard> heard);
+  Result<> take(const Verdict& verdict);
+  Result<> take_object(json::Node patched, const api::Kind& as);
+  Result<> broken(const Error& why);
+
+  Parts& parts_;
+  Exchange& exchange_;
+  const Configurations configurations_;
+  const bool mutating_;
+  const bool repeating_;
+  size_t read_ = 0;  // configurations
+  json::Tree tree_;  // of the last of them
+  json::Node hook_;
+  Inquiry inquiry_;
+  std::string url_;
+  std::string sent_;  // the object as it was sent
+  std::unique_ptr<Outbound::Question> question_;
+  std::unique_ptr<Conversion> conversion_;  // to the version it knows, or back
+  bool back_ = false;
+};
+
+// Steps to the webhook after the one at hand.
+bool Webhooks::Round::next() {
+  hook_ = hook_.next();
+  while (!hook_ && read_ < configurations_.size())
+    hook_ = configurations_[read_++]->parse(tree_)["webhooks"].first();
+  return static_cast<bool>(hook_);
+}
+
+std::string Webhooks::Round::name() const {
+  return join({"webhook ", configurations_[read_ - 1]->name(), "/", hook_["name"].string()});
+}
+
+// Who was not asked before is not asked in the second round either (apiserver
+// pkg/admission/plugin/webhook/mutating/dispatcher.go).
+bool Webhooks::Round::is_due() const {
+  if (!repeating_) return true;
+  const Hearer* own = find_hearer(exchange_.request, name());
+  return own != nullptr && own->stale;
+}
+
+void Webhooks::Round::note_asked() {
+  if (mutating_ && !repeating_ && hook_["reinvocationPolicy"].string() == "IfNeeded")
+    exchange_.request.hearers.push_back({name()});
+}
+
+Result<bool> Webhooks::Round::advance() {
+  while (next()) {
+    if (is_due() && TRY(ask())) return true;
+  }
+  return false;
+}
+
+// False: it does not want to hear of the request, or cannot be asked and does not matter.
+Result<bool> Webhooks::Round::ask() {
+  const Request& request = exchange_.request;
+  const bool exact = hook_["matchPolicy"].string() == "Exact";
+  inquiry_.as = version_named(hook_["rules"], request, inquiry_.operation, exact);
+  if (inquiry_.as == nullptr || !is_selected(parts_, request, hook_)) return false;
+  if (const json::Node conditions = hook_["matchConditions"]; conditions.size() > 0) {
+    AdmissionVariables variables(parts_, request, inquiry_.operation);
+    Expressions expressions;
+    const Result<bool> hold = variables.hold(conditions, expressions);
+    const bool matters = hook_["failurePolicy"].string() != "Ignore";
+    if (!hold && matters) return forbidden(request, hold.error().message);
+    if (!hold || !*hold) return false;
+  }
+  inquiry_.uid = make_uuid(parts_.random);
+  inquiry_.old.clear();
+  back_ = false;
+  if (carries_object(request) && is_converted(*request.kind, *inquiry_.as)) {
+    Texts texts;
+    if (request.object) texts.push_back(api::normal_text(*request.kind, request.object));
+    if (request.stored) texts.emplace_back(request.stored->text());
+    convert(std::move(texts), *inquiry_.as);
+    return true;
+  }
+  sent_ = TRY(object_of(parts_, request, inquiry_));
+  return send();
+}
+
+void Webhooks::Round::convert(Texts texts, const api::Kind& to) {
+  conversion_ = std::make_unique<Conversion>(parts_, to, *this);
+  conversion_->ask(std::move(texts));
+}
+
+void Webhooks::Round::on_converted(Texts& texts, const Error* why) {
+  const std::unique_ptr<Conversion> over = std::move(conversion_);
+  go_on(why != nullptr ? Result<bool>(*why) : take_converted(texts));
+}
+
+// True: somebody is being asked.
+Result<bool> Webhooks::Round::take_converted(const Texts& texts) {
+  const Request& request = exchange_.request;
+  if (back_) {
+    json::Tree tree;
+    const json::Node object = TRY(tree.parse(texts.front()));
+    TRY(take_object(object, *request.kind));
+    return advance();
+  }
+  const uint64_t version = request.stored ? request.stored->version() : 0;
+  sent_.clear();
+  if (request.object) append_object(sent_, {inquiry_.as, texts.front(), version});
+  if (request.stored) append_object(inquiry_.old, {inquiry_.as, texts.back(), version});
+  return TRY(send()) ? Result<bool>(true) : advance();
+}
+
+// False: it cannot be asked, and does not matter.
+Result<bool> Webhooks::Round::send() {
+  std::string review = write_review(parts_, exchange_.request, inquiry_, sent_);
+  HookCall call{hook_["clientConfig"],
+                std::clamp<int64_t>(hook_["timeoutSeconds"].integer(), 1, 30),
+                std::move(review),
+                {}};
+  auto question = ask_hook(parts_, call, *this);
+  url_ = std::move(call.url);
+  if (!question) {
+    TRY(judge(question.error()));
+    return false;
+  }
+  question_ = std::move(*question);
+  return true;
+}
+
+void Webhooks::Round::on_heard(Result<Heard> heard) {
+  question_.reset();  // its connection may serve the next one
+  const Result<> judged = judge(std::move(heard));
+  if (judged && conversion_) return;
+  go_on(judged ? advance() : Result<bool>(judged.error()));
+}
+
+void Webhooks::Round::go_on(Result<bool> waits) {
+  if (waits && *waits) return;
+  parts_.pipeline.go_on(exchange_, waits ? Result<>() : Result<>(waits.error()));
+}
+
+// The webhook at hand could not be asked, or did not answer as it should.
+Result<> Webhooks::Round::broken(const Error& why) {
+  const std::string text =
+      join({"failed calling webhook \"", hook_["name"].string(), "\": ", why.message});
+  if (hook_["failurePolicy"].string() != "Ignore") return internal_error(text);
+  note_asked();
+  LOG(kWarn, "apiserver: went on without a webhook", kv("why", text));
+  return {};
+}
+
+Result<> Webhooks::Round::judge(Result<Heard> heard) {
+  if (!heard) {
+    return broken(
+        std::move(heard.error()).with(join({"failed to call webhook: Post \"", url_, "\""})));
+  }
+  json::Tree tree;
+  const Result<Verdict> verdict = read_verdict(tree, *heard, inquiry_.uid);
+  if (!verdict) return broken(verdict.error());
+  if (!mutating_ && !verdict->patch.empty()) {
+    return broken(fail(Code::kInternal,
+                       "received invalid webhook response: validating webhook may not return "
+                       "response.patch"));
+  }
+  return take(*verdict);
+}
+
+Result<> Webhooks::Round::take(const Verdict& verdict) {
+  Request& request = exchange_.request;
+  for (const json::Node warning : verdict.response["warnings"])
+    request.warnings.emplace_back(warning.string());
+  if (!verdict.response["allowed"].boolean())
+    return denial(hook_["name"].string(), verdict.response["status"]);
+  if (!verdict.patch.empty()) {
+    if (sent_.empty() || !carries_object(request))
+      return internal_error("only whole objects can be patched by webhooks");
+    json::Tree object;
+    json::Tree patch;
+    const json::Node patched = TRY(object.parse(sent_));
+    const Result<json::Node> operations = patch.parse(verdict.patch);
+    if (!operations) return internal_error(operations.error().message);
+    if (const Result<> done = json::json_patch(patched, *operations); !done)
+      return internal_error(done.error().message);
+    if (is_converted(*request.kind, *inquiry_.as)) {
+      back_ = true;
+      convert({api::normal_text(*inquiry_.as, patched)}, *request.kind);
+      return {};
+    }
+    return take_object(patched, *inquiry_.as);
+  }
+  note_asked();
+  return {};
+}
+
+// The webhook's object in place of the one it was sent.
+Result<> Webhooks::Round::take_object(json::Node patched, const api::Kind& as) {
+  Request& request = exchange_.request;
+  const std::string before = api::normal_text(*request.kind, request.object);
+  TRY(take_patched(request, patched, as));
+  if (api::normal_text(*request.kind, request.object) != before) {
+    request.patched = true;
+    outdate(request);
+  }
+  note_asked();
+  return {};
+}
+
+Webhooks::~Webhooks() {
+  if (started_) store_.unsubscribe(*this);
+}
+
+void Webhooks::start() {
+  read(api::kMutatingWebhookConfiguration);
+  read(api::kValidatingWebhookConfiguration);
+  store_.subscribe(*this);
+  started_ = true;
+}
+
+void Webhooks::on_change(const api::Change& change) {
+  read(change.after->kind());
+}
+
+void Webhooks::read(const api::Kind& kind) {
+  const bool mutating = &kind == &api::kMutatingWebhookConfiguration;
+  if (!mutating && &kind != &api::kValidatingWebhookConfiguration) return;
+  Configurations& all = mutating ? mutating_ : validating_;
+  all.clear();
+  api::for_each(store_, kind, {}, [&all](const api::ObjectRef& each) { all.push_back(each); });
+}
+
+Result<Next> Webhooks::begin(Parts& parts, Exchange& exchange, const Terms& terms) {
+  // So that a broken webhook can always be repaired.
+  const api::Kind* kind = exchange.request.kind;
+  const bool exempt = kind == nullptr || kind == &api::kMutatingWebhookConfiguration ||
+                      kind == &api::kValidatingWebhookConfiguration;
+  if (terms.configurations.empty() || exempt) return Next::kGoOn;
+  auto round = std::make_unique<Round>(parts, exchange, terms);
+  if (!TRY(round->advance())) return Next::kGoOn;
+  exchange.pending = std::move(round);
+  return Next::kDone;
+}
+
+Result<Next> Webhooks::mutate(Parts& parts, Exchange& exchange) {
+  return begin(parts, exchange, {mutating_, operation_of(exchange.request), true});
+}
+
+Result<Next> Webhooks::repeat(Parts& parts, Exchange& exchange) {
+  if (exchange.request.hearers.empty()) return Next::kGoOn;
+  return begin(parts, exchange, {mutating_, operation_of(exchange.request), true, true});
+}
+
+Result<Next> Webhooks::connect(Parts& parts, Exchange& exchange) {
+  return begin(parts, exchange, {validating_, "CONNECT", false});
+}
+
+Result<Next> Webhooks::validate(Parts& parts, Exchange& exchange) {
+  return begin(parts, exchange, {validating_, operation_of(exchange.request), false});
+}
+
+}  // namespace coracle::apiserver

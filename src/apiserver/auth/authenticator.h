@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Who is asking: client certificate, then bearer token, then (for health and version only) nobody.
+// Revocations (api/credential_records.h) are checked on every request.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "apiserver/auth/tokens.h"
+#include "apiserver/request.h"
+#include "base/result.h"
+
+namespace coracle::apiserver {
+
+class Authenticator {
+ public:
+  Authenticator(Tokens& tokens, const api::State& state, port::Clock& clock)
+      : tokens_(tokens),
+        state_(state),
+        clock_(clock) {}
+  // Sets request.user; 401 otherwise.
+  Result<> authenticate(Request& request);
+  // Whether the credential of a request that was authenticated earlier still holds.
+  bool is_still_valid(const http::Request& request);
+  // Applies Impersonate-* headers; the caller has checked that the user may.
+  static bool wants_impersonation(const Request& request);
+  static Result<> impersonate(Request& request);
+
+ private:
+  Result<> check_certificate(const http::PeerIdentity& peer);
+
+  Tokens& tokens_;
+  const api::State& state_;
+  port::Clock& clock_;
+  // Certificates that no record spoke against at this version of the state.
+  std::set<std::string> accepted_;
+  uint64_t accepted_at_ = 0;
+};
+
+bool is_public_path(std::string_view path);  // /livez, /readyz, /healthz (and below), /version
+
+}  // namespace coracle::apiserver

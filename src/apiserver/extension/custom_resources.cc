@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/extension/custom_resources.h"
+
+#include <algorithm>
+
+#include "api/conditions.h"
+#include "api/schema/processing.h"
+#include "apiserver/pages.h"
+#include "base/bytes.h"
+
+namespace coracle::apiserver {
+namespace {
+
+constexpr std::string_view kFinalizer = "customresourcecleanup.apiextensions.k8s.io";
+
+std::string joined(json::Node list) {
+  std::string text;
+  for (const json::Node each : list) {
+    if (!text.empty()) text += ",";
+    text += each.string();
+  }
+  return text;
+}
+
+std::string below(std::string_view path) {
+  return std::string(path.starts_with(".") ? path.substr(1) : path);
+}
+
+bool is_established(json::Node definition) {
+  return api::is_condition_true(definition["status"], "Established");
+}
+
+void read_columns(json::Node version, std::vector<api::CustomColumn>& columns) {
+  columns.clear();
+  for (const json::Node column : version["additionalPrinterColumns"]) {
+    columns.push_back({std::string(column["name"].string()), std::string(column["type"].string()),
+                       std::string(column["format"].string()),
+                       std::string(column["description"].string()),
+                       std::string(column["jsonPath"].string()), column["priority"].integer() > 0});
+  }
+}
+
+void read_subresources(json::Node version, api::CustomKind& kind) {
+  const json::Node scale = version["subresources"]["scale"];
+  kind.has_status = static_cast<bool>(version["subresources"]["status"]);
+  kind.subresources = (kind.has_status ? api::bit(api::Subresource::kStatus) : 0) |
+                      (scale ? api::bit(api::Subresource::kScale) : 0);
+  kind.replicas_path = below(scale["specReplicasPath"].string());
+  kind.status_replicas_path = below(scale["statusReplicasPath"].string());
+  kind.selector_path = below(scale["labelSelectorPath"].string());
+  kind.scale = {kind.replicas_path, kind.status_replicas_path, kind.selector_path};
+}
+
+void read_schema(json::Node version, uint64_t definition_version, api::CustomKind& kind) {
+  std::string text = json::write(version["schema"]["openAPIV3Schema"]);
+  if (text == kind.schema_text) return;
+  kind.schema_text = std::move(text);
+  const bool fills = kind.schema_text.find("\"default\":") != std::string::npos;
+  kind.defaults_since = fills ? definition_version : 0;
+}
+
+void read_version(json::Node spec, json::Node version, api::CustomKind& kind) {
+  const json::Node names = spec["names"];
+  kind.singular_text = names["singular"].string();
+  kind.short_names_text = joined(names["shortNames"]);
+  kind.categories_text = joined(names["categories"]);
+  kind.singular = kind.singular_text;
+  kind.short_names = kind.short_names_text;
+  kind.categories = kind.categories_text;
+  kind.selectable_text.clear();
+  for (const json::Node field : version["selectableFields"])
+    kind.selectable_text.append(field["jsonPath"].string()).append("|");
+  read_columns(version, kind.own_columns);
+  read_subresources(version, kind);
+}
+
+// What another established definition of the group has that this one wants.
+std::string taken_name(Parts& parts, const Request& request) {
+  const json::Node spec = request.object["spec"];
+  const json::Node names = spec["names"];
+  std::string taken;
+  api::for_each(parts.store, api::kCustomResourceDefinition, {}, [&](const api::ObjectRef& other) {
+    if (other->name() == request.object["metadata"]["name"].string() || !taken.empty()) return;
+    json::Tree tree;
+    const json::Node theirs = other->parse(tree);
+    if (theirs["spec"]["group"].string() != spec["group"].string()) return;
+    const json::Node accepted = theirs["status"]["acceptedNames"];
+    for (std::string_view name : {"plural", "singular", "kind", "listKind"}) {
+      const std::string_view wanted = names[name].string();
+      if (!wanted.empty() && accepted[name].string() == wanted) taken = std::string(wanted);
+    }
+    for (const json::Node name : names["shortNames"]) {
+      for (const json::Node their_name : accepted["shortNames"]) {
+        if (name.string() == their_name.string()) taken = std::string(name.string());
+      }
+    }
+  });
+  return taken;
+}
+
+void note_stored_version(json::Node spec, json::Node status) {
+  const json::Node stored = status.array("storedVersions");
+  for (const json::Node version : spec["versions"]) {
+    if (!version["storage"].boolean()) continue;
+    for (const json::Node known : stored) {
+      if (known.string() == version["name"].string()) return;
+    }
+    stored.append(version["name"].string());
+  }
+}
+
+}  // namespace
+
+CustomResources::~CustomResources() {
+  if (started_) store_.unsubscribe(*this);
+  // Other servers of this process (tests) have definitions of their own.
+  for (api::CustomKind* kind : served_)
+    kind->served = false;
+}
+
+void CustomResources::start() {
+  api::for_each(store_, api::kCustomResourceDefinition, {}, [this](const api::ObjectRef& object) {
+    json::Tree tree;
+    take(object->parse(tree), *object);
+  });
+  store_.subscribe(*this);
+  started_ = true;
+}
+
+void CustomResources::on_change(const api::Change& change) {
+  if (&change.after->kind() != &api::kCustomResourceDefinition) return;
+  json::Tree tree;
+  const json::Node definition = change.after->parse(tree);
+  if (change.type == api::ChangeType::kDeleted) {
+    retire(definition["spec"]["group"].string(), definition["spec"]["names"]["plural"].string());
+  } else {
+    take(definition, *change.after);
+  }
+  pages_.forget();
+}
+
+void CustomResources::take(json::Node definition, const api::Object& object) {
+  const json::Node spec = definition["spec"];
+  const std::string_view group = spec["group"].string();
+  const std::string_view plural = spec["names"]["plural"].string();
+  retire(group, plural);
+  if (!is_established(definition)) return;
+  const bool asks = spec["conversion"]["strategy"].string() == "Webhook";
+  const std::string converter = asks ? json::write(spec["conversion"]["webhook"]) : "";
+  const api::CustomKind* storage = nullptr;
+  for (const json::Node version : spec["versions"]) {
+    api::CustomKind* kind = api::intern_custom_kind(group, plural, version["name"].string(),
+                                                    spec["names"]["kind"].string(),
+                                                    spec["scope"].string() == "Namespaced");
+    if (kind == nullptr) continue;
+    kind->namespaced = spec["scope"].string() == "Namespaced";
+    read_version(spec, version, *kind);
+    read_schema(version, object.version(), *kind);
+    kind->served = version["served"].boolean();
+    if (std::ranges::find(served_, kind) == served_.end()) served_.push_back(kind);
+    kind->terminating = object.deleting();
+    kind->converter = converter;
+    if (version["storage"].boolean()) storage = kind;
+    kind->deprecation.clear();
+    if (version["deprecated"].boolean()) {
+      const std::string_view given = version["deprecationWarning"].string();
+      kind->deprecation = given.empty()
+                              ? join({api::group_version(*kind), " ", kind->name, " is deprecated"})
+                              : std::string(given);
+    }
+  }
+  for (api::CustomKind* kind : api::custom_kinds()) {
+    if (kind->group == group && kind->plural == plural) kind->storage = storage;
+  }
+}
+
+void CustomResources::retire(std::string_view group, std::string_view plural) {
+  for (api::CustomKind* kind : api::custom_kinds()) {
+    if (kind->group == group && kind->plural == plural) kind->served = false;
+  }
+}
+
+// The reference server does this a moment later, in controllers: naming and establishing.
+Result<> admit_definition(Parts& parts, Request& request) {
+  if (request.subresource != api::Subresource::kNone) return {};
+  const json::Node object = request.object;
+  if (request.creating()) {
+    const json::Node finalizers = object["metadata"].array("finalizers");
+    bool there = false;
+    for (const json::Node each : finalizers)
+      there = there || each.string() == kFinalizer;
+    if (!there) finalizers.append(kFinalizer);
+  }
+  api::apply_defaults(*request.kind, object);
+  const Wall now = parts.clock.wall();
+  const json::Node status = object.object("status");
+  const std::string taken = taken_name(parts, request);
+  const bool good = taken.empty();
+  const std::string_view value = good ? "True" : "False";
+  api::set_condition(status,
+                     {"NamesAccepted", value, good ? "NoConflicts" : "NameConflict",
+                      good ? "no conflicts found" : join({"\"", taken, "\" is already in use"})},
+                     now);
+  api::set_condition(status,
+                     {"Established", value, good ? "InitialNamesAccepted" : "NotAccepted",
+                      good ? "the initial names have been accepted" : "not all names are accepted"},
+                     now);
+  if (good) status.set("acceptedNames", object["spec"]["names"]);
+  if (!good && !status["acceptedNames"]) status.object("acceptedNames").set("plural", "");
+  note_stored_version(object["spec"], status);
+  return {};
+}
+
+Result<> admit_custom(Parts&, Request& request) {
+  const api::CustomKind* kind = api::custom(*request.kind);
+  if (kind == nullptr) return {};
+  if (!kind->terminating || !request.creating()) return {};
+  return fail(Code::kMethodNotAllowed,
+              join({"create not allowed while custom resource definition is terminating"}));
+}
+
+}  // namespace coracle::apiserver

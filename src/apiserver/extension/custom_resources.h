@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Serves what CustomResourceDefinitions declare: keeps the registry of custom kinds as the stored
+// definitions say, and judges their names.
+#pragma once
+
+#include <vector>
+
+#include "api/client.h"
+#include "api/crd/custom_kinds.h"
+#include "apiserver/exchange.h"
+
+namespace coracle::apiserver {
+
+class CustomResources final : api::Feed {
+ public:
+  CustomResources(store::Store& store, Pages& pages) : store_(store), pages_(pages) {}
+  ~CustomResources();
+  CustomResources(const CustomResources&) = delete;
+  CustomResources& operator=(const CustomResources&) = delete;
+
+  void start();  // takes in what is stored
+
+ private:
+  void on_change(const api::Change& change) override;
+  void take(json::Node definition, const api::Object& object);
+  void retire(std::string_view group, std::string_view plural);
+
+  store::Store& store_;
+  Pages& pages_;
+  bool started_ = false;
+  std::vector<api::CustomKind*> served_;  // at some time
+};
+
+// Names that are taken make a definition that is not established; others are in use at once.
+Result<> admit_definition(Parts& parts, Request& request);
+// Nothing new of a kind whose definition is on its way out.
+Result<> admit_custom(Parts& parts, Request& request);
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/extension/outbound.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/limits.h"
+
+namespace coracle::apiserver {
+
+Result<std::shared_ptr<const http::TlsClientContext>> Outbound::trust(const Callee& callee) {
+  if (agents_ == nullptr) return fail(Code::kUnavailable, "nobody can be called from here");
+  if (callee.tls != nullptr || !callee.secure) return callee.tls;
+  http::TlsClientOptions options;
+  options.ca_pem = callee.authority_pem.empty() ? own_authority_pem_ : callee.authority_pem;
+  options.server_name = callee.server_name.empty() ? callee.endpoint.host : callee.server_name;
+  options.unverified = callee.unverified;
+  if (callee.proves) {
+    options.certificate_pem = agents_->identity().certificate_pem;
+    options.key_pem = agents_->identity().key_pem;
+  }
+  return http::make_tls_client(options, random_);
+}
+
+Result<std::unique_ptr<http::Client>> Outbound::connect(const Callee& callee) {
+  auto tls = TRY(trust(callee));
+  return std::make_unique<http::Client>(clock_, agents_->network(), callee.endpoint,
+                                        std::move(tls));
+}
+
+Result<std::unique_ptr<Outbound::Question>> Outbound::ask(Callee callee,
+                                                          http::Request request,
+                                                          Duration patience,
+                                                          Listener& listener) {
+  if (waiting_count_ >= kQuestionsWaitingMax)
+    return fail(Code::kTooManyRequests, "too many others are being asked");
+  auto question =
+      std::make_unique<Question>(*this, std::move(callee), std::move(request), patience, listener);
+  if (asking_ < kQuestionsMax) {
+    TRY(question->begin());
+  } else {
+    waiting_.push_back(*question);
+    ++waiting_count_;
+  }
+  return question;
+}
+
+void Outbound::ask_next() {
+  Question* next = waiting_.front();
+  if (next == nullptr) return;
+  next->unlink();
+  --waiting_count_;
+  if (const Result<> begun = next->begin(); !begun) next->end(begun.error().message);
+}
+
+Result<Outbound::Line> Outbound::line_to(const Callee& callee) {
+  Line line;
+  line.to = join({callee.endpoint.host, ":", std::to_string(callee.endpoint.port), " ",
+                  callee.server_name, " ", callee.authority_pem});
+  const auto kept =
+      std::ranges::find_if(kept_, [&](const Line& each) { return each.to == line.to; });
+  if (kept == kept_.end()) {
+    line.client = TRY(connect(callee));
+    line.client->repeat_all();
+  } else {
+    line = std::move(*kept);
+    kept_.erase(kept);
+  }
+  return line;
+}
+
+void Outbound::retire(std::unique_ptr<http::Client> client) {
+  client->close();
+  retired_.push_back(std::move(client));
+  clock_.at_turn_end(*this);
+}
+
+void Outbound::give_back(Line line) {
+  kept_.push_back(std::move(line));
+  if (kept_.size() <= kLinesKeptMax) return;
+  retire(std::move(kept_.front().client));
+  kept_.erase(kept_.begin());
+}
+
+Outbound::Question::Question(
+    Outbound& outbound, Callee callee, http::Request request, Duration patience, Listener& listener)
+    : outbound_(outbound),
+      callee_(std::move(callee)),
+      request_(std::move(request)),
+      patience_(patience),
+      listener_(listener),
+      timer_(outbound.clock_.timer(*this)) {
+  if (request_.path.empty()) request_.path = callee_.path.empty() ? "/" : callee_.path;
+  request_.headers.push_back({"host", callee_.host});
+}
+
+Result<> Outbound::Question::begin() {
+  ++outbound_.asking_;
+  begun_ = true;
+  line_ = TRY(outbound_.line_to(callee_));
+  timer_->arm(outbound_.clock_.now() + patience_);
+  line_.client->send(request_, *this);
+  request_ = {};
+  return {};
+}
+
+Outbound::Question::~Question() {
+  outbound_.clock_.cancel_turn_end(*this);
+  if (linked()) --outbound_.waiting_count_;
+  if (!begun_) return;
+  --outbound_.asking_;
+  if (over_ && failure_.empty()) {
+    outbound_.give_back(std::move(line_));
+  } else if (line_.client) {
+    outbound_.retire(std::move(line_.client));
+  }
+  outbound_.ask_next();
+}
+
+void Outbound::Question::on_body(std::string_view bytes) {
+  if (heard_.body.size() + bytes.size() <= limits::kBodyBytesMax) {
+    heard_.body += bytes;
+    return;
+  }
+  line_.client->close();
+  end("the answer is too large");
+}
+
+void Outbound::Question::end(std::string_view failure) {
+  if (over_) return;
+  over_ = true;
+  failure_ = failure;
+  timer_->disarm();
+  outbound_.clock_.at_turn_end(*this);
+}
+
+void Outbound::Question::on_turn_end() {
+  if (!failure_.empty()) return listener_.on_heard(fail(Code::kUnavailable, failure_));
+  listener_.on_heard(std::move(heard_));
+}
+
+Result<std::unique_ptr<Outbound::Question>> ask_hook(Parts& parts,
+                                                     HookCall& call,
+                                                     Listener& listener) {
+  const json::Node service = call.client["service"];
+  const std::string port = std::to_string(service["port"].integer(443));
+  const std::string_view ns = service["namespace"].string();
+  const std::string_view name = service["name"].string();
+  http::Request question;
+  question.method = "POST";
+  question.query = join({"timeout=", std::to_string(call.timeout_s), "s"});
+  question.path = service["path"].string();
+  question.headers = {{"accept", "application/json"}, {"content-type", "application/json"}};
+  question.body = std::move(call.review);
+  call.url = service ? join({"https://", name, ".", ns, ".svc:", port, question.path})
+                     : std::string(call.client["url"].string());
+  call.url += join({"?", question.query});
+  Callee callee;
+  TRY(service ? find_service(parts, {ns, name, port}, callee)
+              : find_url(parts, call.client["url"].string(), callee));
+  callee.authority_pem = from_base64(call.client["caBundle"].string()).value_or("");
+  return parts.outbound.ask(callee, std::move(question), seconds(call.timeout_s), listener);
+}
+
+}  // namespace coracle::apiserver

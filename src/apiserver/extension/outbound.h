@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Outbound: what the API server asks of others while a request waits, such as webhooks. One answer
+// at a time, whole, bounded in size and time; redirects are answers like any other. A few
+// connections are kept, so that a webhook costs no handshake each time.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "apiserver/extension/callee.h"
+#include "base/list.h"
+#include "http/client.h"
+#include "streams/relay.h"
+
+namespace coracle::apiserver {
+
+inline constexpr size_t kQuestionsMax = 32;          // at a time; others wait
+inline constexpr size_t kQuestionsWaitingMax = 256;  // more are refused: 429
+inline constexpr size_t kLinesKeptMax = 4;           // connections for questions to come
+
+struct Heard {
+  int status = 0;
+  std::string body;
+};
+
+class Listener {
+ public:
+  // Once, at the end of a turn; the Question may be destroyed from inside.
+  virtual void on_heard(Result<Heard> heard) = 0;
+
+ protected:
+  ~Listener() = default;
+};
+
+class Outbound final : port::TurnEnd {
+ public:
+  class Question;
+
+  Outbound(port::Clock& clock, port::Random& random, const std::string& own_authority_pem)
+      : clock_(clock),
+        random_(random),
+        own_authority_pem_(own_authority_pem) {}
+  ~Outbound() { clock_.cancel_turn_end(*this); }
+  Outbound(const Outbound&) = delete;
+  Outbound& operator=(const Outbound&) = delete;
+
+  void use_agents(streams::Agents& agents) { agents_ = &agents; }
+  // Null for plain HTTP.
+  Result<std::shared_ptr<const http::TlsClientContext>> trust(const Callee& callee);
+  // Errors: nobody can be called from here, or too many are being called.
+  Result<std::unique_ptr<http::Client>> connect(const Callee& callee);
+  // Destroying the Question is giving up. `request.path` may be empty: that of the callee.
+  // `patience` begins when it is its turn.
+  Result<std::unique_ptr<Question>> ask(Callee callee,
+                                        http::Request request,
+                                        Duration patience,
+                                        Listener& listener);
+  void retire(std::unique_ptr<http::Client> client);  // also from inside its own events
+
+ private:
+  struct Line {
+    std::string to;  // endpoint, name and authority
+    std::unique_ptr<http::Client> client;
+  };
+  void on_turn_end() override { retired_.clear(); }
+  Result<Line> line_to(const Callee& callee);
+  void give_back(Line line);
+  void ask_next();
+
+  port::Clock& clock_;
+  port::Random& random_;
+  const std::string& own_authority_pem_;
+  streams::Agents* agents_ = nullptr;  // the way out
+  std::vector<Line> kept_;
+  std::vector<std::unique_ptr<http::Client>> retired_;
+  size_t asking_ = 0;
+  List<Question> waiting_;
+  size_t waiting_count_ = 0;
+};
+
+class Outbound::Question final : public Link<Question>,
+                                 http::ClientEvents,
+                                 port::Alarm,
+                                 port::TurnEnd {
+ public:
+  Question(Outbound& outbound,
+           Callee callee,
+           http::Request request,
+           Duration patience,
+           Listener& listener);
+  ~Question();
+  Question(const Question&) = delete;
+  Question& operator=(const Question&) = delete;
+
+ private:
+  friend class Outbound;
+  Result<> begin();
+  void on_head(int status, const std::vector<http::Header>&) override { heard_.status = status; }
+  void on_body(std::string_view bytes) override;
+  void on_end() override { end({}); }
+  void on_failed(std::string_view why) override { end(why); }
+  void on_alarm(port::Timer&) override { end("context deadline exceeded"); }
+  void on_turn_end() override;
+  void end(std::string_view failure);
+
+  Outbound& outbound_;
+  const Callee callee_;
+  http::Request request_;
+  const Duration patience_;
+  Listener& listener_;
+  Line line_;
+  std::unique_ptr<port::Timer> timer_;
+  Heard heard_;
+  std::string failure_;
+  bool begun_ = false;
+  bool over_ = false;
+};
+
+// A webhook as configurations and definitions name it.
+struct HookCall {
+  json::Node client;  // clientConfig
+  int64_t timeout_s = 10;
+  std::string review;
+  std::string url;  // told, as errors name it
+};
+Result<std::unique_ptr<Outbound::Question>> ask_hook(Parts& parts,
+                                                     HookCall& call,
+                                                     Listener& listener);
+
+}  // namespace coracle::apiserver

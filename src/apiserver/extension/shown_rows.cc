@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/extension/shown_rows.h"
+
+#include "api/crd/custom_kinds.h"
+
+namespace coracle::apiserver {
+namespace {
+
+constexpr size_t kSliceBytes = 128 * 1024;  // read in one turn of the loop, plus one object
+constexpr size_t kAheadMax = 500;           // objects of one question
+constexpr size_t kAheadBytesMax = 256 * 1024;
+
+}  // namespace
+
+ShownRows::ShownRows(Parts& parts,
+                     const api::Kind& as,
+                     std::unique_ptr<store::Rows> rows,
+                     Stream& reader)
+    : parts_(parts),
+      as_(as),
+      rows_(std::move(rows)),
+      reader_(reader),
+      converts_(as.is_custom && !api::custom(as)->converter.empty()) {}
+
+ShownRows::~ShownRows() {
+  parts_.clock.cancel_turn_end(*this);
+}
+
+void ShownRows::on_turn_end() {
+  slice_bytes_ = 0;
+  reader_.on_drained();
+}
+
+Result<bool> ShownRows::next_stored(store::Rows::Row& row) {
+  const bool found = TRY(rows_->next(row));
+  if (found) slice_bytes_ += row.text.size();
+  return found;
+}
+
+Result<ShownRows::Read> ShownRows::next(store::Rows::Row& row) {
+  if (slice_bytes_ >= kSliceBytes) {
+    parts_.clock.at_turn_end(*this);
+    return Read::kWait;
+  }
+  if (!converts_) return TRY(next_stored(row)) ? Read::kRow : Read::kEnd;
+  if (conversion_) return Read::kWait;
+  if (!outcome_) return outcome_.error();
+  if (at_ == keys_.size()) return fill();
+  row = {keys_[at_], texts_[at_], versions_[at_]};
+  ++at_;
+  return Read::kRow;
+}
+
+Result<ShownRows::Read> ShownRows::fill() {
+  keys_.clear();
+  versions_.clear();
+  at_ = 0;
+  Texts texts;
+  store::Rows::Row row;
+  for (size_t bytes = 0; bytes < kAheadBytesMax && texts.size() < kAheadMax;) {
+    if (!TRY(next_stored(row))) break;
+    keys_.emplace_back(row.key);
+    versions_.push_back(row.version);
+    texts.emplace_back(row.text);
+    bytes += row.text.size();
+  }
+  if (texts.empty()) return Read::kEnd;
+  conversion_ = std::make_unique<Conversion>(parts_, as_, *this);
+  conversion_->ask(std::move(texts));
+  return Read::kWait;
+}
+
+void ShownRows::on_converted(Texts& texts, const Error* why) {
+  texts_ = std::move(texts);
+  if (why != nullptr) outcome_ = *why;
+  conversion_.reset();
+  reader_.on_drained();
+}
+
+}  // namespace coracle::apiserver

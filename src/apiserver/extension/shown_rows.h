@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Rows of the store for a list or a watch, in the version that is asked for. Where a webhook
+// converts, it is asked about many at a time and the reader waits.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "apiserver/extension/conversion.h"
+#include "apiserver/format.h"
+
+namespace coracle::apiserver {
+
+class ShownRows final : public Conversion::Taker, port::TurnEnd {
+ public:
+  // `reader` is told by on_drained() that what it waited for is there.
+  ShownRows(Parts& parts, const api::Kind& as, std::unique_ptr<store::Rows> rows, Stream& reader);
+
+  enum class Read : uint8_t { kRow, kEnd, kWait };
+  Result<Read> next(store::Rows::Row& row);
+  uint64_t version() const { return rows_->version(); }
+
+  Completion completion;  // for those who show them
+  ~ShownRows();
+
+ private:
+  // After a slice of stored bytes, next() says kWait until the next turn of the loop, however
+  // little of them the reader has sent.
+  void on_turn_end() override;
+  Result<bool> next_stored(store::Rows::Row& row);
+
+  size_t slice_bytes_ = 0;
+  Result<Read> fill();
+  void on_converted(Texts& texts, const Error* why) override;
+
+  Parts& parts_;
+  const api::Kind& as_;
+  const std::unique_ptr<store::Rows> rows_;
+  Stream& reader_;
+  const bool converts_;
+  std::unique_ptr<Conversion> conversion_;
+  // What was read ahead, if it is converted.
+  Texts keys_;
+  std::vector<uint64_t> versions_;
+  Texts texts_;
+  Result<> outcome_;
+  size_t at_ = 0;
+};
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The answer of a LIST on its way: rows, shaped one by one and sent in chunks. The next chunk is
+// made when the last one has left, so memory does not grow with the list. A list that fits into one
+// chunk is sent whole.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "apiserver/extension/shown_rows.h"
+#include "apiserver/format.h"
+#include "apiserver/rest/selection.h"
+
+namespace coracle::apiserver {
+
+struct ListPlan {
+  Format format;
+  Selection selection;
+  std::string prefix;
+  std::string after;
+  uint64_t at = 0;  // exact version; 0: newest
+  bool continued = false;
+  bool protobuf = false;
+  int64_t server = 0;  // see ContinueToken
+  int64_t began = 0;
+};
+
+// Protobuf says first how long all is: what does not fit into one chunk is read twice, to measure
+// it and to send it.
+class ListStream final : public Stream, port::Alarm {
+ public:
+  ListStream(Parts& parts, Exchange& exchange, ListPlan plan, std::unique_ptr<store::Rows> rows);
+
+  void run();
+  void on_drained() override { pump(); }
+
+ private:
+  const api::Kind& kind() const { return exchange_.request.spoken(); }
+
+  void read(std::unique_ptr<store::Rows> rows);
+  void append_head();
+  void append_tail();
+  Result<> append_item(const store::Rows::Row& row);
+  std::string tail_metadata() const;
+  Result<ShownRows::Read> step();
+  void pump();
+  void on_alarm(port::Timer&) override { pump(); }
+  void send_chunk();
+  void finish();
+  void measure();
+  void finish_measuring();
+  void give_up(const Error& error);
+
+  Parts& parts_;
+  Exchange& exchange_;
+  const ListPlan plan_;
+  const uint64_t version_;
+  const int64_t limit_;
+  std::unique_ptr<ShownRows> rows_;
+  std::string chunk_;
+  std::string last_key_;
+  int64_t items_ = 0;
+  bool more_ = false;  // the limit cut the list short
+  bool started_ = false;
+  bool measures_;         // nothing is sent yet
+  size_t measured_ = 0;   // bytes
+  std::string metadata_;  // at the end of a protobuf list
+  std::unique_ptr<port::Timer> timer_;
+};
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,393 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/rest/managed_fields.h"
+
+#include <algorithm>
+#include <span>
+
+#include "api/schema/errors.h"
+#include "api/schema/processing.h"
+#include "apiserver/auth/authorizer.h"
+#include "apiserver/resources/scale.h"
+#include "apiserver/rest/decode.h"
+#include "base/bytes.h"
+#include "base/sort.h"
+
+namespace coracle::apiserver {
+namespace {
+
+constexpr std::string_view kLastApplied = "kubectl.kubernetes.io/last-applied-configuration";
+constexpr std::string_view kKubectl = "kubectl";
+constexpr std::string_view kHelmRelease = "meta.helm.sh/release-name";
+constexpr size_t kManagerBytesMax = 128;
+constexpr size_t kUpdatersMax = 10;  // apimachinery managedfields: DefaultMaxUpdateManagers
+
+using Entries = std::vector<api::ManagedEntry>;
+
+// apiserver pkg/endpoints/handlers/create.go managerOrUserAgent
+std::string manager_of(const Request& request) {
+  if (!request.options.field_manager.empty()) return request.options.field_manager;
+  std::string_view agent = request.http.header("user-agent");
+  agent = agent.substr(0, std::min(agent.find('/'), kManagerBytesMax));
+  return agent.empty() ? request.user.name : std::string(agent);
+}
+
+// The entry of who asks, still without fields.
+api::ManagedEntry own_entry(const Request& request, const char* operation) {
+  return {manager_of(request),
+          operation,
+          api::group_version(*request.kind),
+          std::string(api::subresource_name(request.subresource)),
+          {},
+          {}};
+}
+
+bool is_same_owner(const api::ManagedEntry& a, const api::ManagedEntry& b) {
+  return a.manager == b.manager && a.operation == b.operation && a.subresource == b.subresource;
+}
+
+// apimachinery managedfields/internal/conflict.go printManager
+std::string manager_text(const api::ManagedEntry& entry) {
+  std::string text = join({"\"", entry.manager, "\""});
+  if (!entry.subresource.empty()) text += join({" with subresource \"", entry.subresource, "\""});
+  if (entry.operation != "Update") return text;
+  text += join({" using ", entry.api_version});
+  if (!entry.time.empty()) text += join({" at ", entry.time});
+  return text;
+}
+
+struct Conflict {
+  std::string manager;
+  std::vector<std::string> paths;
+};
+
+Error conflict_error(const std::vector<Conflict>& conflicts) {
+  size_t count = 0;
+  std::string lines;
+  Error error = fail(Code::kConflict, "");
+  for (const Conflict& conflict : conflicts) {
+    if (!lines.empty()) lines += "\n";
+    lines += join({"conflicts with ", conflict.manager, ":"});
+    for (const std::string& path : conflict.paths) {
+      ++count;
+      lines += join({"\n- ", path});
+      error.causes.push_back(
+          {"FieldManagerConflict", join({"conflict with ", conflict.manager}), path});
+    }
+  }
+  if (count == 1) {
+    lines =
+        join({"conflict with ", conflicts.front().manager, ": ", conflicts.front().paths.front()});
+  }
+  error.message = join({"Apply failed with ", std::to_string(count),
+                        count == 1 ? " conflict: " : " conflicts: ", lines});
+  return error;
+}
+
+Error missing_manager() {
+  api::Errors errors;
+  errors.required("fieldManager", "is required for apply patch");
+  return errors.to_error("PatchOptions.meta.k8s.io", "");
+}
+
+// What kubectl applied by itself before does not stand in the way of its server-side apply.
+api::FieldSet last_applied(Request& request) {
+  if (manager_of(request) != kKubectl || !request.old) return {};
+  const std::string_view text = request.old["metadata"]["annotations"][kLastApplied].string();
+  json::Tree tree;
+  if (text.empty() || !tree.parse(text)) return {};
+  return api::fields_of(request.owners, request.owned, tree.root());
+}
+
+// The entries of the stored object, with fields as the request's version calls them.
+Entries stored_entries(Request& request) {
+  const json::Node metadata = request.old["metadata"];
+  Entries entries = api::read_managed(request.owners, metadata);
+  json::Node noted = metadata["managedFields"].first();
+  for (api::ManagedEntry& entry : entries) {
+    entry.noted = noted["fieldsV1"];
+    noted = noted.next();
+    for (const TranslatedEntry& known : request.translated) {
+      if (!is_same_owner(entry, known.stored) || entry.api_version != known.stored.api_version)
+        continue;
+      entry.api_version = api::group_version(*request.kind);
+      entry.own(known.fields);
+      break;
+    }
+  }
+  return entries;
+}
+
+// Those whose fields are what they were stay as they were noted.
+void write_entries(const Request& request, Entries entries) {
+  for (api::ManagedEntry& entry : entries) {
+    for (const TranslatedEntry& known : request.translated) {
+      if (is_same_owner(entry, known.stored) && entry.time == known.stored.time &&
+          entry.fields == known.fields)
+        entry = known.stored;
+    }
+  }
+  api::write_managed(request.object["metadata"], std::move(entries));
+}
+
+// What kubectl itself applied last, with the defaults that it got then.
+json::Node applied_by_client(const Request& request, std::string_view text, json::Tree& tree) {
+  if (!tree.parse(text) || !api::check_fields(*request.kind, tree.root())) tree.make_object();
+  api::apply_defaults(*request.kind, tree.root());
+  tree.root().object("metadata").object("annotations").set(kLastApplied, text);
+  return tree.root();
+}
+
+// The entries before this apply. kubectl takes over what belonged to its other way of applying and
+// removes what the manifest lacks: that must not be what others set (a scale, an address, a label).
+Entries entries_before(Request& request) {
+  Entries entries = stored_entries(request);
+  if (!entries.empty() || !request.old) return entries;
+  // A release that Helm patched until now is Helm's own; it would rename its entry, were there one.
+  if (manager_of(request) == "helm" && request.old["metadata"]["annotations"][kHelmRelease])
+    return entries;
+  json::Tree tree;
+  const json::Node rest = tree.make_root(request.old);
+  if (request.kind->has_status) rest.remove("status");
+  const auto add = [&](const char* manager, const api::FieldSet& fields) {
+    entries.push_back({manager,
+                       "Update",
+                       api::group_version(*request.kind),
+                       {},
+                       std::string(rest["metadata"]["creationTimestamp"].string()),
+                       fields});
+  };
+  api::FieldSet others = api::fields_of(request.owners, request.owned, rest);
+  if (const json::Node text = rest["metadata"]["annotations"][kLastApplied]) {
+    json::Tree applied;
+    const api::FieldSet all = others;
+    others = api::fields_changed(request.owners, request.owned, rest,
+                                 applied_by_client(request, text.string(), applied));
+    add("kubectl-client-side-apply", api::subtract(request.owners, all, others));
+  }
+  add("before-first-apply", others);
+  return entries;
+}
+
+// A main resource is applied without its status, /status with nothing else.
+void cut_to_scope(const Request& request, json::Node applied) {
+  if (!request.writes_status()) {
+    if (request.kind->has_status) applied.remove("status");
+    return;
+  }
+  for (const json::Node child : applied) {
+    const std::string_view key = child.key();
+    if (key != "kind" && key != "apiVersion" && key != "metadata" && key != "status")
+      applied.remove_child(child);
+  }
+}
+
+Result<> parse_applied(Request& request) {
+  if (request.options.field_manager.empty()) return missing_manager();
+  json::ParseNotes notes;
+  const std::string& body = request.http.body;
+  const size_t begin = body.find_first_not_of(" \t\r\n");
+  const bool is_json = begin != std::string::npos && body[begin] == '{';
+  request.body = is_json ? TRY(request.body_tree.parse(body, &notes))
+                         : TRY(request.body_tree.parse_yaml(body, &notes));
+  const json::Node applied = request.body;
+  if (!applied.is_object())
+    return fail(Code::kBadRequest, "error decoding YAML: the configuration is not an object");
+  if (applied["metadata"]["managedFields"].size() > 0)
+    return fail(Code::kBadRequest, "metadata.managedFields must be nil");
+  if (request.subresource == api::Subresource::kScale) TRY(take_scale(request, applied));
+  TRY(check_applied(request, applied, notes));
+  cut_to_scope(request, applied);
+  return {};
+}
+
+Result<> may_create(Parts& parts, const Request& request) {
+  Attributes asked = attributes_of(request);
+  asked.verb = "create";
+  if (parts.authorizer.decide(request.user, asked).allowed) return {};
+  return fail(Code::kForbidden,
+              join({qualified_resource(request.group, request.resource), " \"", request.name,
+                    "\" is forbidden: User \"", request.user.name, "\" cannot create resource \"",
+                    request.resource, "\" in API group \"", request.group, "\" in the namespace \"",
+                    request.ns, "\""}));
+}
+
+Result<> start_object(Parts& parts, Request& request) {
+  Result<> loaded = load_stored(parts, request);
+  if (loaded) {
+    request.object = request.object_tree.make_root(request.old);
+    request.object["metadata"].remove("managedFields");
+    return {};
+  }
+  const bool absent = !request.stored && request.subresource == api::Subresource::kNone;
+  if (!absent) return loaded;
+  TRY(may_create(parts, request));
+  request.object = request.object_tree.make_object();
+  return {};
+}
+
+Result<> settle_conflicts(Request& request,
+                          const api::ManagedEntry& own,
+                          const api::FieldSet& wanted,
+                          Entries& entries) {
+  std::vector<Conflict> conflicts;
+  for (api::ManagedEntry& entry : entries) {
+    if (is_same_owner(entry, own)) continue;
+    api::FieldSet contested = api::fields_in_conflict(request.owners, request.owned, wanted,
+                                                      entry.fields, request.old, request.object);
+    if (contested.empty()) continue;
+    entry.own(api::subtract(request.owners, entry.fields, contested));
+    contested = api::subtract(request.owners, contested, last_applied(request));
+    if (contested.empty()) continue;
+    Conflict conflict{manager_text(entry), {}};
+    api::list_paths(contested, conflict.paths);
+    conflicts.push_back(std::move(conflict));
+  }
+  sort(conflicts, [](const Conflict& a, const Conflict& b) { return a.manager < b.manager; });
+  if (conflicts.empty() || request.options.force) return {};
+  return conflict_error(conflicts);
+}
+
+// Takes the entry of the owner of `own` out of the others, if there is one.
+void take_own(Entries& entries, api::ManagedEntry& own) {
+  for (const api::ManagedEntry& entry : entries) {
+    if (is_same_owner(entry, own)) own = entry;
+  }
+  std::erase_if(entries, [&](const auto& entry) { return is_same_owner(entry, own); });
+}
+
+void forget_hollow(Entries& entries) {
+  std::erase_if(entries, [](const api::ManagedEntry& entry) { return entry.fields.empty(); });
+}
+
+// More updaters than this become one, the oldest first (capmanagers.go).
+void cap_updaters(Arena& arena, Entries& entries) {
+  size_t updaters = 0;
+  for (const api::ManagedEntry& entry : entries)
+    updaters += entry.operation == "Update" ? 1 : 0;
+  for (size_t at = 0; updaters > kUpdatersMax && at < entries.size(); ++at) {
+    if (entries[at].operation != "Update" || entries[at].manager == "ancient-changes") continue;
+    api::ManagedEntry old = std::move(entries[at]);
+    entries.erase(entries.begin() + static_cast<ptrdiff_t>(at--));
+    --updaters;
+    const auto same = std::ranges::find_if(
+        entries, [](const auto& entry) { return entry.manager == "ancient-changes"; });
+    if (same != entries.end()) {
+      same->own(api::unite(arena, same->fields, old.fields));
+      continue;
+    }
+    old.manager = "ancient-changes";
+    old.subresource.clear();
+    entries.insert(entries.begin(), std::move(old));
+    ++at;
+  }
+}
+
+}  // namespace
+
+Result<> decode_applied(Parts& parts, Request& request) {
+  TRY(parse_applied(request));
+  TRY(start_object(parts, request));
+  const json::Node applied = request.body;
+  request.owned = api::object_type(*request.kind, request.schema);
+  const api::FieldType& type = request.owned;
+  Arena& arena = request.owners;
+  const Result<api::FieldSet> fields = api::fields_applied(arena, type, applied);
+  if (!fields) return not_typed(request, fields.error().message);
+  const api::FieldSet& wanted = *fields;
+  Entries entries = entries_before(request);
+  api::merge_applied(type, request.object, applied);
+  api::ManagedEntry own = own_entry(request, "Apply");
+  TRY(settle_conflicts(request, own, wanted, entries));
+  take_own(entries, own);
+  const bool same = own.fields == wanted;
+  if (!same && !wanted.has(own.fields)) {
+    api::FieldSet keep = wanted;
+    for (const api::ManagedEntry& entry : entries)
+      keep = api::unite(arena, keep, entry.fields);
+    api::prune_fields(type, request.object, own.fields, keep);
+  }
+  if (!same) own.own(wanted);
+  if (!same || own.time.empty()) own.time = rfc3339(parts.clock.wall());
+  entries.push_back(std::move(own));
+  forget_hollow(entries);
+  request.managed = std::move(entries);
+  request.applied = true;
+  return {};
+}
+
+// An update that carries other entries than the stored ones sets them, as upstream allows.
+void note_managed(Request& request) {
+  request.managed.clear();
+  request.resets_managed = false;
+  const json::Node given = request.object["metadata"]["managedFields"];
+  if (!given || json::equal(given, request.old["metadata"]["managedFields"])) return;
+  request.resets_managed = true;
+  request.managed = api::read_managed(request.owners, request.object["metadata"]);
+  forget_hollow(request.managed);
+}
+
+namespace {
+
+// Whether two objects have the same members, but for some.
+bool is_same_without(json::Node a, json::Node b, std::span<const std::string_view> passed) {
+  const auto counts = [passed](json::Node child) {
+    return std::ranges::find(passed, child.key()) == passed.end();
+  };
+  int surplus = 0;
+  for (const json::Node child : b)
+    surplus += counts(child) ? 1 : 0;
+  for (const json::Node child : a) {
+    if (!counts(child)) continue;
+    if (!json::equal(child, b[child.key()])) return false;
+    --surplus;
+  }
+  return surplus == 0;
+}
+
+// Whether the object, as it would be stored, is what it was.
+bool is_as_before(const Request& request) {
+  constexpr std::string_view kMetadata[] = {"metadata"};
+  constexpr std::string_view kSetLater[] = {"managedFields", "resourceVersion"};
+  return is_same_without(request.old["metadata"], request.object["metadata"], kSetLater) &&
+         is_same_without(request.old, request.object, kMetadata);
+}
+
+// The time of an apply that changed nothing stays, so that nothing is written. Only the object in
+// normal form tells: 1000m is applied again and again where 1 is stored.
+void settle_applied(Parts& parts, Request& request) {
+  const bool same = request.old && is_as_before(request);
+  const api::ManagedEntry own = own_entry(request, "Apply");
+  for (api::ManagedEntry& entry : request.managed) {
+    if (!same && is_same_owner(entry, own)) entry.time = rfc3339(parts.clock.wall());
+  }
+  write_entries(request, request.managed);
+}
+
+}  // namespace
+
+void settle_managed(Parts& parts, Request& request) {
+  const json::Node metadata = request.object["metadata"];
+  if (request.applied) return settle_applied(parts, request);
+  if (!request.old) return metadata.remove("managedFields");
+  Entries entries = request.resets_managed ? request.managed : stored_entries(request);
+  if (entries.empty()) return metadata.remove("managedFields");
+  request.owned = api::object_type(*request.kind, request.schema);
+  const api::FieldType& type = request.owned;
+  Arena& arena = request.owners;
+  const api::FieldSet changed = api::fields_changed(arena, type, request.object, request.old);
+  const api::FieldSet removed = api::fields_removed(arena, type, request.object, request.old);
+  if (changed.empty() && removed.empty()) return write_entries(request, std::move(entries));
+  api::ManagedEntry own = own_entry(request, "Update");
+  take_own(entries, own);
+  const api::FieldSet lost = api::unite(arena, changed, removed);
+  for (api::ManagedEntry& entry : entries)
+    entry.own(api::subtract(arena, entry.fields, lost));
+  own.own(api::subtract(arena, api::unite(arena, own.fields, changed), removed));
+  own.time = rfc3339(parts.clock.wall());
+  entries.push_back(std::move(own));
+  forget_hollow(entries);
+  cap_updaters(arena, entries);
+  write_entries(request, std::move(entries));
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// DELETE of a collection: the deletes of all objects that match, a bounded number of them at a
+// time, each through the pipeline like any other. The answer is a list as it was before, read from
+// the store's history so that memory does not grow with it; a Status if that forgot it.
+#include <algorithm>
+
+#include "apiserver/options.h"
+#include "apiserver/pipeline.h"
+#include "apiserver/rest/list.h"
+#include "apiserver/rest/selection.h"
+#include "apiserver/rest/write.h"
+#include "apiserver/status.h"
+
+namespace coracle::apiserver {
+namespace {
+
+constexpr size_t kInFlightMax = 32;
+constexpr size_t kSliceBytes = 128 * 1024;  // read in one turn of the loop, plus one object
+
+class Sweep final : public Stream, port::TurnEnd {
+ public:
+  Sweep(Parts& parts, Exchange& exchange, Selection selection)
+      : parts_(parts),
+        exchange_(exchange),
+        selection_(std::move(selection)) {}
+  ~Sweep() override;
+
+  void go();
+  void on_drained() override {}
+
+ private:
+  class One;
+  Result<> begin();
+  Result<> fill();
+  void remove(std::string_view key);
+  void done(const One& one, const Error* why);
+  void settle(Result<> result);
+  void answer();
+  void on_turn_end() override {
+    slice_bytes_ = 0;
+    settle(fill());
+  }
+
+  Parts& parts_;
+  Exchange& exchange_;
+  const Selection selection_;
+  std::unique_ptr<store::Rows> rows_;
+  uint64_t version_ = 0;  // before the first was deleted
+  std::vector<std::unique_ptr<One>> in_flight_;
+  size_t slice_bytes_ = 0;
+  bool filling_ = false;
+  std::optional<Error> error_;
+};
+
+class Sweep::One final : public Exchange {
+ public:
+  explicit One(Sweep& sweep) : Exchange(sweep.parts_.pipeline), sweep_(sweep) {}
+  void reply(Reply) override { sweep_.done(*this, nullptr); }
+  void fail(const Error& error, std::string_view) override { sweep_.done(*this, &error); }
+  void close() override {}
+
+ private:
+  Sweep& sweep_;
+};
+
+Sweep::~Sweep() {
+  parts_.clock.cancel_turn_end(*this);
+  for (const std::unique_ptr<One>& one : in_flight_) {
+    if (one->waiting) parts_.store.forget(*one);
+  }
+}
+
+void Sweep::go() {
+  settle(begin());
+}
+
+Result<> Sweep::begin() {
+  const Request& request = exchange_.request;
+  std::string prefix = api::storage_prefix(*request.kind);
+  if (!request.ns.empty()) prefix += request.ns + "/";
+  rows_ = TRY(parts_.store.rows(prefix, {}, 0));
+  version_ = rows_->version();
+  return fill();
+}
+
+Result<> Sweep::fill() {
+  filling_ = true;
+  store::Rows::Row row;
+  Result<> result;
+  while (rows_ && !error_ && in_flight_.size() < kInFlightMax) {
+    if (slice_bytes_ >= kSliceBytes) {
+      parts_.clock.at_turn_end(*this);
+      break;
+    }
+    const Result<bool> more = rows_->next(row);
+    if (more && *more) slice_bytes_ += row.text.size();
+    if (!more) {
+      result = more.error();
+      rows_.reset();
+    } else if (!*more) {
+      rows_.reset();
+    } else if (selection_.matches(row.text)) {
+      remove(row.key);
+    }
+  }
+  filling_ = false;
+  return result;
+}
+
+void Sweep::remove(std::string_view key) {
+  const Request& sweep = exchange_.request;
+  const api::StoredName stored = api::parse_storage_key(key);
+  in_flight_.push_back(std::make_unique<One>(*this));
+  One& one = *in_flight_.back();
+  Request& request = one.request;
+  request.target = Target::kObjects;
+  request.verb = Verb::kDelete;
+  request.kind = sweep.kind;
+  request.group = sweep.group;
+  request.version = sweep.version;
+  request.resource = sweep.resource;
+  request.ns = std::string(stored.ns);
+  request.name = std::string(stored.name);
+  request.user = sweep.user;
+  request.deletion = sweep.deletion;
+  request.options.dry_run = sweep.options.dry_run;
+  parts_.pipeline.start_allowed(one);
+}
+
+void Sweep::done(const One& one, const Error* why) {
+  if (why != nullptr && why->code != Code::kNotFound && !error_) error_ = *why;
+  std::erase_if(in_flight_, [&one](const auto& each) { return each.get() == &one; });
+  if (!filling_) settle(fill());
+}
+
+// Answers once nothing is in flight and nothing is left.
+void Sweep::settle(Result<> result) {
+  if (!result && !error_) error_ = result.error();
+  if (error_) rows_.reset();
+  if (!in_flight_.empty() || rows_) return;
+  error_ ? exchange_.fail(*error_) : answer();
+}
+
+// The list takes the place of this stream: it is gone afterwards.
+void Sweep::answer() {
+  Exchange& exchange = exchange_;
+  Options& options = exchange.request.options;
+  options.resource_version = std::to_string(version_);
+  options.resource_version_match = "Exact";
+  options.limit = 0;
+  options.continue_token.clear();
+  if (exchange.response() != nullptr && list_objects(parts_, exchange)) return;
+  exchange.reply({200, {}, success_status(exchange.request, {}, 200)});
+}
+
+}  // namespace
+
+Result<Next> delete_collection(Parts& parts, Exchange& exchange) {
+  if (exchange.request.kind == &api::kNamespace) {  // upstream does not offer it either
+    return fail(Code::kMethodNotAllowed,
+                "the server does not allow this method on the requested resource");
+  }
+  TRY(check_list_options(exchange.request));
+  auto sweep = std::make_unique<Sweep>(parts, exchange, TRY(Selection::read(exchange.request)));
+  Sweep& started = *sweep;
+  exchange.stream = std::move(sweep);
+  started.go();
+  return Next::kDone;
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/rest/write.h"
+
+#include <memory>
+
+#include "apiserver/auth/authorizer.h"
+#include "apiserver/pipeline.h"
+#include "apiserver/resources/subresources.h"
+#include "apiserver/rest/deletion.h"
+#include "apiserver/status.h"
+#include "base/bytes.h"
+#include "base/limits.h"
+
+namespace coracle::apiserver {
+namespace {
+
+constexpr uint32_t kContendedAfter = 2;  // races lost
+
+Error already_exists(const Request& request) {
+  return fail(Code::kAlreadyExists, join({qualified_resource(request.group, request.resource),
+                                          " \"", request.name, "\" already exists"}));
+}
+
+// Nobody looks at them while the store works, and hundreds of requests may wait: memory that is
+// used again at once is still in the caches. That there was an old object is remembered.
+void forget_trees(Request& request) {
+  const bool creating = request.creating();
+  request.body = request.object = request.old = {};
+  for (json::Tree* tree : {&request.body_tree, &request.object_tree, &request.old_tree}) {
+    std::destroy_at(tree);
+    std::construct_at(tree);
+  }
+  if (!creating) request.old = request.old_tree.make_object();
+}
+
+Result<Next> answer_dry(Parts& parts, Exchange& exchange) {
+  Request& request = exchange.request;
+  if (request.effect.what != Effect::What::kPut) {
+    answer_write(parts, exchange, request.stored);
+    return Next::kDone;
+  }
+  const uint64_t version = request.stored ? request.stored->version() : 0;
+  answer_write(parts, exchange,
+               TRY(api::make_object(*request.kind, std::move(request.effect.text), version)));
+  return Next::kDone;
+}
+
+Result<Next> answer_without_entry(Parts& parts, Exchange& exchange) {
+  Request& request = exchange.request;
+  // Who writes a node's Lease as it is says that the node lives, and no more.
+  const bool heartbeat =
+      request.kind == &api::kLease && request.ns == "kube-node-lease" && !request.options.dry_run;
+  const bool own_heartbeat = heartbeat && request.http.path.empty();
+  if (!own_heartbeat && !parts.pipeline.reach(exchange, Freshness::kQuorum)) return Next::kDone;
+  if (request.options.dry_run) return answer_dry(parts, exchange);
+  if (heartbeat && !parts.store.vouch(request.name))
+    return fail(Code::kUnavailable, "the leader listens to written Leases alone: renew it");
+  answer_write(parts, exchange, request.stored);
+  return Next::kDone;
+}
+
+void warn_if_nearly_full(Parts& parts, Request& request) {
+  const store::Store::Figures figures = parts.store.figures();
+  if (!figures.nearly_full()) return;
+  request.warnings.push_back(
+      join({"the cluster's database holds ", std::to_string(figures.database_bytes >> 20), " of ",
+            std::to_string(figures.database_capacity >> 20),
+            " MiB: delete objects, free disk space or raise --max-store-size"}));
+}
+
+}  // namespace
+
+Result<Next> propose(Parts& parts, Exchange& exchange) {
+  Request& request = exchange.request;
+  const Consistency& consistency = exchange.consistency;
+  // A right may have been revoked while the request waited for a webhook, or lost a race.
+  if (!request.http.path.empty() && consistency.judged_at != parts.store.delivered_version())
+    TRY(parts.authorizer.authorize(request));
+  if (request.options.dry_run || request.effect.what == Effect::What::kNothing)
+    return answer_without_entry(parts, exchange);
+  if (request.creating()) warn_if_nearly_full(parts, request);
+  store::Proposal proposal;
+  const bool put = request.effect.what == Effect::What::kPut;
+  proposal.operation = put ? store::Operation::kPut : store::Operation::kDelete;
+  proposal.kind = request.kind;
+  proposal.ns = request.ns;
+  proposal.name = request.name;
+  proposal.text = std::move(request.effect.text);
+  proposal.expected = request.stored ? request.stored->version() : 0;
+  proposal.for_leader = request.for_leader;
+  proposal.claims = std::move(request.claims);
+  if (consistency.reached == Freshness::kLeader) proposal.leader_term = consistency.leader_term;
+  proposal.contended = request.attempts >= kContendedAfter;
+  proposal.deadline = consistency.deadline;
+  exchange.waiting = true;
+  forget_trees(request);
+  parts.store.propose(std::move(proposal), exchange);
+  return Next::kDone;
+}
+
+Result<Next> plan_write(Parts& parts, Exchange& exchange) {
+  Request& request = exchange.request;
+  // A generated name that is taken is found by the store and drawn again.
+  if (request.creating() && !request.generated_name &&
+      parts.store.get(*request.kind, request.ns, request.name)) {
+    return already_exists(request);
+  }
+  if (completes_deletion(request)) {
+    request.effect.what = Effect::What::kDelete;
+    return Next::kGoOn;
+  }
+  request.effect.what = Effect::What::kPut;
+  request.effect.text = api::normal_text(*request.kind, request.object);
+  if (request.effect.text.size() > limits::kObjectBytesMax) {
+    return fail(Code::kTooLarge, join({"Request entity too large: limit is ",
+                                       std::to_string(limits::kObjectBytesMax)}));
+  }
+  if (request.stored && request.effect.text == request.stored->text()) {
+    request.effect.what = Effect::What::kNothing;
+  }
+  return Next::kGoOn;
+}
+
+void answer_write(Parts& parts, Exchange& exchange, api::ObjectRef object) {
+  Request& request = exchange.request;
+  if (const auto show = subresource_row(request.subresource).show; show != nullptr) {
+    return exchange.reply(show(parts, request, std::move(object)));
+  }
+  const bool gone = request.effect.what == Effect::What::kDelete;
+  const bool in_process = exchange.response() == nullptr;
+  if (request.verb == Verb::kDelete && gone && !shows_deleted(*request.kind) && !in_process) {
+    return exchange.reply({200, {}, success_status(request, object->uid(), 200)});
+  }
+  exchange.reply({request.success_code, std::move(object), {}});
+}
+
+Error race_error(const Request& request) {
+  if (request.creating()) return already_exists(request);
+  return conflict(qualified_resource(request.group, request.resource), request.name,
+                  kObjectModified);
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "base/bytes.h"
+#include "cli/cli.h"
+#include "cluster/join/bootstrap_token.h"
+#include "cluster/key_set.h"
+#include "config/layout.h"
+#include "control/control.h"
+#include "json/tree.h"
+#include "pki/kubeconfig.h"
+#include "port/linux/machine.h"
+
+namespace coracle::daemon {
+
+namespace {
+
+constexpr Duration kLongestLife = seconds(int64_t{30} * 365 * 86'400);
+
+Result<std::string> server_url(const Config& config, port_linux::Machine& machine) {
+  if (!config.server.empty()) return config.server;
+  // What the running server wrote knows best.
+  const auto written = machine.disk().read_file(config.kubeconfig);
+  if (written && config.node_ip.empty()) {
+    json::Tree tree;
+    const json::Node root = TRY(tree.parse_yaml(*written).with(config.kubeconfig));
+    const std::string_view url = root["clusters"].at(0)["cluster"]["server"].string();
+    if (!url.empty()) return std::string(url);
+  }
+  return TRY(make_layout(config, machine.disk(), machine.links())).local_url;
+}
+
+Result<pki::CertificateOptions> read_subject(const Arguments& arguments) {
+  const Config& config = arguments.config;
+  const std::vector<std::string>& words = arguments.positional;
+  if (!words.empty() && !config.user.empty())
+    return fail(Code::kBadRequest, "name the user once: --user NAME");
+  pki::CertificateOptions options;
+  options.common_name = words.empty() ? config.user : words[0];
+  options.organizations = config.group;
+  if (!words.empty())
+    options.organizations.insert(options.organizations.end(), words.begin() + 1, words.end());
+  if (!options.common_name.empty()) return options;
+  if (!words.empty() || !config.group.empty())
+    return fail(Code::kBadRequest, "groups need a user: --user NAME");
+  options.common_name = "admin";
+  options.organizations = {"system:masters"};
+  return options;
+}
+
+// Without --user the command works without a running server, as it always did.
+Result<> record(port_linux::Machine& machine,
+                const Config& config,
+                const std::string& certificate) {
+  const Result<std::string> recorded =
+      ask_daemon(machine, control_path(config.run_dir), {"credential", "add", certificate, ""});
+  if (recorded) return {};
+  const std::string why =
+      join({"cannot record the credential (see --run-dir): ", recorded.error().message});
+  if (!config.user.empty()) return fail(Code::kUnavailable, why);
+  print_error(join(
+      {"warning: ", why, "; it is not listed, and does not work if its user was ever revoked\n"}));
+  return {};
+}
+
+}  // namespace
+
+Result<int> run_kubeconfig(const Arguments& arguments) {
+  const Config& config = arguments.config;
+  port_linux::Machine machine;
+  pki::CertificateOptions options = TRY(read_subject(arguments));
+  const Duration life =
+      TRY(cluster::parse_ttl(config.ttl.empty() ? "365d" : config.ttl).with("ttl"))
+          .value_or(kLongestLife);
+  options.not_before = Wall{0};
+  options.not_after = machine.clock().trusted() + std::min(life, kLongestLife);
+  const cluster::SharedKeys keys =
+      TRY(cluster::load_shared_keys(config.data_dir + "/pki", cluster::Creation::kNothing,
+                                    machine.disk(), machine.random(), machine.clock().trusted())
+              .with("needs the data directory of a server"));
+  const auto pair = TRY(pki::issue(options, keys.current.ca, machine.random()));
+  pki::KubeconfigOptions out;
+  out.server = TRY(server_url(arguments.config, machine));
+  out.ca_pem = keys.current.ca.certificate_pem;
+  if (keys.rotation)
+    out.ca_pem +=
+        (keys.rotation->switched ? keys.rotation->from : keys.rotation->to).ca.certificate_pem;
+  out.certificate_pem = pair.certificate_pem;
+  out.key_pem = pair.key_pem;
+  out.user = options.common_name;
+  TRY(record(machine, config, pair.certificate_pem));
+  print(pki::kubeconfig(out));
+  return 0;
+}
+
+}  // namespace coracle::daemon

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Shows the notices of a long command on standard error: warnings always, and a progress bar if it
+// is a terminal.
+#pragma once
+
+#include <string>
+
+#include "control/control.h"
+
+namespace coracle::daemon {
+
+class ProgressBar final : public NoticeListener {
+ public:
+  ProgressBar();
+  ~ProgressBar() { erase(); }
+  ProgressBar(const ProgressBar&) = delete;
+  ProgressBar& operator=(const ProgressBar&) = delete;
+
+  void on_notice(const Notice& notice) override;
+
+ private:
+  void erase();
+
+  bool is_terminal_;
+  bool is_shown_ = false;
+};
+
+}  // namespace coracle::daemon

@@ -1,0 +1,256 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/join/join.h"
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/api_session.h"
+#include "cluster/certificate_renewal.h"
+#include "cluster/key_set.h"
+#include "cluster/node_identity.h"
+#include "config/release.h"
+#include "pki/digest.h"
+#include "pki/integrity.h"
+#include "pki/join_token.h"
+#include "pki/token.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr Duration kRetryAfter = seconds(3);
+constexpr size_t kTellEvery = 20;  // attempts
+// The name that only certificates of API servers carry, whatever their addresses are today.
+constexpr std::string_view kServerName = "kubernetes";
+
+struct Attempt {
+  Host machine;
+  port::Endpoint server;
+  const pki::JoinToken& token;
+  bool reached = false;  // a server has answered something
+};
+
+Result<std::string> fetch_authority(Attempt& attempt) {
+  http::TlsClientOptions tls;
+  tls.server_name = std::string(kServerName);
+  tls.unverified = true;
+  const auto session = TRY(ApiSession::open(attempt.machine, attempt.server, tls));
+  const Result<std::string> text =
+      session->get("/coracle/v1/authority", "token=" + attempt.token.id);
+  attempt.reached = session->status() != 0 && session->status() < 500;
+  if (!text) return text.error();
+  json::Tree tree;
+  const json::Node answer = TRY(tree.parse(*text));
+  std::string authority(answer["authority"].string());
+  const std::string at = endpoint_text(attempt.server);
+  if (!attempt.token.pin.empty()) {
+    if (TRY(pki::authority_pin(authority)) == attempt.token.pin) return authority;
+    return fail(Code::kUnauthorized,
+                join({"the server at ", at,
+                      " is not of the cluster that made the token (its "
+                      "authority has another pin), or somebody is in between; check --join, and "
+                      "make a token with `coracle token create` on a server of that cluster"}));
+  }
+  const std::string_view code = answer["code"].string();
+  if (code.empty())
+    return fail(Code::kUnauthorized,
+                join({"the server at ", at,
+                      " does not know the token: it was mistyped or revoked, "
+                      "or is of another cluster; make one with `coracle token create` on a "
+                      "server"}));
+  if (!pki::equal_in_constant_time(code, pki::authority_code(authority, attempt.token.secret)))
+    return fail(Code::kUnauthorized, join({"the server at ", at,
+                                           " cannot prove that it knows the token; check --join "
+                                           "and --token"}));
+  return authority;
+}
+
+Result<std::string> request_body(const Application& application) {
+  json::Tree tree;
+  const json::Node body = tree.make_object();
+  body.set("version", std::string_view(kRelease.version));
+  body.set("role", std::string_view(application.role));
+  body.set("nodeName", std::string_view(application.node_name));
+  body.set("publicKey", std::string_view(application.public_key));
+  if (!application.more.empty()) {
+    json::Tree more_tree;
+    const json::Node more = TRY(more_tree.parse(application.more));
+    for (const json::Node member : more)
+      body.set(member.key(), member);
+  }
+  return json::write(body);
+}
+
+Result<std::string> try_once(Attempt& attempt, const std::string& body) {
+  http::TlsClientOptions tls;
+  tls.server_name = std::string(kServerName);
+  tls.server_subject = kApiServerSubject;
+  tls.ca_pem = TRY(fetch_authority(attempt));
+  const auto session = TRY(ApiSession::open(attempt.machine, attempt.server, tls));
+  http::Request request;
+  request.method = "POST";
+  request.path = "/coracle/v1/join";
+  request.headers = {
+      {"accept", "application/json"},
+      {"content-type", "application/json"},
+      {"authorization", join({"Bearer ", attempt.token.id, ".", attempt.token.secret})}};
+  request.body = body;
+  Result<std::string> answer = session->ask(request);
+  // Busy and leaderless servers are asked again as well.
+  attempt.reached = session->status() != 0 && session->status() < 500;
+  return answer;
+}
+
+std::string token_digest(const Config& config) {
+  return hex(pki::sha256(config.token).substr(0, 4));
+}
+
+std::string joining_key_path(const Config& config) {
+  return config.data_dir + "/joining.key";
+}
+
+}  // namespace
+
+Result<std::string> joining_key(Host machine, const Config& config, const std::string& node_name) {
+  const std::string path = joining_key_path(config);
+  const std::string head = node_name + "\n";
+  const Result<std::string> kept = machine.disk().read_file(path);
+  std::string key = kept && kept->starts_with(head) ? kept->substr(head.size()) : "";
+  if (pki::check_key(key, machine.random())) return key;
+  key = TRY(pki::make_key(machine.random()));
+  TRY(machine.disk().replace_file(path, head + key, 0600));
+  return key;
+}
+
+Result<> forget_joining_key(port::Disk& disk, const Config& config) {
+  return disk.remove(joining_key_path(config));
+}
+
+Result<std::string> apply_to_join(Host machine,
+                                  const Config& config,
+                                  const Application& application) {
+  const pki::JoinToken token = TRY(pki::parse_join_token(config.token));
+  const std::string body = TRY(request_body(application));
+  Attempt attempt{machine, TRY(parse_server(config.join)), token, false};
+  for (bool told = false;; told = true) {
+    attempt.reached = false;
+    Result<std::string> answer = try_once(attempt, body);
+    if (answer || attempt.reached) return answer;
+    if (!told) {
+      LOG(kWarn, "daemon: waiting for the server to join", kv("server", config.join),
+          kv("why", answer.error().message));
+    }
+    pause(machine, kRetryAfter);
+  }
+}
+
+Result<std::string> apply_to_rejoin(Host machine,
+                                    const std::vector<port::Endpoint>& servers,
+                                    http::TlsClientOptions tls,
+                                    const Application& application) {
+  tls.server_name = std::string(kServerName);
+  http::Request request;
+  request.method = "POST";
+  request.path = "/coracle/v1/join";
+  request.headers = {{"accept", "application/json"}, {"content-type", "application/json"}};
+  request.body = TRY(request_body(application));
+  request.headers.push_back({std::string(kServerProofHeader),
+                             TRY(pki::sign_token(server_proof_claims(request.body),
+                                                 application.ca_key_pem, machine.random()))});
+  tls.server_subject = kApiServerSubject;
+  for (size_t attempt = 0;; ++attempt) {
+    const port::Endpoint& server = servers[attempt % servers.size()];
+    Result<std::string> answer = fail(Code::kUnavailable, "not asked");
+    auto session = ApiSession::open(machine, server, tls);
+    if (session) answer = (*session)->ask(request);
+    if (answer) return answer;
+    const Error& why = session ? answer.error() : session.error();
+    if (attempt % kTellEvery == 0) {
+      LOG(kWarn, "daemon: waiting for a server that takes this one back",
+          kv("server", endpoint_text(server)), kv("why", why.message));
+    }
+    pause(machine, kRetryAfter);
+  }
+}
+
+std::string server_proof_claims(std::string_view request_body) {
+  return join({R"({"rejoin":")", hex(pki::sha256(request_body)), R"("})"});
+}
+
+bool is_token_of(const Config& config, std::string_view ca_bundle) {
+  const Result<pki::JoinToken> token = pki::parse_join_token(config.token);
+  if (config.join.empty() || !token || token->pin.empty()) return true;
+  return has_word(bundle_pins(ca_bundle), ',', token->pin);
+}
+
+Result<> rejoin_if_refused(Host machine, const Config& config, AgentIdentity& identity) {
+  if (config.join.empty() || !pki::parse_join_token(config.token)) return {};
+  const std::string digest = token_digest(config);
+  if (digest == identity.token_digest) return {};
+  const bool plausible = is_token_of(config, identity.authority_pem);
+  // Release 0.1.0 kept no digest: this is most likely the token that the device joined with.
+  if (plausible && identity.token_digest.empty()) {
+    identity.token_digest = digest;
+    return {};
+  }
+  // After a rotation the server's chain still leads to the CA that this device knows.
+  http::TlsClientOptions tls;
+  tls.server_name = std::string(kServerName);
+  tls.server_subject = kApiServerSubject;
+  tls.ca_pem = identity.authority_pem;
+  const port::Endpoint server = TRY(parse_server(config.join));
+  const auto session = TRY(ApiSession::open(machine, server, tls));
+  const Result<std::string> renewed =
+      session->ask(TRY(renewal_request(identity.own, machine.random())));
+  if (renewed) {
+    json::Tree tree;
+    const json::Node answer = TRY(tree.parse(*renewed));
+    TRY(take_join_answer(identity, answer));
+  } else if (session->status() == 401 || session->status() == 403) {
+    LOG(kWarn, "cluster: the certificate is refused; joining again with the token",
+        kv("error", renewed.error().message));
+    identity = TRY(join_as_agent(machine, config, identity.node_name));
+  } else if (plausible) {
+    return {};  // asked again at the next start
+  }
+  if (is_token_of(config, identity.authority_pem)) {
+    identity.token_digest = digest;
+    return {};
+  }
+  return fail(Code::kConflict,
+              join({"--token is of another cluster than this device, or the server cannot be "
+                    "reached; if the CA of this cluster was replaced, remove ",
+                    agent_identity_path(config.data_dir),
+                    " (the data stays); to move to another cluster, empty ", config.data_dir,
+                    " first; to leave it where it is, start without --join"}));
+}
+
+Result<AgentIdentity> join_as_agent(Host machine,
+                                    const Config& config,
+                                    const std::string& node_name) {
+  if (config.join.empty() || config.token.empty())
+    return fail(Code::kBadRequest,
+                "this device has not joined a cluster yet; start it once with --join SERVER and "
+                "--token TOKEN (`coracle token create` on a server prints one)");
+  AgentIdentity identity;
+  identity.node_name = node_name;
+  identity.token_digest = token_digest(config);
+  TRY(pki::parse_join_token(config.token));
+  identity.own.key_pem = TRY(joining_key(machine, config, node_name));
+  Application application;
+  application.role = "agent";
+  application.node_name = node_name;
+  application.public_key = TRY(pki::public_key_pem(identity.own.key_pem, machine.random()));
+  const std::string text = TRY(apply_to_join(machine, config, application));
+  json::Tree tree;
+  const json::Node answer = TRY(tree.parse(text));
+  TRY(take_join_answer(identity, answer).with("the server's answer"));
+  // The address that is known to work counts first.
+  const port::Endpoint reached = TRY(parse_server(config.join));
+  std::erase_if(identity.servers, [&](const port::Endpoint& each) {
+    return each.host == reached.host && each.port == reached.port;
+  });
+  identity.servers.insert(identity.servers.begin(), reached);
+  return identity;
+}
+
+}  // namespace coracle::cluster

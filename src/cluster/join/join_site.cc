@@ -1,0 +1,482 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/join/join_site.h"
+
+#include <algorithm>
+
+#include "api/credential_records.h"
+#include "api/schema/processing.h"
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/certificate_renewal.h"
+#include "cluster/join/join.h"
+#include "cluster/node_identity.h"
+#include "cluster/status_answer.h"
+#include "config/release.h"
+#include "pki/digest.h"
+#include "pki/integrity.h"
+#include "pki/join_token.h"
+#include "pki/token.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr std::string_view kAuthority = "/coracle/v1/authority";
+constexpr std::string_view kJoin = "/coracle/v1/join";
+constexpr std::string_view kRenew = "/coracle/v1/renew";
+constexpr std::string_view kMasters = "system:masters";
+constexpr size_t kJoiningMax = 32;
+constexpr uint32_t kAttemptsMax = 20;  // of a write that others are faster with
+
+// What the device says about itself.
+struct Wish {
+  std::string role;
+  std::string node;
+  std::string public_key;
+};
+
+Result<Wish> read_wish(json::Node body) {
+  Wish wish{std::string(body["role"].string()), std::string(body["nodeName"].string()),
+            std::string(body["publicKey"].string())};
+  if (wish.role != "agent" && wish.role != "server")
+    return fail(Code::kBadRequest, "role: agent or server");
+  const std::string problem = api::dns1123_subdomain_problem(wish.node);
+  if (!problem.empty()) return fail(Code::kBadRequest, join({"nodeName: ", problem}));
+  if (wish.role == "agent" && wish.public_key.empty())
+    return fail(Code::kBadRequest, "publicKey: required");
+  return wish;
+}
+
+// The same at each try of one device to become one node. Who repeats the key of an agent gets a
+// certificate that only the agent can use; a server shows the one it joins with to nobody else.
+std::string device_of(const Wish& wish) {
+  if (wish.public_key.empty()) return {};  // a server of an older release, or one that comes back
+  return hex(pki::sha256(join({wish.role, " ", wish.node, " ", wish.public_key})).substr(0, 8));
+}
+
+// The device asks again, as it does not after any other refusal.
+Error busy() {
+  return fail(Code::kUnavailable, "many devices join at this moment");
+}
+
+// A revoked device may still hold any token that existed when it was revoked.
+Result<> check_token_is_new(const api::NodeRecord& record, const BootstrapToken& token) {
+  if (record.revocations == 0 || !has_word(record.refused_tokens, ' ', token.uid)) return {};
+  return fail(Code::kForbidden,
+              join({"node \"", record.name, "\" was revoked, and the token is older than that; ",
+                    kMakeToken}));
+}
+
+std::string node_body(std::string_view name, std::string_view identity) {
+  json::Tree tree;
+  const json::Node node = tree.make_object();
+  node.set("kind", "Node");
+  node.set("apiVersion", "v1");
+  const json::Node metadata = node.object("metadata");
+  metadata.set("name", name);
+  if (!identity.empty()) metadata.object("annotations").set(api::kIdentityAnnotation, identity);
+  return json::write(node);
+}
+
+}  // namespace
+
+// --- One device on its way in
+
+class JoinSite::Joining final : public api::Caller,
+                                public ServerAdmission::Applicant,
+                                public RecordUpdate::Editor {
+ public:
+  Joining(JoinSite& site, http::Response& response, http::Request request, Wish wish)
+      : site_(site),
+        response_(&response),
+        request_(std::move(request)),
+        wish_(std::move(wish)),
+        device_(device_of(wish_)),
+        record_(site.context_, *this) {}
+  ~Joining() {
+    site_.client_.forget(*this);
+    if (site_.servers_ != nullptr) site_.servers_->forget(*this);
+  }
+
+  // Checks the token and counts its use before anything is given away.
+  void start();
+
+ private:
+  enum class Step : uint8_t { kCount, kAdmit, kNode, kGiveBack };
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_admitted(Result<std::string> answer_json) override;
+  Result<std::string> revise(json::Node record) override;
+  void on_updated(Result<> outcome) override;
+  Result<> check_name_is_free() const;
+  bool count(int64_t uses);
+  void give_back(Error why);
+  void admit();
+  void put_record();
+  void put_node();
+  void finish();
+  void fail_with(const Error& error);
+  void refuse(const Error& error);  // the last word
+
+  JoinSite& site_;
+  http::Response* response_;
+  const http::Request request_;
+  const Wish wish_;
+  const std::string device_;
+  RecordUpdate record_;
+  BootstrapToken given_;  // without an ID: a server that comes back
+  Step step_ = Step::kCount;
+  std::string for_server_;  // JSON
+  uint32_t attempts_ = 0;
+  std::string token_;  // whose use was counted, by its id
+  Error refusal_;      // told when that was undone
+};
+
+void JoinSite::Joining::start() {
+  step_ = Step::kCount;
+  if (wish_.role == "server" && site_.is_a_server(request_, wish_.node)) return admit();
+  const Result<BootstrapToken> token = site_.gate_.check(request_, wish_.role, device_);
+  if (!token) return fail_with(token.error());
+  given_ = *token;
+  if (const Result<> free = check_name_is_free(); !free) return fail_with(free.error());
+  if (!token->uses) return admit();
+  token_ = token->id;
+  if (!count(-1)) fail_with(unknown_token());
+}
+
+Result<> JoinSite::Joining::check_name_is_free() const {
+  const api::State& state = site_.client_.state();
+  const bool agent = wish_.role == "agent";
+  if (agent) TRY(site_.check_agent_name(wish_.node));
+  const api::NodeRecord record = TRY(api::find_node_record(state, wish_.node));
+  TRY(check_token_is_new(record, given_));
+  // The Node of a revoked device stays Ready for a while.
+  const api::ObjectRef node = state.get(api::kNode, {}, wish_.node);
+  if (!node || record.is_revoked() || (!device_.empty() && record.identity == device_)) return {};
+  return check_name(*node, agent, request_.peer_address);
+}
+
+// False: there is nothing to count.
+bool JoinSite::Joining::count(int64_t uses) {
+  std::optional<api::Call> call = site_.gate_.counting(token_, device_, uses);
+  if (!call) return false;
+  site_.client_.submit(std::move(*call), *this, 0);
+  return true;
+}
+
+// A device that was not admitted has used nothing.
+void JoinSite::Joining::give_back(Error why) {
+  step_ = Step::kGiveBack;
+  refusal_ = std::move(why);
+  if (!count(+1)) refuse(refusal_);
+}
+
+void JoinSite::Joining::admit() {
+  step_ = Step::kAdmit;
+  if (wish_.role != "server") return put_record();
+  json::Tree tree;
+  const Result<json::Node> body = tree.parse(request_.body);
+  site_.servers_->admit(body ? *body : json::Node(), *this);
+}
+
+void JoinSite::Joining::on_admitted(Result<std::string> answer_json) {
+  if (!answer_json) return fail_with(answer_json.error());
+  for_server_ = std::move(*answer_json);
+  put_record();
+}
+
+void JoinSite::Joining::put_record() {
+  if (given_.id.empty()) return put_node();
+  record_.start(api::record_name("node", wish_.node));
+}
+
+Result<std::string> JoinSite::Joining::revise(json::Node record) {
+  api::NodeRecord node = api::read_node_record(record);
+  TRY(check_token_is_new(node, given_));
+  // The state is confirmed now; before, this server may not have seen the token's deletion.
+  if (site_.gate_.find(given_.id).uid != given_.uid) return unknown_token();
+  node.name = wish_.node;
+  node.identity = wish_.role == "agent" ? std::string_view(device_) : api::kServerIdentity;
+  node.token = given_.id;
+  return node.text();
+}
+
+void JoinSite::Joining::on_updated(Result<> outcome) {
+  if (!outcome) return fail_with(outcome.error());
+  put_node();
+}
+
+void JoinSite::Joining::put_node() {
+  step_ = Step::kNode;
+  const bool agent = wish_.role == "agent";
+  const api::ObjectRef stored = site_.client_.state().get(api::kNode, {}, wish_.node);
+  if (stored && !agent) return finish();
+  api::Call call;
+  call.key = {&api::kNode, {}, wish_.node};
+  call.verb = stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
+  call.body = node_body(wish_.node, agent ? device_ : "");
+  site_.client_.submit(std::move(call), *this, 0);
+}
+
+void JoinSite::Joining::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  if (answer && step_ == Step::kGiveBack) return refuse(refusal_);
+  if (answer) return step_ == Step::kCount ? admit() : finish();
+  const Code code = answer.error().code;
+  const bool raced =
+      code == Code::kConflict || code == Code::kAlreadyExists || code == Code::kNotFound;
+  if (!raced) return fail_with(answer.error());
+  if (++attempts_ > kAttemptsMax) return fail_with(busy());
+  if (step_ == Step::kGiveBack) return give_back(std::move(refusal_));
+  return step_ == Step::kCount ? start() : put_node();
+}
+
+void JoinSite::Joining::finish() {
+  json::Tree tree;
+  const json::Node answer = tree.make_object();
+  site_.add_terms(answer);
+  if (wish_.role == "agent") {
+    const Result<std::string> made = site_.issue(wish_.node, device_, wish_.public_key);
+    if (!made) return fail_with(made.error());
+    answer.set("certificate", std::string_view(*made));
+  } else {
+    json::Tree more;
+    const Result<json::Node> parsed = more.parse(for_server_);
+    if (parsed) answer.set("server", *parsed);
+  }
+  LOG(kInfo, "daemon: a device joined", kv("node", wish_.node), kv("role", wish_.role),
+      kv("from", request_.peer_address));
+  response_->answer(200, "application/json", json::write(answer));
+  site_.ended(*this);
+}
+
+void JoinSite::Joining::fail_with(const Error& error) {
+  const bool counted = !token_.empty() && (step_ == Step::kAdmit || step_ == Step::kNode);
+  if (counted) return give_back(error);
+  refuse(step_ == Step::kGiveBack ? refusal_ : error);
+}
+
+void JoinSite::Joining::refuse(const Error& error) {
+  LOG(kWarn, "daemon: a device was not admitted", kv("node", wish_.node), kv("role", wish_.role),
+      kv("from", request_.peer_address), kv("why", error.message));
+  answer_status(*response_, error);
+  site_.ended(*this);
+}
+
+// --- The site
+
+JoinSite::JoinSite(http::Site& next,
+                   api::Client& client,
+                   const RecordContext& context,
+                   const Identity& identity,
+                   JoinTerms terms)
+    : next_(next),
+      client_(client),
+      context_(context),
+      identity_(identity),
+      terms_(std::move(terms)),
+      gate_(client, context.clock),
+      instances_(client, context.clock) {}
+
+JoinSite::~JoinSite() = default;
+
+void JoinSite::on_request(http::Request&& request, http::Response& response) {
+  if (!request.path.starts_with("/coracle/")) {
+    if (const Result<> device = check_device(request); !device)
+      return answer_status(response, device.error());
+    return next_.on_request(std::move(request), response);
+  }
+  const bool get = request.path == kAuthority;
+  if (!get && request.path != kJoin && request.path != kRenew)
+    return answer_status(response, fail(Code::kNotFound, "there is nothing at this path"));
+  if (request.method != (get ? "GET" : "POST"))
+    return answer_status(response, fail(Code::kMethodNotAllowed, "this path takes another method"));
+  if (const Result<> open = gate_.check_patience(request.peer_address); !open)
+    return answer_status(response, open.error());
+  if (records_ != nullptr && records_->is_token_pending() &&
+      (request.path == kJoin || !request.query.empty()))
+    return answer_status(response, fail(Code::kUnavailable, "the server is starting"));
+  if (get) return show_authority(request, response);
+  if (request.path == kRenew) return renew(request, response);
+  begin_join(request, response);
+}
+
+// The authenticator refuses a device that was replaced or revoked; that one must not count as an
+// instance of its node.
+Result<> JoinSite::check_device(const http::Request& request) {
+  const http::PeerIdentity& peer = request.peer;
+  const std::string_view name = api::certified_node(peer.common_name);
+  const std::string_view instance = request.header(kInstanceHeader);
+  if (!peer.verified || name.empty() || instance.empty()) return {};
+  const api::ObjectRef node = client_.state().get(api::kNode, {}, name);
+  if (!node || node->text().find(instance) != std::string_view::npos) return {};
+  TRY(api::check_node_certificate(client_.state(), peer.common_name, peer.organizations));
+  return instances_.admit(*node, api::identity_of(peer.organizations), instance);
+}
+
+// A server whose store is damaged comes back without a token. It signs its request with the CA's
+// key. One of release 0.1.0 shows only the administrator's certificate, which people hold too: that
+// counts only for a present member, from the address of that member.
+bool JoinSite::is_a_server(const http::Request& request, std::string_view name) const {
+  const Result<std::string> claims =
+      pki::verify_token(request.header(kServerProofHeader), identity_.newest_ca_key());
+  if (claims) return *claims == server_proof_claims(request.body);
+  const http::PeerIdentity& peer = request.peer;
+  if (!peer.verified || std::ranges::find(peer.organizations, kMasters) == peer.organizations.end())
+    return false;
+  const Result<api::UserRecord> user = api::find_user_record(context_.store, peer.common_name);
+  if (!user || !user->accepts(peer.serial, context_.clock.trusted())) return false;
+  return std::ranges::any_of(
+      context_.store.membership().members(), [&](const store::Member& member) {
+        const Result<port::Endpoint> address = parse_server(member.api_address);
+        return member.name == name && address && address->host == request.peer_address;
+      });
+}
+
+// An agent's certificate is valid for serving under its name.
+Result<> JoinSite::check_agent_name(std::string_view name) const {
+  const auto& members = context_.store.membership().members();
+  if (std::ranges::any_of(members, [&](const store::Member& each) { return each.name == name; }))
+    return fail(
+        Code::kConflict,
+        join({"\"", name,
+              "\" is the name of a server of this cluster; choose another with --node-name"}));
+  if (!is_reserved_name(context_.store, terms_.server_names, name)) return {};
+  return fail(Code::kConflict, join({"\"", name,
+                                     "\" is a name by which clients know the API servers or a "
+                                     "Service; choose another with --node-name"}));
+}
+
+void JoinSite::on_drained(http::Response& response) {
+  if (!joining_.contains(&response)) next_.on_drained(response);
+}
+
+void JoinSite::on_gone(http::Response& response) {
+  if (joining_.erase(&response) == 0) next_.on_gone(response);
+}
+
+void JoinSite::ended(Joining& joining) {
+  for (auto at = joining_.begin(); at != joining_.end(); ++at) {
+    if (at->second.get() != &joining) continue;
+    joining_.erase(at);
+    return;
+  }
+}
+
+// The code lets the bearer of a token without a pin believe the authority; to others it says
+// nothing.
+void JoinSite::show_authority(const http::Request& request, http::Response& response) {
+  json::Tree tree;
+  const json::Node answer = tree.make_object();
+  answer.set("authority", std::string_view(identity_.ca_pem));
+  for (const auto& [name, id] : http::parse_query(request.query)) {
+    if (name != "token") continue;
+    const BootstrapToken token = gate_.find(id);
+    if (token.secret.empty()) {
+      gate_.count_failure(request.peer_address);
+      continue;
+    }
+    answer.set("code", std::string_view(pki::authority_code(identity_.ca_pem, token.secret)));
+  }
+  response.answer(200, "application/json", json::write(answer));
+}
+
+void JoinSite::begin_join(const http::Request& request, http::Response& response) {
+  if (joining_.size() >= kJoiningMax) return answer_status(response, busy());
+  json::Tree tree;
+  const Result<json::Node> body = tree.parse(request.body);
+  if (!body) return answer_status(response, body.error());
+  Result<Wish> wish = read_wish(*body);
+  if (!wish) return answer_status(response, wish.error());
+  const Result<> fits = check_release(wish->role == "server", (*body)["version"].string());
+  if (!fits) return answer_status(response, fits.error());
+  if (wish->role == "server" && servers_ == nullptr)
+    return answer_status(
+        response, fail(Code::kUnavailable, "this server does not admit servers; ask another one"));
+  auto joining = std::make_unique<Joining>(*this, response, request, std::move(*wish));
+  Joining& started = *joining;
+  joining_[&response] = std::move(joining);
+  started.start();
+}
+
+Result<std::string> JoinSite::issue(std::string_view node,
+                                    std::string_view identity,
+                                    std::string_view public_key) {
+  pki::CertificateOptions options;
+  options.common_name = join({"system:node:", node});
+  options.organizations = {"system:nodes", join({api::kIdentityGroup, identity})};
+  options.dns_names = {std::string(node)};
+  // Release 0.1.0 admitted agents under such names. They keep their access, but cannot serve.
+  const bool reserved = is_reserved_name(context_.store, terms_.server_names, node);
+  if (reserved)
+    LOG(kWarn,
+        "cluster: a node has a reserved name; logs and exec fail until it joins under another",
+        kv("node", node));
+  options.usage = reserved ? pki::Usage::kClient : pki::Usage::kServerAndClient;
+  const Wall now = context_.clock.trusted();
+  options.not_before = Wall{std::max<int64_t>(0, now.ns - kCertificateBackdate.ns)};
+  options.not_after = now + terms_.certificate_life;
+  return pki::certify(options, public_key, {identity_.ca_key_pem, identity_.ca_pem},
+                      context_.random);
+}
+
+void JoinSite::add_terms(json::Node answer) const {
+  answer.set("authority", std::string_view(identity_.ca_bundle));
+  put_networks(answer, terms_);
+  const json::Node servers = answer.array("servers");
+  servers.append(std::string_view(terms_.own_address));
+}
+
+// --- The next certificate
+
+Result<std::string> JoinSite::make_renewal(json::Node body) {
+  const std::string_view certificate = body["certificate"].string();
+  TRY(pki::check_issued_by(certificate, identity_.ca_bundle));
+  const pki::CertificateFacts facts = TRY(pki::read_certificate(certificate));
+  const std::string_view name = api::certified_node(facts.common_name);
+  const std::string_view identity = api::identity_of(facts.organizations);
+  if (name.empty() || identity.empty())
+    return fail(Code::kForbidden, "only certificates of agents are renewed here");
+  const std::string old_key = TRY(pki::certificate_public_key(certificate));
+  const std::string claims = TRY(pki::verify_token(body["proof"].string(), old_key));
+  json::Tree tree;
+  const json::Node proof = TRY(tree.parse(claims));
+  const std::string_view public_key = body["publicKey"].string();
+  if (proof["publicKey"].string() != public_key)
+    return fail(Code::kForbidden, "the proof is for another key");
+  const api::ObjectRef node = client_.state().get(api::kNode, {}, name);
+  if (!node)
+    return fail(Code::kForbidden, join({"node \"", name,
+                                        "\" was removed from the cluster; join "
+                                        "again with a token: ",
+                                        kMakeToken}));
+  TRY(api::check_node_certificate(client_.state(), facts.common_name, facts.organizations));
+  if (!TRY(api::find_user_record(client_.state(), facts.common_name))
+           .accepts(TRY(pki::serial_number(certificate)), context_.clock.trusted()))
+    return fail(Code::kUnauthorized, "the certificate was revoked");
+  // Whoever has the old CA's key can forge the certificate, but not the key that the identity is a
+  // hash of.
+  if (identity_.rotation && device_of({"agent", std::string(name), old_key}) != identity)
+    return fail(Code::kForbidden, join({"the certificate is not for the key that the node joined "
+                                        "with; join again with a token: ",
+                                        kMakeToken}));
+  return issue(name, identity, public_key);
+}
+
+void JoinSite::renew(const http::Request& request, http::Response& response) {
+  json::Tree tree;
+  const Result<json::Node> body = tree.parse(request.body);
+  if (!body) return answer_status(response, body.error());
+  const Result<std::string> made = make_renewal(*body);
+  if (!made) {
+    gate_.count_failure(request.peer_address);
+    LOG(kWarn, "daemon: a certificate was not renewed", kv("from", request.peer_address),
+        kv("why", made.error().message));
+    return answer_status(response, made.error());
+  }
+  json::Tree answer_tree;
+  const json::Node answer = answer_tree.make_object();
+  add_terms(answer);
+  answer.set("certificate", std::string_view(*made));
+  response.answer(200, "application/json", json::write(answer));
+}
+
+}  // namespace coracle::cluster

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// How devices become part of the cluster, beside the Kubernetes API on the same port:
+//   GET  /coracle/v1/authority?token=<id>   the cluster's authority and a code made from the secret
+//   POST /coracle/v1/join                   Bearer <id>.<secret>: a certificate for a new key
+//   POST /coracle/v1/renew                  proof by the key of before: the next certificate
+// Everything else goes on to the API server.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "api/client.h"
+#include "cluster/identity.h"
+#include "cluster/instance_book.h"
+#include "cluster/join/token_gate.h"
+#include "cluster/server_records.h"
+#include "config/cluster_networks.h"
+#include "http/server.h"
+#include "pki/certificate.h"
+#include "port/clock.h"
+#include "port/random.h"
+
+namespace coracle::cluster {
+
+// What those who join are told, beside their certificate.
+struct JoinTerms : ClusterNetworks {
+  std::vector<std::string> server_names;  // in the certificate of this server
+  std::string own_address;                // "192.0.2.1:6443", if the API names no servers yet
+  Duration certificate_life;
+};
+
+// Lets a device become a server. Answers later, exactly once, unless forgotten.
+class ServerAdmission {
+ public:
+  class Applicant {
+   public:
+    // Adds to the answer, or says why not.
+    virtual void on_admitted(Result<std::string> answer_json) = 0;
+
+   protected:
+    ~Applicant() = default;
+  };
+  virtual void admit(json::Node request, Applicant& applicant) = 0;
+  virtual void forget(Applicant& applicant) = 0;
+
+ protected:
+  ~ServerAdmission() = default;
+};
+
+class JoinSite final : public http::Site {
+ public:
+  // `identity` is borrowed and may change. `client` acts with all rights. `servers` may be null:
+  // then only agents are admitted.
+  JoinSite(http::Site& next,
+           api::Client& client,
+           const RecordContext& context,
+           const Identity& identity,
+           JoinTerms terms);
+  ~JoinSite();
+  JoinSite(const JoinSite&) = delete;
+  JoinSite& operator=(const JoinSite&) = delete;
+  void admit_servers_by(ServerAdmission* servers) { servers_ = servers; }
+  // While the first token is not stored yet, devices are asked to come again instead of refused.
+  void await_token_of(const ServerRecords* records) { records_ = records; }
+
+  void on_request(http::Request&& request, http::Response& response) override;
+  void on_drained(http::Response& response) override;
+  void on_gone(http::Response& response) override;
+  std::string refusal(int status, std::string_view why) override {
+    return next_.refusal(status, why);
+  }
+
+ private:
+  class Joining;
+  Result<> check_device(const http::Request& request);
+  bool is_a_server(const http::Request& request, std::string_view name) const;
+  Result<> check_agent_name(std::string_view name) const;
+  void show_authority(const http::Request& request, http::Response& response);
+  void begin_join(const http::Request& request, http::Response& response);
+  void renew(const http::Request& request, http::Response& response);
+  Result<std::string> issue(std::string_view node,
+                            std::string_view identity,
+                            std::string_view public_key);
+  Result<std::string> make_renewal(json::Node body);
+  void add_terms(json::Node answer) const;
+  void ended(Joining& joining);
+
+  http::Site& next_;
+  api::Client& client_;
+  const RecordContext context_;
+  const Identity& identity_;
+  const JoinTerms terms_;
+  ServerAdmission* servers_ = nullptr;
+  const ServerRecords* records_ = nullptr;
+  TokenGate gate_;
+  InstanceBook instances_;
+  std::map<http::Response*, std::unique_ptr<Joining>> joining_;
+};
+
+}  // namespace coracle::cluster

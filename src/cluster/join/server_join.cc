@@ -1,0 +1,290 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/join/server_join.h"
+
+#include <algorithm>
+
+#include "api/ports.h"
+#include "base/bytes.h"
+#include "base/limits.h"
+#include "base/log.h"
+#include "cluster/agent_identity.h"
+#include "cluster/checked_json.h"
+#include "cluster/join/join.h"
+#include "pki/join_token.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+std::string number_text(uint64_t number) {
+  std::string bytes;
+  for (int shift = 56; shift >= 0; shift -= 8)
+    bytes += static_cast<char>(number >> shift);
+  return hex(bytes);
+}
+
+uint64_t number_of(json::Node text) {
+  uint64_t number = 0;
+  for (const char c : from_hex(text.string()).value_or(""))
+    number = number << 8 | static_cast<uint8_t>(c);
+  return number;
+}
+
+void put_pair(json::Node to, std::string_view name, const pki::KeyAndCertificate& pair) {
+  to.object(name).set("key", std::string_view(pair.key_pem));
+  to.object(name).set("certificate", std::string_view(pair.certificate_pem));
+}
+
+pki::KeyAndCertificate pair_of(json::Node from) {
+  return {std::string(from["key"].string()), std::string(from["certificate"].string())};
+}
+
+struct Paths {
+  explicit Paths(const Config& config)
+      : store(config.data_dir + "/store/state.db"),
+        current(config.data_dir + "/store/current"),
+        pki(config.data_dir + "/pki"),
+        welcome(pki + "/welcome.json"),
+        secrets(config.data_dir + kSecretsKeyFile),
+        cluster(config.data_dir + "/cluster.json"),
+        networks(config.data_dir + "/networks.json") {}
+  std::string store;  // the first state; later ones are named in `current`
+  std::string current;
+  std::string pki;
+  std::string welcome;  // there until the store was opened
+  std::string secrets;
+  std::string cluster;   // stays: this device has joined, and the networks
+  std::string networks;  // stays: those of a cluster that this device has begun
+};
+
+// What this device is told of the networks counts for nothing once it is in a cluster: nodes, pods
+// and Services have their addresses by then.
+void take_option(std::string_view name, json::Node kept, std::string& own) {
+  const std::string_view cluster = kept.string(own);
+  const auto all = options();
+  const auto option =
+      std::ranges::find_if(all, [&](const Option& each) { return each.name == name; });
+  if (own != cluster && own != option->otherwise)
+    LOG(kWarn, "daemon: the cluster has another value of this option", kv("option", name),
+        kv("given", own), kv("used", cluster));
+  own = std::string(cluster);
+}
+
+Result<> take_networks(port::Disk& disk, const std::string& path, Config& config) {
+  constexpr std::string_view kRemedy =
+      "copy cluster.json or networks.json of another server over it, or write {} into it and start "
+      "with the cluster's --cluster-cidr, --service-cidr, --cluster-dns and --cluster-domain";
+  const std::string text = TRY(disk.read_file(path));
+  json::Tree tree;
+  const json::Node from = TRY(parse_checked(tree, text, path, kRemedy));
+  take_option("cluster-cidr", from["clusterCidr"], config.cluster_cidr);
+  take_option("service-cidr", from["serviceCidr"], config.service_cidr);
+  take_option("cluster-dns", from["clusterDns"], config.cluster_dns);
+  take_option("cluster-domain", from["clusterDomain"], config.cluster_domain);
+  return {};
+}
+
+Result<> keep_networks(port::Disk& disk, const std::string& path, const Config& config) {
+  json::Tree tree;
+  const json::Node to = tree.make_object();
+  put_networks(to, config);
+  return disk.replace_file(path, write_checked(to), 0600);
+}
+
+Result<Welcome> load_welcome(port::Disk& disk, const std::string& path) {
+  const std::string text = TRY(disk.read_file(path));
+  json::Tree tree;
+  constexpr std::string_view kRemedy =
+      "remove it and the directory store, and start with --join and --token";
+  const Result<Welcome> welcome = read_welcome(TRY(parse_checked(tree, text, path, kRemedy)));
+  return welcome ? welcome : damaged_file(path, welcome.error().message, kRemedy);
+}
+
+// The files that load_or_make_identity then finds.
+Result<> save_keys(port::Disk& disk, const Paths& paths, const Welcome& welcome) {
+  if (!welcome.secrets_keys.empty())
+    TRY(disk.replace_file(paths.secrets, welcome.secrets_keys, 0600));
+  return save_shared_keys(paths.pki, welcome.keys, disk);
+}
+
+// A member that could not keep the log would count as one that is silent; its token would be used.
+Result<> check_room(port::Disk& disk, const std::string& directory) {
+  constexpr uint64_t kLogBytes = uint64_t{limits::kSegments} * limits::kSegmentBytes;
+  constexpr uint64_t kNeeded = kLogBytes + kLogBytes / 2;  // and a state to begin with
+  TRY(disk.make_directories(directory, 0700));
+  const uint64_t available = TRY(disk.space(directory)).available;
+  if (available >= kNeeded) return {};
+  return fail(Code::kIo, join({directory, " has room for ", std::to_string(available >> 20),
+                               " MiB; a server needs ", std::to_string(kNeeded >> 20)}));
+}
+
+Result<> apply(Host machine, const Config& config) {
+  if (config.token.empty())
+    return fail(Code::kBadRequest,
+                "--join needs --token; `coracle token create --role server` on a server of the "
+                "cluster prints one");
+  const Layout layout = TRY(make_layout(config, machine.disk(), machine.links()));
+  TRY(check_room(machine.disk(), config.data_dir));
+  TRY(pki::parse_join_token(config.token));
+  Application application = server_application(layout);
+  const std::string key = TRY(joining_key(machine, config, layout.node_name));
+  application.public_key = TRY(pki::public_key_pem(key, machine.random()));
+  const std::string answer = TRY(apply_to_join(machine, config, application));
+  return keep_welcome(machine.disk(), config, answer);
+}
+
+}  // namespace
+
+std::string welcome_text(const Welcome& welcome) {
+  json::Tree tree;
+  const json::Node to = tree.make_object();
+  put_pair(to, "authority", welcome.keys.current.ca);
+  put_pair(to, "peerAuthority", welcome.keys.current.peer_ca);
+  to.set("serviceAccountKey", std::string_view(welcome.keys.current.service_account_key));
+  to.set("caChain", welcome.keys.chain);
+  if (welcome.keys.rotation) to.set("rotation", welcome.keys.rotation->text());
+  to.set("secretsKeys", std::string_view(welcome.secrets_keys));
+  to.set("cluster", std::string_view(number_text(welcome.joining.cluster)));
+  to.set("member", std::string_view(number_text(welcome.joining.member)));
+  for (const store::Member& member : welcome.joining.members) {
+    const json::Node row = to.array("members").append_object();
+    row.set("id", std::string_view(number_text(member.id)));
+    row.set("name", std::string_view(member.name));
+    row.set("voter", member.role == store::MemberRole::kVoter);
+    row.set("wantsVote", member.wants_vote);
+    row.set("apiAddress", std::string_view(member.api_address));
+    for (const std::string& address : member.addresses)
+      row.array("addresses").append(std::string_view(address));
+  }
+  return write_checked(to);
+}
+
+Result<Welcome> read_welcome(json::Node from) {
+  Welcome welcome;
+  KeySet& keys = welcome.keys.current;
+  keys.ca = pair_of(from["authority"]);
+  keys.peer_ca = pair_of(from["peerAuthority"]);
+  keys.service_account_key = std::string(from["serviceAccountKey"].string());
+  welcome.keys.chain = from["caChain"].string();
+  if (from["rotation"])
+    welcome.keys.rotation = TRY(parse_rotation_keys(from["rotation"].string(), "rotation"));
+  welcome.secrets_keys = std::string(from["secretsKeys"].string());
+  welcome.joining.cluster = number_of(from["cluster"]);
+  welcome.joining.member = number_of(from["member"]);
+  for (const json::Node row : from["members"]) {
+    store::Member member;
+    member.id = number_of(row["id"]);
+    member.name = std::string(row["name"].string());
+    member.role = row["voter"].boolean() ? store::MemberRole::kVoter : store::MemberRole::kLearner;
+    member.wants_vote = row["wantsVote"].boolean();
+    member.api_address = std::string(row["apiAddress"].string());
+    for (const json::Node address : row["addresses"])
+      member.addresses.emplace_back(address.string());
+    welcome.joining.members.push_back(std::move(member));
+  }
+  const bool whole = !keys.ca.key_pem.empty() && !keys.peer_ca.key_pem.empty() &&
+                     !keys.service_account_key.empty() && welcome.joining.cluster != 0 &&
+                     welcome.joining.member != 0 && !welcome.joining.members.empty();
+  if (!whole) return fail(Code::kCorrupt, "what a new server is given is not complete");
+  return welcome;
+}
+
+Application server_application(const Layout& layout) {
+  Application application;
+  application.role = "server";
+  application.node_name = layout.node_name;
+  json::Tree more;
+  const json::Node extra = more.make_object();
+  extra.set("peerAddress",
+            std::string_view(join({layout.node_ip.text(), ":", std::to_string(api::kMemberPort)})));
+  extra.set("apiAddress", std::string_view(layout.advertised));
+  application.more = json::write(extra);
+  return application;
+}
+
+Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string& text) {
+  const Paths paths(config);
+  json::Tree tree;
+  const json::Node answer = TRY(tree.parse(text));
+  const Welcome welcome = TRY(read_welcome(answer["server"]).with("the server's answer"));
+  answer.remove("server");
+  TRY(disk.make_directories(paths.pki, 0700));
+  TRY(disk.replace_file(paths.cluster, write_checked(answer), 0600));
+  TRY(disk.replace_file(paths.welcome, welcome_text(welcome), 0600));
+  LOG(kInfo, "daemon: joined", kv("member", welcome.joining.member));
+  return {};
+}
+
+Result<std::optional<store::Joining>> join_as_server(Host machine, Config& config) {
+  port::Disk& disk = machine.disk();
+  const Paths paths(config);
+  const bool has_store = disk.stat(paths.store) || disk.stat(paths.current);
+  const bool welcomed = static_cast<bool>(disk.stat(paths.welcome));
+  const bool joined = static_cast<bool>(disk.stat(paths.cluster));
+  if (!has_store && !welcomed) {
+    if (joined && config.token.empty())
+      return fail(
+          Code::kCorrupt,
+          join({"the store of this server is gone; to come back as a new member, start with "
+                "--join and --token; if no other server is left, `coracle restore` a backup (",
+                paths.cluster, " says that it had joined)"}));
+    if (!config.join.empty())
+      TRY(apply(machine, config));
+    else if (disk.stat(agent_identity_path(config.data_dir)))
+      return fail(Code::kConflict,
+                  join({"this device is an agent of a cluster: start `coracle agent`; to make it a "
+                        "server of that cluster, add --join and --token; to begin another cluster, "
+                        "empty ",
+                        config.data_dir, " first"}));
+  }
+  for (const std::string& kept : {paths.networks, paths.cluster}) {
+    if (disk.stat(kept)) TRY(take_networks(disk, kept, config));
+  }
+  // Also if its store was begun: who lost power in between would found a cluster of his own.
+  if (!disk.stat(paths.welcome)) return std::optional<store::Joining>();
+  Welcome welcome = TRY(load_welcome(disk, paths.welcome));
+  TRY(save_keys(disk, paths, welcome));
+  return std::optional(std::move(welcome.joining));
+}
+
+Creation key_creation(port::Disk& disk, const Config& config) {
+  if (config.new_ca) return Creation::kMissingOrDamaged;
+  const Paths paths(config);
+  const bool has_state =
+      disk.stat(paths.store) || disk.stat(paths.current) || disk.stat(paths.cluster);
+  return has_state ? Creation::kNothing : Creation::kMissing;
+}
+
+Result<> check_same_cluster(const Config& config, const Identity& identity) {
+  // After a rotation the token in the configuration names a CA that is gone.
+  if (!identity.ca_chain.empty() || is_token_of(config, identity.ca_bundle)) return {};
+  return fail(Code::kConflict,
+              join({"--token is of another cluster than this device; if this server was removed "
+                    "and the CA rotated since, move ",
+                    config.data_dir, "/store away; to move it to another cluster, empty ",
+                    config.data_dir, " first; to leave it where it is, start without --join"}));
+}
+
+Result<> check_wish_to_join(store::Store& store, port::Disk& disk, const Config& config) {
+  const bool asks = !config.join.empty() && !config.token.empty();
+  if (!asks || disk.stat(Paths(config).cluster) || store.membership().members().size() > 1)
+    return {};
+  size_t nodes = 0;
+  api::for_each(store, api::kNode, {}, [&](const api::ObjectRef&) { nodes++; });
+  if (nodes > 1) return {};
+  return fail(
+      Code::kConflict,
+      join({"--join: this device has a cluster of its own, begun by a start without --join; "
+            "to join another one, empty ",
+            config.data_dir, " first; to keep its own, start without --join"}));
+}
+
+Result<> finish_joining(port::Disk& disk, const Config& config) {
+  const Paths paths(config);
+  if (!disk.stat(paths.cluster) && !disk.stat(paths.networks))
+    TRY(keep_networks(disk, paths.networks, config));
+  TRY(forget_joining_key(disk, config));
+  return disk.remove(paths.welcome);
+}
+
+}  // namespace coracle::cluster

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/recovery/restore.h"
+
+#include <optional>
+
+#include "base/bytes.h"
+#include "cluster/cluster_files.h"
+#include "cluster/join/server_join.h"
+#include "cluster/recovery/cluster_reset.h"
+#include "store/backup/backup.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr std::string_view kLacks =
+    "this backup was written by an older version: it lacks the CAs, the service account key and "
+    "the networks\n";
+
+std::string secrets_key_path(const Config& config) {
+  return config.secrets_key.empty() ? config.data_dir + kSecretsKeyFile : config.secrets_key;
+}
+
+Result<store::Vault> load_keys(Host host, const Config& config) {
+  if (!config.secrets_key.empty()) TRY(host.disk().stat(config.secrets_key).with("secrets-key"));
+  store::Vault vault({secrets_key_path(config), {}}, host.disk(), host.random());
+  TRY(vault.load());
+  return vault;
+}
+
+Error wrong_key(const store::Vault& vault) {
+  return fail(Code::kCorrupt,
+              join({vault.missing().message, ", or name your copy of it with --secrets-key"}));
+}
+
+Result<std::optional<ClusterFiles>> cluster_files_of(const store::BackupFile& backup,
+                                                     const store::Vault& vault) {
+  if (!backup.has_attachment()) return std::optional<ClusterFiles>();
+  const Result<std::string> text = backup.attachment(vault);
+  if (!text) return wrong_key(vault);
+  return std::optional(TRY(decode_cluster_files(*text)));
+}
+
+std::string summary(const store::BackupFile& backup, uint64_t objects) {
+  const std::optional<Wall> created = backup.created();
+  return join({std::to_string(objects), " objects up to resourceVersion ",
+               std::to_string(backup.last_version()),
+               created ? ", written " + rfc3339(*created) : ""});
+}
+
+// For a backup without cluster files: what takes their place on this device.
+std::string what_is_missing(port::Disk& disk, const std::string& data_dir) {
+  std::string text(kLacks);
+  if (disk.stat(data_dir + "/pki/ca.key")) {
+    text += join({"the server will use the keys in ", data_dir, "/pki\n"});
+  } else {
+    text += join({"copy all of pki/ from a former server to ", data_dir,
+                  "/pki; otherwise start the server once with --new-ca, and then join every agent "
+                  "again and replace every kubeconfig\n"});
+  }
+  if (!disk.stat(data_dir + "/networks.json") && !disk.stat(data_dir + "/cluster.json")) {
+    text +=
+        "if the cluster had its own --cluster-cidr, --service-cidr, --cluster-dns or "
+        "--cluster-domain, give the server the same at its first start\n";
+  }
+  return text;
+}
+
+// Everything but the store. Returns the lines of the report about that.
+Result<std::string> install_keys(port::Disk& disk,
+                                 const std::string& data_dir,
+                                 const std::optional<ClusterFiles>& files,
+                                 const std::string& secrets_keys) {
+  bool replaced = false;
+  if (!secrets_keys.empty())
+    replaced = TRY(install_key_file(disk, data_dir, "secrets.key", secrets_keys));
+  if (files && TRY(install_cluster_files(disk, data_dir, *files))) replaced = true;
+  std::string text = files ? "restored the CAs, the signing keys and the networks: agents and "
+                             "kubeconfigs keep working\n"
+                           : what_is_missing(disk, data_dir);
+  if (replaced)
+    text +=
+        join({"the keys that were here before are in ", data_dir, kReplacedKeysDirectory, "\n"});
+  return text;
+}
+
+Result<std::string> restore_by_way_of(const std::string& staging,
+                                      Host host,
+                                      const Config& config,
+                                      const store::Member& self,
+                                      store::BackupFile& backup) {
+  port::Disk& disk = host.disk();
+  const store::Vault given = TRY(load_keys(host, config));
+  const std::optional<ClusterFiles> files = TRY(cluster_files_of(backup, given));
+  // The backup's log may add a key, and the operator's copy of the file stays as it is.
+  const store::Sealing sealing{staging + "/secrets.key", files ? files->sealing_secret : ""};
+  TRY(disk.make_directories(staging));
+  if (!given.lacks_keys()) TRY(disk.replace_file(sealing.file, given.text(), 0600));
+  store::Vault vault(sealing, disk, host.random());
+  store::StoreOptions options;
+  options.directory = staging + "/store";
+  options.entropy = host.random().next();
+  options.self = self;
+  const auto report = backup.restore(options, vault, disk, recovery_options(host, config.data_dir));
+  if (!report) return backup.lacked_key() ? wrong_key(given) : report.error();
+  const std::string keys = TRY(install_keys(disk, config.data_dir, files, vault.text()));
+  TRY(record_recovery(disk, config.data_dir, *report));
+  const std::string directory = config.data_dir + "/store";
+  TRY(disk.remove_directory(directory));
+  TRY(disk.rename(options.directory, directory));
+  TRY(disk.sync_directory(config.data_dir));
+  return join({"restored into ", directory, ": ", summary(backup, report->objects), "\n", keys,
+               "start the server; other servers join it anew, with their store moved away\n"
+               "credentials that were revoked after the backup are valid again; if a lost server "
+               "may be in other hands, run `coracle certificate rotate-ca`\n"});
+}
+
+}  // namespace
+
+Result<std::string> restore_cluster(Host host,
+                                    const Config& config,
+                                    const store::Member& self,
+                                    const std::string& backup_path) {
+  port::Disk& disk = host.disk();
+  const std::string directory = config.data_dir + "/store";
+  if (const auto present = disk.list(directory); present && !present->empty()) {
+    return fail(Code::kConflict, join({"there is a store already: move ", directory,
+                                       " away if it is not to be kept"}));
+  }
+  store::BackupFile backup = TRY(store::BackupFile::open(disk, backup_path));
+  const std::string staging = config.data_dir + "/restoring";
+  TRY(disk.remove_tree(staging));
+  Result<std::string> report = restore_by_way_of(staging, host, config, self, backup);
+  static_cast<void>(disk.remove_tree(staging));
+  return report;
+}
+
+Result<std::string> verify_backup(Host host, const Config& config, const std::string& backup_path) {
+  store::BackupFile backup = TRY(store::BackupFile::open(host.disk(), backup_path));
+  const store::Vault vault = TRY(load_keys(host, config));
+  const bool has_key = !vault.lacks_keys();
+  if (has_key) TRY(cluster_files_of(backup, vault));
+  const uint64_t objects = TRY(backup.verify(has_key ? &vault : nullptr));
+  const std::string key = secrets_key_path(config);
+  return join({backup_path, " is intact: ", summary(backup, objects), "\n",
+               backup.has_attachment() ? "it includes the CAs, the signing keys and the networks\n"
+                                       : kLacks,
+               has_key ? join({key, " decrypts it\n"})
+                       : join({"decryption was not tried, because there is no ", key,
+                               "; --secrets-key names another file\n"})});
+}
+
+}  // namespace coracle::cluster

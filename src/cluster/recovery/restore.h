@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `coracle restore` and `coracle backup verify`. Both return their report for the operator.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "cluster/host.h"
+#include "config/config.h"
+#include "store/replication/membership.h"
+
+namespace coracle::cluster {
+
+// The store is built in a directory of its own and renamed last, so that after an error or a power
+// cut there is no store and the command can be repeated.
+Result<std::string> restore_cluster(Host host,
+                                    const Config& config,
+                                    const store::Member& self,
+                                    const std::string& backup_path);
+
+// Without a secrets.key only the checksums are verified, and the report says so.
+Result<std::string> verify_backup(Host host, const Config& config, const std::string& backup_path);
+
+}  // namespace coracle::cluster

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/recovery/store_mending.h"
+
+#include "api/conditions.h"
+#include "api/kind.h"
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/join/join.h"
+#include "store/backup/fence.h"
+#include "store/disk/damage.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr Duration kTellAfter = seconds(1);
+constexpr Duration kLookAgain = minutes(10);
+constexpr size_t kDamagedMax = 256;
+constexpr std::string_view kCondition = "StoreDamaged";
+
+std::vector<port::Endpoint> other_servers(const store::Joining& remains) {
+  std::vector<port::Endpoint> others;
+  for (const store::Member& member : remains.members) {
+    const auto endpoint = parse_server(member.api_address);
+    if (member.id != remains.member && endpoint) others.push_back(*endpoint);
+  }
+  return others;
+}
+
+}  // namespace
+
+Error without_other_servers(const Config& config, const Error& damage) {
+  const std::string directory = config.data_dir + "/store";
+  return fail(Code::kCorrupt,
+              join({damage.message, "; there is no other server to get the state from: move ",
+                    directory, " away and `coracle restore <backup>`. If only the log is damaged, ",
+                    "moving ", directory, "/log away and starting with --cluster-reset keeps all ",
+                    "but the latest writes"}));
+}
+
+Result<store::Joining> replace_store(Host machine,
+                                     const Config& config,
+                                     const Layout& layout,
+                                     const Identity& identity,
+                                     const Error& damage) {
+  port::Disk& disk = machine.disk();
+  const std::string directory = config.data_dir + "/store";
+  const auto remains = store::read_remains(directory, disk);
+  if (!remains)
+    return fail(Code::kCorrupt,
+                join({damage.message, "; and its members are not known any more (",
+                      remains.error().message, "): move ", directory,
+                      " away and start once with --join and --token, or use `coracle restore "
+                      "<backup>`"}));
+  const std::vector<port::Endpoint> others = other_servers(*remains);
+  if (others.empty()) return without_other_servers(config, damage);
+  LOG(kError, "daemon: the store is damaged; asking the other servers for a new one",
+      kv("why", damage.message), kv("member", remains->member), kv("servers", others.size()));
+  static_cast<void>(store::condemn(directory, damage.message, disk));
+  http::TlsClientOptions tls;
+  tls.ca_pem = identity.ca_bundle;
+  tls.certificate_pem = identity.admin.certificate_pem;
+  tls.key_pem = identity.admin.key_pem;
+  Application application = server_application(layout);
+  application.ca_key_pem = identity.newest_ca_key();
+  const std::string answer = TRY(apply_to_rejoin(machine, others, std::move(tls), application));
+  TRY(keep_welcome(disk, config, answer));
+  TRY(store::set_aside(directory, disk));
+  Config same = config;
+  auto joining = TRY(join_as_server(machine, same));
+  if (!joining) return fail(Code::kCorrupt, "the other servers' answer was lost");
+  return std::move(*joining);
+}
+
+StoreMending::StoreMending(Parts parts)
+    : parts_(std::move(parts)),
+      timer_(parts_.machine.clock().timer(*this)),
+      recorder_(parts_.client,
+                parts_.machine.clock(),
+                parts_.machine.random(),
+                {"coracle", parts_.node_name}) {
+  parts_.store.membership().listen(*this);
+  replaced_ = store::is_aside(parts_.directory, parts_.machine.disk());
+  const api::ObjectRef node = parts_.store.get(api::kNode, {}, parts_.node_name);
+  json::Tree tree;
+  const bool told = node && api::is_condition_true(node->parse(tree)["status"], kCondition);
+  if (replaced_ || told)
+    timer_->arm(parts_.machine.clock().now() + (replaced_ ? kTellAfter : kLookAgain));
+}
+
+StoreMending::~StoreMending() {
+  parts_.store.membership().unlisten(*this);
+  parts_.client.forget(*this);
+}
+
+void StoreMending::on_standing() {
+  const store::Standing standing = parts_.store.membership().standing();
+  if (standing.removed) {
+    Result<> fenced = store::check_not_fenced(parts_.directory, parts_.machine.disk());
+    if (fenced) return;
+    parts_.failure = std::move(fenced);
+    return parts_.machine.stop();
+  }
+  if (standing.failed && !standing.damaged) {
+    parts_.failure = fail(Code::kIo, join({"a write or sync failed in ", parts_.directory,
+                                           ": the server exits, to be started again"}));
+    return parts_.machine.stop();
+  }
+  if (!standing.damaged) return;
+  parts_.failure = fail(Code::kCorrupt,
+                        "the store is damaged; at its next start this server asks the others "
+                        "for a new one");
+  parts_.machine.stop();
+}
+
+void StoreMending::on_row_damaged(const std::string& key) {
+  const api::ObjectRef node = parts_.store.get(api::kNode, {}, parts_.node_name);
+  if (!node || damaged_.size() >= kDamagedMax || !damaged_.insert(key).second) return;
+  const bool alone = parts_.store.membership().members().size() == 1;
+  tell(*node, kCondition,
+       join({"The disk of this server has lost ", key,
+             alone ? ": delete it, make it anew, or `coracle restore` a backup"
+                   : ", which the other servers replace"}));
+}
+
+void StoreMending::on_alarm(port::Timer&) {
+  if (replaced_) {
+    replaced_ = !tell_replaced();
+    if (replaced_) timer_->arm(parts_.machine.clock().now() + kTellAfter);
+    return;
+  }
+  std::erase_if(damaged_, [this](const std::string& key) { return can_read(key); });
+  if (damaged_.empty()) return set_condition("False", "StoreIntact", "all can be read again");
+  timer_->arm(parts_.machine.clock().now() + kLookAgain);
+}
+
+bool StoreMending::can_read(const std::string& key) const {
+  const api::StoredName name = api::parse_storage_key(key);
+  return name.kind == nullptr || parts_.store.find(*name.kind, name.ns, name.name);
+}
+
+void StoreMending::tell(const api::Object& node, std::string_view reason, const std::string& what) {
+  recorder_.warning(node, reason, what);
+  set_condition("True", reason, what);
+  timer_->arm(parts_.machine.clock().now() + kLookAgain);
+}
+
+void StoreMending::set_condition(std::string_view status,
+                                 std::string_view reason,
+                                 std::string_view message) {
+  json::Tree tree;
+  const json::Node patch = tree.make_object();
+  api::set_condition(patch.object("status"), {kCondition, status, reason, std::string(message)},
+                     parts_.machine.clock().wall());
+  api::Call call;
+  call.verb = api::CallVerb::kStrategicMergePatch;
+  call.key = {&api::kNode, {}, parts_.node_name};
+  call.subresource = api::Subresource::kStatus;
+  call.body = json::write(patch);
+  parts_.client.submit(std::move(call), *this, 0);
+}
+
+bool StoreMending::tell_replaced() {
+  const store::Membership& membership = parts_.store.membership();
+  const store::Standing standing = membership.standing();
+  const api::ObjectRef node = parts_.store.get(api::kNode, {}, parts_.node_name);
+  if (!node || standing.leader == raft::kNobody) return false;
+  for (const store::Member& member : membership.members()) {
+    if (member.id != standing.self || member.role != store::MemberRole::kVoter) continue;
+    tell(*node, "StoreReplaced",
+         join({"The store of this server was damaged; it came back as member ",
+               std::to_string(standing.self), " with the state of the others"}));
+    static_cast<void>(store::forget_aside(parts_.directory, parts_.machine.disk()));
+    return true;
+  }
+  return false;
+}
+
+}  // namespace coracle::cluster

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "config/image_settings.h"
+
+#include <cstdlib>
+
+#include "base/bytes.h"
+#include "base/log.h"
+
+namespace coracle::daemon {
+namespace {
+
+// Debian, Yocto and Buildroot; Fedora; openSUSE; Alpine.
+constexpr const char* kSystemBundles[] = {"/etc/ssl/certs/ca-certificates.crt",
+                                          "/etc/pki/tls/certs/ca-bundle.crt",
+                                          "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"};
+
+// The upper-case name wins, as in Go.
+std::string variable(const std::string& name) {
+  const char* value = std::getenv(name.c_str());
+  if (value == nullptr || *value == '\0') value = std::getenv(lower_case(name).c_str());
+  return value == nullptr ? "" : value;
+}
+
+// A fault in the default file must not keep a gateway from running the images that it has. Every
+// pull reads the file again, and fails with the same message.
+Result<> check_registries_file(port::Disk& disk, const std::string& path) {
+  const bool is_default = path == kDefaultRegistriesFile;
+  if (!is_default && !path.empty()) TRY(disk.stat(path));
+  Result<node::RegistryConfig> read = node::RegistryConfig::read(disk, path);
+  if (read) return {};
+  if (!is_default) return std::move(read).error();
+  LOG(kError, "daemon: images cannot be pulled", kv("error", read.error().message));
+  return {};
+}
+
+}  // namespace
+
+Result<> check_image_settings(port::Disk& disk, const Config& config) {
+  if (config.image_gc_low_threshold > config.image_gc_high_threshold)
+    return fail(Code::kBadRequest,
+                "image-gc-low-threshold must not be above image-gc-high-threshold");
+  return check_registries_file(disk, config.private_registry).with("private-registry");
+}
+
+Result<> apply_image_settings(const Config& config, node::AgentOptions& options) {
+  options.data_directory = config.data_dir;
+  options.eviction = TRY(node::parse_thresholds(config.eviction_hard).with("eviction-hard"));
+  options.firmware_images = config.firmware_dir;
+  options.image_collection = {static_cast<uint64_t>(config.image_gc_high_threshold),
+                              static_cast<uint64_t>(config.image_gc_low_threshold)};
+  options.registries = {config.private_registry,
+                        {variable("HTTPS_PROXY"), variable("HTTP_PROXY"), variable("NO_PROXY")},
+                        {std::begin(kSystemBundles), std::end(kSystemBundles)}};
+  if (const std::string bundle = variable("SSL_CERT_FILE"); !bundle.empty())
+    options.registries.ca_bundles = {bundle};
+  return {};
+}
+
+}  // namespace coracle::daemon

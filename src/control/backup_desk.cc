@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "control/backup_desk.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/cluster_files.h"
+#include "store/backup/backup.h"
+
+namespace coracle::daemon {
+
+namespace {
+
+constexpr size_t kQueueMax = 8;
+constexpr Duration kRetryAfter = minutes(10);
+// One sync of a whole large file would stall the syncs of the log on the same disk.
+constexpr uint64_t kSyncEveryBytes = 4 * 1024 * 1024;
+
+}  // namespace
+
+struct BackupDesk::Run {
+  uint64_t token = 0;
+  std::string path;
+  std::optional<BackupSchedule> schedule;  // of a scheduled backup: it chooses the path
+  Wall began;
+  uint64_t expected_bytes = 0;
+  std::string notes;  // for the operator
+  std::unique_ptr<store::SnapshotSource> source;
+  std::unique_ptr<port::File> file;
+  std::string bytes;  // the next piece
+  uint64_t written = 0;
+  uint64_t synced = 0;
+  bool last = false;
+
+  std::string partial() const { return path + kPartialSuffix; }
+  std::string directory() const {
+    const size_t slash = path.rfind('/');
+    return slash == 0 ? "/" : path.substr(0, slash);
+  }
+};
+
+class BackupDesk::WriteJob final : public port::Job {
+ public:
+  WriteJob(BackupDesk& desk, std::unique_ptr<Run> run)
+      : desk_(&desk),
+        disk_(desk.disk_),
+        run_(std::move(run)) {}
+  void run() override { result_ = write(); }
+  void done() override {
+    if (desk_ == nullptr) return;
+    desk_->writing_ = nullptr;
+    if (!result_ || run_->last) return desk_->end(*run_, std::move(result_));
+    desk_->go_on(std::move(run_));
+  }
+  void forget() { desk_ = nullptr; }
+
+ private:
+  Result<> write() {
+    Run& run = *run_;
+    if (run.path.empty() && run.schedule)
+      run.path = TRY(run.schedule->prepare(disk_, run.began, run.expected_bytes));
+    if (run.file == nullptr)
+      run.file = TRY(disk_.open(run.partial(), port::OpenMode::kTruncate, 0600));
+    TRY(run.file->append(run.bytes));
+    run.written += run.bytes.size();
+    if (!run.last && run.written - run.synced < kSyncEveryBytes) return {};
+    TRY(run.file->sync());
+    run.synced = run.written;
+    if (!run.last) return {};
+    TRY(disk_.rename(run.partial(), run.path));
+    TRY(disk_.sync_directory(run.directory()));
+    return run.schedule ? run.schedule->prune(disk_) : Result<>();
+  }
+
+  BackupDesk* desk_;
+  port::Disk& disk_;
+  std::unique_ptr<Run> run_;
+  Result<> result_;
+};
+
+BackupDesk::BackupDesk(ControlServer& control, port::Disk& disk) : control_(control), disk_(disk) {}
+
+BackupDesk::~BackupDesk() {
+  close();
+}
+
+void BackupDesk::open(Parts parts) {
+  const Parts& own = parts_.emplace(std::move(parts));
+  schedule_ = BackupSchedule::of(own.config, own.node_name);
+  if (!schedule_) return;
+  last_scheduled_ = "none since this server started";
+  timer_ = own.clock.timer(*this);
+  timer_->arm(own.clock.now() + schedule_->first_delay(disk_, own.clock.wall()));
+}
+
+void BackupDesk::close() {
+  if (writing_ != nullptr) writing_->forget();
+  writing_ = nullptr;
+  if (parts_) parts_->store.forget(*this);
+  timer_.reset();
+  parts_.reset();
+}
+
+bool BackupDesk::take(uint64_t token, const std::vector<std::string>& words) {
+  if (words.empty() || words[0] != "backup" || words.size() > 2 || !parts_) return false;
+  if (words.size() == 1) {
+    control_.answer(token, schedule_ ? join({"scheduled backup: ", last_scheduled_, "\n"}) : "");
+  } else if (!words[1].starts_with('/') || words[1].ends_with('/')) {
+    control_.answer(token, fail(Code::kBadRequest, "a backup needs the absolute path of a file"));
+  } else if (queue_.size() >= kQueueMax) {
+    control_.answer(token, fail(Code::kConflict, "too many backups are waiting: try again later"));
+  } else {
+    enqueue({token, words[1]});
+  }
+  return true;
+}
+
+void BackupDesk::on_alarm(port::Timer&) {
+  enqueue({});
+}
+
+void BackupDesk::enqueue(Request request) {
+  queue_.push_back(std::move(request));
+  if (queue_.size() == 1) start_next();
+}
+
+// With a quorum, the backup waits until this server has every acknowledged write.
+void BackupDesk::start_next() {
+  if (queue_.empty() || !parts_) return;
+  if (parts_->store.membership().standing().leader == raft::kNobody)
+    return on_confirmed(fail(Code::kUnavailable, "no leader"));
+  if (parts_->store.confirm(*this)) on_confirmed({});
+}
+
+void BackupDesk::on_confirmed(Result<> outcome) {
+  auto run = std::make_unique<Run>();
+  run->token = queue_.front().token;
+  run->path = queue_.front().path;
+  if (run->path.empty()) run->schedule = schedule_;
+  if (!outcome) run->notes = "this server has no quorum: the backup has all that its log holds\n";
+  if (Result<> opened = open_source(*run); !opened) return end(*run, std::move(opened));
+  go_on(std::move(run));
+}
+
+Result<> BackupDesk::open_source(Run& run) {
+  if (!parts_) return fail(Code::kUnavailable, "the server is stopping");
+  run.began = parts_->clock.wall();
+  run.expected_bytes = parts_->store.figures().database_bytes;
+  run.source = TRY(parts_->store.backup());
+  if (parts_->vault.lacks_keys()) {
+    run.notes += "it lacks the CAs and signing keys: there is no secrets.key to encrypt them yet\n";
+    return {};
+  }
+  const auto files = TRY(cluster::read_cluster_files(disk_, parts_->config, parts_->vault));
+  run.source = store::with_attachment(std::move(run.source), encode(files), parts_->vault);
+  return {};
+}
+
+void BackupDesk::go_on(std::unique_ptr<Run> run) {
+  Result<bool> more = run->source->next(run->bytes);
+  if (!more) return end(*run, std::move(more).error());
+  if (!*more) run->bytes.clear();
+  run->last = !*more;
+  if (!parts_) return;
+  auto job = std::make_unique<WriteJob>(*this, std::move(run));
+  writing_ = job.get();
+  parts_->lane.submit(std::move(job));
+}
+
+void BackupDesk::end(const Run& run, Result<> result) {
+  if (!result && run.file != nullptr) static_cast<void>(disk_.remove(run.partial()));
+  const std::string wrote = join({"wrote ", run.path, ", ", std::to_string(run.written), " bytes"});
+  if (!run.schedule || !parts_) {
+    control_.answer(run.token, result ? Result<std::string>(join({wrote, "\n", run.notes}))
+                                      : std::move(result).error());
+  } else if (result) {
+    LOG(kInfo, "daemon: scheduled backup written", kv("file", run.path), kv("bytes", run.written));
+    last_scheduled_ = wrote;
+    timer_->arm(parts_->clock.now() + run.schedule->interval());
+  } else {
+    LOG(kError, "daemon: scheduled backup failed", kv("error", result.error().message));
+    last_scheduled_ = "FAILED: " + result.error().message;
+    timer_->arm(parts_->clock.now() + std::min(run.schedule->interval(), kRetryAfter));
+  }
+  queue_.pop_front();
+  start_next();
+}
+
+}  // namespace coracle::daemon

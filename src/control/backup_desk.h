@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Answers `coracle backup` and takes the scheduled backups: pulls the store's backup piece by piece
+// and has a lane write it, so that the loop never waits for the disk. One backup at a time. The
+// file is there whole, or not at all.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "config/config.h"
+#include "control/backup_schedule.h"
+#include "control/control.h"
+#include "port/clock.h"
+#include "port/disk.h"
+#include "store/disk/vault.h"
+#include "store/store.h"
+
+namespace coracle::daemon {
+
+class BackupDesk final : port::Alarm, store::ReadWaiter {
+ public:
+  struct Parts {
+    store::Store& store;
+    const store::Vault& vault;
+    port::Clock& clock;
+    port::Lane& lane;
+    const Config& config;
+    std::string node_name;
+  };
+
+  BackupDesk(ControlServer& control, port::Disk& disk);
+  ~BackupDesk();
+  BackupDesk(const BackupDesk&) = delete;
+  BackupDesk& operator=(const BackupDesk&) = delete;
+
+  void open(Parts parts);
+  void close();  // before the store is destroyed
+  bool take(uint64_t token, const std::vector<std::string>& words);  // false: not about backups
+
+ private:
+  struct Request {
+    uint64_t token = 0;
+    std::string path;  // empty: a scheduled backup
+  };
+  struct Run;
+  class WriteJob;
+  void on_alarm(port::Timer& timer) override;
+  void on_confirmed(Result<> outcome) override;
+  void enqueue(Request request);
+  void start_next();
+  Result<> open_source(Run& run);
+  void go_on(std::unique_ptr<Run> run);
+  void end(const Run& run, Result<> result);
+
+  ControlServer& control_;
+  port::Disk& disk_;
+  std::optional<Parts> parts_;
+  std::optional<BackupSchedule> schedule_;
+  std::unique_ptr<port::Timer> timer_;
+  std::string last_scheduled_;  // its outcome, for `coracle status`
+  std::deque<Request> queue_;   // the first one is under way
+  WriteJob* writing_ = nullptr;
+};
+
+}  // namespace coracle::daemon

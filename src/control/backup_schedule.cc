@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "control/backup_schedule.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "cluster/join/bootstrap_token.h"
+
+namespace coracle::daemon {
+
+namespace {
+
+constexpr std::string_view kSuffix = ".backup";
+constexpr size_t kNumberDigits = 6;
+constexpr size_t kTimeBytes = sizeof "20060102T150405Z" - 1;
+// A server that restarts in a loop must not replace all its backups within seconds.
+constexpr Duration kDelayMin = minutes(1);
+constexpr uint64_t kFreeBytesMax = uint64_t{1} << 30;
+
+std::string mebibytes(uint64_t bytes) {
+  return std::to_string((bytes + (1 << 20) - 1) >> 20) + " MiB";
+}
+
+}  // namespace
+
+Result<> check_backup_options(const Config& config) {
+  if (cluster::parse_ttl(config.backup_interval)) return {};
+  return fail(Code::kBadRequest,
+              join({"backup-interval: invalid duration \"", config.backup_interval,
+                    "\": use 30m, 6h, 7d, or 0 for none"}));
+}
+
+std::optional<BackupSchedule> BackupSchedule::of(const Config& config,
+                                                 const std::string& node_name) {
+  const Result<std::optional<Duration>> interval = cluster::parse_ttl(config.backup_interval);
+  if (!interval || !interval->has_value()) return std::nullopt;
+  BackupSchedule schedule;
+  schedule.directory_ =
+      config.backup_dir.empty() ? config.data_dir + "/backups" : config.backup_dir;
+  schedule.prefix_ = node_name + "-";
+  schedule.interval_ = interval->value_or(Duration());
+  schedule.retention_ = static_cast<size_t>(config.backup_retention);
+  return schedule;
+}
+
+std::vector<BackupSchedule::Entry> BackupSchedule::list(port::Disk& disk,
+                                                        std::string_view suffix) const {
+  std::vector<Entry> entries;
+  const auto names = disk.list(directory_);
+  if (!names) return entries;
+  for (const std::string& name : *names) {
+    if (!name.starts_with(prefix_)) continue;
+    const auto parts = split(std::string_view(name).substr(prefix_.size()), '-');
+    if (parts.size() != 2 || parts[1].size() != kTimeBytes + suffix.size()) continue;
+    const std::optional<uint64_t> number = parse_unsigned(parts[0]);
+    if (number && name.ends_with(suffix))
+      entries.push_back({*number, join({directory_, "/", name})});
+  }
+  std::ranges::sort(entries, {}, &Entry::number);
+  return entries;
+}
+
+// A newest backup from the future says that a clock is or was wrong, so its age is unknown.
+Duration BackupSchedule::first_delay(port::Disk& disk, Wall now) const {
+  const Duration least = std::min(interval_, kDelayMin);
+  const std::vector<Entry> backups = list(disk, kSuffix);
+  if (backups.empty()) return least;
+  const Result<port::FileStat> newest = disk.stat(backups.back().path);
+  if (!newest || newest->modified > now) return least;
+  return std::max(least, interval_ - (now - newest->modified));
+}
+
+Result<std::string> BackupSchedule::prepare(port::Disk& disk, Wall now, uint64_t bytes) const {
+  TRY(disk.make_directories(directory_));
+  for (const Entry& abandoned : list(disk, join({kSuffix, kPartialSuffix})))
+    TRY(disk.remove(abandoned.path));
+  const port::Space space = TRY(disk.space(directory_));
+  const uint64_t needed = bytes + std::min(space.total / 10, kFreeBytesMax);
+  if (space.available < needed) {
+    return fail(Code::kUnavailable,
+                join({directory_, " has ", mebibytes(space.available), " free and a backup needs ",
+                      mebibytes(needed), ": free space, or remove old backups"}));
+  }
+  const std::vector<Entry> backups = list(disk, kSuffix);
+  std::string number = std::to_string(backups.empty() ? 1 : backups.back().number + 1);
+  if (number.size() < kNumberDigits) number.insert(0, kNumberDigits - number.size(), '0');
+  std::string time = rfc3339(now);
+  std::erase_if(time, [](char c) { return c == '-' || c == ':'; });
+  return join({directory_, "/", prefix_, number, "-", time, kSuffix});
+}
+
+Result<> BackupSchedule::prune(port::Disk& disk) const {
+  const std::vector<Entry> backups = list(disk, kSuffix);
+  for (size_t i = 0; i + retention_ < backups.size(); ++i)
+    TRY(disk.remove(backups[i].path));
+  return {};
+}
+
+}  // namespace coracle::daemon

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "control/credential_handler.h"
+
+#include <algorithm>
+
+#include "api/credential_records.h"
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/join/bootstrap_token.h"
+#include "cluster/server_records.h"
+#include "control/table.h"
+
+namespace coracle::daemon {
+
+namespace {
+
+constexpr size_t kIdLetters = 12;  // of a serial number
+
+std::vector<api::UserRecord> list_users(const api::State& state) {
+  std::vector<api::UserRecord> users;
+  for (const api::ObjectRef& each : api::list_by_prefix(
+           state, api::kConfigMap, api::kRecordNamespace, join({api::kRecordPrefix, "user-"}))) {
+    json::Tree tree;
+    users.push_back(api::read_user_record(api::parse_record(each, tree)));
+  }
+  return users;
+}
+
+std::string listed(const std::vector<std::string>& names) {
+  std::string text;
+  for (const std::string& name : names)
+    text += join({text.empty() ? "" : ",", name});
+  return text;
+}
+
+}  // namespace
+
+// The words are: noun, verb, subject, and "force" or nothing.
+class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Caller {
+ public:
+  Command(CredentialHandler& owner, uint64_t token, const std::vector<std::string>& words)
+      : owner_(owner),
+        context_(owner.context_),
+        token_(token),
+        what_(join({words[0], " ", words[1]})),
+        subject_(words[2]),
+        force_(words[3] == "force"),
+        update_(context_, *this) {
+    update_.start(record_name());
+  }
+  ~Command() { context_.client.forget(*this); }
+
+ private:
+  std::string record_name();
+  Result<std::string> revise(json::Node record) override;
+  Result<std::string> revoke_node(api::NodeRecord node);
+  Result<std::string> revoke_user(api::UserRecord user);
+  Result<std::string> rotate(cluster::RotationRecord record);
+  std::string credential_table() const;
+  std::string rotation_status() const;
+  void on_updated(Result<> outcome) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+
+  CredentialHandler& owner_;
+  const cluster::CredentialContext& context_;
+  const uint64_t token_;
+  const std::string what_;
+  std::string subject_;
+  const bool force_;
+  cluster::RecordUpdate update_;
+  std::string serial_;                      // of the one certificate to revoke
+  std::vector<std::string> doomed_tokens_;  // names of Secrets to delete
+  bool update_again_ = false;               // after those are deleted
+  std::string text_;
+};
+
+std::string CredentialHandler::Command::record_name() {
+  if (what_ == "node revoke") return api::record_name("node", subject_);
+  if (what_.starts_with("certificate")) return std::string(cluster::kRotationRecord);
+  if (what_ == "credential add") {
+    const Result<pki::CertificateFacts> facts = pki::read_certificate(subject_);
+    return api::record_name("user", facts ? facts->common_name : "");
+  }
+  for (const api::UserRecord& user : list_users(context_.store)) {
+    for (const api::UserRecord::Certificate& each : user.certificates) {
+      if (!serial_.empty() || each.serial.substr(0, kIdLetters) != subject_) continue;
+      serial_ = each.serial;
+      subject_ = user.name;
+    }
+  }
+  return api::record_name("user", subject_);
+}
+
+Result<std::string> CredentialHandler::Command::revise(json::Node record) {
+  doomed_tokens_.clear();
+  if (what_ == "node revoke") return revoke_node(api::read_node_record(record));
+  if (what_ == "credential revoke") return revoke_user(api::read_user_record(record));
+  if (what_ == "credential add")
+    return cluster::add_certificate(record, subject_, context_.identity, context_.clock.trusted());
+  if (what_.starts_with("certificate")) return rotate(cluster::read_rotation_record(record));
+  text_ = credential_table();
+  return std::string();
+}
+
+Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node) {
+  const auto& members = context_.store.membership().members();
+  if (std::ranges::any_of(members,
+                          [&](const store::Member& each) { return each.name == subject_; }))
+    return fail(
+        Code::kConflict,
+        join({"\"", subject_, "\" is a server and holds the CA's key: run `coracle member remove ",
+              subject_, "`, this command, and then `coracle certificate rotate-ca`"}));
+  if (node.name.empty() && !force_ && !context_.store.get(api::kNode, {}, subject_))
+    return fail(Code::kNotFound, join({"node \"", subject_,
+                                       "\" is not known; if its Node was deleted, add --force"}));
+  text_ = join({"node ", subject_,
+                " is revoked; a device can join under this name only with a new token\n"});
+  node.name = subject_;
+  node.identity.clear();
+  ++node.revocations;
+  node.refused_tokens.clear();
+  size_t left = 0;
+  for (const api::ObjectRef& secret : cluster::list_token_secrets(context_.store)) {
+    node.refused_tokens += join({secret->uid(), " "});
+    const bool joined_with = secret->name() == cluster::token_secret_name(node.token);
+    if (joined_with) doomed_tokens_.emplace_back(secret->name());
+    left += joined_with ? 0 : 1;
+  }
+  if (!doomed_tokens_.empty())
+    text_ += join({"token ", node.token, ", which it joined with, is revoked too\n"});
+  if (left > 0)
+    text_ += "other join tokens exist; revoke those that the device knew (`coracle token list`)\n";
+  return node.text();
+}
+
+Result<std::string> CredentialHandler::Command::revoke_user(api::UserRecord user) {
+  if (user.name.empty() && subject_ != "admin" && !force_)
+    return fail(
+        Code::kNotFound,
+        join({"no credential or user \"", subject_,
+              "\" is listed; --force revokes the unlisted certificates of a user of this name"}));
+  user.name = subject_;
+  for (api::UserRecord::Certificate& each : user.certificates)
+    each.revoked = each.revoked || serial_.empty() || each.serial == serial_;
+  user.unlisted_revoked = user.unlisted_revoked || serial_.empty();
+  text_ = join({serial_.empty() ? "every certificate" : "one certificate", " of user ", subject_,
+                " is revoked\n"});
+  if (subject_ == "admin" && serial_.empty())
+    text_ += "each server writes a new admin kubeconfig\n";
+  return user.text();
+}
+
+Result<std::string> CredentialHandler::Command::rotate(cluster::RotationRecord record) {
+  if (what_ == "certificate status") return std::string();
+  if (what_ == "certificate finish") TRY(owner_.rotation_.finish(record, force_));
+  if (what_ == "certificate finish") return record.text();
+  // A lost server has every join token. They go first, so that none survives a crash.
+  if (!record.is_active()) {
+    for (const api::ObjectRef& secret : cluster::list_token_secrets(context_.store))
+      doomed_tokens_.emplace_back(secret->name());
+  }
+  if (!doomed_tokens_.empty() && !std::exchange(update_again_, true)) return std::string();
+  update_again_ = false;
+  TRY(owner_.rotation_.begin(record));
+  return record.text();
+}
+
+std::string CredentialHandler::Command::credential_table() const {
+  const auto row = [](std::string_view id, std::string_view user, std::string_view groups,
+                      std::string_view expires, std::string_view state) {
+    return join({cell(id, 15), cell(user, 20), cell(groups, 24), cell(expires, 23), state, "\n"});
+  };
+  std::string text = row("ID", "USER", "GROUPS", "EXPIRES", "STATE");
+  const std::string pins = cluster::bundle_pins(context_.identity.ca_bundle);
+  for (const api::UserRecord& user : list_users(context_.store)) {
+    for (const api::UserRecord::Certificate& each : user.certificates) {
+      std::string_view state = each.expires < context_.clock.trusted() ? "expired" : "valid";
+      if (!has_word(pins, ',', each.issuer)) state = "rotated out";
+      if (each.revoked) state = "revoked";
+      text += row(each.serial.substr(0, kIdLetters), user.name,
+                  each.groups.empty() ? "-" : listed(each.groups), rfc3339(each.expires), state);
+    }
+    if (user.unlisted_revoked) text += row("(unlisted)", user.name, "-", "-", "revoked");
+  }
+  return text;
+}
+
+std::string CredentialHandler::Command::rotation_status() const {
+  const cluster::RotationRecord record = cluster::find_rotation_record(context_.store);
+  std::string text =
+      join({"rotation: ", cluster::phase_name(record.phase),
+            "\ntrusted CAs: ", cluster::bundle_pins(context_.identity.ca_bundle), "\n"});
+  const std::vector<std::string> servers =
+      record.behind(context_.store.membership().members(), record.phase);
+  if (record.is_active() && !servers.empty())
+    text += join({"waiting for servers: ", listed(servers), "\n"});
+  std::vector<std::string> agents;
+  for (const api::ObjectRef& node : owner_.rotation_.nodes_behind(record))
+    agents.emplace_back(node->name());
+  if (!agents.empty()) text += join({"waiting for agents: ", listed(agents), "\n"});
+  return text;
+}
+
+void CredentialHandler::Command::on_updated(Result<> outcome) {
+  if (outcome && !doomed_tokens_.empty()) {
+    api::Call call;
+    call.verb = api::CallVerb::kDelete;
+    call.key = {&api::kSecret, std::string(cluster::kTokenNamespace), doomed_tokens_.back()};
+    doomed_tokens_.pop_back();
+    return context_.client.submit(std::move(call), *this, 0);
+  }
+  if (outcome && update_again_) return update_.start(record_name());
+  if (what_.starts_with("certificate")) text_ = rotation_status();
+  if (outcome && what_.ends_with("revoke"))
+    LOG(kInfo, "daemon: credentials revoked", kv("command", what_), kv("subject", subject_));
+  owner_.replies_.answer(token_, outcome ? Result<std::string>(text_) : outcome.error());
+  owner_.commands_.remove_if([this](const Command& each) { return &each == this; });
+}
+
+void CredentialHandler::Command::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  if (answer || answer.error().code == Code::kNotFound) return on_updated({});
+  on_updated(fail(answer.error().code,
+                  "cannot delete a join token; run the command again: " + answer.error().message));
+}
+
+CredentialHandler::CredentialHandler(const cluster::CredentialContext& context,
+                                     ControlReplies& replies)
+    : context_(context),
+      replies_(replies),
+      rotation_(context) {}
+
+CredentialHandler::~CredentialHandler() = default;
+
+bool CredentialHandler::take(uint64_t token, const std::vector<std::string>& words) {
+  constexpr std::string_view kCommands =
+      "node revoke,credential add,credential list,credential revoke,certificate begin,certificate "
+      "finish,certificate status";
+  if (words.size() != 4 || !has_word(kCommands, ',', join({words[0], " ", words[1]}))) return false;
+  commands_.emplace_back(*this, token, words);
+  return true;
+}
+
+}  // namespace coracle::daemon

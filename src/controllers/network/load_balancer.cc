@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Services of type LoadBalancer where there is no cloud: the nodes themselves are the balancer. The
+// status gets the addresses of all ready nodes (with externalTrafficPolicy Local, of those where
+// endpoints are) and the proxy of every node serves the Service's ports there (as k3s' ServiceLB
+// does with a pod a node and Service). A port of the nodes belongs to one Service: the one that is
+// served there, else the first by namespace and name; never to one that would cut off this cluster.
+#include <algorithm>
+
+#include "api/ports.h"
+#include "base/bytes.h"
+#include "base/search.h"
+#include "controllers/census.h"
+#include "controllers/controller.h"
+#include "controllers/network/service_endpoints.h"
+#include "controllers/owners.h"
+#include "controllers/rows.h"
+
+namespace coracle::controllers {
+
+namespace {
+
+constexpr std::string_view kClass = "coracle.io/nodes";  // beside none at all
+constexpr size_t kAddressesMax = 64;
+// What the daemon itself listens on, and the way in for who mends a device.
+constexpr int64_t kOwnPorts[] = {22, api::kApiPort, api::kMemberPort, api::kAgentPort};
+
+bool is_ours(json::Node service) {
+  const std::string_view wanted = service["spec"]["loadBalancerClass"].string();
+  return service["spec"]["type"].string() == "LoadBalancer" && (wanted.empty() || wanted == kClass);
+}
+
+bool may_be_ours(const api::Object& object) {
+  return contains(object.text(), "\"type\":\"LoadBalancer\"");
+}
+
+bool is_served(json::Node service) {
+  return service["status"]["loadBalancer"]["ingress"].size() > 0;
+}
+
+bool share_a_port(json::Node a, json::Node b) {
+  for (const json::Node mine : a["spec"]["ports"]) {
+    for (const json::Node other : b["spec"]["ports"]) {
+      if (mine["port"].integer() == other["port"].integer() &&
+          mine["protocol"].string("TCP") == other["protocol"].string("TCP"))
+        return true;
+    }
+  }
+  return false;
+}
+
+// Empty: the ports are free.
+std::string taken_by(const Now& now, const Parsed& service) {
+  for (const json::Node port : service.node["spec"]["ports"]) {
+    if (std::ranges::find(kOwnPorts, port["port"].integer()) != std::end(kOwnPorts))
+      return "a port that the nodes themselves have";
+  }
+  std::string owner;
+  bool is_earlier = true;
+  api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& object) {
+    is_earlier = is_earlier && object->uid() != service.ref->uid();
+    if (!owner.empty() || !may_be_ours(*object) || object->deleting()) return;
+    json::Tree tree;
+    const json::Node other = object->parse(tree);
+    const bool goes_first =
+        is_served(other) == is_served(service.node) ? is_earlier : is_served(other);
+    if (goes_first && is_ours(other) && share_a_port(service.node, other))
+      owner = join({"a port that Service ", object->ns(), "/", object->name(), " has"});
+  });
+  return owner;
+}
+
+// "/n1/n2/": no name holds a slash.
+std::string nodes_with_endpoints(const Now& now, const api::Key& service, std::string_view family) {
+  std::string nodes = "/";
+  api::for_each(now.state, api::kEndpointSlice, service.ns, [&](const api::ObjectRef& object) {
+    json::Tree tree;
+    const json::Node slice = object->parse(tree);
+    if (slice["metadata"]["labels"][kServiceName].string() != service.name ||
+        slice["addressType"].string() != family)
+      return;
+    for (const json::Node endpoint : slice["endpoints"]) {
+      if (endpoint["conditions"]["ready"].boolean(true))
+        nodes += join({endpoint["nodeName"].string(), "/"});
+    }
+  });
+  return nodes;
+}
+
+// " 192.0.2.1 192.0.2.2 2001:db8::1": one family of the Service after the other.
+std::string addresses_for(const Now& now, const api::Key& key, json::Node service) {
+  const bool local = service["spec"]["externalTrafficPolicy"].string() == "Local";
+  std::string addresses;
+  size_t count = 0;
+  for (const std::string_view family : ip_families(service)) {
+    const std::string with = local ? nodes_with_endpoints(now, key, family) : std::string();
+    for (const auto& [name, node] : now.census.nodes()) {
+      if (!node.balances || (local && with.find(join({"/", name, "/"})) == std::string::npos))
+        continue;
+      const std::optional<Ip> address = family == "IPv6" ? node.address6 : node.address;
+      if (address && ++count <= kAddressesMax) addresses += join({" ", address->text()});
+    }
+  }
+  return addresses;
+}
+
+Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
+  api::Plan plan;
+  const api::ObjectRef object = now.state.get(api::kService, key.ns, key.name);
+  if (!now.balances || !object || object->deleting() || !may_be_ours(*object)) return plan;
+  const Parsed service = parse(object);
+  if (!is_ours(service.node)) return plan;
+  const std::string taken = taken_by(now, service);
+  const std::string addresses =
+      taken.empty() ? addresses_for(now, key, service.node) : std::string();
+  std::string before;
+  for (const json::Node ingress : service.node["status"]["loadBalancer"]["ingress"])
+    before += join({" ", ingress["ip"].string()});
+  if (!taken.empty())
+    plan.notes.push_back({object,
+                          true,
+                          "SyncLoadBalancerFailed",
+                          join({"Error syncing load balancer: it wants ", taken}),
+                          {}});
+  if (addresses == before) return plan;
+  const json::Node balancer = service.node.object("status").object("loadBalancer");
+  balancer.clear();
+  for (const std::string_view address : split(addresses, ' ')) {
+    if (address.empty()) continue;
+    const json::Node ingress = balancer.array("ingress").append_object();
+    ingress.set("ip", address);
+    ingress.set("ipMode", "VIP");
+  }
+  plan.add(update_call(service, api::Subresource::kStatus),
+           {object,
+            false,
+            "UpdatedLoadBalancer",
+            join({"Updated LoadBalancer with new IPs:", addresses}),
+            {}});
+  return plan;
+}
+
+void wake_all(const api::State& state, Keys& keys) {
+  api::for_each(state, api::kService, {}, [&](const api::ObjectRef& object) {
+    if (may_be_ours(*object))
+      keys.insert({&api::kService, std::string(object->ns()), std::string(object->name())});
+  });
+}
+
+// What one lets go of is free for the others.
+void wake_for_service(const News& change, const api::State& state, Keys& keys) {
+  if (change.before && may_be_ours(*change.before))
+    wake_all(state, keys);
+  else if (may_be_ours(*change.after))
+    wake_itself(change, state, keys);
+}
+
+// Only what decides whether and where a node takes part.
+void wake_for_node(const News& change, const api::State& state, Keys& keys) {
+  const Census::Node before = Census::read_before(change);
+  const Census::Node after = Census::read_after(change);
+  const bool same = before.address == after.address && before.address6 == after.address6;
+  if (before.balances != after.balances || (after.balances && !same)) wake_all(state, keys);
+}
+
+void wake_for_slice(const News& change, const api::State&, Keys& keys) {
+  json::Tree tree;
+  keys.insert(
+      {&api::kService, std::string(change.after->ns()),
+       std::string(change.after->parse(tree)["metadata"]["labels"][kServiceName].string())});
+}
+
+constexpr Watch kWatches[] = {{&api::kService, wake_for_service},
+                              {&api::kNode, wake_for_node},
+                              {&api::kEndpointSlice, wake_for_slice}};
+
+}  // namespace
+
+const Controller kLoadBalancerController{"service-lb-controller", kWatches, plan_load_balancer,
+                                         nullptr};
+
+}  // namespace coracle::controllers

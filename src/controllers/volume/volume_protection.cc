@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Claims that pods use and volumes that are bound stay until they no longer are (upstream
+// pkg/controller/volume/pvcprotection, pvprotection).
+#include <algorithm>
+
+#include "api/pod/claims.h"
+#include "base/search.h"
+#include "controllers/controller.h"
+#include "controllers/owners.h"
+#include "controllers/rows.h"
+#include "controllers/volume/volumes.h"
+
+namespace coracle::controllers {
+
+namespace {
+
+constexpr std::string_view kClaimTemplate = "\"volumeClaimTemplate\"";
+// Of a pod that has nothing left to run; finalizers may keep it.
+constexpr std::string_view kShutDown = "\"deletionGracePeriodSeconds\":0";
+
+}  // namespace
+
+std::vector<Parsed> users_of(const api::State& state, const api::Object& claim) {
+  std::vector<Parsed> users;
+  api::for_each(state, api::kPod, claim.ns(), [&](const api::ObjectRef& object) {
+    // The claim of an ephemeral volume is named nowhere in the pod.
+    if (!contains(object->text(), claim.name()) && !contains(object->text(), kClaimTemplate))
+      return;
+    Parsed pod = parse(object);
+    const std::vector<std::string> claims = api::claims_of(pod.node);
+    if (std::ranges::find(claims, claim.name()) != claims.end()) users.push_back(std::move(pod));
+  });
+  return users;
+}
+
+namespace {
+
+// By a pod that has a node: the kubelet lets none begin that uses a claim being deleted. One that
+// is shut down may itself wait for the claims that it owns.
+bool is_used(const Now& now, const Parsed& claim) {
+  return std::ranges::any_of(users_of(now.state, *claim.ref), [&](const Parsed& pod) {
+    return !pod.node["spec"]["nodeName"].string().empty() &&
+           !(contains(pod.ref->text(), kShutDown) && is_controlled_by(claim.node, pod.ref->uid()));
+  });
+}
+
+Result<api::Plan> plan_protection(const Now& now, const api::Key& key) {
+  api::Plan plan;
+  const api::ObjectRef found = now.state.get(*key.kind, key.ns, key.name);
+  if (!found) return plan;
+  const Parsed object = parse(found);
+  const bool is_claim = key.kind == &api::kPersistentVolumeClaim;
+  if (!is_claim && key.kind != &api::kPersistentVolume) return plan;
+  const std::string_view finalizer = is_claim ? kClaimProtection : kVolumeProtection;
+  const bool has = has_finalizer(object.node, finalizer);
+  if (has != found->deleting()) return plan;
+  if (!has) {
+    object.node["metadata"].array("finalizers").append(finalizer);
+  } else {
+    const bool used =
+        is_claim ? is_used(now, object) : object.node["status"]["phase"].string() == "Bound";
+    if (used) return plan;
+    remove_finalizer(object.node, finalizer);
+  }
+  plan.calls.push_back(update_call(object));
+  return plan;
+}
+
+void wake_claims(const News& change, const api::State&, Keys& keys) {
+  const std::string_view text = change.after->text();
+  // Claims are let go of when a pod ends, not when it changes.
+  if (change.type == api::ChangeType::kModified && !contains(text, kShutDown)) return;
+  if (!contains(text, "\"persistentVolumeClaim\"") && !contains(text, kClaimTemplate)) return;
+  json::Tree tree;
+  for (std::string& claim : api::claims_of(change.after->parse(tree)))
+    keys.insert({&api::kPersistentVolumeClaim, std::string(change.after->ns()), std::move(claim)});
+}
+
+constexpr Watch kWatches[] = {{&api::kPersistentVolumeClaim, wake_itself},
+                              {&api::kPersistentVolume, wake_itself},
+                              {&api::kPod, wake_claims}};
+
+}  // namespace
+
+const Controller kVolumeProtectionController{"persistentvolumeclaim-protection-controller",
+                                             kWatches, plan_protection, nullptr};
+
+}  // namespace coracle::controllers

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The blocking part of one pull: resolving a reference, then fetching layers one at a time. All
+// methods but the constructor run on the pull's worker.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/image/layer_import.h"
+#include "node/image/manifest.h"
+#include "node/image/registry/registry_session.h"
+
+namespace coracle::node {
+
+struct PullRequest {
+  api::ImageReference reference;
+  std::vector<PullSecret> secrets = {};  // all that the Pod has; the matching ones are tried
+};
+
+struct FetchSettings {
+  StorePaths paths;
+  RegistryAccess access;
+  Platform platform;
+  SpaceReserve reserve;
+};
+
+struct ResolvedImage {
+  std::string digest;  // that the reference stands for: of the index, if there is one
+  std::vector<std::string> grant_keys;
+  // The rest is empty if `digest` is one of the known ones.
+  std::string manifest_digest;
+  std::string id;
+  std::string config;
+  std::vector<Descriptor> blobs;
+  std::vector<LayerIdentity> layers;
+
+  // The layers and downloads that the pull may create in the store.
+  std::vector<std::string> files() const;
+  uint64_t blob_bytes(size_t count) const;  // of the lowest `count` layers
+};
+
+class ImageFetch {
+ public:
+  ImageFetch(port::Disk& disk,
+             port::WorkerContext& worker,
+             FetchSettings settings,
+             PullRequest request);
+
+  // `known_digests` are those that the store has for this repository.
+  Result<ResolvedImage> resolve(const std::vector<std::string>& known_digests, Wall now);
+  // Fetches the layer above `lower`, and returns its name.
+  Result<std::string> fetch_layer(const ResolvedImage& image,
+                                  const std::vector<std::string>& lower);
+  bool has_run_out_of_space() const { return space_.has_refused(); }
+
+ private:
+  struct Source {
+    std::unique_ptr<RegistrySession> session;
+    std::vector<std::string> grant_keys;  // empty: it uses no credential of the Pod
+  };
+  Result<> list_sources(Wall now);
+  Result<ResolvedImage> resolve_at(RegistrySession& session, const std::vector<std::string>& known);
+  Result<> read_image(RegistrySession& session, Manifest manifest, ResolvedImage& image);
+  std::vector<RegistrySession*> blob_sessions() const;
+  Result<> record_pull(const ResolvedImage& image);
+
+  port::Disk& disk_;
+  port::WorkerContext& worker_;
+  FetchSettings settings_;
+  PullRequest request_;
+  SpaceGuard space_;
+  RegistryConfig config_;
+  std::vector<Source> sources_;  // after resolve(), the first one has resolved the reference
+};
+
+}  // namespace coracle::node

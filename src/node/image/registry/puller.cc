@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/image/registry/puller.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/log.h"
+
+namespace coracle::node {
+namespace {
+
+// Separate limits, so that checking a cached image never waits for a download. A TLS handshake
+// needs about 1 MiB for the CA bundle, and a download about 0.5 MiB.
+constexpr size_t kResolvingMax = 2;
+constexpr size_t kFetchingMax = 3;
+constexpr Duration kTick = milliseconds(250);
+constexpr Duration kRefusalLifetime = minutes(60);
+constexpr uint64_t kNoticeableBytes = 1024 * 1024;
+
+std::string sharing_key(const PullRequest& request) {
+  std::string key = request.reference.name();
+  for (const PullSecret& secret : request.secrets)
+    key += join({" ", secret.registry, " ", secret.secret_uid, " ", secret.credential.hash()});
+  return key;
+}
+
+}  // namespace
+
+// While a job runs, the loop only reads `image` and `layers`, and leaves `fetch` alone.
+struct Puller::Pull {
+  enum class Phase : uint8_t { kQueued, kResolving, kBetweenLayers, kFetching, kEnded };
+
+  std::string key;
+  PullRequest request;
+  ImageTasks tasks;
+  Phase phase = Phase::kQueued;
+  bool is_cancelled = false;
+  bool holds_files = false;  // Images::begin_pull() was called
+  uint64_t available_at_start = 0;
+  ResolvedImage image;
+  std::vector<std::string> layers;  // that are in the store, the lowest first
+  std::unique_ptr<ImageFetch> fetch;
+  std::unique_ptr<port::Worker> worker;  // last: its destructor waits for the job
+
+  bool has_job() const { return phase == Phase::kResolving || phase == Phase::kFetching; }
+};
+
+class Puller::ResolveJob final : public port::Job {
+ public:
+  ResolveJob(Puller& puller, Pull& pull, std::vector<std::string> known)
+      : puller_(puller),
+        pull_(pull),
+        known_(std::move(known)),
+        now_(puller.ports_.clock.trusted()) {}
+  void run() override { result_ = pull_.fetch->resolve(known_, now_); }
+  void done() override { puller_.resolved(pull_, std::move(result_)); }
+
+ private:
+  Puller& puller_;
+  Pull& pull_;
+  std::vector<std::string> known_;
+  Wall now_;
+  Result<ResolvedImage> result_{fail(Code::kInternal, "not run")};
+};
+
+class Puller::LayerJob final : public port::Job {
+ public:
+  LayerJob(Puller& puller, Pull& pull) : puller_(puller), pull_(pull) {}
+  void run() override { result_ = pull_.fetch->fetch_layer(pull_.image, pull_.layers); }
+  void done() override { puller_.fetched(pull_, std::move(result_)); }
+
+ private:
+  Puller& puller_;
+  Pull& pull_;
+  Result<std::string> result_{fail(Code::kInternal, "not run")};
+};
+
+Puller::Puller(const ImagePorts& ports, Images& images, PullerHost& host)
+    : ports_(ports),
+      images_(images),
+      host_(host),
+      timer_(ports.clock.timer(*this)) {}
+
+Puller::~Puller() {
+  ports_.clock.cancel_turn_end(*this);
+}
+
+void Puller::pull(PullRequest request, ImageTask& task) {
+  const std::string key = sharing_key(request);
+  auto shared = std::ranges::find_if(pulls_, [&](const auto& each) {
+    return each->key == key && each->phase != Pull::Phase::kEnded && !each->is_cancelled;
+  });
+  if (shared == pulls_.end()) {
+    shared = pulls_.insert(pulls_.end(), std::make_unique<Pull>());
+    (*shared)->key = key;
+    (*shared)->request = std::move(request);
+  }
+  (*shared)->tasks.push_back(task);
+  ports_.clock.at_turn_end(*this);
+}
+
+void Puller::on_turn_end() {
+  for (size_t i = 0; i < pulls_.size(); ++i)  // NOLINT: a listener may add a pull
+    advance(*pulls_[i]);
+  std::erase_if(pulls_, [](const auto& pull) { return pull->phase == Pull::Phase::kEnded; });
+  if (pulls_.empty())
+    timer_->disarm();
+  else if (!timer_->armed())
+    timer_->arm(ports_.clock.now() + kTick);
+}
+
+void Puller::on_alarm(port::Timer&) {
+  for (const std::unique_ptr<Pull>& pull : pulls_) {
+    PullProgress progress{pull->image.blob_bytes(pull->layers.size()),
+                          pull->image.blob_bytes(pull->image.blobs.size())};
+    if (pull->worker != nullptr) progress.done = std::max(progress.done, pull->worker->progress());
+    for (ImageTask* next = pull->tasks.front(); next != nullptr;)
+      std::exchange(next, pull->tasks.next(next))->report(progress);
+  }
+  ports_.clock.at_turn_end(*this);
+}
+
+void Puller::advance(Pull& pull) {
+  if (pull.tasks.empty()) {
+    pull.is_cancelled = true;
+    if (pull.has_job()) return pull.worker->cancel();
+    return end(pull, Images::Leftovers::kKeep);
+  }
+  if (pull.phase == Pull::Phase::kQueued) start_resolving(pull);
+  if (pull.phase == Pull::Phase::kBetweenLayers) fetch_next_layer(pull);
+}
+
+void Puller::start_resolving(Pull& pull) {
+  if (static_cast<size_t>(std::ranges::count(pulls_, Pull::Phase::kResolving, &Pull::phase)) >=
+      kResolvingMax)
+    return;
+  const std::string prefix = pull.request.reference.repository() + "@";
+  std::vector<std::string> known;
+  for (const Image& image : images_.all()) {
+    for (const std::string& name : image.pulled_names) {
+      if (name.starts_with(prefix)) known.push_back(name.substr(prefix.size()));
+    }
+  }
+  pull.phase = Pull::Phase::kResolving;
+  pull.worker = ports_.workers.start("image-pull");
+  pull.fetch = std::make_unique<ImageFetch>(ports_.disk, pull.worker->context(),
+                                            host_.fetch_settings(), pull.request);
+  pull.worker->lane().submit(std::make_unique<ResolveJob>(*this, pull, std::move(known)));
+}
+
+void Puller::resolved(Pull& pull, Result<ResolvedImage> image) {
+  ports_.clock.at_turn_end(*this);
+  pull.phase = Pull::Phase::kBetweenLayers;
+  if (!image) {
+    // After a boot without an uplink, Pods must not each wait for the same timeout in turn.
+    for (size_t i = 0; i < pulls_.size() && image.error().code == Code::kTimeout; ++i) {
+      Pull& other = *pulls_[i];
+      if (other.phase == Pull::Phase::kQueued &&
+          other.request.reference.domain == pull.request.reference.domain)
+        fail_pull(other, image.error(), Images::Leftovers::kKeep);
+    }
+    return fail_pull(pull, image.error(), Images::Leftovers::kKeep);
+  }
+  pull.image = std::move(*image);
+  if (pull.image.id.empty()) return;
+  images_.begin_pull(pull.image.id, pull.image.files());
+  pull.holds_files = true;
+  pull.available_at_start = available_bytes();
+  std::erase_if(refusals_, [&](const auto& entry) {
+    return entry.second.until <= ports_.clock.now() ||
+           pull.available_at_start > entry.second.available + kNoticeableBytes;
+  });
+  if (const auto refused = refusals_.find(pull.image.id); refused != refusals_.end())
+    fail_pull(pull, Error(refused->second.error), Images::Leftovers::kDiscard);
+}
+
+void Puller::fetch_next_layer(Pull& pull) {
+  const ResolvedImage& image = pull.image;
+  while (pull.layers.size() < image.layers.size()) {
+    const size_t index = pull.layers.size();
+    size_t fetching = 0;
+    for (const std::unique_ptr<Pull>& other : pulls_) {
+      if (other->phase != Pull::Phase::kFetching) continue;
+      ++fetching;
+      const size_t theirs = other->layers.size();
+      if (other->image.id == image.id ||
+          other->image.blobs[theirs].digest == image.blobs[index].digest ||
+          other->image.layers[theirs].diff_id == image.layers[index].diff_id)
+        return;
+    }
+    if (auto name = find_layer(ports_.disk, images_.paths(), image.layers[index])) {
+      pull.layers.push_back(std::move(*name));
+      continue;
+    }
+    if (fetching >= kFetchingMax) return;
+    pull.phase = Pull::Phase::kFetching;
+    return pull.worker->lane().submit(std::make_unique<LayerJob>(*this, pull));
+  }
+  commit(pull);
+}
+
+void Puller::fetched(Pull& pull, Result<std::string> layer) {
+  ports_.clock.at_turn_end(*this);
+  pull.phase = Pull::Phase::kBetweenLayers;
+  if (layer) return pull.layers.push_back(std::move(*layer));
+  const Error error =
+      std::move(layer).error().with("layer " + pull.image.blobs[pull.layers.size()].digest);
+  if (error.code != Code::kTooLarge) return fail_pull(pull, error, Images::Leftovers::kKeep);
+  const bool lacks_space = pull.fetch->has_run_out_of_space();
+  refusals_[pull.image.id] = {error, lacks_space ? pull.available_at_start : UINT64_MAX / 2,
+                              ports_.clock.now() + kRefusalLifetime};
+  if (lacks_space) host_.on_out_of_space();
+  fail_pull(pull, error, Images::Leftovers::kDiscard);
+}
+
+void Puller::commit(Pull& pull) {
+  const api::ImageReference& reference = pull.request.reference;
+  const ResolvedImage& resolved = pull.image;
+  const std::string digest_name = join({reference.repository(), "@", resolved.digest});
+  NewImage added{{}, resolved.config};
+  Image& image = added.image;
+  image.id = resolved.id;
+  if (image.id.empty()) {
+    const auto known = std::ranges::find_if(
+        images_.all(), [&](const Image& each) { return each.is_pulled_as(digest_name); });
+    if (known == images_.all().end()) {  // it was removed meanwhile
+      pull.phase = Pull::Phase::kQueued;
+      pull.worker.reset();
+      return;
+    }
+    image.id = known->id;
+  }
+  image.source = ImageSource::kPulled;
+  image.names = {reference.name(), digest_name};
+  image.digests = {resolved.digest};
+  if (!resolved.id.empty() && resolved.manifest_digest != resolved.digest)
+    image.digests.push_back(resolved.manifest_digest);
+  image.layers = pull.layers;
+  image.bytes = resolved.blob_bytes(resolved.blobs.size());
+  for (const std::string& key : resolved.grant_keys)
+    image.grants.push_back(join({reference.repository(), " ", key}));
+  if (!resolved.id.empty())
+    LOG(kInfo, "node: pulled an image", kv("image", reference.name()),
+        kv("digest", resolved.digest));
+  ImageOutcome outcome{{reference.name()}, {}, image.id, resolved.digest};
+  pull.phase = Pull::Phase::kEnded;
+  images_.add({std::move(added)}, std::move(outcome), pull.tasks);
+  end(pull, Images::Leftovers::kDiscard);
+}
+
+void Puller::end(Pull& pull, Images::Leftovers leftovers) {
+  pull.phase = Pull::Phase::kEnded;
+  if (std::exchange(pull.holds_files, false)) images_.end_pull(pull.image.id, leftovers);
+}
+
+void Puller::fail_pull(Pull& pull, const Error& error, Images::Leftovers leftovers) {
+  if (!pull.is_cancelled)
+    LOG(kWarn, "node: cannot pull an image", kv("image", pull.request.reference.name()),
+        kv("error", error.message));
+  end(pull, leftovers);
+  finish_all(pull.tasks, error);
+}
+
+uint64_t Puller::available_bytes() const {
+  const Result<port::Space> space = ports_.disk.space(images_.paths().root);
+  return space ? space->available : 0;
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Schedules pulls. Requests for the same reference with the same credentials share one pull, and a
+// layer is fetched by one pull at a time, so that the others find it in the store. Each pull has a
+// worker of its own; nothing here blocks.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/image/images.h"
+#include "node/image/registry/image_fetch.h"
+
+namespace coracle::node {
+
+class PullerHost {
+ public:
+  virtual FetchSettings fetch_settings() const = 0;
+  virtual void on_out_of_space() = 0;
+
+ protected:
+  ~PullerHost() = default;
+};
+
+class Puller final : port::TurnEnd, port::Alarm {
+ public:
+  Puller(const ImagePorts& ports, Images& images, PullerHost& host);
+  ~Puller();
+  Puller(const Puller&) = delete;
+  Puller& operator=(const Puller&) = delete;
+
+  void pull(PullRequest request, ImageTask& task);
+  // Lets the next pull download a layer again that was refused as too large.
+  void forget_refusals() { refusals_.clear(); }
+
+ private:
+  struct Pull;
+  class ResolveJob;
+  class LayerJob;
+  // A layer that was too large is not downloaded again and again over a metered link.
+  struct Refusal {
+    Error error;
+    uint64_t available = 0;  // bytes of the disk; more make a new attempt worthwhile
+    Mono until;
+  };
+  void on_turn_end() override;
+  void on_alarm(port::Timer& timer) override;
+  void advance(Pull& pull);
+  void start_resolving(Pull& pull);
+  void resolved(Pull& pull, Result<ResolvedImage> image);
+  void fetch_next_layer(Pull& pull);
+  void fetched(Pull& pull, Result<std::string> layer);
+  void commit(Pull& pull);
+  void end(Pull& pull, Images::Leftovers leftovers);
+  void fail_pull(Pull& pull, const Error& error, Images::Leftovers leftovers);
+  uint64_t available_bytes() const;
+
+  ImagePorts ports_;
+  Images& images_;
+  PullerHost& host_;
+  std::unique_ptr<port::Timer> timer_;       // runs only while there are pulls
+  std::map<std::string, Refusal> refusals_;  // by image ID
+  std::vector<std::unique_ptr<Pull>> pulls_;
+};
+
+}  // namespace coracle::node

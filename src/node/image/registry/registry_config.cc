@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/image/registry/registry_config.h"
+
+#include "base/bytes.h"
+#include "cel/regex.h"
+
+namespace coracle::node {
+namespace {
+
+constexpr size_t kFileBytesMax = 1024 * 1024;
+
+// `known` is a comma-separated list; empty allows any key. An absent or null node has no keys.
+Result<> check_keys(json::Node node, std::string_view known = {}) {
+  if (!node || node.is_null()) return {};
+  if (!node.is_object()) return fail(Code::kBadRequest, "must hold keys and values");
+  for (const json::Node member : node) {
+    if (!known.empty() && !has_word(known, ',', member.key()))
+      return fail(Code::kBadRequest,
+                  join({"unknown key \"", member.key(), "\" (known keys: ", known, ")"}));
+  }
+  return {};
+}
+
+Result<std::string> text_of(json::Node node) {
+  if (node && !node.is_null() && !node.is_string())
+    return fail(Code::kBadRequest, join({node.key(), ": must be a single value"}));
+  return std::string(node.string());
+}
+
+Result<bool> boolean_of(json::Node node) {
+  const std::string word = lower_case(TRY(text_of(node)));
+  if (word.empty() || has_word("false,no,off,n", ',', word)) return false;
+  if (has_word("true,yes,on,y", ',', word)) return true;
+  return fail(Code::kBadRequest, join({node.key(), ": must be true or false"}));
+}
+
+Result<http::Url> parse_endpoint(std::string_view text) {
+  const bool has_scheme = text.find("://") != std::string_view::npos;
+  http::Url url = TRY(http::parse_url(join({has_scheme ? "" : "https://", text})));
+  if (!url.user_info.empty() || url.target.find('?') != std::string::npos)
+    return fail(Code::kBadRequest,
+                "the URL must have no user and no query; credentials belong under configs");
+  while (url.target.ends_with('/'))
+    url.target.pop_back();
+  if (url.target.empty()) url.target = "/v2";
+  if (canonical_domain(url.host) == "docker.io") url.host = "registry-1.docker.io";
+  return url;
+}
+
+// The key of a registry: "*", or a host with an optional port. A URL is accepted too.
+Result<std::string> registry_key(std::string_view written) {
+  if (written == "*") return std::string(written);
+  const http::Url url = TRY(parse_endpoint(written));
+  if (url.target != "/v2") return fail(Code::kBadRequest, "the key must be a host, without a path");
+  return canonical_domain(url.authority());
+}
+
+Result<Credential> read_auth(json::Node auth) {
+  TRY(check_keys(auth, "username,password,auth,token,identity_token"));
+  Credential credential{TRY(text_of(auth["username"])), TRY(text_of(auth["password"])),
+                        TRY(text_of(auth["identity_token"])), TRY(text_of(auth["token"]))};
+  const std::string encoded = TRY(text_of(auth["auth"]));
+  if (credential.username.empty() && !encoded.empty()) TRY(credential.set_encoded(encoded));
+  return credential;
+}
+
+Result<> read_tls(json::Node tls, RegistryHost& host) {
+  TRY(check_keys(tls, "ca_file,cert_file,key_file,insecure_skip_verify"));
+  host.ca_file = TRY(text_of(tls["ca_file"]));
+  host.cert_file = TRY(text_of(tls["cert_file"]));
+  host.key_file = TRY(text_of(tls["key_file"]));
+  host.insecure_skip_verify = TRY(boolean_of(tls["insecure_skip_verify"]));
+  if (host.cert_file.empty() != host.key_file.empty())
+    return fail(Code::kBadRequest, "cert_file and key_file must be given together");
+  return {};
+}
+
+Result<RegistryHost> read_host(json::Node node) {
+  TRY(check_keys(node, "auth,tls"));
+  RegistryHost host;
+  host.credential = TRY(read_auth(node["auth"]).with("auth"));
+  TRY(read_tls(node["tls"], host).with("tls"));
+  return host;
+}
+
+template <class Value>
+const Value* lookup(const std::map<std::string, Value>& map, const std::string& key) {
+  const auto found = map.find(key);
+  return found == map.end() ? nullptr : &found->second;
+}
+
+}  // namespace
+
+Result<RegistryConfig::Mirror> RegistryConfig::read_mirror(json::Node node) {
+  TRY(check_keys(node, "endpoint,rewrite"));
+  const json::Node endpoints = node["endpoint"];
+  if (endpoints.is_string() || endpoints.is_object())
+    return fail(Code::kBadRequest, "endpoint: must be a list of URLs");
+  Mirror mirror;
+  for (const json::Node endpoint : endpoints)
+    mirror.endpoints.push_back(TRY(parse_endpoint(endpoint.string()).with("endpoint")));
+  TRY(check_keys(node["rewrite"]).with("rewrite"));
+  for (const json::Node rewrite : node["rewrite"]) {
+    TRY(cel::Regex::compile(rewrite.key()).with(join({"rewrite \"", rewrite.key(), "\""})));
+    mirror.rewrites.emplace_back(rewrite.key(), TRY(text_of(rewrite).with("rewrite")));
+  }
+  return mirror;
+}
+
+Result<RegistryConfig> RegistryConfig::parse(std::string_view yaml) {
+  json::Tree tree;
+  json::ParseNotes notes;
+  const json::Node root = TRY(tree.parse_yaml_as_text(yaml, &notes));
+  if (!notes.duplicates.empty())
+    return fail(Code::kBadRequest, join({"duplicate key ", notes.duplicates.front()}));
+  TRY(check_keys(root, "mirrors,configs"));
+  TRY(check_keys(root["mirrors"]).with("mirrors"));
+  TRY(check_keys(root["configs"]).with("configs"));
+  RegistryConfig config;
+  for (const json::Node entry : root["mirrors"]) {
+    const std::string place = join({"mirrors: ", entry.key()});
+    config.mirrors_[TRY(registry_key(entry.key()).with(place))] =
+        TRY(read_mirror(entry).with(place));
+  }
+  for (const json::Node entry : root["configs"]) {
+    const std::string place = join({"configs: ", entry.key()});
+    config.hosts_[TRY(registry_key(entry.key()).with(place))] = TRY(read_host(entry).with(place));
+  }
+  return config;
+}
+
+Result<RegistryConfig> RegistryConfig::read(port::Disk& disk, const std::string& path) {
+  const Result<std::string> text = disk.read_file(path, kFileBytesMax);
+  if (path.empty() || (!text && text.error().code == Code::kNotFound)) return RegistryConfig();
+  if (!text) return text.error();
+  return parse(*text).with(path);
+}
+
+Result<std::vector<RegistryEndpoint>> RegistryConfig::endpoints(
+    const api::ImageReference& reference) const {
+  const http::Url own = TRY(parse_endpoint(reference.domain));
+  const Mirror* mirror = lookup(mirrors_, canonical_domain(own.authority()));
+  if (mirror == nullptr) mirror = lookup(mirrors_, "*");
+  if (mirror == nullptr) return std::vector<RegistryEndpoint>{{own, reference.path, {}}};
+  std::string rewritten = reference.path;
+  for (const auto& [pattern, replacement] : mirror->rewrites) {
+    rewritten = TRY(cel::Regex::replace_all(pattern, reference.path, replacement));
+    if (rewritten == reference.path) continue;
+    const Result<api::ImageReference> valid = api::parse_image_reference("localhost/" + rewritten);
+    if (valid && valid->path == rewritten) break;
+    return fail(Code::kBadRequest, join({"the rewrite \"", pattern, "\" gives \"", rewritten,
+                                         "\", which is not a repository name"}));
+  }
+  std::vector<RegistryEndpoint> all;
+  bool lists_own = false;
+  for (const http::Url& url : mirror->endpoints) {
+    const bool is_own = url.authority() == own.authority();
+    all.push_back({url, rewritten, is_own ? "" : reference.domain});
+    lists_own = lists_own || (is_own && url.target == own.target && rewritten == reference.path);
+  }
+  if (!lists_own) all.push_back({own, reference.path, {}});
+  return all;
+}
+
+const RegistryHost* RegistryConfig::host(const http::Url& url) const {
+  const RegistryHost* found = lookup(hosts_, canonical_domain(url.authority()));
+  return found != nullptr || url.tls ? found : lookup(hosts_, url.authority() + ":80");
+}
+
+const RegistryHost* RegistryConfig::wildcard_host() const {
+  return lookup(hosts_, "*");
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Requests to one endpoint of a registry with one credential, following the OCI distribution
+// specification: it answers Basic and Bearer challenges, renews tokens, follows redirects and waits
+// as Retry-After asks. Runs on a worker.
+//
+// The credential goes only to the endpoint and to the token service that the endpoint names. A host
+// that is reached by a redirect gets nothing but an anonymous token of its own.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "http/blocking_client.h"
+#include "node/image/registry/auth_challenge.h"
+#include "node/image/registry/registry_config.h"
+#include "node/image/registry/registry_response.h"
+
+namespace coracle::node {
+
+// How this node reaches registries.
+struct RegistryAccess {
+  std::string config_path;  // of registries.yaml
+  http::ProxySettings proxies = {};
+  std::vector<std::string> ca_bundles = {};  // the first one that exists is the system's
+};
+
+struct RegistryContext {
+  port::Disk& disk;
+  port::WorkerContext& worker;
+  const RegistryAccess& access;
+  const RegistryConfig& config;
+  Wall now;
+  Mono at;  // the worker's time at `now`
+};
+
+// Whether the error says nothing about the image: the network or the registry is at fault.
+bool is_registry_unreachable(const Error& error);
+
+class RegistrySession final : http::TlsPolicy {
+ public:
+  RegistrySession(const RegistryContext& context, RegistryEndpoint endpoint, Credential credential);
+
+  // `path` follows the repository: "manifests/1.0". Any status but 2xx is an error.
+  Result<http::ResponseHead> request(std::string_view method,
+                                     std::string_view path,
+                                     const std::vector<http::Header>& headers);
+  http::BlockingClient& client();  // reads the body
+  void disconnect() { client_.reset(); }
+  const RegistryEndpoint& endpoint() const { return endpoint_; }
+  bool has_sent_credential() const { return sent_credential_; }
+
+ private:
+  struct Authorization {
+    AuthChallenge challenge;
+    std::string header;
+    std::optional<Mono> expires;
+  };
+  struct Response {
+    http::ResponseHead head;
+    http::Url url;  // after redirects
+  };
+  Result<http::TlsClientOptions> tls_options(const http::Url& url) override;
+  Result<Response> send_patiently(const http::ClientRequest& request);
+  Result<Response> send_authorized(http::ClientRequest request);
+  Result<http::ResponseHead> send(const http::ClientRequest& request);
+  Result<http::Url> redirect_target(const http::Url& from, const http::ResponseHead& head);
+  Result<bool> authorize(const http::Url& url, AuthChallenge challenge);
+  Result<BearerToken> fetch_token(http::ClientRequest request);
+  std::string read_small_body();
+  Error status_error(const Response& response);
+
+  RegistryContext context_;
+  RegistryEndpoint endpoint_;
+  Credential credential_;
+  std::unique_ptr<http::BlockingClient> client_;
+  std::map<std::string, Authorization> authorizations_;  // by origin
+  bool sent_credential_ = false;
+};
+
+}  // namespace coracle::node

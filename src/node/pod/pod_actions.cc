@@ -1,0 +1,335 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What a pod's decisions do: sandboxes, starts, stops, the end.
+#include <algorithm>
+
+#include "api/pod/image_name.h"
+#include "api/pod/runtime_handler.h"
+#include "base/bytes.h"
+#include "base/log.h"
+#include "node/image/stop_signal.h"
+#include "node/pod/pod_actor.h"
+#include "node/pod/pod_files.h"
+#include "node/runtime/bundle.h"
+#include "node/runtime/container_start.h"
+#include "node/runtime/links.h"
+#include "node/volume/volumes.h"
+
+namespace coracle::node {
+
+namespace {
+
+constexpr Duration kRetryFirst = milliseconds(500);
+constexpr Duration kRetryMax = seconds(122);  // upstream's exponentialbackoff for volumes
+constexpr Duration kShowBackOffAfter = seconds(2);
+
+}  // namespace
+
+void PodActor::move(Phase to) {
+  ASSERT(may_move(record_.phase, to));
+  LOG(kDebug, "node: pod moved", kv("pod", record_.ns + "/" + record_.name),
+      kv("from", phase_name(record_.phase)), kv("to", phase_name(to)));
+  record_.phase = to;
+  if (to == Phase::kStopping) record_.stopping_since = around_.ports.clock.now();
+  if (to >= Phase::kStopping) images_.cancel_pulls();
+  if (to == Phase::kEnded) {
+    for (const ContainerState& state : record_.containers)
+      around_.images.mark_used(state.image_id);
+  }
+  if (to == Phase::kRunning) record_.last_ip = record_.ip;
+  if (to == Phase::kRemoved && sandbox_ == nullptr) clean_up();
+  if (to == Phase::kEnded && sandbox_ == nullptr && record_.ip) {
+    around_.addresses.release(*record_.ip);
+    record_.ip.reset();
+  }
+}
+
+void PodActor::clean_up() {
+  const std::string path = around_.pod_directory(record_.uid);
+  around_.cgroups.remove_pod(record_.uid);
+  static_cast<void>(
+      around_.ports.links.remove_link(pod_link_name(around_.options.bridge, record_.uid)));
+  if (record_.ip) around_.addresses.release(*record_.ip);
+  record_.ip.reset();
+  static_cast<void>(around_.ports.disk.remove(path + "/record.json"));
+  remove_later(around_.ports.unpack, around_.ports.disk, path);
+  remove_later(around_.ports.unpack, around_.ports.disk, around_.pod_run_directory(record_.uid));
+}
+
+// --- The sandbox
+
+bool PodActor::create_sandbox(json::Node pod) {
+  const std::string sysctl = forbidden_sysctl(pod);
+  if (!sysctl.empty()) {
+    record_.failed = true;
+    record_.reason = "SysctlForbidden";
+    record_.message = sysctl;
+    warn("SysctlForbidden", sysctl);
+    return true;
+  }
+  const std::string_view handler = pod["metadata"]["annotations"][api::kRuntimeHandler].string();
+  if (!handler.empty()) {
+    fail_sandbox("FailedCreatePodSandBox", join({"Failed to create pod sandbox: no runtime for \"",
+                                                 handler, "\" is configured"}));
+    return true;
+  }
+  if (sandbox_ != nullptr) {  // the one before is still ending
+    record_.retry_at = around_.ports.clock.now() + kRetryFirst;
+    return true;
+  }
+  if (!tokens_.ensure(pod)) {
+    record_.retry_at = around_.ports.clock.now() + seconds(30);  // or when the answer comes
+    return true;
+  }
+  const Place here = place();
+  const VolumeContext volumes{pod,
+                              around_.client.state(),
+                              around_.ports.disk,
+                              around_.pod_directory(record_.uid),
+                              around_.pod_run_directory(record_.uid),
+                              here,
+                              tokens_.all(),
+                              around_.ports.clock.wall()};
+  if (!prepare(volumes)) return true;
+  const bool on_host = pod["spec"]["hostNetwork"].boolean();
+  if (!on_host && !record_.ip) record_.ip = around_.addresses.take();
+  if (!on_host && !record_.ip) {
+    fail_sandbox("FailedCreatePodSandBox",
+                 join({"Failed to create pod sandbox: no free address in ",
+                       around_.options.pod_cidr.four.text()}));
+    return true;
+  }
+  record_.ip6 = record_.ip ? around_.addresses.ip6_of(*record_.ip) : std::nullopt;
+  return ask_for_sandbox(pod, memory_volumes(volumes));
+}
+
+bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> mounts) {
+  port::SandboxOptions options;
+  options.directory = around_.pod_directory(record_.uid) + "/sandbox";
+  options.hostname = pod_hostname(pod);
+  options.host_network = pod["spec"]["hostNetwork"].boolean();
+  options.host_ipc = pod["spec"]["hostIPC"].boolean();
+  options.share_processes = pod["spec"]["shareProcessNamespace"].boolean();
+  options.mounts = std::move(mounts);
+  options.mounts.push_back(
+      {"tmpfs", "shm", shm_path(around_, record_.uid), "nosuid,nodev,noexec,mode=1777,size=64m"});
+  port::Disk& disk = around_.ports.disk;
+  Result<> made = disk.remove_tree(options.directory);
+  if (made) made = disk.make_directories(options.directory, 0700);
+  if (made) made = disk.make_directories(shm_path(around_, record_.uid), 0755);
+  if (!made) {
+    fail_sandbox("FailedCreatePodSandBox",
+                 join({"Failed to create pod sandbox: ", made.error().message}));
+    return true;
+  }
+  move(Phase::kSettingUp);
+  starting_since_ = around_.ports.clock.now();
+  save();
+  Result<std::unique_ptr<port::Sandbox>> created = around_.ports.sandboxes.create(options, *this);
+  if (created) {
+    sandbox_ = std::move(*created);
+  } else {
+    move(Phase::kNew);
+    fail_sandbox("FailedCreatePodSandBox",
+                 join({"Failed to create pod sandbox: ", created.error().message}));
+  }
+  return true;
+}
+
+void PodActor::fail_sandbox(std::string_view reason, const std::string& message) {
+  record_.retry_delay =
+      record_.retry_delay.ns == 0 ? kRetryFirst : std::min(record_.retry_delay * 2, kRetryMax);
+  record_.retry_at = around_.ports.clock.now() + record_.retry_delay;
+  warn(reason, message);
+}
+
+// Its namespaces exist: connects them.
+bool PodActor::try_sandbox(json::Node pod) {
+  Result<> connected;
+  if (!pod["spec"]["hostNetwork"].boolean() && record_.ip) {
+    port::PodLink link;
+    link.namespace_pid = sandbox_->pid();
+    link.host_name = pod_link_name(around_.options.bridge, record_.uid);
+    link.bridge = around_.options.bridge;
+    link.addresses = around_.addresses.of_pod(*record_.ip, record_.ip6);
+    connected = around_.ports.links.connect_pod(link);
+  }
+  if (connected) connected = write_pod_files(around_, pod, record_, place());
+  if (connected) {
+    record_.retry_delay = {};
+    return true;
+  }
+  sandbox_->end();
+  ending_ = true;
+  move(Phase::kNew);
+  fail_sandbox("FailedCreatePodSandBox",
+               join({"Failed to create pod sandbox: ", connected.error().message}));
+  return false;
+}
+
+void PodActor::end_sandbox() {
+  probes_.clear();
+  hooks_.clear();
+  if (sandbox_ == nullptr || ending_) return;
+  static_cast<void>(
+      around_.ports.links.remove_link(pod_link_name(around_.options.bridge, record_.uid)));
+  ending_ = true;
+  sandbox_->end();
+}
+
+// --- Starting
+
+void PodActor::start_container(size_t index, json::Node pod) {
+  ContainerState& state = record_.containers[index];
+  const ContainerSpec spec = containers_of(pod)[index];
+  if (state.image != spec.node["image"].string()) state.back_off = state.image_back_off = {};
+  state.image = spec.node["image"].string();
+  state.show_back_off_at = {};
+  const EnsuredImages ensured = images_.ensure(pod, spec.node);
+  state.pulling = ensured.state == EnsuredImages::State::kPulling;
+  if (state.pulling) {
+    state.not_before = around_.ports.clock.now();  // the end of the pull is acted on at once
+    return;
+  }
+  if (ensured.state == EnsuredImages::State::kFailed) return refuse_image(state, ensured);
+  const Image* image = ensured.images.find(state.image)->second;
+  const int64_t attempt = state.ended ? state.attempt + 1 : state.attempt;
+  const Place here = place();
+  const std::string id = join({state.name, "-", std::to_string(attempt)});
+  Result<port::ContainerStart> start =
+      prepare_container({around_, pod, spec, record_, *image, ensured.images, here, tokens_.all(),
+                         id, attempt, sandbox_->pid(), sandbox_->first_pid()});
+  if (!start) return refuse_start(state, "CreateContainerConfigError", start.error().message);
+  if (state.ended) {
+    state.back_off =
+        state.back_off.ns == 0 ? kBackOffFirst : std::min(state.back_off * 2, kBackOffMax);
+    state.before = std::move(state.ended);
+    remove_later(around_.ports.unpack, around_.ports.disk,
+                 bundle_path(around_, record_.uid, state.id()));
+    static_cast<void>(
+        around_.ports.disk.remove(termination_path(around_, record_.uid, state.id())));
+    for (const std::string_view suffix :
+         {"", ".1", ".2", ".3"})  // the logs of the attempt before the last
+      static_cast<void>(around_.ports.disk.remove(
+          log_path(around_, record_.uid, state.name, attempt - 2) + std::string(suffix)));
+  }
+  ContainerState fresh;
+  fresh.name = state.name;
+  fresh.run = RunState::kStarting;
+  fresh.attempt = attempt;
+  fresh.image = spec.node["image"].string();
+  fresh.image_id = image->id;
+  if (const Result<api::ImageReference> reference = api::parse_image_reference(fresh.image))
+    fresh.image_ref = image->reference_in(reference->repository());
+  fresh.stop_signal = image->stop_signal;
+  fresh.resources = resources_text(spec.node);
+  fresh.before = std::move(state.before);
+  fresh.back_off = state.back_off;
+  fresh.start_probed = spec.sidecar && state.start_probed;
+  if (!is_starting()) starting_since_ = around_.ports.clock.now();
+  state = std::move(fresh);
+  save();
+  images_.record_start(pod, spec.node, ensured.images);
+  if (!parse_stop_signal(state.stop_signal))
+    warn("InvalidStopSignal",
+         join({"The image's STOPSIGNAL \"", state.stop_signal,
+               "\" is unknown; SIGTERM is used instead"}),
+         state.name);
+  event("Created", "Container created", state.name);
+  sandbox_->start(*start);
+}
+
+void PodActor::back_off_start(ContainerState& state,
+                              std::string_view reason,
+                              const std::string& message) {
+  state.run = state.ended ? RunState::kTerminated : RunState::kWaiting;
+  state.waiting_reason = reason;
+  state.waiting_message = message;
+  state.image_back_off = state.image_back_off.ns == 0
+                             ? kBackOffFirst
+                             : std::min(state.image_back_off * 2, kBackOffMax);
+  state.not_before = around_.ports.clock.now() + state.image_back_off;
+}
+
+void PodActor::refuse_start(ContainerState& state,
+                            std::string_view reason,
+                            const std::string& message) {
+  back_off_start(state, reason, message);
+  warn("Failed", join({"Error: ", message}), state.name);
+}
+
+void PodActor::refuse_image(ContainerState& state, const EnsuredImages& failure) {
+  const Mono now = around_.ports.clock.now();
+  back_off_start(state, failure.reason, failure.message);
+  state.not_before = std::max(state.not_before, now + failure.retry_after);
+  if (failure.reason == "ErrImagePull") state.show_back_off_at = now + kShowBackOffAfter;
+  warn("Failed", join({"Error: ", failure.reason}), state.name);
+}
+
+// --- Stopping
+
+void PodActor::stop_container(size_t index, json::Node pod) {
+  ContainerState& state = record_.containers[index];
+  const Mono now = around_.ports.clock.now();
+  state.stopped_at = now;
+  stop_probes(index);
+  std::string why = state.kill_reason;
+  if (why.empty() && record_.phase == Phase::kRunning)
+    why = join({"Container ", state.name, " definition changed, will be restarted"});
+  if (why.empty()) why = join({"Stopping container ", state.name});
+  event("Killing", why, state.name);
+  const json::Node spec = pod ? containers_of(pod)[index].node : json::Node();
+  const json::Node hook = spec["lifecycle"]["preStop"];
+  if (state.run != RunState::kRunning || !hook) return send_stop_signal(index);
+  state.hook_until = stop_deadline(pod, record_, index, now);
+  start_hook(index, HookType::kPreStop, spec, *state.hook_until - now);
+}
+
+AttemptPlace PodActor::attempt_place(size_t container) {
+  CommandRunner& runner = *this;
+  return {around_.ports.network, around_.ports.clock, around_.ports.random, runner, container};
+}
+
+void PodActor::start_hook(size_t index, HookType type, json::Node container, Duration limit) {
+  HookListener& listener = *this;
+  hooks_.push_back(std::make_unique<Hook>(attempt_place(index), type, container, place().pod_ip(),
+                                          limit, listener));
+}
+
+void PodActor::on_hook(size_t container, HookType type, bool ok, std::string_view why) {
+  schedule();
+  if (container >= record_.containers.size()) return;
+  ContainerState& state = record_.containers[container];
+  json::Tree tree;
+  const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
+  if (type == HookType::kPreStop) {
+    if (!ok) warn("FailedPreStopHook", join({"PreStopHook failed: ", why}), state.name);
+    if (state.hook_until) state.hook_until = around_.ports.clock.now();
+  } else if (!ok) {
+    warn("FailedPostStartHook", join({"PostStartHook failed: ", why}), state.name);
+    if (state.alive()) state.kill_reason = "FailedPostStartHook";
+  } else if (state.run == RunState::kStarting && pod) {
+    container_ready(container, pod);
+  }
+}
+
+void PodActor::end_due_hooks(json::Node pod) {
+  for (size_t i = 0; i < record_.containers.size(); ++i) {
+    ContainerState& state = record_.containers[i];
+    if (!state.hook_until) continue;
+    // Who deletes a pod once more may leave it less time.
+    if (state.stopped_at)
+      state.hook_until =
+          std::min(*state.hook_until, stop_deadline(pod, record_, i, *state.stopped_at));
+    if (around_.ports.clock.now() < *state.hook_until) continue;
+    state.hook_until.reset();
+    state.signal_due = state.alive();
+  }
+}
+
+void PodActor::send_stop_signal(size_t index) {
+  const ContainerState& state = record_.containers[index];
+  if (sandbox_ != nullptr)
+    sandbox_->signal(state.id(), parse_stop_signal(state.stop_signal).value_or(kDefaultStopSignal));
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,452 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/pod/pod_actor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/pod/pod_phase.h"
+#include "base/bytes.h"
+#include "base/log.h"
+#include "node/runtime/container_start.h"
+#include "node/volume/volumes.h"
+
+namespace coracle::node {
+
+namespace {
+
+constexpr size_t kRoundsMax = 16;  // of deciding in one turn; more would be a bug, not work
+constexpr Duration kConfirmWithin = seconds(5);
+constexpr Duration kSyncWaitMax = seconds(2);  // a hung disk must not keep a deleted Pod running
+constexpr Duration kUpdateAgain = minutes(1);  // files of a running pod, e.g. on a full disk
+
+bool waits_for_image(const ContainerState& state) {
+  return state.waiting_reason == "ErrImagePull" || state.waiting_reason == "ImagePullBackOff" ||
+         state.waiting_reason == "ErrImageNeverPull";
+}
+
+}  // namespace
+
+PodActor::PodActor(Surroundings& around, PodRecord record)
+    : around_(around),
+      record_(std::move(record)),
+      timer_(around.ports.clock.timer(*this)),
+      tokens_(around.client, around.ports.clock, *this),
+      images_(around.client,
+              around.ports.clock,
+              around.images,
+              {around.ports.disk, around.ports.unpack, around.pod_directory(record_.uid)},
+              *this),
+      owner_(around.ports.disk, around.ports.unpack, *this) {
+  recall_start();
+  record_.stopping_since = around_.ports.clock.now();
+  for (ContainerState& state : record_.containers)
+    state.not_before = around_.ports.clock.now();
+  record_.last_ip = record_.ip;
+  if (record_.ip) around_.addresses.claim(*record_.ip);
+}
+
+// The time of day may have been set since: it counts only after a reboot.
+void PodActor::recall_start() {
+  const std::string boot = around_.machine.boot_id + " ";
+  const Duration age = around_.ports.clock.wall() - record_.started;
+  record_.started_mono = around_.ports.clock.now() + Duration{-std::max<int64_t>(age.ns, 0)};
+  if (record_.since.starts_with(boot))
+    record_.started_mono.ns = parse_signed(std::string_view(record_.since).substr(boot.size()))
+                                  .value_or(record_.started_mono.ns);
+  record_.since = join({boot, std::to_string(record_.started_mono.ns)});
+}
+
+PodActor::~PodActor() {
+  around_.client.forget(*this);
+  around_.ports.clock.cancel_turn_end(*this);
+}
+
+// --- Inputs
+
+void PodActor::see(api::ObjectRef pod) {
+  pod_ = std::move(pod);
+  volumes_dirty_ = true;  // labels and annotations may be files
+  json::Tree tree;
+  const json::Node seen = pod_->parse(tree);
+  if (record_.name.empty()) {  // a torn record whose Pod the state did not hold at the start
+    record_.ns = pod_->ns();
+    record_.name = pod_->name();
+    record_.started = around_.ports.clock.wall();
+    record_.since.clear();
+    recall_start();
+  }
+  align(record_, seen);
+  schedule();
+  if (!std::exchange(spared_, false)) return;
+  take_readiness(seen["status"]);
+  if (!adopting_) stand(seen);
+}
+
+void PodActor::lose() {
+  record_.gone = true;
+  spared_ = false;
+  schedule();
+}
+
+void PodActor::spare() {
+  spared_ = true;
+}
+
+void PodActor::state_confirmed() {
+  tokens_.renew_placeholders();
+  schedule();
+}
+
+void PodActor::wake_if_blocked() {
+  if (blocked_) schedule();
+}
+
+// Until its probe says otherwise: a daemon that restarts must not take a pod out of its Services.
+void PodActor::take_readiness(json::Node status) {
+  for (ContainerState& state : record_.containers) {
+    if (!state.alive()) continue;
+    for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
+      for (const json::Node known : status[list]) {
+        if (known["name"].string() == state.name) state.ready = known["ready"].boolean();
+      }
+    }
+  }
+}
+
+// The sandbox of an earlier daemon answers, and the pod is known.
+void PodActor::stand(json::Node pod) {
+  if (record_.phase == Phase::kSettingUp && sandbox_ != nullptr && try_sandbox(pod))
+    move(Phase::kRunning);
+  if (record_.phase != Phase::kRunning) return;
+  for (size_t i = 0; i < record_.containers.size(); ++i) {
+    if (record_.containers[i].run == RunState::kRunning) start_probes(i, pod);
+  }
+}
+
+void PodActor::adopt() {
+  schedule();
+  if (record_.phase == Phase::kNew || record_.phase == Phase::kRemoved) return;
+  json::Tree tree;
+  if (pod_) take_readiness(pod_->parse(tree)["status"]);
+  for (const ContainerState& state : record_.containers) {
+    if (state.alive()) unconfirmed_.push_back(state.id());
+  }
+  adopting_ = true;
+  Result<std::unique_ptr<port::Sandbox>> adopted =
+      around_.ports.sandboxes.adopt(around_.pod_directory(record_.uid) + "/sandbox", *this);
+  if (adopted)
+    sandbox_ = std::move(*adopted);
+  else
+    on_lost(adopted.error().message);
+  if ((record_.phase != Phase::kEnded && !record_.torn) || sandbox_ == nullptr) return;
+  adopting_ = record_.torn;  // else the daemon before was stopped between the decision and the deed
+  ending_ = true;
+  sandbox_->end();
+}
+
+void PodActor::object_changed(const api::Kind& kind, std::string_view name) {
+  if (!pod_) return;
+  json::Tree tree;
+  const json::Node pod = pod_->parse(tree);
+  const Mono now = around_.ports.clock.now();
+  if (&kind == &api::kSecret && names_pull_secret(pod, name)) {
+    for (ContainerState& state : record_.containers) {
+      if (waits_for_image(state)) state.not_before = now;
+    }
+    schedule();
+  }
+  if (!refers_to(pod, kind, name)) return;
+  if (record_.phase == Phase::kNew) record_.retry_at = now;
+  for (ContainerState& state : record_.containers) {
+    if (state.waiting_reason == "CreateContainerConfigError") state.not_before = now;
+  }
+  volumes_dirty_ = true;
+  volumes_not_before_ = {};
+  schedule();
+}
+
+void PodActor::images_changed() {
+  images_.cancel_pulls_of_loaded_images();
+  if (!pod_ || std::ranges::none_of(record_.containers, waits_for_image)) return;
+  json::Tree tree;
+  const json::Node pod = pod_->parse(tree);
+  const std::vector<ContainerSpec> specs = containers_of(pod);
+  for (size_t i = 0; i < specs.size(); ++i) {
+    ContainerState& state = record_.containers[i];
+    if (!waits_for_image(state) || !images_.is_available(pod, specs[i].node)) continue;
+    state.not_before = around_.ports.clock.now();
+    schedule();
+  }
+}
+
+void PodActor::add_images_in_use(std::set<std::string>& ids) const {
+  if (record_.phase == Phase::kEnded || record_.phase == Phase::kRemoved) return;
+  for (const ContainerState& state : record_.containers)
+    ids.insert(state.image_id);  // its name may be another image's by now
+  json::Tree tree;
+  images_.add_images_in_use(pod_ ? pod_->parse(tree) : json::Node(), ids);
+}
+
+void PodActor::on_image_event(Severity severity,
+                              std::string_view reason,
+                              const std::string& message,
+                              std::string_view container) {
+  if (severity == Severity::kWarning)
+    warn(reason, message, container);
+  else
+    event(reason, message, container);
+}
+
+void PodActor::clock_jumped() {
+  tokens_.renew();
+  schedule();
+}
+
+void PodActor::on_alarm(port::Timer&) {
+  wake_at_.reset();
+  schedule();
+}
+
+void PodActor::on_tokens(bool ok, std::string_view why) {
+  if (ok) {
+    volumes_dirty_ = true;
+    if (record_.phase == Phase::kNew) record_.retry_at = around_.ports.clock.now();
+  } else if (record_.phase == Phase::kNew) {
+    warn("FailedMount",
+         join({"MountVolume.SetUp failed for volume : failed to fetch token: ", why}));
+  }
+  schedule();
+}
+
+void PodActor::evict(const std::string& message) {
+  record_.failed = true;
+  record_.reason = "Evicted";
+  record_.message = message;
+  warn("Evicted", message);
+  schedule();
+}
+
+// --- The turn
+
+void PodActor::on_turn_end() {
+  step();
+}
+
+void PodActor::step() {
+  dead_probes_.clear();
+  dead_hooks_.clear();
+  std::erase_if(hooks_, [](const auto& hook) { return hook->over(); });
+  if (sandbox_over_) sandbox_.reset();
+  sandbox_over_ = false;
+  json::Tree tree;
+  const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
+  wake_at_.reset();
+  if (confirm_by_ && around_.ports.clock.now() >= *confirm_by_) confirm_adopted();
+  end_due_hooks(pod);
+  for (ContainerState& state : record_.containers)
+    state.pulling = images_.is_pulling(state.name);
+  track_running(pod);
+  blocked_ = waits_for_sync();
+  const bool may_decide = !blocked_ && !spared_ && !(adopting_ && sandbox_ != nullptr);
+  if (may_decide) resize(pod);
+  for (size_t round = 0; round < kRoundsMax && may_decide; ++round) {
+    const Decision decision = decide(pod, record_, around_.ports.clock.now());
+    bool progress = false;
+    for (const Action& action : decision.actions)
+      progress = perform(action, pod) || progress;
+    if (progress) continue;
+    if (decision.again_at) wake(*decision.again_at);
+    break;
+  }
+  track_running(pod);
+  refresh_volumes(pod);
+  save();
+  if (pod && !record_.gone && !blocked_) write_status(pod);
+  set_timer();
+  if (record_.gone && !blocked_) around_.host.on_pod_over();
+}
+
+// Only a confirmed state adds a Pod: the record of a deleted one may say "Running" after a power
+// cut.
+void PodActor::track_running(json::Node pod) {
+  if (record_.gone || record_.failed || record_.phase >= Phase::kStopping || is_deleting(pod) ||
+      api::has_ended(pod))
+    return around_.running.remove(record_.uid);
+  if (record_.phase != Phase::kNew && around_.host.is_state_confirmed())
+    around_.running.add(record_.uid);
+}
+
+// A Pod stops only when no power cut can bring it back.
+bool PodActor::waits_for_sync() {
+  if (!around_.running.is_removal_pending(record_.uid)) return false;
+  const Mono now = around_.ports.clock.now();
+  if (!stop_latest_) stop_latest_ = now + kSyncWaitMax;
+  if (now >= *stop_latest_) return false;
+  wake(*stop_latest_);
+  return true;
+}
+
+bool PodActor::may_start() {
+  const StartPermit permit = around_.host.start_permit(record_);
+  if (permit == StartPermit::kOffline) tokens_.allow_placeholders();
+  images_.set_offline(permit == StartPermit::kOffline);
+  blocked_ = permit == StartPermit::kWait;
+  return !blocked_;
+}
+
+// True if the record moved on, so that deciding again makes sense.
+bool PodActor::perform(const Action& action, json::Node pod) {
+  switch (action.type) {
+    case ActionType::kCreateSandbox:
+      return may_start() && create_sandbox(pod);
+    case ActionType::kMove:
+      move(action.phase);
+      return true;
+    case ActionType::kFail:
+      record_.failed = true;
+      record_.reason = action.reason;
+      record_.message = action.message;
+      if (action.reason == "DeadlineExceeded")
+        event(action.reason, action.message);  // upstream: nothing went wrong
+      else
+        warn(action.reason, action.message);
+      return true;
+    case ActionType::kStart:
+      if (!may_start()) return false;
+      start_container(action.container, pod);
+      return true;
+    case ActionType::kStop:
+      stop_container(action.container, pod);
+      return true;
+    case ActionType::kSignal:
+      record_.containers[action.container].signal_due = false;
+      record_.containers[action.container].signalled_at = around_.ports.clock.now();
+      send_stop_signal(action.container);
+      return true;
+    case ActionType::kKill:
+      record_.containers[action.container].killed = true;
+      if (sandbox_ != nullptr) sandbox_->kill(record_.containers[action.container].id());
+      return true;
+    case ActionType::kShowImageBackOff: {
+      ContainerState& state = record_.containers[action.container];
+      state.show_back_off_at = {};
+      state.waiting_reason = "ImagePullBackOff";
+      const std::string message = join({"Back-off pulling image \"", state.image, "\""});
+      state.waiting_message = join({message, ": ErrImagePull: ", state.waiting_message});
+      event("BackOff", message, state.name);
+      warn("Failed", "Error: ImagePullBackOff", state.name);
+      return true;
+    }
+    case ActionType::kShowCrashLoop: {
+      ContainerState& state = record_.containers[action.container];
+      state.waiting_reason = "CrashLoopBackOff";
+      const std::string label = pod_label(pod);
+      const int64_t pause = state.back_off.seconds();
+      const std::string text =
+          pause < 60 ? std::to_string(pause) + "s"
+                     : join({std::to_string(pause / 60), "m", std::to_string(pause % 60), "s"});
+      state.waiting_message =
+          join({"back-off ", text, " restarting failed container=", state.name, " pod=", label});
+      warn("BackOff",
+           join({"Back-off restarting failed container ", state.name, " in pod ", label}),
+           state.name);
+      return true;
+    }
+    case ActionType::kEndSandbox:
+      end_sandbox();
+      return true;
+    case ActionType::kDelete:
+      delete_object();
+      return false;
+  }
+  return false;
+}
+
+// Before the call that it describes is made known to anyone: a daemon that dies here finds what it
+// did.
+void PodActor::save() {
+  if (record_.phase == Phase::kRemoved || record_.foreign || record_.name.empty()) return;
+  std::string text = record_text(record_);
+  if (text == saved_) return;
+  const std::string path = around_.pod_directory(record_.uid) + "/record.json";
+  port::Disk& disk = around_.ports.disk;
+  Result<> written = disk.make_directories(around_.pod_directory(record_.uid), 0711);
+  if (written) written = disk.write_file(path + ".new", text, 0600);
+  if (written) written = disk.rename(path + ".new", path);
+  if (!written)
+    LOG(kError, "node: pod record not written", kv("why", written.error().message));
+  else
+    saved_ = std::move(text);
+}
+
+void PodActor::wake(Mono at) {
+  if (!wake_at_ || at < *wake_at_) wake_at_ = at;
+}
+
+void PodActor::set_timer() {
+  for (const ContainerState& state : record_.containers) {
+    if (state.hook_until) wake(*state.hook_until);
+  }
+  if (confirm_by_) wake(*confirm_by_);
+  const bool live = record_.phase == Phase::kNew || record_.phase == Phase::kRunning;
+  const std::optional<Mono> token = tokens_.due();
+  if (live && token) wake(*token);
+  if (wake_at_)
+    timer_->arm(std::max(*wake_at_, around_.ports.clock.now()));
+  else
+    timer_->disarm();
+}
+
+// --- Volumes
+
+Place PodActor::place() const {
+  const bool on_host = [&] {
+    json::Tree tree;
+    return pod_ && pod_->parse(tree)["spec"]["hostNetwork"].boolean();
+  }();
+  const AgentOptions& options = around_.options;
+  return {options.node_name, around_.node_ip, on_host ? around_.node_ip : record_.ips(),
+          around_.machine.cpus * 1000 - options.reserved_cpu_millis,
+          around_.machine.memory_bytes - options.reserved_memory_bytes};
+}
+
+void PodActor::refresh_volumes(json::Node pod) {
+  if (!pod || record_.phase != Phase::kRunning) return;
+  const bool complete = tokens_.ensure(pod);
+  if (!volumes_dirty_ || !complete) return;
+  const Mono now = around_.ports.clock.now();
+  if (now < volumes_not_before_) return wake(volumes_not_before_);
+  const Place here = place();
+  const VolumeContext context{pod,
+                              around_.client.state(),
+                              around_.ports.disk,
+                              around_.pod_directory(record_.uid),
+                              around_.pod_run_directory(record_.uid),
+                              here,
+                              tokens_.all(),
+                              around_.ports.clock.wall()};
+  const Result<> updated = update_volumes(context);
+  volumes_dirty_ = !updated;
+  volumes_not_before_ = updated ? Mono{} : now + kUpdateAgain;
+  std::string why = updated ? std::string() : updated.error().message;
+  if (!updated) wake(volumes_not_before_);
+  if (!updated && why != volumes_lack_) warn("FailedMount", why);  // each event is a write to flash
+  volumes_lack_ = std::move(why);
+}
+
+void PodActor::on_ready() {
+  if (ending_) return;
+  schedule();
+  if (!adopting_) {
+    json::Tree tree;
+    if (record_.phase == Phase::kSettingUp && pod_ && try_sandbox(pod_->parse(tree)))
+      move(Phase::kRunning);
+    return;
+  }
+  adopting_ = false;
+  confirm_by_ = around_.ports.clock.now() + kConfirmWithin;
+  json::Tree tree;
+  if (pod_) stand(pod_->parse(tree));
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the API hears of a pod: its status, its events, its end.
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "node/pod/pod_actor.h"
+#include "node/pod/status.h"
+
+namespace coracle::node {
+
+namespace {
+
+constexpr uint64_t kStatusCall = 1;
+constexpr uint64_t kDeleteCall = 2;
+constexpr Duration kCallRetryMax = seconds(30);
+constexpr Duration kQuietStart = milliseconds(250);
+
+}  // namespace
+
+void PodActor::write_status(json::Node pod) {
+  if (record_.foreign) {
+    if (!std::exchange(record_.final_stored, true)) schedule();
+    return;
+  }
+  if (status_pending_) return;
+  json::Tree tree;
+  const json::Node wanted =
+      make_status(tree, {pod, record_, around_.ports.clock.wall(), around_.node_ip});
+  std::string patch = status_patch(pod["status"], wanted);
+  // A server that does not keep a field as it was sent must not be asked again and again.
+  const bool stored = patch.empty() || (patch == done_patch_ && pod_->version() == done_version_);
+  if (stored) {
+    const bool was_final = record_.final_stored;
+    record_.final_stored = record_.phase == Phase::kEnded;
+    if (record_.final_stored && !was_final) schedule();
+    return;
+  }
+  const Mono earliest =
+      std::max(call_not_before_, is_starting() ? starting_since_ + kQuietStart : Mono{});
+  if (around_.ports.clock.now() < earliest) return wake(earliest);
+  api::Call call;
+  call.verb = api::CallVerb::kMergePatch;
+  call.subresource = api::Subresource::kStatus;
+  call.key = {&api::kPod, record_.ns, record_.name};
+  call.body = patch;
+  call.expected_uid = record_.uid;
+  call.expected_version = pod_->version();
+  sent_patch_ = std::move(patch);
+  status_pending_ = true;
+  around_.client.submit(std::move(call), *this, kStatusCall);
+}
+
+// A start that takes a moment is told of once, when it is done: each status is a write to flash.
+bool PodActor::is_starting() const {
+  return record_.phase == Phase::kSettingUp ||
+         std::ranges::any_of(record_.containers, [](const ContainerState& state) {
+           return state.run == RunState::kStarting;
+         });
+}
+
+void PodActor::delete_object() {
+  if (delete_pending_ || delete_done_) return;
+  if (around_.ports.clock.now() < call_not_before_) return wake(call_not_before_);
+  api::Call call;
+  call.verb = api::CallVerb::kDelete;
+  call.key = {&api::kPod, record_.ns, record_.name};
+  call.expected_uid = record_.uid;
+  call.grace_seconds = 0;
+  delete_pending_ = true;
+  around_.client.submit(std::move(call), *this, kDeleteCall);
+}
+
+std::string PodActor::field_path(std::string_view container) const {
+  if (container.empty() || !pod_) return {};
+  json::Tree tree;
+  for (const ContainerSpec& spec : containers_of(pod_->parse(tree))) {
+    if (spec.name() == container)
+      return join({spec.init        ? "spec.initContainers{"
+                   : spec.ephemeral ? "spec.ephemeralContainers{"
+                                    : "spec.containers{",
+                   container, "}"});
+  }
+  return {};
+}
+
+void PodActor::event(std::string_view reason,
+                     const std::string& message,
+                     std::string_view container) {
+  if (pod_ && !record_.gone) around_.events.normal(*pod_, reason, message, field_path(container));
+}
+
+void PodActor::warn(std::string_view reason,
+                    const std::string& message,
+                    std::string_view container) {
+  if (pod_ && !record_.gone) around_.events.warning(*pod_, reason, message, field_path(container));
+}
+
+void PodActor::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
+  const bool is_status = token == kStatusCall;
+  (is_status ? status_pending_ : delete_pending_) = false;
+  schedule();
+  if (answer) {
+    call_delay_ = {};
+    if (is_status) {
+      done_patch_ = sent_patch_;
+      done_version_ = *answer ? (*answer)->version() : 0;
+    } else {
+      delete_done_ = true;
+    }
+    return;
+  }
+  const Code code = answer.error().code;
+  if (code == Code::kNotFound) return lose();
+  if (code == Code::kConflict && is_status)
+    call_delay_ = {};  // the change that beat us comes by the feed
+  call_delay_ = call_delay_.ns == 0 ? milliseconds(100) : std::min(call_delay_ * 2, kCallRetryMax);
+  call_not_before_ = around_.ports.clock.now() + call_delay_;
+  if (code == Code::kConflict) return;
+  LOG(kWarn, "node: pod call was refused", kv("pod", record_.ns + "/" + record_.name),
+      kv("why", answer.error().message));
+}
+
+}  // namespace coracle::node

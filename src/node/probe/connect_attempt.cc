@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A TCP connection that comes about.
+#include "base/bytes.h"
+#include "node/probe/late_attempt.h"
+
+namespace coracle::node {
+
+namespace {
+
+class ConnectAttempt final : public LateAttempt, port::StreamEvents {
+ public:
+  ConnectAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done& done)
+      : LateAttempt(place.clock, timeout, done),
+        deed_(deed) {
+    port::StreamEvents& events = *this;
+    stream_ = place.network.connect(deed_.endpoint, events);
+  }
+
+ private:
+  void on_connected() override { finish(true, {}); }
+  void on_bytes(std::string_view) override {}
+  void on_closed(std::string_view why) override { finish(false, dial_error(deed_, why)); }
+  void on_alarm(port::Timer&) override {
+    finish(false, join({"dial tcp ", deed_.endpoint.host, ":", std::to_string(deed_.endpoint.port),
+                        ": i/o timeout"}));
+  }
+
+  const Deed deed_;
+  std::unique_ptr<port::Stream> stream_;
+};
+
+}  // namespace
+
+std::string dial_error(const Deed& deed, std::string_view why) {
+  return join({"dial tcp ", deed.endpoint.host, ":", std::to_string(deed.endpoint.port),
+               ": connect: ", why});
+}
+
+std::unique_ptr<Attempt> connect_attempt(const AttemptPlace& place,
+                                         const Deed& deed,
+                                         Duration timeout,
+                                         Attempt::Done& done) {
+  return std::make_unique<ConnectAttempt>(place, deed, timeout, done);
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/runtime/container_start.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/limits.h"
+#include "base/sort.h"
+#include "node/image/lower_directories.h"
+#include "node/pod/environment.h"
+#include "node/pod/pod_files.h"
+#include "node/runtime/bundle.h"
+#include "node/runtime/users.h"
+
+namespace coracle::node {
+
+namespace {
+
+constexpr size_t kMountOptionBytesMax = 4000;  // mount(2) takes one page, which may be 4 KiB
+
+Result<> write_open_file(port::Disk& disk,
+                         const std::string& path,
+                         std::string_view text,
+                         uint32_t mode) {
+  TRY(disk.write_file(path, text, mode));
+  const size_t slash = path.rfind('/');
+  const std::unique_ptr<port::Tree> tree = TRY(disk.tree(path.substr(0, slash)));
+  return tree->set_mode(path.substr(slash + 1), mode);  // whatever the umask is
+}
+
+// A pod in the network of the node has the node's.
+std::string hostname_of(Surroundings& around, json::Node pod) {
+  if (!pod["spec"]["hostNetwork"].boolean()) return pod_hostname(pod);
+  const Result<std::string> name = around.ports.disk.read_file("/proc/sys/kernel/hostname", 256);
+  return name ? std::string(trim(*name)) : around.options.node_name;
+}
+
+bool is_mounted(json::Node container, std::string_view path) {
+  for (const json::Node mount : container["volumeMounts"]) {
+    if (mount["mountPath"].string() == path) return true;
+  }
+  return false;
+}
+
+size_t depth_of(const std::string& path) {
+  return static_cast<size_t>(std::count(path.begin(), path.end(), '/')) -
+         (path.ends_with('/') ? 1 : 0);
+}
+
+// "data/", "/./data" -> "/data"; the root is "".
+std::string clean_target(std::string_view path) {
+  std::string clean;
+  for (const std::string_view part : split(path, '/')) {
+    if (!part.empty() && part != ".") clean += join({"/", part});
+  }
+  return clean;
+}
+
+class Starter {
+ public:
+  explicit Starter(const StartContext& context)
+      : c_(context),
+        around_(context.around),
+        uid_(context.record.uid) {}
+  Result<port::ContainerStart> run();
+
+ private:
+  Result<std::vector<BindMount>> binds(const Variables& variables);
+  Result<> pin_sub_path(BindMount& bind);
+  Result<> pin_image(BindMount& bind);
+  Result<std::string> lower_option(const Image& image, std::string_view mount) const;
+  Result<LayerStack> open_image(const Image& image) const;
+  Result<> add_image_volumes(std::vector<BindMount>& all);
+  Result<int64_t> target_pid() const;
+  Result<port::SandboxMount> root_mount(const std::string& bundle);
+  Result<> write_bundle(const std::string& bundle,
+                        const Variables& variables,
+                        const ProcessUser& user);
+
+  const StartContext& c_;
+  Surroundings& around_;
+  const std::string& uid_;
+  LayerStack root_;
+  std::vector<port::SandboxMount> pins_;  // of subPaths
+};
+
+Result<port::ContainerStart> Starter::run() {
+  const json::Node container = c_.container.node;
+  port::Disk& disk = around_.ports.disk;
+  const Variables variables =
+      TRY(pod_variables(around_.client.state(), c_.pod, container, c_.place));
+  root_ = TRY(open_image(c_.image));
+  const AccountFiles accounts = read_accounts(root_);
+  const ProcessUser user = TRY(process_user(c_.pod, container, c_.image, accounts));
+  const std::string bundle = bundle_path(around_, uid_, c_.id);
+  TRY(disk.remove_tree(bundle));
+  TRY(disk.make_directories(bundle + "/rootfs", 0755));
+  port::SandboxMount root = TRY(root_mount(bundle));
+  TRY(write_bundle(bundle, variables, user));
+  port::ContainerStart start;
+  start.id = c_.id;
+  start.bundle = bundle;
+  start.mounts.push_back(std::move(root));
+  for (port::SandboxMount& pin : pins_)
+    start.mounts.push_back(std::move(pin));
+  start.log_path = log_path(around_, uid_, std::string(c_.container.name()), c_.attempt);
+  start.log_bytes_max = limits::kLogBytesMax;
+  start.log_files_max = static_cast<uint32_t>(limits::kLogFilesMax);
+  start.input = container["stdin"].boolean();
+  start.terminal = container["tty"].boolean();
+  TRY(disk.make_directories(start.log_path.substr(0, start.log_path.rfind('/')), 0755));
+  return start;
+}
+
+Result<LayerStack> Starter::open_image(const Image& image) const {
+  return LayerStack::open(around_.ports.disk, around_.images.store().layer_paths(image));
+}
+
+Result<std::string> Starter::lower_option(const Image& image, std::string_view mount) const {
+  const auto index = c_.record.find(c_.container.name()) - c_.record.containers.data();
+  return lower_directories(
+      around_.ports.disk, around_.images.store().layer_paths(image),
+      {around_.pod_directory(uid_) + "/sandbox", join({std::to_string(index), mount})});
+}
+
+Result<port::SandboxMount> Starter::root_mount(const std::string& bundle) {
+  port::Disk& disk = around_.ports.disk;
+  for (const std::string_view part : {"/upper", "/work"})
+    TRY(disk.make_directories(bundle + std::string(part), 0755));
+  std::string lower = TRY(lower_option(c_.image, ""));
+  if (lower.empty()) {
+    TRY(disk.make_directories(bundle + "/empty", 0755));
+    lower = bundle + "/empty";
+  }
+  port::SandboxMount mount{
+      "overlay", "overlay", bundle + "/rootfs",
+      join({"lowerdir=", lower, ",upperdir=", bundle, "/upper,workdir=", bundle, "/work"})};
+  if (mount.options.size() > kMountOptionBytesMax)
+    return fail(Code::kTooLarge, "the image has too many layers for one overlay mount");
+  return mount;
+}
+
+Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
+  const json::Node container = c_.container.node;
+  const std::string own = around_.pod_directory(uid_);
+  std::vector<BindMount> all;
+  for (const std::string_view name : {"hosts", "hostname", "resolv.conf"}) {
+    const std::string target = join({"/etc/", name});
+    if (!is_mounted(container, target)) all.push_back({join({own, "/etc/", name}), target});
+  }
+  const bool host_ipc = c_.pod["spec"]["hostIPC"].boolean();
+  if (!is_mounted(container, "/dev/shm"))
+    all.push_back({host_ipc ? "/dev/shm" : shm_path(around_, uid_), "/dev/shm"});
+  const std::string_view message =
+      container["terminationMessagePath"].string("/dev/termination-log");
+  if (!message.empty()) {
+    const std::string path = termination_path(around_, uid_, c_.id);
+    TRY(around_.ports.disk.make_directories(path.substr(0, path.rfind('/')), 0711));
+    TRY(write_open_file(around_.ports.disk, path, {}, 0666));
+    all.push_back({path, std::string(message)});
+  }
+  const VolumeContext volumes{c_.pod,    around_.client.state(),          around_.ports.disk,
+                              own,       around_.pod_run_directory(uid_), c_.place,
+                              c_.tokens, around_.ports.clock.wall(),      c_.sandbox_pid};
+  for (BindMount& bind : TRY(container_volumes(volumes, container, variables))) {
+    if (!bind.image.empty()) TRY(pin_image(bind));
+    if (!bind.sub_path.empty()) TRY(pin_sub_path(bind));
+    all.push_back(std::move(bind));
+  }
+  TRY(add_image_volumes(all));
+  // A mount on /a must not hide an earlier one on /a/b.
+  sort(all, [](const BindMount& a, const BindMount& b) {
+    return depth_of(a.target) < depth_of(b.target);
+  });
+  return all;
+}
+
+// The sandbox binds it to a place of the bundle that no container can reach, and the runtime takes
+// it from there.
+Result<> Starter::pin_sub_path(BindMount& bind) {
+  port::Disk& disk = around_.ports.disk;
+  const std::string directory = bundle_path(around_, uid_, c_.id) + "/sub";
+  const std::string place = join({directory, "/", std::to_string(pins_.size())});
+  TRY(disk.make_directories(bind.is_file ? directory : place, 0700));
+  if (bind.is_file) TRY(disk.write_file(place, {}, 0600));
+  pins_.push_back({"subpath", bind.source, place, bind.sub_path});
+  bind.source = place;
+  return {};
+}
+
+// An overlay that nobody writes to wants two lower directories at least.
+Result<> Starter::pin_image(BindMount& bind) {
+  const Image& image = *c_.images.find(bind.image)->second;
+  const std::string directory = bundle_path(around_, uid_, c_.id) + "/sub/";
+  bind.source = directory + std::to_string(pins_.size());
+  for (const std::string& each : {bind.source, directory + "none"})
+    TRY(around_.ports.disk.make_directories(each, 0700));
+  const std::string lower = TRY(lower_option(image, "." + std::to_string(pins_.size())));
+  pins_.push_back(
+      {"overlay", "overlay", bind.source, join({"ro,lowerdir=", lower, ":", directory, "none"})});
+  if (bind.sub_path.empty()) return {};
+  const LayerStack content = TRY(open_image(image));
+  const std::optional<LayerStack::Entry> found = content.resolve(bind.sub_path);
+  if (!found)
+    return fail(Code::kNotFound,
+                join({"subPath \"", bind.sub_path, "\" is not in image \"", bind.image, "\""}));
+  bind.is_file = found->stat.type != port::FileType::kDirectory;
+  bind.sub_path = found->path;
+  return {};
+}
+
+// A VOLUME of the image is writable even on a read-only root, starts with the image's content and
+// lasts as long as the container, as with containerd. It is a second mount of the container's own
+// directory, so nothing is copied.
+Result<> Starter::add_image_volumes(std::vector<BindMount>& all) {
+  const std::string bundle = bundle_path(around_, uid_, c_.id);
+  const bool read_only = c_.container.node["securityContext"]["readOnlyRootFilesystem"].boolean();
+  for (const std::string& volume : c_.image.volumes) {
+    const std::optional<LayerStack::Entry> found = root_.resolve(volume);
+    const std::string target = clean_target(found ? found->path : volume);
+    const bool is_covered = std::ranges::any_of(all, [&](const BindMount& bind) {
+      return join({target, "/"}).starts_with(clean_target(bind.target) + "/") ||
+             clean_target(volume) == clean_target(bind.target);
+    });
+    if (is_covered || target.empty() || (found && !read_only)) continue;
+    BindMount bind{bundle + "/rootfs", target};
+    if (found) {
+      bind.sub_path = found->path;
+      bind.is_file = found->stat.type != port::FileType::kDirectory;
+      TRY(pin_sub_path(bind));
+    } else {
+      bind.source = join({bundle, "/volumes/", std::to_string(all.size())});
+      TRY(around_.ports.disk.make_directories(bind.source, 0755));
+      const std::unique_ptr<port::Tree> tree = TRY(around_.ports.disk.tree(bind.source));
+      TRY(tree->set_mode(".", 0755));  // whatever the umask is
+    }
+    all.push_back(std::move(bind));
+  }
+  return {};
+}
+
+// Of the container that an ephemeral one is to look into, or of all; 0: of none.
+Result<int64_t> Starter::target_pid() const {
+  const std::string_view name = c_.container.node["targetContainerName"].string();
+  if (name.empty() || c_.first_pid > 0) return c_.first_pid;
+  const ContainerState* target = c_.record.find(name);
+  if (target != nullptr && target->run == RunState::kRunning && target->pid > 0) return target->pid;
+  return fail(Code::kUnavailable, join({"container \"", name, "\" is not running"}));
+}
+
+Result<> Starter::write_bundle(const std::string& directory,
+                               const Variables& variables,
+                               const ProcessUser& user) {
+  const json::Node container = c_.container.node;
+  std::vector<std::string> arguments = process_arguments(c_.image, container, variables);
+  if (arguments.empty())
+    return fail(Code::kBadRequest,
+                "no command specified: neither the image nor the container names one");
+  std::vector<std::string> environment = process_environment(c_.image, variables);
+  const auto add_default = [&](const std::string& name, const std::string& value) {
+    const bool known = std::ranges::any_of(
+        environment, [&](const std::string& line) { return line.starts_with(name + "="); });
+    if (!known) environment.push_back(join({name, "=", value}));
+  };
+  add_default("HOSTNAME", hostname_of(around_, c_.pod));
+  add_default("HOME", user.home);
+  if (container["tty"].boolean()) add_default("TERM", "xterm");
+  const Bundle bundle{
+      .pod = c_.pod,
+      .container = container,
+      .image = c_.image,
+      .user = user,
+      .arguments = std::move(arguments),
+      .environment = std::move(environment),
+      .binds = TRY(binds(variables)),
+      .devices = container["securityContext"]["privileged"].boolean()
+                     ? host_devices(around_.ports.disk)
+                     : std::vector<Device>(),
+      .sandbox_pid = c_.sandbox_pid,
+      .target_pid = TRY(target_pid()),
+      .cgroup_path = around_.cgroups.container_path(uid_, c_.id),
+      .oom_score_adjust = oom_score_adjust(c_.pod, container, around_.machine.memory_bytes,
+                                           around_.machine.own_oom_score),
+      .capabilities = around_.machine.capabilities,
+      .selinux = around_.machine.selinux};
+  return around_.ports.disk.write_file(directory + "/config.json", oci_config(bundle), 0600);
+}
+
+}  // namespace
+
+Result<port::ContainerStart> prepare_container(const StartContext& context) {
+  return Starter(context).run();
+}
+
+Result<> write_pod_files(Surroundings& around,
+                         json::Node pod,
+                         const PodRecord& record,
+                         const Place& place) {
+  port::Disk& disk = around.ports.disk;
+  const std::string directory = around.pod_directory(record.uid) + "/etc";
+  TRY(disk.make_directories(directory, 0755));
+  const Result<std::string> node_hosts = disk.read_file("/etc/hosts", 256 * 1024);
+  const Result<std::string> node_resolv = disk.read_file("/etc/resolv.conf", 64 * 1024);
+  const std::string hosts =
+      hosts_file(pod, place.pod_ips, node_hosts ? *node_hosts : "127.0.0.1\tlocalhost\n",
+                 around.options.cluster_domain);
+  TRY(write_open_file(disk, directory + "/hosts", hosts, 0644));
+  TRY(write_open_file(disk, directory + "/hostname", hostname_of(around, pod) + "\n", 0644));
+  const ClusterNames names{around.options.cluster_dns, around.options.cluster_domain};
+  return write_open_file(disk, directory + "/resolv.conf",
+                         resolv_file(pod, node_resolv ? *node_resolv : "", names), 0644);
+}
+
+std::string bundle_path(const Surroundings& around, const std::string& uid, const std::string& id) {
+  return join({around.pod_directory(uid), "/containers/", id});
+}
+
+std::string log_path(const Surroundings& around,
+                     const std::string& uid,
+                     const std::string& container,
+                     int64_t attempt) {
+  return join(
+      {around.pod_directory(uid), "/logs/", container, "/", std::to_string(attempt), ".log"});
+}
+
+std::string termination_path(const Surroundings& around,
+                             const std::string& uid,
+                             const std::string& id) {
+  return join({around.pod_directory(uid), "/termination/", id});
+}
+
+std::string shm_path(const Surroundings& around, const std::string& uid) {
+  return around.pod_run_directory(uid) + "/shm";
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "store/disk/vault.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "pki/digest.h"
+#include "pki/seal.h"
+#include "store/disk/pack.h"
+
+namespace coracle::store {
+namespace {
+
+// Sealed text: this byte, u32 id of the key, what pki/seal.h makes. No object's text begins so.
+constexpr char kSealed = 1;
+constexpr size_t kHeadBytes = 1 + 4;
+constexpr char kNewKeyNumber = 6;  // numbers of entries: entry.cc
+constexpr std::string_view kAbout = "a key for Secrets";
+constexpr size_t kKeysMax = 8;  // older ones open nothing that is still there but old backups
+
+}  // namespace
+
+bool is_sealed(std::string_view text) {
+  return text.size() > kHeadBytes && text[0] == kSealed;
+}
+
+Vault::Key Vault::make_key(std::string bytes) {
+  const std::string digest = pki::sha256(bytes);
+  return {get_u32(digest.data()), std::move(bytes)};
+}
+
+Result<> Vault::load() {
+  if (disk_ == nullptr || !disk_->stat(sealing_.file)) return {};
+  const std::string text = TRY(disk_->read_file(sealing_.file));
+  keys_.clear();
+  for (const std::string_view line : split(trim(text), '\n')) {
+    std::optional<std::string> key = from_hex(line);
+    if (!key || key->size() != pki::kSealKeyBytes)
+      return fail(Code::kCorrupt,
+                  join({sealing_.file, " is damaged: copy it from another server"}));
+    keys_.push_back(make_key(std::move(*key)));
+  }
+  return {};
+}
+
+std::string Vault::text() const {
+  std::string out;
+  for (const Key& key : keys_)
+    out += hex(key.bytes) + "\n";
+  return out;
+}
+
+void Vault::keep() {
+  if (!unsaved_) return;
+  const Result<> kept = disk_->replace_file(sealing_.file, text(), 0600);
+  unsaved_ = !kept;
+  if (!kept) LOG(kError, "store: key not kept yet", kv("error", kept.error().message));
+}
+
+Result<> Vault::check_kept() const {
+  if (!unsaved_) return {};
+  return fail(Code::kIo, join({"cannot write a new key to ", sealing_.file}));
+}
+
+std::string Vault::wrapping() const {
+  return pki::sha256(join({kAbout, sealing_.secret}));
+}
+
+std::string Vault::new_key() const {
+  std::string key(pki::kSealKeyBytes, '\0');
+  random_->fill(key.data(), key.size());
+  return kNewKeyNumber + pki::seal(wrapping(), kAbout, key, *random_);
+}
+
+bool Vault::is_new_key(std::string_view payload) {
+  return payload.starts_with(kNewKeyNumber);
+}
+
+// Also again, when the log is replayed. Whoever cannot read it cannot read what follows: missing().
+void Vault::add(std::string_view payload) {
+  if (random_ == nullptr) return;
+  Result<std::string> bytes = pki::unseal(wrapping(), kAbout, payload.substr(1));
+  if (!bytes) return;
+  Key key = make_key(std::move(*bytes));
+  if (std::ranges::any_of(keys_, [&](const Key& each) { return each.id == key.id; })) return;
+  LOG(kInfo, "store: Secrets are sealed with a new key", kv("file", sealing_.file));
+  keys_.insert(keys_.begin(), std::move(key));
+  if (keys_.size() > kKeysMax) keys_.pop_back();
+  unsaved_ = true;
+  keep();
+}
+
+const Vault::Key* Vault::key_of(std::string_view text) const {
+  const uint32_t id = get_u32(&text[1]);
+  for (const Key& key : keys_) {
+    if (key.id == id) return &key;
+  }
+  return nullptr;
+}
+
+bool Vault::is_current(std::string_view key, std::string_view text) const {
+  if (keys_.empty() || text.empty()) return true;
+  if (is_sealed(text)) return key_of(text) == keys_.data();
+  return api::parse_storage_key(key).kind != &api::kSecret;
+}
+
+std::string Vault::seal(std::string_view key, std::string_view text) const {
+  return is_current(key, text) ? std::string() : encrypt(key, text);
+}
+
+std::string Vault::encrypt(std::string_view purpose, std::string_view text) const {
+  std::string out(1, kSealed);
+  put_u32(out, keys_.front().id);
+  return out + pki::seal(keys_.front().bytes, purpose, text, *random_);
+}
+
+bool Vault::can_open(std::string_view text) const {
+  return !is_sealed(text) || key_of(text) != nullptr;
+}
+
+Error Vault::missing() const {
+  return fail(Code::kCorrupt,
+              join({"the key that Secrets are sealed with is not in ", sealing_.file,
+                    ": copy that file from a server of the same cluster"}));
+}
+
+Result<> Vault::open(std::string_view key, std::string& text) const {
+  if (is_packed(text)) return unpack(text);
+  if (!is_sealed(text)) return {};
+  const Key* with = key_of(text);
+  if (with == nullptr) return missing();
+  text = TRY(pki::unseal(with->bytes, key, std::string_view(text).substr(kHeadBytes)));
+  return {};
+}
+
+}  // namespace coracle::store

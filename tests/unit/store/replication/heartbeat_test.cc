@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "store/replication/heartbeat.h"
+
+#include <gtest/gtest.h>
+
+#include "base/bytes.h"
+
+namespace coracle::store {
+namespace {
+
+std::string node(std::string_view beat, std::string_view ready, std::string_view written) {
+  return join({R"({"kind":"Node","apiVersion":"v1","metadata":{"name":"n","managedFields":[)",
+               R"({"time":")", written,
+               R"("}]},"status":{"conditions":[{"type":"Ready","status":")", ready,
+               R"(","lastHeartbeatTime":")", beat, R"("}]}})"});
+}
+
+TEST(Heartbeat, WaitsIfOnlyItsTimesAreNew) {
+  const auto before = api::make_object(api::kNode, node("10:00", "True", "10:00"), 1);
+  ASSERT_TRUE(before);
+  EXPECT_TRUE(may_wait(api::kNode, *before, node("10:30", "True", "10:30")));
+  EXPECT_FALSE(may_wait(api::kNode, *before, node("10:30", "Fals", "10:30")));
+  EXPECT_FALSE(may_wait(api::kNode, *before, node("10:30", "False", "10:30")));
+  EXPECT_FALSE(may_wait(api::kNode, {}, node("10:30", "True", "10:30"))) << "a new one";
+  EXPECT_TRUE(may_wait(api::kLease, {}, "{}"));
+  EXPECT_FALSE(may_wait(api::kConfigMap, {}, "{}"));
+}
+
+}  // namespace
+}  // namespace coracle::store
