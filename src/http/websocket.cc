@@ -3,13 +3,15 @@
 
 #include <algorithm>
 
+#include <mbedtls/md.h>
+
 #include "base/bytes.h"
-#include "http/sha1.h"
 #include "http/syntax.h"
 
 namespace coracle::http {
 namespace {
 
+constexpr size_t kSha1Bytes = 20;
 constexpr std::string_view kAcceptSalt = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";  // RFC 6455 1.3
 constexpr size_t kKeyBytes = 24;                                                  // 16 in base64
 constexpr uint8_t kFinal = 0x80;
@@ -28,7 +30,14 @@ bool wants_websocket(const Request& request) {
 std::string websocket_accept(const Request& request) {
   const std::string_view key = request.header("sec-websocket-key");
   if (request.header("sec-websocket-version") != "13" || key.size() != kKeyBytes) return {};
-  return base64(sha1(join({key, kAcceptSalt})));
+  const std::string text = join({key, kAcceptSalt});
+  std::string digest(kSha1Bytes, '\0');
+  // Fails only with an mbedTLS that was built without SHA-1.
+  if (mbedtls_md(mbedtls_md_info_from_type(MBEDTLS_MD_SHA1),
+                 reinterpret_cast<const unsigned char*>(text.data()), text.size(),
+                 reinterpret_cast<unsigned char*>(digest.data())) != 0)
+    return {};
+  return base64(digest);
 }
 
 void append_frame(std::string& out, Opcode opcode, std::initializer_list<std::string_view> parts) {

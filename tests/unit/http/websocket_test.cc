@@ -4,7 +4,6 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
-#include "http/sha1.h"
 
 namespace coracle::http {
 namespace {
@@ -51,8 +50,6 @@ std::string read(std::string_view bytes, size_t piece = SIZE_MAX) {
 }
 
 TEST(WebSocket, TheHandshakeAnswersTheKey) {  // RFC 6455 1.3
-  EXPECT_EQ(hex(sha1("abc")), "a9993e364706816aba3e25717850c26c9cd0d89d");
-  EXPECT_EQ(hex(sha1(std::string(119, 'a'))), "ee971065aaa017e0632a8ca6c77bb3bf8b1dfc56");
   Request request;
   request.headers = {{"connection", "keep-alive, Upgrade"},
                      {"upgrade", "WebSocket"},
