@@ -8,7 +8,7 @@
 #include "config/layout.h"
 #include "control/control.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 Result<int> run_backup(const Arguments& arguments) {
   const std::vector<std::string>& words = arguments.positional;
@@ -20,7 +20,8 @@ Result<int> run_backup(const Arguments& arguments) {
   if (verifies) {
     print(TRY(cluster::verify_backup(machine, arguments.config, path)));
   } else {
-    print(TRY(ask_daemon(machine, control_path(arguments.config.run_dir), {"backup", path})));
+    print(TRY(control::ask_daemon(machine, control::control_path(arguments.config.run_dir),
+                                  {"backup", path})));
   }
   return 0;
 }
@@ -35,4 +36,4 @@ Result<int> run_restore(const Arguments& arguments) {
   return 0;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

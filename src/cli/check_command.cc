@@ -12,7 +12,7 @@
 #include "port/linux/check/kernel_check.h"
 #include "port/linux/machine.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
@@ -31,7 +31,7 @@ std::string existing_directory(port::Disk& disk, std::string path) {
 
 Finding find_runtime(port_linux::Machine& machine, const Config& config) {
   Finding finding{"crun", "", true, true, {}, {}};
-  finding.detail = runtime_version(machine, config.crun, config.data_dir);
+  finding.detail = control::runtime_version(machine, config.crun, config.data_dir);
   if (finding.detail != "unknown") return finding;
   finding.present = false;
   finding.detail = config.crun.empty() ? "not found" : join({"not found at ", config.crun});
@@ -54,16 +54,16 @@ void print_findings(const std::vector<Finding>& findings) {
   }
   feature_width += 3;
   symbol_width += 3;
-  print(join({cell("FEATURE", feature_width), cell("STATE", kStateWidth),
-              cell("KERNEL OPTIONS", symbol_width), "NOTE\n"}));
+  print(join({control::cell("FEATURE", feature_width), control::cell("STATE", kStateWidth),
+              control::cell("KERNEL OPTIONS", symbol_width), "NOTE\n"}));
   for (const Finding& finding : findings) {
-    std::string line =
-        join({cell(finding.feature, feature_width), cell(state(finding), kStateWidth),
-              cell(finding.symbol, symbol_width), finding.detail});
+    std::string line = join({control::cell(finding.feature, feature_width),
+                             control::cell(state(finding), kStateWidth),
+                             control::cell(finding.symbol, symbol_width), finding.detail});
     line.resize(line.find_last_not_of(' ') + 1);
     print(line + "\n");
     if (finding.remedy.empty()) continue;
-    print(join({cell("", feature_width), "remedy: ", finding.remedy, "\n"}));
+    print(join({control::cell("", feature_width), "remedy: ", finding.remedy, "\n"}));
   }
 }
 
@@ -92,4 +92,4 @@ Result<int> run_check(const Arguments& arguments) {
   return lacks(true) > 0 ? 1 : 0;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

@@ -10,7 +10,7 @@
 #include "config/release.h"
 #include "port/linux/machine.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
@@ -27,14 +27,14 @@ constexpr Verb kVerbs[] = {
     {"server", "", "run a server: store, API, scheduler, controllers and node agent",
      "Runs in the foreground until SIGTERM or SIGINT. Pods go on when it ends, and are adopted "
      "when it starts again.",
-     kServer, 0, 0, run_server},
+     kServer, 0, 0, nullptr},
     {"agent", "", "run an agent: a node that joins a cluster of servers",
      "The first time it needs --join and --token (`coracle token create` on a server prints one). "
      "Later it knows its servers and needs neither.\n"
      "Runs in the foreground until SIGTERM or SIGINT. Pods go on when it ends, also while no "
      "server "
      "can be reached.",
-     kAgent, 0, 0, run_agent},
+     kAgent, 0, 0, nullptr},
     {"member", "list | remove NAME | promote NAME", "show and change the servers of the cluster",
      "Ask any server; the order is carried to the leader.", kMember, 1, 2, run_member},
     {"leader", "transfer [NAME]", "let another server lead", "", kMember, 1, 2, run_leader},
@@ -98,7 +98,7 @@ std::string overview() {
       "Coracle: Kubernetes for small devices, in one binary.\n\nUsage: coracle COMMAND "
       "[OPTIONS]\n\n";
   for (const Verb& verb : kVerbs)
-    out += join({"  ", cell(verb.name, 13), verb.summary, "\n"});
+    out += join({"  ", control::cell(verb.name, 13), verb.summary, "\n"});
   out += "\n`coracle COMMAND --help` explains a command and its options.\n";
   return out;
 }
@@ -111,7 +111,7 @@ std::string explain(const Verb& verb) {
     out += "\nOptions (also keys of the config file, and CORACLE_* in the environment):\n";
   for (const Option& option : options()) {
     if ((option.commands & verb.options) == 0) continue;
-    out += join({"  --", cell(option.name, 20), option.help});
+    out += join({"  --", control::cell(option.name, 20), option.help});
     if (!option.otherwise.empty()) out += join({" [", option.otherwise, "]"});
     out += "\n";
   }
@@ -157,7 +157,10 @@ Result<int> run_help(const Arguments& arguments) {
   return 0;
 }
 
-Result<int> run_verb(const Verb& verb, std::span<const std::string> rest, Environment environment) {
+Result<int> run_verb(const Verb& verb,
+                     std::span<const std::string> rest,
+                     Environment environment,
+                     RunDaemon run_daemon) {
   if (std::ranges::find(rest, "--help") != rest.end() ||
       std::ranges::find(rest, "-h") != rest.end()) {
     print(explain(verb));
@@ -173,7 +176,7 @@ Result<int> run_verb(const Verb& verb, std::span<const std::string> rest, Enviro
       arguments.positional.size() > verb.positional_most) {
     return fail(Code::kBadRequest, join({"usage: coracle ", verb.name, " ", verb.usage}));
   }
-  return verb.run(arguments);
+  return verb.run != nullptr ? verb.run(arguments) : run_daemon(verb.name, arguments.config);
 }
 
 // Why standard output has not taken all that was printed; 0: it has.
@@ -195,7 +198,9 @@ std::span<const Verb> verbs() {
   return kVerbs;
 }
 
-int run_command_line(std::span<const std::string> arguments, Environment environment) {
+int run_command_line(std::span<const std::string> arguments,
+                     Environment environment,
+                     RunDaemon run_daemon) {
   if (arguments.empty() || arguments[0] == "--help" || arguments[0] == "-h") {
     print(overview());
     return arguments.empty() ? 2 : 0;
@@ -203,7 +208,7 @@ int run_command_line(std::span<const std::string> arguments, Environment environ
   const Verb* verb =
       find_verb(arguments[0] == "--version" ? "version" : std::string_view(arguments[0]));
   if (verb == nullptr) return wrong_verb(arguments[0]);
-  Result<int> code = run_verb(*verb, arguments.subspan(1), environment);
+  Result<int> code = run_verb(*verb, arguments.subspan(1), environment, run_daemon);
   // A kubeconfig or token that a full disk cut off must not pass for a whole one. `head`, which has
   // seen enough, is told nothing: SIGPIPE would end us so, but machines ignore it for their
   // sockets.
@@ -222,4 +227,4 @@ void print_error(std::string_view text) {
   static_cast<void>(std::fwrite(text.data(), 1, text.size(), stderr));
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

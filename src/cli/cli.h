@@ -12,7 +12,7 @@
 #include "control/table.h"
 #include "port/disk.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 struct Verb {
   std::string_view name;
@@ -22,7 +22,7 @@ struct Verb {
   uint16_t options = 0;  // those of the option table that name this one of Commands
   size_t positional_least = 0;
   size_t positional_most = 0;
-  Result<int> (*run)(const Arguments& arguments) = nullptr;  // the exit code
+  Result<int> (*run)(const Arguments& arguments) = nullptr;  // the exit code; null: a daemon
 };
 
 inline constexpr std::string_view kImageUsage =
@@ -30,13 +30,15 @@ inline constexpr std::string_view kImageUsage =
 
 std::span<const Verb> verbs();
 
-// Returns the exit code: 0 done, 1 failed, 2 used wrongly.
-int run_command_line(std::span<const std::string> arguments, Environment environment);
+// Runs the command `server` or `agent` until it is stopped.
+using RunDaemon = Result<int> (*)(std::string_view command, const Config& config);
 
-// --- The verbs' functions, in files named *_command.cc; those of the daemons in
-// daemon_commands.cc.
-Result<int> run_server(const Arguments& arguments);
-Result<int> run_agent(const Arguments& arguments);
+// Returns the exit code: 0 done, 1 failed, 2 used wrongly.
+int run_command_line(std::span<const std::string> arguments,
+                     Environment environment,
+                     RunDaemon run_daemon);
+
+// --- The verbs' functions, in files named *_command.cc.
 Result<int> run_kubeconfig(const Arguments& arguments);
 Result<int> run_image(const Arguments& arguments);
 Result<int> run_status(const Arguments& arguments);
@@ -57,4 +59,4 @@ Result<std::string> absolute_path(port::Disk& disk, const std::string& path);
 void print(std::string_view text);        // standard output
 void print_error(std::string_view text);  // standard error
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

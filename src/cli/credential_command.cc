@@ -6,7 +6,7 @@
 #include "cluster/host.h"
 #include "control/control.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
@@ -18,7 +18,7 @@ Result<std::string> ask(port_linux::Machine& machine,
                         std::vector<std::string> words) {
   words.resize(3);
   words.emplace_back(config.force ? "force" : "");
-  return ask_daemon(machine, control_path(config.run_dir), words);
+  return control::ask_daemon(machine, control::control_path(config.run_dir), words);
 }
 
 }  // namespace
@@ -77,4 +77,4 @@ Result<int> run_certificate(const Arguments& arguments) {
   return 0;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

@@ -15,11 +15,11 @@
 #include "control/local_image_store.h"
 #include "node/agent.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
-using Access = LocalImageStore::Access;
+using Access = control::LocalImageStore::Access;
 
 constexpr Duration kAskAgain = milliseconds(100);
 constexpr size_t kAsksMost = 100;
@@ -36,7 +36,8 @@ Result<std::string> ask_patiently(port_linux::Machine& machine,
                                   const Config& config,
                                   const std::vector<std::string>& words) {
   for (size_t asked = 1;; ++asked) {
-    Result<std::string> answer = ask_daemon(machine, control_path(config.run_dir), words);
+    Result<std::string> answer =
+        control::ask_daemon(machine, control::control_path(config.run_dir), words);
     const bool is_absent = !answer && answer.error().code == Code::kNotFound;
     if (!is_absent || asked == kAsksMost || !daemon_lives(machine, config.pid_file)) return answer;
     cluster::pause(machine, kAskAgain);
@@ -80,7 +81,7 @@ class ImageCommand {
   port::Disk& disk_;
   const Config& config_;
   node::ImageOptions options_;
-  std::unique_ptr<LocalImageStore> store_;  // null: the daemon is asked
+  std::unique_ptr<control::LocalImageStore> store_;  // null: the daemon is asked
 };
 
 Result<std::string> ImageCommand::run_on_node(const std::string& verb,
@@ -111,7 +112,7 @@ Result<std::string> ImageCommand::unpack_for_firmware(const std::string& path) {
 }
 
 Result<> ImageCommand::open_store(Access access) {
-  store_ = std::make_unique<LocalImageStore>(machine_, options_);
+  store_ = std::make_unique<control::LocalImageStore>(machine_, options_);
   TRY(store_->open(access));
   set_log_level(Level::kError);  // The answer says what the daemon would log.
   return {};
@@ -120,7 +121,7 @@ Result<> ImageCommand::open_store(Access access) {
 Result<std::string> ImageCommand::ask(const std::vector<std::string>& words) {
   ProgressBar progress;
   if (store_ != nullptr) return store_->ask(words, progress);
-  return ask_daemon(machine_, control_path(config_.run_dir), words, &progress);
+  return control::ask_daemon(machine_, control::control_path(config_.run_dir), words, &progress);
 }
 
 Result<std::string> ImageCommand::load(const std::string& path) {
@@ -180,4 +181,4 @@ Result<int> run_image(const Arguments& arguments) {
   return 0;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

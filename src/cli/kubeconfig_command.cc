@@ -9,7 +9,7 @@
 #include "pki/kubeconfig.h"
 #include "port/linux/machine.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
@@ -50,8 +50,8 @@ Result<pki::CertificateOptions> read_subject(const Arguments& arguments) {
 Result<> record(port_linux::Machine& machine,
                 const Config& config,
                 const std::string& certificate) {
-  const Result<std::string> recorded =
-      ask_daemon(machine, control_path(config.run_dir), {"credential", "add", certificate, ""});
+  const Result<std::string> recorded = control::ask_daemon(
+      machine, control::control_path(config.run_dir), {"credential", "add", certificate, ""});
   if (recorded) return {};
   const std::string why =
       join({"cannot record the credential (see --run-dir): ", recorded.error().message});
@@ -91,4 +91,4 @@ Result<int> run_kubeconfig(const Arguments& arguments) {
   return 0;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

@@ -5,7 +5,7 @@
 #include "cli/cli.h"
 #include "control/control.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
@@ -13,7 +13,7 @@ Result<int> order(const Arguments& arguments, std::string_view verb) {
   port_linux::Machine machine;
   std::vector<std::string> words{std::string(verb)};
   words.insert(words.end(), arguments.positional.begin(), arguments.positional.end());
-  print(TRY(ask_daemon(machine, control_path(arguments.config.run_dir), words)));
+  print(TRY(control::ask_daemon(machine, control::control_path(arguments.config.run_dir), words)));
   return 0;
 }
 
@@ -40,4 +40,4 @@ Result<int> run_secrets(const Arguments& arguments) {
   return order(arguments, "secrets");
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

@@ -9,7 +9,7 @@
 #include "cli/cli.h"
 #include "node/image/space_guard.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 namespace {
 
 constexpr size_t kBarColumns = 30;
@@ -28,7 +28,7 @@ std::string bar(uint64_t done, uint64_t total) {
 
 ProgressBar::ProgressBar() : is_terminal_(::isatty(STDERR_FILENO) == 1) {}
 
-void ProgressBar::on_notice(const Notice& notice) {
+void ProgressBar::on_notice(const control::Notice& notice) {
   if (!notice.warning.empty()) {
     erase();
     print_error(join({"warning: ", notice.warning, "\n"}));
@@ -42,4 +42,4 @@ void ProgressBar::erase() {
   if (std::exchange(is_shown_, false)) print_error(join({"\r", kEraseToEndOfLine}));
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

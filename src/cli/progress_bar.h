@@ -7,16 +7,16 @@
 
 #include "control/control.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
-class ProgressBar final : public NoticeListener {
+class ProgressBar final : public control::NoticeListener {
  public:
   ProgressBar();
   ~ProgressBar() { erase(); }
   ProgressBar(const ProgressBar&) = delete;
   ProgressBar& operator=(const ProgressBar&) = delete;
 
-  void on_notice(const Notice& notice) override;
+  void on_notice(const control::Notice& notice) override;
 
  private:
   void erase();
@@ -25,4 +25,4 @@ class ProgressBar final : public NoticeListener {
   bool is_shown_ = false;
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

@@ -11,16 +11,16 @@
 #include "json/tree.h"
 #include "store/backup/fence.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
 constexpr const char* kTable = "application/json;as=Table;v=v1;g=meta.k8s.io";
 
-std::string cell_text(json::Node cell) {
-  if (cell.is_string()) return std::string(cell.string());
-  if (cell.is_null()) return {};
-  return json::write(cell);
+std::string cell_text(json::Node control::cell) {
+  if (control::cell.is_string()) return std::string(control::cell.string());
+  if (control::cell.is_null()) return {};
+  return json::write(control::cell);
 }
 
 using Lines = std::vector<std::vector<std::string>>;
@@ -40,8 +40,8 @@ Lines table_lines(json::Node table, bool with_namespace) {
   for (const json::Node row : table["rows"]) {
     std::vector<std::string> line;
     if (with_namespace) line.emplace_back(row["object"]["metadata"]["namespace"].string());
-    for (const json::Node cell : row["cells"]) {
-      if (line.size() < lines[0].size()) line.push_back(cell_text(cell));
+    for (const json::Node control::cell : row["cells"]) {
+      if (line.size() < lines[0].size()) line.push_back(cell_text(control::cell));
     }
     lines.push_back(std::move(line));
   }
@@ -99,16 +99,16 @@ Result<> show_objects(cluster::ApiSession& session) {
 Result<int> run_status(const Arguments& arguments) {
   port_linux::Machine machine;
   const Config& config = arguments.config;
-  const std::string control = control_path(config.run_dir);
+  const std::string control = control::control_path(config.run_dir);
   const auto lacks_quorum = [](const Result<std::string>& standing) {
     return standing && standing->find(kNoQuorum) != std::string::npos;
   };
   TRY(store::check_not_fenced(config.data_dir + "/store", machine.disk()));
-  Result<std::string> standing = ask_daemon(machine, control, {"standing"});
+  Result<std::string> standing = control::ask_daemon(machine, control, {"standing"});
   if (standing) {
-    const Result<std::string> backup = ask_daemon(machine, control, {"backup"});
+    const Result<std::string> backup = control::ask_daemon(machine, control, {"backup"});
     print(join({*standing, backup ? *backup : "", "\n"}));
-    if (const auto members = ask_daemon(machine, control, {"member", "list"}))
+    if (const auto members = control::ask_daemon(machine, control, {"member", "list"}))
       print(*members + "\n");
   }
   if (!lacks_quorum(standing)) {
@@ -118,11 +118,11 @@ Result<int> run_status(const Arguments& arguments) {
     const auto session = TRY(std::move(opened));
     const Result<> shown = show_objects(*session);
     if (shown) return 0;
-    standing = ask_daemon(machine, control, {"standing"});  // it may have noticed only now
+    standing = control::ask_daemon(machine, control, {"standing"});  // it may have noticed only now
     if (!lacks_quorum(standing)) return shown.error();
   }
   print(without_quorum(machine.disk(), config));
   return fail(Code::kUnavailable, "this server has no quorum");
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

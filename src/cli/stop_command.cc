@@ -10,7 +10,7 @@
 #include "node/runtime/links.h"
 #include "port/linux/machine.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
@@ -182,4 +182,4 @@ Result<int> run_stop(const Arguments& arguments) {
   return 0;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

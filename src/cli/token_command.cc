@@ -7,7 +7,7 @@
 #include "pki/join_token.h"
 #include "port/linux/machine.h"
 
-namespace coracle::daemon {
+namespace coracle::cli {
 
 namespace {
 
@@ -64,9 +64,9 @@ Result<> list(port_linux::Machine& machine, cluster::ApiSession& session) {
   print("ID       ROLE     USES LEFT   EXPIRES                STATE\n");
   for (const json::Node secret : answer["items"]) {
     const cluster::BootstrapToken token = cluster::read_token_secret(secret);
-    print(cell(token.id, 9) + cell(token.role, 9) +
-          cell(token.uses ? std::to_string(*token.uses) : "any", 12) +
-          cell(token.expires ? rfc3339(*token.expires) : "never", 23) +
+    print(control::cell(token.id, 9) + control::cell(token.role, 9) +
+          control::cell(token.uses ? std::to_string(*token.uses) : "any", 12) +
+          control::cell(token.expires ? rfc3339(*token.expires) : "never", 23) +
           state_of(token, machine.clock().trusted()) + "\n");
   }
   return {};
@@ -101,4 +101,4 @@ Result<int> run_token(const Arguments& arguments) {
   return 0;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::cli

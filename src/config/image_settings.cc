@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 
-namespace coracle::daemon {
+namespace coracle {
 namespace {
 
 // Debian, Yocto and Buildroot; Fedora; openSUSE; Alpine.
@@ -56,4 +56,4 @@ Result<> apply_image_settings(const Config& config, node::AgentOptions& options)
   return {};
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle

@@ -5,10 +5,10 @@
 #include "config/config.h"
 #include "node/options.h"
 
-namespace coracle::daemon {
+namespace coracle {
 
 // Fails if they contradict each other, or if a registries file that the user named is unusable.
 Result<> check_image_settings(port::Disk& disk, const Config& config);
 Result<> apply_image_settings(const Config& config, node::AgentOptions& options);
 
-}  // namespace coracle::daemon
+}  // namespace coracle

@@ -9,7 +9,7 @@
 #include "cluster/cluster_files.h"
 #include "store/backup/backup.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 namespace {
 
@@ -188,4 +188,4 @@ void BackupDesk::end(const Run& run, Result<> result) {
   start_next();
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -18,7 +18,7 @@
 #include "store/disk/vault.h"
 #include "store/store.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 class BackupDesk final : port::Alarm, store::ReadWaiter {
  public:
@@ -65,4 +65,4 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   WriteJob* writing_ = nullptr;
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "cluster/join/bootstrap_token.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 namespace {
 
@@ -96,4 +96,4 @@ Result<> BackupSchedule::prune(port::Disk& disk) const {
   return {};
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -16,7 +16,7 @@
 #include "config/config.h"
 #include "port/disk.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 inline constexpr const char* kPartialSuffix = ".part";  // of a backup that is being written
 
@@ -48,4 +48,4 @@ class BackupSchedule {
   size_t retention_ = 0;
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -6,7 +6,7 @@
 #include "json/tree.h"
 #include "json/writer.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 namespace {
 
@@ -189,4 +189,4 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   return std::string(answer["text"].string());
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

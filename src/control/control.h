@@ -15,7 +15,7 @@
 #include "port/linux/machine.h"
 #include "port/net.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 std::string control_path(const std::string& run_dir);
 
@@ -77,4 +77,4 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
                                const std::vector<std::string>& words,
                                NoticeListener* notices = nullptr);
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -10,7 +10,7 @@
 #include "cluster/server_records.h"
 #include "control/table.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 namespace {
 
@@ -240,4 +240,4 @@ bool CredentialHandler::take(uint64_t token, const std::vector<std::string>& wor
   return true;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -10,7 +10,7 @@
 #include "cluster/ca_rotation.h"
 #include "control/control.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 class CredentialHandler final {
  public:
@@ -30,4 +30,4 @@ class CredentialHandler final {
   std::list<Command> commands_;
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 namespace {
 
 // NAME  ID  SIZE KiB  SOURCE  DIGEST. Scripts read the first four fields, so the order stays.
@@ -106,4 +106,4 @@ void ImageControl::on_pull_progress(node::ImageTask& task, node::PullProgress pr
     requests_.erase(token);
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -13,7 +13,7 @@
 #include "control/control.h"
 #include "node/image/node_images.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 class ImageControl final : node::ImageTaskListener {
  public:
@@ -39,4 +39,4 @@ class ImageControl final : node::ImageTaskListener {
   std::map<uint64_t, Request> requests_;
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

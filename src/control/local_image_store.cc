@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "control/local_image_store.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 LocalImageStore::LocalImageStore(port_linux::Machine& machine, const node::ImageOptions& options)
     : machine_(machine),
@@ -42,4 +42,4 @@ bool LocalImageStore::notify(uint64_t, const Notice& notice) {
   return true;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

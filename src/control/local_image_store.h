@@ -9,7 +9,7 @@
 #include "control/image_control.h"
 #include "port/linux/machine.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 class LocalImageStore final : ControlReplies, node::ImageHost {
  public:
@@ -37,4 +37,4 @@ class LocalImageStore final : ControlReplies, node::ImageHost {
   std::optional<Result<std::string>> answer_;
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

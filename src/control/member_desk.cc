@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "control/table.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 namespace {
 
@@ -167,4 +167,4 @@ std::string MemberDesk::member_lines() const {
   return out;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

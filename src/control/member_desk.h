@@ -10,7 +10,7 @@
 #include "control/control.h"
 #include "store/store.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 class MemberDesk final {
  public:
@@ -35,4 +35,4 @@ class MemberDesk final {
   std::vector<std::unique_ptr<Order>> orders_;
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 namespace {
 
@@ -67,4 +67,4 @@ std::string runtime_version(port_linux::Machine& machine,
   return version;
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-namespace coracle::daemon {
+namespace coracle::control {
 
 // A cell of a table: at least one space follows the text.
 std::string cell(std::string_view text, size_t width);
 
-}  // namespace coracle::daemon
+}  // namespace coracle::control

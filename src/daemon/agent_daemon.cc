@@ -77,7 +77,7 @@ Result<> AgentDaemon::start() {
   client_->start(*this);
   patience_->arm(machine_.clock().now() + kPatience);
   TRY(machine_.watch_links(*this));
-  TRY(control_.listen(machine_.network(), control_path(config_.run_dir)));
+  TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
   LOG(kInfo, "daemon: agent started", kv("node", layout_.node_name),
       kv("servers", identity_.servers.size()));
@@ -161,7 +161,7 @@ Result<> AgentDaemon::listen_for_logs() {
     log_server_->use_tls(std::move(context));
     return {};
   }
-  log_site_ = std::make_unique<LogSite>(client_->state(), machine_.clock());
+  log_site_ = std::make_unique<nodeapi::LogSite>(client_->state(), machine_.clock());
   log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
   log_server_->use_tls(std::move(context));
   return log_server_->listen(machine_.network(), {config_.bind_address, api::kAgentPort});

@@ -26,7 +26,7 @@ namespace coracle::daemon {
 
 class AgentDaemon final : port_linux::SignalEvents,
                           port_linux::LinkEvents,
-                          ControlSite,
+                          control::ControlSite,
                           client::RemoteListener,
                           cluster::RenewalListener,
                           cluster::AgentRotation::Owner,
@@ -97,10 +97,10 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   std::unique_ptr<cluster::AgentRotation> rotation_;
   std::unique_ptr<NodeSide> node_;
-  std::unique_ptr<LogSite> log_site_;
+  std::unique_ptr<nodeapi::LogSite> log_site_;
   std::unique_ptr<http::Server> log_server_;
-  ControlServer control_;
-  ImageControl images_;
+  control::ControlServer control_;
+  control::ImageControl images_;
 };
 
 }  // namespace coracle::daemon

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `coracle server` and `coracle agent`: the two that stay.
+#include "daemon/daemon_commands.h"
+
 #include <memory>
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cli/cli.h"
 #include "config/image_settings.h"
 #include "daemon/agent_daemon.h"
 #include "daemon/server.h"
@@ -42,12 +42,8 @@ Result<int> run(const Config& config) {
 
 }  // namespace
 
-Result<int> run_server(const Arguments& arguments) {
-  return run<Server>(arguments.config);
-}
-
-Result<int> run_agent(const Arguments& arguments) {
-  return run<AgentDaemon>(arguments.config);
+Result<int> run_daemon(std::string_view command, const Config& config) {
+  return command == "server" ? run<Server>(config) : run<AgentDaemon>(config);
 }
 
 }  // namespace coracle::daemon

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "cli/cli.h"
+#include "daemon/daemon_commands.h"
 
 extern "C" char** environ;  // NOLINT: the name is POSIX's
 
@@ -17,5 +18,5 @@ int main(int count, char** values) {
       environment.emplace_back(text.substr(0, equals), text.substr(equals + 1));
     }
   }
-  return coracle::daemon::run_command_line(arguments, environment);
+  return coracle::cli::run_command_line(arguments, environment, coracle::daemon::run_daemon);
 }

@@ -31,7 +31,7 @@ NodeSide::NodeSide(port_linux::Machine& machine, const Config& config, port::Lan
     : machine_(machine),
       config_(config),
       unpack_lane_(unpack_lane),
-      runtime_version_(runtime_version(machine, config.crun, config.data_dir)) {}
+      runtime_version_(control::runtime_version(machine, config.crun, config.data_dir)) {}
 
 // A kernel without IPv6 serves what its cluster has of IPv4.
 Layout NodeSide::as_served(const Layout& layout) const {

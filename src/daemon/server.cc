@@ -69,7 +69,7 @@ Server::~Server() {
 Result<> Server::read_options() {
   TRY(timing_of(config_.timing));
   TRY(store_size_of(config_.max_store_size));
-  TRY(check_backup_options(config_));
+  TRY(control::check_backup_options(config_));
   certificate_life_ =
       TRY(cluster::parse_ttl(config_.certificate_life).with("certificate-life")).value_or(kForEver);
   profiles_ = TRY(scheduler::parse_profiles(config_.scheduler_profile));
@@ -100,7 +100,7 @@ Result<> Server::start() {
   if (node_started_) TRY(start_node());
   TRY(start_credentials());
   TRY(write_kubeconfig());
-  TRY(control_.listen(machine_.network(), control_path(config_.run_dir)));
+  TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
   TRY(machine_.watch_links(*this));
   LOG(kInfo, "daemon: started", kv("node", layout_.node_name), kv("api", layout_.local_url));
@@ -224,12 +224,12 @@ Result<> Server::start_api() {
   }
   api_->use_zones_of(machine_.disk());
   api_->start();
-  logs_ = std::make_unique<PodLogRouter>(
+  logs_ = std::make_unique<nodeapi::PodLogRouter>(
       *store_, machine_.clock(), machine_.network(), machine_.random(),
-      LogRouterOptions{layout_.node_name,
-                       is_loopback(layout_.bind_address) ? layout_.bind_address.text() : "",
-                       identity_.ca_bundle, identity_.kubelet_client});
-  usages_ = std::make_unique<UsageRouter>(machine_.clock(), *logs_);
+      nodeapi::LogRouterOptions{
+          layout_.node_name, is_loopback(layout_.bind_address) ? layout_.bind_address.text() : "",
+          identity_.ca_bundle, identity_.kubelet_client});
+  usages_ = std::make_unique<nodeapi::UsageRouter>(machine_.clock(), *logs_);
   api_->use_pod_logs(logs_.get());
   api_->use_usages(usages_.get());
   api_->use_agents(logs_.get());
@@ -237,7 +237,7 @@ Result<> Server::start_api() {
   // The bridge carries an address that a server on loopback listens on.
   if (node_started_) TRY(node_->set_up_links(layout_));
   make_leader_side();
-  members_ = std::make_unique<MemberDesk>(store_->membership(), control_);
+  members_ = std::make_unique<control::MemberDesk>(store_->membership(), control_);
   return serve_https();
 }
 
@@ -287,7 +287,7 @@ Result<> Server::use_certificates() {
 // Other servers ask here for the logs of this node's pods; one on loopback only itself, which may
 // find the port taken by another server of this machine.
 Result<> Server::serve_logs() {
-  log_site_ = std::make_unique<LogSite>(*store_, machine_.clock());
+  log_site_ = std::make_unique<nodeapi::LogSite>(*store_, machine_.clock());
   log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
   TRY(use_certificates());
   Result<> listening =
@@ -352,7 +352,7 @@ Result<> Server::start_credentials() {
                                            *this};
   records_ = std::make_unique<cluster::ServerRecords>(context, std::move(options));
   join_site_->await_token_of(records_.get());
-  credentials_ = std::make_unique<CredentialHandler>(context, control_);
+  credentials_ = std::make_unique<control::CredentialHandler>(context, control_);
   return {};
 }
 

@@ -39,7 +39,7 @@ namespace coracle::daemon {
 
 class Server final : port_linux::SignalEvents,
                      port_linux::LinkEvents,
-                     ControlSite,
+                     control::ControlSite,
                      cluster::CredentialUser,
                      api::Feed,
                      store::MembershipWaiter,
@@ -110,22 +110,22 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<apiserver::LocalClient> node_client_;
   std::unique_ptr<apiserver::LocalClient> join_client_;
   std::unique_ptr<cluster::StoreMending> mending_;
-  std::unique_ptr<PodLogRouter> logs_;
-  std::unique_ptr<UsageRouter> usages_;
+  std::unique_ptr<nodeapi::PodLogRouter> logs_;
+  std::unique_ptr<nodeapi::UsageRouter> usages_;
   std::unique_ptr<LeaderSide> leader_;
   std::unique_ptr<NodeSide> node_;
   std::unique_ptr<StateConfirmation> confirmation_;
   std::unique_ptr<cluster::MemberAdmission> admission_;
   std::unique_ptr<cluster::JoinSite> join_site_;
-  std::unique_ptr<LogSite> log_site_;
+  std::unique_ptr<nodeapi::LogSite> log_site_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<http::Server> log_server_;
-  ControlServer control_;
-  ImageControl images_;
-  BackupDesk backups_;
-  std::unique_ptr<MemberDesk> members_;
+  control::ControlServer control_;
+  control::ImageControl images_;
+  control::BackupDesk backups_;
+  std::unique_ptr<control::MemberDesk> members_;
   std::unique_ptr<cluster::ServerRecords> records_;
-  std::unique_ptr<CredentialHandler> credentials_;
+  std::unique_ptr<control::CredentialHandler> credentials_;
 };
 
 }  // namespace coracle::daemon

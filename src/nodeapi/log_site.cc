@@ -7,7 +7,7 @@
 #include "cluster/status_answer.h"
 #include "node/usage.h"
 
-namespace coracle::daemon {
+namespace coracle::nodeapi {
 
 namespace {
 
@@ -148,4 +148,4 @@ void LogSite::on_gone(http::Response& response) {
   sessions_.on_gone(response);
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::nodeapi

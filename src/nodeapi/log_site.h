@@ -16,7 +16,7 @@
 #include "http/server.h"
 #include "streams/agent_sessions.h"
 
-namespace coracle::daemon {
+namespace coracle::nodeapi {
 
 class LogSite final : public http::Site {
  public:
@@ -50,4 +50,4 @@ class LogSite final : public http::Site {
   std::map<http::Response*, std::unique_ptr<Tail>> tails_;
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::nodeapi

@@ -9,7 +9,7 @@
 #include "cluster/node_identity.h"
 #include "config/layout.h"
 
-namespace coracle::daemon {
+namespace coracle::nodeapi {
 
 namespace {
 
@@ -135,4 +135,4 @@ Result<std::unique_ptr<api::LogStream>> PodLogRouter::open(const api::Object& po
   return std::unique_ptr<api::LogStream>(std::move(remote));
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::nodeapi

@@ -14,7 +14,7 @@
 #include "port/random.h"
 #include "streams/relay.h"
 
-namespace coracle::daemon {
+namespace coracle::nodeapi {
 
 struct LogRouterOptions {
   std::string node_name;  // of this process
@@ -64,4 +64,4 @@ class PodLogRouter final : public api::PodLogs, public streams::Agents, port::Tu
   std::vector<std::unique_ptr<http::Client>> retired_;  // not freed from inside their own events
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::nodeapi

@@ -10,7 +10,7 @@
 #include "http/client.h"
 #include "node/usage.h"
 
-namespace coracle::daemon {
+namespace coracle::nodeapi {
 
 namespace {
 constexpr Duration kPatience = seconds(5);
@@ -114,4 +114,4 @@ void UsageRouter::on_turn_end() {
   told_.clear();
 }
 
-}  // namespace coracle::daemon
+}  // namespace coracle::nodeapi

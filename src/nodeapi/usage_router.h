@@ -11,7 +11,7 @@
 #include "port/clock.h"
 #include "streams/relay.h"
 
-namespace coracle::daemon {
+namespace coracle::nodeapi {
 
 class UsageRouter final : public api::Usages, port::TurnEnd {
  public:
@@ -36,4 +36,4 @@ class UsageRouter final : public api::Usages, port::TurnEnd {
   std::vector<std::unique_ptr<Question>> told_;  // being answered
 };
 
-}  // namespace coracle::daemon
+}  // namespace coracle::nodeapi
