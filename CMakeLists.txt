@@ -7,6 +7,7 @@ project(coracle LANGUAGES C CXX)
 option(CORACLE_TESTS "build the tests" ON)
 option(CORACLE_FUZZ "libFuzzer targets, fuzz_<name> from tests/fuzz/<name>.cc; needs clang++" OFF)
 option(CORACLE_SANITIZE "address and undefined-behaviour sanitizers" OFF)
+option(CORACLE_UNITY "compile several files as one, in half the time; needs python3" ON)
 option(CORACLE_WERROR "warnings are errors; off for compilers that nobody here has tried" ON)
 set(CORACLE_VERSION "0.1.0" CACHE STRING "version printed by `coracle version`")
 
@@ -33,6 +34,8 @@ endif()
 add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fno-sized-deallocation>)
 # Nothing throws: unwind tables would only be a seventh of the binary (debuggers have .debug_frame).
 add_compile_options(-fno-asynchronous-unwind-tables -fno-unwind-tables)
+# Debugging information and assertions name files relative to the tree, so that no binary holds a build path.
+add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=. -ffile-prefix-map=${PROJECT_BINARY_DIR}=build)
 add_compile_definitions(_FILE_OFFSET_BITS=64 CORACLE_VERSION="${CORACLE_VERSION}")
 # Boards of 32 bits live beyond 2038, too. Debian's libraries for them were built without; of what they share with us only
 # mbedTLS's saved session differs: ours is longer, and only the library looks into it.
@@ -94,6 +97,53 @@ find_library(MBEDTLS mbedtls REQUIRED)
 find_library(MBEDX509 mbedx509 REQUIRED)
 find_library(MBEDCRYPTO mbedcrypto REQUIRED)
 
+# What every request passes through many times: 4 KiB buy a twentieth of its steps. Measure before adding to this list.
+set(hot_sources
+  src/base/arena.cc src/json/scanner.cc src/json/item.cc src/json/tree.cc src/json/write.cc
+  src/api/skim.cc src/api/schema/fields.cc src/api/schema/defaults.cc src/api/object.cc src/http/head.cc src/store/disk/pack.cc
+  src/pki/sha256_x86.cc)
+set_source_files_properties(${hot_sources}
+  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2> SKIP_PRECOMPILE_HEADERS ON)
+
+# The files with a planted fault (make sim-teeth).
+file(GLOB_RECURSE product_sources RELATIVE ${PROJECT_SOURCE_DIR} src/*.cc)
+list(FILTER product_sources EXCLUDE REGEX "^src/(daemon|cli|control)/")
+foreach(source ${product_sources})
+  file(STRINGS ${source} hook REGEX "bites[(]" LIMIT_COUNT 1)
+  if(hook)
+    list(APPEND teeth_sources ${source})
+  endif()
+endforeach()
+
+if(CORACLE_UNITY)
+  find_program(PYTHON3 python3 NO_CMAKE_FIND_ROOT_PATH)
+  add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)  # meant for headers, which included sources are not
+endif()
+
+# unity(<target> <variable>): replaces the sources in the variable by groups of them (tools/unity.py). A file that has options
+# of its own, or that another target replaces at link time, stays alone.
+function(unity target variable)
+  if(NOT CORACLE_UNITY OR NOT PYTHON3)
+    return()
+  endif()
+  set(separate ${hot_sources} ${teeth_sources} src/config/release.cc)
+  foreach(source ${${variable}})
+    get_filename_component(source ${source} ABSOLUTE)
+    file(RELATIVE_PATH source ${PROJECT_SOURCE_DIR} ${source})
+    if(source IN_LIST separate)
+      list(APPEND alone ${source})
+    else()
+      list(APPEND grouped ${source})
+    endif()
+  endforeach()
+  execute_process(COMMAND ${PYTHON3} -B tools/unity.py ${PROJECT_BINARY_DIR}/unity/${target} ${grouped}
+    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE groups RESULT_VARIABLE status)
+  if(NOT status EQUAL 0)
+    message(FATAL_ERROR "tools/unity.py failed (it needs Python 3.9); configure with -DCORACLE_UNITY=OFF")
+  endif()
+  set(${variable} ${groups} ${alone} PARENT_SCOPE)
+endfunction()
+
 # room(<name> <folder> <linked rooms and libraries...>)
 function(room name folder)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cc)
@@ -104,6 +154,7 @@ function(room name folder)
     target_link_libraries(${name} INTERFACE ${ARGN})
     return()
   endif()
+  unity(${name} sources)
   add_library(${name} STATIC ${sources})
   target_include_directories(${name} PUBLIC ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR})
   target_link_libraries(${name} PUBLIC ${ARGN})
@@ -150,15 +201,9 @@ foreach(name api client store apiserver controllers scheduler config cluster nod
   target_precompile_headers(${name} REUSE_FROM raft)
 endforeach()
 
-# What every request passes through many times: 4 KiB buy a twentieth of its steps. Measure before adding to this list.
-set_source_files_properties(
-  src/base/arena.cc src/json/scanner.cc src/json/item.cc src/json/tree.cc src/json/write.cc
-  src/api/skim.cc src/api/schema/fields.cc src/api/schema/defaults.cc src/api/object.cc src/http/head.cc src/store/disk/pack.cc
-  src/pki/sha256_x86.cc
-  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2> SKIP_PRECOMPILE_HEADERS ON)
-
 if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
   file(GLOB daemon_sources CONFIGURE_DEPENDS src/daemon/*.cc)
+  unity(coracle daemon_sources)
   add_executable(coracle ${daemon_sources})
   target_link_libraries(coracle PRIVATE cli control nodeapi cluster config apiserver streams peer client store controllers scheduler proxy node
     api http pki json raft port_linux base)
@@ -213,6 +258,7 @@ if(CORACLE_TESTS)
   foreach(unit ${unit_rooms})
     file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS tests/unit/${unit}/*.cc)
     if(unit_sources AND TARGET ${unit})
+      unity(${unit}_test unit_sources)
       add_executable(${unit}_test ${unit_sources})
       target_compile_options(${unit}_test PRIVATE ${TEST_OPTIONS})
       target_include_directories(${unit}_test PRIVATE ${PROJECT_SOURCE_DIR})
@@ -237,6 +283,7 @@ endif()
 if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/main.cc)
   file(GLOB sim_sources CONFIGURE_DEPENDS tests/sim/*.cc)
   list(FILTER sim_sources EXCLUDE REGEX "(kill9|quorum_[a-z]+|linear).cc$")
+  unity(coracle_sim sim_sources)
   add_executable(coracle_sim ${sim_sources} tests/unit/http/certificates.cc)
   target_link_libraries(coracle_sim PRIVATE cluster apiserver controllers scheduler store http api json port_sim base)
   target_precompile_headers(coracle_sim REUSE_FROM raft)
@@ -249,6 +296,7 @@ endif()
 # Several members of the store, and nothing above it.
 if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/quorum_main.cc)
   file(GLOB quorum_sources CONFIGURE_DEPENDS tests/sim/quorum_*.cc)
+  unity(quorum_sim quorum_sources)
   add_library(quorum_sim OBJECT ${quorum_sources} tests/sim/linear.cc)
   target_link_libraries(quorum_sim PUBLIC store port_sim)
   target_precompile_headers(quorum_sim REUSE_FROM raft)
@@ -259,6 +307,7 @@ endif()
 # Three whole servers and an agent.
 if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/servers/main.cc)
   file(GLOB servers_sources CONFIGURE_DEPENDS tests/sim/servers/*.cc)
+  unity(servers_sim servers_sources)
   add_library(servers_sim OBJECT ${servers_sources} tests/sim/linear.cc src/daemon/leader_side.cc)
   target_link_libraries(servers_sim PUBLIC cluster apiserver controllers scheduler node client store port_sim)
   target_precompile_headers(servers_sim REUSE_FROM raft)
@@ -266,14 +315,6 @@ if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/servers/main.cc)
   target_link_libraries(coracle_servers PRIVATE servers_sim)
 
   # make sim-teeth: only the files with a planted fault are compiled again. The linker takes them instead of the libraries' own.
-  file(GLOB_RECURSE product_sources src/*.cc)
-  list(FILTER product_sources EXCLUDE REGEX "/src/(daemon|cli|control)/")
-  foreach(source ${product_sources})
-    file(STRINGS ${source} hook REGEX "bites[(]" LIMIT_COUNT 1)
-    if(hook)
-      list(APPEND teeth_sources ${source})
-    endif()
-  endforeach()
   add_library(teeth OBJECT EXCLUDE_FROM_ALL ${teeth_sources} tests/sim/teeth/planted.cc)
   target_compile_definitions(teeth PRIVATE CORACLE_TEETH)
   target_link_libraries(teeth PUBLIC cluster apiserver controllers scheduler node client store)
@@ -286,6 +327,7 @@ endif()
 # The client of `make bench`: loads a running server over TLS.
 if(TARGET coracle)
   file(GLOB bench_sources CONFIGURE_DEPENDS tests/bench/*.cc)
+  unity(coracle_bench bench_sources)
   add_executable(coracle_bench EXCLUDE_FROM_ALL ${bench_sources})
   target_link_libraries(coracle_bench PRIVATE http pki json port_linux base)
 endif()

@@ -17,10 +17,11 @@ import shlex
 import subprocess
 import sys
 
+sys.dont_write_bytecode = True
+from cpp_names import declared_names, private_names
+
 FOLDER = "build/tidy"
 UNITS = 2  # one a core of the smallest machine that builds this
-DECLARED = re.compile(r"^(?!\s)(?:template <[^\n]*>\n)?(?:(?:struct|class|union|enum(?: class)?|using)\s+(\w+)(?= [{:=;])|"
-                      r"(?!using|namespace|return|#|//)[\w:<>,&*\s\[\]]*?[\s&*](\w+)(?=\(|\[|\{|;|\s*=))", re.M)
 
 
 def headers_of(path, seen):
@@ -62,15 +63,7 @@ def analyze(build, path):
 def names_of_headers(room):
     names = subprocess.check_output(["git", "ls-files", f"{room}/*.h"], text=True).split()
     text = "".join(open(name, encoding="utf-8").read() for name in names)
-    return set(re.findall(r"\b[A-Z]\w+", text)) | {name for pair in DECLARED.findall(text) for name in pair if name}
-
-
-def own_names(text):
-    """What a file declares for itself alone."""
-    blocks = re.findall(r"^namespace \{\n(.*?)^\}  // namespace$", text, re.M | re.S)
-    names = {name for block in blocks for pair in DECLARED.findall(block) for name in pair if name}
-    return names | {name for block in blocks for body in re.findall(r"\benum (?!class)[^{]*\{([^}]*)", block)
-                    for name in re.findall(r"\bk[A-Z]\w*", body)}
+    return set(re.findall(r"\b[A-Z]\w+", text)) | declared_names(text)
 
 
 def write_unit(path, files):
@@ -81,7 +74,7 @@ def write_unit(path, files):
         unconditional = re.sub(r"^#if.*?^#endif", "", text, flags=re.M | re.S)
         headers.update(dict.fromkeys(re.findall(r"^#\s*include\s+[<\"].*[>\"]", unconditional, re.M)))
         room = "/".join(source.split("/")[:2])
-        names = own_names(text)
+        names = private_names(text)
         taken = known.setdefault(room, names_of_headers(room) | names_of_headers("src/base"))
         for name in sorted(names & taken):
             text = re.sub(r"(?<![.>:/\w\"])" + name + r"\b", name + (f"{i}" if name[0] == "k" else f"_{i}" if name[0].islower() else f"{i}"), text)
@@ -115,7 +108,7 @@ def cross(build, number, files):
     path = os.path.join(FOLDER, f"cross{number}.cc")
     write_unit(path, files)
     with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as commands:
-        words = shlex.split(next(one["command"] for one in json.load(commands) if one["file"].endswith("src/daemon/main.cc")))
+        words = shlex.split(next(one["command"] for one in json.load(commands) if "/coracle.dir/" in one["command"]))
     kept = [word for word in words if re.match(r"/.*g\+\+$|--sysroot|-D|-I|-std|-fno-(exceptions|rtti)$", word)]
     kept += [f"-isystem{words[i + 1]}" for i, word in enumerate(words) if word == "-isystem"]
     run = subprocess.run([*kept, "-fsyntax-only", "-Wconversion", "-Wno-subobject-linkage", path], capture_output=True, text=True)

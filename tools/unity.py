@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""unity.py PREFIX SOURCE...: groups a target's sources into unity files, PREFIX_N.cc, and prints what CMake should compile.
+
+Most of the time for a small file goes into headers and templates that its neighbours need too. CMake's own UNITY_BUILD would
+require unique names in all anonymous namespaces. Here a file only joins a group that does not change the meaning of its names.
+"""
+import dataclasses
+import functools
+import os
+import re
+import sys
+
+import cpp_names
+
+FILES_PER_GROUP = 14  # Larger groups gain little, and slow down the build after an edit.
+COMMENT_OR_STRING = re.compile(r'R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])\'|//[^\n]*', re.S)
+
+
+@functools.cache
+def code_of(path: str) -> str:
+    """The file without comments and literals."""
+    return COMMENT_OR_STRING.sub("", cpp_names.read(path))
+
+
+@functools.cache
+def headers_of(path: str) -> frozenset[str]:
+    direct = cpp_names.included_headers(cpp_names.read(path))
+    return frozenset(direct).union(*map(headers_of, direct))
+
+
+@functools.cache
+def declared_in(header: str) -> set[str]:
+    return cpp_names.declared_names(code_of(header))
+
+
+@functools.cache
+def used_in(path: str) -> set[str]:
+    """Every identifier that an unqualified lookup may be asked for."""
+    return set(re.findall(r"(?<![\w.])(?<!->)[A-Za-z_]\w*", code_of(path)))
+
+
+@functools.cache
+def private_in(path: str) -> set[str]:
+    local = re.findall(r"^(?:#\s*define |using (?:\w+::)*)(\w+)", code_of(path), re.M)
+    return cpp_names.private_names(cpp_names.read(path)) | set(local) - {"namespace"}
+
+
+@dataclasses.dataclass
+class Group:
+    files: list[str] = dataclasses.field(default_factory=list)
+    headers: set[str] = dataclasses.field(default_factory=set)
+    private: set[str] = dataclasses.field(default_factory=set)
+
+    def accepts(self, path: str) -> bool:
+        if len(self.files) >= FILES_PER_GROUP or self.private & used_in(path):
+            return False
+        if any(self.private & declared_in(header) for header in headers_of(path) - self.headers):
+            return False
+        return not any(private_in(path) & declared_in(header) for header in self.headers - headers_of(path))
+
+    def add(self, path: str) -> None:
+        self.files.append(path)
+        self.headers |= headers_of(path)
+        self.private |= private_in(path)
+
+
+def main() -> None:
+    prefix, *sources = sys.argv[1:]
+    groups: list[Group] = []
+    for source in sorted(sources):
+        group = next((group for group in groups if group.accepts(source)), None)
+        if group is None:
+            group = Group()
+            groups.append(group)
+        group.add(source)
+    os.makedirs(os.path.dirname(prefix), exist_ok=True)
+    units = []
+    for number, group in enumerate(groups):
+        unit = f"{prefix}_{number}.cc"
+        text = "".join(f'#include "{os.path.relpath(file)}"\n' for file in group.files)
+        if not os.path.exists(unit) or cpp_names.read(unit) != text:  # An unchanged group is not compiled again.
+            with open(unit, "w", encoding="utf-8") as out:
+                out.write(text)
+        units.append(unit)
+    print(";".join(units), end="")
+
+
+if __name__ == "__main__":
+    main()
