@@ -1,24 +1,48 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The house's laws that a compiler does not see: includes never go up a floor nor sideways between reactors, each C
-library has one room, OS headers stay in port/linux, no banned word, no unregistered TODO, SPDX line, line length."""
+"""Rules that the compiler does not check: which module may include which, where each C library and the OS headers may be
+used, banned constructs, SPDX lines, and the sizes of lines, functions and folders."""
+import collections
 import os
 import re
 import subprocess
 import sys
 
-FLOOR = {"base": 0, "port": 1, "json": 2, "raft": 2, "http": 2, "pki": 2, "cel": 2, "api": 3, "store": 4, "client": 4, "streams": 4, "peer": 5, "apiserver": 5,
-         "controllers": 6, "scheduler": 6, "proxy": 6, "node": 6, "config": 7, "cluster": 8, "nodeapi": 9, "control": 9, "cli": 10, "daemon": 11}
-# Reactors see the API only through floor 3; floors 4 and 5 are the server's own.
-REACTORS = {"controllers", "scheduler", "proxy", "node"}
-# Expressions are evaluated over the trees of their neighbour.
-NEIGHBOURS = {("cel", "json")}
-# Pure libraries know only base; these may also name a port interface (time, randomness, streams).
-MAY_USE_PORT = {"http", "pki", "api", "store", "client", "streams", "peer", "apiserver", "controllers", "scheduler", "proxy", "node",
-                "config", "cluster", "nodeapi", "control", "cli", "daemon"}
+# What each module may include besides its own headers: whole modules or single headers. "port" is the interfaces, port/*.h.
+# A row names only earlier rows, so there are no cycles.
+MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
+    "base": "",
+    "port": "base",
+    "port/linux": "base port",
+    "port/sim": "base port",
+    "json": "base",
+    "raft": "base",
+    "http": "base port",
+    "pki": "base port",
+    "cel": "base json",
+    "api": "base port json pki cel",
+    "store": "base port raft pki api",
+    "client": "base port json http api",
+    "streams": "base port json http pki api",
+    "peer": "base port raft http pki store/replication/transport.h store/backup/fence.h",
+    "apiserver": "base port json http pki cel api store client streams",
+    # These four reach the API only through api/client.h.
+    "controllers": "base port json pki api",
+    "scheduler": "base port json api",
+    "proxy": "base port json api",
+    "node": "base port json http pki cel api",
+    "config": "base port json api store node",
+    "cluster": "base port json http pki api store client config",
+    "nodeapi": "base port http pki api client streams node config cluster",
+    "control": "base port port/linux json api store node config cluster",
+    "cli": "base port port/linux json pki api store node config cluster control",
+    "daemon": "base port port/linux http pki api store client peer apiserver controllers scheduler proxy node config cluster "
+              "nodeapi control cli",
+}.items()}
+FILES_PER_FOLDER = 50
 
 LIBRARY_ROOMS = {
-    r"cjson/|yaml\.h": {"src/json"},
+    r"cjson/|cJSON\.h|yaml\.h": {"src/json"},
     r"sqlite3\.h": {"src/store", "port/sim"},
     r"uv\.h|libmnl/|libnftnl/|linux/": {"port/linux"},
     r"mbedtls/|psa/": {"src/http", "src/pki"},
@@ -69,31 +93,40 @@ def folder_of(path):
     return "/".join(parts[:2])
 
 
-def check_include(path, room, target, complain):
-    first = target.split("/")[0]
-    if first not in FLOOR or "/" not in target:
-        return
-    if first == "port" and target.startswith(("port/linux", "port/sim")):
-        if room not in ("daemon", "cli", "control", "port/linux", "port/sim"):
-            complain(f"names {target}: only daemon and tests may")
-        return
-    if room.startswith("port/"):
-        if first not in ("base", "port"):
-            complain(f"port includes {target}, above it")
-        return
-    if first == room:
-        return
-    if first == "port":
-        if room not in MAY_USE_PORT:
-            complain(f"{room} includes {target}: it knows only base")
-        return
-    mine, theirs = FLOOR[room], FLOOR[first]
-    if theirs > mine:
-        complain(f"{room} (floor {mine}) includes {target} (floor {theirs}): up a floor")
-    elif theirs == mine and (room, first) not in NEIGHBOURS:
-        complain(f"{room} includes {target}: sideways on floor {mine}")
-    elif room in REACTORS and first in ("store", "apiserver", "http") and (room, first) != ("node", "http"):  # its probes
-        complain(f"reactor {room} includes {target}: use api/client.h")
+def check_include(room, target, quoted, complain):
+    """The project's headers are written one way only, so that the table sees them all: quoted, and by their path from src/ or the top."""
+    path = target if target.startswith("port/") else f"src/{target}"
+    if target.startswith("/") or os.path.normpath(target) != target or target.startswith("../"):
+        complain(f"{target}: an include path must not be absolute or contain . or ..")
+    elif not quoted:
+        if os.path.exists(f"src/{target}") or os.path.exists(target):
+            complain(f"<{target}>: include the project's headers with quotes")
+    elif not os.path.isfile(path) or not target.endswith(".h"):
+        complain(f"{target}: not a header of src/ or port/; name it as MODULE/PATH.h")
+    elif room_of(path) != room and not {room_of(path), target} & MAY_INCLUDE.get(room, set()):
+        complain(f"{room} must not include {target}: see MAY_INCLUDE in tools/floors.py")
+
+
+def check_modules(files, errors):
+    lower = set()
+    for module, allowed in MAY_INCLUDE.items():
+        for name in sorted(allowed):
+            if (room_of(f"src/{name}") if name.endswith(".h") else name) not in lower:
+                errors.append(f"tools/floors.py: {module} may include {name}, which is not an earlier row")
+        lower.add(module)
+    for module in sorted({room_of(path) for path in files} - {None}):
+        if module not in MAY_INCLUDE:
+            errors.append(f"{module}: unknown module; add a row to MAY_INCLUDE in tools/floors.py")
+        elif not module.startswith("port") and not os.path.exists(f"src/{module}/README.md"):
+            errors.append(f"src/{module}/README.md: missing")
+
+
+def check_folder_sizes(files, errors):
+    """Every file counts in src/ and port/. Elsewhere only code does, since a folder of test data may be large."""
+    counted = [path for path in files if room_of(path) or path.endswith((".cc", ".h", ".py", ".sh"))]
+    for folder, count in sorted(collections.Counter(map(os.path.dirname, counted)).items()):
+        if count > FILES_PER_FOLDER:
+            errors.append(f"{folder}: {count} files (most: {FILES_PER_FOLDER}); divide it by subject")
 
 
 def check_file(path, errors):
@@ -112,11 +145,13 @@ def check_file(path, errors):
     suspects = {} if room is None else {p: instead for p, instead in BANNED.items()
                                         if p not in BANNED_EVERYWHERE_BUT.get(folder_of(path), ()) and re.search(p, text)}
     for number, line in enumerate(lines):
-        include = room and line.startswith("#") and re.match(r'#\s*include\s+(["<])([^">]+)[">]', line)
+        directive = room and re.match(r"\s*#\s*(include|import)", line)
+        include = directive and re.match(r'\s*#\s*include\s*(["<])([^">]+)[">]', line)
+        if directive and not include:
+            complain("an include must name its header literally", number)
         if include:
             target = include.group(2)
-            if include.group(1) == '"':
-                check_include(path, room, target, lambda m: complain(m, number))
+            check_include(room, target, include.group(1) == '"', lambda m: complain(m, number))
             for pattern, rooms in LIBRARY_ROOMS.items():
                 if re.match(pattern, target) and folder_of(path) not in rooms:
                     complain(f"{target} has one room: {', '.join(sorted(rooms))}", number)
@@ -156,9 +191,10 @@ def main():
     files = subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard", "src", "port", "tests", "tools", "CMakeLists.txt", "Makefile", ".ci"],
                                     text=True).split()
     errors = []
+    files = [path for path in files if os.path.exists(path)]
+    check_modules(files, errors)
+    check_folder_sizes(files, errors)
     for path in files:
-        if not os.path.exists(path):
-            continue
         if path.endswith((".cc", ".h")):
             check_file(path, errors)
             if path.startswith(("src/", "port/")):
@@ -166,18 +202,10 @@ def main():
         elif path.endswith((".py", ".sh", "Makefile", "CMakeLists.txt")):
             if "SPDX-License-Identifier" not in open(path, encoding="utf-8").read(400):
                 errors.append(f"{path}:1: no SPDX line")
-    wanted = {"Makefile", "CMakeLists.txt", "README.md", "src", "port", "board-configs", "rootfs-overlay", "tests", "tools", "docs"}
+    wanted = {"Makefile", "CMakeLists.txt", "README.md", "LICENSE", "src", "port", "board-configs", "rootfs-overlay", "tests", "tools", "docs"}
     top = {p.split("/")[0] for p in subprocess.check_output(["git", "ls-files"], text=True).split()}
     for extra in sorted(t for t in top - wanted if not t.startswith(".")):
         errors.append(f"{extra}: not part of the agreed top level")
-    for room in sorted(FLOOR):
-        readme = f"src/{room}/README.md"
-        if room == "port" or not os.path.isdir(f"src/{room}") or not any(f.endswith(".cc") for f in os.listdir(f"src/{room}")):
-            continue
-        if not os.path.exists(readme):
-            errors.append(f"{readme}: missing")
-        elif len(open(readme, encoding="utf-8").read().split("\n")) > 41:
-            errors.append(f"{readme}: more than 40 lines")
     for error in errors:
         print(error)
     print(f"floors: {len(files)} files, {len(errors)} problems")
