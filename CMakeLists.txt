@@ -105,28 +105,18 @@ set(hot_sources
 set_source_files_properties(${hot_sources}
   PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2> SKIP_PRECOMPILE_HEADERS ON)
 
-# The files with a planted fault (make sim-teeth).
-file(GLOB_RECURSE product_sources RELATIVE ${PROJECT_SOURCE_DIR} src/*.cc)
-list(FILTER product_sources EXCLUDE REGEX "^src/(daemon|cli|control)/")
-foreach(source ${product_sources})
-  file(STRINGS ${source} hook REGEX "bites[(]" LIMIT_COUNT 1)
-  if(hook)
-    list(APPEND teeth_sources ${source})
-  endif()
-endforeach()
-
 if(CORACLE_UNITY)
   find_program(PYTHON3 python3 NO_CMAKE_FIND_ROOT_PATH)
   add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)  # meant for headers, which included sources are not
 endif()
 
-# unity(<target> <variable>): replaces the sources in the variable by groups of them (tools/unity.py). A file that has options
-# of its own, or that another target replaces at link time, stays alone.
-function(unity target variable)
+# unity(<name> <variable>): replaces the sources in the variable by groups of them (tools/unity.py). A file that has options
+# of its own stays alone.
+function(unity name variable)
   if(NOT CORACLE_UNITY OR NOT PYTHON3)
     return()
   endif()
-  set(separate ${hot_sources} ${teeth_sources} src/config/release.cc)
+  set(separate ${hot_sources} src/config/release.cc)
   foreach(source ${${variable}})
     get_filename_component(source ${source} ABSOLUTE)
     file(RELATIVE_PATH source ${PROJECT_SOURCE_DIR} ${source})
@@ -136,7 +126,7 @@ function(unity target variable)
       list(APPEND grouped ${source})
     endif()
   endforeach()
-  execute_process(COMMAND ${PYTHON3} -B tools/unity.py ${PROJECT_BINARY_DIR}/unity/${target} ${grouped}
+  execute_process(COMMAND ${PYTHON3} -B tools/unity.py ${PROJECT_BINARY_DIR}/unity/${name} ${grouped}
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE groups RESULT_VARIABLE status)
   if(NOT status EQUAL 0)
     message(FATAL_ERROR "tools/unity.py failed (it needs Python 3.9); configure with -DCORACLE_UNITY=OFF")
@@ -189,16 +179,17 @@ room(cli src/cli control cluster config node store pki json port_linux base)
 room(port_linux port/linux base PkgConfig::UV PkgConfig::MNL PkgConfig::NFTNL)
 room(port_sim port/sim base PkgConfig::SQLITE)
 
-# What nearly every file reads of the library is parsed once for all that compile alike: a third of the build's time.
-set(USUAL_HEADERS <algorithm> <array> <cstdint> <cstring> <functional> <memory> <optional> <span> <string>
+# The headers that nearly every file reads are parsed once for all modules that compile alike.
+set(USUAL_HEADERS <algorithm> <array> <cstdint> <cstring> <deque> <functional> <map> <memory> <optional> <set> <span> <string>
   <string_view> <unordered_map> <utility> <vector>)
-target_precompile_headers(base PRIVATE ${USUAL_HEADERS})
-target_precompile_headers(raft PRIVATE ${USUAL_HEADERS})
-foreach(name json http pki cel streams peer proxy node port_linux)
+set(BASE_HEADERS src/base/bytes.h src/base/limits.h src/base/log.h src/base/result.h src/base/time.h)
+target_precompile_headers(base PRIVATE ${USUAL_HEADERS} ${BASE_HEADERS})
+target_precompile_headers(api PRIVATE ${USUAL_HEADERS} ${BASE_HEADERS} src/api/kind.h src/api/meta.h src/api/object.h)
+foreach(name json raft http pki cel peer port_linux port_sim)
   target_precompile_headers(${name} REUSE_FROM base)
 endforeach()
-foreach(name api client store apiserver controllers scheduler config cluster nodeapi control cli port_sim)
-  target_precompile_headers(${name} REUSE_FROM raft)
+foreach(name streams client store apiserver controllers scheduler proxy node config cluster nodeapi control cli)
+  target_precompile_headers(${name} REUSE_FROM api)
 endforeach()
 
 if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
@@ -207,7 +198,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
   add_executable(coracle ${daemon_sources})
   target_link_libraries(coracle PRIVATE cli control nodeapi cluster config apiserver streams peer client store controllers scheduler proxy node
     api http pki json raft port_linux base)
-  target_precompile_headers(coracle REUSE_FROM raft)
+  target_precompile_headers(coracle REUSE_FROM base)
   execute_process(COMMAND ${CMAKE_COMMAND} -E env TZ=UTC git --git-dir=.git log -1 --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%H|%cd
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE source ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
   if(NOT source MATCHES "^([0-9a-f]+)[|](.+)$")  # not built from a checkout
@@ -286,7 +277,7 @@ if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/main.cc)
   unity(coracle_sim sim_sources)
   add_executable(coracle_sim ${sim_sources} tests/unit/http/certificates.cc)
   target_link_libraries(coracle_sim PRIVATE cluster apiserver controllers scheduler store http api json port_sim base)
-  target_precompile_headers(coracle_sim REUSE_FROM raft)
+  target_precompile_headers(coracle_sim REUSE_FROM base)
 endif()
 if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/kill9.cc)
   add_executable(coracle_kill9 tests/sim/kill9.cc)
@@ -299,7 +290,7 @@ if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/quorum_main.cc)
   unity(quorum_sim quorum_sources)
   add_library(quorum_sim OBJECT ${quorum_sources} tests/sim/linear.cc)
   target_link_libraries(quorum_sim PUBLIC store port_sim)
-  target_precompile_headers(quorum_sim REUSE_FROM raft)
+  target_precompile_headers(quorum_sim REUSE_FROM base)
   add_executable(coracle_quorum)
   target_link_libraries(coracle_quorum PRIVATE quorum_sim)
 endif()
@@ -310,11 +301,26 @@ if(CORACLE_TESTS AND EXISTS ${PROJECT_SOURCE_DIR}/tests/sim/servers/main.cc)
   unity(servers_sim servers_sources)
   add_library(servers_sim OBJECT ${servers_sources} tests/sim/linear.cc src/daemon/leader_side.cc)
   target_link_libraries(servers_sim PUBLIC cluster apiserver controllers scheduler node client store port_sim)
-  target_precompile_headers(servers_sim REUSE_FROM raft)
+  target_precompile_headers(servers_sim REUSE_FROM base)
   add_executable(coracle_servers)
   target_link_libraries(coracle_servers PRIVATE servers_sim)
 
   # make sim-teeth: only the files with a planted fault are compiled again. The linker takes them instead of the libraries' own.
+  set(teeth_sources "")
+  foreach(name raft store apiserver node)
+    get_target_property(units ${name} SOURCES)
+    foreach(unit ${units})
+      file(STRINGS ${unit} included REGEX "^#include \"src/.*[.]cc\"")
+      list(TRANSFORM included REPLACE "#include \"(.*)\"" "\\1")
+      foreach(source ${unit} ${included})
+        file(STRINGS ${source} hook REGEX "bites[(]" LIMIT_COUNT 1)
+        if(hook)
+          list(APPEND teeth_sources ${unit})
+          break()
+        endif()
+      endforeach()
+    endforeach()
+  endforeach()
   add_library(teeth OBJECT EXCLUDE_FROM_ALL ${teeth_sources} tests/sim/teeth/planted.cc)
   target_compile_definitions(teeth PRIVATE CORACLE_TEETH)
   target_link_libraries(teeth PUBLIC cluster apiserver controllers scheduler node client store)

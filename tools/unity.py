@@ -3,7 +3,8 @@
 """unity.py PREFIX SOURCE...: groups a target's sources into unity files, PREFIX_N.cc, and prints what CMake should compile.
 
 Most of the time for a small file goes into headers and templates that its neighbours need too. CMake's own UNITY_BUILD would
-require unique names in all anonymous namespaces. Here a file only joins a group that does not change the meaning of its names.
+require unique names in all anonymous namespaces. Here a macro gives such a name a suffix where that is safe, and otherwise a
+file only joins a group that does not change the meaning of its names.
 """
 import dataclasses
 import functools
@@ -13,7 +14,7 @@ import sys
 
 import cpp_names
 
-FILES_PER_GROUP = 14  # Larger groups gain little, and slow down the build after an edit.
+FILES_PER_GROUP = 24  # Larger groups gain little, and slow down the build after an edit.
 COMMENT_OR_STRING = re.compile(r'R"(\w*)\(.*?\)\1"|"(?:\\.|[^"\\\n])*"|\'(?:\\.|[^\'\\\n])\'|//[^\n]*', re.S)
 
 
@@ -35,6 +36,11 @@ def declared_in(header: str) -> set[str]:
 
 
 @functools.cache
+def words_in(path: str) -> set[str]:
+    return set(re.findall(r"[A-Za-z_]\w*", code_of(path)))
+
+
+@functools.cache
 def used_in(path: str) -> set[str]:
     """Every identifier that an unqualified lookup may be asked for."""
     return set(re.findall(r"(?<![\w.])(?<!->)[A-Za-z_]\w*", code_of(path)))
@@ -46,23 +52,44 @@ def private_in(path: str) -> set[str]:
     return cpp_names.private_names(cpp_names.read(path)) | set(local) - {"namespace"}
 
 
+@functools.cache
+def renamable_in(path: str) -> set[str]:
+    """Private names that mean nothing else in the file: no header has them, and they never name a member."""
+    others = set(re.findall(r"(?:\.|->|::|define )\s*([A-Za-z_]\w*)", code_of(path))).union(*map(words_in, headers_of(path)))
+    return {name for name in private_in(path) - others if re.match(r"k?[A-Z]|[a-z]+_", name)}  # Short words may be libc's.
+
+
 @dataclasses.dataclass
 class Group:
     files: list[str] = dataclasses.field(default_factory=list)
     headers: set[str] = dataclasses.field(default_factory=set)
-    private: set[str] = dataclasses.field(default_factory=set)
+    fixed: set[str] = dataclasses.field(default_factory=set)  # private names that keep their spelling
 
     def accepts(self, path: str) -> bool:
-        if len(self.files) >= FILES_PER_GROUP or self.private & used_in(path):
+        if len(self.files) >= FILES_PER_GROUP or self.fixed & (used_in(path) - renamable_in(path)):
             return False
-        if any(self.private & declared_in(header) for header in headers_of(path) - self.headers):
+        if any(self.fixed & declared_in(header) for header in headers_of(path) - self.headers):
             return False
-        return not any(private_in(path) & declared_in(header) for header in self.headers - headers_of(path))
+        fixed = private_in(path) - renamable_in(path)
+        return not any(fixed & declared_in(header) for header in self.headers - headers_of(path))
 
     def add(self, path: str) -> None:
         self.files.append(path)
         self.headers |= headers_of(path)
-        self.private |= private_in(path)
+        self.fixed |= private_in(path) - renamable_in(path)
+
+    def text(self) -> str:
+        lines = []
+        for number, path in enumerate(self.files):
+            others = [other for other in (*self.files, *self.headers) if other != path]
+            renamed = sorted(name for name in renamable_in(path) if any(name in words_in(other) for other in others))
+            if renamed:  # The macros must not reach into headers.
+                unconditional = re.sub(r"^#if.*?^#endif", "", cpp_names.read(path), flags=re.M | re.S)
+                lines += re.findall(r"^#include [<\"].*?[>\"]", unconditional, re.M)
+            lines += [f"#define {name} {name}{number}u" for name in renamed]
+            lines += [f'#include "{path}"']
+            lines += [f"#undef {name}" for name in renamed]
+        return "\n".join(lines) + "\n"
 
 
 def main() -> None:
@@ -78,7 +105,7 @@ def main() -> None:
     units = []
     for number, group in enumerate(groups):
         unit = f"{prefix}_{number}.cc"
-        text = "".join(f'#include "{os.path.relpath(file)}"\n' for file in group.files)
+        text = group.text()
         if not os.path.exists(unit) or cpp_names.read(unit) != text:  # An unchanged group is not compiled again.
             with open(unit, "w", encoding="utf-8") as out:
                 out.write(text)

@@ -17,10 +17,10 @@ namespace {
 
 constexpr const char* kTable = "application/json;as=Table;v=v1;g=meta.k8s.io";
 
-std::string cell_text(json::Node control::cell) {
-  if (control::cell.is_string()) return std::string(control::cell.string());
-  if (control::cell.is_null()) return {};
-  return json::write(control::cell);
+std::string cell_text(json::Node cell) {
+  if (cell.is_string()) return std::string(cell.string());
+  if (cell.is_null()) return {};
+  return json::write(cell);
 }
 
 using Lines = std::vector<std::vector<std::string>>;
@@ -40,8 +40,8 @@ Lines table_lines(json::Node table, bool with_namespace) {
   for (const json::Node row : table["rows"]) {
     std::vector<std::string> line;
     if (with_namespace) line.emplace_back(row["object"]["metadata"]["namespace"].string());
-    for (const json::Node control::cell : row["cells"]) {
-      if (line.size() < lines[0].size()) line.push_back(cell_text(control::cell));
+    for (const json::Node cell : row["cells"]) {
+      if (line.size() < lines[0].size()) line.push_back(cell_text(cell));
     }
     lines.push_back(std::move(line));
   }
