@@ -108,6 +108,8 @@ set_source_files_properties(${hot_sources}
 if(CORACLE_UNITY)
   find_program(PYTHON3 python3 NO_CMAKE_FIND_ROOT_PATH)
   add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)  # meant for headers, which included sources are not
+  # Collecting the compiler's garbage below 512 MiB takes a twentieth of the time.
+  add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=ggc-min-heapsize=524288> -pipe)
 endif()
 
 # unity(<name> <variable>): replaces the sources in the variable by groups of them (tools/unity.py). A file that has options
