@@ -3,7 +3,7 @@
 import os
 import re
 
-DECLARED = re.compile(r"^(?![\s}])(?:template <[^\n]*>\n)?(?:(?:struct|class|union|enum(?: class)?|using)\s+(\w+)(?= [{:=;])|"
+DECLARED = re.compile(r"^(?![\s}])(?:template <[^\n]*>\n)?(?:(?:struct|class|union|enum(?: class)?|using)\s+(\w+)(?= [{:=;]| final)|"
                       r"(?!using|namespace|return|#|//)[\w:<>,&*\s\[\]]*?[\s&*](\w+)(?=\(|\[|\{|;|\s*=))", re.M)
 
 

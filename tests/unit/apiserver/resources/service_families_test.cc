@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "apiserver/resources/node_ports.h"
-#include "bench.h"
+#include "tests/unit/apiserver/bench.h"
 
 namespace coracle::apiserver {
 namespace {
