@@ -5,6 +5,7 @@
 #include <map>
 
 #include "api/certificate_signers.h"
+#include "api/credential_records.h"
 #include "api/node_labels.h"
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
@@ -57,8 +58,12 @@ std::string forbidden_labels(const Request& request) {
     const auto [at, is_new] = changed.try_emplace(label.key(), label);
     if (!is_new && json::equal(at->second, label)) changed.erase(at);
   }
+  const bool is_old_agent = !api::identity_of(request.user.groups).empty() &&
+                            !request.user.in(api::kRestrictedLabelsGroup);
   std::string keys;
   for (const auto& [key, value] : changed) {
+    const bool is_set = static_cast<bool>(request.object["metadata"]["labels"][key]);
+    if (is_old_agent && is_set && api::old_agent_may_set_label(key)) continue;
     if (!api::node_may_set_label(key)) keys += join({keys.empty() ? "" : ", ", key});
   }
   return keys;

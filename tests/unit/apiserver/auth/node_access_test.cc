@@ -38,7 +38,7 @@ class NodeAccess : public testing::Test {
                      .body = body,
                      .type = type,
                      .user = "system:node:n1",
-                     .groups = {"system:nodes", "coracle:identity:a"}});
+                     .groups = groups_});
     return answer->status;
   }
   std::string mirror_pod(std::string_view more) const {
@@ -52,6 +52,8 @@ class NodeAccess : public testing::Test {
 
   Bench bench_;
   std::string node_uid_;
+  std::vector<std::string> groups_{"system:nodes", "coracle:identity:a",
+                                   "coracle:restricted-labels"};
 };
 
 TEST_F(NodeAccess, AMirrorPodMayReferToNothing) {
@@ -96,6 +98,13 @@ TEST_F(NodeAccess, ANodeSetsOnlyLabelsThatDescribeIt) {
   EXPECT_EQ(label(R"("node-role.kubernetes.io/control-plane":"")"), 403);
   EXPECT_EQ(label(R"("a.node-restriction.kubernetes.io/b":"c")"), 403);
   EXPECT_EQ(label(R"("a.k8s.io/b":"c")"), 403);
+  EXPECT_EQ(label(R"("node-role.kubernetes.io/worker":"")"), 403);
+
+  groups_.pop_back();  // an agent of release 0.1.0
+  EXPECT_EQ(label(R"("node-role.kubernetes.io/worker":"")"), 200);
+  EXPECT_EQ(label(R"("node-role.kubernetes.io/edge":null)"), 403);
+  EXPECT_EQ(label(R"("node-role.kubernetes.io/control-plane":"")"), 403);
+  EXPECT_EQ(label(R"("a.node-restriction.kubernetes.io/b":"c")"), 403);
 }
 
 TEST_F(NodeAccess, ANodeCannotChangeWhichDeviceHoldsItsName) {
