@@ -21,7 +21,8 @@ constexpr Field kDeleteOptionsFields[] = {
     kKindField,
     kApiVersionField,
     int64("gracePeriodSeconds", 1).about("Seconds before the object is removed; 0 is at once."),
-    object("preconditions", 2, kPreconditions).about("What must hold, else 409 Conflict."),
+    object("preconditions", 2, kPreconditions)
+        .about("Preconditions; if one fails, the response is 409 Conflict."),
     boolean("orphanDependents", 3).about("Superseded by propagationPolicy."),
     text("propagationPolicy", 4)
         .about("What happens to dependents: Orphan, Background or Foreground."),
@@ -31,9 +32,9 @@ constexpr Field kDeleteOptionsFields[] = {
 };
 
 constexpr Field kStatusCauseFields[] = {
-    text("reason", 1).about("Why, as one word."),
-    text("message", 2).about("Why, for people."),
-    text("field", 3).about("Path of the field that is to blame."),
+    text("reason", 1).about("Machine-readable cause."),
+    text("message", 2).about("Human-readable description of the cause."),
+    text("field", 3).about("Path of the field that caused the error."),
 };
 constexpr Message kStatusCause{"io.k8s.apimachinery.pkg.apis.meta.v1.StatusCause",
                                kStatusCauseFields,
@@ -44,20 +45,20 @@ constexpr Field kStatusDetailsFields[] = {
     text("group", 2).about("Group of the object."),
     text("kind", 3).about("Kind of the object."),
     list("causes", 4, kStatusCause).about("More about the failure."),
-    int32("retryAfterSeconds", 5).or_zero().about("When it is worth trying again."),
+    int32("retryAfterSeconds", 5).or_zero().about("Seconds to wait before retrying."),
     text("uid", 6).about("UID of the object."),
 };
 constexpr Message kStatusDetails{"io.k8s.apimachinery.pkg.apis.meta.v1.StatusDetails",
                                  kStatusDetailsFields,
-                                 "StatusDetails says more about an outcome, for programs."};
+                                 "StatusDetails holds machine-readable details of an outcome."};
 
 constexpr Field kStatusFields[] = {
     kKindField,
     kApiVersionField,
     object("metadata", 1, kListMeta).about("Metadata of a list."),
     text("status", 2).about("Success or Failure."),
-    text("message", 3).about("The outcome, for people."),
-    text("reason", 4).about("Why it failed, as one word."),
+    text("message", 3).about("Human-readable description of the outcome."),
+    text("reason", 4).about("Machine-readable reason of the failure."),
     object("details", 5, kStatusDetails).about("More about the outcome."),
     int32("code", 6).or_zero().about("HTTP status code."),
 };

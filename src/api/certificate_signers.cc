@@ -63,7 +63,8 @@ bool is_own_signer(std::string_view name) {
 std::string signer_objection(std::string_view signer,
                              const pki::SigningRequest& request,
                              json::Node usages) {
-  if (request.common_name == kServersAsClient) return "subject common name is that of the servers";
+  if (request.common_name == kServersAsClient)
+    return "subject common name is reserved for the API servers";
   if (signer == kClientSigner) return client_objection(usages);
   const bool serving = signer == kNodeServingSigner;
   const std::string_view names = node_names_objection(request, serving);

@@ -58,7 +58,7 @@ Result<> check_node_certificate(const State& state,
   if (record.revocations > 0)
     return fail(Code::kUnauthorized,
                 join({"the certificate of node \"", name,
-                      "\" was revoked; to return, start with --join and a new --token"}));
+                      "\" was revoked; to rejoin, start with --join and a new --token"}));
   return fail(Code::kUnauthorized, join({"another device has joined as \"", name,
                                          "\"; this one may join again under another name"}));
 }

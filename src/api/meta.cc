@@ -30,15 +30,15 @@ constexpr Field kObjectMetaFields[] = {
         .about("Prefix of a unique name that the server makes if name is empty."),
     text("namespace", 3).about("Namespace that the object lives in; empty for cluster-wide kinds."),
     text("selfLink", 4).about("Not used any more."),
-    text("uid", 5).about("Identity of this object in space and time, set by the server."),
+    text("uid", 5).about("Unique identifier of the object, set by the server."),
     text("resourceVersion", 6).about("Opaque version of the object, changed by every write."),
     int64("generation", 7).or_zero().about("Counts the changes of the desired state."),
     time("creationTimestamp", 8)
         .about("CreationTimestamp is a timestamp that the server sets when the object is made."),
     time("deletionTimestamp", 9)
-        .about("When the object is to be gone; set once deletion was asked for."),
+        .about("Time after which the object is removed; set when deletion is requested."),
     int64("deletionGracePeriodSeconds", 10)
-        .about("Seconds that the object may take to end in good order before it is removed."),
+        .about("Seconds allowed for graceful termination before the object is removed."),
     map_of("labels", 11, Type::kString).about("Keys and values to select objects by."),
     map_of("annotations", 12, Type::kString).about("Keys and values that are not for selecting."),
     list("ownerReferences", 13, kOwnerReference)
@@ -47,7 +47,8 @@ constexpr Field kObjectMetaFields[] = {
     list_of("finalizers", 14, Type::kString)
         .merging()
         .set()
-        .about("Who must act before the object may be removed; each removes its own entry."),
+        .about("Finalizers that block the removal of the object; each controller removes its own "
+               "entry."),
     list("managedFields", 17, kManagedFieldsEntry).about("Which workflow manages which fields."),
 };
 
@@ -84,8 +85,8 @@ constexpr Field kConditionFields[] = {
         .or_zero()
         .about("metadata.generation that the condition was set for."),
     time("lastTransitionTime", 4).required().about("When the status changed last."),
-    text("reason", 5).required().about("Why it changed last, one word in CamelCase."),
-    text("message", 6).required().about("Why it changed last, for people."),
+    text("reason", 5).required().about("CamelCase reason of the last transition."),
+    text("message", 6).required().about("Human-readable details of the last transition."),
 };
 
 constexpr Field kObjectReferenceFields[] = {

@@ -10,7 +10,7 @@ constexpr Field kUserInfoFields[] = {
     text("username", 1).about("Name of the user."),
     text("uid", 2).about("Identity of the user over time."),
     list_of("groups", 3, Type::kString).about("Groups that the user is in."),
-    map_of("extra", 4, Type::kStrings).about("More that the authenticator told."),
+    map_of("extra", 4, Type::kStrings).about("Extra attributes from the authenticator."),
 };
 constexpr Message kUserInfo{"io.k8s.api.authentication.v1.UserInfo", kUserInfoFields,
                             "UserInfo is what is known of a user."};
@@ -21,14 +21,14 @@ constexpr Field kBoundObjectReferenceFields[] = {
     text("name", 3).about("Name of the object."),
     text("uid", 4).about("UID of the object."),
 };
-constexpr Message kBoundObjectReference{"io.k8s.api.authentication.v1.BoundObjectReference",
-                                        kBoundObjectReferenceFields,
-                                        "BoundObjectReference names what a token lives with."};
+constexpr Message kBoundObjectReference{
+    "io.k8s.api.authentication.v1.BoundObjectReference", kBoundObjectReferenceFields,
+    "BoundObjectReference names the object that a token is bound to."};
 
 constexpr Field kTokenRequestSpecFields[] = {
-    list_of("audiences", 1, Type::kString).about("Who may accept the token."),
+    list_of("audiences", 1, Type::kString).about("Intended audiences of the token."),
     object("boundObjectRef", 3, kBoundObjectReference)
-        .about("The token is void when this object is gone."),
+        .about("The token is invalid once this object is deleted."),
     int64("expirationSeconds", 4).about("How long the token is wanted to be valid."),
 };
 constexpr Message kTokenRequestSpec{"io.k8s.api.authentication.v1.TokenRequestSpec",
@@ -53,7 +53,7 @@ constexpr Field kTokenRequestFields[] = {
 
 constexpr Field kTokenReviewSpecFields[] = {
     text("token", 1).listed().about("The token to look at."),
-    list_of("audiences", 2, Type::kString).about("Who asks."),
+    list_of("audiences", 2, Type::kString).about("Audiences that the token must be valid for."),
 };
 constexpr Message kTokenReviewSpec{"io.k8s.api.authentication.v1.TokenReviewSpec",
                                    kTokenReviewSpecFields,
@@ -63,11 +63,12 @@ constexpr Field kTokenReviewStatusFields[] = {
     boolean("authenticated", 1).or_zero().about("Whether the token belongs to a known user."),
     object("user", 2, kUserInfo).about("That user."),
     text("error", 3).about("Why the token could not be checked."),
-    list_of("audiences", 4, Type::kString).about("Who may accept the token, of those who ask."),
+    list_of("audiences", 4, Type::kString)
+        .about("Requested audiences for which the token is valid."),
 };
 constexpr Message kTokenReviewStatus{"io.k8s.api.authentication.v1.TokenReviewStatus",
                                      kTokenReviewStatusFields,
-                                     "TokenReviewStatus tells whose token it is."};
+                                     "TokenReviewStatus is the result of the authentication."};
 
 constexpr Field kTokenReviewFields[] = {
     kKindField,
@@ -80,9 +81,9 @@ constexpr Field kTokenReviewFields[] = {
 constexpr Field kSelfSubjectReviewStatusFields[] = {
     object("userInfo", 1, kUserInfo).about("Who makes this request."),
 };
-constexpr Message kSelfSubjectReviewStatus{"io.k8s.api.authentication.v1.SelfSubjectReviewStatus",
-                                           kSelfSubjectReviewStatusFields,
-                                           "SelfSubjectReviewStatus tells who asks."};
+constexpr Message kSelfSubjectReviewStatus{
+    "io.k8s.api.authentication.v1.SelfSubjectReviewStatus", kSelfSubjectReviewStatusFields,
+    "SelfSubjectReviewStatus describes the requesting user."};
 
 constexpr Field kSelfSubjectReviewFields[] = {
     kKindField,
@@ -105,7 +106,7 @@ constexpr Message kFieldSelectorRequirement{
 
 constexpr Field kFieldSelectorAttributesFields[] = {
     text("rawSelector", 1).about("The selector as it stands in a request."),
-    list("requirements", 2, kFieldSelectorRequirement).about("The selector, taken apart."),
+    list("requirements", 2, kFieldSelectorRequirement).about("The parsed selector."),
 };
 constexpr Message kFieldSelectorAttributes{"io.k8s.api.authorization.v1.FieldSelectorAttributes",
                                            kFieldSelectorAttributesFields,
@@ -113,7 +114,7 @@ constexpr Message kFieldSelectorAttributes{"io.k8s.api.authorization.v1.FieldSel
 
 constexpr Field kLabelSelectorAttributesFields[] = {
     text("rawSelector", 1).about("The selector as it stands in a request."),
-    list("requirements", 2, kLabelSelectorRequirement).about("The selector, taken apart."),
+    list("requirements", 2, kLabelSelectorRequirement).about("The parsed selector."),
 };
 constexpr Message kLabelSelectorAttributes{"io.k8s.api.authorization.v1.LabelSelectorAttributes",
                                            kLabelSelectorAttributesFields,
@@ -155,7 +156,7 @@ constexpr Field kAccessSpecFields[] = {
     object("nonResourceAttributes", 2, kNonResourceAttributes).about("The access to another path."),
     text("user", 3).about("Name of the user."),
     list_of("groups", 4, Type::kString).about("Groups of the user."),
-    map_of("extra", 5, Type::kStrings).about("More that an authenticator would tell."),
+    map_of("extra", 5, Type::kStrings).about("Extra attributes of the user."),
     text("uid", 6).about("UID of the user."),
 };
 constexpr Message kAccessSpec{"io.k8s.api.authorization.v1.SubjectAccessReviewSpec",
@@ -233,10 +234,10 @@ constinit const Message kTokenRequest{"io.k8s.api.authentication.v1.TokenRequest
                                       kTokenRequestFields,
                                       "TokenRequest asks for a token of a service account."};
 constinit const Message kTokenReview{"io.k8s.api.authentication.v1.TokenReview", kTokenReviewFields,
-                                     "TokenReview asks whose token it is."};
-constinit const Message kSelfSubjectReview{"io.k8s.api.authentication.v1.SelfSubjectReview",
-                                           kSelfSubjectReviewFields,
-                                           "SelfSubjectReview asks who is asking."};
+                                     "TokenReview authenticates a token."};
+constinit const Message kSelfSubjectReview{
+    "io.k8s.api.authentication.v1.SelfSubjectReview", kSelfSubjectReviewFields,
+    "SelfSubjectReview returns the identity of the requesting user."};
 constinit const Message kSubjectAccessReview{
     "io.k8s.api.authorization.v1.SubjectAccessReview", kSubjectAccessReviewFields,
     "SubjectAccessReview asks whether a user may do something."};
@@ -245,9 +246,9 @@ constinit const Message kLocalSubjectAccessReview{
     "LocalSubjectAccessReview asks whether a user may do something in a namespace."};
 constinit const Message kSelfSubjectAccessReview{
     "io.k8s.api.authorization.v1.SelfSubjectAccessReview", kSelfAccessReviewFields,
-    "SelfSubjectAccessReview asks whether the asker may do something."};
+    "SelfSubjectAccessReview asks whether the requesting user may do something."};
 constinit const Message kSelfSubjectRulesReview{
     "io.k8s.api.authorization.v1.SelfSubjectRulesReview", kRulesReviewFields,
-    "SelfSubjectRulesReview asks what the asker may do."};
+    "SelfSubjectRulesReview asks what the requesting user may do."};
 
 }  // namespace coracle::api

@@ -147,7 +147,8 @@ class Bootstrap::Write final : public Exchange {
   void reply(Reply) override { owner_.written(*this, true); }
   void fail(const Error& error, std::string_view) override {
     const bool there = error.code == Code::kAlreadyExists;
-    if (!there) LOG(kWarn, "apiserver: bootstrap was refused", kv("error", error.message));
+    if (!there)
+      LOG(kWarn, "apiserver: cannot create a bootstrap object", kv("error", error.message));
     owner_.written(*this, there);
   }
   void close() override {}

@@ -176,7 +176,7 @@ void Runner::run(Task task) {
                 balances_};
   Result<api::Plan> plan = task.controller->plan(now, task.key);
   if (!plan) {
-    LOG(kWarn, "controllers: plan failed", kv("controller", task.controller->name),
+    LOG(kWarn, "controllers: reconciliation failed", kv("controller", task.controller->name),
         kv("key", task.key.name), kv("error", plan.error().message));
     retry(task, std::nullopt);
     return;
@@ -258,7 +258,7 @@ void Runner::note_failure(Run& run, size_t call, const Error& error) {
       error.code == Code::kAlreadyExists || is_ending_namespace(error))
     return;
   if (!failures_.contains(run.task)) {  // once, not at every try
-    LOG(kWarn, "controllers: call refused", kv("controller", run.task.controller->name),
+    LOG(kWarn, "controllers: API request failed", kv("controller", run.task.controller->name),
         kv("key", run.task.key.name), kv("error", error.message));
   }
   if (!run.refusal) run.refusal = Refusal{verb, error.message};

@@ -30,7 +30,7 @@ void Peers::on_contest_over(Link& link) {
   const bool alive = between.current != nullptr && between.current->heard() > link.held();
   if (!alive) return settle_contest(between);
   between.contender = nullptr;
-  LOG(kError, "peer: two devices claim to be one member", kv("member", link.member()),
+  LOG(kError, "peer: two devices use the same member identity", kv("member", link.member()),
       kv("first", between.current->address().host), kv("second", link.address().host),
       kv("remedy", copied(link.member())));
   link.refuse(copied(link.member()));
@@ -39,7 +39,7 @@ void Peers::on_contest_over(Link& link) {
 void Peers::settle_contest(Remote& between) {
   Link* fresh = std::exchange(between.contender, nullptr);
   Link* old = std::exchange(between.current, nullptr);
-  if (old != nullptr) old->cut("it was started anew");
+  if (old != nullptr) old->cut("the peer restarted");
   fresh->admit();
 }
 
@@ -78,7 +78,7 @@ void Peers::fence(Remote& other, uint64_t other_instance) {
   const uint64_t here = other.current->hello().instance;
   if (fenced_.size() >= kFencedMax) fenced_.erase(fenced_.begin());
   fenced_.emplace_back(other.id(), std::max(here, other_instance));
-  LOG(kError, "peer: two devices claim to be one member", kv("member", other.id()),
+  LOG(kError, "peer: two devices use the same member identity", kv("member", other.id()),
       kv("here", other.current->address().host), kv("remedy", copied(other.id())));
   if (here < other_instance) return;
   Link* const copy = std::exchange(other.current, nullptr);

@@ -59,10 +59,10 @@ Result<std::optional<Frame>> FrameReader::next() {
     const uint32_t size = get_u32(bytes.data());
     const size_t type = static_cast<uint8_t>(bytes[4]);
     if (type >= std::size(kExtents) || (!trusted_ && !is_greeting(type))) {
-      return fail(Code::kCorrupt, "not the peer protocol: frame of unknown type");
+      return fail(Code::kCorrupt, "peer protocol error: unknown frame type");
     }
     if (size < kExtents[type].least || size > kExtents[type].most) {
-      return fail(Code::kCorrupt, "not the peer protocol: frame of impossible size");
+      return fail(Code::kCorrupt, "peer protocol error: invalid frame size");
     }
     if (bytes.size() >= kHeaderBytes + size) {
       taken_ += kHeaderBytes + size;

@@ -43,14 +43,14 @@ std::string encode(const Hello& hello) {
 
 Result<Hello> decode_hello(std::string_view bytes) {
   if (!bytes.starts_with(kMagic) || bytes.size() < kVersionsBytes) {
-    return fail(Code::kCorrupt, "not the peer protocol: no greeting");
+    return fail(Code::kCorrupt, "peer protocol error: missing handshake");
   }
   Hello hello;
   hello.oldest = static_cast<uint8_t>(bytes[4]);
   hello.newest = static_cast<uint8_t>(bytes[5]);
   if (!speaks(hello, {})) return hello;
   if (bytes.size() < kFixedBytes || bytes.size() > kFixedBytes + kBuildBytesMax) {
-    return fail(Code::kCorrupt, "not the peer protocol: greeting is cut short");
+    return fail(Code::kCorrupt, "peer protocol error: truncated handshake");
   }
   const char* at = bytes.data() + kVersionsBytes;
   for (uint64_t* number : {&hello.cluster, &hello.from, &hello.to, &hello.instance}) {
@@ -60,7 +60,7 @@ Result<Hello> decode_hello(std::string_view bytes) {
   const uint32_t port = get_u32(at);
   hello.build = bytes.substr(kFixedBytes);
   if (port > UINT16_MAX || !is_printable(hello.build)) {
-    return fail(Code::kCorrupt, "not the peer protocol: greeting is malformed");
+    return fail(Code::kCorrupt, "peer protocol error: malformed handshake");
   }
   hello.port = static_cast<uint16_t>(port);
   return hello;
@@ -68,28 +68,27 @@ Result<Hello> decode_hello(std::string_view bytes) {
 
 std::string objection(const Hello& hello, const pki::MemberName& certified, const Hello& own) {
   if (!speaks(hello, own)) {
-    return join({"it speaks versions ", versions(hello), " of the peer protocol, this member ",
+    return join({"the peer supports protocol versions ", versions(hello), " and this member ",
                  versions(own), ": upgrade the older one"});
   }
   if (hello.cluster != certified.cluster || hello.from != certified.member) {
-    return join({"its certificate names member ", id(certified.member), ", it says ",
-                 id(hello.from),
-                 ": its data directory and its certificate do not belong together; ",
+    return join({"the peer's certificate is for member ", id(certified.member),
+                 " but it identifies as ", id(hello.from),
+                 ": its data directory and certificate do not match; ",
                  "remove the member and join it again"});
   }
   if (hello.cluster != own.cluster) {
-    return "it belongs to another cluster: empty its data directory and join it with a token of "
-           "this one";
+    return "the peer is a member of another cluster: empty its data directory and join it with a "
+           "token of this one";
   }
   if (hello.from == own.from) {
-    return join({"it has the identity of this very member (", id(own.from),
+    return join({"the peer has the same identity as this member (", id(own.from),
                  "), so one of the two is a copy: empty the data directory of the copy and join it "
                  "again"});
   }
   if (hello.to != own.from) {
-    return join({"it wants member ", id(hello.to), ", here is member ", id(own.from),
-                 ": addresses have changed hands; it finds the right one once members are up to "
-                 "date"});
+    return join({"the peer dialed member ", id(hello.to), " but reached member ", id(own.from),
+                 ": an address was reassigned; it reconnects when its member list is updated"});
   }
   return {};
 }

@@ -13,7 +13,7 @@ namespace {
 constexpr size_t kReplyTextMax = 512;
 
 Result<> nonsense(std::string_view what) {
-  return fail(Code::kCorrupt, join({"not the peer protocol: ", what}));
+  return fail(Code::kCorrupt, join({"peer protocol error: ", what}));
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ Result<> Inbox::take(const Frame& frame, std::string& answer) {
       if (is_current(stream)) close();
       return {};
     default:
-      return nonsense("frame out of place");
+      return nonsense("unexpected frame");
   }
 }
 
@@ -48,20 +48,21 @@ Result<raft::Message> Inbox::decode(std::string_view bytes) const {
   raft::Message message = TRY(raft::decode_message(bytes));
   // A wish for another leader names that one, whoever passes it on.
   if (message.from != from_ && message.type != raft::MessageType::kTransferLeader)
-    return fail(Code::kCorrupt, "raft: message in another's name");
+    return fail(Code::kCorrupt, "raft: message has the wrong sender ID");
   TRY(raft::admissible(message, self_));
   return message;
 }
 
 Result<> Inbox::take_message(std::string_view bytes) {
   raft::Message message = TRY(decode(bytes));
-  if (message.type == raft::MessageType::kSnapshot) return nonsense("snapshot without its rows");
+  if (message.type == raft::MessageType::kSnapshot)
+    return nonsense("snapshot message without data");
   if (delivery_.events != nullptr) delivery_.events->on_message(from_, std::move(message));
   return {};
 }
 
 Result<> Inbox::take_part(std::string_view bytes, std::string& answer) {
-  if (long_message_.size() + bytes.size() > kMessageBytesMax) return nonsense("endless message");
+  if (long_message_.size() + bytes.size() > kMessageBytesMax) return nonsense("message too large");
   long_message_.append(bytes);
   consume(bytes.size(), answer);
   return {};
@@ -89,11 +90,12 @@ void Inbox::reply(uint32_t stream, const Result<>& outcome, std::string& answer)
 
 Result<> Inbox::begin(uint32_t stream, std::string_view bytes, std::string& answer) {
   raft::Message message = TRY(decode(bytes));
-  if (message.type != raft::MessageType::kSnapshot) return nonsense("rows without a snapshot");
+  if (message.type != raft::MessageType::kSnapshot)
+    return nonsense("snapshot data without a snapshot message");
   if (delivery_.events == nullptr) return {};
   if (delivery_.receiving == this) close();  // the sender began anew
   if (delivery_.receiving != nullptr) {
-    reply(stream, fail(Code::kUnavailable, "another snapshot is coming in"), answer);
+    reply(stream, fail(Code::kUnavailable, "another snapshot is being received"), answer);
     return {};
   }
   const Result<> begun = delivery_.events->on_snapshot_begin(from_, message);

@@ -69,8 +69,7 @@ void Link::on_open() {
   if (!name) {
     refused_ = true;
     return refuse(
-        "its certificate does not name a member of the store: it needs one that joining "
-        "with a token gives");
+        "the peer's certificate is not a member certificate: join it with a server token");
   }
   member_ = name->member;
   hello_.cluster = name->cluster;
@@ -134,7 +133,8 @@ void Link::take(const Frame& frame) {
     case FrameType::kPong:
       return;
     case FrameType::kCredit:
-      if (!outbox_.credit(get_u32(frame.payload.data()))) return cut("it took what was not sent");
+      if (!outbox_.credit(get_u32(frame.payload.data())))
+        return cut("the peer acknowledged data that was not sent");
       return wake();
     case FrameType::kSnapshotReply:
       return take_reply(frame.payload);
@@ -144,7 +144,7 @@ void Link::take(const Frame& frame) {
     default:
       break;
   }
-  if (stream_->unsent() > kUnsentBytesMax) return cut("it takes no answers");
+  if (stream_->unsent() > kUnsentBytesMax) return cut("the peer is not reading responses");
   std::string answer;
   const Result<> taken = inbox_.take(frame, answer);
   if (phase_ != Phase::kOpen) return;  // the store closed it meanwhile
@@ -158,7 +158,7 @@ void Link::take(const Frame& frame) {
 }
 
 void Link::take_hello(std::string_view payload) {
-  if (phase_ != Phase::kGreeting) return cut("it greeted twice");
+  if (phase_ != Phase::kGreeting) return cut("duplicate handshake");
   Result<Hello> hello = decode_hello(payload);
   if (!hello) {
     refused_ = true;
@@ -167,7 +167,7 @@ void Link::take_hello(std::string_view payload) {
   const std::string why = objection(*hello, {hello_.cluster, member_}, around_.own);
   if (!why.empty()) return refuse(why);
   if (calls_ != raft::kNobody && calls_ != member_) {
-    return refuse(join({"member ", std::to_string(calls_), " was called, but it is member ",
+    return refuse(join({"dialed member ", std::to_string(calls_), " but reached member ",
                         std::to_string(member_)}));
   }
   hello_ = std::move(*hello);
@@ -177,7 +177,7 @@ void Link::take_hello(std::string_view payload) {
 void Link::take_refusal(std::string_view text) {
   refused_ = true;
   if (text == removal(around_.own.from)) around_.owner.on_own_removal();
-  cut(join({"it refuses: ", printable(text)}));
+  cut(join({"rejected by the peer: ", printable(text)}));
 }
 
 void Link::take_reply(std::string_view payload) {
@@ -288,8 +288,8 @@ void Link::probe() {
 void Link::on_alarm(port::Timer&) {
   if (phase_ == Phase::kLeaving) return retire(why_);
   if (phase_ == Phase::kHeld) return around_.owner.on_contest_over(*this);
-  if (phase_ != Phase::kOpen) return cut("no greeting in time");
-  if (pinged_) return cut("it fell silent");
+  if (phase_ != Phase::kOpen) return cut("handshake timed out");
+  if (pinged_) return cut("heartbeat timed out");
   const Duration silence = around_.clock.now() - heard_;
   if (silence >= (asked_ ? kSilenceAsked : kSilenceIdle)) return probe();
   watch();

@@ -91,7 +91,7 @@ bool Outbox::next_row(std::string& out) {
   if (!more) return break_snapshot(out, more.error().message), true;
   if (!*more) return end_snapshot(out), true;
   if (chunk_.empty() || chunk_.size() > store::kSnapshotChunkBytesMax) {
-    return break_snapshot(out, "its source made a chunk of impossible size"), true;
+    return break_snapshot(out, "invalid snapshot chunk size"), true;
   }
   checksum_ = crc32c(chunk_, checksum_);
   put_frame(out, FrameType::kSnapshotChunk, join({number(stream_), number(checksum_), chunk_}));

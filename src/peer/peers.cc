@@ -56,7 +56,7 @@ Result<> Peers::use_credentials(const Credentials& credentials) {
   const auto name = pki::parse_member_common_name(facts.common_name);
   if (name != pki::MemberName{options_.cluster, options_.self}) {
     return fail(Code::kInternal,
-                join({"peers: the certificate is of \"", facts.common_name, "\", not of member ",
+                join({"peers: the certificate is for \"", facts.common_name, "\", not for member ",
                       pki::member_common_name(options_.cluster, options_.self)}));
   }
   http::TlsServerOptions server;
@@ -86,7 +86,7 @@ void Peers::hint(raft::NodeId member, const port::Endpoint& at) {
   }
   if (known->calling != nullptr) {
     if (clock_.now() - known->calling->began() < kHintPatience) return;
-    known->calling->cut("it seems to be elsewhere");
+    known->calling->cut("the peer was discovered at another address");
   }
   known->call_now();
 }
@@ -123,7 +123,7 @@ void Peers::stop() {
     each->current = each->calling = each->contender = nullptr;
   }
   for (size_t i = 0; i < links_.size(); i++)
-    links_[i]->cut("this member stops");
+    links_[i]->cut("this member is stopping");
 }
 
 Remote* Peers::find(raft::NodeId id) {
@@ -156,7 +156,8 @@ void Peers::set_members(std::span<const store::PeerAddress> members) {
 
 void Peers::remove(Remote& gone) {
   gone.unlist();
-  if (!store::is_former_member(gone.id())) LOG(kInfo, "peer: removed", kv("member", gone.id()));
+  if (!store::is_former_member(gone.id()))
+    LOG(kInfo, "peer: member removed", kv("member", gone.id()));
   if (gone.current != nullptr) gone.current->refuse(removal(gone.id()));
   if (gone.calling != nullptr) gone.calling->leave("removed");
   if (gone.contender != nullptr) gone.contender->refuse(removal(gone.id()));
@@ -177,7 +178,8 @@ void Peers::send(raft::Message message) {
 void Peers::send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) {
   Remote& to = remote(message.to);
   if (to.current != nullptr && to.current->outbox().start_snapshot(message, std::move(rows))) {
-    LOG(kInfo, "peer: snapshot begun", kv("member", to.id()), kv("index", message.snapshot.index));
+    LOG(kInfo, "peer: snapshot transfer started", kv("member", to.id()),
+        kv("index", message.snapshot.index));
     return to.current->wake();
   }
   to.snapshot_failed = true;
@@ -219,17 +221,18 @@ void Peers::on_greeted(Link& link) {
   Remote& from = remote(link.member());
   Link* old = from.current;
   if (old == nullptr && from.contender == nullptr) return link.admit();
-  if (from.contender != nullptr) return link.leave("others of its name are being judged");
+  if (from.contender != nullptr)
+    return link.leave("another connection with this member ID is being verified");
   if (old->hello().instance != link.hello().instance) {
     from.contender = &link;
     link.hold();
     return old->probe();
   }
-  if (!prefers(link, *old)) return link.leave("there is a connection already");
+  if (!prefers(link, *old)) return link.leave("duplicate connection");
   from.current = nullptr;
   from.unreachable = true;  // what waited in the old one is lost
   clock_.at_turn_end(*this);
-  old->leave("there is a newer connection");
+  old->leave("replaced by a newer connection");
   link.admit();
 }
 
@@ -262,7 +265,7 @@ void Peers::on_own_removal() {
 
 void Peers::on_snapshot_settled(Link& link, bool failed, std::string_view why) {
   if (failed) {
-    LOG(kWarn, "peer: snapshot broke off", kv("member", link.member()), kv("error", why));
+    LOG(kWarn, "peer: snapshot transfer failed", kv("member", link.member()), kv("error", why));
   } else {
     LOG(kInfo, "peer: snapshot sent", kv("member", link.member()));
   }
@@ -298,8 +301,9 @@ void Peers::lost(Remote& from, const Link& link) {
 void Peers::say_lost(Remote& from, const Link& link) {
   if (store::is_former_member(from.id()) && !link.was_refused()) return;
   if (link.in_peace() || !from.news.is_new(link.why(), clock_.now())) return;
-  LOG(kWarn, link.opened() != Mono() ? "peer: lost" : "peer: not reached", kv("member", from.id()),
-      kv("address", link.address().host), kv("error", with_remedy(link.why())));
+  LOG(kWarn, link.opened() != Mono() ? "peer: connection lost" : "peer: cannot connect",
+      kv("member", from.id()), kv("address", link.address().host),
+      kv("error", with_remedy(link.why())));
 }
 
 // Anybody may knock; the log must not fill with it.
@@ -308,13 +312,14 @@ void Peers::say_refused(const Link& link) {
   if (!refusals_.is_new(link.address().host + link.why(), clock_.now())) return;
   LOG(kWarn, "peer: refused a connection", kv("address", link.address().host),
       kv("member", link.member()), kv("error", with_remedy(link.why())),
-      kv("untold", refusals_.take_unsaid()));
+      kv("suppressed", refusals_.take_unsaid()));
 }
 
 void Peers::tell_store(Link& gone) {
   gone.close_inbox();
   if (!gone.outbox().has_snapshot() || delivery_.events == nullptr) return;
-  LOG(kWarn, "peer: snapshot broke off", kv("member", gone.member()), kv("error", gone.why()));
+  LOG(kWarn, "peer: snapshot transfer failed", kv("member", gone.member()),
+      kv("error", gone.why()));
   delivery_.events->on_snapshot_sent(gone.member(), true);
 }
 

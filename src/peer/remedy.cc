@@ -12,15 +12,15 @@ struct Remedy {
 };
 
 constexpr Remedy kRemedies[] = {
-    {"not correctly signed",
-     "its certificate is of another cluster: empty its data directory and join it with a token of "
-     "this one"},
-    {"has expired", "its certificate is too old: check the clocks, or join it again with a token"},
-    {"starts in the future", "its certificate is not valid yet: check the clocks"},
-    {"-0x7480", "it showed no certificate: it is not a member of a cluster"},
-    {"-0x7780",
-     "it does not accept this member's certificate: see its log; if it belongs to another cluster, "
-     "join it with a token of this one"},
+    {"signed by an unknown authority",
+     "the peer's certificate is from another cluster: empty its data directory and join it with a "
+     "token of this one"},
+    {"the certificate expired", "check the clocks, or join the peer again with a token"},
+    {"is valid only from", "the peer's certificate is not valid yet: check the clocks"},
+    {"sent no certificate", "the peer is not a member of a cluster"},
+    {"sent a fatal alert",
+     "the peer does not accept this member's certificate: see its log; if it is a member of "
+     "another cluster, join it with a token of this one"},
 };
 
 }  // namespace

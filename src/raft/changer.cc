@@ -19,7 +19,7 @@ Result<> check(const Membership& membership) {
   }
   for (NodeId id : config.learners_next) {
     if (!voters.outgoing.has(id) || membership.progress.find(id)->second.learner) {
-      return fail(Code::kInternal, std::to_string(id) + " cannot be a learner to come");
+      return fail(Code::kInternal, std::to_string(id) + " cannot be in the next learner set");
     }
   }
   for (NodeId id : config.learners) {
@@ -28,7 +28,7 @@ Result<> check(const Membership& membership) {
     }
   }
   if (!voters.joint() && (!config.learners_next.empty() || config.auto_leave)) {
-    return fail(Code::kInternal, "a plain configuration has traits of a joint one");
+    return fail(Code::kInternal, "a non-joint configuration has joint fields set");
   }
   return {};
 }

@@ -26,14 +26,14 @@ std::string encode(const ConfChange& change) {
 Result<ConfChange> decode_conf_change(std::string_view bytes) {
   ConfChange change;
   if (bytes.empty()) return change;
-  if (bytes.size() < kHeaderBytes) return fail(Code::kCorrupt, "configuration change is cut short");
+  if (bytes.size() < kHeaderBytes) return fail(Code::kCorrupt, "configuration change is truncated");
   auto transition = static_cast<uint8_t>(bytes[0]);
   size_t count = static_cast<uint8_t>(bytes[1]);
   if (transition > static_cast<uint8_t>(ConfChange::Transition::kJointExplicit)) {
     return fail(Code::kCorrupt, "unknown transition of a configuration change");
   }
   if (count > kChangesMax || bytes.size() < kHeaderBytes + count * kChangeBytes) {
-    return fail(Code::kCorrupt, "configuration change is cut short");
+    return fail(Code::kCorrupt, "configuration change is truncated");
   }
   change.transition = static_cast<ConfChange::Transition>(transition);
   for (size_t i = 0; i < count; i++) {

@@ -105,7 +105,7 @@ Result<std::vector<Entry>> Log::entries(Index from, uint64_t bytes_max) const {
 
 Result<std::vector<Entry>> Log::slice(Index low, Index high, uint64_t bytes_max) const {
   ASSERT(low <= high && high <= last_index() + 1);
-  if (low < first_index()) return fail(Code::kExpired, "raft: entries were compacted away");
+  if (low < first_index()) return fail(Code::kExpired, "raft: entries were compacted");
   std::vector<Entry> entries;
   if (low == high) return entries;
   Index offset = unstable_.offset();

@@ -79,7 +79,7 @@ Result<> admissible(const Message& message, NodeId self) {
   }
   if (message.to != self) return fail(Code::kBadRequest, "raft: message for another node");
   if (message.from == kNobody || message.from == self || is_lane(message.from)) {
-    return fail(Code::kBadRequest, "raft: message from nobody else");
+    return fail(Code::kBadRequest, "raft: message has an invalid sender ID");
   }
   if ((message.term == 0) != has_no_term(message.type)) {
     return fail(Code::kBadRequest, "raft: message without a term");

@@ -189,7 +189,8 @@ Result<Message> decode_message(std::string_view bytes) {
   Reader reader(bytes);
   if (reader.byte() != kWireVersion) return fail(Code::kCorrupt, "raft: unknown message version");
   const uint8_t type = reader.byte();
-  if (!may_travel(type)) return fail(Code::kCorrupt, "raft: message type that may not travel");
+  if (!may_travel(type))
+    return fail(Code::kCorrupt, "raft: local message type received from the network");
   const uint8_t flags = reader.byte();
   if ((flags & ~kFlags) != 0) return fail(Code::kCorrupt, "raft: unknown message flags");
   Message message;
@@ -206,8 +207,8 @@ Result<Message> decode_message(std::string_view bytes) {
     message.snapshot = read_snapshot(reader);
     if (!has_snapshot(message)) reader.refuse();  // then the flag would not be set
   }
-  if (reader.broken()) return fail(Code::kCorrupt, "raft: message is cut short or malformed");
-  if (reader.left() != 0) return fail(Code::kCorrupt, "raft: bytes after a message");
+  if (reader.broken()) return fail(Code::kCorrupt, "raft: message is truncated or malformed");
+  if (reader.left() != 0) return fail(Code::kCorrupt, "raft: trailing bytes after a message");
   return message;
 }
 

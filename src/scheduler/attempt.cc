@@ -110,7 +110,7 @@ void Scheduler::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (found == bindings_.end()) {
     if (!answer && answer.error().code != Code::kConflict &&
         answer.error().code != Code::kNotFound) {
-      LOG(kWarn, "scheduler: call refused", kv("error", answer.error().message));
+      LOG(kWarn, "scheduler: API request failed", kv("error", answer.error().message));
     }
     return;
   }
@@ -120,7 +120,7 @@ void Scheduler::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     bound_.emplace_back(std::move(binding.pod), std::move(binding.node));
   if (bindings_.empty()) clock_.at_turn_end(*this);
   if (answer) return;
-  LOG(kWarn, "scheduler: binding refused", kv("pod", binding.pod.name),
+  LOG(kWarn, "scheduler: cannot bind the pod", kv("pod", binding.pod.name),
       kv("error", answer.error().message));
   report_refused(binding, std::move(answer.error()).with("binding rejected"));
 }

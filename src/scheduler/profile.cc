@@ -23,9 +23,10 @@ Result<> parse_point(std::string_view text, Profile& profile) {
   const bool rises = valid && (profile.shape.empty() ||
                                static_cast<int64_t>(*percent) > profile.shape.back().first);
   if (!rises) {
-    return fail(Code::kBadRequest, join({"\"", text,
-                                         "\" is not a point like 70=10: percent in use from 0 to "
-                                         "100, rising, and a score from 0 to 10"}));
+    return fail(Code::kBadRequest,
+                join({"invalid point \"", text,
+                      "\": expected UTILIZATION=SCORE, such as 70=10, with increasing utilization "
+                      "from 0 to 100 and a score from 0 to 10"}));
   }
   profile.shape.emplace_back(*percent, *score);
   return {};
@@ -54,8 +55,8 @@ Result<Profile> parse_profile(std::string_view text) {
   else if (strategy != "LeastAllocated")
     return fail(Code::kBadRequest,
                 join({"scheduler profile \"", profile.name, "\": unknown strategy \"", strategy,
-                      "\"; there are LeastAllocated, MostAllocated and RequestedToCapacityRatio"}));
-  if (colon < rest.size()) return fail(Code::kBadRequest, join({strategy, " takes no points"}));
+                      "\"; use LeastAllocated, MostAllocated or RequestedToCapacityRatio"}));
+  if (colon < rest.size()) return fail(Code::kBadRequest, join({strategy, " takes no parameters"}));
   return profile;
 }
 

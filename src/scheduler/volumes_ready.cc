@@ -64,7 +64,8 @@ void Scheduler::go_on(const PodName& name) {
   } else if (!volumes.problem().empty()) {
     give_up(name, coracle::fail(Code::kUnavailable, volumes.problem()));
   } else if (pod.unanswered == 0 && volumes.is_withdrawn(pod.node)) {
-    give_up(name, coracle::fail(Code::kConflict, "another node is wanted"));
+    give_up(name, coracle::fail(Code::kConflict,
+                                "the provisioner requested rescheduling to another node"));
   }
 }
 

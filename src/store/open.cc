@@ -62,7 +62,7 @@ ReplicatedStore::~ReplicatedStore() {
 
 Result<> ReplicatedStore::start(const Applied& applied) {
   std::optional<Roster> roster = Roster::decode(applied.roster);
-  if (!roster) return fail(Code::kCorrupt, "the members in the database are damaged");
+  if (!roster) return fail(Code::kCorrupt, "the member list in the database is damaged");
   roster_ = std::move(*roster);
   last_applied_ = applied.last;
   TRY(open_vault());
@@ -203,7 +203,7 @@ Result<> ReplicatedStore::close() {
   parts_.state_lane.drain();
   if (failed_) return fail(Code::kIo, "the disk failed");
   if (!state_.memtable().clean())
-    return fail(Code::kUnavailable, "the disk is full; the log keeps what is missing");
+    return fail(Code::kUnavailable, "the disk is full; the unflushed writes remain in the log");
   return {};
 }
 
@@ -348,7 +348,7 @@ Result<std::unique_ptr<ReplicatedStore>> open_as_it_is(const StoreOptions& optio
     parts.identity = *identity;
     TRY(make_shrinkable(parts).with("open store"));
   } else if (!parts.log->pristine()) {
-    return fail(Code::kCorrupt, "open store: there is a log but no state: the database was lost");
+    return fail(Code::kCorrupt, "open store: the log exists but the database was lost");
   } else {
     applied = TRY(first_start(options, *parts.writer, parts.identity).with("open store"));
   }

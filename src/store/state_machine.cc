@@ -96,7 +96,7 @@ Result<api::Change> StateMachine::change(const Mutation& mutation,
                                          api::ObjectRef object) const {
   const api::StoredName name = api::parse_storage_key(mutation.key);
   if (name.kind == nullptr) {
-    return fail(Code::kInternal, join({"entry for a key of no known kind: ", mutation.key}));
+    return fail(Code::kInternal, join({"log entry for a key of an unknown kind: ", mutation.key}));
   }
   api::Change change;
   change.version = applied_;
@@ -212,7 +212,7 @@ void StateMachine::scrub(size_t rows) {
   Look look;
   look.left = rows;
   const Result<> read = reader_.scan(scrubbed_, "\xff", look);
-  if (!read) LOG(kError, "store: rows not readable", kv("error", read.error().message));
+  if (!read) LOG(kError, "store: cannot read rows", kv("error", read.error().message));
   scrubbed_ = look.left > 0 ? std::string() : std::move(look.reached);  // and from the start again
   std::erase_if(look.damaged, [this](const std::string& key) { return memtable_.find(key); });
   for (const std::string& key : look.damaged) {
@@ -308,7 +308,8 @@ bool StateMachine::visit_range(const api::Kind& kind,
       } else {
         whole = false;
         note_damaged(row.key);
-        LOG(kError, "store: row left out of a list", kv("error", object.error().message));
+        LOG(kError, "store: unreadable row omitted from a list",
+            kv("error", object.error().message));
       }
     }
   }

@@ -43,7 +43,7 @@ Value add_quantities(Evaluation& evaluation, std::string_view a, std::string_vie
   const bool over = plus ? __builtin_add_overflow(x, y, &sum) : __builtin_sub_overflow(x, y, &sum);
   if (over || compare_quantities(a, millis_quantity(x)) != 0 ||
       compare_quantities(b, millis_quantity(y)) != 0)
-    return cel::error("quantity is too large or too fine to be added");
+    return cel::error("quantity is too large or too precise to add");
   return evaluation.keep(normal(millis_quantity(sum)), kQuantity);
 }
 

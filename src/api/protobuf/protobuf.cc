@@ -159,7 +159,7 @@ class ProtobufWalk {
   }
 
   Result<> packed(const Field& field, std::string_view bytes, json::Node list) {
-    if (field.type == Type::kDouble) return malformed("packed doubles are not used");
+    if (field.type == Type::kDouble) return malformed("packed doubles are not supported");
     WireReader reader(bytes);
     WireField wire;
     while (!reader.at_end()) {
@@ -223,7 +223,7 @@ class ProtobufWalk {
     if (field.type == Type::kDouble) return real(wire, slot);
     if (wire.wire != Wire::kVarint) return malformed("wrong wire type");
     if (field.type == Type::kBoolean) {
-      if (slot.parent.is_array()) return malformed("lists of booleans are not used");
+      if (slot.parent.is_array()) return malformed("lists of booleans are not supported");
       if (wire.value != 0 || !slot.drops_zero) slot.parent.set(slot.name, wire.value != 0);
       return {};
     }
@@ -238,7 +238,7 @@ class ProtobufWalk {
     double value = 0;
     std::memcpy(&value, &wire.value, sizeof value);
     if (!(value - value == 0)) return malformed("number is not finite");
-    if (slot.parent.is_array()) return malformed("lists of doubles are not used");
+    if (slot.parent.is_array()) return malformed("lists of doubles are not supported");
     slot.parent.set_number(slot.name, value);
     return {};
   }

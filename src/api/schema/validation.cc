@@ -21,8 +21,7 @@ namespace {
 
 constexpr std::string_view kQuantityWords =
     "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
-constexpr std::string_view kTimeWords =
-    "must be a time as RFC 3339 writes it, such as 2006-01-02T15:04:05Z";
+constexpr std::string_view kTimeWords = "must be an RFC 3339 time, such as 2006-01-02T15:04:05Z";
 
 bool is_empty(json::Node value) {
   if (value.is_string()) return value.string().empty();

@@ -173,7 +173,7 @@ Error internal_error(std::string_view why) {
 }
 
 Result<> take_patched(Request& request, json::Node patched, const api::Kind& as) {
-  if (!patched.is_object()) return internal_error("the patch does not leave an object");
+  if (!patched.is_object()) return internal_error("the result of the patch is not a JSON object");
   const Result<std::vector<std::string>> unknown = api::check_fields(as, patched);
   if (!unknown) return internal_error(unknown.error().message);
   if (as.to_stored != nullptr) as.to_stored(patched, request.old);

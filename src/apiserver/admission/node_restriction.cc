@@ -207,8 +207,7 @@ Result<> check_volume(Parts& parts, const Request& request, std::string_view nod
   json::Tree node_tree;
   if (releases && keeps_rest && self && api::any_term_matches(terms, self->parse(node_tree)))
     return {};
-  return refuse(request, node,
-                "can only remove the finalizer of deleted volumes that are directories of its own");
+  return refuse(request, node, "can only remove the finalizer of deleted local volumes on itself");
 }
 
 Result<> check_certificate_request(const Request& request, std::string_view node) {

@@ -186,7 +186,7 @@ Result<> Webhooks::Round::broken(const Error& why) {
       join({"failed calling webhook \"", hook_["name"].string(), "\": ", why.message});
   if (hook_["failurePolicy"].string() != "Ignore") return internal_error(text);
   note_asked();
-  LOG(kWarn, "apiserver: went on without a webhook", kv("why", text));
+  LOG(kWarn, "apiserver: webhook call failed; ignored by failurePolicy", kv("error", text));
   return {};
 }
 

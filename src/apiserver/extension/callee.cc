@@ -74,7 +74,7 @@ class Draw final : public api::Visitor {
 
 Result<> check_callable(std::string_view address) {
   const std::optional<Ip> ip = parse_ip(address);
-  if (!ip) return fail(Code::kUnavailable, join({"\"", address, "\" is no IP address"}));
+  if (!ip) return fail(Code::kUnavailable, join({"\"", address, "\" is not an IP address"}));
   for (const Cidr& each : kUncallable) {
     if (each.contains(*ip)) return fail(Code::kForbidden, "address not allowed");
   }

@@ -126,7 +126,7 @@ std::string encode_path(std::string_view path) {
 Result<Next> forward(Parts& parts, Exchange& exchange, const Forwarding& forwarding) {
   const Request& request = exchange.request;
   if (exchange.response() == nullptr)
-    return fail(Code::kBadRequest, "proxies are for clients of HTTP");
+    return fail(Code::kBadRequest, "proxy requests require an HTTP connection");
   http::Request out;
   out.method = request.http.method;
   out.path = forwarding.path;

@@ -9,7 +9,8 @@
 namespace coracle::apiserver {
 
 Result<std::shared_ptr<const http::TlsClientContext>> Outbound::trust(const Callee& callee) {
-  if (agents_ == nullptr) return fail(Code::kUnavailable, "nobody can be called from here");
+  if (agents_ == nullptr)
+    return fail(Code::kUnavailable, "outbound requests are not available on this server");
   if (callee.tls != nullptr || !callee.secure) return callee.tls;
   http::TlsClientOptions options;
   options.ca_pem = callee.authority_pem.empty() ? own_authority_pem_ : callee.authority_pem;
@@ -33,7 +34,7 @@ Result<std::unique_ptr<Outbound::Question>> Outbound::ask(Callee callee,
                                                           Duration patience,
                                                           Listener& listener) {
   if (waiting_count_ >= kQuestionsWaitingMax)
-    return fail(Code::kTooManyRequests, "too many others are being asked");
+    return fail(Code::kTooManyRequests, "too many concurrent outbound requests");
   auto question =
       std::make_unique<Question>(*this, std::move(callee), std::move(request), patience, listener);
   if (asking_ < kQuestionsMax) {
@@ -123,7 +124,7 @@ void Outbound::Question::on_body(std::string_view bytes) {
     return;
   }
   line_.client->close();
-  end("the answer is too large");
+  end("the response is too large");
 }
 
 void Outbound::Question::end(std::string_view failure) {

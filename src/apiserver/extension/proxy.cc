@@ -58,7 +58,8 @@ Result<> find_node(Parts& parts, const Named& named, Callee& callee) {
   if (!parts.store.get(api::kNode, {}, named.name)) return not_found("nodes", named.name);
   if (!named.port.empty() && named.port != std::to_string(api::kAgentPort))
     return fail(Code::kBadRequest, "only the agent of a node can be reached, on port 10250");
-  if (parts.agents == nullptr) return fail(Code::kUnavailable, "nodes cannot be reached from here");
+  if (parts.agents == nullptr)
+    return fail(Code::kUnavailable, "the node proxy is not available on this server");
   streams::Agent agent = TRY(parts.agents->agent_at(std::string(named.name)));
   callee.endpoint = std::move(agent.endpoint);
   callee.tls = std::move(agent.tls);

@@ -89,7 +89,7 @@ Result<Next> stream_pod(Parts& parts, Exchange& exchange) {
   if (request.old["spec"]["nodeName"].string().empty())
     return fail(Code::kBadRequest, join({"pod ", request.name, " does not have a host assigned"}));
   if (exchange.response() == nullptr)
-    return fail(Code::kBadRequest, "streams are for clients of HTTP");
+    return fail(Code::kBadRequest, "streaming requests require an HTTP connection");
   const bool forwards = request.subresource == api::Subresource::kPortForward;
   api::PodCommand command;
   if (!forwards) command = TRY(checked_command(request));

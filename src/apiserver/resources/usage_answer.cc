@@ -187,7 +187,7 @@ Result<Next> answer_usage(Parts& parts, Exchange& exchange) {
     return fail(Code::kMethodNotAllowed,
                 "the server does not allow this method on the requested resource");
   if (parts.usages == nullptr)
-    return fail(Code::kUnavailable, "what nodes use is not known to this server");
+    return fail(Code::kUnavailable, "node metrics are not available on this server");
   if (!request.options.field_selector.empty())
     return fail(Code::kBadRequest, "field selectors are not supported for metrics");
   api::LabelSelector selector;

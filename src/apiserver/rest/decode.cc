@@ -242,7 +242,7 @@ Result<> decode_patched(Request& request) {
   request.object.set("apiVersion", std::string_view(version));
   TRY(apply_patch(request, request.object, api::merge_schema(kind)));
   if (!request.object.is_object()) {
-    return fail(Code::kBadRequest, "the patch does not leave an object");
+    return fail(Code::kBadRequest, "the result of the patch is not a JSON object");
   }
   TRY(check_kind(request.object, {version, kind.name, kind.message}));
   TRY(settle_fields(request, request.object, {}));

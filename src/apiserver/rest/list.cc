@@ -43,7 +43,7 @@ Result<> plan_version(const Request& request, uint64_t newest, ListPlan& plan) {
     plan.continued = true;
     plan.after = api::storage_prefix(*request.kind) + token.after;
     if (!plan.after.starts_with(plan.prefix)) {
-      return fail(Code::kBadRequest, "continue key is not valid: it is of another list");
+      return fail(Code::kBadRequest, "continue key is not valid: it was issued for another list");
     }
     if (is_expired(token, plan)) return fail(Code::kExpired, {});
     if (token.version > 0 && token.server == plan.server) plan.began = token.began;

@@ -196,7 +196,7 @@ void ListStream::give_up(const Error& error) {
     return exchange_.fail(error, token);
   }
   // The status line has left: what the client gets is visibly no complete document.
-  LOG(kDebug, "apiserver: list was cut off", kv("error", error.message));
+  LOG(kDebug, "apiserver: list response aborted", kv("error", error.message));
   exchange_.response()->finish();
   exchange_.close();
 }

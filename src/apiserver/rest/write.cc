@@ -54,7 +54,8 @@ Result<Next> answer_without_entry(Parts& parts, Exchange& exchange) {
   if (!own_heartbeat && !parts.pipeline.reach(exchange, Freshness::kQuorum)) return Next::kDone;
   if (request.options.dry_run) return answer_dry(parts, exchange);
   if (heartbeat && !parts.store.vouch(request.name))
-    return fail(Code::kUnavailable, "the leader listens to written Leases alone: renew it");
+    return fail(Code::kUnavailable,
+                "the leader did not accept the heartbeat; update the Lease instead");
   answer_write(parts, exchange, request.stored);
   return Next::kDone;
 }
@@ -63,7 +64,7 @@ void warn_if_nearly_full(Parts& parts, Request& request) {
   const store::Store::Figures figures = parts.store.figures();
   if (!figures.nearly_full()) return;
   request.warnings.push_back(
-      join({"the cluster's database holds ", std::to_string(figures.database_bytes >> 20), " of ",
+      join({"the cluster's database uses ", std::to_string(figures.database_bytes >> 20), " of ",
             std::to_string(figures.database_capacity >> 20),
             " MiB: delete objects, free disk space or raise --max-store-size"}));
 }

@@ -52,7 +52,7 @@ bool share_a_port(json::Node a, json::Node b) {
 std::string taken_by(const Now& now, const Parsed& service) {
   for (const json::Node port : service.node["spec"]["ports"]) {
     if (std::ranges::find(kOwnPorts, port["port"].integer()) != std::end(kOwnPorts))
-      return "a port that the nodes themselves have";
+      return "a port that is reserved on the nodes";
   }
   std::string owner;
   bool is_earlier = true;
@@ -64,7 +64,7 @@ std::string taken_by(const Now& now, const Parsed& service) {
     const bool goes_first =
         is_served(other) == is_served(service.node) ? is_earlier : is_served(other);
     if (goes_first && is_ours(other) && share_a_port(service.node, other))
-      owner = join({"a port that Service ", object->ns(), "/", object->name(), " has"});
+      owner = join({"a port that Service ", object->ns(), "/", object->name(), " already uses"});
   });
   return owner;
 }
@@ -119,7 +119,7 @@ Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
     plan.notes.push_back({object,
                           true,
                           "SyncLoadBalancerFailed",
-                          join({"Error syncing load balancer: it wants ", taken}),
+                          join({"Error syncing load balancer: the Service requests ", taken}),
                           {}});
   if (addresses == before) return plan;
   const json::Node balancer = service.node.object("status").object("loadBalancer");

@@ -28,7 +28,7 @@ std::string_view refusal(json::Node claim, json::Node made_by) {
       return R"(the only parameter is quota, "true" or "false")";
   }
   const json::Node spec = claim["spec"];
-  if (spec["volumeMode"].string() == "Block") return "a directory is no block device";
+  if (spec["volumeMode"].string() == "Block") return "volumeMode Block is not supported";
   if (spec["selector"]) return "claim.spec.selector is not supported";
   if (spec["dataSource"] || spec["dataSourceRef"]) return "data sources are not supported";
   for (const json::Node mode : spec["accessModes"]) {

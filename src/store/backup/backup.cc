@@ -23,7 +23,7 @@ constexpr std::string_view kAttachmentPurpose = "the attachment of a backup";
 enum Section : uint32_t { kEnd = 0, kOrigin = 1, kEntry = 2, kAttachment = 3 };
 
 Error damaged() {
-  return fail(Code::kCorrupt, "the backup is damaged or cut short: restore another one");
+  return fail(Code::kCorrupt, "the backup is damaged or truncated: restore another one");
 }
 
 std::string head_of(raft::EntryId at, uint64_t cluster) {
@@ -111,12 +111,11 @@ Result<BackupFile> BackupFile::open(port::Disk& disk, const std::string& path) {
   BackupFile backup;
   backup.file_ = TRY(disk.open(path, port::OpenMode::kRead));
   const std::string head = TRY(backup.read(kHeadBytes));
-  if (!head.starts_with(kMagic))
-    return fail(Code::kCorrupt, "the file is not one that `coracle backup` wrote");
+  if (!head.starts_with(kMagic)) return fail(Code::kCorrupt, "the file is not a Coracle backup");
   if (head.size() < kHeadBytes) return damaged();
   const uint32_t format = get_u32(&head[8]);
   if (format != kFormat && format != kFormatRowsOnly)
-    return fail(Code::kCorrupt, "the backup is of another format: use the version that wrote it");
+    return fail(Code::kCorrupt, "unsupported backup format: use the version that wrote it");
   if (get_u32(&head[12]) != crc32c(std::string_view(head).substr(16))) return damaged();
   backup.at_ = {get_u64(&head[24]), get_u64(&head[16])};
   backup.cluster_ = get_u64(&head[32]);

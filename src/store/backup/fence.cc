@@ -68,7 +68,7 @@ void ReplicatedStore::on_superseded(uint64_t later_cluster) {
   const std::string& directory = parts_.options.directory;
   if (gone_ || fenced_by(directory, parts_.disk) == later_cluster) return;
   if (const Result<> kept = fence(directory, later_cluster, parts_.disk); !kept)
-    LOG(kError, "store: cannot record the fence", kv("error", kept.error().message));
+    LOG(kError, "store: cannot write the former-member marker", kv("error", kept.error().message));
   LOG(kError, "store: the cluster was reset or restored without this server");
   removed_ = true;
   members_changed_ = true;

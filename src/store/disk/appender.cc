@@ -166,7 +166,7 @@ void Appender::start() {
   if (batch.bytes > parts_.log.batch_bytes_max()) {
     failed_ = true;
     return listener_.on_log_failed(
-        fail(Code::kTooLarge, "an entry of another member does not fit into a log segment"));
+        fail(Code::kTooLarge, "a replicated entry is larger than a log segment"));
   }
   const bool grows = parts_.log.must_grow_for(batch.bytes);
   std::optional<LogAppend> append;
@@ -206,7 +206,7 @@ void Appender::grow() {
   if (busy_ || failed_) return;
   std::optional<LogGrowth> growth = parts_.log.plan_growth();
   if (!growth) return;
-  LOG(kWarn, "store: log ring grows", kv("file", growth->path));
+  LOG(kWarn, "store: adding a log segment", kv("file", growth->path));
   busy_ = true;
   parts_.lane.submit(std::make_unique<GrowJob>(*this, std::move(*growth)));
 }
@@ -214,7 +214,7 @@ void Appender::grow() {
 void Appender::on_grown(LogGrowth growth, Result<> result) {
   busy_ = false;
   if (!result) {
-    LOG(kError, "store: log ring did not grow", kv("error", result.error().message));
+    LOG(kError, "store: cannot add a log segment", kv("error", result.error().message));
     if (!parts_.log.must_grow_for(parts_.log.batch_bytes_max()))
       return listener_.on_growth_failed();
     parts_.log.keep_behind(UINT64_MAX);  // its entries are free to be recycled

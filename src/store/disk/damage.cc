@@ -23,12 +23,12 @@ Result<Joining> read_remains(const std::string& directory, port::Disk& disk) {
   std::string name = kStateFiles[0];
   if (const auto current = disk.read_file(directory + "/" + kCurrentFile, 64)) name = *current;
   const std::string path = directory + "/" + name;
-  if (!disk.stat(path)) return fail(Code::kNotFound, "the state is lost");
+  if (!disk.stat(path)) return fail(Code::kNotFound, "the database is missing");
   const std::unique_ptr<Writer> writer = TRY(Writer::open(path, disk.sqlite_vfs()));
   const auto identity = TRY(writer->identity());
   const auto applied = TRY(writer->applied());
   const std::optional<Roster> roster = applied ? Roster::decode(applied->roster) : std::nullopt;
-  if (!identity || !roster) return fail(Code::kCorrupt, "the state does not know its members");
+  if (!identity || !roster) return fail(Code::kCorrupt, "the database has no member list");
   return Joining{identity->cluster, identity->member, roster->members()};
 }
 
@@ -78,7 +78,7 @@ void ReplicatedStore::give_up(std::string_view why) {
   };
   if (failed_) return;
   damage_ = why;
-  LOG(kError, "store: damaged, this member gives up", kv("why", why));
+  LOG(kError, "store: damaged; this member stops serving", kv("error", why));
   if (!sole_voter()) {
     parts_.log_lane.submit(
         std::make_unique<Condemnation>(parts_.disk, parts_.options.directory, damage_));

@@ -214,18 +214,18 @@ Result<> Writer::prepare() {
   const bool found = TRY(use.number(kMetaFormat).step("read the database's format"));
   if (!found || use.integer(0) != kFormat) {
     return fail(Code::kCorrupt,
-                "the database is of another format: this version cannot read it; start with an "
-                "empty directory or with the version that wrote it");
+                "unsupported database format: start with the version that wrote it, or with an "
+                "empty directory");
   }
   return measure();
 }
 
 Result<std::optional<Applied>> Writer::applied() {
   Use use(get_meta_);
-  if (!TRY(use.number(kMetaApplied).step("read the applied point")))
+  if (!TRY(use.number(kMetaApplied).step("read the applied index")))
     return std::optional<Applied>();
   std::optional<Applied> applied = Applied::decode(use.bytes(0));
-  if (!applied) return fail(Code::kCorrupt, "the applied point in the database is damaged");
+  if (!applied) return fail(Code::kCorrupt, "the applied index in the database is damaged");
   return applied;
 }
 
@@ -248,7 +248,7 @@ Result<> Writer::set_identity(const Identity& identity) {
 }
 
 Result<> Writer::set_meta(uint64_t key, std::string_view value) {
-  return Use(set_meta_).number(key).blob(value).finish("write about itself");
+  return Use(set_meta_).number(key).blob(value).finish("write the database metadata");
 }
 
 Result<> Writer::begin() {
@@ -388,15 +388,15 @@ Result<uint64_t> Reader::count(std::string_view after, std::string_view end) con
 }
 
 Result<bool> Reader::contains(std::string_view key) const {
-  return Use(contains_).text(key).step("look for a row");
+  return Use(contains_).text(key).step("look up a row");
 }
 
 Result<> Reader::begin() const {
-  return Use(begin_).finish("begin to read");
+  return Use(begin_).finish("begin a read transaction");
 }
 
 void Reader::end() const {
-  static_cast<void>(Use(end_).finish("end reading"));
+  static_cast<void>(Use(end_).finish("end a read transaction"));
 }
 
 }  // namespace coracle::store

@@ -26,7 +26,7 @@ Result<> check_segments(const LogOptions& log, const Applied& applied, port::Dis
     if (sizes[number] >= whole && whole > 0) continue;
     return fail(Code::kCorrupt,
                 join({"the log is damaged: ", path(number),
-                      " is missing or cut short; acknowledged writes may be lost"}));
+                      " is missing or truncated; acknowledged writes may be lost"}));
   }
   return {};
 }

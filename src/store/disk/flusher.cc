@@ -255,7 +255,7 @@ void Flusher::finish(const FlushJob& job) {
   }
   if (full_ != was_full) {
     if (full_) LOG(kError, "store: disk full, only deletions are accepted");
-    if (!full_) LOG(kInfo, "store: there is room on the disk again");
+    if (!full_) LOG(kInfo, "store: disk space is available again; writes are accepted");
   }
   if (full_) {
     timer_->arm(due_ = parts_.clock.now() + kFullRetry);

@@ -306,7 +306,7 @@ uint64_t Log::first_index() const {
 Result<> Log::read(uint64_t low, uint64_t high, LogReader& reader) const {
   auto extent = std::upper_bound(extents_.begin(), extents_.end(), low,
                                  [](uint64_t index, const Extent& e) { return index < e.first; });
-  if (extent == extents_.begin()) return fail(Code::kExpired, "entries were recycled");
+  if (extent == extents_.begin()) return fail(Code::kExpired, "the log entries were compacted");
   for (--extent; low < high && extent != extents_.end(); ++extent) {
     const auto next = std::next(extent);
     const uint64_t end = next == extents_.end() ? high : std::min(high, next->first);

@@ -279,7 +279,7 @@ class Unpacker {
 };
 
 Error damaged() {
-  return fail(Code::kCorrupt, "the packed text of an object is damaged");
+  return fail(Code::kCorrupt, "the compressed data of an object is damaged");
 }
 
 }  // namespace

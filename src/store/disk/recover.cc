@@ -40,7 +40,7 @@ class Window {
     buffer_.resize(std::max(wanted, kWindowBytes));
     start_ = offset;
     buffer_.resize(TRY(file_.read_at(offset, buffer_.data(), buffer_.size())));
-    if (buffer_.size() < wanted) return fail(Code::kIo, "log segment is shorter than it was");
+    if (buffer_.size() < wanted) return fail(Code::kIo, "log segment is truncated");
     return {};
   }
 
@@ -75,7 +75,7 @@ void take(LogPoint& point, const Record& record, std::string_view payload) {
 Error damage(std::string_view what) {
   return fail(Code::kCorrupt,
               join({"the log is damaged: ", what,
-                    "; acknowledged writes would be lost, so it is left as it is"}));
+                    "; acknowledged writes would be lost, so it is not repaired automatically"}));
 }
 
 struct Found {
@@ -170,7 +170,7 @@ Result<> Log::recover(const LogPoint& from, LogReader& reader) {
     end_ = point;
   }
   if (end_.sequence != 0 && find(end_.sequence) == nullptr) {
-    return damage("it does not reach up to the state");
+    return damage("it ends before the applied index");
   }
   TRY(look_for_damage());
   // Segments behind the end hold only a torn batch.
@@ -187,8 +187,8 @@ Result<> Log::judge(const Chained& item) {
   if (item.batch <= end_.batch) return {};
   newest_batch_ = std::max(newest_batch_, item.batch);
   if (item.base == end_.chain) return {};
-  return damage(
-      join({"it ends at entry ", std::to_string(end_.next_index - 1), " but goes on behind"}));
+  return damage(join({"there is a gap after entry ", std::to_string(end_.next_index - 1),
+                      ", followed by valid entries"}));
 }
 
 Result<> Log::look_behind(Segment& segment, uint64_t offset) {

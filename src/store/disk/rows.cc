@@ -11,8 +11,7 @@ namespace coracle::store {
 namespace {
 
 Error expired() {
-  return fail(Code::kExpired,
-              "the history of changes no longer reaches back to this list's version");
+  return fail(Code::kExpired, "the resource version of this list has been compacted");
 }
 
 }  // namespace

@@ -48,9 +48,9 @@ void ReplicatedStore::make_key() {
 Result<> ReplicatedStore::renew_key() {
   if (vault_.lacks_keys())
     return fail(Code::kConflict,
-                "Secrets are not sealed yet: that takes all servers, and all of this release");
+                "Secrets are not encrypted yet: all servers must be up and run this release");
   if (tell_leader({Word::About::kNewKey, {}})) return {};
-  return fail(Code::kUnavailable, "there is no leader: no quorum of the servers");
+  return fail(Code::kUnavailable, "there is no leader: no quorum of the servers is reachable");
 }
 
 // The leader writes again, as they are, the Secrets that an older key sealed or none: some a turn,

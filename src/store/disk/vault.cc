@@ -56,7 +56,8 @@ void Vault::keep() {
   if (!unsaved_) return;
   const Result<> kept = disk_->replace_file(sealing_.file, text(), 0600);
   unsaved_ = !kept;
-  if (!kept) LOG(kError, "store: key not kept yet", kv("error", kept.error().message));
+  if (!kept)
+    LOG(kError, "store: cannot save the Secrets encryption key", kv("error", kept.error().message));
 }
 
 Result<> Vault::check_kept() const {
@@ -85,7 +86,7 @@ void Vault::add(std::string_view payload) {
   if (!bytes) return;
   Key key = make_key(std::move(*bytes));
   if (std::ranges::any_of(keys_, [&](const Key& each) { return each.id == key.id; })) return;
-  LOG(kInfo, "store: Secrets are sealed with a new key", kv("file", sealing_.file));
+  LOG(kInfo, "store: Secrets are encrypted with a new key", kv("file", sealing_.file));
   keys_.insert(keys_.begin(), std::move(key));
   if (keys_.size() > kKeysMax) keys_.pop_back();
   unsaved_ = true;
@@ -121,9 +122,8 @@ bool Vault::can_open(std::string_view text) const {
 }
 
 Error Vault::missing() const {
-  return fail(Code::kCorrupt,
-              join({"the key that Secrets are sealed with is not in ", sealing_.file,
-                    ": copy that file from a server of the same cluster"}));
+  return fail(Code::kCorrupt, join({"the Secrets encryption key is not in ", sealing_.file,
+                                    ": copy that file from a server of the same cluster"}));
 }
 
 Result<> Vault::open(std::string_view key, std::string& text) const {

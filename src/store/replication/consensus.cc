@@ -233,7 +233,7 @@ void ReplicatedStore::give(raft::Input input) {
   const Result<> given = core_->give(std::move(input));
   if (given || kind != raft::Input::Kind::kMessage) return;
   if (given.error().code != Code::kCorrupt) return;
-  LOG(kError, "store: message refused", kv("error", given.error().message));
+  LOG(kError, "store: Raft message rejected", kv("error", given.error().message));
   // Only a heartbeat names a commit index that was acknowledged here.
   if (type == raft::MessageType::kHeartbeat) give_up(given.error().message);
 }
@@ -249,7 +249,7 @@ void ReplicatedStore::pump() {
 
 void ReplicatedStore::handle(raft::Effects effects) {
   if (effects.failure) {
-    LOG(kError, "store: log not readable", kv("error", effects.failure->message));
+    LOG(kError, "store: cannot read the log", kv("error", effects.failure->message));
     if (effects.failure->code == Code::kCorrupt && !starting_)
       give_up(join({"a committed entry cannot be read: ", effects.failure->message}));
   }
@@ -362,7 +362,7 @@ void ReplicatedStore::apply_normal(const raft::Entry& entry) {
     const bool refused = !outcome && (outcome.error().code == Code::kConflict ||
                                       outcome.error().code == Code::kAlreadyExists);
     if (!outcome && !refused) {
-      LOG(kError, "store: entry not applied", kv("index", entry.index),
+      LOG(kError, "store: cannot apply a log entry", kv("index", entry.index),
           kv("error", outcome.error().message));
     }
     return proposer_.applied(*mutation, entry.index, std::move(outcome));
@@ -376,7 +376,7 @@ void ReplicatedStore::apply_normal(const raft::Entry& entry) {
   }
   std::optional<Refusal> refusal = Refusal::decode(entry.data.view());
   if (!refusal) {
-    LOG(kError, "store: entry of an unknown type", kv("index", entry.index));
+    LOG(kError, "store: unknown log entry type", kv("index", entry.index));
   } else if (refusal->origin.member == parts_.identity.member) {
     desk_.answer(refusal->origin.sequence, Error(refusal->error));
     proposer_.refused(std::move(*refusal));

@@ -21,7 +21,8 @@ class Walk {
     while (at_ == chunk_.rows.size() && !chunk_.last) {
       Result<Chunk> next = view_.chunk(after_, kEnd);
       if (!next) {
-        LOG(kError, "store: old state not readable", kv("error", next.error().message));
+        LOG(kError, "store: cannot read the state before the snapshot",
+            kv("error", next.error().message));
         chunk_ = {};
         chunk_.last = true;
       } else {
@@ -86,7 +87,8 @@ void StateMachine::tell_differences(const View& old) {
     const bool same = !gone && !fresh && was->version == is->version;
     if (!same) {
       const Result<> told = tell(fresh ? nullptr : was, gone ? nullptr : is);
-      if (!told) LOG(kError, "store: change not told", kv("error", told.error().message));
+      if (!told)
+        LOG(kError, "store: cannot notify watchers of a change", kv("error", told.error().message));
     }
     if (!fresh) before.next();
     if (!gone) after.next();

@@ -76,16 +76,16 @@ class ReplicatedStore::InstallJob : public port::Job {
 
 Result<> ReplicatedStore::on_snapshot_begin(raft::NodeId from, const raft::Message& message) {
   if (stopped() || closing_) return fail(Code::kUnavailable, "the store has stopped");
-  if (installing_) return fail(Code::kUnavailable, "another snapshot is being taken in");
+  if (installing_) return fail(Code::kUnavailable, "another snapshot is being installed");
   if (message.from != from || message.snapshot.index <= last_applied_.index)
-    return fail(Code::kConflict, "the snapshot is older than what is here");
+    return fail(Code::kConflict, "the snapshot is older than the local state");
   const std::string path = other_file(parts_.path);
   loader_.reset();
   TRY(remove_database(parts_.disk, path));
   loader_ = TRY(RowLoader::open(path, parts_.disk.sqlite_vfs(), vault_));
   loader_->at = {message.snapshot.term, message.snapshot.index};
   loading_from_ = from;
-  LOG(kInfo, "store: snapshot comes in", kv("from", from), kv("index", message.snapshot.index));
+  LOG(kInfo, "store: receiving a snapshot", kv("from", from), kv("index", message.snapshot.index));
   return {};
 }
 
@@ -107,10 +107,12 @@ Result<> ReplicatedStore::on_snapshot_end(raft::NodeId from, raft::Message messa
   const std::optional<Roster> roster = Roster::decode(message.snapshot.data.view());
   const std::string members(message.snapshot.data.view());
   Result<> whole = loader_->finish({at, parts_.log->end(), members}, parts_.identity);
-  if (whole && !install_room_.keep()) whole = fail(Code::kUnavailable, "no room for the snapshot");
-  if (whole && !(at == loader_->at)) whole = fail(Code::kCorrupt, "the snapshot changed its place");
+  if (whole && !install_room_.keep())
+    whole = fail(Code::kUnavailable, "not enough disk space for the snapshot");
+  if (whole && !(at == loader_->at))
+    whole = fail(Code::kCorrupt, "the snapshot's index does not match its data");
   if (whole && (!roster || roster->cluster() != parts_.identity.cluster))
-    whole = fail(Code::kForbidden, "the snapshot is of another cluster");
+    whole = fail(Code::kForbidden, "the snapshot is from another cluster");
   if (!whole) {
     on_snapshot_broken(from);
     return whole;
@@ -137,7 +139,7 @@ void ReplicatedStore::try_install() {
   if (!installing_ || install_runs_ || flusher_.busy() || stopped()) return;
   const bool loaded =
       loader_ != nullptr && loader_->at == raft::EntryId{installing_->term, installing_->index};
-  if (!loaded) return fail_for_good(fail(Code::kInternal, "a snapshot without its rows"));
+  if (!loaded) return fail_for_good(fail(Code::kInternal, "the snapshot has no data"));
   install_runs_ = true;
   pins_->generation++;
   parts_.log->jump(installing_->index);
@@ -154,7 +156,7 @@ void ReplicatedStore::on_installed(const Applied& applied, Result<> result) {
   state_.deliver_changes();
   snapshots_installed_++;
   std::optional<Roster> roster = Roster::decode(applied.roster);
-  if (result && !roster) result = fail(Code::kCorrupt, "the snapshot's members are damaged");
+  if (result && !roster) result = fail(Code::kCorrupt, "the snapshot's member list is damaged");
   const std::string old = std::exchange(parts_.path, other_file(parts_.path));
   Result<std::unique_ptr<Reader>> old_rows = Reader::open(old, parts_.disk.sqlite_vfs());
   const Memtable old_memory = state_.memtable().copy();

@@ -14,8 +14,8 @@ Error too_late(bool transfer) {
   if (!transfer)
     return fail(Code::kTimeout, "no quorum: it is unknown whether the change will be made");
   return fail(Code::kTimeout,
-              "the other member did not take over; `coracle member list` shows "
-              "who is silent or behind");
+              "leadership transfer timed out; see `coracle member list` for members that are "
+              "unreachable or behind");
 }
 
 }  // namespace

@@ -68,8 +68,8 @@ bool ReplicatedStore::hears(raft::NodeId member) const {
 Error ReplicatedStore::removal() const {
   return fail(Code::kUnavailable,
               join({"this server (member ", std::to_string(parts_.identity.member),
-                    ") was removed from the cluster; to come back, empty its data directory and "
-                    "start it with --join and --token"}));
+                    ") was removed from the cluster; to rejoin, empty its data directory and start "
+                    "it with --join and --token"}));
 }
 
 void ReplicatedStore::tell_standing() {
@@ -83,7 +83,7 @@ void ReplicatedStore::tell_standing() {
     LOG(kError, "store: the disk does not complete writes; this server is not ready");
   if (!now.stalled && told_.stalled && !now.failed) LOG(kInfo, "store: the disk responds again");
   if (now.leader != told_.leader || now.leading != told_.leading) {
-    LOG(kInfo, "store: leader", kv("id", now.leader), kv("term", now.term),
+    LOG(kInfo, "store: leader changed", kv("id", now.leader), kv("term", now.term),
         kv("here", now.leading ? "yes" : "no"));
   }
   if (now.leading) desk_.leader_is(now.self);  // not before it takes changes
@@ -115,11 +115,11 @@ void ReplicatedStore::transfer(raft::NodeId to, MembershipWaiter& waiter) {
   const raft::NodeId leader = stopped() ? raft::kNobody : core_->machine().leader();
   if (member == nullptr) return desk_.refuse(waiter, fail(Code::kNotFound, "no such member"));
   if (member->role != MemberRole::kVoter)
-    return desk_.refuse(waiter, fail(Code::kConflict, "only a voter can lead"));
+    return desk_.refuse(waiter, fail(Code::kConflict, "only a voter can become the leader"));
   if (leader == raft::kNobody) return desk_.refuse(waiter, try_again("there is no leader"));
   // Writes would wait in vain for it.
   if (leads() && knows_who_is_there() && !hears(to))
-    return desk_.refuse(waiter, fail(Code::kConflict, join({member->name, " is silent"})));
+    return desk_.refuse(waiter, fail(Code::kConflict, join({member->name, " is unreachable"})));
   desk_.wait_for_leader(to, waiter, parts_.clock.now());
   if (leader == to) return desk_.leader_is(to);
   give({.kind = raft::Input::Kind::kTransfer, .node = to});
@@ -164,10 +164,9 @@ bool ReplicatedStore::knows_who_is_there() const {
 Result<> ReplicatedStore::check_quorum_stays(const MemberRequest& request, bool has_heir) const {
   const Member& changed = *roster_.find(request.member.id);
   if (request.verb == MemberVerb::kPromote && !keeps_up(changed))
-    return fail(Code::kConflict,
-                join({changed.name,
-                      " is silent or behind (`coracle member list`): it can get its "
-                      "vote when it has caught up"}));
+    return fail(Code::kConflict, join({changed.name,
+                                       " is unreachable or behind (`coracle member list`): it can "
+                                       "be promoted when it has caught up"}));
   const bool voter_goes = request.verb == MemberVerb::kRemove && changed.role == MemberRole::kVoter;
   if (!voter_goes || !hears(changed.id)) return {};
   size_t voters = has_heir ? 1 : 0;
@@ -182,8 +181,9 @@ Result<> ReplicatedStore::check_quorum_stays(const MemberRequest& request, bool 
       silent = each.name;
   }
   if (here > voters / 2) return {};
-  return fail(Code::kConflict, join({"without ", changed.name, " there would be no quorum, for ",
-                                     silent, " is silent: start ", silent, " or remove it first"}));
+  return fail(Code::kConflict,
+              join({"without ", changed.name, " there would be no quorum, because ", silent,
+                    " is unreachable: start ", silent, " or remove it first"}));
 }
 
 // On the leader. Who waits for a vote gets that of the voter that goes, in one step: the cluster
@@ -191,7 +191,7 @@ Result<> ReplicatedStore::check_quorum_stays(const MemberRequest& request, bool 
 Result<> ReplicatedStore::propose_change(const MemberRequest& request) {
   const raft::ConfState& now = roster_.configuration();
   if (last_change_ > last_applied_.index || !now.voters_outgoing.empty())
-    return try_again("another change is under way");
+    return try_again("another membership change is in progress");
   raft::ConfChange change;
   TRY(roster_.judge(request, change));
   const bool voter_goes = request.verb == MemberVerb::kRemove &&
@@ -200,7 +200,7 @@ Result<> ReplicatedStore::propose_change(const MemberRequest& request) {
   TRY(check_quorum_stays(request, heir != nullptr));
   if (heir != nullptr) change.changes.push_back({raft::Change::Type::kAddVoter, heir->id});
   if (!core_->give({.kind = raft::Input::Kind::kChange, .change = std::move(change)}))
-    return try_again("the leader takes no changes now");
+    return try_again("the leader cannot accept a membership change now");
   last_change_ = core_->machine().log().last_index();
   return {};
 }
@@ -208,7 +208,7 @@ Result<> ReplicatedStore::propose_change(const MemberRequest& request) {
 void ReplicatedStore::apply_change(const raft::Entry& entry) {
   const Result<raft::ConfChange> change = raft::decode_conf_change(entry.data.view());
   if (!change) {
-    LOG(kError, "store: change of members not readable", kv("index", entry.index));
+    LOG(kError, "store: cannot decode a membership change", kv("index", entry.index));
     return;
   }
   const std::optional<MemberRequest> request = MemberRequest::decode(change->context);
@@ -326,10 +326,10 @@ void ReplicatedStore::hand_over_if_unfit() {
   next_hand_over_ = parts_.clock.now() + (tried_all ? kHandOverAgain : kHandOverNext);
   handed_to_ = chosen->id;
   damage_known_ = state_.damaged_rows();
-  LOG(kWarn, "store: unfit to lead, handing over", kv("to", chosen->id),
-      kv("why", hangs             ? "the disk does not respond"
-                : flusher_.full() ? "disk full"
-                                  : "damaged rows"));
+  LOG(kWarn, "store: this server is unhealthy; transferring leadership", kv("to", chosen->id),
+      kv("error", hangs             ? "the disk does not respond"
+                  : flusher_.full() ? "disk full"
+                                    : "damaged rows"));
   give({.kind = raft::Input::Kind::kTransfer, .node = chosen->id});
 }
 

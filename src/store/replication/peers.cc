@@ -170,29 +170,31 @@ void ReplicatedStore::replace_absent_leader() {
 void ReplicatedStore::on_removed() {
   if (stopped() || removed_) return;
   removed_ = true;
-  LOG(kError, "store: removed", kv("why", removal().message));
+  LOG(kError, "store: this member was removed", kv("error", removal().message));
   parts_.clock.at_turn_end(*this);
 }
 
 // Runs in the turn in which raft decided for it: the state is just what the message says.
 void ReplicatedStore::send_snapshot(raft::Message message) {
   const raft::NodeId to = message.to;
-  Result<std::unique_ptr<RowStream>> stream = fail(Code::kUnavailable, "too many streams");
+  Result<std::unique_ptr<RowStream>> stream =
+      fail(Code::kUnavailable, "too many concurrent snapshot transfers");
   if (parts_.options.transport != nullptr && message.snapshot.index == last_applied_.index &&
       pins_->streams < kStreamsMax) {
     stream = RowStream::open(parts_.path, parts_.disk.sqlite_vfs(), state_.memtable(), pins_);
   }
   if (!stream) {
-    LOG(kWarn, "store: snapshot not sent", kv("to", to), kv("error", stream.error().message));
+    LOG(kWarn, "store: cannot send a snapshot", kv("to", to), kv("error", stream.error().message));
     return give({.kind = raft::Input::Kind::kSnapshotDone, .node = to, .failed = true});
   }
-  LOG(kInfo, "store: snapshot starts", kv("to", to), kv("index", message.snapshot.index));
+  LOG(kInfo, "store: sending a snapshot", kv("to", to), kv("index", message.snapshot.index));
   parts_.options.transport->send_snapshot(std::move(message), std::move(*stream));
 }
 
 void ReplicatedStore::on_snapshot_sent(raft::NodeId to, bool failed) {
   if (stopped()) return;
-  LOG(kInfo, "store: snapshot ended", kv("to", to), kv("failed", failed ? "yes" : "no"));
+  LOG(kInfo, "store: snapshot transfer finished", kv("to", to),
+      kv("failed", failed ? "yes" : "no"));
   give({.kind = raft::Input::Kind::kSnapshotDone, .node = to, .failed = failed});
   parts_.clock.at_turn_end(*this);
 }

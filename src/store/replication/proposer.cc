@@ -44,7 +44,7 @@ Error not_leader_error() {
 }
 
 Error stale_error() {
-  return fail(Code::kConflict, "the state that the write was admitted on has changed");
+  return fail(Code::kConflict, "write rejected: the state changed after admission; try again");
 }
 
 Error unknown_outcome() {
@@ -55,7 +55,7 @@ Error unknown_outcome() {
 
 Result<> Proposer::propose(Proposal proposal, Waiter& waiter) {
   if (queue_.full()) {
-    Error error = fail(Code::kTooManyRequests, "too many writes are waiting");
+    Error error = fail(Code::kTooManyRequests, "too many pending writes");
     error.retry_after_s = 1;
     return error;
   }
@@ -251,7 +251,7 @@ Result<> Proposer::check_expectation(const Mutation& mutation, raft::Index index
   if (planned == planned_.end()) parts_.state.forget_lookup(key);
   if (mutation.expected == 0 && !pointless)
     return fail(Code::kAlreadyExists, "the object already exists");
-  if (pointless && mutation.expected == 0) return fail(Code::kConflict, "there is no such object");
+  if (pointless && mutation.expected == 0) return fail(Code::kConflict, "object not found");
   return fail(Code::kConflict,
               "the object has been modified; please apply your changes to the latest version");
 }
@@ -337,7 +337,7 @@ void Proposer::refused(Refusal refusal) {
 void Proposer::lost_leadership() {
   planned_.clear();
   for (Deferred& deferred : std::exchange(deferred_, {}))
-    refuse(deferred.waiter, unavailable("the leader changed before the write was tried", 1));
+    refuse(deferred.waiter, unavailable("the leader changed before the write was proposed", 1));
   parts_.state.forget_lookups();
   turns_.end_all(queue_);
   const auto needs_leadership = [](const Pending& pending) {
@@ -393,9 +393,10 @@ void Proposer::expire(Mono now, Stance stance) {
            (deadline && *deadline <= now);
   };
   for (const Pending& pending : queue_.take_if(overdue)) {
-    refuse(pending.waiter, unavailable(leaderless ? "there is no leader: no quorum of the servers"
-                                                  : "the disk is too slow: the write was not tried",
-                                       1));
+    refuse(pending.waiter,
+           unavailable(leaderless ? "there is no leader: no quorum of the servers is reachable"
+                                  : "the disk is too slow: the write was not attempted",
+                       1));
   }
   const Duration wait = leaderless ? kLeaderlessOutcomeWait : kOutcomeWait;
   for (auto sent = sent_.begin(); sent != sent_.end();) {

@@ -43,8 +43,8 @@ Result<> RaftLog::recover(const Applied& applied) {
   TRY(log_.recover(applied.point, *this));
   if (log_last_ < applied.last.index) {
     return fail(Code::kCorrupt,
-                "the log is damaged: it ends before the state; acknowledged writes would be lost, "
-                "so it is left as it is");
+                "the log is damaged: it ends before the applied index; acknowledged writes would "
+                "be lost, so it is not repaired automatically");
   }
   return {};
 }
@@ -138,7 +138,7 @@ std::optional<raft::Term> RaftLog::term(raft::Index index) const {
 Result<std::vector<raft::Entry>> RaftLog::entries(raft::Index low,
                                                   raft::Index high,
                                                   uint64_t bytes_max) const {
-  if (low < first_index()) return fail(Code::kExpired, "entries were recycled");
+  if (low < first_index()) return fail(Code::kExpired, "the log entries were compacted");
   Collected collected;
   collected.bytes_max = bytes_max;
   const raft::Index cached = cache_.empty() ? log_last_ + 1 : cache_.front().index;
@@ -146,7 +146,7 @@ Result<std::vector<raft::Entry>> RaftLog::entries(raft::Index low,
     const Result<> read = log_.read(low, std::min(high, cached), collected);
     if (!read && !collected.full) {
       damaged_ = damaged_ || read.error().code == Code::kCorrupt;
-      LOG(kError, "store: log not readable", kv("error", read.error().message));
+      LOG(kError, "store: cannot read the log", kv("error", read.error().message));
       return fail(read.error().code, read.error().message);
     }
     if (collected.full) return std::move(collected.entries);
@@ -161,7 +161,7 @@ Result<std::vector<raft::Entry>> RaftLog::entries(raft::Index low,
 }
 
 Result<raft::Snapshot> RaftLog::snapshot() const {
-  if (offer_.empty() || !offers_) return fail(Code::kUnavailable, "no snapshot now");
+  if (offer_.empty() || !offers_) return fail(Code::kUnavailable, "no snapshot is available");
   return offer_;
 }
 

@@ -98,7 +98,8 @@ void ReadGate::expire(Mono now) {
     return !round.answered && round.asked + kAskAgain <= now;
   });
   if (slow) ask_again();
-  fail_overdue(now, false, retry_error("there is no leader: no quorum of the servers"));
+  fail_overdue(now, false,
+               retry_error("there is no leader: no quorum of the servers is reachable"));
   fail_overdue(now, true, retry_error("this server has not caught up with the leader"));
 }
 

@@ -161,7 +161,7 @@ Result<> Roster::judge(const MemberRequest& request, raft::ConfChange& change) c
     change.changes = {{known != nullptr ? Type::kUpdate : Type::kAddLearner, id}};
     return {};
   }
-  if (known == nullptr) return fail(Code::kNotFound, "there is no such member");
+  if (known == nullptr) return fail(Code::kNotFound, "no such member");
   const bool voter = has(configuration_.voters, id);
   if (request.verb == MemberVerb::kPromote) {
     change.changes = {{Type::kAddVoter, id}};

@@ -19,7 +19,7 @@ for i in $(seq 30); do
   ks 7 -n ballast create secret generic "s$i" --request-timeout=60s --from-file="$WORK/ballast" 2>> "$WORK/full.err" || break
 done
 [ "$i" -lt 30 ] || fail "the store took 30 large Secrets"
-grep -q "Warning: the cluster's database holds" "$WORK/full.err" || fail "no warning came before the limit"
+grep -q "Warning: the cluster's database uses" "$WORK/full.err" || fail "no warning came before the limit"
 grep -q 'over 80 % full' "$WORK/h7/log" || fail "the server logged no warning"
 grep -q 'at its limit of 8 MiB' "$WORK/full.err" || fail "the refusal does not name the limit: $(tail -n 1 "$WORK/full.err")"
 

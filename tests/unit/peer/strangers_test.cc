@@ -60,7 +60,7 @@ TEST_F(Strangers, ACertificateThatNamesNoMemberIsRefused) {
     const Credentials credentials = Authority::ours().issue(options);
     Stranger stranger(members.world, members[1], credentials);
     EXPECT_TRUE(ends(stranger));
-    EXPECT_NE(stranger.refusal.find("does not name a member"), std::string::npos);
+    EXPECT_NE(stranger.refusal.find("is not a member certificate"), std::string::npos);
   }
 }
 
@@ -82,8 +82,7 @@ TEST_F(Strangers, AGreetingThatDoesNotFitIsRefusedWithTheReason) {
     raft::NodeId to;
     const char* reason;
   };
-  for (const Case& each :
-       {Case{3, 2, "addresses have changed hands"}, Case{4, 1, "do not belong together"}}) {
+  for (const Case& each : {Case{3, 2, "an address was reassigned"}, Case{4, 1, "do not match"}}) {
     Stranger stranger(members.world, members[1], Authority::ours().member(3));
     stranger.greet(each.from, each.to);
     EXPECT_TRUE(ends(stranger));
@@ -92,7 +91,7 @@ TEST_F(Strangers, AGreetingThatDoesNotFitIsRefusedWithTheReason) {
   Stranger copy(members.world, members[1], Authority::ours().member(1));
   copy.greet(1, 1);
   EXPECT_TRUE(ends(copy));
-  EXPECT_NE(copy.refusal.find("identity of this very member"), std::string::npos);
+  EXPECT_NE(copy.refusal.find("same identity as this member"), std::string::npos);
   Stranger foreign(members.world, members[1], Authority::ours().member(3, 99));
   Hello hello;
   hello.cluster = 99;
@@ -100,7 +99,7 @@ TEST_F(Strangers, AGreetingThatDoesNotFitIsRefusedWithTheReason) {
   hello.to = 1;
   foreign.say(FrameType::kHello, encode(hello));
   EXPECT_TRUE(ends(foreign));
-  EXPECT_NE(foreign.refusal.find("belongs to another cluster"), std::string::npos);
+  EXPECT_NE(foreign.refusal.find("is a member of another cluster"), std::string::npos);
 }
 
 TEST_F(Strangers, AnotherVersionOfTheProtocolIsRefusedWithTheReason) {

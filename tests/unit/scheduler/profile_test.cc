@@ -38,9 +38,9 @@ TEST(Profile, IsWholeAgainAfterListsWereSplitAtCommas) {
 TEST(Profile, RefusesWhatMakesNoSense) {
   EXPECT_EQ(why("=MostAllocated"), "scheduler profile \"=MostAllocated\" has no name");
   EXPECT_EQ(why("a=Best"),
-            "scheduler profile \"a\": unknown strategy \"Best\"; there are LeastAllocated, "
-            "MostAllocated and RequestedToCapacityRatio");
-  EXPECT_EQ(why("a=MostAllocated:1=1"), "MostAllocated takes no points");
+            "scheduler profile \"a\": unknown strategy \"Best\"; use LeastAllocated, "
+            "MostAllocated or RequestedToCapacityRatio");
+  EXPECT_EQ(why("a=MostAllocated:1=1"), "MostAllocated takes no parameters");
   for (const char* text :
        {"a=RequestedToCapacityRatio", "a=RequestedToCapacityRatio:", "a=RequestedToCapacityRatio:5",
         "a=RequestedToCapacityRatio:101=1", "a=RequestedToCapacityRatio:5=11",

@@ -33,12 +33,12 @@ void check_actions(json::Node actions, std::string_view path, Errors& errors) {
 }
 
 constexpr Field kValidationFields[] = {
-    text("expression", 1).listed().about("What must hold, in CEL."),
-    text("message", 2).about("What is said if it does not."),
+    text("expression", 1).listed().about("CEL expression that must be true."),
+    text("message", 2).about("Message returned when the validation fails."),
     text("reason", 3)
         .one_of("Forbidden|Invalid|RequestEntityTooLarge|Unauthorized")
         .about("Reason of the refusal."),
-    text("messageExpression", 4).about("Makes the message, in CEL."),
+    text("messageExpression", 4).about("CEL expression that produces the message."),
 };
 constexpr Message kValidation{"io.k8s.api.admissionregistration.v1.Validation", kValidationFields};
 
@@ -48,13 +48,14 @@ constexpr Message kAuditAnnotation{"io.k8s.api.admissionregistration.v1.AuditAnn
 
 constexpr Field kPolicySpecFields[] = {
     object("paramKind", 1, kParamKind).about("What `params` is, if it is used."),
-    object("matchConstraints", 2, kMatchResources).about("Which requests are judged."),
-    list("validations", 3, kValidation).about("What must hold for them."),
+    object("matchConstraints", 2, kMatchResources).about("Requests that are validated."),
+    list("validations", 3, kValidation).about("Validations that the requests must pass."),
     text("failurePolicy", 4)
         .otherwise("\"Fail\"")
         .one_of("Fail|Ignore")
-        .about("What becomes of a request if an expression fails."),
-    list("auditAnnotations", 5, kAuditAnnotation).about("What the audit log tells of requests."),
+        .about("Failure policy for errors in expressions."),
+    list("auditAnnotations", 5, kAuditAnnotation)
+        .about("Annotations for the audit events of requests."),
     list("matchConditions", 6, kMatchCondition).keyed_by("name").about("Further conditions."),
     list("variables", 7, kPolicyVariable).keyed_by("name").about("Values that expressions share."),
 };
@@ -62,18 +63,18 @@ constexpr Message kPolicySpec{"io.k8s.api.admissionregistration.v1.ValidatingAdm
                               kPolicySpecFields};
 
 constexpr Field kWarningFields[] = {
-    text("fieldRef", 2).listed().about("Where the expression stands."),
+    text("fieldRef", 2).listed().about("Path of the field that holds the expression."),
     text("warning", 3).listed().about("What is wrong with it."),
 };
 constexpr Message kExpressionWarning{"io.k8s.api.admissionregistration.v1.ExpressionWarning",
                                      kWarningFields};
 constexpr Field kTypeCheckingFields[] = {
-    list("expressionWarnings", 1, kExpressionWarning).about("Expressions that do not fit."),
+    list("expressionWarnings", 1, kExpressionWarning).about("Expressions with type errors."),
 };
 constexpr Message kTypeChecking{"io.k8s.api.admissionregistration.v1.TypeChecking",
                                 kTypeCheckingFields};
 constexpr Field kPolicyStatusFields[] = {
-    int64("observedGeneration", 1).or_zero().about("Generation that was looked at."),
+    int64("observedGeneration", 1).or_zero().about("Generation observed by the controller."),
     object("typeChecking", 2, kTypeChecking).about("What was found."),
     list("conditions", 3, kCondition).map_keys("type"),
 };
@@ -85,16 +86,17 @@ constexpr Field kPolicyFields[] = {
     kApiVersionField,
     kMetadataField,
     object("spec", 2, kPolicySpec).about("The policy."),
-    object("status", 3, kPolicyStatus).about("Whether its expressions fit."),
+    object("status", 3, kPolicyStatus).about("Results of type checking."),
 };
 constexpr Message kPolicy{"io.k8s.api.admissionregistration.v1.ValidatingAdmissionPolicy",
                           kPolicyFields,
-                          "ValidatingAdmissionPolicy says what requests must be like."};
+                          "ValidatingAdmissionPolicy validates requests with CEL expressions."};
 
 constexpr Field kBindingSpecFields[] = {
     text("policyName", 1).required().about("The policy that is to be enforced."),
     object("paramRef", 2, kParamRef).about("Its parameters."),
-    object("matchResources", 3, kMatchResources).about("Which of its requests are judged."),
+    object("matchResources", 3, kMatchResources)
+        .about("Subset of the policy's requests that is validated."),
     list_of("validationActions", 4, Type::kString)
         .set()
         .listed()

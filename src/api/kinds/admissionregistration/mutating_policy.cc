@@ -35,11 +35,11 @@ constexpr Field kSpecFields[] = {
     text("failurePolicy", 5)
         .otherwise("\"Fail\"")
         .one_of("Fail|Ignore")
-        .about("What becomes of a request if an expression fails."),
+        .about("Failure policy for errors in expressions."),
     list("matchConditions", 6, kMatchCondition).keyed_by("name").about("Further conditions."),
     text("reinvocationPolicy", 7)
         .one_of("IfNeeded|Never")
-        .about("Whether it changes again what others changed after it."),
+        .about("Whether the policy is invoked again after later mutations."),
 };
 constexpr Message kSpec{"io.k8s.api.admissionregistration.v1.MutatingAdmissionPolicySpec",
                         kSpecFields};
@@ -50,7 +50,8 @@ constexpr Field kPolicyFields[] = {
     object("spec", 2, kSpec).about("The policy."),
 };
 constexpr Message kPolicy{"io.k8s.api.admissionregistration.v1.MutatingAdmissionPolicy",
-                          kPolicyFields, "MutatingAdmissionPolicy changes what is written."};
+                          kPolicyFields,
+                          "MutatingAdmissionPolicy mutates objects with CEL expressions."};
 
 constexpr Field kBindingSpecFields[] = {
     text("policyName", 1).about("The policy that is to be in force."),

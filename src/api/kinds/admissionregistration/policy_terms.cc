@@ -70,8 +70,10 @@ constexpr Field kMatchFields[] = {
         .otherwise("{}")
         .must(check_label_selector)
         .about("Only such objects."),
-    list("resourceRules", 3, kNamedRule).must(check_rules).about("Which requests are judged."),
-    list("excludeResourceRules", 4, kNamedRule).must(check_rules).about("Which of them are not."),
+    list("resourceRules", 3, kNamedRule).must(check_rules).about("Requests that are validated."),
+    list("excludeResourceRules", 4, kNamedRule)
+        .must(check_rules)
+        .about("Requests that are excluded."),
     text("matchPolicy", 7)
         .otherwise("\"Equivalent\"")
         .one_of("Equivalent|Exact")
@@ -87,7 +89,9 @@ constexpr Field kParamRefFields[] = {
     text("name", 1).about("Name of the parameters."),
     text("namespace", 2).about("Their namespace; if absent, that of the request."),
     object("selector", 3, kLabelSelector).about("Instead of a name."),
-    text("parameterNotFoundAction", 4).one_of("Allow|Deny").about("What if there are none."),
+    text("parameterNotFoundAction", 4)
+        .one_of("Allow|Deny")
+        .about("Action if no parameters are found."),
 };
 
 constexpr Field kVariableFields[] = {

@@ -27,7 +27,7 @@ constexpr Message kServiceReference{"io.k8s.api.admissionregistration.v1.Service
 
 constexpr Field kClientConfigFields[] = {
     object("service", 1, kServiceReference).about("The Service that answers."),
-    bytes("caBundle", 2).about("Whom to believe, in PEM; if absent, the cluster's authority."),
+    bytes("caBundle", 2).about("PEM CA bundle that verifies the server; the cluster CA if absent."),
     text("url", 3).about("Instead of a Service: https:// and a host."),
 };
 constexpr Message kClientConfig{"io.k8s.api.admissionregistration.v1.WebhookClientConfig",
@@ -50,23 +50,25 @@ constexpr Message kRule{"io.k8s.api.admissionregistration.v1.RuleWithOperations"
 constexpr Field kName = text("name", 1).listed().about("Fully qualified name of the webhook.");
 constexpr Field kClient =
     object("clientConfig", 2, kClientConfig).listed().about("How it is reached.");
-constexpr Field kRules = list("rules", 3, kRule).about("What it is asked about.");
+constexpr Field kRules =
+    list("rules", 3, kRule).about("Operations and resources that the webhook is called for.");
 constexpr Field kFailurePolicy = text("failurePolicy", 4)
                                      .otherwise("\"Fail\"")
                                      .one_of("Fail|Ignore")
-                                     .about("What becomes of a write if it does not answer.");
+                                     .about("Failure policy if the call fails.");
 constexpr Field kNamespaceSelector = object("namespaceSelector", 5, kLabelSelector)
                                          .otherwise("{}")
                                          .about("Only objects in such namespaces.");
 constexpr Field kSideEffects = text("sideEffects", 6)
                                    .listed()
                                    .one_of("None|NoneOnDryRun")
-                                   .about("Whether it changes anything but its answer.");
+                                   .about("Whether the webhook has side effects.");
 constexpr Field kTimeout =
-    int32("timeoutSeconds", 7).otherwise("10").about("How long it may take, 1 to 30.");
-constexpr Field kReviewVersions = list_of("admissionReviewVersions", 8, Type::kString)
-                                      .listed()
-                                      .about("Versions of AdmissionReview it knows; v1 is sent.");
+    int32("timeoutSeconds", 7).otherwise("10").about("Timeout in seconds, 1 to 30.");
+constexpr Field kReviewVersions =
+    list_of("admissionReviewVersions", 8, Type::kString)
+        .listed()
+        .about("AdmissionReview versions that the webhook accepts; v1 is sent.");
 constexpr Field kMatchPolicy = text("matchPolicy", 9)
                                    .otherwise("\"Equivalent\"")
                                    .one_of("Equivalent|Exact")
@@ -74,9 +76,10 @@ constexpr Field kMatchPolicy = text("matchPolicy", 9)
 
 constexpr Field kObjectSelector =
     object("objectSelector", 10, kLabelSelector).otherwise("{}").about("Only such objects.");
-constexpr Field kConditions = list("matchConditions", 11, kMatchCondition)
-                                  .keyed_by("name")
-                                  .about("Expressions that must all be true before it is asked.");
+constexpr Field kConditions =
+    list("matchConditions", 11, kMatchCondition)
+        .keyed_by("name")
+        .about("Expressions that must all be true for the webhook to be called.");
 
 constexpr Field numbered(Field field, uint16_t number) {
   field.number = number;
@@ -103,7 +106,7 @@ constexpr Field kMutatingFields[] = {
     text("reinvocationPolicy", 10)
         .otherwise("\"Never\"")
         .one_of("IfNeeded|Never")
-        .about("Whether it is asked again if others changed the object after it."),
+        .about("Whether the webhook is called again after later mutations."),
     numbered(kObjectSelector, 11),
     numbered(kConditions, 12),
 };

@@ -46,7 +46,7 @@ constexpr Field kCustomResourceConversionFields[] = {
         .otherwise("\"None\"")
         .one_of("None|Webhook")
         .about("None: versions differ by their name only."),
-    object("webhook", 2, kWebhookConversion).about("Who turns one version into another."),
+    object("webhook", 2, kWebhookConversion).about("Webhook that converts between versions."),
 };
 constexpr Message kCustomResourceConversion{
     "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.CustomResourceConversion",
@@ -105,7 +105,7 @@ constexpr Field kVersionFields[] = {
     text("name", 1).listed().about("Name of the version."),
     boolean("served", 2).listed().about("Whether it is served."),
     boolean("storage", 3).listed().about("Whether objects are stored in it; true for one."),
-    object("schema", 4, kValidation).about("What objects look like."),
+    object("schema", 4, kValidation).about("Schema of the objects."),
     object("subresources", 5, kSubresources).about("Which subresources are served."),
     list("additionalPrinterColumns", 6, kColumn).about("Columns of kubectl get."),
     boolean("deprecated", 7).or_zero().about("Whether a warning is sent to its users."),
@@ -123,7 +123,7 @@ constexpr Field kSpecFields[] = {
     list("versions", 7, kVersion).listed().about("The versions."),
     object("conversion", 9, kCustomResourceConversion)
         .otherwise("{}")
-        .about("How versions become each other."),
+        .about("Conversion between versions."),
     boolean("preserveUnknownFields", 10).or_zero().about("Must be false."),
 };
 constexpr Message kSpec{

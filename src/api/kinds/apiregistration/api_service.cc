@@ -20,11 +20,12 @@ constexpr Message kServiceReference{
     "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.ServiceReference", kServiceFields};
 
 constexpr Field kSpecFields[] = {
-    object("service", 1, kServiceReference).about("Who serves it; absent: this server."),
+    object("service", 1, kServiceReference)
+        .about("Service that serves the API; this server if absent."),
     text("group", 2).about("The group."),
     text("version", 3).about("The version."),
-    boolean("insecureSkipTLSVerify", 4).or_zero().about("Whether any certificate will do."),
-    bytes("caBundle", 5).about("Whom to believe, in PEM."),
+    boolean("insecureSkipTLSVerify", 4).or_zero().about("Whether TLS verification is skipped."),
+    bytes("caBundle", 5).about("PEM CA bundle that verifies the server."),
     int32("groupPriorityMinimum", 7).listed().about("The higher, the earlier the group is listed."),
     int32("versionPriority", 8).listed().about("The same among the versions of a group."),
 };
@@ -48,12 +49,12 @@ constexpr Field kAPIServiceFields[] = {
     kKindField,
     kApiVersionField,
     kMetadataField,
-    object("spec", 2, kSpec).about("What is served by whom."),
+    object("spec", 2, kSpec).about("The API group version and its server."),
     object("status", 3, kStatus).about("Whether it can be reached."),
 };
 constexpr Message kAPIServiceMessage{
     "io.k8s.kube-aggregator.pkg.apis.apiregistration.v1.APIService", kAPIServiceFields,
-    "APIService tells who serves a version of an API group."};
+    "APIService registers the server of an API group version."};
 
 void service_cell(json::Node object, Wall, json::Writer& out) {
   const json::Node service = object["spec"]["service"];

@@ -36,7 +36,7 @@ constexpr Field kDeploymentConditionFields[] = {
     text("type", 1).listed().about("Available, Progressing or ReplicaFailure."),
     text("status", 2).listed().about("True, False or Unknown."),
     text("reason", 4).about("Machine-readable reason of the last change."),
-    text("message", 5).about("Explanation for people."),
+    text("message", 5).about("Human-readable details."),
     time("lastUpdateTime", 6).about("When the condition was last updated."),
     time("lastTransitionTime", 7).about("When the status last changed."),
 };

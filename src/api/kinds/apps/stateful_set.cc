@@ -21,11 +21,11 @@ constexpr Field kRetentionFields[] = {
     text("whenDeleted", 1)
         .otherwise("\"Retain\"")
         .one_of("Delete|Retain")
-        .about("What becomes of the claims when the StatefulSet is deleted."),
+        .about("What happens to the claims when the StatefulSet is deleted."),
     text("whenScaled", 2)
         .otherwise("\"Retain\"")
         .one_of("Delete|Retain")
-        .about("What becomes of the claims of Pods that are scaled away."),
+        .about("What happens to the claims of Pods that are scaled away."),
 };
 constexpr Message kRetention{"io.k8s.api.apps.v1.StatefulSetPersistentVolumeClaimRetentionPolicy",
                              kRetentionFields};
@@ -72,7 +72,7 @@ constexpr Field kStatefulSetSpecFields[] = {
         .about("Seconds that a new Pod must be ready before it counts as available."),
     object("persistentVolumeClaimRetentionPolicy", 10, kRetention)
         .otherwise("{}")
-        .about("What becomes of claims that are no longer needed."),
+        .about("What happens to claims that are no longer needed."),
     object("ordinals", 11, kStatefulSetOrdinals).about("How the Pods are numbered."),
 };
 constexpr Message kStatefulSetSpec{"io.k8s.api.apps.v1.StatefulSetSpec", kStatefulSetSpecFields,

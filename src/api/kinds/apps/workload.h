@@ -14,11 +14,11 @@ namespace coracle::api {
 // Of the conditions of ReplicaSet, DaemonSet, StatefulSet and ReplicationController: upstream names
 // the message after each kind, the fields are the same.
 inline constexpr Field kWorkloadConditionFields[] = {
-    text("type", 1).listed().about("Aspect that is told of."),
+    text("type", 1).listed().about("Type of the condition."),
     text("status", 2).listed().about("True, False or Unknown."),
     time("lastTransitionTime", 3).about("When the status last changed."),
     text("reason", 4).about("Machine-readable reason of the last change."),
-    text("message", 5).about("Explanation for people."),
+    text("message", 5).about("Human-readable details."),
 };
 
 // How upstream names the kind in its messages.

@@ -59,7 +59,7 @@ constexpr Field kCronJobFields[] = {
     object("status", 3, kCronJobStatus).about("Current state of the CronJob."),
 };
 constexpr Message kCronJobMessage{"io.k8s.api.batch.v1.CronJob", kCronJobFields,
-                                  "CronJob makes Jobs by the clock."};
+                                  "CronJob creates Jobs on a schedule."};
 
 void zone_cell(json::Node object, Wall, json::Writer& out) {
   out.value(object["spec"]["timeZone"].string("<none>"));

@@ -36,7 +36,7 @@ constexpr Message kUncountedTerminatedPods{"io.k8s.api.batch.v1.UncountedTermina
                                            kUncountedTerminatedPodsFields};
 
 constexpr Field kJobStatusFields[] = {
-    list("conditions", 1, kJobCondition).patch_key("type").about("How the Job stands."),
+    list("conditions", 1, kJobCondition).patch_key("type").about("Conditions of the Job."),
     time("startTime", 2).about("When the Job began."),
     time("completionTime", 3).about("When the Job succeeded."),
     int32("active", 4).or_zero().about("Pods that are running or wait to."),

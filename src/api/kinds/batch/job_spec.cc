@@ -45,7 +45,9 @@ constexpr Message kPodFailurePolicyRule{"io.k8s.api.batch.v1.PodFailurePolicyRul
                                         kPodFailurePolicyRuleFields};
 
 constexpr Field kPodFailurePolicyFields[] = {
-    list("rules", 1, kPodFailurePolicyRule).listed().about("The first rule that fits counts."),
+    list("rules", 1, kPodFailurePolicyRule)
+        .listed()
+        .about("Rules; the first that matches applies."),
 };
 constexpr Message kPodFailurePolicy{"io.k8s.api.batch.v1.PodFailurePolicy",
                                     kPodFailurePolicyFields};
@@ -85,7 +87,7 @@ constexpr Field kJobSpecFields[] = {
     text("podReplacementPolicy", 14)
         .one_of("Failed|TerminatingOrFailed")
         .about("When a Pod that ends is replaced."),
-    text("managedBy", 15).about("Controller that looks after the Job, if it is not ours."),
+    text("managedBy", 15).about("External controller that manages the Job, if any."),
     object("successPolicy", 16, kSuccessPolicy).about("When an indexed Job counts as done."),
 };
 

@@ -18,16 +18,19 @@ void is_life(json::Node value, std::string_view path, Errors& errors) {
 }
 
 constexpr Field kSpecFields[] = {
-    bytes("request", 1).listed().about("The request of openssl req, PEM, once more in base64."),
-    text("username", 2).about("Who asks; set by the server."),
-    text("uid", 3).about("Uid of who asks; set by the server."),
-    list_of("groups", 4, Type::kString).about("Groups of who asks; set by the server."),
+    bytes("request", 1).listed().about("PEM certificate signing request, base64-encoded."),
+    text("username", 2).about("Name of the requesting user; set by the server."),
+    text("uid", 3).about("UID of the requesting user; set by the server."),
+    list_of("groups", 4, Type::kString).about("Groups of the requesting user; set by the server."),
     list_of("usages", 5, Type::kString)
         .required()
         .distinct()
         .about("What the certificate is for, such as client auth."),
-    map_of("extra", 6, Type::kStrings).about("More about who asks; set by the server."),
-    text("signerName", 7).listed().about("Who is to sign: kubernetes.io/kube-apiserver-client."),
+    map_of("extra", 6, Type::kStrings)
+        .about("Extra attributes of the requesting user; set by the server."),
+    text("signerName", 7)
+        .listed()
+        .about("Requested signer, such as kubernetes.io/kube-apiserver-client."),
     int32("expirationSeconds", 8).must(is_life).about("How long the certificate should be valid."),
 };
 constexpr Message kSpec{"io.k8s.api.certificates.v1.CertificateSigningRequestSpec", kSpecFields,
@@ -44,7 +47,7 @@ constexpr Field kStatusFields[] = {
     list("conditions", 1, kRequestCondition)
         .map_keys("type")
         .about("Approved, Denied or Failed; none yet: pending."),
-    bytes("certificate", 2).about("The certificate, PEM, once more in base64."),
+    bytes("certificate", 2).about("PEM certificate, base64-encoded."),
 };
 constexpr Message kStatus{"io.k8s.api.certificates.v1.CertificateSigningRequestStatus",
                           kStatusFields};

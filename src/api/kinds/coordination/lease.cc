@@ -14,9 +14,7 @@ constexpr Field kLeaseSpecFields[] = {
         .about("How long others must wait after the last renewal before they may take over."),
     micro_time("acquireTime", 3).about("When the present holder took the Lease."),
     micro_time("renewTime", 4).about("When the present holder last renewed the Lease."),
-    int32("leaseTransitions", 5)
-        .must(not_negative)
-        .about("How many times the Lease changed hands."),
+    int32("leaseTransitions", 5).must(not_negative).about("Number of transitions between holders."),
     text("strategy", 6).about("How the holder of a coordinated election is chosen."),
     text("preferredHolder", 7).about("Who should be given the Lease next."),
 };

@@ -31,7 +31,7 @@ constexpr Field kEventFields[] = {
         .listed()
         .about("The object that this Event is about."),
     text("reason", 3).about("Short machine-readable reason, in CamelCase."),
-    text("message", 4).about("What happened, for people."),
+    text("message", 4).about("Human-readable description of the event."),
     object("source", 5, kEventSource).about("Component and host that reported it."),
     time("firstTimestamp", 6).about("When it was first seen."),
     time("lastTimestamp", 7).about("When it was last seen."),
@@ -49,9 +49,8 @@ constexpr Field kEventFields[] = {
         .otherwise("\"\"")
         .about("Which instance of that controller it was."),
 };
-constexpr Message kEventMessage{
-    "io.k8s.api.core.v1.Event", kEventFields,
-    "Event reports that something happened to an object, for people to read."};
+constexpr Message kEventMessage{"io.k8s.api.core.v1.Event", kEventFields,
+                                "Event reports that something happened to an object."};
 
 json::Node first_seen(json::Node event) {
   return event["firstTimestamp"] ? event["firstTimestamp"] : event["eventTime"];
@@ -186,7 +185,7 @@ constexpr Field kEventsEventFields[] = {
     text("reason", 7).about("Short machine-readable reason, in CamelCase."),
     object("regarding", 8, kObjectReference).about("The object that this Event is about."),
     object("related", 9, kObjectReference).about("A second object that took part."),
-    text("note", 10).about("What happened, for people."),
+    text("note", 10).about("Human-readable description of the event."),
     text("type", 11).about("Normal or Warning."),
     object("deprecatedSource", 12, kEventSource),
     time("deprecatedFirstTimestamp", 13),

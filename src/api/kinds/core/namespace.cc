@@ -12,7 +12,7 @@ constexpr Field kNamespaceConditionFields[] = {
     text("status", 2).listed().about("True, False or Unknown."),
     time("lastTransitionTime", 4).about("When the status last changed."),
     text("reason", 5).about("Machine-readable reason of the last change."),
-    text("message", 6).about("Explanation for people."),
+    text("message", 6).about("Human-readable details."),
 };
 constexpr Message kNamespaceCondition{
     "io.k8s.api.core.v1.NamespaceCondition", kNamespaceConditionFields,
@@ -22,15 +22,15 @@ constexpr Field kNamespaceStatusFields[] = {
     text("phase", 1).about("Active, or Terminating once deletion was asked for."),
     list("conditions", 2, kNamespaceCondition)
         .keyed_by("type")
-        .about("What stands in the way of a deletion."),
+        .about("Conditions that block the deletion."),
 };
 constexpr Message kNamespaceStatus{"io.k8s.api.core.v1.NamespaceStatus", kNamespaceStatusFields,
                                    "NamespaceStatus is the current state of a Namespace."};
 
 constexpr Field kNamespaceSpecFields[] = {
     list_of("finalizers", 1, Type::kString)
-        .about(
-            "Who must act before the Namespace may go; emptied through the finalize subresource."),
+        .about("Finalizers that block the removal of the Namespace; emptied through the finalize "
+               "subresource."),
 };
 constexpr Message kNamespaceSpec{"io.k8s.api.core.v1.NamespaceSpec", kNamespaceSpecFields,
                                  "NamespaceSpec is the desired behaviour of a Namespace."};

@@ -55,7 +55,7 @@ constexpr Field kNodeConditionFields[] = {
     time("lastHeartbeatTime", 3).about("When the condition was last reported."),
     time("lastTransitionTime", 4).about("When the status last changed."),
     text("reason", 5).about("Machine-readable reason of the last change."),
-    text("message", 6).about("Explanation for people."),
+    text("message", 6).about("Human-readable details."),
 };
 constexpr Message kNodeCondition{"io.k8s.api.core.v1.NodeCondition", kNodeConditionFields,
                                  "NodeCondition is one aspect of the health of a node."};

@@ -169,7 +169,7 @@ constexpr Field kPersistentVolumeSpecFields[] = {
     text("persistentVolumeReclaimPolicy", 5)
         .otherwise("\"Retain\"")
         .one_of("Delete|Recycle|Retain")
-        .about("What becomes of the volume when its claim is gone."),
+        .about("What happens to the volume when its claim is gone."),
     text("storageClassName", 6).about("Class of the storage."),
     list_of("mountOptions", 7, Type::kString).about("Options of the mount."),
     text("volumeMode", 8)
@@ -192,7 +192,7 @@ constexpr Field kPersistentVolumeStatusFields[] = {
     text("phase", 1)
         .otherwise("\"Pending\"")
         .about("Pending, Available, Bound, Released or Failed."),
-    text("message", 2).about("Explanation for people."),
+    text("message", 2).about("Human-readable details."),
     text("reason", 3).about("Machine-readable reason of the phase."),
     time("lastPhaseTransitionTime", 4).about("When the phase last changed."),
 };

@@ -109,8 +109,7 @@ constexpr Field kPodSpecFields[] = {
         .about("Secrets to pull the images with."),
     text("hostname", 16).about("Host name of the Pod; its name if absent."),
     text("subdomain", 17).about("Subdomain of the Pod's full host name."),
-    object("affinity", 18, kAffinity)
-        .about("Preferences and demands for the placement of the Pod."),
+    object("affinity", 18, kAffinity).about("Preferences and requirements for scheduling the Pod."),
     text("schedulerName", 19)
         .otherwise("\"default-scheduler\"")
         .about("Scheduler that places the Pod."),
@@ -140,7 +139,7 @@ constexpr Field kPodSpecFields[] = {
         .about("Whether environment variables are made from the Services of the namespace."),
     text("preemptionPolicy", 31)
         .one_of("Never|PreemptLowerPriority")
-        .about("Whether the Pod may displace less important ones."),
+        .about("Whether the Pod may preempt Pods of lower priority."),
     map_of("overhead", 32, Type::kQuantity)
         .about("What the Pod costs beside its containers, from its RuntimeClass."),
     list("topologySpreadConstraints", 33, kTopologySpreadConstraint)

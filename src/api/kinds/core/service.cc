@@ -25,7 +25,7 @@ constexpr Message kServicePort{"io.k8s.api.core.v1.ServicePort", kServicePortFie
 
 constexpr Field kClientIPConfigFields[] = {
     int32("timeoutSeconds", 1)
-        .about("Seconds after which a silent client is forgotten, at most 86400."),
+        .about("Seconds of inactivity after which the affinity expires, at most 86400."),
 };
 constexpr Message kClientIPConfig{"io.k8s.api.core.v1.ClientIPConfig", kClientIPConfigFields,
                                   "ClientIPConfig holds the settings of ClientIP affinity."};
@@ -69,8 +69,8 @@ constexpr Field kServiceSpecFields[] = {
         .distinct()
         .about("Ports that the Service offers."),
     map_of("selector", 2, Type::kString)
-        .about("Labels of the Pods that traffic goes to; without it, endpoints are kept by "
-               "somebody else."),
+        .about("Labels of the Pods that receive the traffic; without it, endpoints are managed "
+               "externally."),
     text("clusterIP", 3)
         .about("Virtual IP of the Service, assigned by the server; None for a headless Service."),
     text("type", 4)
@@ -78,20 +78,20 @@ constexpr Field kServiceSpecFields[] = {
         .one_of("ClusterIP|ExternalName|LoadBalancer|NodePort")
         .about("ClusterIP, NodePort, LoadBalancer or ExternalName."),
     list_of("externalIPs", 5, Type::kString)
-        .about("Addresses that somebody else leads to the nodes; they are served as well."),
+        .about("Additional addresses that are routed to the nodes externally."),
     text("sessionAffinity", 7)
         .otherwise("\"None\"")
         .one_of("ClientIP|None")
         .about("ClientIP keeps a client with one endpoint; None spreads connections."),
-    text("loadBalancerIP", 8).about("Wish for whoever provides the load balancer."),
+    text("loadBalancerIP", 8).about("Request to the load balancer implementation."),
     list_of("loadBalancerSourceRanges", 9, Type::kString)
         .must(not_yet)
         .about("Not supported by Coracle yet."),
     text("externalName", 10).about("For ExternalName: the DNS name that the Service stands for."),
     text("externalTrafficPolicy", 11)
         .one_of("Cluster|Local")
-        .about("Cluster sends traffic from outside to all endpoints and hides who it comes from, "
-               "Local only to those of the node that it reaches."),
+        .about("Cluster sends external traffic to all endpoints and masquerades its source; Local "
+               "only to those on the receiving node."),
     int32("healthCheckNodePort", 12).or_zero().about("Not supported by Coracle yet."),
     boolean("publishNotReadyAddresses", 13)
         .or_zero()
@@ -108,7 +108,7 @@ constexpr Field kServiceSpecFields[] = {
         .about("IP families of the Service, IPv4 and IPv6, in the order of its virtual IPs."),
     boolean("allocateLoadBalancerNodePorts", 20)
         .about("If false, a LoadBalancer gets no node ports."),
-    text("loadBalancerClass", 21).about("Who provides the load balancer."),
+    text("loadBalancerClass", 21).about("Class of the load balancer implementation."),
     text("internalTrafficPolicy", 22)
         .one_of("Cluster|Local")
         .about("Cluster sends traffic to all endpoints, Local only to those of the same node."),

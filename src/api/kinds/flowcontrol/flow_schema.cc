@@ -295,7 +295,7 @@ void validate_level(json::Node level, Errors& errors) {
 }
 
 void warn(json::Node object, std::string& out) {
-  warn_of_storage(object, "judges requests by limits of its own", out);
+  warn_of_storage(object, "applies its own request limits instead", out);
 }
 
 }  // namespace

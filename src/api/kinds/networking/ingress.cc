@@ -28,27 +28,27 @@ constexpr Message kIngressServiceBackend{"io.k8s.api.networking.v1.IngressServic
 
 constexpr Field kIngressBackendFields[] = {
     object("resource", 3, kTypedLocalObjectReference),
-    object("service", 4, kIngressServiceBackend).about("Who answers."),
+    object("service", 4, kIngressServiceBackend).about("The backend."),
 };
 constexpr Message kIngressBackend{"io.k8s.api.networking.v1.IngressBackend", kIngressBackendFields};
 
 constexpr Field kHTTPIngressPathFields[] = {
-    text("path", 1).about("What requests ask for, such as /shop."),
-    object("backend", 2, kIngressBackend).listed().about("Who answers them."),
+    text("path", 1).about("URL path to match, such as /shop."),
+    object("backend", 2, kIngressBackend).listed().about("Backend for the matching requests."),
     text("pathType", 3).listed().about("Exact, Prefix or ImplementationSpecific."),
 };
 constexpr Message kHTTPIngressPath{"io.k8s.api.networking.v1.HTTPIngressPath",
                                    kHTTPIngressPathFields};
 
 constexpr Field kHTTPIngressRuleValueFields[] = {
-    list("paths", 1, kHTTPIngressPath).listed().about("Paths; the longest that fits counts."),
+    list("paths", 1, kHTTPIngressPath).listed().about("Paths; the longest match applies."),
 };
 constexpr Message kHTTPIngressRuleValue{"io.k8s.api.networking.v1.HTTPIngressRuleValue",
                                         kHTTPIngressRuleValueFields};
 
 constexpr Field kIngressRuleFields[] = {
     text("host", 1).about("Name that clients ask for, or *.example.com; none: any."),
-    object("http", 1, kHTTPIngressRuleValue).within(2).about("What is behind it."),
+    object("http", 1, kHTTPIngressRuleValue).within(2).about("HTTP rules of the host."),
 };
 constexpr Message kIngressRule{"io.k8s.api.networking.v1.IngressRule", kIngressRuleFields};
 
@@ -59,7 +59,7 @@ constexpr Field kIngressTLSFields[] = {
 constexpr Message kIngressTLS{"io.k8s.api.networking.v1.IngressTLS", kIngressTLSFields};
 
 constexpr Field kIngressSpecFields[] = {
-    object("defaultBackend", 1, kIngressBackend).about("Who answers what fits no rule."),
+    object("defaultBackend", 1, kIngressBackend).about("Backend for requests that match no rule."),
     list("tls", 2, kIngressTLS).about("Certificates of the hosts."),
     text("ingressClassName", 4).about("Class that says which controller serves it."),
     list("rules", 3, kIngressRule).about("Which requests go where."),
@@ -102,7 +102,7 @@ constexpr Field kIngressFields[] = {
 };
 constexpr Message kIngressMessage{
     "io.k8s.api.networking.v1.Ingress", kIngressFields,
-    "Ingress leads HTTP requests to Services, by a controller that is installed for it."};
+    "Ingress routes HTTP requests to Services; it needs an Ingress controller."};
 
 constexpr Field kIngressClassParametersReferenceFields[] = {
     text("apiGroup", 1), text("kind", 2).listed(), text("name", 3).listed(),

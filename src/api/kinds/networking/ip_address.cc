@@ -32,7 +32,7 @@ constexpr Field kIPAddressFields[] = {
     object("spec", 2, kIPAddressSpec).listed().about("Whose address it is."),
 };
 constexpr Message kIPAddressMessage{"io.k8s.api.networking.v1.IPAddress", kIPAddressFields,
-                                    "IPAddress says who has the address that is its name."};
+                                    "IPAddress records the owner of the address in its name."};
 
 void parent_cell(json::Node address, Wall, json::Writer& out) {
   const json::Node parent = address["spec"]["parentRef"];
@@ -59,7 +59,7 @@ void validate_update(json::Node address, json::Node old, Errors& errors) {
 }
 
 void warn(json::Node address, std::string& out) {
-  warn_of_storage(address, "gives Services their addresses without it", out);
+  warn_of_storage(address, "allocates Service addresses without it", out);
 }
 
 }  // namespace

@@ -20,14 +20,14 @@ constexpr Message kNetworkPolicyPort{"io.k8s.api.networking.v1.NetworkPolicyPort
 
 constexpr Field kIPBlockFields[] = {
     text("cidr", 1).required().about("Addresses, such as 10.0.0.0/8."),
-    list_of("except", 2, Type::kString).about("Parts of them that are meant not to count."),
+    list_of("except", 2, Type::kString).about("Ranges that are excluded."),
 };
 constexpr Message kIPBlock{"io.k8s.api.networking.v1.IPBlock", kIPBlockFields};
 
 constexpr Field kNetworkPolicyPeerFields[] = {
     object("podSelector", 1, kLabelSelector).about("Pods by their labels."),
-    object("namespaceSelector", 2, kLabelSelector).about("... of namespaces by their labels."),
-    object("ipBlock", 3, kIPBlock).about("Or addresses, mostly of the world outside."),
+    object("namespaceSelector", 2, kLabelSelector).about("Namespaces by their labels."),
+    object("ipBlock", 3, kIPBlock).about("An IP block, usually outside the cluster."),
 };
 constexpr Message kNetworkPolicyPeer{"io.k8s.api.networking.v1.NetworkPolicyPeer",
                                      kNetworkPolicyPeerFields};
@@ -50,8 +50,8 @@ constexpr Message kNetworkPolicyIngressRule{"io.k8s.api.networking.v1.NetworkPol
 
 constexpr Field kNetworkPolicySpecFields[] = {
     object("podSelector", 1, kLabelSelector).about("Pods that the policy is for; {} means all."),
-    list("ingress", 2, kNetworkPolicyIngressRule).about("What may come in."),
-    list("egress", 3, kNetworkPolicyEgressRule).about("What may go out."),
+    list("ingress", 2, kNetworkPolicyIngressRule).about("Ingress rules."),
+    list("egress", 3, kNetworkPolicyEgressRule).about("Egress rules."),
     list_of("policyTypes", 4, Type::kString).about("Ingress, Egress or both."),
 };
 constexpr Message kNetworkPolicySpec{"io.k8s.api.networking.v1.NetworkPolicySpec",
@@ -65,7 +65,7 @@ constexpr Field kNetworkPolicyFields[] = {
 };
 constexpr Message kNetworkPolicyMessage{
     "io.k8s.api.networking.v1.NetworkPolicy", kNetworkPolicyFields,
-    "NetworkPolicy says who may talk to Pods. It is stored, but not enforced by Coracle yet."};
+    "NetworkPolicy restricts the traffic of Pods. It is stored, but not enforced by Coracle yet."};
 
 void selector_cell(json::Node policy, Wall, json::Writer& out) {
   const json::Node selector = policy["spec"]["podSelector"];
@@ -154,7 +154,7 @@ void validate(json::Node policy, Errors& errors) {
 
 // The proxy does not look at policies: whoever writes one is told so each time.
 void warn(json::Node, std::string& out) {
-  out += "NetworkPolicy is stored but not enforced by Coracle yet: all traffic is let through\n";
+  out += "NetworkPolicy is stored but not enforced by Coracle yet: all traffic is allowed\n";
 }
 
 }  // namespace

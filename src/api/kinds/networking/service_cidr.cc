@@ -67,7 +67,7 @@ void validate_update(json::Node range, json::Node old, Errors& errors) {
 
 void warn(json::Node range, std::string& out) {
   if (range["metadata"]["name"].string() != kConfigured)
-    warn_of_storage(range, "gives Services addresses of its configuration only", out);
+    warn_of_storage(range, "allocates Service addresses only from --service-cidr", out);
 }
 
 }  // namespace

@@ -43,9 +43,8 @@ constexpr Field kFileKeySelectorFields[] = {
     text("key", 3).listed().about("Variable to read."),
     boolean("optional", 4).about("If true, file and variable may be missing."),
 };
-constexpr Message kFileKeySelector{
-    "io.k8s.api.core.v1.FileKeySelector", kFileKeySelectorFields,
-    "FileKeySelector names a variable in a file; not supported by Coracle yet."};
+constexpr Message kFileKeySelector{"io.k8s.api.core.v1.FileKeySelector", kFileKeySelectorFields,
+                                   "FileKeySelector names a variable in a file."};
 
 constexpr Field kObjectFieldSelectorFields[] = {
     text("apiVersion", 1)
@@ -136,9 +135,8 @@ constexpr Field kVolumeDeviceFields[] = {
     text("name", 1).listed().about("Name of the volume."),
     text("devicePath", 2).listed().about("Device file in the container."),
 };
-constexpr Message kVolumeDevice{
-    "io.k8s.api.core.v1.VolumeDevice", kVolumeDeviceFields,
-    "VolumeDevice maps a raw block device; not supported by Coracle yet."};
+constexpr Message kVolumeDevice{"io.k8s.api.core.v1.VolumeDevice", kVolumeDeviceFields,
+                                "VolumeDevice maps a raw block device."};
 
 constexpr Field kVolumeMountFields[] = {
     text("name", 1).required().about("Name of the volume."),
@@ -160,9 +158,8 @@ constexpr Field kResourceClaimFields[] = {
     text("name", 1).listed().about("Entry of the Pod's resourceClaims."),
     text("request", 2).about("Request in the claim; all if empty."),
 };
-constexpr Message kResourceClaim{
-    "io.k8s.api.core.v1.ResourceClaim", kResourceClaimFields,
-    "ResourceClaim refers to an entry of resourceClaims; not supported by Coracle yet."};
+constexpr Message kResourceClaim{"io.k8s.api.core.v1.ResourceClaim", kResourceClaimFields,
+                                 "ResourceClaim refers to an entry of resourceClaims."};
 
 constexpr Field kResourceRequirementsFields[] = {
     map_of("limits", 1, Type::kQuantity).about("Most that the container may use, by resource."),
@@ -201,7 +198,7 @@ constexpr Field kContainerFields[] = {
     object("lifecycle", 12, kLifecycle).about("What happens after the start and before the stop."),
     text("terminationMessagePath", 13)
         .otherwise("\"/dev/termination-log\"")
-        .about("File in the container that its last words are read from."),
+        .about("File in the container that the termination message is read from."),
     text("imagePullPolicy", 14)
         .one_of("Always|IfNotPresent|Never")
         .about("When the image is pulled: Always, IfNotPresent or Never."),
@@ -211,7 +208,7 @@ constexpr Field kContainerFields[] = {
     boolean("stdinOnce", 17)
         .or_zero()
         .about("Whether standard input is closed after the first attach ends."),
-    boolean("tty", 18).or_zero().about("Whether the program gets a terminal; wants stdin too."),
+    boolean("tty", 18).or_zero().about("Whether the container gets a TTY; requires stdin."),
     list("envFrom", 19, kEnvFromSource)
         .about("ConfigMaps and Secrets of which every key becomes an environment variable."),
     text("terminationMessagePolicy", 20)
@@ -255,8 +252,8 @@ constinit const Message kResourceRequirements{
 constinit const Message kContainer{
     "io.k8s.api.core.v1.Container", kContainerFields,
     "Container is one program of a Pod with everything that it needs."};
-constinit const Message kEphemeralContainer{
-    "io.k8s.api.core.v1.EphemeralContainer", kEphemeralContainerFields,
-    "EphemeralContainer is added to a running Pod; not supported by Coracle yet."};
+constinit const Message kEphemeralContainer{"io.k8s.api.core.v1.EphemeralContainer",
+                                            kEphemeralContainerFields,
+                                            "EphemeralContainer is added to a running Pod."};
 
 }  // namespace coracle::api

@@ -11,7 +11,7 @@ constexpr Field kPodConditionFields[] = {
     time("lastProbeTime", 3).about("When the condition was last checked."),
     time("lastTransitionTime", 4).about("When the status last changed."),
     text("reason", 5).about("Machine-readable reason of the last change."),
-    text("message", 6).about("Explanation for people."),
+    text("message", 6).about("Human-readable details."),
     int64("observedGeneration", 7)
         .or_zero()
         .about("Generation of the spec that the condition is about."),
@@ -20,8 +20,8 @@ constexpr Message kPodCondition{"io.k8s.api.core.v1.PodCondition", kPodCondition
                                 "PodCondition is one aspect of the state of a Pod."};
 
 constexpr Field kContainerStateWaitingFields[] = {
-    text("reason", 1).about("Why it waits, in one word."),
-    text("message", 2).about("Why it waits, for people."),
+    text("reason", 1).about("Machine-readable reason for waiting."),
+    text("message", 2).about("Human-readable reason for waiting."),
 };
 constexpr Message kContainerStateWaiting{
     "io.k8s.api.core.v1.ContainerStateWaiting", kContainerStateWaitingFields,
@@ -37,8 +37,8 @@ constexpr Message kContainerStateRunning{
 constexpr Field kContainerStateTerminatedFields[] = {
     int32("exitCode", 1).listed().about("Exit code of its program."),
     int32("signal", 2).or_zero().about("Signal that ended it."),
-    text("reason", 3).about("Why it ended, in one word."),
-    text("message", 4).about("Its last words."),
+    text("reason", 3).about("Machine-readable reason of the termination."),
+    text("message", 4).about("Termination message."),
     time("startedAt", 5).about("When it was started."),
     time("finishedAt", 6).about("When it ended."),
     text("containerID", 7).about("Identity of the container on the node."),
@@ -97,7 +97,7 @@ constexpr Message kVolumeMountStatus{"io.k8s.api.core.v1.VolumeMountStatus",
 constexpr Field kResourceHealthFields[] = {
     text("resourceID", 1).listed().about("Identity of the device."),
     text("health", 2).about("Healthy, Unhealthy or Unknown."),
-    text("message", 6).about("Explanation for people."),
+    text("message", 6).about("Human-readable details."),
 };
 constexpr Message kResourceHealth{"io.k8s.api.core.v1.ResourceHealth", kResourceHealthFields,
                                   "ResourceHealth is the health of a device."};
@@ -186,15 +186,15 @@ constexpr Field kPodStatusFields[] = {
     list("conditions", 2, kPodCondition)
         .keyed_by("type")
         .about("Aspects of the state: PodScheduled, Initialized, ContainersReady, Ready."),
-    text("message", 3).about("Why the Pod is in this state, for people."),
-    text("reason", 4).about("Why the Pod is in this state, in one word."),
+    text("message", 3).about("Human-readable reason for the Pod's state."),
+    text("reason", 4).about("Machine-readable reason for the Pod's state."),
     text("hostIP", 5).about("Address of the node."),
     text("podIP", 6).about("Address of the Pod."),
     time("startTime", 7).about("When the node agent took the Pod on."),
     list("containerStatuses", 8, kContainerStatus).about("State of each container."),
     text("qosClass", 9).about("Guaranteed, Burstable or BestEffort, from requests and limits."),
     list("initContainerStatuses", 10, kContainerStatus).about("State of each init container."),
-    text("nominatedNodeName", 11).about("Node that is being made free for the Pod."),
+    text("nominatedNodeName", 11).about("Node on which Pods are being preempted for this Pod."),
     list("podIPs", 12, kPodIP).keyed_by("ip").about("Addresses of the Pod, one a family."),
     list("ephemeralContainerStatuses", 13, kContainerStatus)
         .about("State of each ephemeral container."),

@@ -52,7 +52,7 @@ constexpr Message kSleepAction{"io.k8s.api.core.v1.SleepAction", kSleepActionFie
 constexpr Field kLifecycleHandlerFields[] = {
     object("exec", 1, kExecAction).about("Runs a command in the container."),
     object("httpGet", 2, kHTTPGetAction).about("Sends an HTTP request."),
-    object("tcpSocket", 3, kTCPSocketAction).must(not_yet).about("Never done by any version."),
+    object("tcpSocket", 3, kTCPSocketAction).must(not_yet).about("Deprecated and not supported."),
     object("sleep", 4, kSleepAction).about("Waits."),
 };
 constexpr Message kLifecycleHandler{"io.k8s.api.core.v1.LifecycleHandler", kLifecycleHandlerFields,
@@ -116,6 +116,6 @@ constinit const Message kLifecycle{
     "Lifecycle tells what happens after the start and before the stop of a container."};
 constinit const Message kProbe{
     "io.k8s.api.core.v1.Probe", kProbeFields,
-    "Probe is a check that is done again and again; exactly one kind of action is set."};
+    "Probe is a periodic health check; exactly one kind of action is set."};
 
 }  // namespace coracle::api

@@ -37,13 +37,13 @@ constexpr Field kPreferredSchedulingTermFields[] = {
 };
 constexpr Message kPreferredSchedulingTerm{"io.k8s.api.core.v1.PreferredSchedulingTerm",
                                            kPreferredSchedulingTermFields,
-                                           "PreferredSchedulingTerm is a wish with a weight."};
+                                           "PreferredSchedulingTerm is a weighted preference."};
 
 constexpr Field kNodeAffinityFields[] = {
     object("requiredDuringSchedulingIgnoredDuringExecution", 1, kNodeSelector)
-        .about("Demands that a node must meet when the Pod is placed."),
+        .about("Requirements that a node must meet when the Pod is scheduled."),
     list("preferredDuringSchedulingIgnoredDuringExecution", 2, kPreferredSchedulingTerm)
-        .about("Wishes, each with a weight."),
+        .about("Weighted preferences."),
 };
 constexpr Message kNodeAffinity{"io.k8s.api.core.v1.NodeAffinity", kNodeAffinityFields,
                                 "NodeAffinity tells which nodes suit a Pod."};
@@ -52,39 +52,38 @@ constexpr Field kPodAffinityTermFields[] = {
     object("labelSelector", 1, kLabelSelector).about("Pods that are meant."),
     list_of("namespaces", 2, Type::kString)
         .about("Namespaces of these Pods; that of the Pod itself if empty."),
-    text("topologyKey", 3).required().about("Label of nodes that spans the area."),
+    text("topologyKey", 3).required().about("Node label that defines the topology domain."),
     object("namespaceSelector", 4, kLabelSelector).about("Namespaces of these Pods, by label."),
     list_of("matchLabelKeys", 5, Type::kString)
         .about("Labels of the Pod itself that are added to the selector."),
     list_of("mismatchLabelKeys", 6, Type::kString)
         .about("Labels of the Pod itself that must differ."),
 };
-constexpr Message kPodAffinityTerm{
-    "io.k8s.api.core.v1.PodAffinityTerm", kPodAffinityTermFields,
-    "PodAffinityTerm selects Pods and the area that counts as near."};
+constexpr Message kPodAffinityTerm{"io.k8s.api.core.v1.PodAffinityTerm", kPodAffinityTermFields,
+                                   "PodAffinityTerm selects Pods and a topology domain."};
 
 constexpr Field kWeightedPodAffinityTermFields[] = {
     int32("weight", 1).listed().about("Weight from 1 to 100."),
-    object("podAffinityTerm", 2, kPodAffinityTerm).listed().about("The wish."),
+    object("podAffinityTerm", 2, kPodAffinityTerm).listed().about("The affinity term."),
 };
 constexpr Message kWeightedPodAffinityTerm{"io.k8s.api.core.v1.WeightedPodAffinityTerm",
                                            kWeightedPodAffinityTermFields,
-                                           "WeightedPodAffinityTerm is a wish with a weight."};
+                                           "WeightedPodAffinityTerm is a weighted preference."};
 
 constexpr Field kPodAffinityFields[] = {
     list("requiredDuringSchedulingIgnoredDuringExecution", 1, kPodAffinityTerm)
-        .about("Demands when the Pod is placed."),
+        .about("Requirements when the Pod is scheduled."),
     list("preferredDuringSchedulingIgnoredDuringExecution", 2, kWeightedPodAffinityTerm)
-        .about("Wishes, each with a weight."),
+        .about("Weighted preferences."),
 };
 constexpr Message kPodAffinity{"io.k8s.api.core.v1.PodAffinity", kPodAffinityFields,
                                "PodAffinity tells which Pods a Pod should be near to."};
 
 constexpr Field kPodAntiAffinityFields[] = {
     list("requiredDuringSchedulingIgnoredDuringExecution", 1, kPodAffinityTerm)
-        .about("Demands when the Pod is placed."),
+        .about("Requirements when the Pod is scheduled."),
     list("preferredDuringSchedulingIgnoredDuringExecution", 2, kWeightedPodAffinityTerm)
-        .about("Wishes, each with a weight."),
+        .about("Weighted preferences."),
 };
 constexpr Message kPodAntiAffinity{"io.k8s.api.core.v1.PodAntiAffinity", kPodAntiAffinityFields,
                                    "PodAntiAffinity tells which Pods a Pod should be away from."};
@@ -107,14 +106,14 @@ constexpr Field kTopologySpreadConstraintFields[] = {
     int32("maxSkew", 1)
         .listed()
         .must(positive)
-        .about("Largest difference in the number of Pods between two areas."),
-    text("topologyKey", 2).required().about("Label of nodes that spans an area."),
+        .about("Largest difference in the number of Pods between two topology domains."),
+    text("topologyKey", 2).required().about("Node label that defines a topology domain."),
     text("whenUnsatisfiable", 3)
         .required()
         .one_of("DoNotSchedule|ScheduleAnyway")
         .about("DoNotSchedule or ScheduleAnyway."),
     object("labelSelector", 4, kLabelSelector).about("Pods that are counted."),
-    int32("minDomains", 5).about("Fewest areas that must exist."),
+    int32("minDomains", 5).about("Minimum number of topology domains."),
     text("nodeAffinityPolicy", 6)
         .one_of("Honor|Ignore")
         .about("Whether nodes that do not suit the Pod are left out."),
@@ -127,7 +126,7 @@ constexpr Field kTopologySpreadConstraintFields[] = {
 
 constinit const Message kAffinity{
     "io.k8s.api.core.v1.Affinity", kAffinityFields,
-    "Affinity holds preferences and demands for the placement of a Pod."};
+    "Affinity holds preferences and requirements for scheduling a Pod."};
 constinit const Message kToleration{"io.k8s.api.core.v1.Toleration", kTolerationFields,
                                     "Toleration lets a Pod onto nodes with matching taints."};
 constinit const Message kTopologySpreadConstraint{

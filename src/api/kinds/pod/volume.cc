@@ -105,7 +105,7 @@ constexpr Message kDownwardAPIProjection{"io.k8s.api.core.v1.DownwardAPIProjecti
 
 constexpr Field kServiceAccountTokenProjectionFields[] = {
     text("audience", 1).about("Who the token is for; the API server if empty."),
-    int64("expirationSeconds", 2).otherwise("3600").about("Seconds that the token is good for."),
+    int64("expirationSeconds", 2).otherwise("3600").about("Lifetime of the token in seconds."),
     text("path", 3).required().about("File to show it as."),
 };
 constexpr Message kServiceAccountTokenProjection{

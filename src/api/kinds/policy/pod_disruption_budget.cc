@@ -23,7 +23,7 @@ constexpr Field kPodDisruptionBudgetStatusFields[] = {
     int64("observedGeneration", 1)
         .or_zero()
         .about("Generation of the spec that this status is about."),
-    map_of("disruptedPods", 2, Type::kTime).about("Pods whose eviction was granted of late."),
+    map_of("disruptedPods", 2, Type::kTime).about("Pods whose eviction was recently granted."),
     int32("disruptionsAllowed", 3).otherwise("0").about("Pods that may be evicted now."),
     int32("currentHealthy", 4).otherwise("0").about("Pods that are healthy."),
     int32("desiredHealthy", 5).otherwise("0").about("Pods that must be healthy."),

@@ -14,7 +14,7 @@ constexpr Field kPolicyRuleFields[] = {
     list_of("apiGroups", 2, Type::kString).about("Groups of the resources; \"\" is core."),
     list_of("resources", 3, Type::kString).about("Resources, such as pods or pods/log, or *."),
     list_of("resourceNames", 4, Type::kString).about("If set, only objects of these names."),
-    list_of("nonResourceURLs", 5, Type::kString).about("Paths that are no resources: /healthz."),
+    list_of("nonResourceURLs", 5, Type::kString).about("Non-resource URLs, such as /healthz."),
 };
 constexpr Message kPolicyRule{"io.k8s.api.rbac.v1.PolicyRule", kPolicyRuleFields,
                               "PolicyRule allows verbs on resources."};

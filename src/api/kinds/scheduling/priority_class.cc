@@ -16,11 +16,11 @@ constexpr Field kPriorityClassFields[] = {
     kMetadataField,
     int32("value", 2).or_zero().otherwise("0").about("Priority of Pods of this class."),
     boolean("globalDefault", 3).or_zero().about("Whether Pods without a class get this one."),
-    text("description", 4).about("When to use the class, for people."),
+    text("description", 4).about("Guidance on when to use the class."),
     text("preemptionPolicy", 5)
         .otherwise("\"PreemptLowerPriority\"")
         .one_of("Never|PreemptLowerPriority")
-        .about("Whether Pods of this class may push others aside."),
+        .about("Whether Pods of this class may preempt others."),
 };
 constexpr Message kPriorityClassMessage{"io.k8s.api.scheduling.v1.PriorityClass",
                                         kPriorityClassFields,

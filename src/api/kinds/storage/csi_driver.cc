@@ -30,7 +30,9 @@ constexpr Message kTokenRequest{"io.k8s.api.storage.v1.TokenRequest", kTokenRequ
 
 constexpr Field kCSIDriverSpecFields[] = {
     boolean("attachRequired", 1).otherwise("true").about("Whether volumes are attached first."),
-    boolean("podInfoOnMount", 2).otherwise("false").about("Whether the driver hears of the Pod."),
+    boolean("podInfoOnMount", 2)
+        .otherwise("false")
+        .about("Whether Pod information is passed to the driver on mount."),
     list_of("volumeLifecycleModes", 3, Type::kString)
         .set()
         .otherwise("[\"Persistent\"]")

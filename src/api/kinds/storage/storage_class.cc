@@ -26,12 +26,12 @@ constexpr Field kStorageClassFields[] = {
     kKindField,
     kApiVersionField,
     kMetadataField,
-    text("provisioner", 2).required().about("Who makes the volumes of this class."),
+    text("provisioner", 2).required().about("Provisioner of the volumes of this class."),
     map_of("parameters", 3, Type::kString).about("Settings for the provisioner."),
     text("reclaimPolicy", 4)
         .otherwise("\"Delete\"")
         .one_of("Delete|Retain")
-        .about("What becomes of a volume when its claim is gone."),
+        .about("What happens to a volume when its claim is gone."),
     list_of("mountOptions", 5, Type::kString).about("Options of the mounts."),
     boolean("allowVolumeExpansion", 6).about("Whether volumes may grow."),
     text("volumeBindingMode", 7)

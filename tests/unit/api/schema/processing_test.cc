@@ -229,7 +229,7 @@ TEST(Validate, ReportsEverythingAtOnceWithPaths) {
       "spec.parts[2].name: Duplicate value: \"b\", "
       "spec.weight: Invalid value: \"x\": quantities must match the regular expression "
       "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$', "
-      "spec.at: Invalid value: \"noon\": must be a time as RFC 3339 writes it, such as "
+      "spec.at: Invalid value: \"noon\": must be an RFC 3339 time, such as "
       "2006-01-02T15:04:05Z]");
 }
 
@@ -244,8 +244,8 @@ TEST(Validate, ComparesListItemsByAllTheirKeys) {
 TEST(Validate, LooksOnlyAtFormatsInStatus) {
   EXPECT_EQ(created(kGood, "{}", R"({"phase":"Sideways"})"), "ok");
   EXPECT_EQ(created(kGood, "{}", R"({"since":"x"})"),
-            "Thing.test.io \"a\" is invalid: status.since: Invalid value: \"x\": must be a time as "
-            "RFC 3339 writes it, "
+            "Thing.test.io \"a\" is invalid: status.since: Invalid value: \"x\": must be an "
+            "RFC 3339 time, "
             "such as 2006-01-02T15:04:05Z");
 }
 

@@ -112,7 +112,7 @@ TEST_F(SealingTest, ANewKeySealsWhatIsThereAgain) {
   Vault vault({"/keys", "another"}, spare.disk(), spare.random());
   Result<> restored = restore_store(options, vault, spare.disk(), "/backup");
   EXPECT_EQ(restored.error().message,
-            "the key that Secrets are sealed with is not in /keys: copy that file from a server of "
+            "the Secrets encryption key is not in /keys: copy that file from a server of "
             "the same cluster");
   ASSERT_TRUE(spare.disk().write_file("/keys", before, 0600));
   EXPECT_FALSE(restore_store(options, vault, spare.disk(), "/backup"))
