@@ -118,7 +118,7 @@ def cross(build, number, files):
 def main():
     build = sys.argv[1]
     os.makedirs(FOLDER, exist_ok=True)
-    files = [f for f in subprocess.check_output(["git", "ls-files", "src/*.cc", "port/*.cc"], text=True).split()
+    files = [f for f in subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard", "src/*.cc", "port/*.cc"], text=True).split()
              if "/shim/" not in f]
     files.sort(key=os.path.getsize)  # so that units take equally long
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
