@@ -1,49 +1,75 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make budget`: one line a budget, `name value unit limit ok|OVER`; fails if one is over. Limits: tools/budgets.txt.
+# Usage: budget.sh BUILD [--untimed]. `make test` passes --untimed, which leaves out what depends on the machine's load or
+# takes a minute: the boot time and the idle figures.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/.." && pwd)
-BUILD_DIR=$(cd "$TOP/$1" && pwd)
+BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
-if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
+timed=yes
+[ "${2:-}" != --untimed ] || timed=
+if [ -z "${CORACLE_INSIDE:-}" ]; then
+  require_root budget "$(grep -cE "^(node|shim)\.$([ $timed ] || echo '(size|rss|pss)')" "$TOP/tools/budgets.txt")"
+  enter_world "$0" "$@"
+fi
 export TOP BUILD_DIR
 enter_world budget
-
-over=0 within=0
-report() {  # report NAME VALUE
-  local limit unit verdict=ok
-  read -r unit limit < <(awk -v n="$1" '$1 == n {print $2, $3}' "$TOP/tools/budgets.txt")
-  if [ "$2" -gt "$limit" ]; then verdict=OVER; over=$((over + 1)); else within=$((within + 1)); fi
-  printf '%-20s %8d %-9s %8d  %s\n' "$1" "$2" "$unit" "$limit" "$verdict"
-}
+watch_substitutions "$WORK/substitutions"
 . "$TOP/tools/bench_measure.sh"
 
-cp "$BUILD_DIR/coracle" "$WORK/stripped" && strip "$WORK/stripped"
+report() {  # report NAME VALUE
+  local limit unit verdict=ok
+  substitutions_succeeded "$1"
+  read -r unit limit <<< "$(awk -v n="$1" '$1 == n {print $2, $3}' "$TOP/tools/budgets.txt")"
+  [[ $2 =~ ^[0-9]+$ && $limit =~ ^[0-9]+$ ]] || fail "$1: cannot compare '$2' with the limit '$limit'"
+  if [ "$2" -le "$limit" ]; then count_passed; else count_failed; verdict="OVER (FAILED)"; fi
+  printf '%-20s %8d %-9s %8d  %s\n' "$1" "$2" "$unit" "$limit" "$verdict"
+}
+
+# The daemon returns freed memory a moment after its work. The lowest of several samples does not depend on when that is.
+settled_rss() {  # settled_rss PID
+  for _ in $(seq 25); do rss "$1"; sleep 0.2; done | sort -n | sed -n 1p
+}
+
+strip -o "$WORK/stripped" "$BUILD_DIR/coracle"
 report node.size $(($(stat -c %s "$WORK/stripped") / 1024))
 report shim.size $((($(stat -c %s "$BUILD_DIR/coracle-shim") + 1023) / 1024))
 
-own_disk "$WORK/data" 512
+[ ! $timed ] || own_disk "$WORK/data" 512
 start_server; stop_server  # the second start is the warm one
-report node.boot "$(boot_ms)"
+if [ $timed ]; then report node.boot "$(boot_ms)"; else start_server; fi
 server=$(cat "$WORK/server.pid")
-sleep 5
-report node.rss "$(rss "$server")"
-cpu=$(ticks "$server") wakes=$(switches "$server") sectors=$(sectors)
-sleep 60
-report node.idle.cpu $((($(ticks "$server") - cpu) * 1000 / (60 * $(getconf CLK_TCK))))
-report node.idle.wakeups $((($(switches "$server") - wakes) / 60))
-report node.idle.writes $((($(sectors) - sectors) / 2))
+report node.rss "$(settled_rss "$server")"
+if [ $timed ]; then
+  cpu=$(ticks "$server") wakes=$(switches "$server") sectors=$(sectors)
+  sleep 60
+  report node.idle.cpu $((($(ticks "$server") - cpu) * 1000 / (60 * $(getconf CLK_TCK))))
+  report node.idle.wakeups $((($(switches "$server") - wakes) / 60))
+  report node.idle.writes $((($(sectors) - sectors) / 2))
+fi
 
+scale() {  # scale PODS
+  k scale deployment/idle --replicas="$1" > /dev/null
+  eventually_equal 30 "$1" k get deployment/idle -o 'jsonpath={.status.readyReplicas}'
+}
+shims_pss() {  # shims_pss PODS: the sum over their shims
+  local pid total=0
+  equal "shims" "$(pgrep -cx coracle-shim)" "$1"
+  for pid in $(pgrep -x coracle-shim); do total=$((total + $(pss "$pid"))); done
+  echo $total
+}
 "$TOP/tools/demo_image.sh" "$WORK/demo.tar"
 "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/data" --run-dir "$WORK/run" > /dev/null
-k create deployment idle --image=coracle.local/demo:1 --replicas=10 -- sleep 100000 > /dev/null
-k rollout status deployment/idle --timeout=60s > /dev/null
-sleep 5
-report node.rss.10pods "$(rss "$server")"
-total=0 shims=0
-for pid in $(pgrep -x coracle-shim); do total=$((total + $(pss "$pid"))); shims=$((shims + 1)); done
-report shim.pss $((total / (shims > 0 ? shims : 1)))
-report node.rss.pod $((total / (shims > 0 ? shims : 1)))  # nothing else stays beside the workload
-echo "$within passed, $over failed"
-[ $over = 0 ]
+k create deployment idle --image=coracle.local/demo:1 --replicas=0 -- sleep 100000 > /dev/null
+scale 10
+daemon_10=$(settled_rss "$server") shims_10=$(shims_pss 10)
+report node.rss.10pods "$daemon_10"
+report shim.pss $((shims_10 / 10))
+
+# All that one more Pod adds beside its workload: the daemon's growth and a shim. The first Pods also load code, once.
+scale 30
+daemon_30=$(settled_rss "$server") shims_30=$(shims_pss 30)
+report node.rss.pod $(((daemon_30 - daemon_10 + shims_30 - shims_10) / 20))
+close_report budget
