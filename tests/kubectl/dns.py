@@ -36,7 +36,7 @@ def text_of(message, kind, at, size):
 def exchange(server, question, tcp):
     if not tcp:
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as link:
-            link.settimeout(5)
+            link.settimeout(20)
             link.connect((server, 53))
             link.send(question)
             return link.recv(65535)

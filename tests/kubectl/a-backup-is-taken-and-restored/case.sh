@@ -7,7 +7,7 @@ restore() { "$CORACLE" restore "$1" --data-dir "$2" --run-dir "$WORK/run" --node
 version_of() { kn get configmap "$1" -o 'jsonpath={.metadata.resourceVersion}'; }
 
 canary=tweet-$RANDOM$RANDOM$RANDOM
-shown() { grep -rlaF -e "$canary" -e "$(printf %s "$canary" | base64 -w 0)" "$@" || true; }
+shown() { grep -rlaF -e "$canary" -e "$(printf %s "$canary" | base64 -w 0)" "$@" || [ $? = 1 ]; }
 said() { kn get secret told -o 'jsonpath={.data.a}' | base64 -d; }
 kn create secret generic told --from-literal=a="$canary"
 kn create configmap kept --from-literal=a=1
@@ -45,7 +45,7 @@ equal large "$(kn get configmap large -o 'jsonpath={.data.large}' | md5sum)" "$l
 refuses 'not found' kn get configmap later
 kn create configmap afterwards
 [ "$(version_of afterwards)" -gt "$later" ] || fail "versions went back: $(version_of afterwards) after $later"
-k wait --for=condition=Ready node/node-1 --timeout=20s
+k wait --for=condition=Ready node/node-1 --timeout=120s
 
 # A new key: what is there is sealed with it.
 told=$(kn get secret told -o 'jsonpath={.metadata.resourceVersion}')

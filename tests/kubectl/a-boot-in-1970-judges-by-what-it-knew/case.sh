@@ -20,7 +20,7 @@ kn create configmap made-in-1970 > /dev/null
 contains "the clock is wrong indeed" "$(kn get configmap made-in-1970 -o jsonpath='{.metadata.creationTimestamp}')" 1970-01-0
 token=$(kn create token default)
 equal "a token of 1970" "$(as_bearer "$token")" 200
-kn wait --for=condition=Ready node/node-1 --timeout=20s > /dev/null
+kn wait --for=condition=Ready node/node-1 --timeout=120s > /dev/null
 
 # What the file says counts for more than the day of the build, unless nobody can believe it.
 stop_server

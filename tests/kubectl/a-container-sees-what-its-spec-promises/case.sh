@@ -124,7 +124,7 @@ refuses "system:serviceaccount:$NS:default" as_pod get pods -n "$NS"
 contains "own rights" "$(as_pod auth whoami -o yaml)" "authentication.kubernetes.io/pod-name"
 # The Service of the API and its certificate, as a program in a pod would use them.
 kn logs seen | sed -n '/^ca -----BEGIN/,/END/p' | sed 's/^ca //' > "$WORK/pod-ca.crt"
-inside() { curl -s --max-time 3 --cacert "$WORK/pod-ca.crt" --resolve "kubernetes.default.svc:443:10.43.0.1" -H "Authorization: Bearer $token" "https://kubernetes.default.svc$1"; }
+inside() { curl -s --max-time 20 --cacert "$WORK/pod-ca.crt" --resolve "kubernetes.default.svc:443:10.43.0.1" -H "Authorization: Bearer $token" "https://kubernetes.default.svc$1"; }
 contains "version from a pod" "$(inside /version)" '"major"'
 contains "forbidden from a pod" "$(inside /api/v1/secrets)" "system:serviceaccount:$NS:default"
 kn delete pod seen

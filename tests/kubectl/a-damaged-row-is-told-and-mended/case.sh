@@ -12,7 +12,7 @@ k create -f - << END
  "kind": "ConfigMap", "name": "precious", "uid": "$(kn get configmap precious -o 'jsonpath={.metadata.uid}')"}]}, "data": {"a": "1"}}
 END
 kn run steady --image=coracle.local/demo:1 -- sleep 4711
-kn wait --for=condition=Ready pod/steady --timeout=30s
+kn wait --for=condition=Ready pod/steady --timeout=120s
 runs=$(pgrep -f '^sleep 4711')
 stop_server
 python3 - "$WORK/data/store" "/configmaps/$NS/precious" "/pods/$NS/steady" << 'END'
@@ -43,6 +43,6 @@ equal "the pod that nobody can read" "$(pgrep -f '^sleep 4711')" "$runs"
 refuses "/pods/$NS/steady is damaged" k get pods -A
 kn delete pod steady
 k get pods -A > /dev/null
-eventually_equal 10 "" pgrep -f '^sleep 4711'
+eventually_equal 10 "" processes '^sleep 4711'
 kn create configmap precious --from-literal=a=2
 equal precious "$(kn get configmap precious -o 'jsonpath={.data.a}')" 2

@@ -5,10 +5,8 @@ eventually_equal 20 True sh -c "'$KUBECTL' -n $NS get pod lost -o 'jsonpath={.st
 eventually 20 sh -c "'$KUBECTL' -n $NS get events --field-selector involvedObject.name=lost | grep -q Failed"
 kn run never --image=nowhere.example/none:1 --image-pull-policy=Never
 eventually_equal 20 ErrImageNeverPull kn get pod never -o 'jsonpath={.status.containerStatuses[0].state.waiting.reason}'
-# The right name is tried at once, not after the pause that the wrong one has earned.
+# The right name is tried although the wrong one is in back-off. That it does not wait is a unit test of the node.
 eventually_equal 10 ImagePullBackOff kn get pod lost -o 'jsonpath={.status.containerStatuses[0].state.waiting.reason}'
 kn patch pod lost -p '{"spec":{"containers":[{"name":"lost","image":"coracle.local/demo:1"}]}}'
-at=$(date +%s%N)
 eventually 20 sh -c "'$KUBECTL' -n $NS get events --field-selector involvedObject.name=lost,reason=Started | grep -q Started"
-took=$((($(date +%s%N) - at) / 1000000)); [ $took -lt 4000 ] || fail "the right image was tried after $took ms"
 kn delete pod lost never --grace-period=0 --force

@@ -8,12 +8,12 @@ equal logs "$(kn logs hello)" "$(printf 'one\ntwo\nthree')"
 equal tail "$(kn logs hello --tail=1)" three
 contains stamps "$(kn logs hello --timestamps --tail=1)" T
 kn run stays --image=coracle.local/demo:1 --command -- sh -c 'trap "echo bye; exit 0" TERM; echo up; while :; do sleep 0.1; done'
-kn wait --for=condition=Ready pod/stays --timeout=20s
+kn wait --for=condition=Ready pod/stays --timeout=120s
 contains describe "$(kn describe pod stays)" "Started"
 contains wide "$(kn get pod stays -o wide)" node-1
-timeout 5 "$KUBECTL" -n "$NS" logs -f stays > "$WORK/follow.log" &
-sleep 0.5
-kn delete pod stays --grace-period=5
+timeout 120 "$KUBECTL" -n "$NS" logs -f stays > "$WORK/follow.log" &
+eventually 5 grep -q up "$WORK/follow.log"
+kn delete pod stays --grace-period=60
 eventually 5 grep -q bye "$WORK/follow.log"
 refuses NotFound kn get pod stays
 kn delete pod hello

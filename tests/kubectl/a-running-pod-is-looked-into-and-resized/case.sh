@@ -16,13 +16,13 @@ spec:
     resources: {requests: {cpu: 50m, memory: 16Mi}}
     resizePolicy: [{resourceName: memory, restartPolicy: RestartContainer}]
 Y
-kn wait --for=condition=Ready pod/web --timeout=20s
+kn wait --for=condition=Ready pod/web --timeout=120s
 # A container is added, sees the processes of another one, and can be talked to.
 kn debug web --image=coracle.local/demo:1 -c look --target=main -- sh -c "tr '\0' ' ' < /proc/1/cmdline; echo; exec sleep 3600"
 eventually 10 sh -c "'$KUBECTL' -n $NS logs web -c look | grep -q 'sleep 7654'"
 contains status "$(kn get pod web -o 'jsonpath={.status.ephemeralContainerStatuses[0].state}')" running
 equal 'runs in it' "$(kn exec web -c look -- echo here)" here
-kn wait --for=condition=Ready pod/web --timeout=5s
+kn wait --for=condition=Ready pod/web --timeout=120s
 contains 'takes input' "$(echo hello | kn debug -i web --image=coracle.local/demo:1 -c talk -- sh -c 'read word; echo "got $word"' 2>&1)" 'got hello'
 eventually_equal 10 0 kn get pod web -o 'jsonpath={.status.ephemeralContainerStatuses[?(@.name=="talk")].state.terminated.exitCode}'
 contains described "$(kn describe pod web)" 'Ephemeral Containers:'

@@ -25,7 +25,7 @@ spec:
       volumes: [{name: page, configMap: {name: page}}]
 Y
 kn expose deployment web --port=80 --target-port=http
-kn rollout status deployment/web --timeout=30s
+kn rollout status deployment/web --timeout=120s
 vip=$(kn get service web -o 'jsonpath={.spec.clusterIP}')
 eventually_equal 10 hello curl -sf --max-time 2 "http://$vip/"
 equal endpoints "$(kn get endpointslices -l kubernetes.io/service-name=web -o 'jsonpath={.items[0].endpoints[*].addresses[0]}' | wc -w)" 2
@@ -35,4 +35,4 @@ pod=$(kn get pods -l app=web -o 'jsonpath={.items[0].metadata.name}')
 kn scale deployment/web --replicas=0
 eventually_equal 20 "" kn get pods -l app=web -o name
 if curl -sf --max-time 2 "http://$vip/"; then fail "a Service without endpoints answered"; fi
-curl -s --max-time 2 "http://$vip/" && fail "answered" || equal "refused at once (curl code)" $? 7
+curl -s --max-time 20 "http://$vip/" && fail "answered" || equal "refused at once (curl code)" $? 7

@@ -27,7 +27,7 @@ printf '%s\n' 'apiVersion: v1' 'kind: Service' 'metadata: {name: s}' 'spec: {por
 kn apply -f "$WORK/o.yaml"
 kn label service s made=by-hand
 kn scale deployment d --replicas=0
-equal "moved without a word" "$(kn apply --server-side -f "$WORK/o.yaml" 2>&1 | grep -v serverside-applied)" ""
+equal "moved without a word" "$(kn apply --server-side -f "$WORK/o.yaml" 2>&1 | sed /serverside-applied/d)" ""
 equal "kept label" "$(kn get service s -o 'jsonpath={.metadata.labels.made}')" by-hand
 equal "kept scale" "$(kn get deployment d -o 'jsonpath={.spec.replicas}')" 0
 sed -i 's/{port: 80}\]/&, type: NodePort/' "$WORK/o.yaml"

@@ -206,7 +206,10 @@ for what, flood in (("slow heads", lambda: slow_heads(STRANGER)), ("no handshake
     bystander.start()
     flood()
     bystander.judge(what, before)
-until(5, lambda: resident_kib(PID) <= before + GROWTH_KIB)
-check.that("memory afterwards", resident_kib(PID) <= before + GROWTH_KIB, f"{before} -> {resident_kib(PID)} KiB")
+if os.environ.get("SANITIZED"):  # tools/sanitize.sh counts this line
+    print("skipped assertion: resident memory after a flood (AddressSanitizer holds freed memory back)")
+else:
+    until(5, lambda: resident_kib(PID) <= before + GROWTH_KIB)
+    check.that("memory afterwards", resident_kib(PID) <= before + GROWTH_KIB, f"{before} -> {resident_kib(PID)} KiB")
 check.that("ready", Api(ADMIN).request("GET", "/readyz").body == b"ok")
 check.finish()

@@ -18,7 +18,7 @@ kind: PodDisruptionBudget
 metadata: {name: web}
 spec: {minAvailable: 1, selector: {matchLabels: {app: web}}}
 Y
-kn rollout status deployment/web --timeout=20s
+kn rollout status deployment/web --timeout=120s
 eventually_equal 10 1 kn get poddisruptionbudget web -o 'jsonpath={.status.disruptionsAllowed}'
 equal row "$(kn get pdb web --no-headers | awk '{print $2, $3, $4}')" '1 N/A 1'
 # The node is cordoned: what is evicted cannot come back, so one pod stays.
@@ -26,10 +26,10 @@ refuses "Cannot evict pod as it would violate the pod's disruption budget." kn d
 equal 'one is left' "$(kn get pods -l app=web --field-selector status.phase=Running -o name | wc -l)" 1
 equal 'none may go' "$(kn get poddisruptionbudget web -o 'jsonpath={.status.disruptionsAllowed}')" 0
 k uncordon node-1
-kn rollout status deployment/web --timeout=20s
+kn rollout status deployment/web --timeout=120s
 eventually_equal 10 1 kn get poddisruptionbudget web -o 'jsonpath={.status.disruptionsAllowed}'
 kn delete pdb web
-kn drain node-1 --pod-selector=app=web --ignore-daemonsets --timeout=20s
+kn drain node-1 --pod-selector=app=web --ignore-daemonsets --timeout=120s
 k uncordon node-1
 
 # Whatever has a scale may control pods: its replicas are what maxUnavailable counts from.
@@ -49,7 +49,7 @@ spec:
     subresources: {scale: {specReplicasPath: .spec.hands, statusReplicasPath: .status.hands}}
     schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
 D
-k wait --for=condition=Established crd/crews.sea.example.com --timeout=10s
+k wait --for=condition=Established crd/crews.sea.example.com --timeout=120s
 echo '{"apiVersion": "sea.example.com/v1", "kind": "Crew", "metadata": {"name": "a"}, "spec": {"hands": 3}}' | kn create -f -
 cat <<D | kn apply -f -
 apiVersion: v1

@@ -35,4 +35,4 @@ equal 'the successor' "$(kn get pod logger-0 -o 'jsonpath={.status.phase}')" Pen
 kn patch pvc d-logger-0 -p '{"spec":{"resources":{"requests":{"storage":"8Mi"}}}}'
 eventually_equal 10 8Mi kn get pvc d-logger-0 -o 'jsonpath={.status.capacity.storage}'
 eventually_equal 30 3000000 kn logs logger-0
-kn delete statefulset/logger pvc/d-logger-0 storageclass/bounded --timeout=30s
+kn delete statefulset/logger pvc/d-logger-0 storageclass/bounded --timeout=120s

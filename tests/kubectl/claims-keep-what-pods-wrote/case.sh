@@ -25,7 +25,7 @@ kind: PersistentVolumeClaim
 metadata: {name: data}
 spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 16Mi}}}
 YAML
-kn wait --for=condition=Ready pod/writer --timeout=30s
+kn wait --for=condition=Ready pod/writer --timeout=120s
 eventually_equal 5 '2000:2777' kn logs writer
 equal claim "$(kn get pvc data -o 'jsonpath={.status.phase} {.spec.storageClassName}')" 'Bound local-path'
 volume=$(kn get pvc data -o 'jsonpath={.spec.volumeName}')
@@ -47,7 +47,7 @@ YAML
 # Claims in use are kept until the last pod is gone.
 kn delete pod writer
 pod reader "persistentVolumeClaim: {claimName: data, readOnly: true}" 'cat /d/file; touch /d/more; exit 0'
-kn wait --for=jsonpath='{.status.phase}'=Succeeded pod/reader --timeout=30s
+kn wait --for=jsonpath='{.status.phase}'=Succeeded pod/reader --timeout=120s
 equal 'what another pod reads' "$(kn logs reader)" "$(printf 'kept\ntouch: /d/more: Read-only file system')"
 kn delete pod reader
 kn delete pvc data --wait
@@ -57,10 +57,10 @@ eventually_equal 20 '' k get pv "$volume" --ignore-not-found
 # A volume of a pod alone comes and goes with it.
 pod brief 'ephemeral: {volumeClaimTemplate: {spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}}' \
   'echo x > /d/x; sleep 600'
-kn wait --for=condition=Ready pod/brief --timeout=30s
+kn wait --for=condition=Ready pod/brief --timeout=120s
 equal 'its claim' "$(kn get pvc brief-d -o 'jsonpath={.status.phase} {.metadata.ownerReferences[0].name}')" 'Bound brief'
 kn delete pvc brief-d --wait=false
 sleep 0.5
 equal 'what it keeps while it runs' "$(kn exec brief -- cat /d/x)" x
-kn delete pod brief --cascade=foreground --timeout=30s
+kn delete pod brief --cascade=foreground --timeout=120s
 eventually_equal 20 '' kn get pvc brief-d --ignore-not-found

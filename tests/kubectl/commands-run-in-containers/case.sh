@@ -9,11 +9,11 @@ spec:
      workingDir: /tmp, securityContext: {runAsUser: 1000, runAsGroup: 2000}}
   - {name: second, image: coracle.local/demo:1, command: [sh, -c, 'while :; do sleep 1; done'], env: [{name: WHO, value: second}]}
 Y
-kn wait --for=condition=Ready pod/two --timeout=20s
+kn wait --for=condition=Ready pod/two --timeout=120s
 for kubectl in $(some_kubectls); do
   for websockets in true false; do  # newer ones fall back to SPDY when told
     export KUBECTL_REMOTE_COMMAND_WEBSOCKETS=$websockets
-    run() { timeout 30 "$kubectl" -n "$NS" "$@"; }
+    run() { timeout 120 "$kubectl" -n "$NS" "$@"; }
     what="$(basename "$kubectl") websockets=$websockets"
     equal "output, $what" "$(run exec two -c first -- sh -c 'echo out; echo err >&2' 2>/dev/null)" out
     equal "errors, $what" "$(run exec two -c first -- sh -c 'echo out; echo err >&2' 2>&1 >/dev/null)" err
@@ -47,9 +47,11 @@ for kubectl in $(some_kubectls); do
 done
 unset KUBECTL_REMOTE_COMMAND_WEBSOCKETS
 # Who leaves takes the command along.
-timeout 1 "$KUBECTL" -n "$NS" exec two -c first -- sleep 4711 || true
-gone() { ! kn exec two -c first -- sh -c 'ps | grep -v grep | grep -q "sleep 4711"'; }
-eventually 5 gone
+"$KUBECTL" -n "$NS" exec two -c first -- sleep 4711 &
+sleeps() { kn exec two -c first -- ps | awk '/sleep 4711/ {n++} END {print n + 0}'; }
+eventually_equal 5 1 sleeps
+kill $!
+eventually_equal 5 0 sleeps
 # What has ended cannot be entered.
 kn run brief --image=coracle.local/demo:1 --restart=Never --command -- true
 eventually_equal 20 Succeeded kn get pod brief -o 'jsonpath={.status.phase}'

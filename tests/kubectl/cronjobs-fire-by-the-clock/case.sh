@@ -23,7 +23,7 @@ contains 'the time as its zone tells it' "$(kn get job "$job" -o 'jsonpath={.met
 kn patch cronjob tick -p '{"spec":{"suspend":true}}'
 contains suspended "$(kn get cronjob tick --no-headers)" True
 kn create job by-hand --from=cronjob/tick
-kn wait --for=condition=Complete job/by-hand --timeout=30s
+kn wait --for=condition=Complete job/by-hand --timeout=120s
 contains output "$(kn logs job/by-hand)" tock
 refuses 'unknown time zone' kn patch cronjob tick -p '{"spec":{"timeZone":"No such"}}'
 kn delete cronjob tick

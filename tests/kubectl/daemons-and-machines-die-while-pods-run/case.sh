@@ -37,8 +37,8 @@ spec:
   terminationGracePeriodSeconds: 2
   containers: [{name: main, image: "coracle.local/demo:1", command: [sleep, "65432"]}]
 Y
-kn rollout status deployment/web --timeout=30s
-kn wait --for=condition=Ready pod/keeps pod/over pod/doomed --timeout=20s
+kn rollout status deployment/web --timeout=120s
+kn wait --for=condition=Ready pod/keeps pod/over pod/doomed --timeout=120s
 die() { kill -9 "$(cat "$WORK/server.pid")"; while server_alive; do sleep 0.02; done; }
 
 # During a rollout and a deletion; a container ends while nobody looks.
@@ -49,13 +49,13 @@ die
 touch /run/over/end
 sleep 0.7
 start_server
-kn rollout status deployment/web --timeout=60s
+kn rollout status deployment/web --timeout=120s
 eventually_equal 10 4 sh -c "'$KUBECTL' -n $NS get pods -l app=web -o name | wc -l"
 eventually_equal 10 Failed kn get pod over -o 'jsonpath={.status.phase}'
 equal "exit code kept" "$(kn get pod over -o 'jsonpath={.status.containerStatuses[0].state.terminated.exitCode}')" 4
 equal "log kept" "$(kn logs over)" over
 eventually_equal 15 "" kn get pod doomed --ignore-not-found -o name
-eventually_equal 10 "" pgrep -f 'sleep 65432'
+eventually_equal 10 "" processes 'sleep 65432'
 equal "untouched" "$(kn get pod keeps -o 'jsonpath={.status.containerStatuses[0].restartCount}')" 0
 equal "no tick was lost" "$(kn logs keeps | awk '$2 != NR {bad = 1} END {print bad + 0}')" 0
 for _ in 1 2 3; do die; start_server; done
@@ -66,14 +66,14 @@ equal "web, too" "$(kn get pods -l app=web -o 'jsonpath={.items[*].status.contai
 ip=$(kn get pod keeps -o 'jsonpath={.status.podIP}')
 equal "starts so far" "$(curl -sf "http://$ip/starts" | wc -l)" 1
 die
-for name in coracle-shim httpd sh; do for pid in $(pgrep -x $name); do [ "$(readlink "/proc/$pid/ns/net")" = "$(readlink /proc/self/ns/net)" ] && [ $name != coracle-shim ] || kill -9 "$pid" 2>/dev/null || true; done; done
-for link in $(ip -o link | grep -oE 'cor[^:@ ]*'); do ip link del "$link" 2>/dev/null || true; done
+for name in coracle-shim httpd sh; do for pid in $(pgrep -x $name || true); do [ "$(readlink "/proc/$pid/ns/net")" = "$(readlink /proc/self/ns/net)" ] && [ $name != coracle-shim ] || kill -9 "$pid" 2>/dev/null || true; done; done
+for link in $(ip -o link | grep -oE 'cor[^:@ ]*' || true); do ip link del "$link" 2>/dev/null || true; done
 nft flush ruleset
 rm -rf "$WORK/run/pods"
 start_server
 running() { [ "$(kn get pods -l app=web --field-selector=status.phase=Running -o 'jsonpath={.items[*].status.containerStatuses[0].ready}')" = "true true true true" ]; }
 eventually 30 running
-kn wait --for=condition=Ready pod/keeps --timeout=20s
+kn wait --for=condition=Ready pod/keeps --timeout=120s
 ip=$(kn get pod keeps -o 'jsonpath={.status.podIP}')
 eventually_equal 10 2 sh -c "curl -sf --max-time 2 'http://$ip/starts' | wc -l"
 equal "one restart" "$(kn get pod keeps -o 'jsonpath={.status.containerStatuses[0].restartCount}')" 1

@@ -30,7 +30,7 @@ spec:
             type: object
             properties: {seats: {type: integer}}
 Y
-k wait --for=condition=Established crd/boats.sea.example.com --timeout=10s
+k wait --for=condition=Established crd/boats.sea.example.com --timeout=120s
 contains discovered "$(k api-resources --api-group=sea.example.com)" boats
 cat <<'Y' > "$WORK/boat.yaml"
 apiVersion: sea.example.com/v1
@@ -54,7 +54,7 @@ kn label boat one a=b
 kn get boats -l a=b -o name | grep -q boat
 kn patch boat one --type=merge -p '{"metadata":{"finalizers":["example.com/hold"]}}'
 k delete crd boats.sea.example.com --wait=false
-k wait --for=condition=Terminating crd/boats.sea.example.com --timeout=10s
+k wait --for=condition=Terminating crd/boats.sea.example.com --timeout=120s
 kn patch boat one --type=merge -p '{"metadata":{"finalizers":null}}'
-k wait --for=delete crd/boats.sea.example.com --timeout=30s
+k wait --for=delete crd/boats.sea.example.com --timeout=120s
 refuses NotFound k get --raw "/apis/sea.example.com/v1/namespaces/$NS/boats"

@@ -13,13 +13,13 @@ spec:
       terminationGracePeriodSeconds: 1
       containers: [{name: demo, image: "coracle.local/demo:1", command: [sleep, "3600"]}]
 Y
-  kn rollout status deployment/web --timeout=20s
+  kn rollout status deployment/web --timeout=120s
 }
 workload
 kn delete deployment web  # in the background: returns before the pods are gone
 eventually_equal 10 '' kn get rs,pods -o name
 workload
-kn delete deployment web --cascade=foreground --timeout=20s
+kn delete deployment web --cascade=foreground --timeout=120s
 equal 'foreground waits for all' "$(kn get rs,pods -o name)" ''
 workload
 kn delete deployment web --cascade=orphan
@@ -32,7 +32,7 @@ kn delete "$pod" --grace-period=3
 for kubectl in $(some_kubectls); do
   KUBECTL=$kubectl
   kn run stubborn --image=coracle.local/demo:1 --command -- sleep 1000
-  kn wait --for=condition=Ready pod/stubborn --timeout=20s
+  kn wait --for=condition=Ready pod/stubborn --timeout=120s
   kn delete pod stubborn --wait=false --grace-period=600
   contains terminating "$(kn get pod stubborn)" Terminating
   equal grace "$(kn get pod stubborn -o 'jsonpath={.metadata.deletionGracePeriodSeconds}')" 600
@@ -42,7 +42,7 @@ for kubectl in $(some_kubectls); do
   kn delete pod stubborn --ignore-not-found
 done
 kn run quick --image=coracle.local/demo:1 --command -- sleep 1000
-kn wait --for=condition=Ready pod/quick --timeout=20s
+kn wait --for=condition=Ready pod/quick --timeout=120s
 kn delete pod quick --now  # a grace period of one second
 kn create configmap a; kn create configmap b; kn create configmap held
 kn label configmap a b held group=x
@@ -56,5 +56,5 @@ kn patch configmap held --type=json -p '[{"op":"remove","path":"/metadata/finali
 refuses NotFound kn get configmap held
 k create namespace "$NS-x"
 k -n "$NS-x" create configmap inside
-k delete namespace "$NS-x" --timeout=20s
+k delete namespace "$NS-x" --timeout=120s
 refuses 'is forbidden' k delete namespace kube-system

@@ -30,7 +30,7 @@ spec:
       - {name: side, image: "coracle.local/demo:1", command: [sh, -c, "echo side; exec sleep 3600"]}
       volumes: [{name: page, configMap: {name: page}}]
 Y
-kn rollout status deployment/web --timeout=20s
+kn rollout status deployment/web --timeout=120s
 kn expose deployment web --port=80 --target-port=http
 kn expose deployment web --port=80 --target-port=8080 --name=headless --cluster-ip=None --type=ClusterIP
 eventually_equal 5 1 sh -c "'$KUBECTL' -n $NS get endpointslices -l kubernetes.io/service-name=web -o 'jsonpath={.items[0].endpoints[*].addresses[0]}' | wc -w"

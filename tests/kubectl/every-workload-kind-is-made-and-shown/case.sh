@@ -74,4 +74,4 @@ contains classes "$(k get priorityclass)" system-node-critical
 k delete priorityclass "high-$NS"
 refuses "must be no more than 52 characters" kn create cronjob a-name-that-is-longer-than-the-fifty-two-characters-it-may-be --image=i --schedule="* * * * *"
 refuses "field is immutable" kn patch job job -p '{"spec":{"completionMode":"Indexed","completions":1}}'
-kn delete daemonset,cronjob,job,pdb,limitrange,resourcequota,rc,pvc,ingress --all --timeout=30s
+kn delete daemonset,cronjob,job,pdb,limitrange,resourcequota,rc,pvc,ingress --all --timeout=120s

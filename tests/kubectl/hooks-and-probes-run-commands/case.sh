@@ -24,7 +24,7 @@ spec:
     command: [sh, -c, 'trap "echo told to stop at $(date +%s) >> /notes/log; exit 0" TERM; while :; do sleep 0.1; done']
     volumeMounts: [{name: notes, mountPath: /notes}]
     lifecycle:
-      postStart: {exec: {command: [sh, -c, 'sleep 5; echo prepared > /notes/log']}}
+      postStart: {exec: {command: [sh, -c, 'until [ -e /notes/go ]; do sleep 0.1; done; echo prepared > /notes/log']}}
       preStop: {exec: {command: [sh, -c, 'echo finishing >> /notes/log; sleep 1; echo finished >> /notes/log']}}
   - name: watch
     image: coracle.local/demo:1
@@ -59,8 +59,9 @@ started() { kn get events --field-selector involvedObject.name=hooked,reason=Sta
 eventually 10 started
 equal "hook under way" "$(kn get pod hooked -o 'jsonpath={.status.containerStatuses[?(@.name=="main")].state.waiting.reason}')" ContainerCreating
 equal "a look inside" "$(kn exec hooked -c main -- echo there)" there
-kn wait --for=condition=Ready pod/hooked --timeout=20s
-kn wait --for=condition=Ready pod/secure --timeout=20s
+kn exec hooked -c main -- touch /notes/go
+kn wait --for=condition=Ready pod/hooked --timeout=120s
+kn wait --for=condition=Ready pod/secure --timeout=120s
 equal "hook done" "$(kn exec hooked -c main -- cat /notes/log)" prepared
 # A failed hook ends the container.
 failed_hook() { kn get events | grep -q 'FailedPostStartHook.*cannot'; }
@@ -71,15 +72,15 @@ unready() { kn get events | grep -q "Readiness probe failed: cat: can't open"; }
 eventually 10 unready
 equal "not ready" "$(kn get pod probed -o 'jsonpath={.status.containerStatuses[0].ready}')" false
 kn exec probed -- touch /tmp/ready
-kn wait --for=condition=Ready pod/probed --timeout=20s
+kn wait --for=condition=Ready pod/probed --timeout=120s
 kn exec probed -- rm /tmp/ready
-kn wait --for=condition=Ready=false pod/probed --timeout=20s
+kn wait --for=condition=Ready=false pod/probed --timeout=120s
 kn exec probed -- touch /tmp/sick
 eventually_equal 20 1 kn get pod probed -o 'jsonpath={.status.containerStatuses[0].restartCount}'
 # The order of a stop: hook, signal, end.
 kn logs -f hooked -c watch > "$WORK/hooked.log" &
 follow=$!
-sleep 0.5
+eventually 5 grep -q prepared "$WORK/hooked.log"
 kn delete pod hooked
 wait $follow || true
 equal "order" "$(sed 's/ at .*//' "$WORK/hooked.log")" "$(printf 'prepared\nfinishing\nfinished\ntold to stop')"

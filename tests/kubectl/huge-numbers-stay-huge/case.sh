@@ -23,7 +23,7 @@ spec:
   activeDeadlineSeconds: 9999999999
   template: {spec: {restartPolicy: Never, containers: [{name: c, image: coracle.local/demo:1, command: [sleep, "1"]}]}}
 YAML
-kn wait --for=condition=Complete job/patient --timeout=60s
+kn wait --for=condition=Complete job/patient --timeout=120s
 
 boundless='{requests: {memory: 1Mi}, limits: {memory: 1Ei}}'
 pod first "$boundless"

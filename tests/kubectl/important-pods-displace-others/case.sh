@@ -27,7 +27,7 @@ Y
 }
 seat first ''
 seat second ''
-kn wait --for=condition=Ready pod/first pod/second --timeout=20s
+kn wait --for=condition=Ready pod/first pod/second --timeout=120s
 seat third ''
 eventually 5 sh -c "'$KUBECTL' -n $NS describe pod third | grep -q '0/1 nodes are available: 1 Insufficient cpu. preemption: 0/1 nodes are available: 1 No preemption victims found for incoming pod.'"
 # As long as nobody may go it is tried again and again.
@@ -48,10 +48,10 @@ seat urgent "$NS-high"
 eventually_equal 5 node-1 kn get pod urgent -o 'jsonpath={.status.nominatedNodeName}'
 lacks 'nobody went' "$(kn get events)" 'Preempted by pod'
 k delete validatingadmissionpolicybinding "$NS"
-kn wait --for=condition=Ready pod/urgent --timeout=30s
+kn wait --for=condition=Ready pod/urgent --timeout=120s
 equal 'one had to go' "$(kn get pods first second -o name --ignore-not-found | wc -l)" 1
 contains why "$(kn get events)" 'Preempted by pod'
 equal 'the third still waits' "$(kn get pod third -o 'jsonpath={.status.phase}')" Pending
 kn delete pod urgent --now
-kn wait --for=condition=Ready pod/third --timeout=30s
+kn wait --for=condition=Ready pod/third --timeout=120s
 kn delete pods --all --now

@@ -5,7 +5,7 @@ kn label configmap b tier=back env=prod
 kn label configmap c tier=back env=test
 kn run web --image=coracle.local/demo:1 --labels=app=web --command -- sleep 1000
 kn run lost --image=coracle.local/demo:1 --labels=app=lost --overrides='{"spec":{"nodeSelector":{"no":"where"}}}'
-kn wait --for=condition=Ready pod/web --timeout=20s
+kn wait --for=condition=Ready pod/web --timeout=120s
 names() { kn get "$@" -o 'jsonpath={.items[*].metadata.name}'; }
 mine='tier'
 for kubectl in $(some_kubectls); do
@@ -40,9 +40,9 @@ for kubectl in $(some_kubectls); do
   contains all "$(kn get all)" pod/web
   refuses "the server doesn't have a resource type" kn get nothings
 done
-timeout 20 "$KUBECTL" -n "$NS" get pods -w > "$WORK/table.log" &
+timeout 120 "$KUBECTL" -n "$NS" get pods -w > "$WORK/table.log" &
 watcher=$!
-timeout 20 "$KUBECTL" -n "$NS" get pods --watch-only --output-watch-events > "$WORK/only.log" &
+timeout 120 "$KUBECTL" -n "$NS" get pods --watch-only --output-watch-events > "$WORK/only.log" &
 seen() { kn annotate pod web "at=$(date +%N)" --overwrite; grep -q MODIFIED "$WORK/only.log" && grep -q web "$WORK/table.log"; }
 eventually 3 seen  # both watch by now
 kn delete pod lost --now

@@ -10,7 +10,7 @@ spec:
   - {name: much, image: "coracle.local/demo:1", command: [sh, -c, "awk 'BEGIN {for (i = 1; i <= 250000; i++) printf \"line %08d of a text that is as long as such lines are\\n\", i}'; sleep 3600"]}
   - {name: little, image: "coracle.local/demo:1", command: [sh, -c, "echo early; sleep 3; echo late; printf 'no newline'"]}
 Y
-kn wait --for=condition=Ready pod/talks --timeout=20s
+kn wait --for=condition=Ready pod/talks --timeout=120s
 eventually 20 sh -c "'$KUBECTL' -n $NS logs talks -c much --tail=1 | grep -q 'line 00250000'"
 uid=$(kn get pod talks -o 'jsonpath={.metadata.uid}')
 files=$(find "$WORK/data/pods/$uid/logs/much" -type f | wc -l)
@@ -29,7 +29,7 @@ equal since "$(kn logs talks -c little --since=1000s | head -n 1)" early
 middle=$(kn logs talks -c little --timestamps | sed -n 's/ late//p')
 equal "since a time" "$(kn logs talks -c little --since-time="$middle" | head -n 1)" late
 kn logs -f talks -c little > "$WORK/follow-end.log" & follower=$!
-sleep 0.3
+eventually 5 grep -q early "$WORK/follow-end.log"
 kn delete pod talks --grace-period=1
 wait $follower || true
 contains "followed to the end" "$(cat "$WORK/follow-end.log")" late

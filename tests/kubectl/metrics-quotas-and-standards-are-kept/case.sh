@@ -2,7 +2,7 @@
 # What pods use is shown, what a namespace may use is kept, and what its pods may do is judged.
 
 kn run busy --image=coracle.local/demo:1 --restart=Never --command -- sleep 600 > /dev/null
-kn wait --for=condition=Ready pod/busy --timeout=30s > /dev/null
+kn wait --for=condition=Ready pod/busy --timeout=120s > /dev/null
 
 top_shows() { "$KUBECTL" "$@" --no-headers 2>&1 | grep -Eq "$PATTERN"; }
 PATTERN='^node-1 +[0-9]+m +[0-9]+% +[0-9]+Mi +[0-9]+%' eventually 10 top_shows top node

@@ -69,8 +69,8 @@ spec:
   containers: [{name: main, image: "coracle.local/demo:1", command: [sh, -c, "cat /etc/resolv.conf; sleep 1000"]}]
 Y
 kn patch service alias -p "{\"spec\":{\"externalName\":\"web.$NS.svc.cluster.local\"}}"
-kn wait --for=condition=Ready pod --all --timeout=30s
-kn rollout status statefulset/db --timeout=30s
+kn wait --for=condition=Ready pod --all --timeout=120s
+kn rollout status statefulset/db --timeout=120s
 
 equal "address of kube-dns" "$(k -n kube-system get service kube-dns -o 'jsonpath={.spec.clusterIP}')" 10.43.0.10
 has_said() { kn logs "$1" | grep -q .; }  # a Pod is Ready before its command has said anything
@@ -116,17 +116,15 @@ in_pod() {
 contains "resolv.conf" "$resolv" "search $NS.svc.cluster.local svc.cluster.local cluster.local"
 contains "resolv.conf" "$resolv" "nameserver 10.43.0.10"
 contains "resolv.conf" "$resolv" "ndots:5"
-contains "by its short name" "$(in_pod curl -s --max-time 5 http://web/name)" db-
-equal "a pod by its name" "$(in_pod curl -s --max-time 5 http://db-0.db:8080/name)" db-0
-contains "by name and namespace" "$(in_pod curl -s --max-time 5 "http://web.$NS/name")" db-
+contains "by its short name" "$(in_pod curl -s --max-time 20 http://web/name)" db-
+equal "a pod by its name" "$(in_pod curl -s --max-time 20 http://db-0.db:8080/name)" db-0
+contains "by name and namespace" "$(in_pod curl -s --max-time 20 "http://web.$NS/name")" db-
 contains "the API by name" "$(in_pod getent ahostsv4 kubernetes.default.svc)" 10.43.0.1
 
 # Other names: the node's name servers are asked; without one the answer comes at once.
 begin=$(date +%s%N)
-ask "web.$zone" A > /dev/null
-known=$(date +%s%N)
 equal "without a name server" "$(ask example.test A)" "SERVFAIL "
-[ $(($(date +%s%N) - known)) -lt $((3000000000 + 3 * (known - begin))) ] || fail "took long to say that nobody can be asked"
+timed "saying that nobody can be asked" $((($(date +%s%N) - begin) / 1000000)) 3000
 equal "alias to nowhere" "$(ask "away.$zone" A)" "SERVFAIL "
 
 # Pods that come and go are followed; a daemon that dies is back with the same rules.

@@ -23,7 +23,7 @@ kind: APIService
 metadata: {name: v1.sea.example.com}
 spec: {group: sea.example.com, version: v1, groupPriorityMinimum: 100, versionPriority: 10, caBundle: $(base64 -w0 < "$WORK/sea.crt"), service: {namespace: $NS, name: sea}}
 Y
-k wait --for=condition=Available apiservice/v1.sea.example.com --timeout=20s
+k wait --for=condition=Available apiservice/v1.sea.example.com --timeout=120s
 contains "our own" "$(k get apiservice v1.apps)" "Local"
 for kubectl in $(some_kubectls); do
   contains "resources, $kubectl" "$("$kubectl" api-resources --api-group=sea.example.com)" boats

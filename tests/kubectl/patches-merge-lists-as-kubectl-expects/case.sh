@@ -51,7 +51,7 @@ sed -i 's/replicas: 0/replicas: 1/' "$WORK/old.yaml"
 refuses 'the object has been modified; please apply your changes to the latest version and try again' kn replace -f "$WORK/old.yaml"
 uid=$(kn get deploy web -o 'jsonpath={.metadata.uid}')
 kn replace --force --grace-period=0 -f "$WORK/patched.yaml"
-[ "$(kn get deploy web -o 'jsonpath={.metadata.uid}')" != "$uid" ] || fail "replace --force kept the object"
+prints_other_than "$uid" kn get deploy web -o 'jsonpath={.metadata.uid}' || fail "replace --force kept the object"
 kn create configmap n --from-literal=a=1
 refuses NotFound kn replace -f - <<'Y'
 apiVersion: v1

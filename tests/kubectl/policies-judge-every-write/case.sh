@@ -68,18 +68,18 @@ k create namespace judged
 k label namespace judged judged=yes
 k -n judged create configmap limits
 k delete namespace judged --wait=false
-k wait --for=condition=NamespaceDeletionContentFailure namespace/judged --timeout=20s
+k wait --for=condition=NamespaceDeletionContentFailure namespace/judged --timeout=120s
 contains 'why it stays' "$(k get namespace judged -o 'jsonpath={.status.conditions[*].message}')" "limits stay"
 k patch validatingadmissionpolicybinding keep --type=merge -p '{"spec":{"validationActions":["Warn"]}}'
 contains warned "$(kn delete configmap limits 2>&1)" "Validation failed for ValidatingAdmissionPolicy 'keep.example.com' with binding 'keep': limits stay"
-k wait --for=delete namespace/judged --timeout=60s
+k wait --for=delete namespace/judged --timeout=120s
 
 # Who may look into a Pod, and with what.
 policy shells pods/exec CONNECT '""' '
   validations: [{expression: "!object.command.exists(c, c == \"sh\")", message: no shells}]' | k apply -f -
 binding shells Deny | k apply -f -
 kn run talker --image=coracle.local/demo:1 --restart=Never -- sleep 1000
-kn wait --for=condition=Ready pod/talker --timeout=30s
+kn wait --for=condition=Ready pod/talker --timeout=120s
 equal "what is allowed" "$(kn exec talker -- echo hello)" hello
 refuses "no shells" kn exec talker -- sh -c 'echo hello'
 kn delete pod talker --grace-period=0 --force --wait=false

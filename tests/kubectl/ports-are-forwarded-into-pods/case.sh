@@ -16,7 +16,7 @@ kind: Service
 metadata: {name: web}
 spec: {selector: {app: web}, ports: [{port: 80, targetPort: http}]}
 Y
-kn wait --for=condition=Ready pod/web --timeout=20s
+kn wait --for=condition=Ready pod/web --timeout=120s
 port=18000
 for kubectl in $(some_kubectls); do
   for websockets in true false; do

@@ -16,7 +16,7 @@ kind: Service
 metadata: {name: web}
 spec: {selector: {app: web}, ports: [{name: http, port: 80, targetPort: http}]}
 Y
-kn wait --for=condition=Ready pod/web --timeout=20s
+kn wait --for=condition=Ready pod/web --timeout=120s
 root=/api/v1/namespaces/$NS
 for path in pods/web/proxy/ pods/web:8080/proxy/ pods/http:web:8080/proxy/index.html services/web:http/proxy/ services/web:80/proxy/; do
   eventually_equal 10 page k get --raw "$root/$path"

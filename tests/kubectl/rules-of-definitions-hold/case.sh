@@ -49,7 +49,7 @@ Y
 refuses "undefined field 'seets'" k apply -f <(definition 'self.seets > self.crew')
 refuses "Syntax error" k apply -f <(definition 'self.seats = 1')
 definition 'self.seats > self.crew' | k apply -f -
-k wait --for=condition=Established crd/ferries.sea.example.com --timeout=10s
+k wait --for=condition=Established crd/ferries.sea.example.com --timeout=120s
 ferry() { printf '{apiVersion: sea.example.com/v1, kind: Ferry, metadata: {name: %s}, spec: {%s}}' "$1" "$2"; }
 refuses "spec.seats: Invalid value: \"object\": 1 seats are too few for 2" kn create -f <(ferry a 'seats: 1')
 refuses "should match '^[a-z]{1,8}\$'" kn create -f <(ferry a 'seats: 9, line: A1')
@@ -66,4 +66,4 @@ kn patch ferry a --subresource=status --type=merge -p '{"status":{"aboard":3}}'
 equal selected "$(kn get ferries --field-selector spec.line=north -o name)" ferry.sea.example.com/a
 equal others "$(kn get ferries --field-selector spec.line!=north -o name)" ferry.sea.example.com/b
 refuses "field label not supported" kn get ferries --field-selector spec.seats=9
-k delete crd ferries.sea.example.com --timeout=30s
+k delete crd ferries.sea.example.com --timeout=120s

@@ -46,7 +46,7 @@ kind: Service
 metadata: {name: nobody}
 spec: {type: NodePort, selector: {app: nothing}, ports: [{port: 80, nodePort: 30082}]}
 Y
-kn rollout status deployment/web --timeout=30s
+kn rollout status deployment/web --timeout=120s
 node_port() { kn get service "$1" -o "jsonpath={.spec.ports[$2].nodePort}"; }
 equal "chosen by the user" "$(node_port port 0)" 30080
 given=$(node_port port 1)
@@ -62,7 +62,7 @@ ip -n out addr add 172.30.0.9/24 dev eth0
 ip -n out link set eth0 up
 ip -n out link set lo up
 ip -n out route add 192.0.2.0/24 via 172.30.0.1
-far() { ip netns exec out curl -s --max-time 3 "$@"; }
+far() { ip netns exec out curl -s --max-time 20 "$@"; }
 reached() { far "http://172.30.0.1:30080/name" | grep -q '^web-'; }
 eventually 10 reached
 seen() { for _ in $(seq 1 30); do far "http://$1/name"; done | sort -u | wc -l; }
@@ -72,7 +72,7 @@ contains "hidden client" "$(far http://172.30.0.1:30080/cgi-bin/who)" 10.42.0.1
 ip -n out route add 10.42.0.0/16 via 172.30.0.1
 contains "client that is seen" "$(far http://172.30.0.1:30081/cgi-bin/who)" 172.30.0.9
 contains "external address" "$(far http://192.0.2.8/name)" web-
-contains "from the node" "$(curl -s --max-time 3 http://172.30.0.1:30080/name)" web-
+contains "from the node" "$(curl -s --max-time 20 http://172.30.0.1:30080/name)" web-
 far http://172.30.0.1:30082/ && fail "nobody answered" || equal "without endpoints" $? 7
 
 # Whoever balances load says so in the status; what it leads here is served.
@@ -102,7 +102,7 @@ kn patch service port -p '{"spec":{"ports":[{"name":"web","port":80,"targetPort"
 equal "kept by an update that leaves it out" "$(node_port port 0)" 30080
 kn patch service port -p '{"spec":{"type":"ClusterIP"}}'
 equal "gone with the type" "$(node_port port 0)" ""
-closed() { ! far http://172.30.0.1:30080/name; }
+closed() { ! far --max-time 3 http://172.30.0.1:30080/name; }
 eventually 10 closed
 kn create service nodeport second --tcp=80:8080 --node-port=30080
 kn delete service later second local balanced outer nobody port

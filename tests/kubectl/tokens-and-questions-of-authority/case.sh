@@ -15,7 +15,7 @@ equal "anonymous health" "$(curl -sk https://127.0.0.1:6443/readyz)" ok
 equal "anonymous pods" "$(curl -sk -o /dev/null -w '%{http_code}' https://127.0.0.1:6443/api/v1/pods)" 401
 payload() { local part; part=$(cut -d. -f2 | tr '_-' '/+'); while [ $((${#part} % 4)) != 0 ]; do part+='='; done; echo "$part" | base64 -d; }
 kn run bound --image=coracle.local/demo:1 --command -- sleep 1000
-kn wait --for=condition=Ready pod/bound --timeout=20s
+kn wait --for=condition=Ready pod/bound --timeout=120s
 for kubectl in $(some_kubectls); do
   KUBECTL=$kubectl
   contains rules "$(kn auth can-i --list)" '*.*'

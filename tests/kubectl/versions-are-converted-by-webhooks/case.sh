@@ -33,7 +33,7 @@ refuses 'required when strategy is set to Webhook' define v1beta1 '{strategy: We
 refuses 'must include at least one of v1, v1beta1' define v1beta1 "{strategy: Webhook, webhook: {conversionReviewVersions: [v3], clientConfig: {url: \"https://x/\"}}}"
 eventually 10 curl -sk https://172.30.0.1:9444/
 define v1beta1 "$(webhook convert)"
-k wait --for=condition=Established crd/berths.sea.example.com --timeout=10s
+k wait --for=condition=Established crd/berths.sea.example.com --timeout=120s
 old=berths.v1beta1.sea.example.com
 new=berths.v1.sea.example.com
 
@@ -73,4 +73,4 @@ refuses 'conversion webhook for sea.example.com/v1beta1, Kind=Berth failed: the 
 kill $hook
 refuses 'conversion webhook for sea.example.com/v1, Kind=Berth failed: Post "https://172.30.0.1:9444/closed?timeout=30s":' kn get $old one
 kill $watch
-k delete crd berths.sea.example.com --timeout=30s
+k delete crd berths.sea.example.com --timeout=120s

@@ -38,7 +38,7 @@ spec:
   - {name: live, configMap: {name: live}}
   - {name: all, projected: {sources: [{secret: {name: live}}, {downwardAPI: {items: [{path: labels, fieldRef: {fieldPath: metadata.labels}}]}}, {configMap: {name: coming, optional: true}}]}}
 Y
-kn wait --for=condition=Ready pod/watcher --timeout=20s
+kn wait --for=condition=Ready pod/watcher --timeout=120s
 ip=$(kn get pod watcher -o 'jsonpath={.status.podIP}')
 page() { curl -sf --max-time 2 "http://$ip:8080$1"; }
 eventually_equal 5 1 page /live/a

@@ -68,7 +68,7 @@ webhook judge /refuse-all configmaps DELETE | configure Validating judge
 refuses 'admission webhook "judge.example.com" denied the request without explanation' kn delete cm one
 refuses 'denied the request without explanation' kn delete cm --all
 webhook judge /refuse-all pods/exec CONNECT | configure Validating judge
-kn wait --for=condition=Ready pod/two --timeout=20s
+kn wait --for=condition=Ready pod/two --timeout=120s
 refuses 'denied the request without explanation' kn exec two -c two -- true
 webhook judge /warn configmaps UPDATE | configure Validating judge
 contains warned "$(kn label cm one a=b 2>&1)" "Warning: mind the gap"
