@@ -2,13 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make golden [ROOM=x]`: runs the unit tests that compare with tests/golden, with CORACLE_REWRITE=1 set by make.
 set -uo pipefail
-build=$1 room=${2:-}
-cd "$(dirname "$0")/.."
-passed=0 failed=0
-for binary in "$build"/${room:-*}_test; do
-  [ -x "$binary" ] || continue
-  if "$binary" --gtest_filter='*olden*' --gtest_brief=1; then passed=$((passed + 1)); else failed=$((failed + 1)); fi
-done
+cd "$(dirname "$0")/.." || exit 1
+GTEST_FILTER='*olden*' ALLOW_NO_TESTS=1 ROOM=${2:-} tools/unit.sh "$1"
+status=$?
 git --no-pager diff --stat -- tests/golden
-echo "$passed passed, $failed failed"
-[ $failed = 0 ]
+exit $status

@@ -1,79 +1,93 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make test`: `make check`, unit and golden tests, the simulator, real kubectl against a real server. Closes with
-# "N passed, N failed".
+# `make test`: `make check`, unit and golden tests, the simulators, the size and memory budgets, and the end-to-end suites.
+# Closes with the reasons for skips and "N passed, N failed, N skipped".
 set -uo pipefail
 build=$1
-cd "$(dirname "$0")/.."
-passed=0 failed=0
-count() { passed=$((passed + ${1:-0})); failed=$((failed + ${2:-0})); }
-verdict() { sed -n 's/.*\b\([0-9][0-9]*\) passed, \([0-9][0-9]*\) failed.*/\1 \2/p' "$1" | tail -n 1; }
+cd "$(dirname "$0")/.." || exit 1
+. tools/report.sh
+results=build/test-results
+rm -rf "$results"
+mkdir -p "$results"
 
-step() {  # step NAME COMMAND...: a command that closes with "N passed, N failed"
-  local name=$1 log=build/test-$1.log; shift
-  echo "== $name"
-  "$@" 2>&1 | tee "$log"
-  local status=${PIPESTATUS[0]} counted
-  counted=$(verdict "$log")
-  # shellcheck disable=SC2086
-  if [ -n "$counted" ]; then count $counted; else count 0 0; fi
-  if [ "$status" != 0 ] && { [ -z "$counted" ] || [ "${counted#* }" = 0 ]; }; then
-    echo "$name ended with $status"
-    count 0 1
-  fi
+run_suite() {  # run_suite NAME COMMAND...: keeps its output and exit status
+  "${@:2}" > "$results/$1.log" 2>&1 < /dev/null
+  echo $? > "$results/$1.status"
 }
+show_suite() {  # show_suite NAME PID: follows the output until the suite, or the process that runs it, has ended
+  local name=$1 waiter
+  echo "== $name"
+  while [ ! -s "$results/$name.status" ] && kill -0 "$2" 2> /dev/null; do sleep 0.2; done &
+  waiter=$!
+  touch "$results/$name.log"
+  tail -n +1 -f -s 0.2 --pid=$waiter "$results/$name.log"
+  count_suite "$name" "$(cat "$results/$name.status" 2> /dev/null || echo unknown)" "$results/$name.log" > "$results/verdict"
+  tee -a "$results/$name.log" < "$results/verdict"
+}
+step() {  # step NAME COMMAND...
+  run_suite "$@" &
+  show_suite "$1" $!
+}
+end_descendants() {  # end_descendants PID
+  local child
+  for child in $(pgrep -P "$1"); do
+    kill -STOP "$child"  # or it would start its next suite
+    end_descendants "$child"
+    kill -KILL "$child"
+  done 2> /dev/null
+}
+build_or_exit() {  # build_or_exit COMMAND...
+  "$@" && return
+  end_descendants $$
+  echo "FAILED: the build"
+  count_failed
+  close_report
+  exit 1
+}
+
+step runners tests/runners/run.sh
 
 # Clusters wait more than they work, each in namespaces of its own: they begin when there is a server, and the rest is
 # compiled beside them.
-tools/clients.sh &
-tools/image_tools.sh &
-ninja -C "$build" coracle coracle-shim coracle_herd || exit 1
+tools/deps.sh --tests &
+build_or_exit ninja -C "$build" coracle coracle-shim coracle_herd
+wait
 {
-  tests/kubectl/run.sh "$build" > build/test-kubectl.out 2>&1
-  tests/images/run.sh "$build" > build/test-images.out 2>&1
+  run_suite kubectl tests/kubectl/run.sh "$build"
+  run_suite images tests/images/run.sh "$build"
 } &
-kubectl=$!
+first=$!
 {
-  tests/cluster/run.sh "$build" > build/test-cluster.out 2>&1
-  tests/conformance/run.sh "$build" > build/test-conformance.out 2>&1
-  SUITE=history AGENTS='' tests/cluster/run.sh "$build" > build/test-history.out 2>&1
+  run_suite cluster tests/cluster/run.sh "$build"
+  run_suite conformance tests/conformance/run.sh "$build"
+  run_suite history env SUITE=history AGENTS= tests/cluster/run.sh "$build"
 } &
-others=$!
-outcome_of() {  # outcome_of PID OUTPUT: shows it to its end; fails if it does not say how it went
-  tail -n +1 -f --pid="$1" "$2"
-  grep -q '[0-9] passed, [0-9]* failed' "$2"
-}
-nice ninja -C "$build" || { kill $kubectl $others; exit 1; }
+second=$!
+build_or_exit nice ninja -C "$build"
 
 # The steps below use one core each, so the checks run beside them.
-nice tools/check.sh "$build" > build/test-check.out 2>&1 &
+run_suite check nice tools/check.sh "$build" &
 check=$!
 
 step unit tools/unit.sh "$build"
-[ -x "$build/coracle_sim" ] && step sim "$build/coracle_sim" --cuts "${CUTS:-5000}"
-[ -x "$build/coracle_quorum" ] && step members "$build/coracle_quorum" --worlds "${MEMBERS_WORLDS:-150}" --seconds 20
-[ -x "$build/coracle_servers" ] && step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
-[ -x "$build/coracle_kill9" ] && step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
+step sim "$build/coracle_sim" --cuts "${CUTS:-5000}"
+step members "$build/coracle_quorum" --worlds "${MEMBERS_WORLDS:-150}" --seconds 20
+step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
+step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
 step access tests/access/run.sh "$build"
+step budget tools/budget.sh "$build" --untimed
 
-echo "== check"
-if wait $check; then count 1 0; else count 0 1; fi
-cat build/test-check.out
+show_suite check $check
+for name in kubectl images; do show_suite $name $first; done
+for name in cluster conformance history; do show_suite $name $second; done
 
-step kubectl outcome_of $kubectl build/test-kubectl.out
-step images outcome_of $kubectl build/test-images.out
-step cluster outcome_of $others build/test-cluster.out
-step conformance outcome_of $others build/test-conformance.out
-step history outcome_of $others build/test-history.out
-
-if [ "$failed" != 0 ]; then  # once more at the end, for those who see nothing else: what failed, and its last words
+if [ "$report_failed" != 0 ]; then  # Once more for those who see only the end: what failed, with its last lines.
   echo
-  awk 'function tell(  i) { for (i = said > 8 ? said - 8 : 0; i < said; i++) print words[i]; said = 0 }
-       /FAILED/ { tell(); print substr(FILENAME, 12) ": " $0; told = 1; next }
-       told && /^    / { words[said++] = substr($0, 1, 200); next }
-       { tell(); told = 0 }
-       END { tell() }' build/test-*.log
+  awk 'function flush(  i) { for (i = count > 8 ? count - 8 : 0; i < count; i++) print lines[i]; count = 0 }
+       /FAILED/ { flush(); print FILENAME ": " $0; failure = 1; next }
+       failure && /^    / { lines[count++] = substr($0, 1, 200); next }
+       { flush(); failure = 0 }
+       END { flush() }' "$results"/*.log
 fi
 echo
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+close_report

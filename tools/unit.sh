@@ -1,20 +1,41 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# unit.sh BUILD [RUNNER...]: every unit test of a build, or of one room (ROOM=x), each by RUNNER if there is one (an emulator).
-# Closes with "N passed, N failed".
+# unit.sh BUILD [RUNNER...]: the unit tests of every module in tests/unit, or of one (ROOM=x), each binary by RUNNER if there
+# is one (an emulator). A binary fails if it is missing, has no test, ends early or badly, or prints a sanitizer report.
 set -uo pipefail
+top=$(cd "$(dirname "$0")/.." && pwd)
+. "$top/tools/report.sh"
 build=$1
 shift
-passed=0 failed=0
-for binary in "$build"/${ROOM:-*}_test; do
-  name=$(basename "$binary")
-  log=$build/test-$name.log
-  "$@" "$binary" --gtest_brief=1 > "$log" 2>&1 || tail -n 40 "$log"
-  ok=$(sed -n 's/^\[  PASSED  \] \([0-9]*\) test.*/\1/p' "$log" | tail -n 1)
-  bad=$(grep -c '^\[  FAILED  \] [A-Za-z_]*\.[A-Za-z_0-9/]*' "$log" || true)
-  if [ -z "$ok" ] && [ "${bad:-0}" = 0 ]; then echo "$name did not finish"; bad=1; fi
-  echo "$name: ${ok:-0} passed, ${bad:-0} failed$(grep -q 'skipped: no oracle' "$log" && echo '; some skipped: no oracle')"
-  passed=$((passed + ${ok:-0})) failed=$((failed + ${bad:-0}))
+
+run_binary() {  # run_binary NAME [RUNNER...]
+  local name=$1 log=$build/test-$1.log xml=$build/test-$1.xml status results result detail problem=
+  local passed=$report_passed failed=$report_failed skipped=$report_skipped
+  shift
+  rm -f "$xml"
+  "$@" "$build/$name" --gtest_brief=1 --gtest_output="xml:$xml" > "$log" 2>&1
+  status=$?
+  results=$("$top/tools/gtest_results.py" "$xml" 2> /dev/null) || problem="ended with status $status and no results"
+  while read -r result detail; do
+    case "$result $detail" in
+      passed*) count_passed ;;
+      failed*) echo "FAILED: $name: $detail"; count_failed ;;
+      "skipped no oracle") count_skipped "needs upstream's test data, which is not in the repository" ;;
+      skipped*) count_missing "$detail" ;;
+    esac
+  done <<< "$results"
+  [ -n "$problem$results" ] || [ -n "${ALLOW_NO_TESTS:-}" ] || problem="has no test"
+  [ -n "$problem" ] || [ "$status" = 0 ] || grep -q ^failed <<< "$results" || problem="ended with status $status"
+  if sanitizer_reports "$log"; then problem="has a sanitizer report"; fi
+  if [ -n "$problem" ]; then
+    echo "FAILED: $name $problem"
+    count_failed
+  fi
+  [ "$status" = 0 ] || tail -n 40 "$log" | sed 's/^/    /'
+  echo "$name: $((report_passed - passed)) passed, $((report_failed - failed)) failed, $((report_skipped - skipped)) skipped"
+}
+
+for module in "$top"/tests/unit/${ROOM:-*}; do
+  run_binary "${module##*/}_test" "$@"
 done
-echo "$passed passed, $failed failed"
-[ "$failed" = 0 ]
+close_report unit

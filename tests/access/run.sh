@@ -11,7 +11,10 @@ if [ $# -gt 1 ] && [ ! -x "$PROGRAMS/kube-apiserver" ]; then
   command -v micromamba > /dev/null || fail "needs micromamba, or UPSTREAM_BIN: a folder with etcd and kube-apiserver 1.34"
   micromamba create -q -y -p "$TOP/build/control-plane" -c conda-forge kubernetes-server=1.34 etcd
 fi
-[ -n "${CORACLE_INSIDE:-}" ] || enter_world "$0" "$@"
+if [ -z "${CORACLE_INSIDE:-}" ]; then
+  require_root access 1
+  enter_world "$0" "$@"
+fi
 export TOP BUILD_DIR
 enter_world test-access
 openssl ecparam -name prime256v1 -genkey -noout -out "$WORK/test.key"
@@ -35,3 +38,5 @@ for user in view edit admin "system:node:gw1 system:nodes"; do
     > "$WORK/${user%% *}.kubeconfig"
 done
 python3 -B "$TOP/tests/access/compare.py" "${@:2}"
+server_alive || fail "the server died: $(tail -n 30 "$WORK/server.log")"
+if sanitizer_reports "$WORK/server.log"; then exit 1; fi

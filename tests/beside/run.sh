@@ -13,10 +13,13 @@ if [ ! -x "$PROGRAMS/kube-scheduler" ]; then
 fi
 if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
   [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh
-  basename -s .sh "${@:2}" | xargs -n 1 -P 4 "$0" "$1" | tee "$TOP/build/beside.log" || true
-  passed=$(grep -c ' ok$' "$TOP/build/beside.log" || true)
-  echo "beside: $passed passed, $(($# - 1 - passed)) failed"
-  exit $((passed != $# - 1))
+  require_root beside $(($# - 1))
+  status=0
+  basename -s .sh "${@:2}" | xargs -n 1 -P 4 "$0" "$1" | tee "$TOP/build/beside.log" || status=$?
+  count_passed "$(grep -c ' ok$' "$TOP/build/beside.log" || true)"
+  count_failed $(($# - 1 - report_passed))
+  close_report beside
+  exit $status
 fi
 [ -n "${CORACLE_INSIDE:-}" ] || enter_world "$0" "$@"
 export TOP BUILD_DIR NS=$2

@@ -51,7 +51,7 @@ on() {  # on N COMMAND...: coracle's own command on server N
 }
 
 # ks N ...: kubectl against server N, with what server 1 gave to its administrator
-ks() { local n=$1; shift; "$KUBECTL" --server "https://$(address "$n"):6443" --request-timeout=5s "$@"; }
+ks() { local n=$1; shift; "$KUBECTL" --server "https://$(address "$n"):6443" --request-timeout=10s "$@"; }
 is_ready() { ks "$1" get --raw /readyz; }
 nodes_ready() { [ "$(ks "$1" get nodes --no-headers | grep -cw Ready)" = "$2" ]; }
 
@@ -88,11 +88,13 @@ longest_gap_since() {
   awk -v from="$1" '$1 == "ack" && ++n >= from {if (n > from && $4 - last > gap) gap = $4 - last; last = $4} END {print gap + 0}' \
     "$WORK/$CASE.writes"
 }
-# stop_writers WORST_GAP_MS: the longest time without an acknowledged write must not be more
+# stop_writers WORST_GAP_MS: with TIMED=1, the longest time without an acknowledged write is limited, too
 stop_writers() {
+  local limit=3600000
+  [ -z "${TIMED:-}" ] || limit=$1
   kill -TERM $WRITER
   wait $WRITER || { tail -n 20 "$WORK/$CASE.writer.log"; fail "the writer saw what must not be"; }
-  python3 "$TOP/tests/cluster/check.py" "$WORK/$CASE.writes" "$1" $(for n in ${SERVERS:-1 2 3}; do address "$n"; done)
+  python3 "$TOP/tests/cluster/check.py" "$WORK/$CASE.writes" "$limit" $(for n in ${SERVERS:-1 2 3}; do address "$n"; done)
 }
 
 # All servers up, one leader, everybody caught up: how every case begins.

@@ -11,14 +11,17 @@ BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
+SUITE=${SUITE:-cluster}
+select_cases "$SUITE" "$TOP/tests/$SUITE" "${@:2}"
 if [ -z "${CORACLE_INSIDE:-}" ]; then
+  require_root "$SUITE" ${#CASES[@]}
+  "$TOP/tools/clients.sh"
   CLIENT_NODE=$("$TOP/tools/client_node.sh")  # no network in there
   export CLIENT_NODE
   enter_world "$0" "$@"
 fi
-shift
-export TOP BUILD_DIR
-SUITE=${SUITE:-cluster}
+HELM=${HELM:-$(command -v "$TOP/build/clients/helm" helm | head -n 1 || true)}
+export TOP BUILD_DIR HELM
 enter_world "test-${WORK_NAME:-$SUITE}"
 ip link del lan0
 KUBECTL_MINOR=99  # any will do here
@@ -33,30 +36,20 @@ bring_up
 printf '%-60s (%d ms)\n' "$(echo "$SERVERS" | wc -w) servers and $(echo "$AGENTS" | wc -w) agents are up" \
   $((($(date +%s%N) - begin) / 1000000))
 
-cases=("$@")
-[ ${#cases[@]} -gt 0 ] || mapfile -t cases < <(cd "$TOP/tests/$SUITE" && ls -d */ | tr -d /)
-passed=0 failed=0
-for name in "${cases[@]}"; do
-  if why=$(lacking "$TOP/tests/$SUITE/$name/case.sh"); then
-    printf '%-60s skipped: needs %s\n' "$name" "$why"
-    continue
-  fi
-  log=$WORK/$name.log
-  begin=$(date +%s%N)
-  set +e  # not as the condition of an `if`: bash would then ignore `set -e` in all of the case
-  ( set -euo pipefail; NS=t-$(echo "$name" | cut -c1-50); NS=${NS%-}; export CASE=$name NS
-    settle; ks 1 create namespace "$NS" > /dev/null; . "$TOP/tests/$SUITE/$name/case.sh" ) > "$log" 2>&1
-  status=$?
-  set -e
-  if [ $status = 0 ]; then passed=$((passed + 1)); result=ok; else failed=$((failed + 1)); result=FAILED; fi
-  printf '%-60s %s (%d ms)%s\n' "$name" $result $((($(date +%s%N) - begin) / 1000000)) "$(sed -n 's/^\([0-9]* \(acknowledged\|kills\).*\)/ \1/p' "$log" | tail -n 1)"
-  if [ $result = FAILED ]; then
-    { for n in $SERVERS; do echo "-- h$n"; tail -n 12 "$WORK/h$n/log"; done; echo "-- the case"; tail -n 25 "$log"; } | sed 's/^/    /'
-    for n in $SERVERS $AGENTS; do mend "$n"; resume_daemon "$n" 2> /dev/null || true; done
-  fi
-done
+run_case() {
+  settle
+  ks 1 create namespace "$NS" > /dev/null
+  . "$TOP/tests/$SUITE/$CASE/case.sh"
+}
+case_summary() { sed -n 's/^\([0-9]* \(acknowledged\|kills\).*\)/ \1/p' "$WORK/$CASE.log" | tail -n 1; }
+after_failure() {
+  for n in $SERVERS; do echo "-- h$n"; tail -n 12 "$WORK/h$n/log"; done
+  echo "-- the case"
+  tail -n 25 "$WORK/$CASE.log"
+  for n in $SERVERS $AGENTS; do mend "$n"; resume_daemon "$n" 2> /dev/null || true; done
+}
+run_cases
 for n in $SERVERS $AGENTS; do
-  if ! daemon_alive "$n"; then echo "the daemon of h$n died:"; tail -n 30 "$WORK/h$n/log"; failed=$((failed + 1)); fi
+  if ! daemon_alive "$n"; then echo "FAILED: the daemon of h$n died"; tail -n 30 "$WORK/h$n/log" | sed 's/^/    /'; count_failed; fi
 done
-echo "$SUITE: $passed passed, $failed failed"
-[ $failed = 0 ]
+fail_on_sanitizer_reports "$WORK"/h*/log

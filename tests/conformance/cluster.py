@@ -3,6 +3,7 @@
 waiting by condition."""
 import base64
 import contextlib
+import functools
 import itertools
 import json
 import os
@@ -19,10 +20,15 @@ import api_client  # noqa: E402
 IMAGE, OTHER_IMAGE = "coracle.local/tools:1", "coracle.local/says:1"  # see images.py
 FOREVER = ["sh", "-c", "trap exit TERM; while :; do sleep 1000 & wait; done"]
 PATCHES = {"merge": "merge-patch", "strategic": "strategic-merge-patch", "json": "json-patch", "apply": "apply-patch"}
-_context = api_client.tls_context(api_client.credentials(os.environ["KUBECONFIG"], os.environ["WORK"]))
 _numbers = itertools.count(1)
 _lock = threading.Lock()
 _resources = {}  # plural or plural.group -> (path of the group version, is it namespaced)
+
+
+@functools.cache
+def tls_context():
+    """Made on first use, so that the replays can be listed without a cluster."""
+    return api_client.tls_context(api_client.credentials(os.environ["KUBECONFIG"], os.environ["WORK"]))
 
 
 class Refused(Exception):
@@ -37,7 +43,7 @@ class Test:
     """One test: its namespace and its connection."""
 
     def __init__(self):
-        self.api = api_client.Api(_context, 60)
+        self.api = api_client.Api(tls_context(), 60)
         self.number = next(_numbers)
         self.namespace = f"c-{self.number}"
         self.extra = []  # what lives in no namespace and has to go
@@ -166,7 +172,7 @@ class Test:
 
     def watch(self, plural, since="", **where):
         """The events of a watch as (type, object), from a resourceVersion on."""
-        connection = api_client.Connection(_context, timeout=60)
+        connection = api_client.Connection(tls_context(), timeout=60)
         path = self.path(plural, watch=1, resourceVersion=since, **where)
         connection.send(f"GET {path} HTTP/1.1\r\nhost: test\r\n\r\n".encode())
         connection.head()
@@ -247,7 +253,7 @@ class Test:
 
     def websocket(self, path, protocol):
         """The messages of a WebSocket until it ends."""
-        connection = api_client.Connection(_context, timeout=60)
+        connection = api_client.Connection(tls_context(), timeout=60)
         key = base64.b64encode(os.urandom(16)).decode()
         connection.send((f"GET {path} HTTP/1.1\r\nhost: test\r\nconnection: upgrade\r\nupgrade: websocket\r\nsec-websocket-version: 13\r\n"
                          f"sec-websocket-key: {key}\r\nsec-websocket-protocol: {protocol}\r\n\r\n").encode())
@@ -271,7 +277,7 @@ class Events:
     """A watch that one can wait for; bookmarks are left out."""
 
     def __init__(self, path):
-        self.path, self.text, self.connection = path, b"", api_client.Connection(_context, timeout=60)
+        self.path, self.text, self.connection = path, b"", api_client.Connection(tls_context(), timeout=60)
         self.connection.send(f"GET {path} HTTP/1.1\r\nhost: test\r\n\r\n".encode())
         if self.connection.head()[0] != 200:
             raise AssertionError(f"no watch: {path}")

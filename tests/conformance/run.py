@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the replays side by side, each in a namespace of its own: run.py [PART OF A NAME...]"""
+"""Runs the replays side by side, each in a namespace of its own: run.py [--count] [PART OF A NAME...]"""
 import concurrent.futures
 import glob
 import importlib
@@ -34,7 +34,12 @@ def main():
     here = os.path.dirname(os.path.abspath(__file__))
     for path in sorted(glob.glob(here + "/[a-z]*_tests.py")):
         importlib.import_module(os.path.basename(path)[:-3])
-    chosen = [r for r in REPLAYS if not sys.argv[1:] or any(part in r.name for part in sys.argv[1:])]
+    parts = [word for word in sys.argv[1:] if word != "--count"]
+    chosen = [r for r in REPLAYS if not parts or any(part in r.name for part in parts)]
+    if "--count" in sys.argv:
+        print(len(chosen))
+        return
+    cluster.tls_context()  # before the threads: it writes files
     failed = 0
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
         # The slow ones first, those that nobody may disturb last and one after another.

@@ -6,7 +6,10 @@ TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
-[ -n "${CORACLE_INSIDE:-}" ] || enter_world "$0" "$@"
+if [ -z "${CORACLE_INSIDE:-}" ]; then
+  require_root conformance "$(TOP=$TOP python3 -B "$TOP/tests/conformance/run.py" --count "${@:2}")"
+  enter_world "$0" "$@"
+fi
 shift
 export TOP BUILD_DIR
 enter_world test-conformance
@@ -19,5 +22,6 @@ start_server
 "$CORACLE" image load "$WORK/images.tar" --data-dir "$WORK/data" --run-dir "$WORK/run" > "$WORK/image.log"
 status=0
 python3 -B "$TOP/tests/conformance/run.py" "$@" || status=$?
-server_alive || { echo "the server died:"; tail -n 30 "$WORK/server.log"; status=1; }
+server_alive || { echo "FAILED: the server died"; tail -n 30 "$WORK/server.log"; status=1; }
+if sanitizer_reports "$WORK/server.log"; then status=1; fi
 exit $status

@@ -4,5 +4,5 @@
 # have built. Usage: run.sh BUILD [CASE...]
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
-"$top/tools/image_tools.sh"
+[ "$(id -u)" != 0 ] || "$top/tools/image_tools.sh"  # without root every case is skipped
 SUITE=images AGENTS=4 exec "$top/tests/cluster/run.sh" "$@"

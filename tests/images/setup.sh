@@ -40,8 +40,8 @@ state() {
 events() { kn get events --field-selector "involvedObject.name=$1" -o go-template='{{range .items}}{{.reason}}: {{.message}}{{"\n"}}{{end}}'; }
 has_event() { contains "events of $1" "$(events "$1")" "$2"; }
 await_event() {
-  local seen=$((SECONDS + 4 * ${3:-15}))
-  until (has_event "$1" "$2") 2> /dev/null || [ $SECONDS -ge $seen ]; do sleep 0.2; done
+  local until; until=$(deadline "${3:-15}")
+  until (has_event "$1" "$2") 2> /dev/null || [ $SECONDS -ge "$until" ]; do sleep 0.2; done
   has_event "$1" "$2"
 }
 

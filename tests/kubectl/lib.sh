@@ -11,47 +11,89 @@ some_kubectls() {
   printf '%s\n' "${all[0]}" "${all[$((${#all[@]} / 2))]}" "${all[-1]}" | uniq
 }
 
-# lacking CASE_FILE: tells what the case needs and this machine has not; fails if it has everything. Debian's kubectl lacks
-# much of what newer ones can do: a case in tests/kubectl says `# kubectl: any` if it needs none of it.
-lacking() {
-  if grep -q '^# needs: client-node' "$1" && [ -z "${CLIENT_NODE:-}" ]; then echo "node 20 and its package client-node"; return 0; fi
-  if grep -q '^# needs: helm' "$1" && [ -z "${HELM:-}" ]; then echo "Helm 4 (HELM=its path)"; return 0; fi
-  local load; read -r load _ < /proc/loadavg
-  if grep -q '^# needs: spare time' "$1" && [ "${load%.*}" -ge $((4 * $(nproc))) ]; then echo "an idler machine (load $load)"; return 0; fi
-  if [ "${KUBECTL_MINOR:-0}" -lt 27 ] && ! grep -q '^# kubectl: any' "$1"; then echo "kubectl 1.27"; return 0; fi
-  return 1
-}
-
 fail() { echo "FAILED: $*" >&2; exit 1; }
 
-# equal WHAT ACTUAL EXPECTED
-equal() { [ "$2" = "$3" ] || fail "$1: got '$2', expected '$3'"; }
-# contains WHAT TEXT PART
-contains() { case "$2" in *"$3"*) ;; *) fail "$1: '$3' not in: $2" ;; esac; }
-lacks() { case "$2" in *"$3"*) fail "$1: '$3' is in: $2" ;; *) ;; esac; }
-# refuses PART COMMAND...: the command fails and says PART
-refuses() {
-  local part=$1 out; shift
-  if out=$("$@" 2>&1); then fail "was accepted: $*"; fi
-  contains "answer of $*" "$out" "$part"
+# Bash ignores the status of a command substitution in an argument, so `lacks what "$(false)" x` would pass. After
+# watch_substitutions, a command that fails inside any $(...) is written to FILE, and the next assertion or the runner fails
+# the case. As under `set -e`, a command whose status is tested does not count: write `$(grep -c x file || true)` where a
+# failure is expected. Neither does a writer that SIGPIPE ends. Substitutions are the only subshells that lose the -e option.
+watch_substitutions() {  # watch_substitutions FILE
+  FAILED_SUBSTITUTIONS=$1 WATCHING_SHELL=$BASHPID
+  : > "$1"
+  set -E
+  trap 'record_substitution $? "${BASH_SOURCE[0]##*/}:$LINENO" "$BASH_COMMAND"' ERR
 }
+record_substitution() {  # record_substitution STATUS LOCATION COMMAND
+  [[ $- == *e* || $BASHPID = "$WATCHING_SHELL" || $1 = 141 ]] || echo "$2: status $1 in \$(...) at: $3" >> "$FAILED_SUBSTITUTIONS"
+}
+substitutions_succeeded() { [ ! -s "${FAILED_SUBSTITUTIONS:-}" ] || fail "$1: $(cat "$FAILED_SUBSTITUTIONS")"; }  # ... WHAT
+
+# Empty output satisfies `lacks` and a comparison with "". These two therefore also look at $?, which at the start of a
+# function is the status of the last substitution in its arguments. That works in conditions and outside cases, too.
+# equal WHAT ACTUAL EXPECTED
+equal() {
+  local status=$?
+  substitutions_succeeded "$1"
+  [ "$2" = "$3" ] || fail "$1: got '$2', expected '$3'"
+  [ -n "$3" ] || [ $status = 0 ] || fail "$1: the command before this assertion ended with status $status"
+}
+# lacks WHAT TEXT PART
+lacks() {
+  local status=$?
+  substitutions_succeeded "$1"
+  [ $status = 0 ] || fail "$1: the command before this assertion ended with status $status"
+  [[ $2 != *"$3"* ]] || fail "$1: '$3' is in: $2"
+}
+# contains WHAT TEXT PART
+contains() {
+  substitutions_succeeded "$1"
+  [ -n "$3" ] || fail "$1: every text contains ''"
+  [[ $2 == *"$3"* ]] || fail "$1: '$3' not in: $2"
+}
+# refuses PART COMMAND...: the command fails, without crashing, and says PART, which may be empty
+refuses() {
+  local part=$1 out status=0; shift
+  command -v "$1" > /dev/null || fail "no such command: $1"
+  out=$("$@" 2>&1) || status=$?
+  case $status in
+    0) fail "was accepted: $*" ;;
+    132 | 134 | 135 | 136 | 139) fail "crashed with SIG$(kill -l $status): $*: $out" ;;
+  esac
+  [ -z "$part" ] || contains "answer of $*" "$out" "$part"
+}
+# prints_other_than TEXT COMMAND...: a condition; unlike `[ "$(COMMAND)" != TEXT ]` it is false if the command fails
+prints_other_than() {
+  local out
+  out=$("${@:2}") && [ "$out" != "$1" ]
+}
+# processes PATTERN: as `pgrep -f`, but finding none is no failure
+processes() { pgrep -f "$1" || [ $? = 1 ]; }
+
+# A wait ends only to turn a hang into a failure. SECONDS is ample for an idle machine, and a busy one gets much more.
+deadline() { echo $((SECONDS + (4 * $1 > ${SHORTEST_WAIT:-60} ? 4 * $1 : ${SHORTEST_WAIT:-60}))); }  # deadline SECONDS
 # eventually SECONDS COMMAND...: tries until it succeeds
 eventually() {
-  local until=$((SECONDS + 4 * $1)); shift  # machines are slow when they build beside
+  local until; until=$(deadline "$1"); shift
   until "$@" > /dev/null 2>&1; do
     [ $SECONDS -lt "$until" ] || fail "did not come true: $*"
     sleep 0.1
   done
 }
-# eventually_equal SECONDS EXPECTED COMMAND...
+# eventually_equal SECONDS EXPECTED COMMAND...: tries until it succeeds and prints EXPECTED
 eventually_equal() {
-  local until=$((SECONDS + 4 * $1)) expected=$2 out=; shift 2
+  local until expected=$2 out status; until=$(deadline "$1"); shift 2
   while :; do
-    out=$("$@" 2>/dev/null) || out=
-    [ "$out" = "$expected" ] && return 0
-    [ $SECONDS -lt "$until" ] || fail "stayed '$out', expected '$expected': $*"
+    status=0
+    out=$("$@" 2>/dev/null) || status=$?
+    [ $status = 0 ] && [ "$out" = "$expected" ] && return 0
+    [ $SECONDS -lt "$until" ] || fail "stayed '$out' with status $status, expected '$expected': $*"
     sleep 0.1
   done
+}
+# timed WHAT MILLISECONDS LIMIT: prints a duration. The limit holds only with TIMED=1, which is for an idle machine.
+timed() {
+  echo "$1: $2 ms (limit with TIMED=1: $3 ms)"
+  [ -z "${TIMED:-}" ] || [ "$2" -le "$3" ] || fail "$1 took $2 ms, more than $3"
 }
 
 # A node of paper: Ready for 40 seconds, and nobody runs its pods.
@@ -78,12 +120,13 @@ launch_server() {  # only the process
 }
 start_server() {
   launch_server
-  for _ in $(seq 1 100); do
-    [ -s "$KUBECONFIG" ] && k get --raw /readyz > /dev/null 2>&1 && break
+  local until; until=$(deadline 20)
+  until [ -s "$KUBECONFIG" ] && k get --raw /readyz > /dev/null 2>&1; do
+    [ $SECONDS -lt "$until" ] || { tail -n 20 "$WORK/server.log"; fail "server did not get ready"; }
     server_alive || { tail -n 20 "$WORK/server.log"; fail "server ended at start"; }
     sleep 0.05
   done
-  k wait --for=condition=Ready node/node-1 --timeout=20s > /dev/null || { tail -n 20 "$WORK/server.log"; fail "node did not get Ready"; }
+  k wait --for=condition=Ready node/node-1 --timeout=120s > /dev/null || { tail -n 20 "$WORK/server.log"; fail "node did not get Ready"; }
 }
 server_alive() { kill -0 "$(cat "$WORK/server.pid")" 2>/dev/null; }
 stop_server() {

@@ -3,9 +3,25 @@
 # script in fresh network, mount, pid and uts namespaces, so that a run leaves nothing behind and does not meet a cluster
 # that this machine may already run. There is no default route in there.
 
+. "$TOP/tools/report.sh"
+. "$TOP/tests/kubectl/cases.sh"
+
+# require_root SUITE COUNT: without root and its right to create namespaces, ends the script with COUNT tests skipped
+require_root() {
+  if [ "$(id -u)" != 0 ]; then
+    count_missing "needs root" "$2"
+  elif ! unshare -m -u -n -p -f --mount-proc true 2> /dev/null; then
+    count_missing "needs the right to create namespaces" "$2"
+  else
+    return 0
+  fi
+  close_report "$1" || exit 1
+  exit 0
+}
+
 enter_world() {  # enter_world SCRIPT ARGUMENTS...
   if [ -z "${CORACLE_INSIDE:-}" ]; then
-    [ "$(id -u)" = 0 ] || { echo "skipped: need root"; echo "0 passed, 0 failed, 1 skipped"; exit 0; }
+    require_root "" 1
     export CORACLE_INSIDE=$$  # of the outer process: names what the kernel shares, such as cgroups
     exec unshare -m -u -n -p -f --kill-child --mount-proc "$@"
   fi
@@ -20,8 +36,10 @@ enter_world() {  # enter_world SCRIPT ARGUMENTS...
   export WORK=$TOP/build/$1
   rm -rf "$WORK"; mkdir -p "$WORK"
   export KUBECONFIG=$WORK/kubeconfig CORACLE=$BUILD_DIR/coracle HOME=$WORK CGROUP_PARENT=coracle-test-$CORACLE_INSIDE
-  mapfile -t KUBECTLS < <("$TOP/tools/kubectl.sh")
+  local found
+  found=$("$TOP/tools/kubectl.sh") || exit 1
+  mapfile -t KUBECTLS <<< "$found"
   export KUBECTLS_LIST="${KUBECTLS[*]}" KUBECTL=${KUBECTLS[-1]}
-  KUBECTL_MINOR=$("$KUBECTL" version --client 2> /dev/null | sed -n 's/.*v1\.\([0-9]*\)\..*/\1/p' | head -n 1)
-  trap 'status=$?; stop_server 2>/dev/null || true; remove_cgroups; exit $status' EXIT
+  KUBECTL_MINOR=$("$TOP/tools/kubectl.sh" --minor)
+  trap 'status=$?; stop_server 2>/dev/null || true; remove_cgroups; close_cases $status || status=1; exit $status' EXIT
 }

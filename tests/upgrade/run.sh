@@ -5,7 +5,7 @@
 # coracle-shim beside it; otherwise that commit is built from git, below build/.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
-RELEASED=$("$top/tools/released.sh")
+[ "$(id -u)" != 0 ] || RELEASED=$("$top/tools/released.sh")
 export RELEASED
 name=a-live-cluster-is-upgraded
 [ "${2:-}" != fixture ] || name=the-release-writes-the-fixture

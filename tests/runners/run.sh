@@ -1,0 +1,131 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Tests the test runners and assertions themselves: each must fail when it is given a failure. Needs no build and no root.
+# shellcheck disable=SC2016,SC2317
+set -uo pipefail
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
+. "$TOP/tools/report.sh"
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+export TOP WORK=$scratch SHORTEST_WAIT=0 CI='' ROOM='' TIMED=''
+
+# expect "PASSED FAILED SKIPPED" WHAT COMMAND...: the closing line has these counts, and the exit status agrees
+expect() {
+  local passed failed skipped output status
+  read -r passed failed skipped <<< "$1"
+  output=$("${@:3}" 2>&1)
+  status=$?
+  if [[ ${output##*$'\n'} =~ (^|: )"$passed passed, $failed failed, $skipped skipped"$ && $((status != 0)) = $((failed != 0)) &&
+    $output == *"${SAYS:-}"* ]]; then
+    count_passed
+  else
+    echo "FAILED: $2: expected $1 ${SAYS:-}, got status $status and:"
+    echo "    ${output//$'\n'/$'\n    '}"
+    count_failed
+  fi
+}
+
+# suite TEXT...: runs a suite with these cases, as the end-to-end runners do. $BEFORE runs before the first.
+suite() {
+  local text number=0
+  rm -rf "$scratch/cases"
+  mkdir "$scratch/cases"
+  for text; do
+    mkdir "$scratch/cases/$((++number))"
+    echo "$text" > "$scratch/cases/$number/case.sh"
+  done
+  bash -euo pipefail -c '. "$TOP/tests/kubectl/world.sh"; . "$TOP/tests/kubectl/lib.sh"
+    KUBECTL_MINOR=${KUBECTL_MINOR:-34}
+    select_cases self "$WORK/cases"
+    trap "close_cases \$? || exit 1" EXIT
+    run_case() { . "$WORK/cases/$CASE/case.sh"; }
+    after_failure() { cat "$WORK/$CASE.log"; }
+    eval "${BEFORE:-}"
+    run_cases'
+}
+passes() { expect "1 0 0" "$1" suite "$1"; }
+fails() { expect "0 1 0" "$1" suite "$1"; }
+
+passes 'equal x "$(echo a)" a; equal x "$(true)" ""; lacks x "$(echo a)" b; contains x "$(echo abc)" b'
+passes 'equal x "$(grep -c a /dev/null || true)" 0; if out=$(false); then exit 1; fi; out=$(false) || true'
+passes 'equal x "$(yes | head -n 1)" y; (false; true) & wait $! || true'
+passes 'refuses No ls /no/such; eventually 0 true; eventually_equal 0 "" processes "no such proces[s]"; timed x 2 1'
+passes 'prints_other_than a echo b'
+fails 'false; true'
+fails 'false | true'
+fails 'equal x a b'
+fails 'lacks x abc b'
+fails 'contains x abc d'
+fails 'contains x abc ""'
+fails 'lacks x "$(false)" a'
+fails 'lacks x "$(false && true)" a'
+fails 'lacks x "$(false)" "$(echo a)"'
+fails 'lacks x "$(false; echo b)" a'
+fails 'check() { lacks x "$(false)" a; }; if check; then :; fi'
+fails 'equal x "$(false)" ""'
+fails 'equal x "$(exit 3)" ""'
+fails 'equal x "$(false | wc -l)" 0'
+fails 'equal x "$(false)" "$(false)"'
+fails 'contains x "$(echo a; false)" a'
+fails 'for each in $(false); do false; done'
+fails 'local each=$(false); exit 0'
+fails 'read -r each <<< "$(false)"'
+fails 'prints_other_than a false'
+fails 'eventually 0 false'
+fails 'eventually_equal 0 "" false'
+fails 'refuses "" true'
+fails 'refuses a sh -c "echo b; exit 1"'
+fails 'refuses "not found" no-such-command'
+fails 'ulimit -c 0; refuses a sh -c "echo a; kill -SEGV \$\$"'
+fails 'TIMED=1 timed x 2 1'
+fails 'echo "a.cc:1:2: runtime error: overflow"'
+
+expect "2 1 0" "a failure among cases" suite true false true
+expect "0 1 0" "no case" suite
+BEFORE=false expect "0 2 0" "a runner that fails early" suite true true
+BEFORE='exit 0' expect "0 2 0" "a runner that exits early" suite true true
+SAYS="skipped 2: needs no-such-tool" expect "1 0 2" "a missing tool" suite true '# needs: sh no-such-tool' '# needs: no-such-tool'
+CI=true expect "1 1 0" "a missing tool in CI" suite true '# needs: no-such-tool'
+KUBECTL_MINOR=20 expect "1 0 1" "an old kubectl" suite true '# kubectl: any'
+
+mkdir "$scratch/bin"
+printf '#!/bin/sh\necho 1000\n' > "$scratch/bin/id"
+chmod +x "$scratch/bin/id"
+for name in kubectl cluster images; do
+  cases=("$TOP/tests/$name"/*/case.sh)
+  SAYS="needs root" PATH=$scratch/bin:$PATH expect "0 0 ${#cases[@]}" "$name without root" "$TOP/tests/$name/run.sh" "$scratch"
+  CI=true PATH=$scratch/bin:$PATH expect "0 ${#cases[@]} 0" "$name without root in CI" "$TOP/tests/$name/run.sh" "$scratch"
+done
+
+# unit XML SCRIPT: runs tools/unit.sh on a binary that reports these test cases and then runs the script
+unit() {
+  printf '<testsuites>%s</testsuites>' "$1" > "$scratch/report.xml"
+  printf '#!/bin/sh\ncp "$WORK/report.xml" "${2#*xml:}"\n%s\n' "$2" > "$scratch/base_test"
+  chmod +x "$scratch/base_test"
+  ROOM=base "$TOP/tools/unit.sh" "$scratch"
+}
+good='<testcase classname="A" name="B" status="run"/>'
+skip() { echo "<testcase classname='A' name='C' status='run'><skipped message='a.cc:1&#x0A;skipped: $1'/></testcase>"; }
+expect "1 0 0" "a unit test" unit "$good" true
+expect "1 1 0" "a failed unit test" unit "$good<testcase classname='A' name='C' status='run'><failure/></testcase>" false
+expect "1 1 0" "a crash after the last test" unit "$good" 'ulimit -c 0; kill -SEGV $$'
+expect "1 1 0" "a sanitizer report" unit "$good" 'echo "==1==ERROR: LeakSanitizer: detected memory leaks"'
+expect "0 1 0" "exit(0) in a test" unit "$good" 'rm "${2#*xml:}"'
+expect "0 1 0" "no unit test" unit "" true
+ROOM=json expect "0 1 0" "a missing binary" "$TOP/tools/unit.sh" "$scratch"
+SAYS="skipped 1: needs root" expect "1 0 1" "a skipped unit test" unit "$good$(skip 'needs root')" true
+CI=true expect "1 1 1" "skipped unit tests in CI" unit "$good$(skip 'needs root')$(skip 'no oracle')" true
+
+# sum STATUS OUTPUT: what `make test` makes of a suite that prints this and ends so
+sum() {
+  printf '%b\n' "$2" > "$scratch/suite.log"
+  bash -c '. "$TOP/tools/report.sh"; count_passed; count_suite x "$1" "$WORK/suite.log"; close_report' - "$1"
+}
+expect "4 0 0" "a suite" sum 0 "x: 3 passed, 0 failed"
+expect "4 2 0" "a suite with failures" sum 1 "3 passed, 2 failed, 0 skipped"
+expect "4 1 0" "a suite that fails after its closing line" sum 139 "3 passed, 0 failed"
+expect "1 1 0" "a suite without a closing line" sum 0 "starting"
+expect "1 1 0" "a suite without tests" sum 0 "0 passed, 0 failed, 0 skipped"
+SAYS="skipped 2: needs root" expect "2 0 3" "a suite with skips" sum 0 "skipped 2: needs root\nx: 1 passed, 0 failed, 3 skipped"
+
+close_report runners
