@@ -204,7 +204,8 @@ for what, flood in (("slow heads", lambda: slow_heads(STRANGER)), ("no handshake
                     ("generated", lambda: generated(int(os.environ.get("GENERATED", "4000"))))):
     bystander = Bystander()
     bystander.start()
-    flood()
+    while len(bystander.took) <= 10 and bystander.is_alive():  # a busy machine needs a longer flood for that many
+        flood()
     bystander.judge(what, before)
 if os.environ.get("SANITIZED"):  # tools/sanitize.sh counts this line
     print("skipped assertion: resident memory after a flood (AddressSanitizer holds freed memory back)")
