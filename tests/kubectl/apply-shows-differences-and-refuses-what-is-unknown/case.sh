@@ -56,11 +56,11 @@ spec: {replicas: -1, selector: {matchLabels: {a: b}}, template: {metadata: {labe
 for part in 'metadata.name: Invalid value' 'spec.replicas: Invalid value: -1' '`selector` does not match template `labels`' 'containers[0].image: Required value'; do
   refuses "$part" kn apply -f - <<< "$bad"
 done
-pod='{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: x, image: a, ports: [{containerPorts: 1}]}], foo: 1}}'
+pod=$'---\n{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: x, image: a, ports: [{containerPorts: 1}]}], foo: 1}}'
 refuses 'unknown field "spec.foo"' kn apply -f - <<< "$pod"
 refuses 'unknown field "spec.containers[0].ports[0].containerPorts"' kn apply -f - <<< "$pod"
-refuses 'Pod in version "v1" cannot be handled as a Pod: json: cannot unmarshal' kn create --validate=false -f - <<< '{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: x, image: true}]}}'
-map='{apiVersion: v1, kind: ConfigMap, metadata: {name: c}, foo: 1}'
+refuses 'Pod in version "v1" cannot be handled as a Pod: json: cannot unmarshal' kn create --validate=false -f - <<< $'---\n{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {containers: [{name: x, image: true}]}}'
+map=$'---\n{apiVersion: v1, kind: ConfigMap, metadata: {name: c}, foo: 1}'
 contains warned "$(kn apply --validate=warn -f - <<< "$map" 2>&1)" 'Warning: unknown field "foo"'
 kn apply --validate=false -f - <<< "$map"
 mkdir -p "$WORK/set"

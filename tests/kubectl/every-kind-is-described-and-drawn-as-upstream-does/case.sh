@@ -86,6 +86,7 @@ openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -subj /
 rules='{resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}], namespaceSelector: {matchLabels: {none: such}}}'
 hook='{name: a.example.com, clientConfig: {url: "https://x.example.com/"}, sideEffects: None, admissionReviewVersions: [v1]}'
 cat <<Y > "$WORK/kinds.yaml"
+---
 {apiVersion: certificates.k8s.io/v1, kind: CertificateSigningRequest, metadata: {name: drawn}, spec: {signerName: example.com/x, usages: [client auth], request: $(base64 -w0 < "$WORK/ann.csr")}}
 ---
 {apiVersion: storage.k8s.io/v1, kind: CSIDriver, metadata: {name: drawn}, spec: {}}

@@ -50,7 +50,7 @@ refuses "undefined field 'seets'" k apply -f <(definition 'self.seets > self.cre
 refuses "Syntax error" k apply -f <(definition 'self.seats = 1')
 definition 'self.seats > self.crew' | k apply -f -
 k wait --for=condition=Established crd/ferries.sea.example.com --timeout=120s
-ferry() { printf '{apiVersion: sea.example.com/v1, kind: Ferry, metadata: {name: %s}, spec: {%s}}' "$1" "$2"; }
+ferry() { printf -- '---\n{apiVersion: sea.example.com/v1, kind: Ferry, metadata: {name: %s}, spec: {%s}}' "$1" "$2"; }
 refuses "spec.seats: Invalid value: \"object\": 1 seats are too few for 2" kn create -f <(ferry a 'seats: 1')
 refuses "should match '^[a-z]{1,8}\$'" kn create -f <(ferry a 'seats: 9, line: A1')
 refuses "must be of type ipv4" kn create -f <(ferry a 'seats: 9, radio: 10.0.0')

@@ -38,6 +38,7 @@ old=berths.v1beta1.sea.example.com
 new=berths.v1.sea.example.com
 
 kn apply -f - <<'Y'
+---
 {apiVersion: sea.example.com/v1beta1, kind: Berth, metadata: {name: one, labels: {a: b}}, spec: {place: "north:1"}}
 ---
 {apiVersion: sea.example.com/v1, kind: Berth, metadata: {name: two}, spec: {dock: south, number: 2}}
@@ -66,6 +67,7 @@ kn label $old one c=d
 equal "stored anew" "$(kn get $old one -o 'jsonpath={.spec.place} {.metadata.labels.c}')" "north:7 d"
 refuses 'must appear in spec.versions' k patch crd berths.sea.example.com --type=json -p '[{"op":"remove","path":"/spec/versions/0"}]'
 refuses 'must have the same name: three != three!' kn create -f - <<'Y'
+---
 {apiVersion: sea.example.com/v1beta1, kind: Berth, metadata: {name: three}, spec: {place: "broken:1"}}
 Y
 define v1 "$(webhook closed)"

@@ -49,6 +49,7 @@ k delete mutatingwebhookconfiguration change
 
 webhook judge /refuse '"*"' '"*"' | configure Validating judge
 refuses 'admission webhook "judge.example.com" denied the request: the mood is bad' kn create -f - <<'Y'
+---
 {kind: ConfigMap, apiVersion: v1, metadata: {name: bad, labels: {mood: bad}}}
 Y
 refuses 'denied the request: the mood is bad' kn label cm one mood=bad
