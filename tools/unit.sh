@@ -31,7 +31,7 @@ run_binary() {  # run_binary NAME [RUNNER...]
     echo "FAILED: $name $problem"
     count_failed
   fi
-  [ "$status" = 0 ] || tail -n 40 "$log" | sed 's/^/    /'
+  [ "$status" = 0 ] || grep -av ': Skipped$\|^skipped: ' "$log" | tail -n 40 | sed 's/^/    /'
   echo "$name: $((report_passed - passed)) passed, $((report_failed - failed)) failed, $((report_skipped - skipped)) skipped"
 }
 
