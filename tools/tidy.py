@@ -45,7 +45,7 @@ def key_of(path):
 def run_tidy(*words):
     run = subprocess.run(["clang-tidy-14", "--quiet", *words], capture_output=True, text=True)
     findings = [line for line in run.stdout.split("\n") if ": error:" in line or ": warning:" in line]
-    return "\n".join(findings) or (run.stderr if run.returncode else "")
+    return "\n".join(findings) or (f"clang-tidy ended with status {run.returncode}\n{run.stderr}" if run.returncode else "")
 
 
 def analyze(build, path):
@@ -112,7 +112,8 @@ def cross(build, number, files):
     kept = [word for word in words if re.match(r"/.*g\+\+$|--sysroot|-D|-I|-std|-fno-(exceptions|rtti)$", word)]
     kept += [f"-isystem{words[i + 1]}" for i, word in enumerate(words) if word == "-isystem"]
     run = subprocess.run([*kept, "-fsyntax-only", "-Wconversion", "-Wno-subobject-linkage", path], capture_output=True, text=True)
-    return run.stderr.replace(os.path.abspath(FOLDER) + "/", "")
+    findings = run.stderr.replace(os.path.abspath(FOLDER) + "/", "")
+    return findings or (f"the compiler ended with status {run.returncode}" if run.returncode else "")
 
 
 def main():
