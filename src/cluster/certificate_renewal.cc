@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/node_labels.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "client/answer.h"
@@ -27,6 +28,11 @@ Wall renewal_time(const pki::CertificateFacts& facts) {
   return life.ns > 0 ? issued + Duration{life.ns / 3 * 2} : facts.not_before;
 }
 
+bool has_restricted_labels(const pki::CertificateFacts& facts) {
+  return std::ranges::find(facts.organizations, api::kRestrictedLabelsGroup) !=
+         facts.organizations.end();
+}
+
 Result<http::Request> renewal_request(const pki::KeyAndCertificate& own, port::Random& random) {
   const std::string public_key = TRY(pki::public_key_pem(own.key_pem, random));
   std::string claims;
@@ -44,6 +50,7 @@ Result<http::Request> renewal_request(const pki::KeyAndCertificate& own, port::R
   out.member("certificate", std::string_view(own.certificate_pem));
   out.member("publicKey", std::string_view(public_key));
   out.member("proof", std::string_view(proof));
+  out.member("restrictedLabels", true);
   out.end_object();
   return request;
 }
@@ -65,6 +72,9 @@ void CertificateRenewal::watch(const AgentIdentity& identity) {
   attempts_ = 0;
   const Result<pki::CertificateFacts> facts = pki::read_certificate(own_.certificate_pem);
   due_ = facts ? renewal_time(*facts) : Wall{};
+  // Only once per start, since a server of release 0.1.0 does not add the group.
+  if (!std::exchange(watched_before_, true) && facts && !has_restricted_labels(*facts))
+    due_ = Wall{};
   timer_->arm(clock_.now());
 }
 

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "cluster/checked_json.h"
+#include "cluster/network_files.h"
 #include "json/tree.h"
 
 namespace coracle::cluster {
@@ -110,8 +112,9 @@ Result<bool> install_cluster_files(port::Disk& disk,
   const json::Node networks = tree.make_object();
   put_networks(networks, files.networks);
   // What this device was told when it joined a cluster would override the networks.
-  TRY(disk.remove(data_dir + "/cluster.json"));
-  TRY(disk.replace_file(data_dir + "/networks.json", json::write(networks), 0600));
+  TRY(disk.remove(data_dir + kNetworksCopyFile));
+  TRY(disk.remove(data_dir + kJoinedFile));
+  TRY(disk.replace_file(data_dir + kFoundedFile, write_checked(networks), 0600));
   return replaced;
 }
 

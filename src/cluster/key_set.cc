@@ -51,42 +51,68 @@ Result<> put_set(port::Disk& disk, const std::string& directory, const KeySet& k
   return put_file(disk, join({directory, kTokenKeyFile}), keys.service_account_key);
 }
 
+std::string pem_body(std::string_view text) {
+  std::string encoded;
+  for (const std::string_view line : split(text, '\n'))
+    encoded += line.starts_with("-----") ? "" : trim(line);
+  return encoded;
+}
+
+// Secrets' keys are wrapped with the exact text of a key, so bytes that no parser reads count, too.
+Result<> check_pem(const std::string& path, const std::string& text) {
+  if (text.empty()) return damaged_file(path, "it is empty", kRemedy);
+  const std::string body = pem_body(text);
+  const std::optional<std::string> bytes = from_base64(body);
+  const bool has_stray_bits = bytes && body.ends_with('=') && base64(*bytes) != body;
+  if (!trim(text).ends_with("-----") || text.find_first_of("\v\f") != std::string::npos ||
+      (has_stray_bits && text.rfind("-----BEGIN") == 0))
+    return damaged_file(path, "it is not complete PEM text", kRemedy);
+  return {};
+}
+
+Result<> check_key_text(const std::string& path, const std::string& key, port::Random& random) {
+  TRY(check_pem(path, key));
+  if (pki::check_key(key, random)) return {};
+  return damaged_file(path, "it is not a valid EC P-256 key", kRemedy);
+}
+
+// `path` is without .crt and .key.
+Result<> check_authority(const std::string& path,
+                         const pki::KeyAndCertificate& pair,
+                         port::Random& random) {
+  const std::string file = path + ".crt";
+  TRY(check_pem(file, pair.certificate_pem));
+  const Result<std::string> certified = pki::certificate_public_key(pair.certificate_pem);
+  if (!certified) return damaged_file(file, "it is not a certificate", kRemedy);
+  // A CA that the operator supplied may be signed by another one; ours have this name twice.
+  const std::string der = from_base64(pem_body(pair.certificate_pem)).value_or("");
+  const bool is_ours = der.find("coracle-") != std::string::npos;
+  if (is_ours && !pki::check_signature(pair.certificate_pem, pair.certificate_pem))
+    return damaged_file(file, "its signature is wrong", kRemedy);
+  TRY(check_key_text(path + ".key", pair.key_pem, random));
+  if (TRY(pki::public_key_pem(pair.key_pem, random)) == *certified) return {};
+  return damaged_file(path + ".key", join({"it does not belong to ", file}), kRemedy);
+}
+
 Result<std::string> read_required(port::Disk& disk, const std::string& path) {
   Result<std::string> text = disk.read_file(path);
   if (!text && text.error().code == Code::kNotFound)
     return fail(Code::kNotFound, join({path, " is missing; ", kRemedy}));
   if (!text) return fail(text.error().code, join({text.error().message, "; ", kRemedy}));
-  if (text->empty()) return damaged_file(path, "it is empty", kRemedy);
-  // Secrets' keys are wrapped with the exact text of a key, so bytes outside the PEM block count.
-  if (!trim(*text).ends_with("-----") || text->find_first_of("\v\f") != std::string::npos)
-    return damaged_file(path, "it is not complete PEM text", kRemedy);
   return text;
 }
 
 Result<std::string> read_key(const Directory& in, const std::string& path) {
   std::string key = TRY(read_required(in.disk, path));
-  if (!pki::check_key(key, in.random))
-    return damaged_file(path, "it is not a valid EC P-256 key", kRemedy);
+  TRY(check_key_text(path, key, in.random));
   return key;
 }
 
 Result<pki::KeyAndCertificate> read_authority(const Directory& in, const std::string& path) {
-  const std::string file = path + ".crt";
   pki::KeyAndCertificate pair;
-  pair.certificate_pem = TRY(read_required(in.disk, file));
-  const Result<std::string> certified = pki::certificate_public_key(pair.certificate_pem);
-  if (!certified) return damaged_file(file, "it is not a certificate", kRemedy);
-  // A CA that the operator supplied may be signed by another one; ours have this name twice.
-  const std::vector<std::string_view> lines = split(pair.certificate_pem, '\n');
-  std::string encoded;
-  for (const std::string_view line : lines)
-    encoded += line.starts_with("-----") ? "" : line;
-  const bool is_ours = from_base64(encoded).value_or("").find("coracle-") != std::string::npos;
-  if (is_ours && !pki::check_signature(pair.certificate_pem, pair.certificate_pem))
-    return damaged_file(file, "its signature is wrong", kRemedy);
-  pair.key_pem = TRY(read_key(in, path + ".key"));
-  if (TRY(pki::public_key_pem(pair.key_pem, in.random)) != *certified)
-    return damaged_file(path + ".key", join({"it does not belong to ", file}), kRemedy);
+  pair.certificate_pem = TRY(read_required(in.disk, path + ".crt"));
+  pair.key_pem = TRY(read_required(in.disk, path + ".key"));
+  TRY(check_authority(path, pair, in.random));
   return pair;
 }
 
@@ -232,6 +258,20 @@ Result<SharedKeys> load_shared_keys(const std::string& directory,
   keys.chain =
       text && keys.rotation->switched ? keys.rotation->chain : load_chain(in, keys.current);
   return keys;
+}
+
+Result<> check_key_files(const std::map<std::string, std::string>& files, port::Random& random) {
+  const auto text = [&](const std::string& name) {
+    const auto found = files.find(name);
+    return found == files.end() ? std::string() : found->second;
+  };
+  if (files.contains("rotation.json")) {
+    TRY(parse_rotation_keys(text("rotation.json"), "rotation.json"));
+    return {};
+  }
+  for (const std::string name : {"ca", "peer-ca"})
+    TRY(check_authority(name, {text(name + ".key"), text(name + ".crt")}, random));
+  return check_key_text("service-account.key", text("service-account.key"), random);
 }
 
 Result<> save_shared_keys(const std::string& directory, const SharedKeys& keys, port::Disk& disk) {

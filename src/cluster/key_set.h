@@ -6,6 +6,7 @@
 // ca-chain.json holds the cross certificates of earlier rotations.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -46,6 +47,8 @@ Result<SharedKeys> load_shared_keys(const std::string& directory,
                                     port::Disk& disk,
                                     port::Random& random,
                                     Wall now);
+// The same checks for the contents of pki/ by file name, as a backup holds them.
+Result<> check_key_files(const std::map<std::string, std::string>& files, port::Random& random);
 // Replaces all files, as on a server that joins.
 Result<> save_shared_keys(const std::string& directory, const SharedKeys& keys, port::Disk& disk);
 

@@ -13,6 +13,19 @@ constexpr Duration kInterval = minutes(360);  // flash: four small writes a day
 // believed that lies further ahead than certificates are dated back.
 constexpr Duration kBelievable = seconds(int64_t{9} * 365 * 86'400);
 
+std::string time_file_text(Wall time) {
+  const std::string line = rfc3339(time);
+  return join({line, "\n", std::to_string(crc32c(line)), "\n"});
+}
+
+// Release 0.1.0 wrote no second line with a checksum.
+std::optional<Wall> parse_time_file(std::string_view text) {
+  const std::vector<std::string_view> lines = split(trim(text), '\n');
+  if (lines.empty() || (lines.size() > 1 && lines[1] != std::to_string(crc32c(lines[0]))))
+    return std::nullopt;
+  return parse_rfc3339(lines[0]);
+}
+
 class Writing final : public port::Job {
  public:
   Writing(port::Disk& disk, std::string path, std::string text)
@@ -42,7 +55,7 @@ TimeFloor::TimeFloor(std::string path, port::Clock& clock, port::Disk& disk, por
       timer_(clock.timer(*this)) {
   timer_->arm(clock_.now() + kSoon);
   const Result<std::string> text = disk_.read_file(path_);
-  const std::optional<Wall> kept = text ? parse_rfc3339(trim(*text)) : std::nullopt;
+  const std::optional<Wall> kept = text ? parse_time_file(*text) : std::nullopt;
   if (!kept) return;
   if (*kept > clock_.trusted() + kBelievable) {
     LOG(kWarn, "daemon: the time kept is not believable", kv("time", rfc3339(*kept)));
@@ -53,7 +66,7 @@ TimeFloor::TimeFloor(std::string path, port::Clock& clock, port::Disk& disk, por
 
 void TimeFloor::on_alarm(port::Timer&) {
   timer_->arm(clock_.now() + kInterval);
-  lane_.submit(std::make_unique<Writing>(disk_, path_, rfc3339(clock_.trusted()) + "\n"));
+  lane_.submit(std::make_unique<Writing>(disk_, path_, time_file_text(clock_.trusted())));
 }
 
 }  // namespace coracle::cluster

@@ -71,6 +71,7 @@ Result<std::string> request_body(const Application& application) {
   body.set("role", std::string_view(application.role));
   body.set("nodeName", std::string_view(application.node_name));
   body.set("publicKey", std::string_view(application.public_key));
+  body.set("restrictedLabels", true);
   if (!application.more.empty()) {
     json::Tree more_tree;
     const json::Node more = TRY(more_tree.parse(application.more));
@@ -229,8 +230,10 @@ Result<AgentIdentity> join_as_agent(Host machine,
                                     const std::string& node_name) {
   if (config.join.empty() || config.token.empty())
     return fail(Code::kBadRequest,
-                "this device has not joined a cluster yet; start it once with --join SERVER and "
-                "--token TOKEN (`coracle token create` on a server prints one)");
+                join({agent_identity_path(config.data_dir),
+                      " is missing, so this device has not joined a cluster yet; start it once "
+                      "with --join SERVER and --token TOKEN (`coracle token create` on a server "
+                      "prints one)"}));
   AgentIdentity identity;
   identity.node_name = node_name;
   identity.token_digest = token_digest(config);

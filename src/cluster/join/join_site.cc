@@ -4,12 +4,14 @@
 #include <algorithm>
 
 #include "api/credential_records.h"
+#include "api/node_labels.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/join/join.h"
 #include "cluster/node_identity.h"
+#include "cluster/recovery/key_repair.h"
 #include "cluster/status_answer.h"
 #include "config/release.h"
 #include "pki/digest.h"
@@ -33,11 +35,12 @@ struct Wish {
   std::string role;
   std::string node;
   std::string public_key;
+  bool restricted_labels = false;  // api/node_labels.h
 };
 
 Result<Wish> read_wish(json::Node body) {
   Wish wish{std::string(body["role"].string()), std::string(body["nodeName"].string()),
-            std::string(body["publicKey"].string())};
+            std::string(body["publicKey"].string()), body["restrictedLabels"].boolean()};
   if (wish.role != "agent" && wish.role != "server")
     return fail(Code::kBadRequest, "role: agent or server");
   const std::string problem = api::dns1123_subdomain_problem(wish.node);
@@ -234,7 +237,8 @@ void JoinSite::Joining::finish() {
   const json::Node answer = tree.make_object();
   site_.add_terms(answer);
   if (wish_.role == "agent") {
-    const Result<std::string> made = site_.issue(wish_.node, device_, wish_.public_key);
+    const Result<std::string> made =
+        site_.issue(wish_.node, device_, wish_.public_key, wish_.restricted_labels);
     if (!made) return fail_with(made.error());
     answer.set("certificate", std::string_view(*made));
   } else {
@@ -285,7 +289,7 @@ void JoinSite::on_request(http::Request&& request, http::Response& response) {
     return next_.on_request(std::move(request), response);
   }
   const bool get = request.path == kAuthority;
-  if (!get && request.path != kJoin && request.path != kRenew)
+  if (!get && request.path != kJoin && request.path != kRenew && request.path != kKeysPath)
     return answer_status(response, fail(Code::kNotFound, "there is nothing at this path"));
   if (request.method != (get ? "GET" : "POST"))
     return answer_status(response, fail(Code::kMethodNotAllowed, "this path takes another method"));
@@ -296,6 +300,7 @@ void JoinSite::on_request(http::Request&& request, http::Response& response) {
     return answer_status(response, fail(Code::kUnavailable, "the server is starting"));
   if (get) return show_authority(request, response);
   if (request.path == kRenew) return renew(request, response);
+  if (request.path == kKeysPath) return share_keys(request, response);
   begin_join(request, response);
 }
 
@@ -399,10 +404,12 @@ void JoinSite::begin_join(const http::Request& request, http::Response& response
 
 Result<std::string> JoinSite::issue(std::string_view node,
                                     std::string_view identity,
-                                    std::string_view public_key) {
+                                    std::string_view public_key,
+                                    bool restricted_labels) {
   pki::CertificateOptions options;
   options.common_name = join({"system:node:", node});
   options.organizations = {"system:nodes", join({api::kIdentityGroup, identity})};
+  if (restricted_labels) options.organizations.emplace_back(api::kRestrictedLabelsGroup);
   options.dns_names = {std::string(node)};
   // Release 0.1.0 admitted agents under such names. They keep their access, but cannot serve.
   const bool reserved = is_reserved_name(context_.store, terms_.server_names, node);
@@ -423,6 +430,28 @@ void JoinSite::add_terms(json::Node answer) const {
   put_networks(answer, terms_);
   const json::Node servers = answer.array("servers");
   servers.append(std::string_view(terms_.own_address));
+}
+
+Result<std::string> JoinSite::make_key_answer(std::string_view body) {
+  json::Tree tree;
+  const json::Node parsed = TRY(tree.parse(body));
+  const KeyRequest asked = TRY(read_key_request(parsed, identity_));
+  if (servers_ == nullptr) return fail(Code::kForbidden, "this server has no other members");
+  const std::string welcome = TRY(servers_->welcome_of(asked.cluster, asked.member));
+  return key_answer(asked, welcome, context_.random);
+}
+
+void JoinSite::share_keys(const http::Request& request, http::Response& response) {
+  const Result<std::string> answer = make_key_answer(request.body);
+  if (!answer) {
+    gate_.count_failure(request.peer_address);
+    LOG(kWarn, "cluster: request for the keys refused", kv("from", request.peer_address),
+        kv("error", answer.error().message));
+    return answer_status(response, answer.error());
+  }
+  LOG(kWarn, "cluster: sent the keys to a member with a damaged key file",
+      kv("to", request.peer_address));
+  response.answer(200, "application/json", *answer);
 }
 
 // --- The next certificate
@@ -458,7 +487,8 @@ Result<std::string> JoinSite::make_renewal(json::Node body) {
     return fail(Code::kForbidden, join({"the certificate is not for the key that the node joined "
                                         "with; join again with a token: ",
                                         kMakeToken}));
-  return issue(name, identity, public_key);
+  return issue(name, identity, public_key,
+               body["restrictedLabels"].boolean() || has_restricted_labels(facts));
 }
 
 void JoinSite::renew(const http::Request& request, http::Response& response) {

@@ -3,6 +3,7 @@
 //   GET  /coracle/v1/authority?token=<id>   the cluster's authority and a code made from the secret
 //   POST /coracle/v1/join                   Bearer <id>.<secret>: a certificate for a new key
 //   POST /coracle/v1/renew                  proof by the key of before: the next certificate
+//   POST /coracle/v1/keys                   proof by a CA's key: recovery/key_repair.h
 // Everything else goes on to the API server.
 #pragma once
 
@@ -43,6 +44,8 @@ class ServerAdmission {
   };
   virtual void admit(json::Node request, Applicant& applicant) = 0;
   virtual void forget(Applicant& applicant) = 0;
+  // What a present member was given when it joined, as of now. kForbidden for any other.
+  virtual Result<std::string> welcome_of(uint64_t cluster, uint64_t member) const = 0;
 
  protected:
   ~ServerAdmission() = default;
@@ -78,10 +81,13 @@ class JoinSite final : public http::Site {
   Result<> check_agent_name(std::string_view name) const;
   void show_authority(const http::Request& request, http::Response& response);
   void begin_join(const http::Request& request, http::Response& response);
+  void share_keys(const http::Request& request, http::Response& response);
+  Result<std::string> make_key_answer(std::string_view body);
   void renew(const http::Request& request, http::Response& response);
   Result<std::string> issue(std::string_view node,
                             std::string_view identity,
-                            std::string_view public_key);
+                            std::string_view public_key,
+                            bool restricted_labels);
   Result<std::string> make_renewal(json::Node body);
   void add_terms(json::Node answer) const;
   void ended(Joining& joining);

@@ -61,6 +61,13 @@ void MemberAdmission::forget(Applicant& applicant) {
   }
 }
 
+Result<std::string> MemberAdmission::welcome_of(uint64_t cluster, uint64_t member) const {
+  const auto& members = membership_.members();
+  const auto found = std::ranges::find(members, member, &store::Member::id);
+  if (cluster == membership_.cluster() && found != members.end()) return welcome(*found);
+  return fail(Code::kForbidden, "the asking server is not a member of this cluster");
+}
+
 void MemberAdmission::next() {
   if (queue_.empty() || asked_) return;
   const store::Member& wanted = queue_.front().member;

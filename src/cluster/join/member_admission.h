@@ -27,6 +27,7 @@ class MemberAdmission final : public ServerAdmission, store::MembershipWaiter, p
 
   void admit(json::Node request, Applicant& applicant) override;
   void forget(Applicant& applicant) override;
+  Result<std::string> welcome_of(uint64_t cluster, uint64_t member) const override;
 
  private:
   struct Application {

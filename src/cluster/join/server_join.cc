@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/join/server_join.h"
 
-#include <algorithm>
-
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -10,6 +8,9 @@
 #include "cluster/agent_identity.h"
 #include "cluster/checked_json.h"
 #include "cluster/join/join.h"
+#include "cluster/network_files.h"
+#include "cluster/recovery/key_repair.h"
+#include "cluster/recovery/member_file.h"
 #include "pki/join_token.h"
 
 namespace coracle::cluster {
@@ -41,15 +42,13 @@ pki::KeyAndCertificate pair_of(json::Node from) {
 
 struct Paths {
   explicit Paths(const Config& config)
-      : store(config.data_dir + "/store/state.db"),
-        current(config.data_dir + "/store/current"),
+      : store(config.data_dir + "/store"),
         pki(config.data_dir + "/pki"),
         welcome(pki + "/welcome.json"),
         secrets(config.data_dir + kSecretsKeyFile),
-        cluster(config.data_dir + "/cluster.json"),
-        networks(config.data_dir + "/networks.json") {}
-  std::string store;  // the first state; later ones are named in `current`
-  std::string current;
+        cluster(config.data_dir + kJoinedFile),
+        networks(config.data_dir + kFoundedFile) {}
+  std::string store;
   std::string pki;
   std::string welcome;  // there until the store was opened
   std::string secrets;
@@ -57,38 +56,23 @@ struct Paths {
   std::string networks;  // stays: those of a cluster that this device has begun
 };
 
-// What this device is told of the networks counts for nothing once it is in a cluster: nodes, pods
-// and Services have their addresses by then.
-void take_option(std::string_view name, json::Node kept, std::string& own) {
-  const std::string_view cluster = kept.string(own);
-  const auto all = options();
-  const auto option =
-      std::ranges::find_if(all, [&](const Option& each) { return each.name == name; });
-  if (own != cluster && own != option->otherwise)
-    LOG(kWarn, "daemon: the cluster has another value of this option", kv("option", name),
-        kv("given", own), kv("used", cluster));
-  own = std::string(cluster);
+// Also a store that has lost its database. A restored store has no log before its first start.
+bool has_store(port::Disk& disk, const Paths& paths) {
+  for (const char* name : {"/state.db", "/state.2.db"}) {
+    const Result<port::FileStat> state = disk.stat(paths.store + name);
+    if (state && state->size > 0) return true;
+  }
+  return static_cast<bool>(disk.stat(paths.store + "/log"));
 }
 
-Result<> take_networks(port::Disk& disk, const std::string& path, Config& config) {
-  constexpr std::string_view kRemedy =
-      "copy cluster.json or networks.json of another server over it, or write {} into it and start "
-      "with the cluster's --cluster-cidr, --service-cidr, --cluster-dns and --cluster-domain";
-  const std::string text = TRY(disk.read_file(path));
-  json::Tree tree;
-  const json::Node from = TRY(parse_checked(tree, text, path, kRemedy));
-  take_option("cluster-cidr", from["clusterCidr"], config.cluster_cidr);
-  take_option("service-cidr", from["serviceCidr"], config.service_cidr);
-  take_option("cluster-dns", from["clusterDns"], config.cluster_dns);
-  take_option("cluster-domain", from["clusterDomain"], config.cluster_domain);
-  return {};
-}
-
-Result<> keep_networks(port::Disk& disk, const std::string& path, const Config& config) {
-  json::Tree tree;
-  const json::Node to = tree.make_object();
-  put_networks(to, config);
-  return disk.replace_file(path, write_checked(to), 0600);
+// A new, empty cluster with the same CA would make the agents end all their Pods.
+Error store_is_gone(const Config& config) {
+  return fail(Code::kCorrupt,
+              join({config.data_dir,
+                    "/store/state.db is missing or empty, but this server was in a cluster. To "
+                    "join it again, start with --join and --token; if no other server is left, "
+                    "`coracle restore` a backup; to begin a new cluster, empty ",
+                    config.data_dir}));
 }
 
 Result<Welcome> load_welcome(port::Disk& disk, const std::string& path) {
@@ -209,6 +193,7 @@ Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string&
   const Welcome welcome = TRY(read_welcome(answer["server"]).with("the server's answer"));
   answer.remove("server");
   TRY(disk.make_directories(paths.pki, 0700));
+  TRY(disk.remove(config.data_dir + kNetworksCopyFile));
   TRY(disk.replace_file(paths.cluster, write_checked(answer), 0600));
   TRY(disk.replace_file(paths.welcome, welcome_text(welcome), 0600));
   LOG(kInfo, "daemon: joined", kv("member", welcome.joining.member));
@@ -218,16 +203,13 @@ Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string&
 Result<std::optional<store::Joining>> join_as_server(Host machine, Config& config) {
   port::Disk& disk = machine.disk();
   const Paths paths(config);
-  const bool has_store = disk.stat(paths.store) || disk.stat(paths.current);
+  TRY(repair_networks(disk, config.data_dir));
+  const bool stored = has_store(disk, paths);
   const bool welcomed = static_cast<bool>(disk.stat(paths.welcome));
-  const bool joined = static_cast<bool>(disk.stat(paths.cluster));
-  if (!has_store && !welcomed) {
-    if (joined && config.token.empty())
-      return fail(
-          Code::kCorrupt,
-          join({"the store of this server is gone; to come back as a new member, start with "
-                "--join and --token; if no other server is left, `coracle restore` a backup (",
-                paths.cluster, " says that it had joined)"}));
+  if (stored && !welcomed) TRY(repair_key_files(machine, config));
+  if (!stored && !welcomed) {
+    const bool was_member = disk.stat(paths.cluster) || disk.stat(paths.networks);
+    if (was_member && (config.join.empty() || config.token.empty())) return store_is_gone(config);
     if (!config.join.empty())
       TRY(apply(machine, config));
     else if (disk.stat(agent_identity_path(config.data_dir)))
@@ -237,12 +219,11 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
                         "empty ",
                         config.data_dir, " first"}));
   }
-  for (const std::string& kept : {paths.networks, paths.cluster}) {
-    if (disk.stat(kept)) TRY(take_networks(disk, kept, config));
-  }
+  TRY(load_networks(disk, config));
   // Also if its store was begun: who lost power in between would found a cluster of his own.
   if (!disk.stat(paths.welcome)) return std::optional<store::Joining>();
   Welcome welcome = TRY(load_welcome(disk, paths.welcome));
+  TRY(disk.remove(config.data_dir + kMemberFile));
   TRY(save_keys(disk, paths, welcome));
   return std::optional(std::move(welcome.joining));
 }
@@ -250,8 +231,7 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
 Creation key_creation(port::Disk& disk, const Config& config) {
   if (config.new_ca) return Creation::kMissingOrDamaged;
   const Paths paths(config);
-  const bool has_state =
-      disk.stat(paths.store) || disk.stat(paths.current) || disk.stat(paths.cluster);
+  const bool has_state = has_store(disk, paths) || disk.stat(paths.cluster);
   return has_state ? Creation::kNothing : Creation::kMissing;
 }
 
@@ -281,8 +261,7 @@ Result<> check_wish_to_join(store::Store& store, port::Disk& disk, const Config&
 
 Result<> finish_joining(port::Disk& disk, const Config& config) {
   const Paths paths(config);
-  if (!disk.stat(paths.cluster) && !disk.stat(paths.networks))
-    TRY(keep_networks(disk, paths.networks, config));
+  TRY(save_networks(disk, config));
   TRY(forget_joining_key(disk, config));
   return disk.remove(paths.welcome);
 }

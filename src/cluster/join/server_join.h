@@ -34,7 +34,8 @@ Application server_application(const Layout& layout);
 Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string& text);
 
 // Joins if the configuration says so and this device has not; then the member to open the store as.
-// Also puts the cluster's networks into `config`, once this device is in one.
+// Once this device is in a cluster, it also repairs the files that come from there, and puts the
+// cluster's networks into `config`.
 Result<std::optional<store::Joining>> join_as_server(Host machine, Config& config);
 // The store was opened: from now on it knows who it is, and the networks are settled.
 Result<> finish_joining(port::Disk& disk, const Config& config);

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/recovery/cluster_reset.h"
 
-#include <memory>
-#include <vector>
-
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/agent_identity.h"
-#include "http/client.h"
+#include "cluster/recovery/member_file.h"
+#include "cluster/recovery/quorum_probe.h"
 #include "store/disk/damage.h"
 
 namespace coracle::cluster {
@@ -15,63 +12,6 @@ namespace coracle::cluster {
 namespace {
 
 constexpr const char* kLastRecoveryFile = "/last-recovery";
-constexpr Duration kProbeTimeout = seconds(2);
-
-// Asks all other servers at once for a read that needs a quorum.
-class QuorumProbe final : port::Alarm {
- public:
-  explicit QuorumProbe(Host host) : host_(host), timer_(host.clock().timer(*this)) {}
-
-  // The name of a server that has a quorum; empty if none answers in time.
-  Result<std::string> run(const store::Joining& former, const Identity& identity) {
-    http::TlsClientOptions options;
-    options.ca_pem = identity.ca_bundle;
-    options.certificate_pem = identity.admin.certificate_pem;
-    options.key_pem = identity.admin.key_pem;
-    options.server_name = "kubernetes";
-    const auto tls = TRY(http::make_tls_client(options, host_.random()));
-    http::Request request;
-    request.method = "GET";
-    request.path = "/api/v1/namespaces";
-    request.query = "limit=1";
-    for (const store::Member& member : former.members) {
-      const auto endpoint = parse_server(member.api_address);
-      if (member.id == former.member || !endpoint) continue;
-      Call& call = *calls_.emplace_back(std::make_unique<Call>(*this, member.name));
-      call.client = std::make_unique<http::Client>(host_.clock(), host_.network(), *endpoint, tls);
-      call.client->send(request, call);
-    }
-    open_ = calls_.size();
-    timer_->arm(host_.clock().now() + kProbeTimeout);
-    if (open_ > 0) host_.run();
-    return with_quorum_;
-  }
-
- private:
-  struct Call final : http::ClientEvents {
-    Call(QuorumProbe& owner, std::string server) : probe(owner), name(std::move(server)) {}
-    void on_head(int status, const std::vector<http::Header>&) override {
-      if (status == 200) probe.with_quorum_ = name;
-    }
-    void on_body(std::string_view) override {}
-    void on_end() override { probe.on_call_ended(); }
-    void on_failed(std::string_view) override { probe.on_call_ended(); }
-    QuorumProbe& probe;
-    std::string name;
-    std::unique_ptr<http::Client> client;
-  };
-
-  void on_call_ended() {
-    if (--open_ == 0 || !with_quorum_.empty()) host_.stop();
-  }
-  void on_alarm(port::Timer&) override { host_.stop(); }
-
-  Host host_;
-  std::unique_ptr<port::Timer> timer_;
-  std::vector<std::unique_ptr<Call>> calls_;
-  size_t open_ = 0;
-  std::string with_quorum_;
-};
 
 Result<> reset(Host host,
                const Config& config,
@@ -86,7 +26,8 @@ Result<> reset(Host host,
     return {};
   }
   if (former && !resumes) {
-    const std::string alive = TRY(QuorumProbe(host).run(*former, identity));
+    const std::string alive =
+        TRY(find_server_with_quorum(host, member_file_of(*former).others, identity));
     if (!alive.empty()) {
       LOG(kError,
           "daemon: --cluster-reset is ignored: the other servers have a quorum. Use `coracle "
@@ -95,6 +36,7 @@ Result<> reset(Host host,
       return {};
     }
   }
+  TRY(disk.remove(config.data_dir + kMemberFile));
   const auto report =
       store::reset_store(options, vault, disk, recovery_options(host, config.data_dir));
   if (!report && report.error().code == Code::kCorrupt) {

@@ -6,7 +6,11 @@
 #include "base/bytes.h"
 #include "cluster/cluster_files.h"
 #include "cluster/join/server_join.h"
+#include "cluster/key_set.h"
+#include "cluster/network_files.h"
 #include "cluster/recovery/cluster_reset.h"
+#include "cluster/recovery/former_servers.h"
+#include "cluster/recovery/member_file.h"
 #include "store/backup/backup.h"
 
 namespace coracle::cluster {
@@ -41,11 +45,9 @@ Result<std::optional<ClusterFiles>> cluster_files_of(const store::BackupFile& ba
   return std::optional(TRY(decode_cluster_files(*text)));
 }
 
-std::string summary(const store::BackupFile& backup, uint64_t objects) {
-  const std::optional<Wall> created = backup.created();
+std::string summary(uint64_t objects, uint64_t resource_version, std::optional<Wall> created) {
   return join({std::to_string(objects), " objects up to resourceVersion ",
-               std::to_string(backup.last_version()),
-               created ? ", written " + rfc3339(*created) : ""});
+               std::to_string(resource_version), created ? ", written " + rfc3339(*created) : ""});
 }
 
 // For a backup without cluster files: what takes their place on this device.
@@ -58,7 +60,7 @@ std::string what_is_missing(port::Disk& disk, const std::string& data_dir) {
                   "/pki; otherwise start the server once with --new-ca, and then join every agent "
                   "again and replace every kubeconfig\n"});
   }
-  if (!disk.stat(data_dir + "/networks.json") && !disk.stat(data_dir + "/cluster.json")) {
+  if (!disk.stat(data_dir + kFoundedFile) && !disk.stat(data_dir + kJoinedFile)) {
     text +=
         "if the cluster had its own --cluster-cidr, --service-cidr, --cluster-dns or "
         "--cluster-domain, give the server the same at its first start\n";
@@ -66,11 +68,18 @@ std::string what_is_missing(port::Disk& disk, const std::string& data_dir) {
   return text;
 }
 
+std::string effect_on(const std::string& former_servers, bool force) {
+  if (former_servers.empty()) return {};
+  return join({"once started, this server stops the former servers (", former_servers, ")",
+               force ? "" : "; while they have a quorum, it starts only with --force", "\n"});
+}
+
 // Everything but the store. Returns the lines of the report about that.
 Result<std::string> install_keys(port::Disk& disk,
                                  const std::string& data_dir,
                                  const std::optional<ClusterFiles>& files,
                                  const std::string& secrets_keys) {
+  TRY(disk.remove(data_dir + kMemberFile));
   bool replaced = false;
   if (!secrets_keys.empty())
     replaced = TRY(install_key_file(disk, data_dir, "secrets.key", secrets_keys));
@@ -103,13 +112,17 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   options.self = self;
   const auto report = backup.restore(options, vault, disk, recovery_options(host, config.data_dir));
   if (!report) return backup.lacked_key() ? wrong_key(given) : report.error();
+  const std::string former = TRY(record_former_servers(disk, options.directory, vault));
+  if (config.force) TRY(confirm_restore(disk, options.directory));
   const std::string keys = TRY(install_keys(disk, config.data_dir, files, vault.text()));
   TRY(record_recovery(disk, config.data_dir, *report));
   const std::string directory = config.data_dir + "/store";
   TRY(disk.remove_directory(directory));
   TRY(disk.rename(options.directory, directory));
   TRY(disk.sync_directory(config.data_dir));
-  return join({"restored into ", directory, ": ", summary(backup, report->objects), "\n", keys,
+  return join({"restored into ", directory, ": ",
+               summary(report->objects, backup.last_version(), backup.created()), "\n", keys,
+               effect_on(former, config.force),
                "start the server; other servers join it anew, with their store moved away\n"
                "credentials that were revoked after the backup are valid again; if a lost server "
                "may be in other hands, run `coracle certificate rotate-ca`\n"});
@@ -135,19 +148,35 @@ Result<std::string> restore_cluster(Host host,
   return report;
 }
 
-Result<std::string> verify_backup(Host host, const Config& config, const std::string& backup_path) {
+Result<VerifiedBackup> inspect_backup(Host host,
+                                      const Config& config,
+                                      const std::string& backup_path) {
   store::BackupFile backup = TRY(store::BackupFile::open(host.disk(), backup_path));
   const store::Vault vault = TRY(load_keys(host, config));
   const bool has_key = !vault.lacks_keys();
-  if (has_key) TRY(cluster_files_of(backup, vault));
+  if (has_key) {
+    const std::optional<ClusterFiles> files = TRY(cluster_files_of(backup, vault));
+    if (files) TRY(check_key_files(files->pki, host.random()).with("the keys in the backup"));
+  }
   const uint64_t objects = TRY(backup.verify(has_key ? &vault : nullptr));
-  const std::string key = secrets_key_path(config);
-  return join({backup_path, " is intact: ", summary(backup, objects), "\n",
-               backup.has_attachment() ? "it includes the CAs, the signing keys and the networks\n"
-                                       : kLacks,
-               has_key ? join({key, " decrypts it\n"})
-                       : join({"decryption was not tried, because there is no ", key,
-                               "; --secrets-key names another file\n"})});
+  return VerifiedBackup{.objects = objects,
+                        .resource_version = backup.last_version(),
+                        .created = backup.created(),
+                        .has_cluster_files = backup.has_attachment(),
+                        .decrypted = has_key,
+                        .secrets_key = secrets_key_path(config)};
+}
+
+Result<std::string> verify_backup(Host host, const Config& config, const std::string& backup_path) {
+  const VerifiedBackup backup = TRY(inspect_backup(host, config, backup_path));
+  const std::string& key = backup.secrets_key;
+  return join({backup_path, " is intact: ",
+               summary(backup.objects, backup.resource_version, backup.created), "\n",
+               backup.has_cluster_files ? "it includes the CAs, the signing keys and the networks\n"
+                                        : kLacks,
+               backup.decrypted ? join({key, " decrypts it\n"})
+                                : join({"decryption was not tried, because there is no ", key,
+                                        "; --secrets-key names another file\n"})});
 }
 
 }  // namespace coracle::cluster

@@ -2,9 +2,12 @@
 // `coracle restore` and `coracle backup verify`. Both return their report for the operator.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
+#include "base/time.h"
 #include "cluster/host.h"
 #include "config/config.h"
 #include "store/replication/membership.h"
@@ -18,7 +21,19 @@ Result<std::string> restore_cluster(Host host,
                                     const store::Member& self,
                                     const std::string& backup_path);
 
+struct VerifiedBackup {
+  uint64_t objects = 0;
+  uint64_t resource_version = 0;
+  std::optional<Wall> created;     // older backups do not record it
+  bool has_cluster_files = false;  // the CAs, the signing keys and the networks
+  bool decrypted = false;          // false: `secrets_key` does not exist
+  std::string secrets_key;
+};
+
 // Without a secrets.key only the checksums are verified, and the report says so.
+Result<VerifiedBackup> inspect_backup(Host host,
+                                      const Config& config,
+                                      const std::string& backup_path);
 Result<std::string> verify_backup(Host host, const Config& config, const std::string& backup_path);
 
 }  // namespace coracle::cluster

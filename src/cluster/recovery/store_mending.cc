@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/join/join.h"
+#include "cluster/recovery/member_file.h"
 #include "store/backup/fence.h"
 #include "store/disk/damage.h"
 
@@ -18,24 +19,31 @@ constexpr Duration kLookAgain = minutes(10);
 constexpr size_t kDamagedMax = 256;
 constexpr std::string_view kCondition = "StoreDamaged";
 
-std::vector<port::Endpoint> other_servers(const store::Joining& remains) {
-  std::vector<port::Endpoint> others;
-  for (const store::Member& member : remains.members) {
-    const auto endpoint = parse_server(member.api_address);
-    if (member.id != remains.member && endpoint) others.push_back(*endpoint);
-  }
-  return others;
+bool mentions(const Error& error, std::string_view part) {
+  return error.message.find(part) != std::string::npos;
+}
+
+// The store's errors say what is wrong, but not always in which file.
+std::string with_file_name(const Config& config, const Error& damage) {
+  const std::string directory = config.data_dir + "/store";
+  if (mentions(damage, config.data_dir + "/")) return damage.message;
+  if (mentions(damage, "the log is damaged")) return join({directory, "/log: ", damage.message});
+  return join({directory, "/state.db (or state.2.db, or their -wal file): ", damage.message});
 }
 
 }  // namespace
 
 Error without_other_servers(const Config& config, const Error& damage) {
+  if (mentions(damage, kSecretsKeyFile))
+    return fail(Code::kCorrupt,
+                damage.message + ", or put back the copy that you keep for backups");
   const std::string directory = config.data_dir + "/store";
-  return fail(Code::kCorrupt,
-              join({damage.message, "; there is no other server to get the state from: move ",
-                    directory, " away and `coracle restore <backup>`. If only the log is damaged, ",
-                    "moving ", directory, "/log away and starting with --cluster-reset keeps all ",
-                    "but the latest writes"}));
+  return fail(
+      Code::kCorrupt,
+      join({with_file_name(config, damage),
+            "; there is no other server to get the state from: move ", directory,
+            " away and `coracle restore <backup>`. If only the log is damaged, moving ", directory,
+            "/log away and starting with --cluster-reset keeps all ", "but the latest writes"}));
 }
 
 Result<store::Joining> replace_store(Host machine,
@@ -46,16 +54,19 @@ Result<store::Joining> replace_store(Host machine,
   port::Disk& disk = machine.disk();
   const std::string directory = config.data_dir + "/store";
   const auto remains = store::read_remains(directory, disk);
-  if (!remains)
+  const std::optional<MemberFile> self =
+      remains ? member_file_of(*remains) : read_member_file(disk, config.data_dir);
+  if (!self)
     return fail(Code::kCorrupt,
-                join({damage.message, "; and its members are not known any more (",
+                join({with_file_name(config, damage), "; the other servers are not known (",
                       remains.error().message, "): move ", directory,
                       " away and start once with --join and --token, or use `coracle restore "
                       "<backup>`"}));
-  const std::vector<port::Endpoint> others = other_servers(*remains);
+  const std::vector<port::Endpoint>& others = self->others;
   if (others.empty()) return without_other_servers(config, damage);
   LOG(kError, "daemon: the store is damaged; asking the other servers for a new one",
-      kv("why", damage.message), kv("member", remains->member), kv("servers", others.size()));
+      kv("error", with_file_name(config, damage)), kv("member", self->member),
+      kv("servers", others.size()));
   static_cast<void>(store::condemn(directory, damage.message, disk));
   http::TlsClientOptions tls;
   tls.ca_pem = identity.ca_bundle;
@@ -80,6 +91,10 @@ StoreMending::StoreMending(Parts parts)
                 parts_.machine.random(),
                 {"coracle", parts_.node_name}) {
   parts_.store.membership().listen(*this);
+  const Result<std::string> written = parts_.machine.disk().read_file(data_dir() + kMemberFile);
+  if (written) member_text_ = *written;
+  secrets_key_digest_ = newest_secrets_key_digest(parts_.machine.disk(), data_dir());
+  write_member_file();
   replaced_ = store::is_aside(parts_.directory, parts_.machine.disk());
   const api::ObjectRef node = parts_.store.get(api::kNode, {}, parts_.node_name);
   json::Tree tree;
@@ -106,17 +121,40 @@ void StoreMending::on_standing() {
                                            ": the server exits, to be started again"}));
     return parts_.machine.stop();
   }
-  if (!standing.damaged) return;
+  if (!standing.damaged) return write_member_file();
   parts_.failure = fail(Code::kCorrupt,
                         "the store is damaged; at its next start this server asks the others "
                         "for a new one");
   parts_.machine.stop();
 }
 
+std::string StoreMending::data_dir() const {
+  return parts_.directory.substr(0, parts_.directory.rfind('/'));
+}
+
+void StoreMending::write_member_file() {
+  const store::Membership& membership = parts_.store.membership();
+  MemberFile file =
+      member_file_of({membership.cluster(), membership.standing().self, membership.members()});
+  file.secrets_key_digest = secrets_key_digest_;
+  std::string text = file.text();
+  if (text == member_text_) return;
+  member_text_ = std::move(text);
+  const Result<> written =
+      parts_.machine.disk().write_file(data_dir() + kMemberFile, member_text_, 0600);
+  if (!written)
+    LOG(kWarn, "cluster: cannot record the other members", kv("error", written.error().message));
+}
+
 void StoreMending::on_row_damaged(const std::string& key) {
   const api::ObjectRef node = parts_.store.get(api::kNode, {}, parts_.node_name);
   if (!node || damaged_.size() >= kDamagedMax || !damaged_.insert(key).second) return;
   const bool alone = parts_.store.membership().members().size() == 1;
+  if (alone)
+    LOG(kError,
+        "cluster: an object is damaged; delete it and create it again, or `coracle restore` a "
+        "backup",
+        kv("path", parts_.directory + "/state.db"), kv("key", key));
   tell(*node, kCondition,
        join({"The disk of this server has lost ", key,
              alone ? ": delete it, make it anew, or `coracle restore` a backup"

@@ -57,8 +57,12 @@ class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
   void tell(const api::Object& node, std::string_view reason, const std::string& what);
   void set_condition(std::string_view status, std::string_view reason, std::string_view message);
   bool can_read(const std::string& key) const;
+  std::string data_dir() const;
+  void write_member_file();
 
   Parts parts_;
+  std::string secrets_key_digest_;
+  std::string member_text_;             // what member.json holds
   bool replaced_ = false;               // and nobody was told
   std::set<std::string> damaged_;       // storage keys
   std::unique_ptr<port::Timer> timer_;  // armed while there is something to tell

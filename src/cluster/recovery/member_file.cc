@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/recovery/member_file.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "cluster/agent_identity.h"
+#include "cluster/checked_json.h"
+#include "cluster/join/server_join.h"
+#include "pki/digest.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr size_t kSecretsKeysKept = 8;  // by store/disk/vault.cc, which then drops the oldest
+
+// The newest first.
+std::vector<std::string> secrets_key_digests(port::Disk& disk, const std::string& data_dir) {
+  const Result<std::string> text = disk.read_file(data_dir + kSecretsKeyFile);
+  std::vector<std::string> digests;
+  if (!text) return digests;
+  for (const std::string_view line : split(trim(*text), '\n')) {
+    if (!line.empty()) digests.push_back(hex(pki::sha256(line).substr(0, 8)));
+  }
+  return digests;
+}
+
+}  // namespace
+
+std::string MemberFile::text() const {
+  json::Tree tree;
+  const json::Node root = tree.make_object();
+  root.set("cluster", std::to_string(cluster));
+  root.set("member", std::to_string(member));
+  root.set("secretsKeyDigest", secrets_key_digest);
+  for (const port::Endpoint& server : others)
+    root.array("others").append(std::string_view(endpoint_text(server)));
+  return write_checked(root);
+}
+
+MemberFile member_file_of(const store::Joining& membership) {
+  MemberFile file{membership.cluster, membership.member, {}, {}};
+  for (const store::Member& member : membership.members) {
+    const Result<port::Endpoint> endpoint = parse_server(member.api_address);
+    if (member.id != membership.member && endpoint) file.others.push_back(*endpoint);
+  }
+  return file;
+}
+
+std::optional<MemberFile> read_member_file(port::Disk& disk, const std::string& data_dir) {
+  const Result<std::string> text = disk.read_file(data_dir + kMemberFile);
+  if (!text) return std::nullopt;
+  json::Tree tree;
+  const Result<json::Node> root = parse_checked(tree, *text, kMemberFile, {});
+  if (!root) return std::nullopt;
+  MemberFile file;
+  file.cluster = parse_unsigned((*root)["cluster"].string()).value_or(0);
+  file.member = parse_unsigned((*root)["member"].string()).value_or(0);
+  file.secrets_key_digest = (*root)["secretsKeyDigest"].string();
+  for (const json::Node server : (*root)["others"]) {
+    if (const auto endpoint = parse_server(server.string())) file.others.push_back(*endpoint);
+  }
+  return file;
+}
+
+std::string newest_secrets_key_digest(port::Disk& disk, const std::string& data_dir) {
+  const std::vector<std::string> digests = secrets_key_digests(disk, data_dir);
+  return digests.empty() ? std::string() : digests.front();
+}
+
+bool has_secrets_key(port::Disk& disk, const std::string& data_dir, const std::string& digest) {
+  const std::vector<std::string> digests = secrets_key_digests(disk, data_dir);
+  return digest.empty() || digests.size() >= kSecretsKeysKept ||
+         std::ranges::find(digests, digest) != digests.end();
+}
+
+}  // namespace coracle::cluster
