@@ -13,13 +13,13 @@ namespace coracle::cluster {
 namespace {
 
 constexpr std::string_view kRemedy =
-    "remove it and start with --join and a token of `coracle token create`; Pods, images and "
-    "volumes stay";
+    "remove it and start with --join and a token from `coracle token create`; Pods, images and "
+    "volumes are kept";
 
 Result<> read_terms(AgentIdentity& identity, json::Node from) {
   const auto text = [&](std::string_view name, std::string& to) -> Result<> {
     to = std::string(from[name].string());
-    if (to.empty()) return fail(Code::kCorrupt, join({name, ": absent"}));
+    if (to.empty()) return fail(Code::kCorrupt, join({name, ": required field is missing"}));
     return {};
   };
   TRY(text("authority", identity.authority_pem));
@@ -54,7 +54,7 @@ Result<AgentIdentity> read_agent_identity(port::Disk& disk, const std::string& p
   if (const Result<> read = read_terms(identity, root); !read)
     return damaged_file(path, read.error().message, kRemedy);
   if (identity.node_name.empty() || identity.own.key_pem.empty() || identity.servers.empty())
-    return damaged_file(path, "it is not complete", kRemedy);
+    return damaged_file(path, "required fields are missing", kRemedy);
   if (!pki::read_certificate(identity.own.certificate_pem) ||
       !pki::read_certificate(identity.authority_pem))
     return damaged_file(path, "a certificate cannot be read", kRemedy);
@@ -96,9 +96,8 @@ Result<port::Endpoint> parse_server(std::string_view text) {
                                        : parse_unsigned(rest.substr(colon + 1));
   const std::string_view host = rest.substr(0, colon);
   if (!parse_ip4(host) || !port || *port == 0 || *port > 65535)
-    return fail(Code::kBadRequest, join({"join: \"", text,
-                                         "\" is not the address of a server; say 192.0.2.1 or "
-                                         "192.0.2.1:6443"}));
+    return fail(Code::kBadRequest, join({"join: invalid server address \"", text,
+                                         "\": use the form 192.0.2.1 or 192.0.2.1:6443"}));
   return port::Endpoint{std::string(host), static_cast<uint16_t>(*port)};
 }
 

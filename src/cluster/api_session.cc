@@ -13,7 +13,7 @@ constexpr size_t kAnswerBytesMax = 64 * 1024 * 1024;
 
 Result<std::string> inline_pem(json::Node holder, std::string_view name) {
   auto pem = from_base64(holder[name].string());
-  if (!pem || pem->empty()) return fail(Code::kBadRequest, join({"kubeconfig: no ", name}));
+  if (!pem || pem->empty()) return fail(Code::kBadRequest, join({"kubeconfig: missing ", name}));
   return std::move(*pem);
 }
 
@@ -27,7 +27,7 @@ Result<port::Endpoint> server_endpoint(std::string_view url) {
   const auto port = colon == std::string_view::npos ? std::optional<uint64_t>(443)
                                                     : parse_unsigned(url.substr(colon + 1));
   if (!port || *port > 65535)
-    return fail(Code::kBadRequest, "kubeconfig: bad port in the server's URL");
+    return fail(Code::kBadRequest, "kubeconfig: invalid port in the server URL");
   return port::Endpoint{std::string(url.substr(0, colon)), static_cast<uint16_t>(*port)};
 }
 
@@ -37,9 +37,10 @@ Result<std::unique_ptr<ApiSession>> ApiSession::open(Host machine,
                                                      const std::string& kubeconfig_path) {
   const Result<std::string> text = machine.disk().read_file(kubeconfig_path);
   if (!text)
-    return fail(text.error().code, join({text.error().message,
-                                         "; a server writes it at its start, "
-                                         "and --kubeconfig names another"}));
+    return fail(
+        text.error().code,
+        join({text.error().message,
+              "; a server writes this file when it starts; use --kubeconfig for another one"}));
   json::Tree tree;
   const json::Node root = TRY(tree.parse_yaml(*text).with(kubeconfig_path));
   const json::Node cluster = root["clusters"].at(0)["cluster"];
@@ -84,13 +85,14 @@ Result<std::string> ApiSession::ask(const http::Request& request) {
   client_->send(request, *this);
   machine_.run();
   if (!failure_.empty())
-    return fail(Code::kUnavailable, join({"the server at ", host_, " did not answer: ", failure_}));
+    return fail(Code::kUnavailable,
+                join({"request to the server at ", host_, " failed: ", failure_}));
   if (status_ >= 200 && status_ <= 299) return body_;
   json::Tree tree;
   const auto status = tree.parse(body_);
   const std::string_view message = status ? (*status)["message"].string() : std::string_view();
   return fail(Code::kUnavailable,
-              join({"the server said ", std::to_string(status_), " ", message}));
+              join({"the server returned HTTP status ", std::to_string(status_), " ", message}));
 }
 
 void ApiSession::on_head(int status, const std::vector<http::Header>&) {
@@ -102,7 +104,7 @@ void ApiSession::on_body(std::string_view bytes) {
     body_ += bytes;
     return;
   }
-  on_failed("the answer is too large");
+  on_failed("the response is too large");
 }
 
 void ApiSession::on_end() {
@@ -116,7 +118,7 @@ void ApiSession::on_failed(std::string_view why) {
 
 void ApiSession::on_alarm(port::Timer&) {
   client_->close();
-  on_failed("no answer within 10 s");
+  on_failed("no response within 10 s");
 }
 
 }  // namespace coracle::cluster

@@ -73,7 +73,8 @@ void Beacon::call() {
     if (const auto sent =
             socket_->send(text(kCall, clusters_.front()), {everybody.text(), api::kMemberPort});
         !sent)
-      LOG(kDebug, "daemon: call not sent", kv("link", each.link), kv("why", sent.error().message));
+      LOG(kDebug, "daemon: cannot send the discovery broadcast", kv("link", each.link),
+          kv("error", sent.error().message));
   }
 }
 

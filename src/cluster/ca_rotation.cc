@@ -64,7 +64,7 @@ Result<> CaRotation::begin(RotationRecord& record) {
   TRY(install(keys));
   record = {Phase::kDistributing, pin_of(keys.current), pin_of(keys.rotation->to), {}, {}};
   record.servers[membership.standing().self].reached = Phase::kDistributing;
-  LOG(kInfo, "cluster: CA rotation begun", kv("ca", record.new_pin));
+  LOG(kInfo, "cluster: CA rotation started", kv("ca", record.new_pin));
   return {};
 }
 
@@ -72,7 +72,7 @@ Result<> CaRotation::finish(RotationRecord& record, bool force) const {
   if (record.phase >= Phase::kFinishing) return {};
   if (record.phase == Phase::kNone)
     return fail(Code::kConflict,
-                "no rotation is under way; `coracle certificate rotate-ca` begins one");
+                "no rotation is in progress; start one with `coracle certificate rotate-ca`");
   const auto& members = context_.store.membership().members();
   std::vector<std::string> behind = record.behind(members, record.phase);
   if (record.phase != Phase::kOverlap)
@@ -182,7 +182,7 @@ Result<> CaRotation::fetch_keys(RotationRecord& record) {
   SharedKeys keys = context_.identity.shared();
   keys.rotation = TRY(parse_rotation_keys(text, "the envelope"));
   if (pin_of(keys.rotation->to) != record.new_pin)
-    return fail(Code::kCorrupt, "the envelope holds the keys of another rotation");
+    return fail(Code::kCorrupt, "the received keys are from a different CA rotation");
   keys.rotation->switched = pin_of(keys.current) == record.new_pin;
   TRY(install(keys));
   envelope_key_.clear();

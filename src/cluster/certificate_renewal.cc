@@ -121,7 +121,8 @@ void CertificateRenewal::on_failed(std::string_view why) {
 }
 
 void CertificateRenewal::failed(std::string_view why) {
-  if (attempts_ == 0) LOG(kWarn, "daemon: certificate not renewed yet", kv("why", why));
+  if (attempts_ == 0)
+    LOG(kWarn, "daemon: cannot renew the certificate; retrying", kv("error", why));
   ++attempts_;
   const auto doublings = std::min<size_t>(attempts_, 8);
   timer_->arm(clock_.now() + std::min(kRetryFirst * (int64_t{1} << doublings), kRetryMax));

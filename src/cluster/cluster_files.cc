@@ -72,7 +72,7 @@ Result<ClusterFiles> decode_cluster_files(std::string_view text) {
     const std::string_view name = file.key();
     std::optional<std::string> contents = from_base64(file.string());
     if (!contents || name.find('/') != std::string_view::npos)
-      return fail(Code::kCorrupt, "the backup holds a key file that is not valid");
+      return fail(Code::kCorrupt, "the backup contains an invalid key file");
     files.pki[std::string(name)] = std::move(*contents);
   }
   return files;

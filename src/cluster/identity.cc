@@ -27,7 +27,8 @@ Result<> save(port::Disk& disk, const std::string& path, const pki::KeyAndCertif
 // start.
 void try_to_keep(port::Disk& disk, const std::string& path, const pki::KeyAndCertificate& pair) {
   if (const Result<> saved = save(disk, path, pair); !saved)
-    LOG(kError, "daemon: certificate not kept", kv("path", path), kv("why", saved.error().message));
+    LOG(kError, "daemon: cannot save the certificate", kv("path", path),
+        kv("error", saved.error().message));
 }
 
 Result<pki::KeyAndCertificate> load(port::Disk& disk, const std::string& path) {

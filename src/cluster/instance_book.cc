@@ -30,7 +30,7 @@ std::string annotated(const api::Object& node) {
 Error copied(std::string_view node) {
   return fail(Code::kUnauthorized,
               join({"another device runs with the identity of node \"", node,
-                    "\": one data directory is a copy of the other; on the copy remove agent.json "
+                    "\": one data directory is a copy of the other; on the copy, remove agent.json "
                     "and join with a token under another name"}));
 }
 
@@ -43,7 +43,7 @@ Result<> InstanceBook::admit(const api::Object& node,
   const std::string instance = join({identity, ".", given});
   const uint64_t number = number_of(instance, identity);
   if (instance.size() > kInstanceBytesMax || number == 0)
-    return fail(Code::kBadRequest, join({kInstanceHeader, ": not an instance"}));
+    return fail(Code::kBadRequest, join({kInstanceHeader, ": invalid instance ID"}));
   if (node.text().find(instance) != std::string_view::npos) return {};  // drawn: nobody else's
   auto found = nodes_.find(node.name());
   if (found == nodes_.end()) {
@@ -85,12 +85,13 @@ void InstanceBook::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   for (auto& [name, known] : nodes_)
     known.writing = false;
   if (!answer)
-    LOG(kWarn, "daemon: instance of a node not noted", kv("why", answer.error().message));
+    LOG(kWarn, "daemon: cannot record the instance ID of a node",
+        kv("error", answer.error().message));
 }
 
 void InstanceBook::alarm(std::string_view node, const Error& error) {
-  LOG(kError, "daemon: two devices claim to be one node", kv("node", node),
-      kv("why", error.message));
+  LOG(kError, "daemon: two devices use the same node identity", kv("node", node),
+      kv("error", error.message));
   const std::string now = rfc3339(clock_.wall());
   json::Tree tree;
   const json::Node event = tree.make_object();

@@ -23,7 +23,7 @@ constexpr std::string_view kChainFile = "/ca-chain.json";
 constexpr std::string_view kTokenKeyFile = "/service-account.key";
 constexpr std::string_view kRemedy =
     "copy it from another server, or `coracle restore` a backup; as a last resort --new-ca creates "
-    "a new one, which locks out whoever relies on the old one";
+    "a new one, which invalidates all credentials issued with the old one";
 
 struct Directory {
   const std::string& path;
@@ -88,10 +88,10 @@ Result<> check_authority(const std::string& path,
   const std::string der = from_base64(pem_body(pair.certificate_pem)).value_or("");
   const bool is_ours = der.find("coracle-") != std::string::npos;
   if (is_ours && !pki::check_signature(pair.certificate_pem, pair.certificate_pem))
-    return damaged_file(file, "its signature is wrong", kRemedy);
+    return damaged_file(file, "its signature is invalid", kRemedy);
   TRY(check_key_text(path + ".key", pair.key_pem, random));
   if (TRY(pki::public_key_pem(pair.key_pem, random)) == *certified) return {};
-  return damaged_file(path + ".key", join({"it does not belong to ", file}), kRemedy);
+  return damaged_file(path + ".key", join({"it does not match ", file}), kRemedy);
 }
 
 Result<std::string> read_required(port::Disk& disk, const std::string& path) {
@@ -153,8 +153,9 @@ Result<pki::KeyAndCertificate> renewed(const Directory& in,
   const std::string public_key = TRY(pki::public_key_pem(own.key_pem, in.random));
   own.certificate_pem = TRY(pki::certify(options, public_key, own, in.random));
   if (const Result<> saved = put_pair(in.disk, path, own); !saved)
-    LOG(kError, "daemon: certificate not kept", kv("path", path), kv("why", saved.error().message));
-  LOG(kInfo, "daemon: cluster authority renewed", kv("path", path),
+    LOG(kError, "daemon: cannot save the certificate", kv("path", path),
+        kv("error", saved.error().message));
+  LOG(kInfo, "daemon: cluster CA renewed", kv("path", path),
       kv("until", rfc3339(options.not_after)));
   return own;
 }
@@ -166,7 +167,7 @@ Result<pki::KeyAndCertificate> load_authority(const Directory& in, std::string_v
   if (!may_create(in, stored.error())) return stored;
   pki::KeyAndCertificate made = TRY(make_authority(name, in.random, in.now));
   TRY(put_pair(in.disk, path, made));
-  LOG(kInfo, "daemon: made a cluster authority", kv("path", path));
+  LOG(kInfo, "daemon: cluster CA created", kv("path", path));
   return made;
 }
 
@@ -188,7 +189,7 @@ std::string load_chain(const Directory& in, const KeySet& keys) {
   const Result<json::Node> file =
       parse_checked(tree, *text, path, "copy it from another server, or remove it");
   if (!file)
-    LOG(kWarn, "cluster: cannot serve clients that know only an earlier CA",
+    LOG(kWarn, "cluster: cannot serve clients that trust only an earlier CA",
         kv("error", file.error().message));
   const std::string_view chain = file ? (*file)["chain"].string() : "";
   const std::string pins = bundle_pins(chain);
@@ -231,7 +232,7 @@ Result<RotationKeys> parse_rotation_keys(std::string_view text, std::string_view
   RotationKeys keys{read_set(root["from"]), read_set(root["to"]),
                     std::string(root["chain"].string()), root["switched"].boolean()};
   if (keys.from.ca.key_pem.empty() || keys.to.ca.key_pem.empty())
-    return damaged_file(path, "it holds no keys", kCopy);
+    return damaged_file(path, "it contains no keys", kCopy);
   return keys;
 }
 

@@ -83,7 +83,8 @@ void RecordUpdate::on_outcome(Result<api::Change> outcome) {
   const Code code = outcome.error().code;
   if (code != Code::kConflict && code != Code::kAlreadyExists) return end(outcome.error());
   if (++attempts_ > kAttemptsMax)
-    return end(fail(Code::kUnavailable, "the record changes too often; try again"));
+    return end(fail(Code::kUnavailable,
+                    "cannot update the credential record: too many conflicting writes; try again"));
   timer_->arm(context_.clock.now());
 }
 

@@ -26,7 +26,8 @@ Result<std::string> add_certificate(json::Node record,
                                     Wall now) {
   const pki::CertificateFacts facts = TRY(pki::read_certificate(certificate_pem));
   if (!pki::check_issued_by(certificate_pem, identity.ca_bundle))
-    return fail(Code::kConflict, "the running server has another CA than the data directory");
+    return fail(Code::kConflict,
+                "the CA of the running server differs from the CA in the data directory");
   const std::string pins = bundle_pins(identity.ca_bundle);
   const bool by_current = pki::check_issued_by(certificate_pem, identity.ca_pem).has_value();
   const std::vector<std::string_view> issuers = split(pins, ',');
@@ -142,7 +143,7 @@ void ServerRecords::store_token() {
   token.id = options_.first_token->id;
   token.secret = options_.first_token->secret;
   token.role = "server";
-  token.description = "given to the first server";
+  token.description = "from --token of the first server";
   api::Call call;
   call.key = {&api::kSecret, std::string(kTokenNamespace), token_secret_name(token.id)};
   call.body = token_secret_body(token);

@@ -35,7 +35,7 @@ class Writing final : public port::Job {
   void run() override { outcome_ = disk_.replace_file(path_, text_, 0600); }
   void done() override {
     if (outcome_) return;
-    LOG(kWarn, "daemon: time not kept", kv("error", outcome_.error().message));
+    LOG(kWarn, "daemon: cannot save the last known time", kv("error", outcome_.error().message));
   }
 
  private:
@@ -58,7 +58,8 @@ TimeFloor::TimeFloor(std::string path, port::Clock& clock, port::Disk& disk, por
   const std::optional<Wall> kept = text ? parse_time_file(*text) : std::nullopt;
   if (!kept) return;
   if (*kept > clock_.trusted() + kBelievable) {
-    LOG(kWarn, "daemon: the time kept is not believable", kv("time", rfc3339(*kept)));
+    LOG(kWarn, "daemon: ignoring the saved time, which is too far in the future",
+        kv("time", rfc3339(*kept)));
     return;
   }
   clock_.raise_floor(*kept);

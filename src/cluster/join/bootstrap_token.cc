@@ -82,7 +82,7 @@ Result<std::optional<Duration>> parse_ttl(std::string_view text) {
     }
   }
   return fail(Code::kBadRequest,
-              join({"\"", text, "\" is no time; say 30m, 24h, 7d, or 0 for no end"}));
+              join({"invalid duration \"", text, "\": use 30m, 24h, 7d, or 0 for no expiry"}));
 }
 
 }  // namespace coracle::cluster

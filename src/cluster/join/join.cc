@@ -45,18 +45,17 @@ Result<std::string> fetch_authority(Attempt& attempt) {
   if (!attempt.token.pin.empty()) {
     if (TRY(pki::authority_pin(authority)) == attempt.token.pin) return authority;
     return fail(Code::kUnauthorized,
-                join({"the server at ", at,
-                      " is not of the cluster that made the token (its "
-                      "authority has another pin), or somebody is in between; check --join, and "
-                      "make a token with `coracle token create` on a server of that cluster"}));
+                join({"the CA of the server at ", at,
+                      " does not match the CA hash in the token: the token is for another cluster, "
+                      "or the connection is intercepted; check --join, and create a token with "
+                      "`coracle token create` on a server of that cluster"}));
   }
   const std::string_view code = answer["code"].string();
   if (code.empty())
     return fail(Code::kUnauthorized,
                 join({"the server at ", at,
-                      " does not know the token: it was mistyped or revoked, "
-                      "or is of another cluster; make one with `coracle token create` on a "
-                      "server"}));
+                      " does not know the token: it is mistyped, revoked or for another cluster; "
+                      "create one with `coracle token create` on a server"}));
   if (!pki::equal_in_constant_time(code, pki::authority_code(authority, attempt.token.secret)))
     return fail(Code::kUnauthorized, join({"the server at ", at,
                                            " cannot prove that it knows the token; check --join "
@@ -137,8 +136,8 @@ Result<std::string> apply_to_join(Host machine,
     Result<std::string> answer = try_once(attempt, body);
     if (answer || attempt.reached) return answer;
     if (!told) {
-      LOG(kWarn, "daemon: waiting for the server to join", kv("server", config.join),
-          kv("why", answer.error().message));
+      LOG(kWarn, "daemon: cannot join the cluster yet; retrying", kv("server", config.join),
+          kv("error", answer.error().message));
     }
     pause(machine, kRetryAfter);
   }
@@ -160,14 +159,14 @@ Result<std::string> apply_to_rejoin(Host machine,
   tls.server_subject = kApiServerSubject;
   for (size_t attempt = 0;; ++attempt) {
     const port::Endpoint& server = servers[attempt % servers.size()];
-    Result<std::string> answer = fail(Code::kUnavailable, "not asked");
+    Result<std::string> answer = fail(Code::kUnavailable, "no request was sent");
     auto session = ApiSession::open(machine, server, tls);
     if (session) answer = (*session)->ask(request);
     if (answer) return answer;
     const Error& why = session ? answer.error() : session.error();
     if (attempt % kTellEvery == 0) {
-      LOG(kWarn, "daemon: waiting for a server that takes this one back",
-          kv("server", endpoint_text(server)), kv("why", why.message));
+      LOG(kWarn, "daemon: cannot rejoin the cluster yet; retrying",
+          kv("server", endpoint_text(server)), kv("error", why.message));
     }
     pause(machine, kRetryAfter);
   }
@@ -207,7 +206,7 @@ Result<> rejoin_if_refused(Host machine, const Config& config, AgentIdentity& id
     const json::Node answer = TRY(tree.parse(*renewed));
     TRY(take_join_answer(identity, answer));
   } else if (session->status() == 401 || session->status() == 403) {
-    LOG(kWarn, "cluster: the certificate is refused; joining again with the token",
+    LOG(kWarn, "cluster: the certificate was rejected; joining again with the token",
         kv("error", renewed.error().message));
     identity = TRY(join_as_agent(machine, config, identity.node_name));
   } else if (plausible) {
@@ -218,11 +217,11 @@ Result<> rejoin_if_refused(Host machine, const Config& config, AgentIdentity& id
     return {};
   }
   return fail(Code::kConflict,
-              join({"--token is of another cluster than this device, or the server cannot be "
-                    "reached; if the CA of this cluster was replaced, remove ",
+              join({"--token is for a different cluster than this device has joined, or the server "
+                    "cannot be reached; if the CA of this cluster was replaced, remove ",
                     agent_identity_path(config.data_dir),
-                    " (the data stays); to move to another cluster, empty ", config.data_dir,
-                    " first; to leave it where it is, start without --join"}));
+                    " (other data is kept); to move to another cluster, empty ", config.data_dir,
+                    " first; to stay in the current cluster, start without --join"}));
 }
 
 Result<AgentIdentity> join_as_agent(Host machine,
@@ -246,7 +245,7 @@ Result<AgentIdentity> join_as_agent(Host machine,
   const std::string text = TRY(apply_to_join(machine, config, application));
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(text));
-  TRY(take_join_answer(identity, answer).with("the server's answer"));
+  TRY(take_join_answer(identity, answer).with("invalid response from the server"));
   // The address that is known to work counts first.
   const port::Endpoint reached = TRY(parse_server(config.join));
   std::erase_if(identity.servers, [&](const port::Endpoint& each) {

@@ -42,7 +42,7 @@ Result<Wish> read_wish(json::Node body) {
   Wish wish{std::string(body["role"].string()), std::string(body["nodeName"].string()),
             std::string(body["publicKey"].string()), body["restrictedLabels"].boolean()};
   if (wish.role != "agent" && wish.role != "server")
-    return fail(Code::kBadRequest, "role: agent or server");
+    return fail(Code::kBadRequest, "role: must be agent or server");
   const std::string problem = api::dns1123_subdomain_problem(wish.node);
   if (!problem.empty()) return fail(Code::kBadRequest, join({"nodeName: ", problem}));
   if (wish.role == "agent" && wish.public_key.empty())
@@ -59,15 +59,15 @@ std::string device_of(const Wish& wish) {
 
 // The device asks again, as it does not after any other refusal.
 Error busy() {
-  return fail(Code::kUnavailable, "many devices join at this moment");
+  return fail(Code::kUnavailable, "too many concurrent join requests; try again later");
 }
 
 // A revoked device may still hold any token that existed when it was revoked.
 Result<> check_token_is_new(const api::NodeRecord& record, const BootstrapToken& token) {
   if (record.revocations == 0 || !has_word(record.refused_tokens, ' ', token.uid)) return {};
-  return fail(Code::kForbidden,
-              join({"node \"", record.name, "\" was revoked, and the token is older than that; ",
-                    kMakeToken}));
+  return fail(
+      Code::kForbidden,
+      join({"node \"", record.name, "\" was revoked after this token was created; ", kMakeToken}));
 }
 
 std::string node_body(std::string_view name, std::string_view identity) {
@@ -259,8 +259,8 @@ void JoinSite::Joining::fail_with(const Error& error) {
 }
 
 void JoinSite::Joining::refuse(const Error& error) {
-  LOG(kWarn, "daemon: a device was not admitted", kv("node", wish_.node), kv("role", wish_.role),
-      kv("from", request_.peer_address), kv("why", error.message));
+  LOG(kWarn, "daemon: join request rejected", kv("node", wish_.node), kv("role", wish_.role),
+      kv("from", request_.peer_address), kv("error", error.message));
   answer_status(*response_, error);
   site_.ended(*this);
 }
@@ -290,9 +290,9 @@ void JoinSite::on_request(http::Request&& request, http::Response& response) {
   }
   const bool get = request.path == kAuthority;
   if (!get && request.path != kJoin && request.path != kRenew && request.path != kKeysPath)
-    return answer_status(response, fail(Code::kNotFound, "there is nothing at this path"));
+    return answer_status(response, fail(Code::kNotFound, "path not found"));
   if (request.method != (get ? "GET" : "POST"))
-    return answer_status(response, fail(Code::kMethodNotAllowed, "this path takes another method"));
+    return answer_status(response, fail(Code::kMethodNotAllowed, "method not allowed"));
   if (const Result<> open = gate_.check_patience(request.peer_address); !open)
     return answer_status(response, open.error());
   if (records_ != nullptr && records_->is_token_pending() &&
@@ -346,7 +346,7 @@ Result<> JoinSite::check_agent_name(std::string_view name) const {
               "\" is the name of a server of this cluster; choose another with --node-name"}));
   if (!is_reserved_name(context_.store, terms_.server_names, name)) return {};
   return fail(Code::kConflict, join({"\"", name,
-                                     "\" is a name by which clients know the API servers or a "
+                                     "\" is reserved as a DNS name of the API servers or a "
                                      "Service; choose another with --node-name"}));
 }
 
@@ -395,7 +395,8 @@ void JoinSite::begin_join(const http::Request& request, http::Response& response
   if (!fits) return answer_status(response, fits.error());
   if (wish->role == "server" && servers_ == nullptr)
     return answer_status(
-        response, fail(Code::kUnavailable, "this server does not admit servers; ask another one"));
+        response, fail(Code::kUnavailable,
+                       "this server does not accept new servers; use another address in --join"));
   auto joining = std::make_unique<Joining>(*this, response, request, std::move(*wish));
   Joining& started = *joining;
   joining_[&response] = std::move(joining);
@@ -463,14 +464,14 @@ Result<std::string> JoinSite::make_renewal(json::Node body) {
   const std::string_view name = api::certified_node(facts.common_name);
   const std::string_view identity = api::identity_of(facts.organizations);
   if (name.empty() || identity.empty())
-    return fail(Code::kForbidden, "only certificates of agents are renewed here");
+    return fail(Code::kForbidden, "only agent certificates can be renewed");
   const std::string old_key = TRY(pki::certificate_public_key(certificate));
   const std::string claims = TRY(pki::verify_token(body["proof"].string(), old_key));
   json::Tree tree;
   const json::Node proof = TRY(tree.parse(claims));
   const std::string_view public_key = body["publicKey"].string();
   if (proof["publicKey"].string() != public_key)
-    return fail(Code::kForbidden, "the proof is for another key");
+    return fail(Code::kForbidden, "the proof of possession does not match the public key");
   const api::ObjectRef node = client_.state().get(api::kNode, {}, name);
   if (!node)
     return fail(Code::kForbidden, join({"node \"", name,
@@ -498,8 +499,8 @@ void JoinSite::renew(const http::Request& request, http::Response& response) {
   const Result<std::string> made = make_renewal(*body);
   if (!made) {
     gate_.count_failure(request.peer_address);
-    LOG(kWarn, "daemon: a certificate was not renewed", kv("from", request.peer_address),
-        kv("why", made.error().message));
+    LOG(kWarn, "daemon: certificate renewal request rejected", kv("from", request.peer_address),
+        kv("error", made.error().message));
     return answer_status(response, made.error());
   }
   json::Tree answer_tree;

@@ -25,8 +25,8 @@ Result<store::Member> read_member(json::Node request) {
   const auto peer = parse_server(member.addresses[0]);
   if (!peer || peer->host.starts_with("127."))
     return fail(Code::kBadRequest,
-                "the other servers could not reach this one; give it --node-ip, and no loopback "
-                "address to --bind-address");
+                "this server has no address that other servers can reach; set --node-ip, and do "
+                "not use a loopback address for --bind-address");
   return member;
 }
 
@@ -50,7 +50,8 @@ void MemberAdmission::admit(json::Node request, Applicant& applicant) {
   Result<store::Member> member = read_member(request);
   if (!member) return applicant.on_admitted(member.error());
   if (queue_.size() >= kQueueMax)
-    return applicant.on_admitted(fail(Code::kUnavailable, "many servers join at this moment"));
+    return applicant.on_admitted(
+        fail(Code::kUnavailable, "too many servers are joining at once; try again later"));
   queue_.push_back({std::move(*member), &applicant, clock_.now() + kPatience});
   if (queue_.size() == 1) retry_->arm(clock_.now());
 }
@@ -78,11 +79,12 @@ void MemberAdmission::next() {
   if (old == members.end()) return membership_.put_member(wanted, *this);
   if (old->id == membership_.standing().self) {
     asked_ = false;
-    return answer(fail(Code::kConflict, join({"\"", wanted.name,
-                                              "\" is the name of the server that you ask; choose "
-                                              "another with --node-name"})));
+    return answer(fail(
+        Code::kConflict,
+        join({"\"", wanted.name,
+              "\" is the name of the server given in --join; choose another with --node-name"})));
   }
-  LOG(kInfo, "daemon: a server comes back without its disk", kv("name", wanted.name),
+  LOG(kInfo, "daemon: a server is rejoining with an empty store", kv("name", wanted.name),
       kv("member", old->id));
   membership_.remove(old->id, *this);
 }

@@ -98,8 +98,9 @@ Result<> check_room(port::Disk& disk, const std::string& directory) {
   TRY(disk.make_directories(directory, 0700));
   const uint64_t available = TRY(disk.space(directory)).available;
   if (available >= kNeeded) return {};
-  return fail(Code::kIo, join({directory, " has room for ", std::to_string(available >> 20),
-                               " MiB; a server needs ", std::to_string(kNeeded >> 20)}));
+  return fail(Code::kIo,
+              join({directory, " has too little free space: ", std::to_string(available >> 20),
+                    " MiB; a server needs ", std::to_string(kNeeded >> 20)}));
 }
 
 Result<> apply(Host machine, const Config& config) {
@@ -169,7 +170,7 @@ Result<Welcome> read_welcome(json::Node from) {
   const bool whole = !keys.ca.key_pem.empty() && !keys.peer_ca.key_pem.empty() &&
                      !keys.service_account_key.empty() && welcome.joining.cluster != 0 &&
                      welcome.joining.member != 0 && !welcome.joining.members.empty();
-  if (!whole) return fail(Code::kCorrupt, "what a new server is given is not complete");
+  if (!whole) return fail(Code::kCorrupt, "the join response is incomplete");
   return welcome;
 }
 
@@ -190,7 +191,8 @@ Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string&
   const Paths paths(config);
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(text));
-  const Welcome welcome = TRY(read_welcome(answer["server"]).with("the server's answer"));
+  const Welcome welcome =
+      TRY(read_welcome(answer["server"]).with("invalid response from the server"));
   answer.remove("server");
   TRY(disk.make_directories(paths.pki, 0700));
   TRY(disk.remove(config.data_dir + kNetworksCopyFile));
@@ -213,11 +215,11 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
     if (!config.join.empty())
       TRY(apply(machine, config));
     else if (disk.stat(agent_identity_path(config.data_dir)))
-      return fail(Code::kConflict,
-                  join({"this device is an agent of a cluster: start `coracle agent`; to make it a "
-                        "server of that cluster, add --join and --token; to begin another cluster, "
-                        "empty ",
-                        config.data_dir, " first"}));
+      return fail(
+          Code::kConflict,
+          join({"this device is an agent of a cluster: start `coracle agent`; to make it a server "
+                "of that cluster, add --join and --token; to create a new cluster, empty ",
+                config.data_dir, " first"}));
   }
   TRY(load_networks(disk, config));
   // Also if its store was begun: who lost power in between would found a cluster of his own.
@@ -238,11 +240,12 @@ Creation key_creation(port::Disk& disk, const Config& config) {
 Result<> check_same_cluster(const Config& config, const Identity& identity) {
   // After a rotation the token in the configuration names a CA that is gone.
   if (!identity.ca_chain.empty() || is_token_of(config, identity.ca_bundle)) return {};
-  return fail(Code::kConflict,
-              join({"--token is of another cluster than this device; if this server was removed "
-                    "and the CA rotated since, move ",
-                    config.data_dir, "/store away; to move it to another cluster, empty ",
-                    config.data_dir, " first; to leave it where it is, start without --join"}));
+  return fail(
+      Code::kConflict,
+      join({"--token is for a different cluster than this device has joined; if this server was "
+            "removed and the CA rotated since, move ",
+            config.data_dir, "/store away; to move it to another cluster, empty ", config.data_dir,
+            " first; to stay in the current cluster, start without --join"}));
 }
 
 Result<> check_wish_to_join(store::Store& store, port::Disk& disk, const Config& config) {
@@ -252,11 +255,10 @@ Result<> check_wish_to_join(store::Store& store, port::Disk& disk, const Config&
   size_t nodes = 0;
   api::for_each(store, api::kNode, {}, [&](const api::ObjectRef&) { nodes++; });
   if (nodes > 1) return {};
-  return fail(
-      Code::kConflict,
-      join({"--join: this device has a cluster of its own, begun by a start without --join; "
-            "to join another one, empty ",
-            config.data_dir, " first; to keep its own, start without --join"}));
+  return fail(Code::kConflict,
+              join({"--join: this device has a cluster of its own, created by a start without "
+                    "--join; to join another one, empty ",
+                    config.data_dir, " first; to keep its own, start without --join"}));
 }
 
 Result<> finish_joining(port::Disk& disk, const Config& config) {

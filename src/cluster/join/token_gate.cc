@@ -28,10 +28,11 @@ BootstrapToken read(const api::ObjectRef& secret) {
 }  // namespace
 
 Error unknown_token() {
-  return fail(Code::kUnauthorized,
-              join({"this cluster does not know the token: it was mistyped or revoked, or is of "
-                    "another cluster; ",
-                    kMakeToken}));
+  return fail(
+      Code::kUnauthorized,
+      join(
+          {"this cluster does not know the token: it is mistyped, revoked or for another cluster; ",
+           kMakeToken}));
 }
 
 void TokenGate::begin_minute() {
@@ -49,7 +50,7 @@ Result<> TokenGate::check_patience(std::string_view address) {
         return each.address == address && each.count >= kGuessesPerAddress;
       });
   if (!is_exhausted) return {};
-  return fail(Code::kTooManyRequests, "too many wrong tokens; wait a minute before the next try");
+  return fail(Code::kTooManyRequests, "too many invalid tokens; try again in a minute");
 }
 
 void TokenGate::count_failure(std::string_view address) {
@@ -90,12 +91,11 @@ Result<BootstrapToken> TokenGate::check(const http::Request& request,
                 join({"the token expired at ", rfc3339(*token.expires), "; ", kMakeToken}));
   if (!device.empty() && token.devices.find(device) != std::string::npos) token.uses.reset();
   if (token.uses && *token.uses <= 0)
-    return fail(Code::kUnauthorized,
-                join({"the token was used as often as it allows; ", kMakeToken}));
+    return fail(Code::kUnauthorized, join({"the token has reached its use limit; ", kMakeToken}));
   if (role == "server" && token.role != "server")
     return fail(Code::kForbidden,
-                "the token admits agents only; a server needs one of `coracle token create --role "
-                "server`");
+                "the token is valid for agents only; create one for a server with `coracle token "
+                "create --role server`");
   return token;
 }
 

@@ -15,7 +15,7 @@
 
 namespace coracle::cluster {
 
-inline constexpr std::string_view kMakeToken = "make one with `coracle token create` on a server";
+inline constexpr std::string_view kMakeToken = "create one with `coracle token create` on a server";
 Error unknown_token();
 
 class TokenGate {

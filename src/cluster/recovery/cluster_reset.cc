@@ -46,14 +46,14 @@ Result<> reset(Host host,
                       "log is damaged, moving it away keeps all but the latest writes"}));
   }
   if (!report) return report.error();
-  LOG(kWarn, "daemon: cluster reset: this server is now a cluster of one",
+  LOG(kWarn, "daemon: cluster reset: this server is now a one-member cluster",
       kv("objects_kept", report->objects), kv("last_version", report->last_version),
       kv("unconfirmed_entries_kept", report->unconfirmed_entries),
       kv("first_version", report->first_version),
       kv("former_members", former_member_names(*report)));
   if (!report->former_members.empty()) {
     LOG(kWarn,
-        "daemon: the former members still hold the CA keys. If one may be in other hands, run "
+        "daemon: the former members still hold the CA keys. If one may be compromised, run "
         "`coracle certificate rotate-ca`");
   }
   return record_recovery(disk, config.data_dir, *report);

@@ -33,7 +33,7 @@ class QuorumProbe final : port::Alarm {
     read.query = "limit=1";
     http::Request readiness;
     readiness.method = "GET";
-    readiness.path = "/readyz/quorum";
+    readiness.path = "/readyz";
     for (const port::Endpoint& server : servers) {
       Target& target = *targets_.emplace_back(std::make_unique<Target>(*this, server));
       target.read.client =

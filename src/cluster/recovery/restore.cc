@@ -34,7 +34,7 @@ Result<store::Vault> load_keys(Host host, const Config& config) {
 
 Error wrong_key(const store::Vault& vault) {
   return fail(Code::kCorrupt,
-              join({vault.missing().message, ", or name your copy of it with --secrets-key"}));
+              join({vault.missing().message, ", or give the path of a copy with --secrets-key"}));
 }
 
 Result<std::optional<ClusterFiles>> cluster_files_of(const store::BackupFile& backup,
@@ -123,9 +123,9 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   return join({"restored into ", directory, ": ",
                summary(report->objects, backup.last_version(), backup.created()), "\n", keys,
                effect_on(former, config.force),
-               "start the server; other servers join it anew, with their store moved away\n"
-               "credentials that were revoked after the backup are valid again; if a lost server "
-               "may be in other hands, run `coracle certificate rotate-ca`\n"});
+               "start the server; other servers must move their store away and join "
+               "again\ncredentials that were revoked after the backup are valid again; if a lost "
+               "server may be compromised, run `coracle certificate rotate-ca`\n"});
 }
 
 }  // namespace
@@ -137,8 +137,8 @@ Result<std::string> restore_cluster(Host host,
   port::Disk& disk = host.disk();
   const std::string directory = config.data_dir + "/store";
   if (const auto present = disk.list(directory); present && !present->empty()) {
-    return fail(Code::kConflict, join({"there is a store already: move ", directory,
-                                       " away if it is not to be kept"}));
+    return fail(Code::kConflict, join({"cannot restore, there is a store already: move ", directory,
+                                       " away first"}));
   }
   store::BackupFile backup = TRY(store::BackupFile::open(disk, backup_path));
   const std::string staging = config.data_dir + "/restoring";

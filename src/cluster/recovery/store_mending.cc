@@ -64,7 +64,7 @@ Result<store::Joining> replace_store(Host machine,
                       "<backup>`"}));
   const std::vector<port::Endpoint>& others = self->others;
   if (others.empty()) return without_other_servers(config, damage);
-  LOG(kError, "daemon: the store is damaged; asking the other servers for a new one",
+  LOG(kError, "daemon: the store is damaged; rebuilding it from the other servers",
       kv("error", with_file_name(config, damage)), kv("member", self->member),
       kv("servers", others.size()));
   static_cast<void>(store::condemn(directory, damage.message, disk));
@@ -79,7 +79,7 @@ Result<store::Joining> replace_store(Host machine,
   TRY(store::set_aside(directory, disk));
   Config same = config;
   auto joining = TRY(join_as_server(machine, same));
-  if (!joining) return fail(Code::kCorrupt, "the other servers' answer was lost");
+  if (!joining) return fail(Code::kCorrupt, "no response from the other servers");
   return std::move(*joining);
 }
 
@@ -118,13 +118,13 @@ void StoreMending::on_standing() {
   }
   if (standing.failed && !standing.damaged) {
     parts_.failure = fail(Code::kIo, join({"a write or sync failed in ", parts_.directory,
-                                           ": the server exits, to be started again"}));
+                                           ": the server is exiting and must be restarted"}));
     return parts_.machine.stop();
   }
   if (!standing.damaged) return write_member_file();
-  parts_.failure = fail(Code::kCorrupt,
-                        "the store is damaged; at its next start this server asks the others "
-                        "for a new one");
+  parts_.failure =
+      fail(Code::kCorrupt,
+           "the store is damaged; restart this server to rebuild it from the other servers");
   parts_.machine.stop();
 }
 
@@ -156,9 +156,9 @@ void StoreMending::on_row_damaged(const std::string& key) {
         "backup",
         kv("path", parts_.directory + "/state.db"), kv("key", key));
   tell(*node, kCondition,
-       join({"The disk of this server has lost ", key,
-             alone ? ": delete it, make it anew, or `coracle restore` a backup"
-                   : ", which the other servers replace"}));
+       join({"This server's database has a damaged copy of ", key,
+             alone ? ": delete and recreate the object, or `coracle restore` a backup"
+                   : "; it will be restored from the other servers"}));
 }
 
 void StoreMending::on_alarm(port::Timer&) {
@@ -168,7 +168,8 @@ void StoreMending::on_alarm(port::Timer&) {
     return;
   }
   std::erase_if(damaged_, [this](const std::string& key) { return can_read(key); });
-  if (damaged_.empty()) return set_condition("False", "StoreIntact", "all can be read again");
+  if (damaged_.empty())
+    return set_condition("False", "StoreIntact", "All objects are readable again");
   timer_->arm(parts_.machine.clock().now() + kLookAgain);
 }
 
@@ -206,8 +207,8 @@ bool StoreMending::tell_replaced() {
   for (const store::Member& member : membership.members()) {
     if (member.id != standing.self || member.role != store::MemberRole::kVoter) continue;
     tell(*node, "StoreReplaced",
-         join({"The store of this server was damaged; it came back as member ",
-               std::to_string(standing.self), " with the state of the others"}));
+         join({"The store of this server was damaged; it rejoined as member ",
+               std::to_string(standing.self), " and was rebuilt from the other servers"}));
     static_cast<void>(store::forget_aside(parts_.directory, parts_.machine.disk()));
     return true;
   }

@@ -52,7 +52,7 @@ trial() {  # trial FILE HOW
   whole_or_ended() { has_exited "$n" || whole "$n" "$secret"; }
   eventually 30 whole_or_ended
   # Damage that shows only while the server runs ends it, and its supervisor starts it again.
-  if grep -q 'at its next start' "$WORK/h$n/log"; then
+  if grep -q 'restart this server' "$WORK/h$n/log"; then
     power_cycle "$n" true
     eventually 30 whole_or_ended
   fi

@@ -21,7 +21,7 @@ fill_until_failure() {
 eventually 20 fill_until_failure
 kept=$(files)
 equal "backups that are kept" "$(grep -c '\.backup$' <<< "$kept") of $(wc -l <<< "$kept")" "2 of 2"
-refuses "No space left" host 6 "$CORACLE" backup "$backups/manual.backup" --run-dir /run/coracle
+refuses "no space left" host 6 "$CORACLE" backup "$backups/manual.backup" --run-dir /run/coracle
 ks 6 create configmap while-full
 failures() { grep -c 'scheduled backup failed' "$WORK/h6/log"; }
 seen=$(failures)

@@ -18,7 +18,7 @@ for i in $(seq 1 8); do ks 6 -n "$NS" create configmap "old-$i" > /dev/null; don
 fill() { host "$1" sh -c "cd '$WORK/h$1/data'; cat /dev/zero > filler" 2> /dev/null || true; }
 free() { host "$1" rm "$WORK/h$1/data/filler"; }
 count() { grep -c "store: $2" "$WORK/h$1/log" || true; }
-full() { [ "$(count "$1" 'disk full')" -gt "$(count "$1" 'there is room')" ]; }
+full() { [ "$(count "$1" 'disk full')" -gt "$(count "$1" 'disk space is available')" ]; }
 roomy() { ! full "$1"; }
 
 # The leader's first: it hands over, as it would refuse what others can store.

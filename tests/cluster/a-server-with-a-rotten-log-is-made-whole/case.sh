@@ -25,7 +25,7 @@ open(os.path.join(folder, newest), "r+b").write(data)
 EOF
 start_server "$rotten"
 eventually 40 is_ready "$rotten"
-grep -q "the store is damaged; asking the other servers" "$WORK/h$rotten/log"
+grep -q "the store is damaged; rebuilding it from the other servers" "$WORK/h$rotten/log"
 told() { ks 1 get events -A --field-selector reason=StoreReplaced --no-headers | grep -q "h$rotten"; }
 eventually 20 told
 [ "$(ks 1 get node "h$rotten" -o 'jsonpath={.status.conditions[?(@.type=="StoreDamaged")].reason}')" = StoreReplaced ]

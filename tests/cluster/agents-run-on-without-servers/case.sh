@@ -35,7 +35,7 @@ for n in $SERVERS; do contains "log read through server $n" "$(ks "$n" -n "$NS" 
 mkdir "$WORK/h$agent/data/memory.new"
 ks 1 -n "$NS" patch configmap page -p '{"data":{"index.html":"changed"}}' > /dev/null
 eventually_equal 5 changed page "$agent"
-eventually 5 grep -q "memory not written" "$WORK/h$agent/log"
+eventually 5 grep -q "cannot write the offline cache" "$WORK/h$agent/log"
 rmdir "$WORK/h$agent/data/memory.new"
 
 # No server anywhere, and an agent killed at once after a Pod has come: its memory, written a second after what it

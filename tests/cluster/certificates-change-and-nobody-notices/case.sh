@@ -28,7 +28,7 @@ print(hashlib.sha256(ssl.get_server_certificate(('$(address "$1")', 6443)).strip
 in_file() { sed -n '/BEGIN/,/END/p' "$WORK/h$1/data/pki/server.crt" | python3 -c 'import hashlib, sys
 print(hashlib.sha256(sys.stdin.read().strip().encode()).hexdigest())'; }
 shows_its_own() { [ "$(in_file "$1")" = "$(shown_by "$1")" ]; }
-broken() { cat "$WORK"/h{6,7,8,9}/log | grep -c 'peer: lost\|no connection to a server' || true; }
+broken() { cat "$WORK"/h{6,7,8,9}/log | grep -c 'peer: connection lost\|no connection to a server' || true; }
 
 "$KUBECTL" --server "https://$(address 7):6443" -n "$NS" get configmaps --watch-only -o name > "$WORK/$CASE.watch" &
 watch=$!
@@ -73,7 +73,7 @@ stop_daemon 9
 cp -r "$WORK/h9/data/pki" "$WORK/h9/old"
 jump 9 $((21 * 365 * 86400))
 shifted start_server 9
-eventually 10 grep -q 'cluster authority renewed' "$WORK/h9/log"
+eventually 10 grep -q 'cluster CA renewed' "$WORK/h9/log"
 eventually 10 renewed 9 server "$(sha256sum "$WORK/h9/old/server.crt" | cut -c1-64)"
 valid() { openssl verify -no_check_time -CAfile "$WORK/h9/$1/ca.crt" "$WORK/h9/$2/server.crt" > /dev/null || fail "$2 under $1"; }
 valid data/pki old

@@ -52,7 +52,7 @@ watch=$!
 session=$!
 eventually 20 grep -q ADDED "$WORK/$CASE.watch"
 eventually 20 grep -q begun "$WORK/$CASE.exec"
-refuses "is not known" on 7 node revoke h99
+refuses "not found" on 7 node revoke h99
 refuses "is a server" on 7 node revoke h8
 contains "revocation" "$(on 7 node revoke h9)" "token abcdef"
 eventually 20 ended $watch
@@ -69,7 +69,7 @@ start_server 6 --token $shared
 settle
 everywhere 401 --cert "$WORK/stolen.pem"
 lacks "tokens after a restart" "$(token_on 6 list)" abcdef
-contains "an older token" "$(ask_to_join agent h9 -H "Authorization: Bearer $older")" "older than that"
+contains "an older token" "$(ask_to_join agent h9 -H "Authorization: Bearer $older")" "revoked after this token was created"
 stop_daemon 9
 start_agent 9 --join "$(address 8)" --token "$(token_on 6 create)"
 eventually 60 nodes_ready 6 5

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Every order is given to every server, whoever leads; then members are removed, wiped and taken in again under load.
-refuses 'there is no member "nobody"' on 1 member remove nobody
+refuses 'member "nobody" not found' on 1 member remove nobody
 refuses 'is a voter already' on 2 member promote h1
 refuses 'usage' on 1 member remove
-refuses 'there is no member "nobody"' on 3 leader transfer nobody
+refuses 'member "nobody" not found' on 3 leader transfer nobody
 refuses 'ask on one of the servers' on "${AGENTS##* }" member list
 
 contains "status" "$(on 2 status)" "quorum: yes (needs 2 of 3 servers)"
@@ -21,7 +21,7 @@ done
 eventually 5 leader
 first=$(leader) other=$(other_than "$(leader)" | tail -n 1)
 pause_daemon "$other"
-refuses 'did not take over' on "$first" leader transfer "h$other"
+refuses 'leadership transfer timed out' on "$first" leader transfer "h$other"
 resume_daemon "$other"
 settle
 
@@ -41,7 +41,7 @@ joins() {  # joins N THROUGH: with an empty data directory, as after flashing
   start_server "$1" --join "$(address "$2")" --token "$token"
   eventually 20 is_ready "$1"
   eventually 10 is_voter "$2" "$1"
-  refuses 'was used as often as it allows' host "$1" timeout 10 "$CORACLE" agent --join "$(address "$2")" --token "$token" \
+  refuses 'has reached its use limit' host "$1" timeout 10 "$CORACLE" agent --join "$(address "$2")" --token "$token" \
     --node-name late --data-dir "$WORK/late" --run-dir /run/late --shim "$BUILD_DIR/coracle-shim"
 }
 is_voter() { on "$1" member list | grep -q "^h$2 .*voter"; }

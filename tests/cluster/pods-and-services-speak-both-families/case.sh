@@ -99,7 +99,7 @@ equal "addresses after the restart" "$(get pod/web '{.status.podIPs[*].ip}')" "$
 stop_daemon "$there"
 host "$there" mount -t tmpfs none /proc/sys/net/ipv6
 start_agent "$there"
-eventually 10 grep -q "this kernel has no IPv6" "$WORK/h$there/log"
+eventually 10 grep -q "the kernel does not support IPv6" "$WORK/h$there/log"
 pod plain "$there" "exec sleep 1000" | kf apply -f - > /dev/null
 kf wait --for=condition=Ready pod/plain --timeout=60s
 equal "addresses without IPv6" "$(get pod/plain '{.status.podIPs[*].ip}' | wc -w)" 1

@@ -47,7 +47,7 @@ contains "backup" "$(host 7 "$CORACLE" backup "$WORK/h7/alone.backup" --run-dir 
 stop_daemon 7
 start_server 7 --cluster-reset
 eventually 20 is_ready 7
-contains report "$(log_of 7)" "now a cluster of one objects_kept="
+contains report "$(log_of 7)" "now a one-member cluster objects_kept="
 ks 7 get configmap last
 [ "$(write 7 after-reset)" -gt "$before" ] || fail "versions went back"
 agent_works 7 after-reset

@@ -13,12 +13,12 @@ refuses "does not know the token" join agent aaaaaa.0123456789abcdef
 good=$(token create --ttl 1h)
 id=$(echo "$good" | cut -d. -f3)
 refuses "does not know the token" join agent "${good%?????}zzzzz"
-refuses "another pin" join agent "C1.aaaaaaaaaaaaaaaaaaaaaaaaaa.${good#C1.*.}"
-refuses "admits agents only" join server "$good"
+refuses "does not match the CA hash" join agent "C1.aaaaaaaaaaaaaaaaaaaaaaaaaa.${good#C1.*.}"
+refuses "valid for agents only" join server "$good"
 contains "list" "$(token list)" "$id"
 token revoke "$id" > /dev/null
 refuses "ask on one of the servers" on "$last" status
-refuses "needs the data directory of a server" host "$last" "$CORACLE" kubeconfig --data-dir "$WORK/h$last/data"
+refuses "run this command on a server" host "$last" "$CORACLE" kubeconfig --data-dir "$WORK/h$last/data"
 refuses "does not know the token" join agent "$good"
 lacks "list" "$(token list)" "$id"
 refuses "no such token" token revoke "$id"
@@ -41,7 +41,7 @@ eventually 10 test -s "$WORK/h9/kubeconfig"
 stop_daemon 9
 # shellcheck disable=SC2086
 rejoin() { host 9 timeout 20 "$CORACLE" server $options --join "$(address 1)" --token "$1"; }
-refuses "is of another cluster than this device" rejoin "$server_token"
+refuses "is for a different cluster than this device" rejoin "$server_token"
 refuses "has a cluster of its own" rejoin "${server_token#C1.*.}"
 
 # A device that is refused after all has not used its token: no server could reach this one, and the other has no room.
@@ -55,7 +55,7 @@ ask() {  # ask ROLE KEY: as the stranger does, but nothing is kept of the answer
 {"version": "$("$CORACLE" version | cut -d' ' -f2)", "role": "$1", "nodeName": "stranger", "peerAddress": "127.0.0.1:6444", "publicKey": "$2"}
 END
 }
-contains "refusal" "$(ask server "$key")" 'could not reach this one'
+contains "refusal" "$(ask server "$key")" 'no address that other servers can reach'
 mkdir "$WORK/h9/small"
 host 9 mount -t tmpfs -o size=8m tmpfs "$WORK/h9/small"
 refuses "MiB; a server needs 12" host 9 timeout 20 "$CORACLE" server --node-name h9 --data-dir "$WORK/h9/small" \
@@ -65,13 +65,13 @@ equal "uses left" "$(uses)" "$before"
 # Power that fails at any moment of joining costs a device nothing: it asks again with the same key, and counts once.
 contains "first answer" "$(ask agent "$key")" '"certificate"'
 contains "the same again" "$(ask agent "$key")" '"certificate"'
-contains "another device" "$(ask agent "$(new_key)")" 'used as often as it allows'
+contains "another device" "$(ask agent "$(new_key)")" 'has reached its use limit'
 # Devices that are switched on together are let in, or asked to come again: none is refused for good.
 once=$(token create --uses 24)
 for _ in $(seq 24); do new_key; echo; done > "$WORK/keys"
 while read -r key; do ask agent "$key" > "$(mktemp "$WORK/answer.XXXX")" & done < "$WORK/keys"
 wait
-equal "refused" "$(grep -L '"certificate"\|many devices join at this moment' "$WORK"/answer.*)" ""
+equal "refused" "$(grep -L '"certificate"\|too many concurrent join requests' "$WORK"/answer.*)" ""
 ks 1 delete node stranger
 for _ in 1 2 3 4; do
   rm -rf "$WORK/h9/data"

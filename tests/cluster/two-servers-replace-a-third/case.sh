@@ -19,7 +19,7 @@ eventually 10 leader
 left=$(leader)
 joins 9 "$left"
 eventually 20 is_ready 9
-says_what_to_do() { on "$left" member list | grep "h9 gets its vote when h$dead is back" | grep -q "coracle member remove h$dead"; }
+says_what_to_do() { on "$left" member list | grep "h9 becomes a voter when h$dead is reachable again" | grep -q "coracle member remove h$dead"; }
 eventually 10 says_what_to_do
 
 kill_daemon 9
