@@ -112,7 +112,8 @@ def main():
         for problem in found:
             print(f"    {problem}")
     failed = sum(map(bool, problems.values()))
-    print(f"access: {len(ours)} requests to {len(resources)} resources: {len(problems) - failed} passed, {failed} failed")
+    print(f"access: {len(ours)} requests to {len(resources)} resources")
+    print(f"access: {len(problems) - failed} passed, {failed} failed, 0 skipped")
     sys.exit(failed > 0)
 
 

@@ -52,5 +52,5 @@ run_trials() {
   done < "$1" | tee "$WORK/$CASE.outcomes"
   [ -s "$1" ] || fail "there are no trials"
   equal trials "$(wc -l < "$WORK/$CASE.outcomes")" "$(wc -l < "$1")"
-  equal "trials that went wrong" "$(grep WRONG "$WORK/$CASE.outcomes")" ""
+  equal "trials that went wrong" "$(grep WRONG "$WORK/$CASE.outcomes" || true)" ""
 }

@@ -26,8 +26,7 @@ start_writers
 first=$(leader)
 fill "$first"
 eventually 15 full "$first"
-leads_no_more() { [ "$(leader)" != "$first" ]; }
-eventually 10 leads_no_more
+eventually 10 prints_other_than "$first" leader
 more_acknowledged 50 10
 for n in $SERVERS; do ks "$n" -n "$NS" get configmap old-1 > /dev/null; done
 

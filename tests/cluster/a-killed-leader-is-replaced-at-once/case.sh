@@ -54,9 +54,10 @@ for cut in $(seq 1 "${CUTS:-3}"); do
   settle
 done
 
-read -r median most worst < <(gaps "$WORK/kills")
-read -r cut_median _ cut_worst < <(gaps "$WORK/cuts")
+read -r median most worst <<< "$(gaps "$WORK/kills")"
+read -r cut_median _ cut_worst <<< "$(gaps "$WORK/cuts")"
 echo "$(wc -l < "$WORK/kills") kills: median $median ms, 90 % within $most ms, worst $worst ms;" \
   "power cuts: median $cut_median ms, worst $cut_worst ms"
-# A sound machine stays below 300 ms and 2 s; a busy one is given time.
-[ "$median" -le 500 ] && [ "$cut_median" -le 3000 ] || fail "a leader was missed for too long"
+# An idle machine stays below 300 ms and 2 s.
+timed "the median pause after a kill" "$median" 500
+timed "the median pause after a power cut" "$cut_median" 3000

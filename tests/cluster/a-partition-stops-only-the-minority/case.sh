@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # An agent that still reaches the server whom the others have lost goes over to them.
 server_of() { sed -n 's/.*client: connected server=\([0-9.]*\):.*/\1/p' "$WORK/h$1/log" | tail -n 1; }
-left() { [ "$(server_of "$1")" != "$2" ]; }
+left() { prints_other_than "$2" server_of "$1"; }
 first=${AGENTS%% *}
 start_writers
 old=$(leader)

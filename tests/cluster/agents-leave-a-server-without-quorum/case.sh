@@ -8,7 +8,7 @@ server_of_agent() {  # fails while the agent has not found the servers' present 
   for n in $SERVERS; do [ "$(address "$n")" != "$connected" ] || { echo "$n"; return 0; }; done
   return 1
 }
-has_moved() { [ "$(server_of_agent)" != "$lonely" ]; }
+has_moved() { prints_other_than "$lonely" server_of_agent; }
 since() { ks "$1" get node "h$agent" -o 'jsonpath={.status.conditions[?(@.type=="Ready")].lastTransitionTime}'; }
 eventually 10 server_of_agent
 lonely=$(server_of_agent)

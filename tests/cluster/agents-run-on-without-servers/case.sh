@@ -77,6 +77,6 @@ ks 1 -n "$NS" delete pod web latest --grace-period=1 --wait > /dev/null
 # What the pod claimed is a directory of its node, and goes with the claim.
 [ "$(ls "$WORK/h$agent/data/storage" | wc -l)" = 1 ] || fail "no directory for the claim"
 ks 1 -n "$NS" delete pvc data > /dev/null
-gone() { [ -z "$(ls "$WORK/h$agent/data/storage")" ]; }
+gone() { local left; left=$(ls "$WORK/h$agent/data/storage") && [ -z "$left" ]; }
 eventually 20 gone
 eventually_equal 10 '' ks 1 get pv -o name

@@ -20,14 +20,14 @@ ks 6 create namespace "$NS" > /dev/null
 
 term() { on "$1" status | sed -n 's/^term: //p'; }
 certificate() { sha256sum "$WORK/h$1/data/pki/$2.crt" | cut -c1-64; }
-renewed() { [ "$(certificate "$1" "$2")" != "$3" ]; }
+renewed() { prints_other_than "$3" certificate "$1" "$2"; }
 shown_by() {  # the certificate that a new connection meets
   host 9 python3 -c "import hashlib, ssl
 print(hashlib.sha256(ssl.get_server_certificate(('$(address "$1")', 6443)).strip().encode()).hexdigest())"
 }
 in_file() { sed -n '/BEGIN/,/END/p' "$WORK/h$1/data/pki/server.crt" | python3 -c 'import hashlib, sys
 print(hashlib.sha256(sys.stdin.read().strip().encode()).hexdigest())'; }
-shows_its_own() { [ "$(in_file "$1")" = "$(shown_by "$1")" ]; }
+shows_its_own() { local shown; shown=$(shown_by "$1") && [ "$(in_file "$1")" = "$shown" ]; }
 broken() { cat "$WORK"/h{6,7,8,9}/log | grep -c 'peer: connection lost\|no connection to a server' || true; }
 
 "$KUBECTL" --server "https://$(address 7):6443" -n "$NS" get configmaps --watch-only -o name > "$WORK/$CASE.watch" &

@@ -19,7 +19,7 @@ seen=$WORK/$CASE.nodes
 watch=$!
 term() { on "$1" status | sed -n 's/^term: //p'; }
 renewed_at() { ks 7 -n kube-node-lease get lease "h$1" -o 'jsonpath={.spec.renewTime}'; }
-renewed_since() { [ "$(renewed_at "$1")" != "$2" ]; }
+renewed_since() { prints_other_than "$2" renewed_at "$1"; }
 made_in() {  # the month, as server N sees it
   ks "$1" -n "$NS" create configmap "$2" -o 'jsonpath={.metadata.creationTimestamp}' | cut -d- -f1,2
 }
@@ -52,5 +52,6 @@ more_acknowledged 50 10
 equal "leader" "$(leader)" "$behind"
 nodes_ready "$behind" 4
 kill "$watch"
+contains "nodes" "$(cat "$seen")" Ready
 lacks "nodes" "$(cat "$seen")" NotReady
 stop_writers 3000

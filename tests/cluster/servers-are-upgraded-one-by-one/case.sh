@@ -17,7 +17,7 @@ eventually 20 nodes_ready 6 4
 ks 6 create namespace "$NS" > /dev/null
 
 lease() { ks 6 -n kube-node-lease get lease "h$1" -o 'jsonpath={.metadata.resourceVersion}'; }
-written() { [ "$(lease "$1")" != "$2" ]; }
+written() { prints_other_than "$2" lease "$1"; }
 follower=$(one_other_than "$(leader)")
 eventually 15 written "$follower" "$(lease "$follower")"
 "$KUBECTL" --server "https://$(address 7):6443" get nodes --watch --no-headers > "$WORK/$CASE.nodes" 2> /dev/null &
@@ -33,9 +33,10 @@ stop_daemon 9
 start_agent 9
 stop_writers 4000
 eventually 20 nodes_ready 6 4
+contains "nodes" "$(cat "$WORK/$CASE.nodes")" Ready
 lacks "nodes" "$(cat "$WORK/$CASE.nodes")" "NotReady"
-leases() { for each in $SERVERS 9; do lease "$each"; done; }
-rest() { before=$(leases); sleep 12; [ "$(leases)" = "$before" ]; }
+leases() { for each in $SERVERS 9; do lease "$each" || return; done; }
+rest() { before=$(leases) && sleep 12 && [ "$(leases)" = "$before" ]; }
 eventually 20 rest
 
 # Who is too old or too new is told what to do, and nothing has changed.

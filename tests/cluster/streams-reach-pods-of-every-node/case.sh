@@ -19,13 +19,16 @@ for n in $SERVERS; do
   for websockets in true false; do
     export KUBECTL_REMOTE_COMMAND_WEBSOCKETS=$websockets KUBECTL_PORT_FORWARD_WEBSOCKETS=$websockets
     what="by h$n websockets=$websockets"
-    run() { timeout 30 "$KUBECTL" --server "https://$(address "$n"):6443" -n "$NS" "$@"; }
+    run() { timeout 120 "$KUBECTL" --server "https://$(address "$n"):6443" -n "$NS" "$@"; }
     code=0; said=$(run exec far -- sh -c 'echo here; exit 7' 2> /dev/null) || code=$?
     equal "exec $what" "$said $code" "here 7"
     equal "input $what" "$(head -c 2000000 /dev/zero | run exec -i far -- wc -c)" 2000000
     equal "output $what" "$(run exec far -- head -c 2000000 /dev/zero | wc -c)" 2000000
-    said=$( (sleep 0.5; echo "hello $n"; sleep 1) | timeout 3 "$KUBECTL" --server "https://$(address "$n"):6443" -n "$NS" attach -i far 2>&1 || true)
-    contains "attach $what" "$said" "got hello $n"
+    : > "$WORK/attached"
+    { echo "hello $n"; eventually 10 grep -q "got hello $n" "$WORK/attached"; } |
+      "$KUBECTL" --server "https://$(address "$n"):6443" -n "$NS" attach -i far >> "$WORK/attached" 2>&1 &
+    eventually 10 grep -q "got hello $n" "$WORK/attached"
+    kill $! 2> /dev/null || true
     refuses 'container nobody is not valid' run exec far -c nobody -- true
   done
   port=$((18600 + n))

@@ -39,11 +39,11 @@ echo "$count agents follow again $taken ms after the leader died"
 start_server "$old"
 eventually 20 is_ready "$old"
 sleep 42  # a new leader gives every node its full grace: only now could one be missed
-equal "nodes taken for lost" "$(ks "$1" get nodes --no-headers | grep -c NotReady || true)" 0
+equal "nodes taken for lost" "$(ks "$1" get nodes --no-headers | sed -n /NotReady/p)" ""
 for n in $heirs; do
   grown=$(($(rss "$n") - before[$n]))
   echo "h$n: $grown KiB more for a third of them"
   [ $grown -lt 6144 ] || fail "h$n has grown by $grown KiB"
 done
-[ $taken -lt 15000 ] || fail "it took $taken ms"
+timed "following the new leader" $taken 15000
 kill $herd
