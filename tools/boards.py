@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What board-configs and rootfs-overlay name has to exist: the recipes know all libraries that CMakeLists.txt asks for and
 find the sources and the kernel fragment; start scripts start what is installed; the sample configuration has real options."""
+import hashlib
 import os
 import re
 import subprocess
@@ -80,6 +81,16 @@ def check_yocto():
         need(recipe, script, os.path.exists(f"rootfs-overlay/etc/init.d/{script}"))
 
 
+def check_license() -> None:
+    text = read("LICENSE").encode()
+    hashes = f"{BUILDROOT}/package/coracle/coracle.hash"
+    expect(hashes, "the checksum of LICENSE", re.findall(r"^sha256  (\w+)  LICENSE$", read(hashes), re.M),
+           [hashlib.sha256(text).hexdigest()])
+    for name in os.listdir(f"{YOCTO}/recipes-coracle/coracle"):
+        recipe = f"{YOCTO}/recipes-coracle/coracle/{name}"
+        expect(recipe, "the checksum of LICENSE", re.findall(r"file://LICENSE;md5=(\w+)", read(recipe)), [hashlib.md5(text).hexdigest()])
+
+
 def check_overlay():
     options = set(re.findall(r'_option\([\w\s|]+,\s*"([a-z-]+)"', read("src/config/config.cc")))
     sample = "rootfs-overlay/etc/coracle/config.yaml"
@@ -96,6 +107,7 @@ def check_overlay():
 os.chdir(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 check_buildroot()
 check_yocto()
+check_license()
 check_overlay()
 print("\n".join(findings) or "boards: recipes and overlay fit the sources")
 sys.exit(bool(findings))

@@ -10,6 +10,7 @@ CORACLE_SITE = $(abspath $(BR2_EXTERNAL_CORACLE_PATH)/../..)
 CORACLE_SITE_METHOD = local
 CORACLE_OVERRIDE_SRCDIR_RSYNC_EXCLUSIONS = --exclude=/build
 CORACLE_LICENSE = GPL-2.0-or-later
+CORACLE_LICENSE_FILES = LICENSE
 CORACLE_SUPPORTS_IN_SOURCE_BUILD = NO
 CORACLE_DEPENDENCIES = \
 	host-pkgconf cjson libmnl libnftnl libuv libyaml mbedtls nghttp2 sqlite zlib zstd

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 SUMMARY = "Kubernetes for devices where Kubernetes does not fit"
 LICENSE = "GPL-2.0-or-later"
-LIC_FILES_CHKSUM = "file://${COMMON_LICENSE_DIR}/GPL-2.0-or-later;md5=fed54355545ffd980b814dab4a3b312c"
+LIC_FILES_CHKSUM = "file://LICENSE;md5=b234ee4d69f5fce4486a80fdaf4a4263"
 
 DEPENDS = "cjson libmnl libnftnl libuv libyaml mbedtls nghttp2 sqlite3 zlib zstd"
 RDEPENDS:${PN} = "ca-certificates crun ${@bb.utils.contains('DISTRO_FEATURES', 'systemd', '', 'cgroup-lite', d)}"
