@@ -1,26 +1,39 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Two words for a newcomer: `make run` and `make test`. Everything else is below.
+# Start with `make run` and `make test`. Targets that build first install the Debian packages that are missing.
 #
-#   make run     install what is missing, build, start a one-node cluster on this machine, deploy a demo, fetch it
-#   make stop    stop the daemon and its Pods; leave nothing behind
-#   make test    install what is missing and pass every test
-#   make check   floors, banned words, function sizes, formatting, clang-tidy, shellcheck, flake8
-#   make analyze clang-analyzer, file by file: minutes, later only what changed
-#   make sim     simulated power cuts and clusters (SEED=n replays one, WORLDS=n of them live on for HOURS=n), then a real writer killed 1,000 times
-#   make sim-teeth  plant faults one by one and see that the simulator finds each
-#   make upgrade-test  build the last release from git and upgrade a live cluster from it (RELEASED=its ready binary)
-#   make history-test  clients and faults against three real servers, and a check of their history (SEED=n, HISTORY_SECONDS=60)
+# Use
+#   make run               build, start a one-node cluster on this machine, deploy a demo and fetch its page
+#   make stop              stop that daemon and its Pods, and remove their network links and rules
+#   make image             the files for a device image in build/image (CROSS=arm64 or armhf: for that architecture)
+#   make coracle           build only the daemon and its shim; `make all` also builds the tests
+#   make deps              only install what building and testing need
+#   make clean             remove build/
+#
+# Test
+#   make test              what CI runs: `make check`, the budgets, and the unit, simulator and end-to-end tests
+#   make check             layering, banned constructs, formatting, clang-tidy and the linters for scripts
+#   make unit              only the unit tests
+#   make kubectl-tests     only the kubectl cases
+#   make image-tests       only the tests that pull images
+#   make budget            only sizes and memory, against tools/budgets.txt
+#   make golden            rewrite the golden files after an intended change (ROOM=x: of one module); review the diff
+#
+# Longer tests, which `make test` leaves out or shortens
+#   make sanitize          unit tests and kubectl cases under ASan and UBSan (ROOM=x: one module; CASES="a b": those cases)
+#   make analyze           clang-analyzer; later runs read only the files that changed
+#   make fuzz              run every fuzz target (SECONDS_EACH=20)
+#   make sim               simulated power cuts and clusters (SEED=n replays one; WORLDS=n run for HOURS=n), then 1,000 real kills
+#   make sim-teeth         inject known bugs one by one, and check that the simulator finds each
+#   make upgrade-test      build the last release from git and upgrade a running cluster from it (RELEASED=its binary)
+#   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
 #   make large-store-test  three servers with 640 MiB of Secrets; needs 5 GiB of disk
-#   make damage-test   damage every file of a server's and an agent's data directory in four ways (SEED=n)
-#   make beside  the same stories told to Coracle and to upstream's control plane, compared field by field
-#   make golden  rewrite the golden files after a wanted change (ROOM=x for one room); read the diff
-#   make fuzz    run every fuzz target for a while (SECONDS_EACH=20)
-#   make bench   measure against peers: build/bench/report.json and report.md
-#   make image-tests, make bench-images  only the parts of `make test` and `make bench` that pull images
-#   make flash   what three idle servers write to their flash: four minutes
-#   make budget  sizes and memory against tools/budgets.txt
-#   make image   what goes into a device image: build/image/ (CROSS=armhf or arm64 for boards of that kind)
-#   make all deps clean
+#   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
+#   make beside            send the same requests to Coracle and to upstream's control plane, and compare the results
+#
+# Measure
+#   make bench             benchmarks, compared with other systems: build/bench/report.json and report.md
+#   make bench-images      only the benchmarks that pull images
+#   make flash             what three idle servers write to their flash; takes four minutes
 
 BUILD ?= build/release
 SEED ?=
@@ -31,13 +44,19 @@ KILLS ?= 1000
 MEMBERS_WORLDS ?= 500
 SECONDS_EACH ?= 20
 ROOM ?=
+CASES ?=
 CROSS ?=
+
+# CROSS may name this machine's own architecture.
+FOREIGN = $(if $(CROSS),$(filter-out $(shell dpkg --print-architecture),$(CROSS)))
+PRODUCT = $(if $(FOREIGN),build/$(FOREIGN),$(BUILD))
 
 .DEFAULT_GOAL := all
 .PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test history-test large-store-test damage-test beside golden fuzz bench flash budget image clean
+.PHONY: product sanitize
 
 deps:
-	@tools/deps.sh
+	@tools/deps.sh $(if $(filter deps,$(MAKECMDGOALS)),--tests)
 
 configure: deps
 	@cmake -S . -B $(BUILD) -G Ninja $(shell command -v ccache >/dev/null && echo -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache) > $(BUILD).configure.log 2>&1 \
@@ -85,7 +104,7 @@ large-store-test: coracle
 	@SUITE=large AGENTS= tests/cluster/run.sh $(BUILD); status=$$?; cat build/test-large/a-*.log; exit $$status
 
 damage-test: coracle
-	@SAMPLE=all SEED=$(SEED) SERVERS=1 AGENTS= tests/cluster/run.sh $(BUILD) one-damaged-file-is-rebuilt-or-named
+	@SAMPLE=all SEED=$(SEED) SERVERS=1 AGENTS= tests/cluster/run.sh $(BUILD) one-damaged-file-is-rebuilt-or-named a-damaged-file-comes-from-the-other-servers
 
 beside: coracle
 	@tests/beside/run.sh $(BUILD)
@@ -124,9 +143,15 @@ flash: coracle
 budget: coracle
 	@tools/budget.sh $(BUILD)
 
-image: $(if $(CROSS),,coracle)
-	@$(if $(CROSS),tools/cross.sh $(CROSS) coracle coracle-shim)
-	@tools/image.sh $(if $(CROSS),build/$(CROSS),$(BUILD))
+sanitize: deps
+	@ROOM="$(ROOM)" CASES="$(CASES)" tools/sanitize.sh
+
+# The daemon and its shim in $(PRODUCT), for this machine or for CROSS.
+product: $(if $(FOREIGN),deps,coracle)
+	@$(if $(FOREIGN),tools/cross.sh $(FOREIGN) coracle coracle-shim)
+
+image: product
+	@tools/image.sh $(PRODUCT)
 
 clean:
 	@rm -rf build
