@@ -4,20 +4,40 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cli/cli.h"
+#include "cli/json_output.h"
 #include "cluster/recovery/restore.h"
 #include "config/layout.h"
 #include "control/control.h"
+#include "json/tree.h"
 
 namespace coracle::cli {
+
+namespace {
+
+void print_backup_json(const std::string& path, const cluster::VerifiedBackup& backup) {
+  json::Tree tree;
+  const json::Node report = tree.make_object();
+  report.set("file", path);
+  report.set("objects", static_cast<int64_t>(backup.objects));
+  report.set("resourceVersion", static_cast<int64_t>(backup.resource_version));
+  report.set_null("created");
+  if (backup.created) report.set("created", rfc3339(*backup.created));
+  report.set("includesKeys", backup.has_cluster_files);
+  report.set("decrypted", backup.decrypted);
+  report.set("secretsKey", backup.secrets_key);
+  print_json(report);
+}
+
+}  // namespace
 
 Result<int> run_backup(const Arguments& arguments) {
   const std::vector<std::string>& words = arguments.positional;
   const bool verifies = words[0] == "verify";
-  if (words.size() != (verifies ? 2 : 1))
-    return fail(Code::kBadRequest, "usage: coracle backup FILE | verify FILE");
   port_linux::Machine machine;
   const std::string path = TRY(absolute_path(machine.disk(), words.back()));
-  if (verifies) {
+  if (wants_json(arguments.config)) {
+    print_backup_json(path, TRY(cluster::inspect_backup(machine, arguments.config, path)));
+  } else if (verifies) {
     print(TRY(cluster::verify_backup(machine, arguments.config, path)));
   } else {
     print(TRY(control::ask_daemon(machine, control::control_path(arguments.config.run_dir),

@@ -8,7 +8,9 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/json_output.h"
 #include "control/runtime_version.h"
+#include "json/tree.h"
 #include "port/linux/check/kernel_check.h"
 #include "port/linux/machine.h"
 
@@ -67,6 +69,21 @@ void print_findings(const std::vector<Finding>& findings) {
   }
 }
 
+void append_findings(json::Node items, const std::vector<Finding>& findings) {
+  for (const Finding& finding : findings) {
+    const json::Node item = items.append_object();
+    item.set("feature", finding.feature);
+    item.set("state", lower_case(state(finding)));
+    item.set("required", finding.needed);
+    const json::Node symbols = item.array("kernelOptions");
+    for (const std::string_view symbol : split(finding.symbol, ' ')) {
+      if (!symbol.empty()) symbols.append(symbol);
+    }
+    item.set("note", finding.detail);
+    item.set("remedy", finding.remedy);
+  }
+}
+
 }  // namespace
 
 Result<int> run_check(const Arguments& arguments) {
@@ -80,15 +97,24 @@ Result<int> run_check(const Arguments& arguments) {
   std::vector<Finding> findings = port_linux::check_kernel(scratch);
   port_linux::Machine machine;  // only now: probes are forks of a process without threads
   findings.push_back(find_runtime(machine, arguments.config));
-  print_findings(findings);
-  const auto lacks = [&](bool needed) {
+  const auto lacks = [&](bool needed) -> int64_t {
     return std::count_if(findings.begin(), findings.end(), [needed](const Finding& finding) {
       return !finding.present && finding.needed == needed;
     });
   };
-  print(
-      join({"\n", std::to_string(findings.size()), " features tried: ", std::to_string(lacks(true)),
-            " missing, ", std::to_string(lacks(false)), " limited\n"}));
+  if (wants_json(arguments.config)) {
+    json::Tree tree;
+    const json::Node report = tree.make_object();
+    append_findings(report.array("items"), findings);
+    report.set("missing", lacks(true));
+    report.set("limited", lacks(false));
+    print_json(report);
+  } else {
+    print_findings(findings);
+    print(join({"\n", std::to_string(findings.size()),
+                " features tried: ", std::to_string(lacks(true)), " missing, ",
+                std::to_string(lacks(false)), " limited\n"}));
+  }
   return lacks(true) > 0 ? 1 : 0;
 }
 

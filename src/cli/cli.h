@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The command line: one row a verb (kVerbs in cli.cc). Help texts are derived from the rows and
-// from the option table.
+// The command line: finds the command in command_table.h, reads its arguments and runs it.
 #pragma once
 
 #include <span>
@@ -13,22 +12,6 @@
 #include "port/disk.h"
 
 namespace coracle::cli {
-
-struct Verb {
-  std::string_view name;
-  std::string_view usage;  // what follows the name
-  std::string_view summary;
-  std::string_view explanation;
-  uint16_t options = 0;  // those of the option table that name this one of Commands
-  size_t positional_least = 0;
-  size_t positional_most = 0;
-  Result<int> (*run)(const Arguments& arguments) = nullptr;  // the exit code; null: a daemon
-};
-
-inline constexpr std::string_view kImageUsage =
-    "pull NAME | load FILE | ls | rm NAME | prune | unpack FILE";
-
-std::span<const Verb> verbs();
 
 // Runs the command `server` or `agent` until it is stopped.
 using RunDaemon = Result<int> (*)(std::string_view command, const Config& config);
@@ -53,6 +36,9 @@ Result<int> run_leader(const Arguments& arguments);
 Result<int> run_secrets(const Arguments& arguments);
 Result<int> run_backup(const Arguments& arguments);
 Result<int> run_restore(const Arguments& arguments);
+Result<int> run_version(const Arguments& arguments);
+Result<int> run_help(const Arguments& arguments);
+Result<int> run_completion(const Arguments& arguments);
 
 // Of a file that a person named: the daemon has another working directory.
 Result<std::string> absolute_path(port::Disk& disk, const std::string& path);

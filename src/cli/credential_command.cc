@@ -3,6 +3,8 @@
 // them.
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/command_table.h"
+#include "cli/json_output.h"
 #include "cluster/host.h"
 #include "control/control.h"
 
@@ -24,8 +26,7 @@ Result<std::string> ask(port_linux::Machine& machine,
 }  // namespace
 
 Result<int> run_node(const Arguments& arguments) {
-  if (arguments.positional[0] != "revoke" || arguments.positional[1].empty())
-    return fail(Code::kBadRequest, "usage: coracle node revoke NAME");
+  if (arguments.positional[1].empty()) return usage_error(*find_verb("node"), arguments.positional);
   port_linux::Machine machine;
   print(TRY(ask(machine, arguments.config, {"node", "revoke", arguments.positional[1]})));
   return 0;
@@ -33,29 +34,28 @@ Result<int> run_node(const Arguments& arguments) {
 
 Result<int> run_credential(const Arguments& arguments) {
   const std::vector<std::string>& words = arguments.positional;
-  const bool list = words[0] == "list" && words.size() == 1;
-  if (!list && (words[0] != "revoke" || words.size() != 2 || words[1].empty()))
-    return fail(Code::kBadRequest, "usage: coracle credential list | revoke ID | revoke USER");
+  if (words[0] == "list") return print_listing(arguments.config, {"credential", "list", "", ""});
+  if (words[1].empty()) return usage_error(*find_verb("credential"), words);
   port_linux::Machine machine;
-  print(TRY(ask(machine, arguments.config, {"credential", words[0], list ? "" : words[1]})));
+  print(TRY(ask(machine, arguments.config, {"credential", words[0], words[1]})));
   return 0;
 }
 
 Result<int> run_certificate(const Arguments& arguments) {
   const Config& config = arguments.config;
   const std::string& verb = arguments.positional[0];
-  if ((verb != "rotate-ca" && (verb != "status" || config.finish)) ||
-      (config.force && !config.finish))
+  if ((verb == "status" && config.finish) || (config.force && !config.finish))
     return fail(Code::kBadRequest,
                 "usage: coracle certificate rotate-ca [--finish [--force]] | status");
+  if (verb == "status") return print_listing(config, {"certificate", "status", "", ""});
   port_linux::Machine machine;
-  const char* step = verb == "status" ? "status" : config.finish ? "finish" : "begin";
+  const char* step = config.finish ? "finish" : "begin";
   std::string status = TRY(ask(machine, config, {"certificate", step}));
   const auto has_arrived = [&] {
     return status.starts_with("rotation: complete") || status.starts_with("rotation: overlap");
   };
   Mono until = machine.clock().now() + kPatience;
-  while (verb != "status" && (!has_arrived() || status.find("waiting for") != std::string::npos) &&
+  while ((!has_arrived() || status.find("waiting for") != std::string::npos) &&
          machine.clock().now() < until) {
     cluster::pause(machine, kPoll);
     const Result<std::string> now = ask(machine, config, {"certificate", "status"});
@@ -64,7 +64,6 @@ Result<int> run_certificate(const Arguments& arguments) {
     until = machine.clock().now() + kPatience;
   }
   print(status);
-  if (verb == "status") return 0;
   if (!has_arrived())
     return fail(Code::kUnavailable,
                 "the rotation continues by itself when all servers run this release; remove a lost "

@@ -9,6 +9,8 @@
 #include "base/log.h"
 #include "base/owned.h"
 #include "cli/cli.h"
+#include "cli/command_table.h"
+#include "cli/json_output.h"
 #include "cli/progress_bar.h"
 #include "cluster/host.h"
 #include "config/image_settings.h"
@@ -93,9 +95,12 @@ Result<std::string> ImageCommand::run_on_node(const std::string& verb,
                   verb + " needs the running server, which knows what its Pods use");
     if (verb == "pull") TRY(check_image_settings(disk_, config_));
     TRY(open_store(verb == "ls" ? Access::kRead : Access::kChange));
-  } else if (!listing || verb == "ls") {
+  } else if (!listing) {
     return listing;
+  } else if (verb == "ls") {
+    return wants_json(config_) ? ask_for_json(machine_, config_, {"image", "ls"}) : listing;
   }
+  if (wants_json(config_)) return ask({std::string(control::kJsonPrefix), "image", "ls"});
   if (verb == "load") return load(argument);
   if (argument.empty()) return ask({"image", verb});
   return ask({"image", verb, argument});
@@ -154,10 +159,7 @@ Result<std::string> ImageCommand::load_stream(const std::string& path) {
 Result<> check_usage(const std::vector<std::string>& words, const Config& config) {
   const std::string& verb = words[0];
   const bool loads = verb == "load" || verb == "unpack";
-  const bool takes_argument = loads || verb == "pull" || verb == "rm";
-  const bool is_known = takes_argument || verb == "ls" || verb == "prune";
-  if (!is_known || words.size() != (takes_argument ? 2 : 1) || words.back().empty())
-    return fail(Code::kBadRequest, join({"usage: coracle image ", kImageUsage}));
+  if (words.back().empty()) return usage_error(*find_verb("image"), words);
   if (!loads && (!config.image_name.empty() || !config.platform.empty()))
     return fail(Code::kBadRequest, "--name and --platform are options of load and unpack");
   if (!config.image_name.empty()) TRY(api::parse_image_reference(config.image_name));
@@ -176,8 +178,12 @@ Result<int> run_image(const Arguments& arguments) {
   TRY(apply_image_settings(config, settings));
   ImageCommand command(machine, config, node::image_options(machine.disk(), settings));
   const std::string argument = words.size() == 2 ? words[1] : "";
-  print(TRY(words[0] == "unpack" ? command.unpack_for_firmware(argument)
-                                 : command.run_on_node(words[0], argument)));
+  const std::string answer = TRY(words[0] == "unpack" ? command.unpack_for_firmware(argument)
+                                                      : command.run_on_node(words[0], argument));
+  if (wants_json(config))
+    TRY(print_json(answer));
+  else
+    print(answer);
   return 0;
 }
 

@@ -3,6 +3,7 @@
 // this machine.
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/json_output.h"
 #include "control/control.h"
 
 namespace coracle::cli {
@@ -20,23 +21,15 @@ Result<int> order(const Arguments& arguments, std::string_view verb) {
 }  // namespace
 
 Result<int> run_member(const Arguments& arguments) {
-  const std::string& what = arguments.positional[0];
-  const bool list = what == "list" && arguments.positional.size() == 1;
-  const bool one = (what == "remove" || what == "promote") && arguments.positional.size() == 2;
-  if (!list && !one)
-    return fail(Code::kBadRequest, "usage: coracle member list | remove NAME | promote NAME");
+  if (arguments.positional[0] == "list") return print_listing(arguments.config, {"member", "list"});
   return order(arguments, "member");
 }
 
 Result<int> run_leader(const Arguments& arguments) {
-  if (arguments.positional[0] != "transfer")
-    return fail(Code::kBadRequest, "usage: coracle leader transfer [NAME]");
   return order(arguments, "leader");
 }
 
 Result<int> run_secrets(const Arguments& arguments) {
-  if (arguments.positional[0] != "rotate")
-    return fail(Code::kBadRequest, "usage: coracle secrets rotate");
   return order(arguments, "secrets");
 }
 

@@ -5,6 +5,8 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/json_output.h"
+#include "cli/status_json.h"
 #include "cluster/api_session.h"
 #include "cluster/recovery/cluster_reset.h"
 #include "control/control.h"
@@ -104,6 +106,7 @@ Result<int> run_status(const Arguments& arguments) {
     return standing && standing->find(kNoQuorum) != std::string::npos;
   };
   TRY(store::check_not_fenced(config.data_dir + "/store", machine.disk()));
+  if (wants_json(config)) return print_status_json(machine, config);
   Result<std::string> standing = control::ask_daemon(machine, control, {"standing"});
   if (standing) {
     const Result<std::string> backup = control::ask_daemon(machine, control, {"backup"});

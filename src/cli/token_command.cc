@@ -2,6 +2,7 @@
 // `coracle token`: the Secrets that let devices join, through the API as the administrator.
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/json_output.h"
 #include "cluster/api_session.h"
 #include "cluster/join/bootstrap_token.h"
 #include "pki/join_token.h"
@@ -52,11 +53,32 @@ std::string state_of(const cluster::BootstrapToken& token, Wall now) {
   return "valid";
 }
 
-Result<> list(port_linux::Machine& machine, cluster::ApiSession& session) {
+void print_tokens_json(json::Node secrets, Wall now) {
+  json::Tree tree;
+  const json::Node items = tree.make_object().array("items");
+  for (const json::Node secret : secrets) {
+    const cluster::BootstrapToken token = cluster::read_token_secret(secret);
+    const json::Node item = items.append_object();
+    item.set("id", token.id);
+    item.set("role", token.role);
+    item.set_null("usesLeft");
+    if (token.uses) item.set("usesLeft", *token.uses);
+    item.set_null("expires");
+    if (token.expires) item.set("expires", rfc3339(*token.expires));
+    item.set("state", state_of(token, now));
+  }
+  print_json(tree.root());
+}
+
+Result<> list(const Config& config, port_linux::Machine& machine, cluster::ApiSession& session) {
   const std::string text = TRY(
       session.get(std::string(kSecrets), "fieldSelector=type%3Dbootstrap.kubernetes.io%2Ftoken"));
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(text));
+  if (wants_json(config)) {
+    print_tokens_json(answer["items"], machine.clock().trusted());
+    return {};
+  }
   if (answer["items"].size() == 0) {
     print("no tokens; `coracle token create` makes one\n");
     return {};
@@ -89,14 +111,10 @@ Result<> revoke(cluster::ApiSession& session, std::string_view id) {
 
 Result<int> run_token(const Arguments& arguments) {
   const std::string& what = arguments.positional[0];
-  const bool fits =
-      what == "revoke" ? arguments.positional.size() == 2 : arguments.positional.size() == 1;
-  if ((what != "create" && what != "list" && what != "revoke") || !fits)
-    return fail(Code::kBadRequest, "usage: coracle token create | list | revoke ID");
   port_linux::Machine machine;
   const auto session = TRY(cluster::ApiSession::open(machine, arguments.config.kubeconfig));
   if (what == "create") TRY(create(arguments.config, machine, *session));
-  if (what == "list") TRY(list(machine, *session));
+  if (what == "list") TRY(list(arguments.config, machine, *session));
   if (what == "revoke") TRY(revoke(*session, arguments.positional[1]));
   return 0;
 }

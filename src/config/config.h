@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Configuration: one row per option in kOptions (config.cc). Later sources win: defaults,
+// Configuration: one row per option in option_table.cc. Later sources win: defaults,
 // /etc/coracle/config.yaml, config.yaml.d/*.yaml (sorted), environment (CORACLE_DATA_DIR), flags
 // (--data-dir). Keys are the flag names. An unknown key is refused with a suggestion. Lists (list
 // options) may be given several times; each source replaces the list.
@@ -67,6 +67,8 @@ struct Config : ClusterNetworks {
   std::vector<std::string> group;
   bool finish = false;
   bool force = false;
+  std::string output;
+  std::string format;
 };
 
 enum class OptionType : uint8_t { kText, kNumber, kList, kSwitch };
@@ -85,18 +87,24 @@ enum Commands : uint16_t {
   kBackupCommand = 512,  // backup and restore
   kNodeCommand = 1024,
   kCertificateCommand = 2048,
-  kAllCommands = 4095,
+  kAllCommands = 4095,  // that read the configuration
+  kListingCommand = 4096,
+  kHelpCommand = 8192,
 };
 
 struct Option {
   uint16_t commands = 0;  // of Commands
   std::string_view name;  // "data-dir": flag, key in files, and CORACLE_DATA_DIR
+  // The placeholder in help texts. Shells complete FILE, DIR and alternatives such as "text|json".
+  std::string_view value = {};
+  char letter = 0;  // of the short flag, if there is one
   OptionType type = OptionType::kText;
   std::string Config::*text = nullptr;
   int64_t Config::*number = nullptr;
   std::vector<std::string> Config::*list = nullptr;
   bool Config::*on = nullptr;
-  std::string_view otherwise = {};  // default
+  std::string_view otherwise = {};         // default
+  std::string_view computed_default = {};  // describes what applies when the value is empty
   std::string_view help = {};
   int64_t least = 0;  // range of numbers
   int64_t most = 0;
@@ -104,6 +112,8 @@ struct Option {
 };
 
 std::span<const Option> options();
+std::string environment_name(std::string_view option);
+std::vector<std::string_view> choices(const Option& option);  // empty unless it is an enumeration
 
 struct Arguments {
   Config config;

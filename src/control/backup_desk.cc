@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/cluster_files.h"
+#include "json/tree.h"
 #include "store/backup/backup.h"
 
 namespace coracle::control {
@@ -90,7 +91,7 @@ void BackupDesk::open(Parts parts) {
   const Parts& own = parts_.emplace(std::move(parts));
   schedule_ = BackupSchedule::of(own.config, own.node_name);
   if (!schedule_) return;
-  last_scheduled_ = "none since this server started";
+  last_scheduled_.reset();
   timer_ = own.clock.timer(*this);
   timer_->arm(own.clock.now() + schedule_->first_delay(disk_, own.clock.wall()));
 }
@@ -104,9 +105,13 @@ void BackupDesk::close() {
 }
 
 bool BackupDesk::take(uint64_t token, const std::vector<std::string>& words) {
+  if (asks_for_json(words, "backup")) {
+    control_.answer(token, schedule_json());
+    return true;
+  }
   if (words.empty() || words[0] != "backup" || words.size() > 2 || !parts_) return false;
   if (words.size() == 1) {
-    control_.answer(token, schedule_ ? join({"scheduled backup: ", last_scheduled_, "\n"}) : "");
+    control_.answer(token, schedule_ ? join({"scheduled backup: ", schedule_line(), "\n"}) : "");
   } else if (!words[1].starts_with('/') || words[1].ends_with('/')) {
     control_.answer(token, fail(Code::kBadRequest, "a backup needs the absolute path of a file"));
   } else if (queue_.size() >= kQueueMax) {
@@ -115,6 +120,31 @@ bool BackupDesk::take(uint64_t token, const std::vector<std::string>& words) {
     enqueue({token, words[1]});
   }
   return true;
+}
+
+std::string BackupDesk::schedule_line() const {
+  if (!last_scheduled_) return "none since this server started";
+  const Result<Written>& last = *last_scheduled_;
+  if (!last) return "FAILED: " + last.error().message;
+  return join({"wrote ", last->path, ", ", std::to_string(last->bytes), " bytes"});
+}
+
+std::string BackupDesk::schedule_json() const {
+  json::Tree tree;
+  const json::Node schedule = tree.make_object();
+  schedule.set("enabled", schedule_.has_value());
+  schedule.set_null("last");
+  schedule.set_null("error");
+  if (!last_scheduled_) return json::write(schedule);
+  if (const Result<Written>& written = *last_scheduled_) {
+    const json::Node last = schedule.object("last");
+    last.set("file", written->path);
+    last.set("sizeBytes", static_cast<int64_t>(written->bytes));
+    last.set("created", rfc3339(written->time));
+  } else {
+    schedule.set("error", written.error().message);
+  }
+  return json::write(schedule);
 }
 
 void BackupDesk::on_alarm(port::Timer&) {
@@ -177,11 +207,11 @@ void BackupDesk::end(const Run& run, Result<> result) {
                                       : std::move(result).error());
   } else if (result) {
     LOG(kInfo, "daemon: scheduled backup written", kv("file", run.path), kv("bytes", run.written));
-    last_scheduled_ = wrote;
+    last_scheduled_.emplace(Written{run.path, run.written, run.began});
     timer_->arm(parts_->clock.now() + run.schedule->interval());
   } else {
     LOG(kError, "daemon: scheduled backup failed", kv("error", result.error().message));
-    last_scheduled_ = "FAILED: " + result.error().message;
+    last_scheduled_.emplace(result.error());
     timer_->arm(parts_->clock.now() + std::min(run.schedule->interval(), kRetryAfter));
   }
   queue_.pop_front();

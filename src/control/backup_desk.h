@@ -45,11 +45,18 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
     uint64_t token = 0;
     std::string path;  // empty: a scheduled backup
   };
+  struct Written {
+    std::string path;
+    uint64_t bytes = 0;
+    Wall time;
+  };
   struct Run;
   class WriteJob;
   void on_alarm(port::Timer& timer) override;
   void on_confirmed(Result<> outcome) override;
   void enqueue(Request request);
+  std::string schedule_line() const;
+  std::string schedule_json() const;
   void start_next();
   Result<> open_source(Run& run);
   void go_on(std::unique_ptr<Run> run);
@@ -60,8 +67,8 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   std::optional<Parts> parts_;
   std::optional<BackupSchedule> schedule_;
   std::unique_ptr<port::Timer> timer_;
-  std::string last_scheduled_;  // its outcome, for `coracle status`
-  std::deque<Request> queue_;   // the first one is under way
+  std::optional<Result<Written>> last_scheduled_;  // for `coracle status`
+  std::deque<Request> queue_;                      // the first one is under way
   WriteJob* writing_ = nullptr;
 };
 

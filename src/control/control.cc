@@ -94,6 +94,15 @@ std::string control_path(const std::string& run_dir) {
   return run_dir + "/coracle.sock";
 }
 
+bool asks_for_json(const std::vector<std::string>& words, std::string_view listing) {
+  if (words.size() < 2 || words[0] != kJsonPrefix) return false;
+  std::string asked = words[1];
+  for (size_t i = 2; i < words.size(); ++i) {
+    if (!words[i].empty()) asked += " " + words[i];
+  }
+  return asked == listing;
+}
+
 class ControlServer::Conversation final : public port::StreamEvents {
  public:
   Conversation(ControlServer& server, uint64_t token, std::unique_ptr<port::Stream> stream)
@@ -184,9 +193,13 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   if (end == std::string::npos) return fail(Code::kUnavailable, "the server did not answer");
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(std::string_view(question.line).substr(0, end)));
-  if (!answer["ok"].boolean())
-    return fail(Code::kUnavailable, std::string(answer["text"].string()));
-  return std::string(answer["text"].string());
+  std::string text(answer["text"].string());
+  if (answer["ok"].boolean()) return text;
+  if (text == kUnknownToServer)
+    return fail(Code::kMethodNotAllowed,
+                "the running daemon is an older release that does not support this command: "
+                "restart it with this release");
+  return fail(text == kUnknownToAgent ? Code::kMethodNotAllowed : Code::kUnavailable, text);
 }
 
 }  // namespace coracle::control

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/result.h"
@@ -18,6 +19,17 @@
 namespace coracle::control {
 
 std::string control_path(const std::string& run_dir);
+
+// As the first word, asks for the text of a listing to be a JSON document.
+inline constexpr std::string_view kJsonPrefix = "json";
+// How a server and an agent reject a request that they do not know. Clients of other releases
+// compare these texts.
+inline constexpr std::string_view kUnknownToServer = "unknown command";
+inline constexpr std::string_view kUnknownToAgent =
+    "an agent runs on this machine; ask on one of the servers";
+
+// Whether `words` ask for the JSON form of `listing`, such as "member list".
+bool asks_for_json(const std::vector<std::string>& words, std::string_view listing);
 
 // Answers commands, later or at once, by answer(token, ...).
 class ControlSite {
@@ -71,7 +83,8 @@ class ControlServer final : public ControlReplies, port::Acceptor {
   uint64_t next_token_ = 1;
 };
 
-// Asks the daemon and waits. kNotFound: no daemon is listening.
+// Asks the daemon and waits. kNotFound: no daemon is listening. kMethodNotAllowed: the daemon does
+// not know the request.
 Result<std::string> ask_daemon(port_linux::Machine& machine,
                                const std::string& path,
                                const std::vector<std::string>& words,

@@ -2,6 +2,7 @@
 #include "control/credential_handler.h"
 
 #include <algorithm>
+#include <span>
 
 #include "api/credential_records.h"
 #include "base/bytes.h"
@@ -9,6 +10,7 @@
 #include "cluster/join/bootstrap_token.h"
 #include "cluster/server_records.h"
 #include "control/table.h"
+#include "json/tree.h"
 
 namespace coracle::control {
 
@@ -38,13 +40,17 @@ std::string listed(const std::vector<std::string>& names) {
 // The words are: noun, verb, subject, and "force" or nothing.
 class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Caller {
  public:
-  Command(CredentialHandler& owner, uint64_t token, const std::vector<std::string>& words)
+  Command(CredentialHandler& owner,
+          uint64_t token,
+          std::span<const std::string> words,
+          bool as_json)
       : owner_(owner),
         context_(owner.context_),
         token_(token),
         what_(join({words[0], " ", words[1]})),
         subject_(words[2]),
         force_(words[3] == "force"),
+        as_json_(as_json),
         update_(context_, *this) {
     update_.start(record_name());
   }
@@ -56,7 +62,10 @@ class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Cal
   Result<std::string> revoke_node(api::NodeRecord node);
   Result<std::string> revoke_user(api::UserRecord user);
   Result<std::string> rotate(cluster::RotationRecord record);
+  std::string_view state_of(const api::UserRecord::Certificate& certificate,
+                            std::string_view pins) const;
   std::string credential_table() const;
+  std::string credentials_json() const;
   std::string rotation_status() const;
   void on_updated(Result<> outcome) override;
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
@@ -67,6 +76,7 @@ class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Cal
   const std::string what_;
   std::string subject_;
   const bool force_;
+  const bool as_json_;
   cluster::RecordUpdate update_;
   std::string serial_;                      // of the one certificate to revoke
   std::vector<std::string> doomed_tokens_;  // names of Secrets to delete
@@ -98,7 +108,7 @@ Result<std::string> CredentialHandler::Command::revise(json::Node record) {
   if (what_ == "credential add")
     return cluster::add_certificate(record, subject_, context_.identity, context_.clock.trusted());
   if (what_.starts_with("certificate")) return rotate(cluster::read_rotation_record(record));
-  text_ = credential_table();
+  text_ = as_json_ ? credentials_json() : credential_table();
   return std::string();
 }
 
@@ -165,6 +175,33 @@ Result<std::string> CredentialHandler::Command::rotate(cluster::RotationRecord r
   return record.text();
 }
 
+std::string_view CredentialHandler::Command::state_of(
+    const api::UserRecord::Certificate& certificate, std::string_view pins) const {
+  if (certificate.revoked) return "revoked";
+  if (!has_word(pins, ',', certificate.issuer)) return "rotated out";
+  return certificate.expires < context_.clock.trusted() ? "expired" : "valid";
+}
+
+std::string CredentialHandler::Command::credentials_json() const {
+  const std::string pins = cluster::bundle_pins(context_.identity.ca_bundle);
+  json::Tree tree;
+  const json::Node items = tree.make_object().array("items");
+  const json::Node unlisted = tree.root().array("unlistedRevokedUsers");
+  for (const api::UserRecord& user : list_users(context_.store)) {
+    for (const api::UserRecord::Certificate& each : user.certificates) {
+      const json::Node item = items.append_object();
+      item.set("id", each.serial.substr(0, kIdLetters));
+      item.set("serial", each.serial);
+      item.set("user", user.name);
+      set_strings(item, "groups", each.groups);
+      item.set("expires", rfc3339(each.expires));
+      item.set("state", state_of(each, pins));
+    }
+    if (user.unlisted_revoked) unlisted.append(user.name);
+  }
+  return json::write(tree.root());
+}
+
 std::string CredentialHandler::Command::credential_table() const {
   const auto row = [](std::string_view id, std::string_view user, std::string_view groups,
                       std::string_view expires, std::string_view state) {
@@ -174,11 +211,9 @@ std::string CredentialHandler::Command::credential_table() const {
   const std::string pins = cluster::bundle_pins(context_.identity.ca_bundle);
   for (const api::UserRecord& user : list_users(context_.store)) {
     for (const api::UserRecord::Certificate& each : user.certificates) {
-      std::string_view state = each.expires < context_.clock.trusted() ? "expired" : "valid";
-      if (!has_word(pins, ',', each.issuer)) state = "rotated out";
-      if (each.revoked) state = "revoked";
       text += row(each.serial.substr(0, kIdLetters), user.name,
-                  each.groups.empty() ? "-" : listed(each.groups), rfc3339(each.expires), state);
+                  each.groups.empty() ? "-" : listed(each.groups), rfc3339(each.expires),
+                  state_of(each, pins));
     }
     if (user.unlisted_revoked) text += row("(unlisted)", user.name, "-", "-", "revoked");
   }
@@ -187,16 +222,25 @@ std::string CredentialHandler::Command::credential_table() const {
 
 std::string CredentialHandler::Command::rotation_status() const {
   const cluster::RotationRecord record = cluster::find_rotation_record(context_.store);
-  std::string text =
-      join({"rotation: ", cluster::phase_name(record.phase),
-            "\ntrusted CAs: ", cluster::bundle_pins(context_.identity.ca_bundle), "\n"});
-  const std::vector<std::string> servers =
-      record.behind(context_.store.membership().members(), record.phase);
-  if (record.is_active() && !servers.empty())
-    text += join({"waiting for servers: ", listed(servers), "\n"});
+  const std::string pins = cluster::bundle_pins(context_.identity.ca_bundle);
+  std::vector<std::string> servers;
+  if (record.is_active())
+    servers = record.behind(context_.store.membership().members(), record.phase);
   std::vector<std::string> agents;
   for (const api::ObjectRef& node : owner_.rotation_.nodes_behind(record))
     agents.emplace_back(node->name());
+  if (as_json_) {
+    json::Tree tree;
+    const json::Node status = tree.make_object();
+    status.set("rotation", cluster::phase_name(record.phase));
+    set_strings(status, "trustedCAs", split(pins, ','));
+    set_strings(status, "waitingForServers", servers);
+    set_strings(status, "waitingForAgents", agents);
+    return json::write(status);
+  }
+  std::string text =
+      join({"rotation: ", cluster::phase_name(record.phase), "\ntrusted CAs: ", pins, "\n"});
+  if (!servers.empty()) text += join({"waiting for servers: ", listed(servers), "\n"});
   if (!agents.empty()) text += join({"waiting for agents: ", listed(agents), "\n"});
   return text;
 }
@@ -235,8 +279,13 @@ bool CredentialHandler::take(uint64_t token, const std::vector<std::string>& wor
   constexpr std::string_view kCommands =
       "node revoke,credential add,credential list,credential revoke,certificate begin,certificate "
       "finish,certificate status";
+  if (words.size() == 5 &&
+      (asks_for_json(words, "credential list") || asks_for_json(words, "certificate status"))) {
+    commands_.emplace_back(*this, token, std::span(words).subspan(1), true);
+    return true;
+  }
   if (words.size() != 4 || !has_word(kCommands, ',', join({words[0], " ", words[1]}))) return false;
-  commands_.emplace_back(*this, token, words);
+  commands_.emplace_back(*this, token, words, false);
   return true;
 }
 

@@ -4,27 +4,53 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "control/table.h"
+#include "json/tree.h"
 
 namespace coracle::control {
 namespace {
+
+// One row of the listing per name. An image without a name has one row with an empty name.
+std::vector<std::string> listed_names(const node::Image& image) {
+  std::vector<std::string> names = image.names;
+  if (!std::ranges::all_of(names, node::is_digest_name)) std::erase_if(names, node::is_digest_name);
+  if (names.empty()) names.emplace_back();
+  return names;
+}
+
+std::string_view listed_source(const node::Image& image, const std::string& name) {
+  return node::source_name(image.is_pulled_as(name) ? node::ImageSource::kPulled : image.source);
+}
 
 // NAME  ID  SIZE KiB  SOURCE  DIGEST. Scripts read the first four fields, so the order stays.
 std::string image_lines(const std::vector<node::Image>& images) {
   std::string out;
   for (const node::Image& image : images) {
-    std::vector<std::string> names = image.names;
-    if (!std::ranges::all_of(names, node::is_digest_name))
-      std::erase_if(names, node::is_digest_name);
-    if (names.empty()) names.emplace_back("<none>");
-    for (const std::string& name : names) {
-      const node::ImageSource source =
-          image.is_pulled_as(name) ? node::ImageSource::kPulled : image.source;
-      out += join({name, "  ", node::digest_hex(image.id).substr(0, 12), "  ",
-                   std::to_string((image.bytes + 1023) / 1024), " KiB  ", node::source_name(source),
-                   "  ", image.digests.empty() ? "<none>" : image.digests.front(), "\n"});
+    for (const std::string& name : listed_names(image)) {
+      out += join({name.empty() ? "<none>" : name, "  ", node::digest_hex(image.id).substr(0, 12),
+                   "  ", std::to_string((image.bytes + 1023) / 1024), " KiB  ",
+                   listed_source(image, name), "  ",
+                   image.digests.empty() ? "<none>" : image.digests.front(), "\n"});
     }
   }
   return out;
+}
+
+std::string images_json(const std::vector<node::Image>& images) {
+  json::Tree tree;
+  const json::Node items = tree.make_object().array("items");
+  for (const node::Image& image : images) {
+    for (const std::string& name : listed_names(image)) {
+      const json::Node item = items.append_object();
+      item.set_null("name");
+      if (!name.empty()) item.set("name", name);
+      item.set("id", image.id);
+      item.set("sizeBytes", static_cast<int64_t>(image.bytes));
+      item.set("source", listed_source(image, name));
+      set_strings(item, "digests", image.digests);
+    }
+  }
+  return json::write(tree.root());
 }
 
 std::string outcome_lines(std::string_view verb, const node::ImageOutcome& outcome) {
@@ -45,14 +71,17 @@ void ImageControl::close() {
 }
 
 bool ImageControl::take(uint64_t token, const std::vector<std::string>& words) {
-  if (words.size() < 2 || words[0] != "image") return false;
+  const bool lists_json = asks_for_json(words, "image ls");
+  if (!lists_json && (words.size() < 2 || words[0] != "image")) return false;
   if (images_ == nullptr) {
     replies_.answer(token, fail(Code::kUnavailable, "the node is not ready yet"));
     return true;
   }
   const std::string& verb = words[1];
   const size_t count = words.size();
-  if (verb == "load" && (count == 3 || count == 5)) {
+  if (lists_json) {
+    replies_.answer(token, images_json(images_->store().all()));
+  } else if (verb == "load" && (count == 3 || count == 5)) {
     load(token, words);
   } else if (verb == "pull" && count == 3) {
     images_->pull_by_hand(words[2], new_task(token, verb));

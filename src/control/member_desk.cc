@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "control/table.h"
+#include "json/tree.h"
 
 namespace coracle::control {
 
@@ -52,6 +53,10 @@ MemberDesk::~MemberDesk() {
 
 bool MemberDesk::take(uint64_t token, const std::vector<std::string>& words) {
   if (words.empty()) return false;
+  if (asks_for_json(words, "standing") || asks_for_json(words, "member list")) {
+    control_.answer(token, words[1] == "standing" ? standing_json() : members_json());
+    return true;
+  }
   if (words[0] == "standing") {
     control_.answer(token, standing());
     return true;
@@ -140,6 +145,53 @@ std::string MemberDesk::standing() const {
   out += join({"quorum: ", now.leader == raft::kNobody ? "no" : "yes", " (needs ",
                std::to_string(voters / 2 + 1), " of ", std::to_string(voters), " servers)\n"});
   return out;
+}
+
+std::string MemberDesk::standing_json() const {
+  const store::Standing now = membership_.standing();
+  const auto& members = membership_.members();
+  const bool has_leader = now.leader != raft::kNobody;
+  json::Tree tree;
+  const json::Node server = tree.make_object();
+  server.set("name", name_of(members, now.self));
+  server.set("id", static_cast<int64_t>(now.self));
+  server.set("removed", now.removed);
+  server.set_null("leader");
+  if (has_leader) server.set("leader", name_of(members, now.leader));
+  server.set("quorum", has_leader && !now.removed);
+  server.set("voters",
+             int64_t{std::ranges::count(members, store::MemberRole::kVoter, &store::Member::role)});
+  server.set("term", static_cast<int64_t>(now.term));
+  server.set("commitIndex", static_cast<int64_t>(now.commit));
+  server.set("appliedIndex", static_cast<int64_t>(now.applied));
+  return json::write(server);
+}
+
+std::string MemberDesk::members_json() const {
+  const store::Standing now = membership_.standing();
+  json::Tree tree;
+  const json::Node items = tree.make_object().array("items");
+  for (const store::Member& member : membership_.members()) {
+    const json::Node item = items.append_object();
+    item.set("name", member.name);
+    item.set("id", static_cast<int64_t>(member.id));
+    item.set("role", role_of(member));
+    item.set("leader", member.id == now.leader);
+    set_strings(item, "peerAddresses", member.addresses);
+    // Only the leader knows these two of the other members.
+    item.set_null("reachable");
+    item.set_null("entriesBehind");
+    if (member.id == now.self) item.set("reachable", true);
+    if (member.id == now.leader) item.set("entriesBehind", 0);
+    for (const store::Standing::Lag& lag : now.members) {
+      if (lag.id != member.id || member.id == now.self) continue;
+      item.set("reachable", lag.active);
+      if (lag.active)
+        item.set("entriesBehind",
+                 static_cast<int64_t>(now.commit - std::min(now.commit, lag.match)));
+    }
+  }
+  return json::write(tree.root());
 }
 
 std::string MemberDesk::member_lines() const {

@@ -28,6 +28,8 @@ class MemberDesk final {
   Result<> begin(uint64_t token, const std::vector<std::string>& words);
   std::string standing() const;
   std::string member_lines() const;
+  std::string standing_json() const;
+  std::string members_json() const;
   void ended(Order& order, Result<> outcome);
 
   store::Membership& membership_;

@@ -286,8 +286,7 @@ Result<> AgentDaemon::start_node(const Networks& pods) {
 
 void AgentDaemon::on_command(uint64_t token, const std::vector<std::string>& words) {
   if (images_.take(token, words)) return;
-  control_.answer(
-      token, fail(Code::kBadRequest, "an agent runs on this machine; ask on one of the servers"));
+  control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToAgent)));
 }
 
 void AgentDaemon::on_signal(int signal) {

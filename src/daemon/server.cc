@@ -465,7 +465,7 @@ void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
                      backups_.take(token, words) || credentials_->take(token, words);
   if (taken) return;
   if (words.size() != 2 || words[0] != "secrets" || words[1] != "rotate")
-    return control_.answer(token, fail(Code::kBadRequest, "unknown command"));
+    return control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToServer)));
   // Servers may disagree about the key that wraps the new one.
   const cluster::RotationPhase phase = cluster::find_rotation_record(*store_).phase;
   if (phase == cluster::RotationPhase::kDistributing || phase == cluster::RotationPhase::kSwitching)

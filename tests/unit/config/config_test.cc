@@ -22,11 +22,35 @@ TEST_F(ConfigTest, EveryOptionIsAFlagOfTheCommandsThatReadIt) {
     const std::vector<std::string> arguments = {join({"--", option.name}),
                                                 option.type == OptionType::kNumber ? "1" : "x"};
     EXPECT_NE(option.commands, 0) << option.name;
-    for (uint16_t command = 1; command < kAllCommands; command <<= 1) {
-      const bool foreign = refusal(arguments, command).ends_with("is not one of this command");
+    for (uint16_t command = 1; command <= kHelpCommand; command <<= 1) {
+      const bool foreign =
+          refusal(arguments, command).ends_with("is not supported by this command");
       EXPECT_EQ(foreign, (option.commands & command) == 0) << option.name << " " << command;
     }
   }
+}
+
+TEST_F(ConfigTest, AShortFlagTakesItsValueInEveryForm) {
+  const std::vector<std::string> forms[] = {
+      {"-o", "json"}, {"-ojson"}, {"-o=json"}, {"--output", "json"}, {"--output=json"}};
+  for (const std::vector<std::string>& form : forms) {
+    const auto read = read_arguments(form, kListingCommand, {}, world.machine().disk());
+    ASSERT_TRUE(read) << form[0];
+    EXPECT_EQ(read->config.output, "json") << form[0];
+    EXPECT_TRUE(read->positional.empty()) << form[0];
+  }
+  EXPECT_EQ(refusal({"-o"}, kListingCommand), "flag --output (-o) needs a value");
+  EXPECT_EQ(refusal({"-o="}, kListingCommand), "output: invalid value \"\": expected text|json");
+  EXPECT_EQ(refusal({"-x"}, kListingCommand), "unknown flag \"-x\"");
+  EXPECT_EQ(refusal({"--"}, kListingCommand), "unknown flag \"--\"");
+}
+
+TEST_F(ConfigTest, HelpIgnoresABrokenConfiguration) {
+  port::Disk& disk = world.machine().disk();
+  ASSERT_TRUE(disk.make_directories("/etc/coracle", 0755));
+  ASSERT_TRUE(disk.write_file("/etc/coracle/config.yaml", "prot: 1", 0600));
+  EXPECT_NE(refusal({}, kServer), "");
+  EXPECT_EQ(refusal({}, kHelpCommand), "");
 }
 
 TEST_F(ConfigTest, LaterSourcesWin) {

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/command_table.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "cli/cli.h"
+
+namespace coracle::cli {
+
+namespace {
+
+constexpr bool kHasJson = true;
+
+constexpr Form kNoOperands[] = {{}};
+constexpr Form kReportForms[] = {{.has_json = true}};
+constexpr Form kMemberForms[] = {
+    {"list", "", "list the servers with their roles and replication state", kHasJson},
+    {"remove", "NAME", "remove a server from the cluster"},
+    {"promote", "NAME", "make a learner a voting member"},
+};
+constexpr Form kLeaderForms[] = {
+    {"transfer", "[NAME]", "make NAME, or any other voter, the leader"}};
+constexpr Form kSecretsForms[] = {{"rotate", "", "create a new key and encrypt Secrets with it"}};
+constexpr Form kBackupForms[] = {
+    {"", "FILE", "save a snapshot of the cluster state to FILE"},
+    {"verify", "FILE", "check that a backup is intact and can be decrypted", kHasJson},
+};
+constexpr Form kRestoreForms[] = {{"", "FILE"}};
+constexpr Form kTokenForms[] = {
+    {"create", "", "create a join token and print it"},
+    {"list", "", "list the join tokens, without their secrets", kHasJson},
+    {"revoke", "ID", "delete a join token"},
+};
+constexpr Form kKubeconfigForms[] = {{"", "[USER [GROUP...]]"}};
+constexpr Form kCredentialForms[] = {
+    {"list", "", "list the client certificates issued to users", kHasJson},
+    {"revoke", "ID|USER", "revoke one certificate, or all of a user"},
+};
+constexpr Form kNodeForms[] = {{"revoke", "NAME", "revoke the credentials of a lost node"}};
+constexpr Form kCertificateForms[] = {
+    {"rotate-ca", "", "start a CA rotation, or complete it with --finish"},
+    {"status", "", "show the phase of the rotation and the trusted CAs", kHasJson},
+};
+constexpr Form kImageForms[] = {
+    {"pull", "NAME", "download an image; an interrupted pull resumes"},
+    {"load", "FILE", "import a Docker archive or an OCI layout"},
+    {"ls", "", "list name, ID, size, source and digest of each image", kHasJson},
+    {"rm", "NAME", "remove a name, and the image if it has no other"},
+    {"prune", "", "remove unused pulled images and unfinished downloads"},
+    {"unpack", "FILE", "import into --firmware-dir, for a root file system"},
+};
+constexpr Form kCompletionForms[] = {
+    {"bash", "", "print the script for bash"},
+    {"zsh", "", "print the script for zsh"},
+    {"fish", "", "print the script for fish"},
+};
+constexpr Form kHelpForms[] = {{"", "[COMMAND]"}};
+
+constexpr Verb kVerbs[] = {
+    {"server", kNoOperands, "run a server: the control plane and a node agent",
+     "Runs in the foreground until SIGTERM or SIGINT. Pods keep running when it exits, and it "
+     "adopts them when it starts again.",
+     kServer, nullptr},
+    {"agent", kNoOperands, "run a worker node that joins a cluster",
+     "The first start needs --join and --token; `coracle token create` on a server prints a token. "
+     "Later starts need neither.\n"
+     "Runs in the foreground until SIGTERM or SIGINT. Pods keep running when it exits, and while "
+     "no server is reachable.",
+     kAgent, nullptr},
+    {"member", kMemberForms, "list, remove and promote the servers of the cluster",
+     "Run it on any server. Changes are forwarded to the leader.", kMember | kListingCommand,
+     run_member},
+    {"leader", kLeaderForms, "transfer leadership to another server", "Run it on any server.",
+     kMember, run_leader},
+    {"secrets", kSecretsForms, "rotate the key that encrypts Secrets",
+     "The keys are in <data-dir>/pki/secrets.key. Run it on a server.", kMember, run_secrets},
+    {"backup", kBackupForms, "save a snapshot of the cluster state, or verify one",
+     "The server on this machine writes the backup while it keeps serving requests, with or "
+     "without quorum. Secrets, CAs and signing keys in the backup are encrypted with "
+     "<data-dir>/pki/secrets.key: keep a copy of that file elsewhere. `verify` needs no running "
+     "server.",
+     kMember | kBackupCommand | kListingCommand, run_backup},
+    {"restore", kRestoreForms, "create a one-server cluster from a backup",
+     "The server must be stopped and its data directory must contain no store. Only the backup and "
+     "its secrets.key are needed. Former servers stop when they connect to the restored one.",
+     kServer | kBackupCommand, run_restore},
+    {"token", kTokenForms, "create, list and revoke join tokens",
+     "`create` prints one line, the value for --token. Run it on a server.",
+     kToken | kListingCommand, run_token},
+    {"kubeconfig", kKubeconfigForms, "print a kubeconfig with a new client certificate",
+     "Name the user and groups with --user and --group, or as operands. Without a user, the "
+     "kubeconfig is for the administrator. The CA in the data directory signs the certificate; "
+     "`coracle credential` lists and revokes it.",
+     kKubeconfig, run_kubeconfig},
+    {"credential", kCredentialForms, "list and revoke the client certificates of users",
+     "`revoke USER` also revokes certificates that are not listed, such as those issued by an "
+     "older release. After `revoke admin`, each server writes a new admin kubeconfig.",
+     kMember | kNodeCommand | kListingCommand, run_credential},
+    {"node", kNodeForms, "revoke the access of a node",
+     "Revokes the node's certificate, the tokens of its Pods and the token that it joined with, "
+     "and closes its connections. Run it on a server.",
+     kMember | kNodeCommand, run_node},
+    {"certificate", kCertificateForms, "rotate the CAs and the ServiceAccount signing key",
+     "`rotate-ca` deletes all join tokens and starts an overlap in which both old and new "
+     "credentials are valid. --finish ends the overlap. No Pod restarts. Run it on a server.",
+     kMember | kCertificateCommand | kListingCommand, run_certificate},
+    {"image", kImageForms, "manage the container images of this node",
+     "FILE is a tar archive (plain, gzip or zstd), a directory, or - for standard input.\n"
+     "`rm` and `prune` need the running daemon; the other subcommands also work without it. While "
+     "the daemon runs, its options apply, such as --private-registry.",
+     kImage | kListingCommand, run_image},
+    {"status", kReportForms, "show the leader, quorum, servers, nodes and Pods",
+     "Queries the server on this machine; kubectl is not needed.", kStatus | kListingCommand,
+     run_status},
+    {"check", kReportForms, "test the kernel features that Coracle needs",
+     "Tests each feature by using it, and prints the Kconfig symbol of each missing one. Exits "
+     "with 1 if a required feature is missing. Needs root.",
+     kCheck | kListingCommand, run_check},
+    {"stop", kNoOperands, "stop the daemon and all Pods on this node",
+     "Removes their processes, namespaces, mounts, network interfaces, nftables rules and routes. "
+     "The data directory is kept.",
+     kStop, run_stop},
+    {"completion", kCompletionForms, "print a shell completion script",
+     "To load it into the current shell, run `source <(coracle completion bash)`, the same with "
+     "zsh after compinit, or `coracle completion fish | source`.",
+     0, run_completion},
+    {"version", kReportForms, "print the version", "", kListingCommand, run_version},
+    {"help", kHelpForms, "show the help of a command", "", kHelpCommand, run_help},
+};
+
+bool takes_operands(const Form& form, size_t count) {
+  if (form.operands.empty()) return count == 0;
+  if (!form.operands.starts_with('[')) return count == 1;
+  return count <= 1 || form.operands.find("...") != std::string_view::npos;
+}
+
+}  // namespace
+
+std::span<const Verb> verbs() {
+  return kVerbs;
+}
+
+const Verb* find_verb(std::string_view name) {
+  const Verb* verb = std::ranges::find(kVerbs, name, &Verb::name);
+  return verb == std::end(kVerbs) ? nullptr : verb;
+}
+
+const Form* find_form(const Verb& verb, std::span<const std::string> operands) {
+  for (const Form& form : verb.forms) {
+    if (!operands.empty() && !form.subcommand.empty() && operands[0] == form.subcommand)
+      return takes_operands(form, operands.size() - 1) ? &form : nullptr;
+  }
+  const Form& first = verb.forms.front();
+  return first.subcommand.empty() && takes_operands(first, operands.size()) ? &first : nullptr;
+}
+
+std::vector<const Option*> options_of(const Verb& verb) {
+  std::vector<const Option*> own;
+  for (const Option& option : options()) {
+    if ((option.commands & verb.options) != 0) own.push_back(&option);
+  }
+  return own;
+}
+
+std::string synopsis(const Form& form) {
+  const bool has_both = !form.subcommand.empty() && !form.operands.empty();
+  return join({form.subcommand, has_both ? " " : "", form.operands});
+}
+
+std::string synopsis(const Verb& verb, const Form& form) {
+  const std::string rest = synopsis(form);
+  return join({"coracle ", verb.name, rest.empty() ? "" : " ", rest});
+}
+
+Error unknown_command(std::string_view name) {
+  std::vector<std::string_view> known;
+  for (const Verb& verb : kVerbs)
+    known.push_back(verb.name);
+  return fail(Code::kBadRequest, join({"unknown command \"", name, "\"", suggestion(name, known)}));
+}
+
+Error usage_error(const Verb& verb, std::span<const std::string> operands) {
+  std::string usage = "usage: " + synopsis(verb, verb.forms.front());
+  for (const Form& form : verb.forms.subspan(1))
+    usage += " | " + synopsis(form);
+  const bool is_unknown =
+      !operands.empty() && !verb.forms.front().subcommand.empty() &&
+      std::ranges::find(verb.forms, operands[0], &Form::subcommand) == verb.forms.end();
+  if (is_unknown) usage = join({"unknown subcommand \"", operands[0], "\"; ", usage});
+  return fail(Code::kBadRequest, usage);
+}
+
+}  // namespace coracle::cli

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/status_json.h"
+
+#include <string>
+#include <string_view>
+
+#include "cli/json_output.h"
+#include "cluster/api_session.h"
+#include "json/tree.h"
+
+namespace coracle::cli {
+
+namespace {
+
+void set_string_or_null(json::Node object, std::string_view name, json::Node value) {
+  object.set_null(name);
+  if (!value.string().empty()) object.set(name, value);
+}
+
+bool is_ready(json::Node object) {
+  for (const json::Node condition : object["status"]["conditions"]) {
+    if (condition["type"].string() == "Ready") return condition["status"].string() == "True";
+  }
+  return false;
+}
+
+void summarize_node(json::Node node, json::Node out) {
+  constexpr std::string_view kRoleLabel = "node-role.kubernetes.io/";
+  out.set("name", node["metadata"]["name"]);
+  out.set("ready", is_ready(node));
+  out.set("unschedulable", node["spec"]["unschedulable"].boolean());
+  const json::Node roles = out.array("roles");
+  for (const json::Node label : node["metadata"]["labels"]) {
+    if (label.key().starts_with(kRoleLabel)) roles.append(label.key().substr(kRoleLabel.size()));
+  }
+  set_string_or_null(out, "version", node["status"]["nodeInfo"]["kubeletVersion"]);
+  set_string_or_null(out, "created", node["metadata"]["creationTimestamp"]);
+}
+
+void summarize_pod(json::Node pod, json::Node out) {
+  const json::Node status = pod["status"];
+  json::Node reason = status["reason"];
+  int64_t ready = 0;
+  int64_t restarts = 0;
+  for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
+    for (const json::Node container : status[list]) {
+      if (!reason) reason = container["state"]["waiting"]["reason"];
+      if (list == "containerStatuses" && container["ready"].boolean()) ++ready;
+      restarts += container["restartCount"].integer();
+    }
+  }
+  out.set("namespace", pod["metadata"]["namespace"]);
+  out.set("name", pod["metadata"]["name"]);
+  set_string_or_null(out, "phase", status["phase"]);
+  set_string_or_null(out, "reason", reason);
+  out.set("ready", is_ready(pod));
+  out.set("terminating", pod["metadata"]["deletionTimestamp"].is_string());
+  out.set("containers", static_cast<int64_t>(pod["spec"]["containers"].size()));
+  out.set("readyContainers", ready);
+  out.set("restarts", restarts);
+  set_string_or_null(out, "node", pod["spec"]["nodeName"]);
+  set_string_or_null(out, "created", pod["metadata"]["creationTimestamp"]);
+}
+
+using Summarize = void (*)(json::Node object, json::Node out);
+
+// Reads in pages, because the parser limits the size of a document.
+Result<> append_summaries(cluster::ApiSession& session,
+                          const std::string& path,
+                          Summarize summarize,
+                          json::Node out) {
+  constexpr std::string_view kFirstPage = "limit=50";
+  for (std::string query(kFirstPage);;) {
+    const std::string text = TRY(session.get(path, query));
+    json::Tree tree;
+    const json::Node page = TRY(tree.parse(text).with(path));
+    for (const json::Node object : page["items"])
+      summarize(object, out.append_object());
+    const std::string_view next = page["metadata"]["continue"].string();
+    if (next.empty()) return {};
+    query = std::string(kFirstPage) + "&continue=" + http::percent_encode(next);
+  }
+}
+
+Result<> add_objects(port_linux::Machine& machine, const Config& config, json::Node report) {
+  const auto session = TRY(cluster::ApiSession::open(machine, config.kubeconfig));
+  json::Tree tree;
+  const json::Node lists = tree.make_object();
+  TRY(append_summaries(*session, "/api/v1/nodes", summarize_node, lists.array("nodes")));
+  TRY(append_summaries(*session, "/api/v1/pods", summarize_pod, lists.array("pods")));
+  for (const json::Node list : lists)
+    report.set(list.key(), list);
+  return {};
+}
+
+Result<> add_local_server(port_linux::Machine& machine, const Config& config, json::Node report) {
+  const std::string server = TRY(ask_for_json(machine, config, {"standing"}));
+  const std::string backup = TRY(ask_for_json(machine, config, {"backup"}));
+  const std::string members = TRY(ask_for_json(machine, config, {"member", "list"}));
+  json::Tree tree;
+  report.set("server", TRY(tree.parse(server)));
+  report.set("scheduledBackup", TRY(tree.parse(backup)));
+  report.set("members", TRY(tree.parse(members))["items"]);
+  return {};
+}
+
+}  // namespace
+
+Result<int> print_status_json(port_linux::Machine& machine, const Config& config) {
+  json::Tree tree;
+  const json::Node report = tree.make_object();
+  for (const std::string_view name : {"server", "scheduledBackup", "members", "nodes", "pods"})
+    report.set_null(name);
+  const Result<> local = add_local_server(machine, config, report);
+  // As for the text form, a kubeconfig is enough where no server runs.
+  const bool is_agent = !local && local.error().code == Code::kMethodNotAllowed;
+  if (!local && local.error().code != Code::kNotFound &&
+      !(is_agent && machine.disk().stat(config.kubeconfig)))
+    return local.error();
+  const auto lacks_quorum = [&] { return !report["server"]["quorum"].boolean(true); };
+  if (!lacks_quorum()) {
+    const Result<> listed = add_objects(machine, config, report);
+    // The server may have lost its quorum meanwhile.
+    if (!listed && (!add_local_server(machine, config, report) || !lacks_quorum()))
+      return listed.error();
+  }
+  print_json(report);
+  if (lacks_quorum()) return fail(Code::kUnavailable, "this server has no quorum");
+  return 0;
+}
+
+}  // namespace coracle::cli

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// `coracle version`.
+#include "base/bytes.h"
+#include "cli/cli.h"
+#include "cli/json_output.h"
+#include "config/release.h"
+#include "json/tree.h"
+
+namespace coracle::cli {
+
+Result<int> run_version(const Arguments& arguments) {
+  constexpr std::string_view kApiVersion = "v1.36";
+  const std::string_view version = &kRelease.version[0];
+  if (!wants_json(arguments.config)) {
+    print(join({"coracle ", version, " (Kubernetes API ", kApiVersion, ")\n"}));
+    return 0;
+  }
+  json::Tree tree;
+  const json::Node report = tree.make_object();
+  report.set("version", version);
+  report.set("kubernetesVersion", kApiVersion);
+  report.set("gitCommit", kSource.commit);
+  report.set("commitDate", kSource.date);
+  print_json(report);
+  return 0;
+}
+
+}  // namespace coracle::cli

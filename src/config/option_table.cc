@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Every option, one row each. The parser, the help, the man page, the shell completions and
+// docs/configuration.md are derived from these rows.
+#include "config/config.h"
+
+namespace coracle {
+
+namespace {
+
+// Builds one row. The type of the Config member decides the type of the option.
+class OptionRow {
+ public:
+  constexpr OptionRow(std::string_view name, std::string_view value, std::string Config::*member)
+      : OptionRow(name, value, OptionType::kText) {
+    option_.text = member;
+  }
+  constexpr OptionRow(std::string_view name, std::string_view value, int64_t Config::*member)
+      : OptionRow(name, value, OptionType::kNumber) {
+    option_.number = member;
+  }
+  constexpr OptionRow(std::string_view name,
+                      std::string_view value,
+                      std::vector<std::string> Config::*member)
+      : OptionRow(name, value, OptionType::kList) {
+    option_.list = member;
+  }
+  constexpr OptionRow(std::string_view name, bool Config::*member)
+      : OptionRow(name, "", OptionType::kSwitch) {
+    option_.on = member;
+    option_.flag_only = true;
+  }
+
+  constexpr OptionRow& of(uint16_t commands) {
+    option_.commands = commands;
+    return *this;
+  }
+  constexpr OptionRow& letter(char short_name) {
+    option_.letter = short_name;
+    return *this;
+  }
+  constexpr OptionRow& default_value(std::string_view value) {
+    option_.otherwise = value;
+    return *this;
+  }
+  constexpr OptionRow& computed_default(std::string_view description) {
+    option_.computed_default = description;
+    return *this;
+  }
+  constexpr OptionRow& range(int64_t least, int64_t most) {
+    option_.least = least;
+    option_.most = most;
+    return *this;
+  }
+  constexpr OptionRow& flag_only() {
+    option_.flag_only = true;
+    return *this;
+  }
+  constexpr Option help(std::string_view text) {
+    option_.help = text;
+    return option_;
+  }
+
+ private:
+  constexpr OptionRow(std::string_view name, std::string_view value, OptionType type) {
+    option_.name = name;
+    option_.value = value;
+    option_.type = type;
+  }
+
+  Option option_;
+};
+
+constexpr uint16_t kDaemons = kServer | kAgent;
+
+constexpr Option kOptions[] = {
+    OptionRow("config", "FILE", &Config::config)
+        .of(kAllCommands)
+        .default_value("/etc/coracle/config.yaml")
+        .help("configuration file; the files FILE.d/*.yaml are read after it"),
+    OptionRow("data-dir", "DIR", &Config::data_dir)
+        .of(kAllCommands)
+        .default_value("/var/lib/coracle")
+        .help("directory of all persistent state; must not be on overlayfs"),
+    OptionRow("run-dir", "DIR", &Config::run_dir)
+        .of(kDaemons | kMember | kKubeconfig | kImage | kStatus | kStop)
+        .default_value("/run/coracle")
+        .help("directory of the control socket and other volatile state"),
+    OptionRow("node-name", "NAME", &Config::node_name)
+        .of(kDaemons)
+        .computed_default("the host name")
+        .help("name of this node"),
+    OptionRow("node-ip", "IPV4[,IPV6]", &Config::node_ip)
+        .of(kDaemons | kKubeconfig)
+        .computed_default("the address of the interface with the default route")
+        .help("IP address of this node, or one of each family"),
+    OptionRow("bind-address", "IPV4", &Config::bind_address)
+        .of(kDaemons)
+        .default_value("0.0.0.0")
+        .help("address that the API listens on"),
+    OptionRow("port", "PORT", &Config::port)
+        .of(kServer | kKubeconfig)
+        .default_value("6443")
+        .range(1, 65535)
+        .help("TCP port of the API"),
+    OptionRow("write-kubeconfig", "FILE", &Config::write_kubeconfig)
+        .of(kServer)
+        .computed_default("<data-dir>/admin.kubeconfig")
+        .help("where the server writes the admin kubeconfig"),
+    OptionRow("tls-san", "NAME", &Config::tls_san)
+        .of(kServer)
+        .help("additional DNS name or IP address for the server certificate"),
+    OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
+        .of(kServer)
+        .default_value("10.42.0.0/16")
+        .help("Pod network; for dual stack, 10.42.0.0/16,fd42::/48"),
+    OptionRow("node-cidr", "CIDR[,CIDR]", &Config::node_cidr)
+        .of(kServer)
+        .computed_default("the first /24 of cluster-cidr")
+        .help("Pod network of the first server, inside cluster-cidr"),
+    OptionRow("service-cidr", "CIDR[,CIDR]", &Config::service_cidr)
+        .of(kServer | kStop)
+        .default_value("10.43.0.0/16")
+        .help("Service network; for dual stack, 10.43.0.0/16,fd43::/112"),
+    OptionRow("cluster-dns", "IPV4", &Config::cluster_dns)
+        .of(kServer)
+        .default_value("10.43.0.10")
+        .help("address of the cluster DNS, inside service-cidr"),
+    OptionRow("cluster-domain", "DOMAIN", &Config::cluster_domain)
+        .of(kServer)
+        .default_value("cluster.local")
+        .help("DNS domain of the cluster"),
+    OptionRow("bridge", "NAME", &Config::bridge)
+        .of(kDaemons | kStop)
+        .default_value("coracle0")
+        .help("network bridge that Pods are attached to"),
+    OptionRow("cgroup-parent", "NAME", &Config::cgroup_parent)
+        .of(kDaemons | kStop)
+        .default_value("coracle")
+        .help("parent cgroup of all Pods"),
+    OptionRow("node-label", "KEY=VALUE", &Config::node_label)
+        .of(kDaemons)
+        .help("label to add when the node registers"),
+    OptionRow("max-pods", "COUNT", &Config::max_pods)
+        .of(kDaemons)
+        .default_value("64")
+        .range(1, 250)
+        .help("maximum number of Pods on this node"),
+    OptionRow("eviction-hard", "SIGNAL<LIMIT,...", &Config::eviction_hard)
+        .of(kDaemons)
+        .computed_default("memory.available<100Mi or 5%, nodefs.available<1Gi or 10% (the smaller "
+                          "of each), nodefs.inodesFree<5%, pid.available<2%")
+        .help("thresholds at which Pods are evicted; a limit of 0 disables a signal"),
+    OptionRow("private-registry", "FILE", &Config::private_registry)
+        .of(kDaemons | kImage)
+        .default_value(kDefaultRegistriesFile)
+        .help("registry mirrors, credentials and TLS settings, in the format of k3s"),
+    OptionRow("firmware-dir", "DIR", &Config::firmware_dir)
+        .of(kDaemons | kImage)
+        .default_value("/usr/lib/coracle/images")
+        .help("read-only image store in the firmware, written by `coracle image unpack`"),
+    OptionRow("image-gc-high-threshold", "PERCENT", &Config::image_gc_high_threshold)
+        .of(kDaemons)
+        .default_value("85")
+        .range(0, 100)
+        .help("disk usage above which unused pulled images are removed; 100 disables the removal"),
+    OptionRow("image-gc-low-threshold", "PERCENT", &Config::image_gc_low_threshold)
+        .of(kDaemons)
+        .default_value("80")
+        .range(0, 100)
+        .help("disk usage at which the removal of images stops"),
+    OptionRow("name", "NAME", &Config::image_name)
+        .of(kImage)
+        .flag_only()
+        .help("with load and unpack: name for the image in the archive"),
+    OptionRow("platform", "OS/ARCH[/VARIANT]", &Config::platform)
+        .of(kImage)
+        .flag_only()
+        .computed_default("the platform of this machine")
+        .help("with load and unpack: platform to select, such as linux/arm/v7"),
+    OptionRow("crun", "FILE", &Config::crun)
+        .of(kDaemons | kCheck)
+        .computed_default("crun in PATH")
+        .help("path of the container runtime"),
+    OptionRow("shim", "FILE", &Config::shim)
+        .of(kDaemons | kStop)
+        .computed_default("next to this program, then in PATH")
+        .help("path of coracle-shim"),
+    OptionRow("scheduler-profile", "NAME=STRATEGY", &Config::scheduler_profile)
+        .of(kServer)
+        .help("scoring strategy for Pods whose spec.schedulerName is NAME: LeastAllocated, "
+              "MostAllocated or RequestedToCapacityRatio:0=0,100=10"),
+    OptionRow("pid-file", "FILE", &Config::pid_file)
+        .of(kDaemons | kStop)
+        .computed_default("<run-dir>/coracle.pid")
+        .help("file with the process ID of the daemon"),
+    OptionRow("log-level", "error|warn|info|debug", &Config::log_level)
+        .of(kDaemons)
+        .default_value("info")
+        .help("least severe level that is logged"),
+    OptionRow("max-store-size", "SIZE", &Config::max_store_size)
+        .of(kServer)
+        .default_value("2Gi")
+        .help("database size above which no new objects are accepted"),
+    OptionRow("audit-log-maxsize", "MIB", &Config::audit_log_maxsize)
+        .of(kServer)
+        .default_value("4")
+        .range(0, 1024)
+        .help("maximum size of <data-dir>/audit.log in MiB; 0 disables the audit log"),
+    OptionRow("server", "URL", &Config::server)
+        .of(kKubeconfig)
+        .computed_default("https://<node-ip>:<port>")
+        .help("API server URL to put into the kubeconfig"),
+    OptionRow("kubeconfig", "FILE", &Config::kubeconfig)
+        .of(kMember | kToken | kKubeconfig | kStatus)
+        .computed_default("<data-dir>/admin.kubeconfig")
+        .help("kubeconfig for requests to the API"),
+    OptionRow("join", "IP[:PORT]", &Config::join)
+        .of(kDaemons)
+        .help("address of a server of the cluster to join"),
+    OptionRow("token", "TOKEN", &Config::token)
+        .of(kDaemons)
+        .help("join token; not needed after this node has joined"),
+    OptionRow("ttl", "DURATION", &Config::ttl)
+        .of(kToken | kKubeconfig)
+        .computed_default("24h for a token, 365d for a kubeconfig")
+        .help("lifetime, such as 30m, 24h or 7d; 0 for no expiry"),
+    OptionRow("user", "USER", &Config::user)
+        .of(kKubeconfig)
+        .flag_only()
+        .computed_default("admin")
+        .help("user name in the client certificate"),
+    OptionRow("group", "GROUP", &Config::group)
+        .of(kKubeconfig)
+        .flag_only()
+        .help("group of that user"),
+    OptionRow("finish", &Config::finish)
+        .of(kCertificateCommand)
+        .help("with rotate-ca: end the overlap and reject all old credentials"),
+    OptionRow("force", &Config::force)
+        .of(kNodeCommand | kCertificateCommand)
+        .help("with revoke: accept a name that is not listed; with --finish: proceed although some "
+              "nodes lack the new CA"),
+    OptionRow("uses", "COUNT", &Config::uses)
+        .of(kToken)
+        .default_value("0")
+        .range(0, 100000)
+        .help("number of nodes that can join with the token; 0 for no limit"),
+    OptionRow("role", "agent|server", &Config::role)
+        .of(kToken)
+        .default_value("agent")
+        .help("role that the token grants; a server token is also valid for agents"),
+    OptionRow("load-balancer", "nodes|none", &Config::load_balancer)
+        .of(kServer)
+        .default_value("nodes")
+        .help("how Services of type LoadBalancer are exposed: on the addresses of the nodes, or "
+              "not by Coracle"),
+    OptionRow("timing", "flash|fast", &Config::timing)
+        .of(kServer)
+        .default_value("flash")
+        .help("leader election timeout: flash is 1.5 s, for SD cards that stall, and fast is 0.2 "
+              "s; use the same value on all servers"),
+    OptionRow("certificate-life", "DURATION", &Config::certificate_life)
+        .of(kServer)
+        .default_value("365d")
+        .help("lifetime of issued certificates; they are renewed after two thirds of it"),
+    OptionRow("cluster-reset", &Config::cluster_reset)
+        .of(kServer)
+        .help("after the other servers are lost, make this server a one-member cluster that keeps "
+              "its data"),
+    OptionRow("new-ca", &Config::new_ca)
+        .of(kServer)
+        .help("create missing CAs and keys although cluster state exists; every agent must then "
+              "join again and every kubeconfig be replaced"),
+    OptionRow("backup-interval", "DURATION", &Config::backup_interval)
+        .of(kServer)
+        .default_value("0")
+        .help("time between scheduled backups, such as 6h or 1d; 0 disables them"),
+    OptionRow("backup-dir", "DIR", &Config::backup_dir)
+        .of(kServer)
+        .computed_default("<data-dir>/backups")
+        .help("directory of scheduled backups"),
+    OptionRow("backup-retention", "COUNT", &Config::backup_retention)
+        .of(kServer)
+        .default_value("5")
+        .range(1, 10000)
+        .help("number of scheduled backups to keep"),
+    OptionRow("secrets-key", "FILE", &Config::secrets_key)
+        .of(kBackupCommand)
+        .flag_only()
+        .computed_default("<data-dir>/pki/secrets.key")
+        .help("key file that decrypts the backup"),
+    OptionRow("output", "text|json", &Config::output)
+        .of(kListingCommand)
+        .letter('o')
+        .flag_only()
+        .computed_default("text")
+        .help("output format"),
+    OptionRow("format", "text|man|markdown", &Config::format)
+        .of(kHelpCommand)
+        .flag_only()
+        .default_value("text")
+        .help("man prints the manual page, markdown the configuration reference"),
+};
+
+}  // namespace
+
+std::span<const Option> options() {
+  return kOptions;
+}
+
+}  // namespace coracle
