@@ -57,7 +57,8 @@ Result<size_t> RealFile::read_at(uint64_t offset, char* out, size_t bytes) {
 
 Result<> RealFile::write_at(uint64_t offset, std::string_view bytes) {
   // pwrite(2) ignores the offset of a file opened with O_APPEND.
-  if (appends_) return fail(Code::kBadRequest, join({path_, ": opened for appending"}));
+  if (appends_)
+    return fail(Code::kBadRequest, join({path_, ": cannot write at an offset in append mode"}));
   while (!bytes.empty()) {
     const ssize_t put = ::pwrite(fd_.get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
     if (put < 0 && errno == EINTR) continue;

@@ -23,7 +23,7 @@ Result<> remove_dead_socket(const sockaddr_un& address) {
   const auto* generic = reinterpret_cast<const sockaddr*>(&address);
   if (::connect(probe.get(), generic, sizeof address) == 0 || errno != ECONNREFUSED)
     return os_error(EADDRINUSE, "bind");
-  if (::unlink(address.sun_path) != 0) return os_error(errno, "unlink dead socket");
+  if (::unlink(address.sun_path) != 0) return os_error(errno, "remove stale socket");
   return {};
 }
 

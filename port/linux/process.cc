@@ -197,7 +197,7 @@ Result<std::unique_ptr<port::Process>> LoopProcesses::spawn_with(const port::Spa
 }
 
 Result<> LoopProcesses::signal(int64_t pid, int signal) {
-  if (pid <= 0) return fail(Code::kBadRequest, "not a process id");  // kill(2) would mean groups
+  if (pid <= 0) return fail(Code::kBadRequest, "invalid process ID");  // kill(2) would mean groups
   if (::kill(static_cast<pid_t>(pid), signal) == 0) return {};
   if (errno == ESRCH) return fail(Code::kNotFound, "no such process");
   return os_error(errno, "kill");
@@ -214,7 +214,7 @@ Result<uint64_t> LoopProcesses::start_time(int64_t pid) {
   constexpr size_t kState = 3 - 2;  // fields are counted from 1; the name is field 2
   constexpr size_t kStart = 22 - 2;
   if (fields.size() <= kStart) return fail(Code::kIo, "/proc/PID/stat is too short");
-  if (fields[kState] == "Z") return fail(Code::kNotFound, "it has ended and was not reaped");
+  if (fields[kState] == "Z") return fail(Code::kNotFound, "the process is a zombie");
   const auto ticks = parse_unsigned(fields[kStart]);
   if (!ticks) return fail(Code::kIo, "/proc/PID/stat has no start time");
   return *ticks;

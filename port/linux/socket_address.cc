@@ -13,7 +13,7 @@ Result<sockaddr_storage> socket_address(const port::Endpoint& at) {
   const char* host = at.host.c_str();
   if (uv_ip4_addr(host, at.port, reinterpret_cast<sockaddr_in*>(&address)) == 0) return address;
   if (uv_ip6_addr(host, at.port, reinterpret_cast<sockaddr_in6*>(&address)) == 0) return address;
-  return fail(Code::kBadRequest, join({"not a numeric address: ", at.host}));
+  return fail(Code::kBadRequest, join({"invalid IP address: ", at.host}));
 }
 
 port::Endpoint endpoint_of(const sockaddr* address) {

@@ -102,7 +102,7 @@ Result<Place> RealTree::place(const std::string& path) {
   const size_t slash = trimmed.rfind('/');
   std::string name = slash == std::string::npos ? trimmed : trimmed.substr(slash + 1);
   if (name.empty() || name == "." || name == "..")
-    return fail(Code::kBadRequest, join({"not a name beneath the tree: \"", path, "\""}));
+    return fail(Code::kBadRequest, join({"invalid path component \"", path, "\""}));
   const std::string above = slash == std::string::npos ? "" : trimmed.substr(0, slash + 1);
   Fd parent = TRY(open_beneath(root_.get(), above, O_PATH | O_DIRECTORY, 0));
   return Place{std::move(parent), std::move(name)};

@@ -88,7 +88,8 @@ void append_findings(json::Node items, const std::vector<Finding>& findings) {
 
 Result<int> run_check(const Arguments& arguments) {
   if (::geteuid() != 0)
-    return fail(Code::kForbidden, "must be run as root: features are tried by using them");
+    return fail(Code::kForbidden,
+                "must be run as root, because it tests kernel features by using them");
   std::string scratch;
   {
     port_linux::Machine machine;

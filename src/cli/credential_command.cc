@@ -66,11 +66,11 @@ Result<int> run_certificate(const Arguments& arguments) {
   print(status);
   if (!has_arrived())
     return fail(Code::kUnavailable,
-                "the rotation continues by itself when all servers run this release; remove a lost "
-                "one with `coracle member remove`");
+                "the CA rotation is waiting for servers; it resumes when all of them are up and "
+                "run this release. Remove a lost one with `coracle member remove`");
   print(status.starts_with("rotation: overlap")
-            ? "Old and new credentials work now. Issue new kubeconfigs, give Pods two minutes to "
-              "read their tokens, then add --finish.\n"
+            ? "Both old and new credentials are valid now. Issue new kubeconfigs, allow two "
+              "minutes for Pods to reload their tokens, then run the command again with --finish.\n"
             : "The old credentials are refused. Take a new backup and a new copy of "
               "pki/secrets.key.\n");
   return 0;

@@ -53,7 +53,7 @@ Result<> copy_stream(std::FILE* from, port::File& to, node::SpaceGuard& space) {
     TRY(to.append({buffer.data(), got}));
   }
   if (std::ferror(from) != 0) return fail(Code::kIo, std::strerror(errno));
-  if (TRY(to.size()) == 0) return fail(Code::kIo, "it is empty");
+  if (TRY(to.size()) == 0) return fail(Code::kIo, "the input is empty");
   return {};
 }
 
@@ -91,8 +91,9 @@ Result<std::string> ImageCommand::run_on_node(const std::string& verb,
   Result<std::string> listing = ask_patiently(machine_, config_, {"image", "ls"});
   if (!listing && listing.error().code == Code::kNotFound) {
     if (verb == "rm" || verb == "prune")
-      return fail(Code::kUnavailable,
-                  verb + " needs the running server, which knows what its Pods use");
+      return fail(Code::kUnavailable, verb +
+                                          " needs the running server or agent to determine which "
+                                          "images Pods use; start it first");
     if (verb == "pull") TRY(check_image_settings(disk_, config_));
     TRY(open_store(verb == "ls" ? Access::kRead : Access::kChange));
   } else if (!listing) {

@@ -32,7 +32,8 @@ Result<pki::CertificateOptions> read_subject(const Arguments& arguments) {
   const Config& config = arguments.config;
   const std::vector<std::string>& words = arguments.positional;
   if (!words.empty() && !config.user.empty())
-    return fail(Code::kBadRequest, "name the user once: --user NAME");
+    return fail(Code::kBadRequest,
+                "the user is given both as an operand and with --user; use one of them");
   pki::CertificateOptions options;
   options.common_name = words.empty() ? config.user : words[0];
   options.organizations = config.group;
@@ -40,7 +41,7 @@ Result<pki::CertificateOptions> read_subject(const Arguments& arguments) {
     options.organizations.insert(options.organizations.end(), words.begin() + 1, words.end());
   if (!options.common_name.empty()) return options;
   if (!words.empty() || !config.group.empty())
-    return fail(Code::kBadRequest, "groups need a user: --user NAME");
+    return fail(Code::kBadRequest, "a user name is required: add --user NAME");
   options.common_name = "admin";
   options.organizations = {"system:masters"};
   return options;
@@ -75,7 +76,7 @@ Result<int> run_kubeconfig(const Arguments& arguments) {
   const cluster::SharedKeys keys =
       TRY(cluster::load_shared_keys(config.data_dir + "/pki", cluster::Creation::kNothing,
                                     machine.disk(), machine.random(), machine.clock().trusted())
-              .with("needs the data directory of a server"));
+              .with("cannot load the CA (run this command on a server)"));
   const auto pair = TRY(pki::issue(options, keys.current.ca, machine.random()));
   pki::KubeconfigOptions out;
   out.server = TRY(server_url(arguments.config, machine));

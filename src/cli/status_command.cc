@@ -82,8 +82,9 @@ constexpr std::string_view kNoQuorum = "\nquorum: no";
 
 std::string without_quorum(port::Disk& disk, const Config& config) {
   std::string text =
-      "Start the other servers. If they are lost for good, stop this server and start it with\n"
-      "`coracle server --cluster-reset`: it becomes a cluster of one and keeps all that it has.\n";
+      "Start the other servers. If they are permanently lost, stop this server and start it "
+      "with\n`coracle server --cluster-reset`: it becomes a one-member cluster and keeps its "
+      "data.\n";
   const std::string seen = config.data_dir + cluster::kResetSeenFile;
   if (disk.stat(seen)) text += join({"That flag was used before: remove ", seen, " first.\n"});
   return text;

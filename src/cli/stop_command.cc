@@ -97,8 +97,8 @@ Result<> stop_daemon(port_linux::Machine& machine, const std::string& pid_file) 
   daemon.started = *started;
   TRY(machine.processes().signal(daemon.pid, kTerminate));
   if (!Wait::until(machine, kDaemonPatience, daemon_is_gone, &daemon)) {
-    return fail(Code::kUnavailable,
-                join({"the daemon (pid ", std::to_string(*pid), ") does not end"}));
+    return fail(Code::kUnavailable, join({"cannot stop the daemon (pid ", std::to_string(*pid),
+                                          "): it did not exit within 10 s of SIGTERM"}));
   }
   print("daemon stopped\n");
   return {};
@@ -124,7 +124,8 @@ Result<> stop_pods(port_linux::Machine& machine, const Config& config) {
   }
   if (endings.empty()) return {};
   if (!Wait::until(machine, kSandboxPatience, all_gone, &endings))
-    return fail(Code::kUnavailable, "some pods do not end");
+    return fail(Code::kUnavailable,
+                "cannot stop all Pods: some did not exit within 20 s; run the command again");
   print(join({std::to_string(endings.size()), " pods stopped\n"}));
   return {};
 }
@@ -178,7 +179,7 @@ Result<int> run_stop(const Arguments& arguments) {
   TRY(stop_daemon(machine, config.pid_file));
   TRY(stop_pods(machine, config));
   TRY(clean_kernel(machine, config));
-  print("nothing of Coracle runs on this node\n");
+  print("Coracle is stopped on this node\n");
   return 0;
 }
 

@@ -25,7 +25,7 @@ http::Request request_to(std::string_view method, std::string path) {
 Result<> create(const Config& config, port_linux::Machine& machine, cluster::ApiSession& session) {
   if (config.role != "agent" && config.role != "server")
     return fail(Code::kBadRequest,
-                join({"role: \"", config.role, "\" is neither agent nor server"}));
+                join({"role: invalid value \"", config.role, "\": expected agent or server"}));
   const std::optional<Duration> ttl =
       TRY(cluster::parse_ttl(config.ttl.empty() ? "24h" : config.ttl).with("ttl"));
   const std::string text = TRY(session.get("/coracle/v1/authority"));
@@ -38,7 +38,7 @@ Result<> create(const Config& config, port_linux::Machine& machine, cluster::Api
   token.role = config.role;
   if (ttl) token.expires = machine.clock().trusted() + *ttl;
   if (config.uses > 0) token.uses = config.uses;
-  token.description = "made by coracle token create";
+  token.description = "created by coracle token create";
   http::Request request = request_to("POST", std::string(kSecrets));
   request.body = cluster::token_secret_body(token);
   TRY(session.ask(request));
@@ -80,7 +80,7 @@ Result<> list(const Config& config, port_linux::Machine& machine, cluster::ApiSe
     return {};
   }
   if (answer["items"].size() == 0) {
-    print("no tokens; `coracle token create` makes one\n");
+    print("no tokens; create one with `coracle token create`\n");
     return {};
   }
   print("ID       ROLE     USES LEFT   EXPIRES                STATE\n");
@@ -101,7 +101,7 @@ Result<> revoke(cluster::ApiSession& session, std::string_view id) {
       http::percent_encode(cluster::token_secret_name(token ? std::string_view(token->id) : id));
   const Result<std::string> done = session.ask(request_to("DELETE", join({kSecrets, "/", name})));
   if (!done && session.status() == 404)
-    return fail(Code::kNotFound, "there is no such token; `coracle token list` shows them");
+    return fail(Code::kNotFound, "no such token; see `coracle token list`");
   TRY(done);
   print("revoked\n");
   return {};

@@ -48,7 +48,8 @@ Error read_error(int status, std::string_view body) {
     break;
   }
   error.message = std::string(told["message"].string());
-  if (error.message.empty()) error.message = join({"the server answered ", std::to_string(status)});
+  if (error.message.empty())
+    error.message = join({"the server returned HTTP status ", std::to_string(status)});
   error.retry_after_s = static_cast<uint32_t>(
       std::clamp<int64_t>(told["details"]["retryAfterSeconds"].integer(), 0, 600));
   return error;
@@ -57,7 +58,7 @@ Error read_error(int status, std::string_view body) {
 Result<api::ObjectRef> read_answer(const api::Kind& kind, int status, std::string_view body) {
   if (status < 200 || status > 299) return read_error(status, body);
   json::Tree tree;
-  const json::Node told = TRY(tree.parse(body).with("answer"));
+  const json::Node told = TRY(tree.parse(body).with("invalid response from the server"));
   if (told["kind"].string() == "Status") return api::ObjectRef();
   const uint64_t version = parse_unsigned(told["metadata"]["resourceVersion"].string()).value_or(0);
   if (told["kind"].string() != kind.name) {

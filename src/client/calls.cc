@@ -123,7 +123,8 @@ class Calls::Running final : public http::ClientEvents {
   }
   void on_end() override { calls_.ended(*this, read_answer(*call.key.kind, status_, body_)); }
   void on_failed(std::string_view why) override {
-    calls_.ended(*this, fail(Code::kTimeout, join({"the answer was lost: ", why})));
+    calls_.ended(*this, fail(Code::kTimeout,
+                             join({"no response received, so the outcome is unknown: ", why})));
   }
 
   const api::Call call;
@@ -150,7 +151,8 @@ Calls::~Calls() {
 
 void Calls::submit(api::Call call, api::Caller& caller, uint64_t token) {
   if (running_.size() >= kCallsMax) {
-    return answers_.add(caller, token, fail(Code::kTooManyRequests, "too many calls wait"));
+    return answers_.add(caller, token,
+                        fail(Code::kTooManyRequests, "too many pending API requests"));
   }
   running_.push_back(std::make_unique<Running>(*this, std::move(call), &caller, token));
   const bool for_token = running_.back()->call.subresource == api::Subresource::kToken;
@@ -163,7 +165,7 @@ void Calls::submit(api::Call call, api::Caller& caller, uint64_t token) {
 // has one that is worth nothing, and asks again every minute.
 Result<api::ObjectRef> Calls::answer_offline(const Running& running) const {
   if (running.call.subresource != api::Subresource::kToken)
-    return fail(Code::kUnavailable, "no server can be reached");
+    return fail(Code::kUnavailable, "no server is reachable");
   json::Tree tree;
   const json::Node answer = tree.make_object();
   answer.object("metadata").set("name", std::string_view(running.call.key.name));
@@ -245,7 +247,7 @@ void Calls::on_alarm(port::Timer&) {
   }
   for (Running* each : late) {
     if (each->sent && channel_ != nullptr) channel_->forget(*each);
-    ended(*each, each->sent ? fail(Code::kTimeout, "no answer in time") : answer_offline(*each));
+    ended(*each, each->sent ? fail(Code::kTimeout, "request timed out") : answer_offline(*each));
   }
   set_timer();
 }

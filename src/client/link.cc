@@ -80,7 +80,8 @@ void Link::on_channel_open() {
 
 void Link::on_channel_closed(std::string_view why) {
   if (!reported_) {
-    LOG(kWarn, "client: no connection to a server", kv("server", text_of(server_)), kv("why", why));
+    LOG(kWarn, "client: no connection to a server", kv("server", text_of(server_)),
+        kv("error", why));
   }
   ++failures_;
   reported_ = failures_ >= servers_.size();  // each of them was named

@@ -20,13 +20,13 @@ Result<api::ObjectRef> read_line(std::string_view line) {
   const size_t first = line.find(' ');
   const size_t second = first == line.npos ? line.npos : line.find(' ', first + 1);
   const size_t third = second == line.npos ? line.npos : line.find(' ', second + 1);
-  if (third == line.npos) return fail(Code::kCorrupt, "a line is cut");
+  if (third == line.npos) return fail(Code::kCorrupt, "truncated line");
   const auto [group, kind_version] = api::parse_group_version(line.substr(0, first));
   const api::Kind* kind =
       api::find_kind(group, kind_version, line.substr(first + 1, second - first - 1));
   if (kind == nullptr) return api::ObjectRef();
   const auto version = parse_unsigned(line.substr(second + 1, third - second - 1));
-  if (!version) return fail(Code::kCorrupt, "a version is no number");
+  if (!version) return fail(Code::kCorrupt, "invalid resource version");
   return api::make_object(*kind, std::string(line.substr(third + 1)), *version);
 }
 
@@ -36,7 +36,7 @@ Result<std::vector<api::ObjectRef>> read_memory(port::Disk& disk, const std::str
   const std::string text = TRY(disk.read_file(path, kFileBytesMax));
   const size_t end = text.find('\n');
   if (end == text.npos || !text.starts_with(kHead))
-    return fail(Code::kCorrupt, path + ": not a memory of this form");
+    return fail(Code::kCorrupt, path + ": unsupported offline cache format");
   const std::string_view rest = std::string_view(text).substr(end + 1);
   if (std::string_view(text).substr(kHead.size(), end - kHead.size()) != checksum(rest))
     return fail(Code::kCorrupt, path + ": checksum does not match");

@@ -163,9 +163,9 @@ void Reflector::take_error(json::Node status) {
   refused_ = true;
   // Every list would say the same.
   if (code == 401 && selection_.kind == &api::kNode)
-    LOG(kWarn, "client: not let in", kv("why", status["message"].string()));
-  LOG(kDebug, "client: watch was refused", kv("kind", selection_.kind->plural),
-      kv("why", status["message"].string()));
+    LOG(kWarn, "client: authentication failed", kv("error", status["message"].string()));
+  LOG(kDebug, "client: watch failed", kv("kind", selection_.kind->plural),
+      kv("error", status["message"].string()));
 }
 
 void Reflector::stop(std::string_view) {

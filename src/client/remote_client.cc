@@ -78,7 +78,8 @@ class RemoteClient::SaveJob final : public port::Job {
         text_(std::move(text)) {}
   void run() override { written_ = disk_.replace_file(path_, text_, 0600); }
   void done() override {
-    if (!written_) LOG(kError, "client: memory not written", kv("why", written_.error().message));
+    if (!written_)
+      LOG(kError, "client: cannot write the offline cache", kv("error", written_.error().message));
     if (client_ != nullptr) client_->saved(static_cast<bool>(written_));
   }
   void forget_client() { client_ = nullptr; }
@@ -237,8 +238,8 @@ void RemoteClient::leave_if_useless() {
   if (channel_ == nullptr || now - useful_ < (untried ? kPatienceUntried : patience_)) return;
   ++servers_left_;
   if (!untried) patience_ = std::min(patience_ * 2, kPatienceMost);
-  link_.leave(outdated ? "it is of the cluster before a backup was restored"
-                       : "it cannot reach the other servers");
+  link_.leave(outdated ? "the server has the state of the cluster before a backup was restored"
+                       : "the server has no quorum");
 }
 
 void RemoteClient::on_alarm(port::Timer& timer) {

@@ -29,7 +29,8 @@ Result<> check_registries_file(port::Disk& disk, const std::string& path) {
   Result<node::RegistryConfig> read = node::RegistryConfig::read(disk, path);
   if (read) return {};
   if (!is_default) return std::move(read).error();
-  LOG(kError, "daemon: images cannot be pulled", kv("error", read.error().message));
+  LOG(kError, "daemon: invalid registry configuration; images cannot be pulled",
+      kv("error", read.error().message));
   return {};
 }
 

@@ -17,9 +17,9 @@ namespace {
 Result<Networks> networks(std::string_view option, const std::string& text) {
   const std::optional<Networks> parsed = parse_networks(text);
   if (!parsed)
-    return fail(Code::kBadRequest, join({option, ": \"", text,
-                                         "\" is neither an IPv4 network nor one of each family, "
-                                         "IPv4 first, as 10.42.0.0/16,fd42::/48"}));
+    return fail(Code::kBadRequest, join({option, ": invalid value \"", text,
+                                         "\": expected an IPv4 CIDR, optionally followed by an "
+                                         "IPv6 CIDR, such as 10.42.0.0/16,fd42::/48"}));
   Networks masked{{parsed->four.network(), parsed->four.prefix}, {}};
   if (parsed->six) masked.six = Cidr{parsed->six->network(), parsed->six->prefix};
   return masked;
@@ -39,7 +39,7 @@ Result<> find_node_ip(const Config& config, port::Links& links, Layout& layout) 
     if (comma == std::string::npos) return {};
     layout.node_ip6 = parse_ip(std::string_view(config.node_ip).substr(comma + 1));
     if (layout.node_ip6 && layout.node_ip6->is_ip6()) return {};
-    return fail(Code::kBadRequest, "node-ip: behind the comma belongs an IPv6 address");
+    return fail(Code::kBadRequest, "node-ip: the second address must be IPv6");
   }
   layout.node_ip = Ip4{0x7F000001};
   for (const port::HostAddress& candidate : TRY(links.addresses())) {
@@ -56,7 +56,8 @@ Result<> check_labels(const std::vector<std::string>& labels) {
   for (const std::string& label : labels) {
     const size_t equals = label.find('=');
     if (equals == std::string::npos)
-      return fail(Code::kBadRequest, join({"node-label: \"", label, "\" is not key=value"}));
+      return fail(Code::kBadRequest,
+                  join({"node-label: invalid value \"", label, "\": expected key=value"}));
     std::string problem = api::label_key_problem(label.substr(0, equals));
     if (problem.empty()) problem = api::label_value_problem(label.substr(equals + 1));
     if (!problem.empty())
@@ -66,8 +67,7 @@ Result<> check_labels(const std::vector<std::string>& labels) {
 }
 
 Result<> check_family(const Cidr& pods, const Cidr& node, const Cidr& services) {
-  if (!pods.contains(node))
-    return fail(Code::kBadRequest, "node-cidr must lie inside cluster-cidr");
+  if (!pods.contains(node)) return fail(Code::kBadRequest, "node-cidr must be within cluster-cidr");
   if (pods.contains(services) || services.contains(pods))
     return fail(Code::kBadRequest, "service-cidr and cluster-cidr overlap");
   return {};
@@ -80,14 +80,16 @@ Result<> check_ip6(const Layout& layout) {
   const std::optional<Cidr>& services = layout.service_cidr.six;
   if (!pods && !node && !services) return {};
   if (!pods || !node || !services)
-    return fail(Code::kBadRequest, join({!pods       ? "cluster-cidr"
-                                         : !services ? "service-cidr"
-                                                     : "node-cidr",
-                                         " lacks an IPv6 network: add one behind a comma, or leave "
-                                         "IPv6 out of all networks"}));
+    return fail(
+        Code::kBadRequest,
+        join({!pods       ? "cluster-cidr"
+              : !services ? "service-cidr"
+                          : "node-cidr",
+              " lacks an IPv6 network: add one after a comma, or remove IPv6 from all networks"}));
   if (pods->prefix > api::kNodePrefix6)
     return fail(Code::kBadRequest,
-                "cluster-cidr: the IPv6 network must be /64 or larger, each node gets a /64 of it");
+                "cluster-cidr: the IPv6 network must be /64 or larger, because each node is "
+                "assigned a /64");
   if (node->prefix != api::kNodePrefix6)
     return fail(Code::kBadRequest, "node-cidr: the IPv6 network must be a /64");
   if (services->prefix < 108 || services->prefix > 126)
@@ -97,10 +99,10 @@ Result<> check_ip6(const Layout& layout) {
 
 Result<> check_networks(const Layout& layout) {
   if (layout.node_cidr.four.prefix > 29)
-    return fail(Code::kBadRequest, "node-cidr: too small for pods, /29 at least");
+    return fail(Code::kBadRequest, "node-cidr: the network must be /29 or larger");
   TRY(check_family(layout.cluster_cidr.four, layout.node_cidr.four, layout.service_cidr.four));
   if (!layout.service_cidr.four.contains(layout.cluster_dns))
-    return fail(Code::kBadRequest, "cluster-dns must lie inside service-cidr");
+    return fail(Code::kBadRequest, "cluster-dns must be within service-cidr");
   return check_ip6(layout);
 }
 
@@ -139,7 +141,8 @@ void name_server(const Config& config, Layout& layout) {
 Result<std::string> find_node_name(const Config& config, port::Disk& disk) {
   std::string name = config.node_name;
   if (name.empty())
-    name = std::string(trim(TRY(disk.read_file("/proc/sys/kernel/hostname").with("host name"))));
+    name = std::string(
+        trim(TRY(disk.read_file("/proc/sys/kernel/hostname").with("cannot read the host name"))));
   name = lower_case(name);
   std::string problem = api::dns1123_subdomain_problem(name);
   if (problem.empty()) problem = api::label_value_problem(name);  // kubernetes.io/hostname
@@ -187,8 +190,8 @@ bool has_moved(const Config& config, port::Links& links, const Layout& layout) {
         return each.address.address == layout.node_ip;
       }))
     return false;
-  LOG(kInfo, "daemon: this machine has another address; starting anew",
-      kv("from", layout.node_ip.text()), kv("to", now.node_ip.text()));
+  LOG(kInfo, "daemon: the node IP address changed; restarting", kv("from", layout.node_ip.text()),
+      kv("to", now.node_ip.text()));
   return true;
 }
 

@@ -113,9 +113,10 @@ bool BackupDesk::take(uint64_t token, const std::vector<std::string>& words) {
   if (words.size() == 1) {
     control_.answer(token, schedule_ ? join({"scheduled backup: ", schedule_line(), "\n"}) : "");
   } else if (!words[1].starts_with('/') || words[1].ends_with('/')) {
-    control_.answer(token, fail(Code::kBadRequest, "a backup needs the absolute path of a file"));
+    control_.answer(token, fail(Code::kBadRequest,
+                                "invalid backup path: expected the absolute path of a file"));
   } else if (queue_.size() >= kQueueMax) {
-    control_.answer(token, fail(Code::kConflict, "too many backups are waiting: try again later"));
+    control_.answer(token, fail(Code::kConflict, "too many backups are queued; try again later"));
   } else {
     enqueue({token, words[1]});
   }
@@ -169,7 +170,10 @@ void BackupDesk::on_confirmed(Result<> outcome) {
   run->token = queue_.front().token;
   run->path = queue_.front().path;
   if (run->path.empty()) run->schedule = schedule_;
-  if (!outcome) run->notes = "this server has no quorum: the backup has all that its log holds\n";
+  if (!outcome)
+    run->notes =
+        "this server has no quorum: the backup contains its local state and may lack the latest "
+        "writes\n";
   if (Result<> opened = open_source(*run); !opened) return end(*run, std::move(opened));
   go_on(std::move(run));
 }
@@ -180,7 +184,9 @@ Result<> BackupDesk::open_source(Run& run) {
   run.expected_bytes = parts_->store.figures().database_bytes;
   run.source = TRY(parts_->store.backup());
   if (parts_->vault.lacks_keys()) {
-    run.notes += "it lacks the CAs and signing keys: there is no secrets.key to encrypt them yet\n";
+    run.notes +=
+        "the backup lacks the CAs and signing keys: secrets.key, which encrypts them, does not "
+        "exist yet\n";
     return {};
   }
   const auto files = TRY(cluster::read_cluster_files(disk_, parts_->config, parts_->vault));

@@ -188,9 +188,13 @@ Result<std::string> ask_daemon(port_linux::Machine& machine,
   stream->send(command_line(words));
   machine.run();
   if (!question.connected)
-    return fail(Code::kNotFound, join({"no server answers on this machine: ", question.why}));
+    return fail(
+        Code::kNotFound,
+        join({"cannot connect to a daemon on this machine (check that it runs, and --run-dir): ",
+              question.why}));
   const size_t end = question.line.find('\n');
-  if (end == std::string::npos) return fail(Code::kUnavailable, "the server did not answer");
+  if (end == std::string::npos)
+    return fail(Code::kUnavailable, "no response from the daemon; see its log");
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(std::string_view(question.line).substr(0, end)));
   std::string text(answer["text"].string());

@@ -121,8 +121,8 @@ Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node
         join({"\"", subject_, "\" is a server and holds the CA's key: run `coracle member remove ",
               subject_, "`, this command, and then `coracle certificate rotate-ca`"}));
   if (node.name.empty() && !force_ && !context_.store.get(api::kNode, {}, subject_))
-    return fail(Code::kNotFound, join({"node \"", subject_,
-                                       "\" is not known; if its Node was deleted, add --force"}));
+    return fail(Code::kNotFound,
+                join({"node \"", subject_, "\" not found; if its Node was deleted, add --force"}));
   text_ = join({"node ", subject_,
                 " is revoked; a device can join under this name only with a new token\n"});
   node.name = subject_;
@@ -139,7 +139,9 @@ Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node
   if (!doomed_tokens_.empty())
     text_ += join({"token ", node.token, ", which it joined with, is revoked too\n"});
   if (left > 0)
-    text_ += "other join tokens exist; revoke those that the device knew (`coracle token list`)\n";
+    text_ +=
+        "other join tokens exist; revoke any that were stored on the device (`coracle token "
+        "list`)\n";
   return node.text();
 }
 

@@ -75,7 +75,7 @@ Result<raft::NodeId> MemberDesk::find(std::string_view name) const {
     if (member.name == name || std::to_string(member.id) == name) return member.id;
   }
   return fail(Code::kNotFound,
-              join({"there is no member \"", name, "\"; `coracle member list` shows them"}));
+              join({"member \"", name, "\" not found; see `coracle member list`"}));
 }
 
 // Any voter that does not lead now; one that is known to be there if possible.
@@ -101,7 +101,7 @@ Result<> MemberDesk::begin(uint64_t token, const std::vector<std::string>& words
   } else if (verb == "transfer") {
     target = heir();
     if (target == raft::kNobody)
-      return fail(Code::kConflict, "there is no other member that could lead");
+      return fail(Code::kConflict, "cannot transfer leadership: there is no other voter");
   }
   orders_.push_back(std::make_unique<Order>(*this, token));
   Order& order = *orders_.back();
@@ -136,8 +136,7 @@ std::string MemberDesk::standing() const {
   });
   if (now.removed)
     return join({"this server was removed from the cluster (member ", std::to_string(now.self),
-                 "); to come back, empty its data directory and start it with --join and "
-                 "--token\n"});
+                 "); to rejoin, empty its data directory and start it with --join and --token\n"});
   std::string out =
       join({"leader: ", now.leader == raft::kNobody ? "none" : name_of(members, now.leader),
             "\nterm: ", std::to_string(now.term), "\nserver: ", name_of(members, now.self),
@@ -213,8 +212,9 @@ std::string MemberDesk::member_lines() const {
            cell(member.addresses.empty() ? "-" : member.addresses.front(), 24) + state + "\n";
   }
   if (!joining.empty() && !silent.empty()) {
-    out += join({joining, " gets its vote when ", silent, " is back, or gone for good: `coracle ",
-                 "member remove ", silent, "`\n"});
+    out += join({joining, " becomes a voter when ", silent,
+                 " is reachable again, or is removed with `coracle ", "member remove ", silent,
+                 "`\n"});
   }
   return out;
 }

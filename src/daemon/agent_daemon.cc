@@ -62,7 +62,7 @@ Result<> AgentDaemon::start() {
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
   if (!memory && memory.error().code != Code::kNotFound)
-    LOG(kWarn, "daemon: nothing remembered", kv("why", memory.error().message));
+    LOG(kWarn, "daemon: cannot read the offline cache", kv("error", memory.error().message));
   node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
   cluster::RenewalListener& renewals = *this;
   renewal_ = std::make_unique<cluster::CertificateRenewal>(machine_.clock(), machine_.network(),
@@ -95,7 +95,7 @@ Result<> AgentDaemon::know_identity() {
   if (known && known->node_name != name && !config_.node_name.empty())
     return fail(Code::kBadRequest,
                 join({"this device has joined as \"", known->node_name, "\"; to join as \"", name,
-                      "\" remove ", path, " and start with --join and --token"}));
+                      "\", remove ", path, " and start with --join and --token"}));
   if (known) {
     identity_ = std::move(*known);
     TRY(cluster::rejoin_if_refused(machine_, config_, identity_));
@@ -125,7 +125,7 @@ Result<> AgentDaemon::save_identity() {
   TRY(machine_.disk()
           .replace_file(cluster::agent_identity_path(config_.data_dir),
                         cluster::agent_identity_text(identity_), 0600)
-          .with("identity"));
+          .with("cannot load the keys and certificates"));
   saved_bundle_ = identity_.authority_pem;
   return {};
 }
@@ -146,7 +146,7 @@ Result<> AgentDaemon::use_certificate() {
   tls.server_name = "kubernetes";
   tls.server_subject = cluster::kApiServerSubject;
   tls.http2 = true;
-  client_->use_tls(TRY(http::make_tls_client(tls, machine_.random()).with("certificate")));
+  client_->use_tls(TRY(http::make_tls_client(tls, machine_.random()).with("cannot configure TLS")));
   renewal_->watch(identity_);
   return listen_for_logs();
 }
@@ -156,7 +156,7 @@ Result<> AgentDaemon::listen_for_logs() {
   tls.certificate_pem = identity_.own.certificate_pem;
   tls.key_pem = identity_.own.key_pem;
   tls.client_ca_pem = identity_.authority_pem;
-  auto context = TRY(http::make_tls_server(tls, machine_.random()).with("certificate"));
+  auto context = TRY(http::make_tls_server(tls, machine_.random()).with("cannot configure TLS"));
   if (log_server_ != nullptr) {
     log_server_->use_tls(std::move(context));
     return {};
@@ -174,7 +174,7 @@ Result<> AgentDaemon::on_renewed(std::string_view answer) {
   TRY(use_certificate());
   LOG(kInfo, "daemon: certificate renewed");
   if (const Result<> saved = save_identity(); !saved)  // after a restart it is renewed again
-    LOG(kError, "daemon: certificate not saved", kv("why", saved.error().message));
+    LOG(kError, "daemon: cannot save the certificate", kv("error", saved.error().message));
   rotation_->check();
   return {};
 }
@@ -184,7 +184,7 @@ void AgentDaemon::on_servers(const std::vector<port::Endpoint>& servers) {
   identity_.servers = servers;
   renewal_->use_servers(servers);
   if (const Result<> saved = save_identity(); !saved)
-    LOG(kError, "daemon: servers not saved", kv("why", saved.error().message));
+    LOG(kError, "daemon: cannot save the server list", kv("error", saved.error().message));
 }
 
 // --- The node
@@ -228,7 +228,7 @@ void AgentDaemon::look_for_servers() {
 
 void AgentDaemon::on_found(uint64_t, const port::Endpoint& server) {
   if (client_->call(server))
-    LOG(kInfo, "daemon: found a server", kv("server", cluster::endpoint_text(server)));
+    LOG(kInfo, "daemon: discovered a server", kv("server", cluster::endpoint_text(server)));
 }
 
 void AgentDaemon::on_alarm(port::Timer& timer) {
@@ -269,7 +269,7 @@ void AgentDaemon::ask_for_node() {
 
 void AgentDaemon::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   if (!answer && answer.error().code != Code::kAlreadyExists)
-    LOG(kWarn, "daemon: node was not registered", kv("why", answer.error().message));
+    LOG(kWarn, "daemon: cannot register the Node", kv("error", answer.error().message));
 }
 
 Result<> AgentDaemon::start_node(const Networks& pods) {
@@ -291,7 +291,7 @@ void AgentDaemon::on_command(uint64_t token, const std::vector<std::string>& wor
 
 void AgentDaemon::on_signal(int signal) {
   if (signal == kHangUp) return;  // configuration is read at the start only
-  LOG(kInfo, "daemon: stopping; pods go on", kv("signal", signal));
+  LOG(kInfo, "daemon: stopping; Pods keep running", kv("signal", signal));
   port_linux::notify_supervisor("STOPPING=1");
   machine_.stop();
 }

@@ -25,7 +25,7 @@ class AuditLog::Write final : public port::Job {
   void run() override { written_ = write(); }
   void done() override {
     if (!written_)
-      LOG(kError, "daemon: audit log not written", kv("why", written_.error().message));
+      LOG(kError, "daemon: cannot write the audit log", kv("error", written_.error().message));
   }
 
  private:

@@ -18,8 +18,8 @@ Result<Level> log_level(const std::string& text) {
   if (text == "warn") return Level::kWarn;
   if (text == "info") return Level::kInfo;
   if (text == "debug") return Level::kDebug;
-  return fail(Code::kBadRequest,
-              join({"log-level: \"", text, "\" is none of error, warn, info, debug"}));
+  return fail(Code::kBadRequest, join({"log-level: invalid value \"", text,
+                                       "\": expected error, warn, info or debug"}));
 }
 
 // Until a signal ends it; one that moved (its address changed) begins anew in the same process.

@@ -148,7 +148,7 @@ void LeaderSide::on_turn_end() {
   const raft::Term term = store_.membership().standing().term;
   if (company && announced_ != term) {
     announced_ = term;
-    LOG(kInfo, "daemon: leads", kv("term", term));
+    LOG(kInfo, "daemon: became the leader", kv("term", term));
     for (const std::string_view lease : kLeases)
       publish_leader(lease);
   }
@@ -227,7 +227,8 @@ void LeaderSide::write(const api::Kind& kind,
 
 void LeaderSide::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   if (answer || !leading_) return;
-  LOG(kWarn, "daemon: servers not published", kv("why", answer.error().message));
+  LOG(kWarn, "daemon: cannot publish the API server addresses",
+      kv("error", answer.error().message));
   published_.clear();
   publish_not_before_ = clock_.now() + kRetryAfter;
   poll_->arm(publish_not_before_);

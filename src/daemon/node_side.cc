@@ -47,20 +47,25 @@ Layout NodeSide::as_served(const Layout& layout) const {
 Result<> NodeSide::set_up_links(const Layout& whole) {
   const Layout layout = as_served(whole);
   port::Links& links = machine_.links();
-  TRY(links.ensure_bridge(config_.bridge, node::bridge_addresses(layout.node_cidr)).with("bridge"));
+  TRY(links.ensure_bridge(config_.bridge, node::bridge_addresses(layout.node_cidr))
+          .with("cannot set up the bridge"));
   // A node without a default route could not reach Service addresses (nor could its pods be
   // refused).
-  TRY(links.ensure_route(layout.service_cidr.four, config_.bridge).with("service route"));
+  TRY(links.ensure_route(layout.service_cidr.four, config_.bridge)
+          .with("cannot add the route to the Service network"));
   if (!layout.service_cidr.six) return {};
-  return links.ensure_route(*layout.service_cidr.six, config_.bridge).with("service route");
+  return links.ensure_route(*layout.service_cidr.six, config_.bridge)
+      .with("cannot add the route to the Service network");
 }
 
 Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role) {
   const Layout layout = as_served(whole);
   if (whole.cluster_cidr.six && !layout.cluster_cidr.six)
-    LOG(kWarn, "daemon: this kernel has no IPv6; pods of this node get IPv4 only");
+    LOG(kWarn, "daemon: the kernel does not support IPv6; Pods on this node get IPv4 only");
   if (layout.cluster_cidr.six.has_value() != layout.node_cidr.six.has_value())
-    LOG(kWarn, "daemon: cluster-cidr had other families when this node was registered",
+    LOG(kWarn,
+        "daemon: the IP families of this node's Pod CIDRs differ from cluster-cidr, which changed "
+        "after the node registered",
         kv("pods", layout.node_cidr.text()), kv("cluster-cidr", layout.cluster_cidr.text()));
   make_proxy(layout, clients.proxy);
   routes_ = std::make_unique<node::PeerRoutes>(clients.node, machine_.clock(), machine_.links(),
@@ -74,7 +79,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   proxy_->start();
   dns_->start();
   routes_->start();
-  return agent_->start().with("node agent");
+  return agent_->start().with("cannot start the node agent");
 }
 
 void NodeSide::on_links_changed() {

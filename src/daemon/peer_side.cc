@@ -69,7 +69,7 @@ Result<> PeerSide::open(store::Membership& membership,
   const peer::Credentials own = TRY(credentials(identity, options));
   peers_ = TRY(peer::Peers::open(std::move(peers), own, machine_.clock(), machine_.network(),
                                  machine_.random())
-                   .with("peers"));
+                   .with("cannot start the peer transport"));
   cluster::BeaconOptions beacon;
   beacon.authority_pem = identity.ca_bundle;
   beacon.member = membership.standing().self;
@@ -79,7 +79,7 @@ Result<> PeerSide::open(store::Membership& membership,
   if (auto made = cluster::Beacon::open(beacon, machine_.datagrams(), machine_.links(), finds))
     beacon_ = std::move(*made);
   else
-    LOG(kWarn, "daemon: cannot look for servers", kv("why", made.error().message));
+    LOG(kWarn, "daemon: cannot start server discovery", kv("error", made.error().message));
   authorities_ = pki::split_bundle(identity.peer_bundle).size();
   line_.connect(*peers_);
   membership.listen(*this);

@@ -41,7 +41,8 @@ Result<uint64_t> store_size_of(std::string_view text) {
 Result<store::Timing> timing_of(std::string_view name) {
   if (name == "flash") return store::kSlowDisks;
   if (name == "fast") return store::kFastDisks;
-  return fail(Code::kBadRequest, join({"timing: \"", name, "\" is neither flash nor fast"}));
+  return fail(Code::kBadRequest,
+              join({"timing: invalid value \"", name, "\": expected flash or fast"}));
 }
 
 }  // namespace
@@ -74,8 +75,8 @@ Result<> Server::read_options() {
       TRY(cluster::parse_ttl(config_.certificate_life).with("certificate-life")).value_or(kForEver);
   profiles_ = TRY(scheduler::parse_profiles(config_.scheduler_profile));
   if (config_.load_balancer != "nodes" && config_.load_balancer != "none")
-    return fail(Code::kBadRequest,
-                join({"load-balancer: \"", config_.load_balancer, "\" is neither nodes nor none"}));
+    return fail(Code::kBadRequest, join({"load-balancer: invalid value \"", config_.load_balancer,
+                                         "\": expected nodes or none"}));
   if (!config_.token.empty() && config_.join.empty()) TRY(pki::parse_join_token(config_.token));
   return {};
 }
@@ -120,7 +121,7 @@ Result<> Server::load_identity() {
                 std::min(kLookEvery, Duration{identity_options_.life.ns / 6}));
   identity_ = TRY(cluster::load_or_make_identity(identity_options_, machine_.disk(),
                                                  machine_.random(), machine_.clock().trusted())
-                      .with("identity"));
+                      .with("cannot load the keys and certificates"));
   return {};
 }
 
@@ -180,7 +181,7 @@ void Server::catch_up() {
     Server& server;
     std::unique_ptr<port::Timer> timer;
   };
-  LOG(kInfo, "daemon: waiting for the state of the cluster");
+  LOG(kInfo, "daemon: waiting for the cluster state from the leader");
   if (know_own_pods()) return;
   Look look(*this);
   machine_.run();
@@ -293,13 +294,15 @@ Result<> Server::serve_logs() {
   Result<> listening =
       log_server_->listen(machine_.network(), {layout_.bind_address.text(), api::kAgentPort});
   if (listening || !is_loopback(layout_.bind_address)) return listening;
-  LOG(kInfo, "daemon: no proxy to this node", kv("why", listening.error().message));
+  LOG(kInfo, "daemon: cannot listen on the kubelet port; the node proxy is unavailable",
+      kv("error", listening.error().message));
   return {};
 }
 
 void Server::renew() {
   const Result<> renewed = reload_identity();
-  if (!renewed) LOG(kError, "daemon: certificates not renewed", kv("why", renewed.error().message));
+  if (!renewed)
+    LOG(kError, "daemon: cannot renew the certificates", kv("error", renewed.error().message));
 }
 
 Result<> Server::reload_identity() {
@@ -406,7 +409,7 @@ Result<> Server::write_kubeconfig() {
 
 void Server::on_signal(int signal) {
   if (signal == kHangUp) return;  // nothing is read again yet; a hang-up must not end the daemon
-  LOG(kInfo, "daemon: stopping; pods go on", kv("signal", signal));
+  LOG(kInfo, "daemon: stopping; Pods keep running", kv("signal", signal));
   port_linux::notify_supervisor("STOPPING=1");
   if (!hand_over()) stop();
 }
@@ -456,7 +459,8 @@ void Server::stop() {
   leader_->stop();
   if (audit_) audit_->flush();
   const Result<> closed = store_->close();
-  if (!closed) LOG(kError, "daemon: store not closed cleanly", kv("error", closed.error().message));
+  if (!closed)
+    LOG(kError, "daemon: cannot close the store cleanly", kv("error", closed.error().message));
   machine_.stop();
 }
 
@@ -469,12 +473,12 @@ void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
   // Servers may disagree about the key that wraps the new one.
   const cluster::RotationPhase phase = cluster::find_rotation_record(*store_).phase;
   if (phase == cluster::RotationPhase::kDistributing || phase == cluster::RotationPhase::kSwitching)
-    return control_.answer(
-        token, fail(Code::kConflict,
-                    "the servers are changing their CA; see `coracle certificate status`"));
+    return control_.answer(token, fail(Code::kConflict,
+                                       "cannot rotate the Secrets key during a CA rotation; see "
+                                       "`coracle certificate status`"));
   Result<> asked = vault_.renew();
   if (!asked) return control_.answer(token, std::move(asked).error());
-  control_.answer(token, std::string("a new key seals all Secrets from now on\n"));
+  control_.answer(token, std::string("Secrets are encrypted with a new key from now on\n"));
 }
 
 }  // namespace coracle::daemon

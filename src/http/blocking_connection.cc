@@ -28,7 +28,7 @@ Result<> BlockingConnection::start_tls(std::shared_ptr<const TlsClientContext> c
     if (!TRY(receive_records())) return closed_early();
   }
   if (std::string_view(records_.data(), 5) == "HTTP/")
-    return fail(Code::kUnavailable, "the server answered in plain HTTP");
+    return fail(Code::kUnavailable, "the server responded in plain HTTP");
   return fail(Code::kUnavailable, tls_->explain_failure());
 }
 

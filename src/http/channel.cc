@@ -138,7 +138,7 @@ Channel::State::State(port::Clock& clock,
 
 void Channel::State::on_open() {
   if (over_) return;
-  if (!stream_.tls().chose_http2()) return lose("the server does not speak HTTP/2");
+  if (!stream_.tls().chose_http2()) return lose("the server does not support HTTP/2");
   stream_.tls().remember();
   nghttp2_session_callbacks* made = nullptr;
   ASSERT(nghttp2_session_callbacks_new(&made) == 0);
@@ -215,7 +215,7 @@ void Channel::State::on_turn() {
   }
   const bool wanted = nghttp2_session_want_read(session_.get()) != 0 ||
                       nghttp2_session_want_write(session_.get()) != 0;
-  if (!wanted) lose("the server said goodbye");
+  if (!wanted) lose("the server closed the connection (HTTP/2 GOAWAY)");
 }
 
 // NOLINTNEXTLINE(readability-function-size): the library says what is passed.
@@ -270,8 +270,8 @@ int Channel::State::on_stream_close(nghttp2_session*, int32_t id, uint32_t error
   if (closed->complete && closed->answered) {
     closed->events->on_end();
   } else {
-    closed->events->on_failed(error == NGHTTP2_REFUSED_STREAM ? "refused by the server"
-                                                              : "the answer was cut off");
+    closed->events->on_failed(error == NGHTTP2_REFUSED_STREAM ? "the server refused the stream"
+                                                              : "the response was truncated");
   }
   return 0;
 }
@@ -289,8 +289,8 @@ void Channel::State::watch_over() {
 
 void Channel::State::on_alarm(port::Timer&) {
   if (over_) return;
-  if (!open_) return lose("no connection in time");
-  if (echo_awaited_) return lose("no sign of life from the server");
+  if (!open_) return lose("connection timed out");
+  if (echo_awaited_) return lose("the server did not respond to the HTTP/2 ping");
   const Duration quiet = clock_.now() - quiet_since_;
   if (quiet < (awaits() ? kQuietAsking : kQuietMax)) return watch_over();
   nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, nullptr);

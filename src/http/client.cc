@@ -185,7 +185,7 @@ void Client::State::take_answer(std::string_view& input) {
       case ResponseParser::Step::kEnd:
         return answered();
       case ResponseParser::Step::kBad:
-        return lose("malformed answer");
+        return lose("malformed HTTP response");
     }
     if (!busy_) return;  // closed from inside
   }
@@ -236,7 +236,7 @@ void Client::State::lose(std::string_view why) {
 void Client::State::on_alarm(port::Timer&) {
   if (stream_ == nullptr) return;
   if (open_ && !busy_) return disconnect();
-  lose(open_ ? "no answer in time" : "no connection in time");
+  lose(open_ ? "request timed out" : "connection timed out");
 }
 
 Client::Client(port::Clock& clock,

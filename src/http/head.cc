@@ -30,7 +30,7 @@ bool HeadBuffer::add(std::string_view& input) {
 // True when the head is complete or refused.
 bool HeadBuffer::take(char c) {
   const bool after_return = !text_.empty() && text_.back() == '\r';
-  if (c == '\0') return refuse(400, "NUL in head");
+  if (c == '\0') return refuse(400, "NUL in the request or response header");
   if (c == '\n' && !after_return) {
     if (line_ends_ == LineEnds::kStrict) return refuse(400, "bare LF");
     text_ += '\r';
@@ -40,7 +40,7 @@ bool HeadBuffer::take(char c) {
   if (start_line_end_ == 0 && text_.size() > limits::kRequestLineBytesMax) {
     return refuse(414, "request line too long");
   }
-  if (text_.size() > limits::kHeaderBytesMax) return refuse(431, "head too large");
+  if (text_.size() > limits::kHeaderBytesMax) return refuse(431, "header too large");
   if (c != '\n') return false;
   const bool empty_line = text_.size() - line_start_ == kLineEnd.size();
   line_start_ = text_.size();

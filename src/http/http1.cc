@@ -167,7 +167,7 @@ void Http1::stop() {
 
 void Http1::timed_out() {
   if (!parser_.started()) return connection_.finish();  // idle
-  refuse(408, "the request took too long");
+  refuse(408, "timed out reading the request");
 }
 
 // Framing is lost or not worth keeping: answer and close.

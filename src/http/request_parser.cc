@@ -79,7 +79,8 @@ Refusal RequestParser::read_request_line(std::string_view line) {
   if (words.size() != 3 || !is_version(words[2])) return {400, "malformed request line"};
   const MethodKind kind = method_kind(words[0]);
   if (kind == MethodKind::kMalformed) return {400, "malformed method"};
-  if (words[2] != "HTTP/1.1" && words[2] != "HTTP/1.0") return {505, "HTTP/1.1 is served"};
+  if (words[2] != "HTTP/1.1" && words[2] != "HTTP/1.0")
+    return {505, "unsupported HTTP version; use HTTP/1.1"};
   if (kind == MethodKind::kUnknown) return {501, "method not implemented"};
   auto target = parse_target(words[1]);
   if (!target) return {400, "malformed request target"};
@@ -100,7 +101,8 @@ Refusal RequestParser::read_connection_fields() {
     }
     if (each.name == "connection" && lists(each.value, "close")) keeps_alive_ = false;
     if (each.name == "expect") {
-      if (!is_same_ignoring_case(each.value, "100-continue")) return {417, "only 100-continue"};
+      if (!is_same_ignoring_case(each.value, "100-continue"))
+        return {417, "unsupported Expect header; only 100-continue is supported"};
       wants_continue_ = !http10_ && (framing_.chunked || framing_.length > 0);
     }
   }

@@ -111,7 +111,7 @@ Result<std::string> SpdyInflater::inflate_block(std::string_view block) {
     if (plain.size() > kUnpackedBytesMax) return fail(Code::kTooLarge, "SPDY headers too large");
   } while (status == Z_OK && stream.avail_out == 0);
   if (status != Z_OK && status != Z_BUF_ERROR)
-    return fail(Code::kBadRequest, "SPDY headers are not compressed as agreed");
+    return fail(Code::kBadRequest, "cannot decompress the SPDY headers");
   return plain;
 }
 
@@ -125,7 +125,7 @@ Result<std::vector<Header>> SpdyInflater::read(std::string_view block) {
     std::string name = lower_case(reader.field());
     headers.push_back({std::move(name), std::string(reader.field())});
   }
-  if (reader.broken()) return fail(Code::kBadRequest, "SPDY headers are cut off");
+  if (reader.broken()) return fail(Code::kBadRequest, "truncated SPDY headers");
   return headers;
 }
 

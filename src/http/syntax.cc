@@ -118,7 +118,7 @@ Result<Target> parse_target(std::string_view target) {
     int byte = static_cast<unsigned char>(path[at]);
     if (path[at] == '%') {
       byte = escape_at(path, at);
-      if (byte < 0) return bad_target("broken escape");
+      if (byte < 0) return bad_target("invalid percent-encoding");
       if (byte == '/' || byte == '\\') return bad_target("encoded slash");
       at += 2;
     } else if (byte >= 0x80) {

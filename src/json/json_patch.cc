@@ -77,7 +77,7 @@ Result<Item*> Patch::child(Item* parent, const std::string& token) {
   } else {
     return missing();
   }
-  if (++steps_ > kStepsMax) return fail(Code::kTooLarge, "the patch takes too many steps");
+  if (++steps_ > kStepsMax) return fail(Code::kTooLarge, "the patch is too expensive to apply");
   return at;
 }
 
@@ -159,7 +159,7 @@ Result<> Patch::copy(const Tokens& from, const Tokens& path) {
     return fail(Code::kInvalid, "the result is nested too deeply");
   }
   if (copied_.nodes > limits::kJsonNodesMax || copied_.bytes > limits::kBodyBytesMax) {
-    return fail(Code::kTooLarge, "the patch copies too much");
+    return fail(Code::kTooLarge, "the copy operations exceed the size limit");
   }
   return add(path, copy_item(arena_, item));
 }
@@ -183,21 +183,21 @@ Result<> Patch::apply(Node operation) {
   const Node path_node = operation["path"];
   const Node from_node = operation["from"];
   const Node value = operation["value"];
-  if (!path_node.is_string()) return fail(Code::kBadRequest, "no path");
+  if (!path_node.is_string()) return fail(Code::kBadRequest, "missing \"path\"");
   const Tokens path = TRY(parse_pointer(path_node.string()));
   if (op == "remove") {
     TRY(take(path));
     return {};
   }
   if (op == "move" || op == "copy") {
-    if (!from_node.is_string()) return fail(Code::kBadRequest, "no from");
+    if (!from_node.is_string()) return fail(Code::kBadRequest, "missing \"from\"");
     const Tokens from = TRY(parse_pointer(from_node.string()));
     return op == "move" ? move(from, path) : copy(from, path);
   }
   if (op != "add" && op != "replace" && op != "test") {
     return fail(Code::kBadRequest, "op must be add, remove, replace, move, copy or test");
   }
-  if (!value) return fail(Code::kBadRequest, "no value");
+  if (!value) return fail(Code::kBadRequest, "missing \"value\"");
   if (op == "add") return add(path, copy_item(arena_, Inside::item(value)));
   return op == "replace" ? replace(path, value) : test(path, value);
 }

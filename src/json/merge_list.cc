@@ -36,7 +36,7 @@ Result<std::vector<const Item*>> identities(const Item* list, std::string_view m
   for (const Item* element = list->first(); element != nullptr; element = element->following()) {
     const Item* id = identity(element, merge_key);
     if (id == nullptr && merge_key.empty()) {
-      return fail(Code::kBadRequest, "a list of scalars has an element that is none");
+      return fail(Code::kBadRequest, "a list of scalars contains a non-scalar element");
     }
     if (id == nullptr) {
       return fail(Code::kBadRequest,

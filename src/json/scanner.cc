@@ -239,7 +239,8 @@ Item* Scanner::number() {
 
 Item* Scanner::long_integer(const char* begin) {
   int64_t value = 0;
-  if (std::from_chars(begin, at_, value).ec != std::errc()) return refuse("integer beyond 64 bits");
+  if (std::from_chars(begin, at_, value).ec != std::errc())
+    return refuse("integer does not fit in 64 bits");
   return new_integer(arena_, value);
 }
 

@@ -175,7 +175,7 @@ bool Builder::key(const yaml_event_t& event) {
   std::string text(view(event));
   switch (value.kind) {
     case YamlScalar::Kind::kNull:
-      return refuse("null as a key");
+      return refuse("a key must not be null");
     case YamlScalar::Kind::kRefused:
       return refuse(value.why);
     case YamlScalar::Kind::kBoolean:

@@ -21,8 +21,9 @@ struct Word {
 constexpr YamlScalar kNull{.kind = Kind::kNull};
 constexpr YamlScalar kTrue{.kind = Kind::kBoolean, .boolean = true};
 constexpr YamlScalar kFalse{.kind = Kind::kBoolean, .boolean = false};
-constexpr YamlScalar kNotFinite{.kind = Kind::kRefused, .why = "a number that is not finite"};
-constexpr YamlScalar kTooBig{.kind = Kind::kRefused, .why = "integer beyond 64 bits"};
+constexpr YamlScalar kNotFinite{.kind = Kind::kRefused,
+                                .why = "infinity and NaN are not supported"};
+constexpr YamlScalar kTooBig{.kind = Kind::kRefused, .why = "integer does not fit in 64 bits"};
 constexpr YamlScalar kMergeKey{.kind = Kind::kRefused, .why = "merge keys are not supported"};
 constexpr Word kWords[] = {
     {"", kNull},           {"~", kNull},          {"null", kNull},       {"Null", kNull},

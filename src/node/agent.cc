@@ -296,8 +296,8 @@ Result<std::unique_ptr<api::LogStream>> Agent::open(const api::Object& pod,
                                                     api::LogSink& sink) {
   const PodActor* actor = find(pod.uid());
   if (actor == nullptr)
-    return fail(Code::kNotFound, join({"pod \"", pod.name(), "\" is not known to node \"",
-                                       options_.node_name, "\""}));
+    return fail(Code::kNotFound,
+                join({"pod \"", pod.name(), "\" not found on node \"", options_.node_name, "\""}));
   const PodRecord& record = actor->record();
   const ContainerState* state = record.find(options.container);
   if (state == nullptr)

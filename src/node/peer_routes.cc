@@ -85,7 +85,7 @@ void PeerRoutes::remove_stale() {
       continue;
     }
     if (const Result<> removed = links_.remove_route(at->first); !removed)
-      LOG(kWarn, "node: route not removed", kv("why", removed.error().message));
+      LOG(kWarn, "node: cannot remove a route", kv("error", removed.error().message));
     at = routes_.erase(at);
   }
 }
@@ -112,8 +112,8 @@ void PeerRoutes::on_turn_end() {
       continue;
     }
     if (told_.insert(part).second) {
-      LOG(kWarn, "node: no route to the pods of another node", kv("pods", part.text()),
-          kv("via", gateway.text()), kv("why", made.error().message));
+      LOG(kWarn, "node: cannot add the route to another node's Pod CIDR", kv("pods", part.text()),
+          kv("via", gateway.text()), kv("error", made.error().message));
     }
   }
 }

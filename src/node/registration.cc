@@ -92,8 +92,8 @@ void Registration::ensure_network() {
   const Result<> made = links_.ensure_bridge(options_.bridge, bridge_addresses(options_.pod_cidr));
   network_problem_ = made ? std::string() : made.error().message;
   if (!made)
-    LOG(kError, "node: bridge not set up", kv("bridge", options_.bridge),
-        kv("why", network_problem_));
+    LOG(kError, "node: cannot set up the bridge", kv("bridge", options_.bridge),
+        kv("error", network_problem_));
 }
 
 void Registration::submit(api::CallVerb verb, api::Key key, std::string body, uint64_t token) {
@@ -123,7 +123,7 @@ void Registration::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   node_delay_ = node_delay_.ns == 0 ? kRetryFirst : std::min(node_delay_ * 2, kRetryMax);
   node_not_before_ = clock_.now() + node_delay_;
   if (answer.error().code != Code::kConflict && answer.error().code != Code::kAlreadyExists)
-    LOG(kWarn, "node: registration was refused", kv("why", answer.error().message));
+    LOG(kWarn, "node: cannot register the Node", kv("error", answer.error().message));
 }
 
 // --- The Node

@@ -73,7 +73,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   port::Links& links_;
   const AgentOptions& options_;
   std::optional<Sources> sources_;  // from start() on
-  std::string network_problem_ = "not set up yet";
+  std::string network_problem_ = "the bridge is not set up yet";
   std::unique_ptr<port::Timer> timer_;
   bool node_pending_ = false;
   bool lease_pending_ = false;

@@ -15,7 +15,8 @@ class RemoveJob final : public port::Job {
   RemoveJob(port::Disk& disk, std::string path) : disk_(disk), path_(std::move(path)) {}
   void run() override { removed_ = disk_.remove_tree(path_); }
   void done() override {
-    if (!removed_) LOG(kWarn, "node: directory not removed", kv("why", removed_.error().message));
+    if (!removed_)
+      LOG(kWarn, "node: cannot remove a directory", kv("error", removed_.error().message));
   }
 
  private:

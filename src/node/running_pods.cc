@@ -64,8 +64,9 @@ void RunningPods::add(const std::string& uid) {
   if (!uids_.insert(uid).second) return;
   const Result<> written = disk_.write_file(join({directory(), "/", uid}), {}, 0600);
   if (!written)
-    LOG(kError, "node: pod will not start at a boot without quorum", kv("uid", uid),
-        kv("why", written.error().message));
+    LOG(kError,
+        "node: cannot record a running pod; it will not start after a reboot without quorum",
+        kv("uid", uid), kv("error", written.error().message));
   sync_soon();
 }
 
@@ -73,8 +74,8 @@ void RunningPods::remove(const std::string& uid) {
   if (uids_.erase(uid) == 0) return;
   const Result<> removed = disk_.remove(join({directory(), "/", uid}));
   if (!removed)
-    LOG(kError, "node: end of pod not recorded", kv("uid", uid),
-        kv("why", removed.error().message));
+    LOG(kError, "node: cannot record the termination of a pod", kv("uid", uid),
+        kv("error", removed.error().message));
   removals_[uid] = next_batch_;
   dirty_ = true;
   timer_->arm(clock_.now());
@@ -97,7 +98,9 @@ void RunningPods::on_alarm(port::Timer&) {
 
 // A failed sync is not repeated, and Pods stop all the same.
 void RunningPods::on_synced(uint64_t batch, const Result<>& outcome) {
-  if (!outcome) LOG(kError, "node: running pods not synced", kv("why", outcome.error().message));
+  if (!outcome)
+    LOG(kError, "node: cannot sync the list of running pods to disk",
+        kv("error", outcome.error().message));
   const size_t durable =
       std::erase_if(removals_, [batch](const auto& removal) { return removal.second <= batch; });
   timer_->arm(clock_.now() + (removals_.empty() ? kBatchWindow : Duration{}));

@@ -138,7 +138,7 @@ Result<api::NodeUsage> parse_summary(std::string_view text) {
   const json::Node node = root["node"];
   api::NodeUsage usage;
   usage.name = node["nodeName"].string();
-  if (usage.name.empty()) return fail(Code::kCorrupt, "a summary without a node");
+  if (usage.name.empty()) return fail(Code::kCorrupt, "invalid stats summary: the node is missing");
   usage.usage = read_usage(node);
   usage.at = parse_rfc3339(node["cpu"]["time"].string()).value_or(Wall{});
   usage.window = seconds(std::clamp<int64_t>(node["windowSeconds"].integer(), 0, 1 << 30));

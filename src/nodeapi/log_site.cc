@@ -27,7 +27,8 @@ Result<api::LogOptions> read_options(const http::Request& request, std::string_v
     if (name == "limitBytes") options.limit_bytes = parse_signed(value);
     if (name != "sinceTime") continue;
     options.since = parse_rfc3339(value);
-    if (!options.since) return fail(Code::kBadRequest, "sinceTime is no time");
+    if (!options.since)
+      return fail(Code::kBadRequest, "invalid sinceTime: expected an RFC 3339 time");
   }
   return options;
 }
@@ -82,7 +83,7 @@ void LogSite::on_request(http::Request&& request, http::Response& response) {
 
 Result<> LogSite::begin(const http::Request& request, http::Response& response) {
   if (!request.peer.verified || request.peer.common_name != api::kServersAsClient)
-    return fail(Code::kForbidden, "only API servers of this cluster are let in");
+    return fail(Code::kForbidden, "forbidden: the client is not an API server of this cluster");
   if (streams::AgentSessions::takes(request.path)) return begin_session(request, response);
   if (request.path == "/healthz") {
     response.answer(200, "text/plain; charset=utf-8", "ok");
@@ -92,11 +93,12 @@ Result<> LogSite::begin(const http::Request& request, http::Response& response) 
     return tell_usage(request, response);
   const std::vector<std::string_view> parts = split(request.path, '/');
   if (parts.size() != 5 || parts[1] != "containerLogs" || request.method != "GET")
-    return fail(Code::kNotFound, "there is nothing at this path");
+    return fail(Code::kNotFound, "path not found");
   if (logs_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
-  if (tails_.size() >= kTailsMax) return fail(Code::kTooManyRequests, "many logs are read");
+  if (tails_.size() >= kTailsMax)
+    return fail(Code::kTooManyRequests, "too many concurrent log requests; try again later");
   const api::ObjectRef pod = state_.get(api::kPod, parts[2], parts[3]);
-  if (!pod) return fail(Code::kNotFound, join({"pod \"", parts[3], "\" is not known here"}));
+  if (!pod) return fail(Code::kNotFound, join({"pod \"", parts[3], "\" not found on this node"}));
   const api::LogOptions options = TRY(read_options(request, parts[4]));
   auto tail = std::make_unique<Tail>(*this, response);
   TRY(tail->open(*logs_, *pod, options));
@@ -110,7 +112,7 @@ Result<> LogSite::begin(const http::Request& request, http::Response& response) 
 }
 
 Result<> LogSite::tell_usage(const http::Request& request, http::Response& response) {
-  if (request.method != "GET") return fail(Code::kNotFound, "there is nothing at this path");
+  if (request.method != "GET") return fail(Code::kNotFound, "path not found");
   if (usage_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
   const bool is_summary = request.path == kSummaryPath;
   const api::NodeUsage usage = usage_->usage();
@@ -124,10 +126,10 @@ Result<> LogSite::tell_usage(const http::Request& request, http::Response& respo
 
 Result<> LogSite::begin_session(const http::Request& request, http::Response& response) {
   const std::vector<std::string_view> parts = split(request.path, '/');
-  if (parts.size() < 4) return fail(Code::kNotFound, "there is nothing at this path");
+  if (parts.size() < 4) return fail(Code::kNotFound, "path not found");
   if (streams_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
   const api::ObjectRef pod = state_.get(api::kPod, parts[2], parts[3]);
-  if (!pod) return fail(Code::kNotFound, join({"pod \"", parts[3], "\" is not known here"}));
+  if (!pod) return fail(Code::kNotFound, join({"pod \"", parts[3], "\" not found on this node"}));
   return sessions_.begin(*streams_, pod, request, response);
 }
 

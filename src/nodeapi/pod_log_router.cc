@@ -58,7 +58,7 @@ class PodLogRouter::Remote final : public api::LogStream, http::ClientEvents {
   }
   void on_failed(std::string_view why) override {
     const Error error =
-        fail(Code::kUnavailable, join({"the node of this pod cannot be reached: ", why}));
+        fail(Code::kUnavailable, join({"cannot reach the node of this pod: ", why}));
     sink_.on_log_failed(error);
   }
 
@@ -92,7 +92,7 @@ Result<streams::Agent> PodLogRouter::find(const std::string& node) const {
   if (object) address = std::string(cluster::internal_ip(object->parse(tree)));
   if (node == options_.node_name && !options_.address.empty()) address = options_.address;
   if (!parse_ip4(address))
-    return fail(Code::kUnavailable, join({"the address of node \"", node, "\" is not known"}));
+    return fail(Code::kUnavailable, join({"node \"", node, "\" has no known address"}));
   const api::NodeRecord record = TRY(api::find_node_record(state_, node));
   if (record.is_revoked())
     return fail(Code::kUnavailable, join({"node \"", node, "\" is revoked"}));

@@ -60,9 +60,9 @@ class UsageRouter::Question final : http::ClientEvents, port::Alarm {
     answer(node::parse_summary(body_));
   }
   void on_failed(std::string_view why) override {
-    answer(fail(Code::kUnavailable, join({"the node cannot be reached: ", why})));
+    answer(fail(Code::kUnavailable, join({"cannot reach the node: ", why})));
   }
-  void on_alarm(port::Timer&) override { on_failed("no answer within 5s"); }
+  void on_alarm(port::Timer&) override { on_failed("no response within 5s"); }
 
   UsageRouter& router_;
   api::UsageSink* sink_;
@@ -86,7 +86,9 @@ void UsageRouter::ask_usage(const std::string& node, api::UsageSink& sink, uint6
   const bool is_full = questions_.size() >= kQuestionsMax;
   questions_.push_back(std::make_unique<Question>(*this, sink, token));
   Question& question = *questions_.back();
-  if (is_full) return question.answer(fail(Code::kTooManyRequests, "many nodes are asked"));
+  if (is_full)
+    return question.answer(
+        fail(Code::kTooManyRequests, "too many concurrent requests to nodes; try again later"));
   const Result<std::optional<streams::Agent>> agent = agents_.agent_of(node);
   if (!agent) return question.answer(agent.error());
   if (*agent) return question.ask_remote(**agent);

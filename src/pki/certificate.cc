@@ -137,7 +137,8 @@ Result<> check(const CertificateOptions& options) {
     sound = sound && fits(each);
   if (!sound)
     return fail(Code::kBadRequest,
-                "certificate: a name is empty or too long, or it ends before it starts");
+                "cannot issue the certificate: a name is empty or too long, or the validity period "
+                "is negative");
   return {};
 }
 
@@ -202,12 +203,12 @@ void read_names(const mbedtls_x509_crt& crt, std::vector<std::string>& names) {
 Result<std::string> make_key(port::Random& random) {
   Key key;
   int code = mbedtls_pk_setup(&key.pk, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
-  if (code != 0) return mbedtls_error("make key", code);
+  if (code != 0) return mbedtls_error("cannot generate a key", code);
   code = mbedtls_ecp_gen_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(key.pk), fill_random, &random);
-  if (code != 0) return mbedtls_error("make key", code);
+  if (code != 0) return mbedtls_error("cannot generate a key", code);
   unsigned char text[512];
   code = mbedtls_pk_write_key_pem(&key.pk, text, sizeof text);
-  if (code != 0) return mbedtls_error("write key", code);
+  if (code != 0) return mbedtls_error("cannot encode the private key", code);
   return std::string(reinterpret_cast<const char*>(text));
 }
 
@@ -266,7 +267,7 @@ Result<std::string> certificate_public_key(std::string_view certificate_pem) {
   TRY(parse_certificates(chain, certificate_pem));
   unsigned char out[256];
   const int length = mbedtls_pk_write_pubkey_der(&chain.crt.pk, out, sizeof out);
-  if (length < 0) return mbedtls_error("write public key", length);
+  if (length < 0) return mbedtls_error("cannot encode the public key", length);
   const size_t bytes = static_cast<size_t>(length);
   return pem("PUBLIC KEY", {reinterpret_cast<const char*>(out) + sizeof out - bytes, bytes});
 }

@@ -31,7 +31,7 @@ Result<std::string> shared_key(std::string_view key_pem,
   if (code == 0)
     code = mbedtls_ecdh_calc_secret(&context, &length, secret, sizeof secret, fill_random, &random);
   mbedtls_ecdh_free(&context);
-  if (code != 0) return mbedtls_error("key agreement", code);
+  if (code != 0) return mbedtls_error("ECDH key agreement failed", code);
   return sha256(join({kLabel, {reinterpret_cast<const char*>(secret), length}}));
 }
 
@@ -52,7 +52,8 @@ Result<std::string> decrypt_with(std::string_view key_pem,
   const std::vector<std::string_view> parts = split(envelope, '.');
   const auto sender = from_base64(parts.size() == 2 ? parts[0] : "");
   const auto sealed = from_base64(parts.size() == 2 ? parts[1] : "");
-  if (!sender || !sealed || sender->empty()) return fail(Code::kCorrupt, "malformed envelope");
+  if (!sender || !sealed || sender->empty())
+    return fail(Code::kCorrupt, "malformed encrypted key envelope");
   const std::string key = TRY(shared_key(key_pem, *sender, random));
   return unseal(key, *sender, *sealed);
 }

@@ -46,7 +46,7 @@ Result<> check_signature(std::string_view certificate_pem, std::string_view issu
   TRY(parse_certificates(chain, certificate_pem));
   TRY(parse_certificates(issuer, issuer_pem));
   if (verifies(issuer.crt.pk, view(chain.crt.tbs), signature_of(chain.crt))) return {};
-  return fail(Code::kCorrupt, "the signature of the certificate is wrong");
+  return fail(Code::kCorrupt, "the certificate has an invalid signature");
 }
 
 Result<std::string> serial_number(std::string_view certificate_pem) {

@@ -83,8 +83,8 @@ Result<JoinToken> parse_join_token(std::string_view text) {
                      consists_of(parts.back(), kLetters, kSecretLetters);
   if (!sound) {
     return fail(Code::kBadRequest,
-                "token: not a join token; one looks like C1.<26>.<6>.<16 characters> "
-                "(`coracle token create` on a server prints it) or <6>.<16 characters>");
+                "token: not a join token: expected C1.<26>.<6>.<16 characters>, as printed by "
+                "`coracle token create` on a server, or <6>.<16 characters>");
   }
   JoinToken token;
   if (with_pin) token.pin = std::string(parts[1]);

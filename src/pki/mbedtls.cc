@@ -1,15 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "pki/mbedtls.h"
 
+#include <cstdio>
+
+#include <mbedtls/error.h>
+
 #include "base/bytes.h"
 #include "pki/digest.h"
 
 namespace coracle::pki {
 
 Error mbedtls_error(std::string_view what, int code) {
-  const uint32_t number = static_cast<uint32_t>(-code);
-  const char digits[] = {static_cast<char>(number >> 8), static_cast<char>(number)};
-  return fail(Code::kInternal, join({what, ": mbedtls error -0x", hex({digits, sizeof digits})}));
+  if (code == MBEDTLS_ERR_X509_INVALID_FORMAT || code == MBEDTLS_ERR_PK_KEY_INVALID_FORMAT)
+    return fail(Code::kInternal, join({what, ": the data is not valid PEM or DER"}));
+  char text[200];
+#ifdef MBEDTLS_ERROR_C
+  mbedtls_strerror(code, text, sizeof text);
+#else
+  static_cast<void>(std::snprintf(text, sizeof text,
+                                  "mbedTLS, built without error texts, returned -0x%04X",
+                                  static_cast<unsigned>(-code)));
+#endif
+  return fail(Code::kInternal, join({what, ": ", &text[0]}));
 }
 
 int fill_random(void* random, unsigned char* out, size_t bytes) {
@@ -26,9 +38,9 @@ Result<> parse_private_key(Key& key, std::string_view pem, port::Random& random)
   static_cast<void>(random);
   const int code = mbedtls_pk_parse_key(&key.pk, raw(text), text.size() + 1, nullptr, 0);
 #endif
-  if (code != 0) return mbedtls_error("parse key", code);
+  if (code != 0) return mbedtls_error("cannot parse the private key", code);
   if (!mbedtls_pk_can_do(&key.pk, MBEDTLS_PK_ECDSA) || mbedtls_pk_get_bitlen(&key.pk) != 256) {
-    return fail(Code::kInternal, "parse key: not an EC P-256 key");
+    return fail(Code::kInternal, "cannot parse the private key: not an EC P-256 key");
   }
   return {};
 }
@@ -45,8 +57,9 @@ Result<> parse_public_key(Key& key, std::string_view pem) {
 Result<> parse_certificates(Chain& chain, std::string_view pem) {
   const std::string text(pem);
   const int code = mbedtls_x509_crt_parse(&chain.crt, raw(text), text.size() + 1);
-  if (code < 0) return mbedtls_error("parse certificate", code);
-  if (code > 0) return fail(Code::kInternal, "parse certificate: a part of the chain is malformed");
+  if (code < 0) return mbedtls_error("cannot parse the certificate", code);
+  if (code > 0)
+    return fail(Code::kInternal, "cannot parse the certificate: a part of the chain is malformed");
   return {};
 }
 
@@ -68,7 +81,7 @@ Result<std::string> sign(Key& key, std::string_view message, port::Random& rando
 Result<std::string> public_key_der(Key& key) {
   unsigned char out[256];
   const int length = mbedtls_pk_write_pubkey_der(&key.pk, out, sizeof out);  // fills from the end
-  if (length < 0) return mbedtls_error("write public key", length);
+  if (length < 0) return mbedtls_error("cannot encode the public key", length);
   const size_t bytes = static_cast<size_t>(length);
   return std::string(reinterpret_cast<const char*>(out) + sizeof out - bytes, bytes);
 }

@@ -41,7 +41,8 @@ std::string seal(std::string_view key,
 }
 
 Result<std::string> unseal(std::string_view key, std::string_view about, std::string_view sealed) {
-  if (sealed.size() < kSealBytes) return fail(Code::kCorrupt, "what was sealed is cut short");
+  if (sealed.size() < kSealBytes)
+    return fail(Code::kCorrupt, "cannot decrypt: the ciphertext is truncated");
   Cipher cipher(key);
   const size_t size = sealed.size() - kSealBytes;
   std::string out(size, '\0');
@@ -49,7 +50,7 @@ Result<std::string> unseal(std::string_view key, std::string_view about, std::st
   const int code = mbedtls_gcm_auth_decrypt(
       &cipher.gcm, size, bytes, kNonceBytes, raw(about), about.size(), bytes + kNonceBytes + size,
       kTagBytes, bytes + kNonceBytes, reinterpret_cast<unsigned char*>(out.data()));
-  if (code != 0) return fail(Code::kCorrupt, "what was sealed was altered, or by another key");
+  if (code != 0) return fail(Code::kCorrupt, "cannot decrypt: wrong key or corrupt ciphertext");
   return out;
 }
 

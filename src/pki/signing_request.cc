@@ -56,19 +56,19 @@ Result<> check_signature(std::string_view message,
                          std::string_view signature,
                          std::string_view public_key) {
   const std::optional<mbedtls_md_type_t> digest = digest_of(algorithm);
-  if (!digest) return malformed("signed with an algorithm that is not supported");
+  if (!digest) return malformed("unsupported signature algorithm");
   Key key;
   if (mbedtls_pk_parse_public_key(&key.pk, raw(public_key), public_key.size()) != 0)
-    return malformed("a public key that is not supported");
+    return malformed("unsupported public key type");
   if (mbedtls_pk_can_do(&key.pk, MBEDTLS_PK_RSA) && mbedtls_pk_get_bitlen(&key.pk) < kRsaBitsMin)
-    return malformed("an RSA key of less than 2048 bits");
+    return malformed("RSA keys must have at least 2048 bits");
   unsigned char hash[MBEDTLS_MD_MAX_SIZE];
   const mbedtls_md_info_t* info = mbedtls_md_info_from_type(*digest);
   if (info == nullptr || mbedtls_md(info, raw(message), message.size(), hash) != 0)
-    return malformed("signed with an algorithm that is not supported");
+    return malformed("unsupported signature algorithm");
   const int code = mbedtls_pk_verify(&key.pk, *digest, hash, mbedtls_md_get_size(info),
                                      raw(signature), signature.size());
-  if (code != 0) return malformed("its signature is wrong");
+  if (code != 0) return malformed("invalid signature");
   return {};
 }
 

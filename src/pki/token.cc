@@ -53,7 +53,7 @@ Result<> parse_public_half(Key& key, std::string_view pem) {
     return parse_private_key(key, pem, none);
   }
   const int code = mbedtls_pk_parse_public_key(&key.pk, raw(text), text.size() + 1);
-  if (code != 0) return mbedtls_error("parse public key", code);
+  if (code != 0) return mbedtls_error("cannot parse the public key", code);
   return {};
 }
 

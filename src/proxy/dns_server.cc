@@ -50,7 +50,8 @@ DnsServer::~DnsServer() = default;
 void DnsServer::start() {
   const Result<> listening = listen();
   if (listening) return;
-  LOG(kWarn, "proxy: dns not served yet", kv("error", listening.error().message));
+  LOG(kWarn, "proxy: cannot start the DNS server; retrying",
+      kv("error", listening.error().message));
   retry_->arm(ports_.clock.now() + kListenAgain);
 }
 
@@ -65,7 +66,7 @@ void DnsServer::on_alarm(port::Timer& timer) {
   const Mono now = ports_.clock.now();
   if (&timer == retry_.get()) {
     if (!listen()) return retry_->arm(now + kListenAgain);
-    LOG(kInfo, "proxy: dns served");
+    LOG(kInfo, "proxy: DNS server started");
     return;
   }
   std::erase_if(connections_,

@@ -166,7 +166,7 @@ void ServiceProxy::apply(const Family& family) {
   const Result<> applied = filter_.apply(ruleset);
   family.again->arm(clock_.now() + (applied ? kLookAfter : kRetryAfter));
   if (applied) return;
-  LOG(kError, "proxy: rules not applied", kv("cidr", family.service_cidr.text()),
+  LOG(kError, "proxy: cannot apply the Service rules", kv("cidr", family.service_cidr.text()),
       kv("error", applied.error().message));
 }
 

@@ -69,7 +69,8 @@ Result<> AgentSessions::begin(api::PodStreams& pods,
                               api::ObjectRef pod,
                               const http::Request& request,
                               http::Response& response) {
-  if (open_.size() >= kSessionsMax) return fail(Code::kTooManyRequests, "many sessions are open");
+  if (open_.size() >= kSessionsMax)
+    return fail(Code::kTooManyRequests, "too many open streaming sessions; try again later");
   const std::vector<std::string_view> parts = split(request.path, '/');
   auto open = std::make_unique<Open>(*this, response);
   const Place place{clock_, pods, std::move(pod), request, response, open->owner()};
@@ -77,7 +78,7 @@ Result<> AgentSessions::begin(api::PodStreams& pods,
     const std::vector<uint16_t> ports = TRY(read_ports(request.query));
     open->keep(TRY(open_port_forward(place, ports)));
   } else {
-    if (parts.size() != 5) return fail(Code::kNotFound, "there is nothing at this path");
+    if (parts.size() != 5) return fail(Code::kNotFound, "path not found");
     api::PodCommand command = read_command(request.query);
     command.container = std::string(parts[4]);
     if (parts[1] == "attach") command.words.clear();

@@ -66,9 +66,9 @@ class Relay final : public Session, http::Upgraded, http::SecureEvents, port::Tu
   }
   void on_ended(std::string_view why) override {
     if (upgraded_) return end();
-    give_up(fail(Code::kUnavailable, join({"the node of this pod cannot be reached: ", why})));
+    give_up(fail(Code::kUnavailable, join({"cannot reach the node of this pod: ", why})));
   }
-  void on_alarm(port::Timer&) override { on_ended("no answer in time"); }
+  void on_alarm(port::Timer&) override { on_ended("request timed out"); }
   void on_bytes(std::string_view bytes) override;  // of the client
   void take_answer();
   void on_turn_end() override;
@@ -102,7 +102,7 @@ void Relay::on_plain(std::string_view bytes) {
   }
   answer_ += bytes;
   if (answer_.size() > kAnswerBytesMax)
-    return give_up(fail(Code::kUnavailable, "the node of this pod does not answer as it should"));
+    return give_up(fail(Code::kUnavailable, "the node of this pod sent an invalid response"));
   take_answer();
 }
 
@@ -128,12 +128,13 @@ void Relay::take_answer() {
     json::Tree tree;
     const Result<json::Node> said = tree.parse(rest);
     const std::string_view message = said ? (*said)["message"].string() : std::string_view();
-    return give_up(fail(code_of(status),
-                        message.empty() ? "the node of this pod refuses" : std::string(message)));
+    return give_up(fail(code_of(status), message.empty()
+                                             ? "the node of this pod rejected the request"
+                                             : std::string(message)));
   }
   timer_->disarm();
   if (!place_.response.upgrade(headers, *this))
-    return give_up(fail(Code::kBadRequest, "unable to upgrade: HTTP/1.1 is needed"));
+    return give_up(fail(Code::kBadRequest, "unable to upgrade: HTTP/1.1 is required"));
   upgraded_ = true;
   if (!rest.empty()) place_.response.write(rest);
 }

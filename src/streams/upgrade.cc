@@ -78,7 +78,7 @@ Result<> begin_upgrade(const Upgrade& upgrade, http::Response& response, http::U
     headers.push_back({"x-stream-protocol-version", std::string(upgrade.protocol)});
   }
   if (response.upgrade(headers, to)) return {};
-  return fail(Code::kBadRequest, "unable to upgrade: HTTP/1.1 is needed");
+  return fail(Code::kBadRequest, "unable to upgrade: HTTP/1.1 is required");
 }
 
 }  // namespace coracle::streams

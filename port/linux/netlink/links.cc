@@ -122,7 +122,7 @@ Result<> RouteLinks::ensure_bridge(const std::string& name, const std::vector<Ci
 
 Result<> RouteLinks::connect_pod(const port::PodLink& pod) {
   if (pod.host_name.empty() || pod.host_name.size() >= IFNAMSIZ)
-    return fail(Code::kBadRequest, join({"not a link name: ", pod.host_name}));
+    return fail(Code::kBadRequest, join({"invalid interface name: ", pod.host_name}));
   Netlink netlink = TRY(open_route());
   const int bridge = TRY(link_index(netlink, pod.bridge));
   TRY(ensure_veth(netlink, pod));
@@ -130,7 +130,7 @@ Result<> RouteLinks::connect_pod(const port::PodLink& pod) {
   TRY(set_master(netlink, host_end, bridge));
   TRY(set_hairpin(netlink, host_end));
   TRY(set_link_up(netlink, host_end));
-  return configure_inside(pod).with("inside the pod");
+  return configure_inside(pod).with("configure the Pod's network namespace");
 }
 
 Result<> RouteLinks::remove_link(const std::string& name) {

@@ -12,7 +12,7 @@ namespace coracle::port_linux {
 
 Result<NetworkVisit> NetworkVisit::enter(int64_t pid) {
   Fd home(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
-  if (!home.valid()) return os_error(errno, "own network namespace");
+  if (!home.valid()) return os_error(errno, "open the current network namespace");
   const std::string path = join({"/proc/", std::to_string(pid), "/ns/net"});
   Fd there(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!there.valid()) return os_error(errno, path);

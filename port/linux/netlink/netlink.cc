@@ -40,7 +40,9 @@ Result<> Netlink::receive(mnl_cb_t each, void* data, std::string_view what) {
     const int state =
         mnl_cb_run(room.data(), static_cast<size_t>(got), sequence_, port, each, data);
     if (state == MNL_CB_STOP) return {};
-    if (state < 0 && errno == EINTR) return fail(Code::kConflict, join({what, ": it changes"}));
+    if (state < 0 && errno == EINTR)
+      return fail(Code::kConflict,
+                  join({what, ": the netlink dump was interrupted by a concurrent change"}));
     if (state < 0 && errno != EPROTO) return os_error(errno, what);  // EPROTO: an older answer
   }
 }

@@ -134,7 +134,7 @@ Result<int> link_index(Netlink& netlink, const std::string& name) {
   const std::vector<LinkRow> links = TRY(list_links(netlink));
   const auto found =
       std::ranges::find_if(links, [&](const LinkRow& link) { return link.name == name; });
-  if (found == links.end()) return fail(Code::kNotFound, join({"no link ", name}));
+  if (found == links.end()) return fail(Code::kNotFound, join({"no such interface: ", name}));
   return found->index;
 }
 
@@ -190,7 +190,7 @@ Result<> set_link_up(Netlink& netlink, int index) {
 Result<> set_master(Netlink& netlink, int index, int bridge) {
   Message message = change_link(index);
   mnl_attr_put_u32(message.get(), IFLA_MASTER, static_cast<uint32_t>(bridge));
-  return netlink.talk(message, "enslave to the bridge");
+  return netlink.talk(message, "attach the interface to the bridge");
 }
 
 Result<> set_hairpin(Netlink& netlink, int index) {

@@ -111,7 +111,8 @@ Result<std::vector<std::string>> list_stale(Netlink& netlink, const port::Rulese
   mnl_attr_put_strz(message.get(), NFTA_SET_ELEM_LIST_TABLE, kNftTable);
   mnl_attr_put_strz(message.get(), NFTA_SET_ELEM_LIST_SET, kClientMap);
   Search search{ruleset, {}};
-  const Result<> listed = netlink.dump(message, take_message, &search, "list remembered clients");
+  const Result<> listed =
+      netlink.dump(message, take_message, &search, "list session affinity entries");
   // No service ever asked for affinity.
   if (!listed && listed.error().code == Code::kNotFound) return search.stale;
   if (!listed) return listed.error();

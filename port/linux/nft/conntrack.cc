@@ -128,12 +128,12 @@ Result<size_t> flush_stale_flows(const port::Ruleset& ruleset) {
   Message list(kGet, NLM_F_DUMP);
   list.extra<nfgenmsg>().nfgen_family = family;
   Search search{ruleset, {}};
-  TRY(netlink.dump(list, take_flow, &search, "list tracked flows"));
+  TRY(netlink.dump(list, take_flow, &search, "list conntrack entries"));
   for (const std::string& tuple : search.stale) {
     Message message(kDelete, 0);
     message.extra<nfgenmsg>().nfgen_family = family;
     mnl_attr_put(message.get(), CTA_TUPLE_ORIG | NLA_F_NESTED, tuple.size(), tuple.data());
-    Result<> deleted = netlink.talk(message, "delete a tracked flow");
+    Result<> deleted = netlink.talk(message, "delete a conntrack entry");
     if (!deleted && deleted.error().code != Code::kNotFound) return deleted.error();
   }
   return search.stale.size();

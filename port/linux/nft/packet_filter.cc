@@ -32,8 +32,8 @@ Registers backend_value(const port::Backend& backend) {
 void replace_slots(
     NftBatch& batch, const port::VirtualPort& at, Backends before, Backends after, bool inside) {
   if (after.size() > kBackendsMax && before.size() <= kBackendsMax)
-    LOG(kWarn, "port: used only some backends", kv("service", at.address.text()),
-        kv("used", kBackendsMax), kv("of", after.size()));
+    LOG(kWarn, "port: the Service has too many endpoints; using a subset",
+        kv("service", at.address.text()), kv("used", kBackendsMax), kv("of", after.size()));
   const SlotMap* old_map = slot_map(before);
   const SlotMap* new_map = slot_map(after);
   const auto old_slots = assign_slots(before, old_map != nullptr ? old_map->slots : 0);
@@ -119,7 +119,7 @@ Result<> NftTable::apply(const port::Ruleset& ruleset) {
     Result<> done = apply_all(ruleset);
     if (done || !shape_of(ruleset).node_ports || knows("fib")) return done;
     lacks_fib_ = true;
-    LOG(kError, "port: node ports not served", kv("kernel_lacks", family_.fib));
+    LOG(kError, "port: cannot serve node ports", kv("kernel_lacks", family_.fib));
   }
   port::Ruleset rest = ruleset;
   std::erase_if(rest.services, [](const auto& service) { return is_node_port(service.at); });
@@ -156,7 +156,7 @@ Result<> NftTable::apply_all(const port::Ruleset& ruleset) {
     allow_flows();  // not before: only a table that asks for it loads what tracks them
   }
   flush(ruleset, leftovers);
-  return admit_loopback(ruleset).with("packets from loopback");
+  return admit_loopback(ruleset).with("allow Service traffic from loopback addresses");
 }
 
 Result<> NftTable::remove() {
@@ -186,7 +186,7 @@ Result<> NftTable::rebuild(const port::Ruleset& ruleset) {
   if (rebuild(ruleset, Old::kRefill)) return {};
   Result<> done = rebuild(ruleset, Old::kDelete);
   if (done || done.error().code != Code::kNotFound) return done;
-  return std::move(done).with("the kernel lacks a part of nftables");
+  return std::move(done).with("the kernel lacks a required nftables feature (run `coracle check`)");
 }
 
 Result<> NftTable::rebuild(const port::Ruleset& ruleset, Old old) {
@@ -305,11 +305,13 @@ void NftTable::flush(const port::Ruleset& ruleset, Leftovers leftovers) {
   if (leftovers.clients) {
     const Result<size_t> forgotten = forget_stale_clients(*netlink_, ruleset);
     if (!forgotten)
-      LOG(kWarn, "port: could not forget clients", kv("error", forgotten.error().message));
+      LOG(kWarn, "port: cannot delete stale session affinity entries",
+          kv("error", forgotten.error().message));
   }
   if (!leftovers.flows) return;
   const Result<size_t> flushed = flush_stale_flows(ruleset);
-  if (!flushed) LOG(kWarn, "port: could not flush flows", kv("error", flushed.error().message));
+  if (!flushed)
+    LOG(kWarn, "port: cannot delete stale conntrack entries", kv("error", flushed.error().message));
 }
 
 Result<> NftPacketFilter::apply(const port::Ruleset& ruleset) {

@@ -113,7 +113,7 @@ void ShimSandbox::start(const port::ContainerStart& container) {
   port::ContainerRecord refused;
   refused.id = container.id;
   refused.phase = port::ContainerPhase::kFailedToStart;
-  refused.message = "mounts do not fit into 64 KiB";
+  refused.message = "the mount list exceeds 64 KiB";
   refused_.push_back(std::move(refused));
   owner_.loop().defer(*this);
 }
@@ -143,7 +143,7 @@ Result<std::unique_ptr<port::Command>> ShimSandbox::run(const port::CommandOptio
 Result<std::unique_ptr<port::Command>> ShimSandbox::attach(const std::string& id,
                                                            bool input,
                                                            port::CommandEvents& events) {
-  if (stream_ == nullptr) return fail(Code::kUnavailable, "the sandbox is over");
+  if (stream_ == nullptr) return fail(Code::kUnavailable, "the sandbox has exited");
   const auto known = taps_.find(id);
   if (known != taps_.end() && known->second->is_open()) return known->second->add(input, events);
   auto tap = std::make_unique<Tap>(*this, owner_.loop(), id, join({directory_, "/c/", id}));
@@ -254,7 +254,7 @@ Result<int64_t> ShimSandbox::living_shim() {
   const std::vector<std::string_view> words = split(trim(text), ' ');
   const auto pid = static_cast<int64_t>(number(words, 0));
   if (TRY(owner_.processes().start_time(pid)) == number(words, 1)) return pid;
-  return fail(Code::kNotFound, "its process id is another's");
+  return fail(Code::kNotFound, "the shim has exited and its process ID was reused");
 }
 
 void ShimSandbox::on_exit(int, int) {

@@ -62,7 +62,7 @@ void start_crun(Container& container) {
   int out[2] = {-1, -1};
   int err[2] = {-1, -1};
   if (sys_pipe(out, O_CLOEXEC) < 0 || sys_pipe(err, O_CLOEXEC) < 0) {
-    container.message.put("no pipe");
+    container.message.put("cannot create a pipe");
     return fail_start(container);
   }
   container.out.open(out[0], "stdout");
@@ -89,8 +89,8 @@ void start_crun(Container& container) {
   sys_close(err[1]);
   if (in >= 0) sys_close(in);
   if (container.starter > 0) return;
+  container.message.put("cannot fork a process for crun").cause(container.starter);
   container.starter = 0;
-  container.message.put("no process for crun");
   fail_start(container);
 }
 
@@ -99,7 +99,8 @@ void prepare(Container& container, const char* log_path, uint64_t bytes_max, uin
   put_path(directory, container, "");
   const long error = sys_mkdir(directory.text(), 0700);
   if (directory.cut() || (error != 0 && error != -EEXIST)) {
-    container.message.put("no directory for the container");
+    container.message.put("cannot create the container's directory")
+        .cause(directory.cut() ? -ENAMETOOLONG : error);
     return fail_start(container);
   }
   if (!container.log.open(log_path, bytes_max, files_max)) {
@@ -119,7 +120,7 @@ void take_message(Container& container) {
   while (count > 0 && said[count - 1] == '\n')
     count--;
   container.message.put(said, count);
-  if (count == 0) container.message.put("crun failed without a word");
+  if (count == 0) container.message.put("crun failed without an error message");
 }
 
 void write_run_record(const Container& container) {

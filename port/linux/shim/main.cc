@@ -41,12 +41,12 @@ bool own_namespaces(const Words& words, Writer& message) {
                               (node_network ? 0 : CLONE_NEWNET | CLONE_NEWUTS);
   long error = sys_unshare(flags);
   if (error != 0) {
-    message.put("unshare: errno ").number(static_cast<uint64_t>(-error));
+    message.put("unshare").cause(error);
     return false;
   }
   if (!node_network) error = sys(__NR_sethostname, hostname, length(hostname));
   if (error != 0) {
-    message.put("sethostname: errno ").number(static_cast<uint64_t>(-error));
+    message.put("sethostname").cause(error);
     return false;
   }
   if (!node_network) {  // as Docker and containerd: who is not root may serve port 80, and ping
@@ -98,7 +98,7 @@ bool set_up(const Words& words, Writer& message) {
   if (!own_namespaces(words, message)) return false;
   if (same(words.word(7), "pod")) place.first_pid = hold_processes(words);
   if (place.first_pid < 0) {
-    message.put("no process for the pid namespace");
+    message.put("cannot fork the init process of the PID namespace").cause(place.first_pid);
     return false;
   }
   sys(__NR_prctl, PR_SET_CHILD_SUBREAPER, 1L, 0L, 0L, 0L);

@@ -98,8 +98,7 @@ bool make_mounts(Record mounts, unsigned& made, Writer& message) {
       made++;
       continue;
     }
-    message.put("mount ").put(type).put(" on ").put(target).put(": errno ");
-    message.number(static_cast<uint64_t>(-error));
+    message.put("mount ").put(type).put(" on ").put(target).cause(error);
     return false;
   }
   return true;
@@ -122,7 +121,7 @@ bool own_mounts(Writer& message) {
   long error = sys_unshare(CLONE_NEWNS);
   if (error == 0) error = sys_mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr);
   if (error != 0) {
-    message.put("unshare mounts: errno ").number(static_cast<uint64_t>(-error));
+    message.put("unshare mounts").cause(error);
     return false;
   }
   // Beside control groups of version 1 crun makes files here that it never removes. On a file

@@ -17,8 +17,7 @@ constexpr int kWordsMax = 10;
   sys(__NR_rt_sigprocmask, SIG_SETMASK, &no_signals, 0L, sizeof no_signals);
   const long error = sys_execve(place.runtime, arguments, kRuntimeEnvironment);
   Text<kPathMax + 64> message;
-  message.put("cannot run ").put(place.runtime).put(": errno ");
-  message.number(static_cast<uint64_t>(-error)).put("\n");
+  message.put("cannot run ").put(place.runtime).cause(error).put("\n");
   sys_write(2, message.text(), message.size());
   sys_exit(127);
 }

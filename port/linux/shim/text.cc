@@ -66,6 +66,49 @@ Writer& Writer::number(uint64_t value, unsigned digits_min) {
   return put(digits + sizeof digits - count, count);
 }
 
+// The errors of mount, unshare, mkdir, clone and execve, in the words of libuv.
+Writer& Writer::cause(long error) {
+  put(": ");
+  switch (-error) {
+    case EPERM:
+      return put("operation not permitted");
+    case ENOENT:
+      return put("no such file or directory");
+    case EIO:
+      return put("i/o error");
+    case ENOEXEC:
+      return put("exec format error");
+    case EAGAIN:
+      return put("resource temporarily unavailable");
+    case ENOMEM:
+      return put("not enough memory");
+    case EACCES:
+      return put("permission denied");
+    case EBUSY:
+      return put("resource busy or locked");
+    case ENODEV:
+      return put("no such device");
+    case ENOTDIR:
+      return put("not a directory");
+    case EINVAL:
+      return put("invalid argument");
+    case EMFILE:
+      return put("too many open files");
+    case ENOSPC:
+      return put("no space left on device");
+    case EROFS:
+      return put("read-only file system");
+    case ENAMETOOLONG:
+      return put("name too long");
+    case ELOOP:
+      return put("too many symbolic links encountered");
+    case ESTALE:
+      return put("stale file handle");
+    default:
+      return put("errno ").number(static_cast<uint64_t>(-error));
+  }
+}
+
 Writer& Writer::signed_number(int64_t value) {
   if (value < 0) put("-");
   return number(value < 0 ? ~static_cast<uint64_t>(value) + 1 : static_cast<uint64_t>(value));

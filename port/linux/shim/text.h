@@ -26,6 +26,7 @@ class Writer {
   Writer& put(const char* bytes, size_t count);
   Writer& number(uint64_t value, unsigned digits_min = 1);
   Writer& signed_number(int64_t value);
+  Writer& cause(long error);  // ": " and the text of a system call's negative result
   Writer& end_field() { return put("", 1); }  // a NUL between fields of a record
   const char* text() const { return room_; }
   size_t size() const { return used_; }

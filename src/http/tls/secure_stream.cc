@@ -156,7 +156,7 @@ void SecureStream::watch_for_stall() {
 
 void SecureStream::on_alarm(port::Timer&) {
   if (ended_ || stream_->queued() == 0) return;
-  if (stream_->queued() >= stalled_at_) return end("peer takes nothing");
+  if (stream_->queued() >= stalled_at_) return end("write timed out: the peer is not reading");
   watch_for_stall();
 }
 

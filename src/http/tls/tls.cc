@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "http/tls/tls.h"
 
+#include <cstdio>
+
 #if __has_include(<psa/crypto.h>)
 #include <psa/crypto.h>
 #endif
+
+#include <mbedtls/error.h>
 
 #include "base/bytes.h"
 #include "http/tls/tls_mbed.h"
@@ -47,12 +51,31 @@ int fill_random(void* random, unsigned char* out, size_t bytes) {
   return 0;
 }
 
+std::string describe(int code) {
+  if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return "certificate verification failed";
+  if (code == MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE) return "the client sent no certificate";
+  if (code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) return "the peer sent a fatal alert";
+  if (code == MBEDTLS_ERR_SSL_INVALID_RECORD)
+    return "invalid TLS record; the peer may not be using TLS";
+  if (code == MBEDTLS_ERR_SSL_INVALID_MAC) return "a TLS record failed authentication";
+  if (code == MBEDTLS_ERR_SSL_CONN_EOF) return "the peer closed the connection";
+  if (code == MBEDTLS_ERR_X509_INVALID_FORMAT) return "malformed certificate";
+  if (code == MBEDTLS_ERR_PK_KEY_INVALID_FORMAT) return "malformed key";
+  char text[200];
+#ifdef MBEDTLS_ERROR_C
+  mbedtls_strerror(code, text, sizeof text);
+#else
+  static_cast<void>(std::snprintf(text, sizeof text,
+                                  "mbedTLS, built without error texts, returned -0x%04X",
+                                  static_cast<unsigned>(-code)));
+#endif
+  return text;
+}
+
 }  // namespace
 
 Error tls_error(std::string_view what, int code) {
-  const uint32_t number = static_cast<uint32_t>(-code);
-  const char digits[] = {static_cast<char>(number >> 8), static_cast<char>(number)};
-  return fail(Code::kIo, join({what, ": mbedtls error -0x", hex({digits, sizeof digits})}));
+  return fail(Code::kIo, join({what, ": ", describe(code)}));
 }
 
 TlsSettings::TlsSettings() {
@@ -71,12 +94,13 @@ TlsSettings::~TlsSettings() {
 
 Result<> TlsSettings::set_up(int endpoint, port::Random& source) {
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000
-  if (psa_crypto_init() != PSA_SUCCESS) return fail(Code::kInternal, "tls: no crypto");
+  if (psa_crypto_init() != PSA_SUCCESS)
+    return fail(Code::kInternal, "cannot initialize the mbedTLS crypto library");
 #endif
   random = &source;
   const int code = mbedtls_ssl_config_defaults(&config, endpoint, MBEDTLS_SSL_TRANSPORT_STREAM,
                                                MBEDTLS_SSL_PRESET_DEFAULT);
-  if (code != 0) return tls_error("tls defaults", code);
+  if (code != 0) return tls_error("cannot initialize TLS", code);
   mbedtls_ssl_conf_rng(&config, fill_random, random);
   mbedtls_ssl_conf_ciphersuites(&config, kCipherSuites);
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000
@@ -96,7 +120,7 @@ Result<> TlsSettings::use_certificate(std::string_view certificate_pem, std::str
   const std::string chain_text(certificate_pem);  // mbedTLS wants the terminating NUL counted
   const std::string key_text(key_pem);
   int code = mbedtls_x509_crt_parse(&own, raw(chain_text), chain_text.size() + 1);
-  if (code != 0) return tls_error("tls certificate", code);
+  if (code != 0) return tls_error("cannot load the TLS certificate", code);
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000
   code = mbedtls_pk_parse_key(&key, raw(key_text), key_text.size() + 1, nullptr, 0, fill_random,
                               random);
@@ -106,13 +130,13 @@ Result<> TlsSettings::use_certificate(std::string_view certificate_pem, std::str
   if (code == 0) code = mbedtls_pk_check_pair(&own.pk, &key);
 #endif
   if (code == 0) code = mbedtls_ssl_conf_own_cert(&config, &own, &key);
-  if (code != 0) return tls_error("tls key", code);
+  if (code != 0) return tls_error("cannot load the TLS private key", code);
   return {};
 }
 
 Result<> TlsSettings::trust_bundle(const std::string& bundle_pem) {
   const int code = mbedtls_x509_crt_parse(&anchors, raw(bundle_pem), bundle_pem.size() + 1);
-  if (code < 0) return tls_error("no CA certificate can be read", code);
+  if (code < 0) return tls_error("cannot load any CA certificate", code);
   mbedtls_ssl_conf_ca_chain(&config, &anchors, nullptr);
   return {};
 }
@@ -125,7 +149,7 @@ void TlsSettings::release_anchors() const {
 Result<> TlsSettings::trust(std::string_view ca_pem) {
   const std::string text(ca_pem);
   const int code = mbedtls_x509_crt_parse(&anchors, raw(text), text.size() + 1);
-  if (code != 0) return tls_error("tls authority", code);
+  if (code != 0) return tls_error("cannot load the CA certificate", code);
   mbedtls_ssl_conf_ca_chain(&config, &anchors, nullptr);
   return {};
 }
@@ -137,7 +161,7 @@ Result<std::shared_ptr<const TlsServerContext>> make_tls_server(const TlsServerO
   TRY(settings.set_up(MBEDTLS_SSL_IS_SERVER, random));
   TRY(settings.use_certificate(options.certificate_pem, options.key_pem));
   if (options.require_client && options.client_ca_pem.empty()) {
-    return fail(Code::kInternal, "tls: no authority to check clients by");
+    return fail(Code::kInternal, "cannot verify TLS clients: no CA certificate is configured");
   }
   if (options.client_ca_pem.empty()) {
     mbedtls_ssl_conf_authmode(&settings.config, MBEDTLS_SSL_VERIFY_NONE);
@@ -149,7 +173,7 @@ Result<std::shared_ptr<const TlsServerContext>> make_tls_server(const TlsServerO
   }
   const int code = mbedtls_ssl_conf_alpn_protocols(&settings.config,
                                                    options.http2 ? alpn_of_both : alpn_of_http1);
-  if (code != 0) return tls_error("tls alpn", code);
+  if (code != 0) return tls_error("cannot configure ALPN", code);
   context->tickets.set_up(settings.config, random);
   return std::shared_ptr<const TlsServerContext>(std::move(context));
 }
@@ -157,7 +181,7 @@ Result<std::shared_ptr<const TlsServerContext>> make_tls_server(const TlsServerO
 Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientOptions& options,
                                                                 port::Random& random) {
   if (options.server_name.empty() && !options.any_server) {
-    return fail(Code::kInternal, "tls: no server name to check");
+    return fail(Code::kInternal, "cannot verify the TLS server: no server name is configured");
   }
   auto context = std::make_shared<TlsClientContext>();
   context->server_name = options.server_name;
@@ -183,7 +207,7 @@ Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientO
   }
   const int code = mbedtls_ssl_conf_alpn_protocols(&settings.config,
                                                    options.http2 ? alpn_of_both : alpn_of_http1);
-  if (code != 0) return tls_error("tls alpn", code);
+  if (code != 0) return tls_error("cannot configure ALPN", code);
   return std::shared_ptr<const TlsClientContext>(std::move(context));
 }
 

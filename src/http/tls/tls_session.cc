@@ -94,6 +94,8 @@ struct TlsSession::Core {
   static int take(void* self, unsigned char* out, size_t room);
   static int verify(void* self, mbedtls_x509_crt* certificate, int depth, uint32_t* problems);
   void fail_with(std::string_view what, int code);
+  void note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems);
+  std::string verification_failure(uint32_t problems) const;
   void check_peer();
 
   std::shared_ptr<const TlsServerContext> server;
@@ -137,10 +139,7 @@ int TlsSession::Core::verify(void* self,
   Core& core = *static_cast<Core*>(self);
   core.saw_certificates = true;
   *problems = (*problems & ~kTimeFlags) | time_problems(*certificate, core.now);
-  if ((*problems & MBEDTLS_X509_BADCERT_FUTURE) != 0)
-    core.validity_limit = text(certificate->valid_from);
-  if ((*problems & MBEDTLS_X509_BADCERT_EXPIRED) != 0)
-    core.validity_limit = text(certificate->valid_to);
+  core.note_time_problems(*certificate, *problems);
   if (core.client == nullptr || depth != 0) return 0;
   const std::string& subject = core.client->server_subject;
   if (!subject.empty() && !has_subject(*certificate, subject))
@@ -157,10 +156,43 @@ void TlsSession::Core::fail_with(std::string_view what, int code) {
   error_code = code;
   why = tls_error(what, code).message;
   const uint32_t problems = mbedtls_ssl_get_verify_result(&ssl);
-  if (code != MBEDTLS_ERR_X509_CERT_VERIFY_FAILED || problems == UINT32_MAX) return;
-  char reasons[256] = "";
-  const int length = mbedtls_x509_crt_verify_info(reasons, sizeof reasons, " ", problems);
-  if (length > 0) why.append(reasons, static_cast<size_t>(length) - 1);
+  if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED && problems != UINT32_MAX)
+    why = join({what, ": ", verification_failure(problems)});
+}
+
+void TlsSession::Core::note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems) {
+  if ((problems & MBEDTLS_X509_BADCERT_FUTURE) != 0) validity_limit = text(certificate.valid_from);
+  if ((problems & MBEDTLS_X509_BADCERT_EXPIRED) != 0) validity_limit = text(certificate.valid_to);
+}
+
+// The most fundamental of the problems.
+std::string TlsSession::Core::verification_failure(uint32_t problems) const {
+  constexpr uint32_t kUsageFlags = MBEDTLS_X509_BADCERT_KEY_USAGE |
+                                   MBEDTLS_X509_BADCERT_EXT_KEY_USAGE |
+                                   MBEDTLS_X509_BADCERT_NS_CERT_TYPE;
+  constexpr uint32_t kAlgorithmFlags =
+      MBEDTLS_X509_BADCERT_BAD_MD | MBEDTLS_X509_BADCERT_BAD_PK | MBEDTLS_X509_BADCERT_BAD_KEY;
+  if ((problems & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0)
+    return "the certificate is signed by an unknown authority";
+  if ((problems & MBEDTLS_X509_BADCERT_CN_MISMATCH) != 0 && client != nullptr) {
+    const std::string& name = client->server_name;
+    const std::string& subject = client->server_subject;
+    return join({"the certificate is not valid for ", name,
+                 name.empty() || subject.empty() ? "" : " as ", subject});
+  }
+  if (!validity_limit.empty() && now < validity_limit)
+    return join({"the clock of this node is behind: it reads ", now,
+                 ", and the certificate is valid only from ", validity_limit, "; set the clock"});
+  if (!validity_limit.empty())
+    return join({"the certificate expired at ", validity_limit, " (the clock of this node reads ",
+                 now, ")"});
+  if ((problems & kUsageFlags) != 0)
+    return join({"the key usage of the certificate does not allow ",
+                 client != nullptr ? "server" : "client", " authentication"});
+  if ((problems & kAlgorithmFlags) != 0)
+    return "the certificate uses an unsupported or weak hash, key type or key size";
+  if ((problems & MBEDTLS_X509_BADCERT_MISSING) != 0) return "the peer sent no certificate";
+  return "certificate verification failed";
 }
 
 // The server asks for a certificate without insisting; one that is sent must be good. A resumed
@@ -170,9 +202,10 @@ void TlsSession::Core::check_peer() {
   if (server == nullptr || peer == nullptr) return;
   const uint32_t problems = mbedtls_ssl_get_verify_result(&ssl) | time_problems(*peer, now);
   if ((problems & ~kNoCertificate) == 0) return;
+  note_time_problems(*peer, time_problems(*peer, now));
   mbedtls_ssl_send_alert_message(&ssl, MBEDTLS_SSL_ALERT_LEVEL_FATAL,
                                  MBEDTLS_SSL_ALERT_MSG_BAD_CERT);
-  fail_with("client certificate", MBEDTLS_ERR_X509_CERT_VERIFY_FAILED);
+  fail_with("invalid client certificate", MBEDTLS_ERR_X509_CERT_VERIFY_FAILED);
 }
 
 TlsSession::TlsSession(std::shared_ptr<const TlsServerContext> context, Wall now)
@@ -189,7 +222,7 @@ TlsSession::TlsSession(std::shared_ptr<const TlsClientContext> context,
   const std::string& name = core_->client->server_name;
   const char* dns_name = name.empty() || parse_ip(name) ? nullptr : name.c_str();
   const int code = mbedtls_ssl_set_hostname(&core_->ssl, dns_name);
-  if (code != 0) core_->fail_with("server name", code);
+  if (code != 0) core_->fail_with("invalid TLS server name", code);
   // A refused session only means a full handshake.
   const TlsTicket& used = ticket.saved_ != nullptr ? ticket : core_->client->last;
   if (used.saved_ != nullptr) mbedtls_ssl_set_session(&core_->ssl, &used.saved_->session);
@@ -218,7 +251,7 @@ TlsSession::State TlsSession::handshake() {
   const int code = mbedtls_ssl_handshake(&core.ssl);
   if (code == MBEDTLS_ERR_SSL_WANT_READ || code == MBEDTLS_ERR_SSL_WANT_WRITE) return core.state;
   if (code != 0) {
-    core.fail_with("tls handshake", code);
+    core.fail_with("TLS handshake failed", code);
     return core.state;
   }
   core.state = State::kOpen;
@@ -239,7 +272,7 @@ size_t TlsSession::read(char* out, size_t bytes) {
     if (code == 0 || code == MBEDTLS_ERR_SSL_PEER_CLOSE_NOTIFY) {
       core.state = State::kClosed;
     } else {
-      core.fail_with("tls", code);
+      core.fail_with("TLS read failed", code);
     }
   }
   return 0;
@@ -252,7 +285,8 @@ void TlsSession::write(std::string_view plain) {
     if (code > 0) {
       plain.remove_prefix(static_cast<size_t>(code));
     } else {
-      core.fail_with("tls write", code);  // put() never refuses, so this is not about waiting
+      core.fail_with("TLS write failed",
+                     code);  // put() never refuses, so this is not about waiting
     }
   }
 }
@@ -281,18 +315,7 @@ std::string TlsSession::explain_failure() const {
     return "the server refused the connection; it may require a client certificate, or a TLS "
            "version or cipher that this build lacks (mbedTLS 2.28 has no TLS 1.3)";
   if (core.error_code != MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return core.why;
-  const uint32_t problems = mbedtls_ssl_get_verify_result(&core.ssl);
-  if ((problems & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0)
-    return "the certificate is signed by an unknown authority";
-  if ((problems & MBEDTLS_X509_BADCERT_CN_MISMATCH) != 0)
-    return join({"the certificate is not valid for ", core.client->server_name});
-  if ((problems & kTimeFlags) == 0) return core.why;
-  if (core.now < core.validity_limit)
-    return join({"the clock of this node is behind: it reads ", core.now,
-                 ", and the certificate is valid only from ", core.validity_limit,
-                 "; set the clock"});
-  return join({"the certificate expired at ", core.validity_limit,
-               " (the clock of this node reads ", core.now, ")"});
+  return core.verification_failure(mbedtls_ssl_get_verify_result(&core.ssl));
 }
 
 bool TlsSession::chose_http2() const {

@@ -224,7 +224,7 @@ void Evictor::evict(const Shortage& shortage, const Footprints& footprints) {
   if (first == nullptr) return;
   PodActor& pod = *pods_.find(first->uid)->second;
   LOG(kWarn, "node: pod evicted", kv("pod", pod.record().ns + "/" + pod.record().name),
-      kv("short-of", resource_name(shortage.signal)));
+      kv("resource", resource_name(shortage.signal)));
   pod.evict(message(shortage, pod, footprint_of(first->uid)));
 }
 

@@ -40,8 +40,8 @@ Result<Threshold> parse_one(std::string_view text) {
     threshold.amount = static_cast<uint64_t>(*bytes);
     return threshold;
   }
-  return fail(Code::kBadRequest,
-              join({"\"", text, "\" is neither a quantity nor a percentage of at most 100%"}));
+  return fail(Code::kBadRequest, join({"invalid limit \"", text,
+                                       "\": expected a quantity or a percentage of at most 100%"}));
 }
 
 }  // namespace
@@ -68,7 +68,8 @@ Result<Thresholds> parse_thresholds(std::string_view text) {
         std::ranges::find_if(kNames, [&](const SignalName& row) { return row.signal == name; });
     if (known == kNames.end() || less == part.npos)
       return fail(Code::kBadRequest,
-                  join({"\"", trim(part), "\" is not SIGNAL<LIMIT with one of ", known_signals()}));
+                  join({"invalid threshold \"", trim(part),
+                        "\": expected SIGNAL<LIMIT, where SIGNAL is one of ", known_signals()}));
     thresholds[static_cast<size_t>(known - kNames.begin())] =
         TRY(parse_one(trim(part.substr(less + 1))));
   }

@@ -134,7 +134,8 @@ Result<> CatalogReader::read_manifest_json() {
   json::Tree tree;
   const json::Node root = TRY(tree.parse(text).with("manifest.json"));
   if (root.is_array()) {
-    if (root.size() > kManifestsMax) return fail(Code::kTooLarge, "archive with too many images");
+    if (root.size() > kManifestsMax)
+      return fail(Code::kTooLarge, "the archive has too many images");
     for (const json::Node entry : root)
       TRY(read_docker_entry(entry));
     return {};
@@ -180,7 +181,7 @@ Result<ArchiveCatalog> CatalogReader::collect() {
   }
   if (!catalog.images.empty()) return catalog;
   if (skipped_) return *skipped_;
-  if (groups_.empty()) return fail(Code::kBadRequest, "the archive holds no image");
+  if (groups_.empty()) return fail(Code::kBadRequest, "the archive contains no image");
   return wrong_platform(platform_, groups_.front().offered);
 }
 

@@ -76,7 +76,7 @@ Result<> ArchiveFiles::index_parts() {
   TarEntry entry;
   while (TRY(tar.next(entry))) {
     if (parts_.size() >= kArchiveEntriesMax)
-      return fail(Code::kTooLarge, "archive with too many entries");
+      return fail(Code::kTooLarge, "the archive has too many entries");
     const std::string name = plain_name(entry.name);
     if (entry.type == TarType::kFile) parts_[name] = {entry.offset, entry.size, {}};
     if (entry.type == TarType::kSymlink)

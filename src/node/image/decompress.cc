@@ -72,7 +72,7 @@ class GzipCodec final : public Codec {
     return bytes - stream_.avail_out;
   }
   Result<> check_end() const override {
-    if (!member_ended_) return fail(Code::kCorrupt, "gzip data ends early");
+    if (!member_ended_) return fail(Code::kCorrupt, "gzip data is truncated");
     return {};
   }
 
@@ -101,7 +101,7 @@ class ZstdCodec final : public Codec {
     return to.pos;
   }
   Result<> check_end() const override {
-    if (!frame_ended_) return fail(Code::kCorrupt, "zstd data ends early");
+    if (!frame_ended_) return fail(Code::kCorrupt, "zstd data is truncated");
     return {};
   }
 

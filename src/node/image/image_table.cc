@@ -91,7 +91,7 @@ Result<ImageTable> parse_table(std::string_view text) {
     return fail(Code::kCorrupt, "the checksum does not match");
   if (root["version"].integer() > kVersion)
     return fail(Code::kUnsupportedMediaType, "a later release of Coracle wrote the image table");
-  if (!root["images"].is_array()) return fail(Code::kCorrupt, "it lists no images");
+  if (!root["images"].is_array()) return fail(Code::kCorrupt, "the image list is missing");
   ImageTable table{{}, strings_of(root["imports"])};
   for (const json::Node row : root["images"])
     table.images.push_back(TRY(read_row(row)));

@@ -160,7 +160,7 @@ void Images::list(std::vector<Image> images, const StorePaths& paths) {
       images_.push_back(std::move(image));
       continue;
     }
-    LOG(kWarn, "node: left out an incomplete image; load or pull it again", kv("id", image.id),
+    LOG(kWarn, "node: skipped an incomplete image; load or pull it again", kv("id", image.id),
         kv("name", image.names.empty() ? "" : image.names.front()),
         kv("error", complete.error().message));
     if (&paths == &firmware_) continue;

@@ -33,7 +33,7 @@ Result<EntryPath> split_path(std::string_view written) {
   for (const std::string_view part : split(written, '/')) {
     if (part.empty() || part == ".") continue;
     if (part == ".." || part.find('\0') != std::string_view::npos)
-      return fail(Code::kBadRequest, join({"layer entry leaves the image: ", written}));
+      return fail(Code::kBadRequest, join({"layer entry escapes the image root: ", written}));
     if (!path.name.empty()) path.directory = child_path(path.directory, path.name);
     path.name = part;
   }
@@ -90,7 +90,7 @@ Result<LayerDependence> Unpacker::run() {
   TarEntry entry;
   uint64_t entries = 0;
   while (TRY(tar_.next(entry))) {
-    if (++entries > kEntriesMax) return fail(Code::kTooLarge, "layer with too many entries");
+    if (++entries > kEntriesMax) return fail(Code::kTooLarge, "the layer has too many entries");
     TRY(space_.charge(kBlockBytes));
     TRY(take(entry).with(entry.name));
   }

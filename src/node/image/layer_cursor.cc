@@ -7,7 +7,7 @@ namespace coracle::node {
 namespace {
 
 Error leaves_image() {
-  return fail(Code::kBadRequest, "the path leaves the image through a symlink");
+  return fail(Code::kBadRequest, "the path escapes the image root through a symlink");
 }
 
 }  // namespace
@@ -39,8 +39,9 @@ Result<> apply_metadata(port::Tree& tree,
 
 Result<> LayerCursor::enter(const std::string& directory) {
   if (directory == path() || TRY(walk(directory, Missing::kCreate))) return {};
-  return fail(Code::kBadRequest,
-              "the path leaves the image through a symlink to a directory that the image lacks");
+  return fail(
+      Code::kBadRequest,
+      "the path escapes the image root through a symlink to a directory that the image lacks");
 }
 
 Result<bool> LayerCursor::enter_existing(const std::string& directory) {

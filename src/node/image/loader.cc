@@ -42,7 +42,7 @@ class Loader::LoadJob final : public port::Job {
   ImportContext context_;
   LoadRequest request_;
   std::string import_mark_;
-  Result<LoadedArchive> result_{fail(Code::kInternal, "not run")};
+  Result<LoadedArchive> result_{fail(Code::kInternal, "the operation was not started")};
 };
 
 void Loader::load(LoadRequest request,

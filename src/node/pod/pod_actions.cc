@@ -26,7 +26,7 @@ constexpr Duration kShowBackOffAfter = seconds(2);
 
 void PodActor::move(Phase to) {
   ASSERT(may_move(record_.phase, to));
-  LOG(kDebug, "node: pod moved", kv("pod", record_.ns + "/" + record_.name),
+  LOG(kDebug, "node: pod phase changed", kv("pod", record_.ns + "/" + record_.name),
       kv("from", phase_name(record_.phase)), kv("to", phase_name(to)));
   record_.phase = to;
   if (to == Phase::kStopping) record_.stopping_since = around_.ports.clock.now();

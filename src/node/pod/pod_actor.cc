@@ -374,7 +374,7 @@ void PodActor::save() {
   if (written) written = disk.write_file(path + ".new", text, 0600);
   if (written) written = disk.rename(path + ".new", path);
   if (!written)
-    LOG(kError, "node: pod record not written", kv("why", written.error().message));
+    LOG(kError, "node: cannot write the pod record", kv("error", written.error().message));
   else
     saved_ = std::move(text);
 }

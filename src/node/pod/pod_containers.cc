@@ -159,7 +159,7 @@ void PodActor::on_lost(std::string_view why) {
     record_.ip.reset();
   } else if (record_.phase == Phase::kSettingUp || record_.phase == Phase::kRunning) {
     LOG(kWarn, "node: pod sandbox was lost", kv("pod", record_.ns + "/" + record_.name),
-        kv("why", why));
+        kv("error", why));
     const bool was_running = record_.phase == Phase::kRunning;
     around_.cgroups.remove_pod(record_.uid);
     move(Phase::kNew);

@@ -118,8 +118,8 @@ void PodActor::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   call_delay_ = call_delay_.ns == 0 ? milliseconds(100) : std::min(call_delay_ * 2, kCallRetryMax);
   call_not_before_ = around_.ports.clock.now() + call_delay_;
   if (code == Code::kConflict) return;
-  LOG(kWarn, "node: pod call was refused", kv("pod", record_.ns + "/" + record_.name),
-      kv("why", answer.error().message));
+  LOG(kWarn, "node: API request for a pod failed", kv("pod", record_.ns + "/" + record_.name),
+      kv("error", answer.error().message));
 }
 
 }  // namespace coracle::node

@@ -12,8 +12,8 @@ namespace coracle::node {
 Result<PodActor*> Agent::running(const api::Object& pod) const {
   PodActor* actor = find(pod.uid());
   if (actor == nullptr)
-    return fail(Code::kNotFound, join({"pod \"", pod.name(), "\" is not known to node \"",
-                                       options_.node_name, "\""}));
+    return fail(Code::kNotFound,
+                join({"pod \"", pod.name(), "\" not found on node \"", options_.node_name, "\""}));
   return actor;
 }
 
@@ -66,7 +66,7 @@ Result<std::unique_ptr<port::Command>> PodActor::run_in(size_t container,
                                                         const std::vector<std::string>& words,
                                                         port::CommandEvents& events) {
   if (sandbox_ == nullptr || container >= record_.containers.size())
-    return fail(Code::kUnavailable, "the container does not run");
+    return fail(Code::kUnavailable, "the container is not running");
   port::CommandOptions options;
   options.id = record_.containers[container].id();
   options.process = TRY(joining_process(

@@ -201,7 +201,7 @@ Result<PodRecord> parse_record(std::string_view text) {
   record.uid = root["uid"].string();
   record.ns = root["namespace"].string();
   record.name = root["name"].string();
-  if (record.uid.empty()) return fail(Code::kCorrupt, "pod record without uid");
+  if (record.uid.empty()) return fail(Code::kCorrupt, "the pod record has no UID");
   for (size_t i = 0; i < kPhases; ++i) {
     if (kPhaseNames[i] == root["phase"].string()) record.phase = static_cast<Phase>(i);
   }

@@ -186,7 +186,8 @@ bool GrpcAttempt::take_answer(uint8_t flags, std::string_view payload) {
     payload = payload.substr(1, payload.size() - 1 - std::min(padding, payload.size() - 1));
   }
   answer_ += payload;
-  if (answer_.size() > kFrameBytesMax) return finish(false, "error: health rpc failed: too long");
+  if (answer_.size() > kFrameBytesMax)
+    return finish(false, "error: health rpc failed: the response is too large");
   if (answer_.size() < kMessageHead) return true;
   size_t length = 0;
   for (size_t i = 1; i < kMessageHead; i++)

@@ -254,8 +254,7 @@ Result<> Starter::write_bundle(const std::string& directory,
   const json::Node container = c_.container.node;
   std::vector<std::string> arguments = process_arguments(c_.image, container, variables);
   if (arguments.empty())
-    return fail(Code::kBadRequest,
-                "no command specified: neither the image nor the container names one");
+    return fail(Code::kBadRequest, "no command specified in the image or the container");
   std::vector<std::string> environment = process_environment(c_.image, variables);
   const auto add_default = [&](const std::string& name, const std::string& value) {
     const bool known = std::ranges::any_of(

@@ -80,9 +80,10 @@ void LocalStorage::look(const api::ObjectRef& volume) {
   if (!is_mine(root)) return;
   std::string path(root["spec"]["local"]["path"].string());
   if (path != join({directory_, "/", name}) || name.find('/') != std::string::npos)
-    return events_.warning(*volume, "VolumeFailedDelete",
-                           join({"\"", path, "\" does not lie in ", directory_, " of node ",
-                                 node_name_, " under the volume's name"}));
+    return events_.warning(
+        *volume, "VolumeFailedDelete",
+        join({"cannot delete \"", path, "\": it is not the directory in ", directory_, " of node ",
+              node_name_, " that is named after the volume"}));
   under_way_.insert(name);
   ports_.lane.submit(std::make_unique<Removal>(*this, name, std::move(path)));
 }
@@ -124,7 +125,7 @@ void LocalStorage::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   }
   under_way_.clear();
   if (answer.error().code != Code::kConflict && answer.error().code != Code::kNotFound)
-    LOG(kWarn, "node: volume not released", kv("why", answer.error().message));
+    LOG(kWarn, "node: cannot release a PersistentVolume", kv("error", answer.error().message));
   timer_->arm(ports_.clock.now() + (answer.error().code == Code::kConflict ? seconds(1) : kAgain));
 }
 

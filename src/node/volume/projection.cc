@@ -47,7 +47,7 @@ uint32_t mode_or(json::Node mode, uint32_t otherwise) {
 Result<> Projection::add(std::string_view path, std::string content, uint32_t mode) {
   bytes_ += content.size();
   if (out_.files.size() >= kFilesMax || bytes_ > kBytesMax)
-    return fail(Code::kTooLarge, "volume with too many files or bytes");
+    return fail(Code::kTooLarge, "the volume exceeds the limit on files or bytes");
   const auto same =
       std::ranges::find_if(out_.files, [&](const AtomicFile& file) { return file.path == path; });
   if (same != out_.files.end()) out_.files.erase(same);  // a later source wins
@@ -144,7 +144,7 @@ Result<> Projection::token(json::Node source, uint32_t mode) {
     }
     return {};
   }
-  return fail(Code::kUnavailable, "failed to fetch token: not answered yet");
+  return fail(Code::kUnavailable, "failed to fetch token: waiting for the API server");
 }
 
 Result<> Projection::projected(json::Node volume) {

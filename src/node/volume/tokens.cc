@@ -100,7 +100,7 @@ void Tokens::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   const json::Node status = parsed ? (*parsed)["status"] : json::Node();
   const auto expires = parse_rfc3339(status["expirationTimestamp"].string());
   if (status["token"].string().empty() || !expires)
-    return listener_.on_tokens(false, "the server answered without a token");
+    return listener_.on_tokens(false, "the TokenRequest response contains no token");
   texts_[index].text = status["token"].string();
   // The server's clock may be ahead of this one.
   const Duration life =

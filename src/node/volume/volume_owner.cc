@@ -26,7 +26,7 @@ Result<> give(port::Tree& tree, const std::string& path, uint32_t group) {
 
 Result<> give_all(port::Tree& tree, const std::string& path, uint32_t group, size_t depth) {
   if (depth > kDepthMax)
-    return fail(Code::kTooLarge, "directories lie too deep to be given to fsGroup");
+    return fail(Code::kTooLarge, "cannot apply fsGroup: directories are nested too deeply");
   for (const std::string& name : TRY(tree.list(path))) {
     const std::string inside = join({path, "/", name});
     const port::FileStat found = TRY(tree.stat(inside));

@@ -72,7 +72,7 @@ Result<> check_host_path(const VolumeContext& context, json::Node host_path) {
     return fail(Code::kBadRequest,
                 join({"hostPath type check failed: ", path, " is not ", row.what}));
   }
-  return fail(Code::kBadRequest, join({"hostPath type \"", type, "\" is not known"}));
+  return fail(Code::kBadRequest, join({"hostPath type \"", type, "\" is not supported"}));
 }
 
 namespace {

@@ -63,17 +63,18 @@ TEST_F(LayoutTest, RefusesNetworksThatDoNotFitTogether) {
   const std::string services = "10.43.0.0/16,fd43::/112";
   EXPECT_EQ(answer(pods, services), "fits");
   EXPECT_EQ(answer(pods, "10.43.0.0/16"),
-            "service-cidr lacks an IPv6 network: add one behind a comma, or leave IPv6 out of all "
+            "service-cidr lacks an IPv6 network: add one after a comma, or remove IPv6 from all "
             "networks");
   EXPECT_TRUE(answer("10.42.0.0/16", services).starts_with("cluster-cidr lacks an IPv6 network"));
   for (const char* wrong : {"fd42::/48,10.42.0.0/16", "fd42::/48", "10.42.0.0/16,10.44.0.0/16", "x",
                             "10.42.0.0/16,fd42::/48,fd44::/48"})
     EXPECT_EQ(answer(wrong, services),
-              std::string("cluster-cidr: \"") + wrong +
-                  "\" is neither an IPv4 network nor one of each family, IPv4 first, as "
+              std::string("cluster-cidr: invalid value \"") + wrong +
+                  "\": expected an IPv4 CIDR, optionally followed by an IPv6 CIDR, such as "
                   "10.42.0.0/16,fd42::/48");
-  EXPECT_EQ(answer("10.42.0.0/16,fd42::/72", services),
-            "cluster-cidr: the IPv6 network must be /64 or larger, each node gets a /64 of it");
+  EXPECT_EQ(
+      answer("10.42.0.0/16,fd42::/72", services),
+      "cluster-cidr: the IPv6 network must be /64 or larger, because each node is assigned a /64");
   EXPECT_EQ(answer("10.42.0.0/16,fd42::/64", services), "fits");
   for (const char* wrong : {"10.43.0.0/16,fd43::/64", "10.43.0.0/16,fd43::/127"})
     EXPECT_EQ(answer(pods, wrong), "service-cidr: the IPv6 network must be between /108 and /126");
@@ -86,7 +87,7 @@ TEST_F(LayoutTest, RefusesAPartThatIsNoneOfTheCluster) {
   config.node_cidr = "10.42.1.0/24";
   EXPECT_TRUE(answer().starts_with("node-cidr lacks an IPv6 network"));
   config.node_cidr = "10.42.1.0/24,fd44::/64";
-  EXPECT_EQ(answer(), "node-cidr must lie inside cluster-cidr");
+  EXPECT_EQ(answer(), "node-cidr must be within cluster-cidr");
   config.node_cidr = "10.42.1.0/24,fd42::/80";
   EXPECT_EQ(answer(), "node-cidr: the IPv6 network must be a /64");
 }
@@ -95,7 +96,7 @@ TEST_F(LayoutTest, RefusesNamesAndLabelsThatNoNodeCanHave) {
   config.node_label = {"example.com/site=north", "spare="};
   EXPECT_EQ(answer(), "fits");
   config.node_label = {"site"};
-  EXPECT_EQ(answer(), "node-label: \"site\" is not key=value");
+  EXPECT_EQ(answer(), "node-label: invalid value \"site\": expected key=value");
   for (const char* wrong : {"my site=north", "site=my north", "a=b,c=d"}) {
     config.node_label = {wrong};
     EXPECT_TRUE(answer().starts_with(std::string("node-label: \"") + wrong + "\": ")) << answer();
@@ -118,7 +119,7 @@ TEST_F(LayoutTest, TakesAnAddressOfEachFamilyAsAKubeletDoes) {
   EXPECT_EQ(make()->node_ip.text(), "192.0.2.1");
   EXPECT_EQ(make()->node_ip6->text(), "2001:db8::1");
   config.node_ip = "192.0.2.1,192.0.2.2";
-  EXPECT_EQ(answer(), "node-ip: behind the comma belongs an IPv6 address");
+  EXPECT_EQ(answer(), "node-ip: the second address must be IPv6");
   config.node_ip = "2001:db8::1,192.0.2.1";
   EXPECT_EQ(answer(), "node-ip: \"2001:db8::1\" is not an IPv4 address");
 }

@@ -111,7 +111,7 @@ TEST(Client, TimeoutsAndClose) {
   world.network.run();
   world.clock.pass(seconds(75));
   world.network.run();
-  EXPECT_EQ(slow.failed, "no answer in time");
+  EXPECT_EQ(slow.failed, "request timed out");
   EXPECT_EQ(world.site.gone, 1);
 
   Recorder dropped;

@@ -99,7 +99,7 @@ TEST(SigningRequest, MustBeSignedByItsOwnKey) {
   other[at] = other[at] == 'A' ? 'B' : 'A';
   EXPECT_FALSE(read_signing_request(other));
   EXPECT_EQ(read_signing_request(kShortRsa).error().message,
-            "malformed certificate request: an RSA key of less than 2048 bits");
+            "malformed certificate request: RSA keys must have at least 2048 bits");
 }
 
 TEST(SigningRequest, SurvivesEveryTruncationAndBitFlip) {

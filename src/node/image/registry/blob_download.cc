@@ -171,7 +171,7 @@ Result<> BlobDownload::check_response(const http::ResponseHead& head) {
     const size_t space = range.find(' ') + 1;
     const auto start = parse_unsigned(range.substr(space, range.find('-') - space));
     if (!start || *start > offset_)
-      return fail(Code::kCorrupt, "the registry sent another range than was requested");
+      return fail(Code::kCorrupt, "the registry returned the wrong byte range");
     to_skip_ -= *start;
     total = range.substr(range.find('/') + 1);
   }

@@ -125,7 +125,7 @@ Result<std::vector<PullSecret>> read_pull_secret(json::Node secret) {
   }
   if (all.empty())
     return fail(Code::kBadRequest,
-                join({key, " holds no credentials (credential helpers are not supported)"}));
+                join({key, " contains no credentials (credential helpers are not supported)"}));
   sort(all, [](const PullSecret& a, const PullSecret& b) { return a.registry > b.registry; });
   return all;
 }

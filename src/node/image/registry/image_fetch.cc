@@ -160,8 +160,7 @@ Result<ResolvedImage> ImageFetch::resolve_at(RegistrySession& session,
   const http::ResponseHead head = TRY(session.request("GET", path, accept_manifests()));
   const std::string text = TRY(session.client().read_whole(kImageMetaBytesMax).with("manifest"));
   if (head.header("content-type").starts_with("text/html"))
-    return fail(Code::kUnavailable,
-                "the response is a web page; a captive portal may be in the way");
+    return fail(Code::kUnavailable, "the response is a web page; check for a captive portal");
   image.digest = digest_of(text);
   // Parsed first, so that schema 1 is refused by name: its stated digest is not that of its text.
   Manifest manifest = TRY(parse_manifest(text));
@@ -193,7 +192,7 @@ Result<> ImageFetch::read_image(RegistrySession& session, Manifest manifest, Res
   if (root.diff_ids.size() != manifest.layers.size()) return layer_count_mismatch();
   for (const Descriptor& blob : manifest.layers) {
     if (blob.size.value_or(UINT64_MAX) > kBlobBytesMax)
-      return fail(Code::kBadRequest, join({"layer ", blob.digest, " has no plausible size"}));
+      return fail(Code::kBadRequest, join({"layer ", blob.digest, " has an invalid size"}));
   }
   image.blobs = std::move(manifest.layers);
   image.layers = layer_identities(root.diff_ids);

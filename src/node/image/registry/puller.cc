@@ -60,7 +60,7 @@ class Puller::ResolveJob final : public port::Job {
   Pull& pull_;
   std::vector<std::string> known_;
   Wall now_;
-  Result<ResolvedImage> result_{fail(Code::kInternal, "not run")};
+  Result<ResolvedImage> result_{fail(Code::kInternal, "the operation was not started")};
 };
 
 class Puller::LayerJob final : public port::Job {
@@ -72,7 +72,7 @@ class Puller::LayerJob final : public port::Job {
  private:
   Puller& puller_;
   Pull& pull_;
-  Result<std::string> result_{fail(Code::kInternal, "not run")};
+  Result<std::string> result_{fail(Code::kInternal, "the operation was not started")};
 };
 
 Puller::Puller(const ImagePorts& ports, Images& images, PullerHost& host)

@@ -12,7 +12,7 @@ constexpr size_t kFileBytesMax = 1024 * 1024;
 // `known` is a comma-separated list; empty allows any key. An absent or null node has no keys.
 Result<> check_keys(json::Node node, std::string_view known = {}) {
   if (!node || node.is_null()) return {};
-  if (!node.is_object()) return fail(Code::kBadRequest, "must hold keys and values");
+  if (!node.is_object()) return fail(Code::kBadRequest, "must be a YAML mapping");
   for (const json::Node member : node) {
     if (!known.empty() && !has_word(known, ',', member.key()))
       return fail(Code::kBadRequest,
@@ -39,7 +39,7 @@ Result<http::Url> parse_endpoint(std::string_view text) {
   http::Url url = TRY(http::parse_url(join({has_scheme ? "" : "https://", text})));
   if (!url.user_info.empty() || url.target.find('?') != std::string::npos)
     return fail(Code::kBadRequest,
-                "the URL must have no user and no query; credentials belong under configs");
+                "the URL must have no user and no query; set credentials under configs");
   while (url.target.ends_with('/'))
     url.target.pop_back();
   if (url.target.empty()) url.target = "/v2";

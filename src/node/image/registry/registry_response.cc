@@ -81,7 +81,7 @@ Result<BearerToken> parse_token_response(std::string_view body) {
   std::string_view text = root ? (*root)["token"].string() : "";
   if (root && text.empty()) text = (*root)["access_token"].string();
   if (text.empty() || !http::is_field_value(text))
-    return fail(Code::kUnavailable, "the response holds no token");
+    return fail(Code::kUnavailable, "the response contains no token");
   const int64_t lifetime = (*root)["expires_in"].integer();
   return BearerToken{std::string(text), seconds(lifetime > 0 ? lifetime : kTokenSecondsDefault)};
 }

@@ -39,7 +39,8 @@ Result<http::ClientRequest> token_request(const AuthChallenge& challenge,
                                           const Credential& credential,
                                           const std::string& repository) {
   http::ClientRequest request{
-      .url = TRY(http::parse_url(challenge.parameter("realm")).with("realm of the challenge"))};
+      .url = TRY(
+          http::parse_url(challenge.parameter("realm")).with("invalid realm in WWW-Authenticate"))};
   std::vector<std::string> scopes;
   const std::string asked = challenge.parameter("scope");
   for (const std::string_view scope : split(asked, ' '))
@@ -66,7 +67,7 @@ Result<http::ClientRequest> token_request(const AuthChallenge& challenge,
 }
 
 Error insecure_url(const http::Url& url) {
-  return fail(Code::kForbidden, join({"refused to go from HTTPS to ", url.redacted()}));
+  return fail(Code::kForbidden, join({"refused a redirect from HTTPS to ", url.redacted()}));
 }
 
 }  // namespace

@@ -24,7 +24,8 @@ TEST(Thresholds, AreTheSmallerOfAmountAndShare) {
   EXPECT_EQ(shortages(*own, {{{}, {}, {}, {1000, 499}}}).size(), 1u);
   EXPECT_FALSE(is_short(*parse_thresholds("memory.available<0"), 4096 * kMi, 0));
   EXPECT_EQ(parse_thresholds("memory<1Gi").error().message,
-            "\"memory<1Gi\" is not SIGNAL<LIMIT with one of memory.available, nodefs.available, "
+            "invalid threshold \"memory<1Gi\": expected SIGNAL<LIMIT, where SIGNAL is one of "
+            "memory.available, nodefs.available, "
             "nodefs.inodesFree, pid.available");
   EXPECT_FALSE(parse_thresholds("memory.available<101%"));
   EXPECT_FALSE(parse_thresholds("memory.available<much"));

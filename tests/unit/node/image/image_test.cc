@@ -141,9 +141,9 @@ TEST_F(ImageTest, LayersOfALoadThatWasCutShortGoAtTheNextStart) {
 }
 
 TEST_F(ImageTest, RefusesEntriesThatLeaveTheImage) {
-  EXPECT_NE(
-      load(docker_archive("a:1", tar_end(tar_entry("../evil", "x")))).find("leaves the image"),
-      std::string::npos)
+  EXPECT_NE(load(docker_archive("a:1", tar_end(tar_entry("../evil", "x"))))
+                .find("escapes the image root"),
+            std::string::npos)
       << said_;
   // A symlink out, then a file through it.
   load(docker_archive("a:2",

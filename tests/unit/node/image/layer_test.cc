@@ -55,7 +55,7 @@ TEST_F(LayerTest, NoLinkLeadsOutOfTheImage) {
       {tar_entry("evil", "", '1', "../../refs.json")},
       {symlink("out", "/data/images") + tar_entry("evil", "", '1', "out/refs.json")}};
   for (const std::vector<std::string>& layers : attacks)
-    EXPECT_CONTAINS(load_layers(layers), "leaves the image");
+    EXPECT_CONTAINS(load_layers(layers), "escapes the image root");
   EXPECT_CONTAINS(load_layers({symlink("a", "b") + symlink("b", "a"), tar_entry("a/x", "")}),
                   "too many levels");
   EXPECT_TRUE(store().all().empty());
@@ -134,9 +134,9 @@ TEST(Decompress, ReadsConcatenatedStreamsAndNamesWhatItCannot) {
   const std::string frame = *from_hex("28b52ffd2003190000616263");
   const std::string skippable = *from_hex("502a4d1800000000");
   EXPECT_EQ(decompressed(skippable + frame + frame + skippable), "abcabc");
-  EXPECT_EQ(decompressed(frame.substr(0, 11)), "zstd data ends early");
+  EXPECT_EQ(decompressed(frame.substr(0, 11)), "zstd data is truncated");
   EXPECT_EQ(decompressed(gzip("ab") + gzip("") + gzip("c") + std::string(2000, '\0')), "abc");
-  EXPECT_EQ(decompressed(gzip("abc").substr(0, 14)), "gzip data ends early");
+  EXPECT_EQ(decompressed(gzip("abc").substr(0, 14)), "gzip data is truncated");
   EXPECT_CONTAINS(decompressed(*from_hex("fd377a585a000004e6d6")),
                   "xz compression is not supported");
   EXPECT_CONTAINS(decompressed("BZh91AY&SY.."), "bzip2 compression is not supported");

@@ -250,8 +250,9 @@ TEST_F(ClaimsTest, ADeletedVolumeLosesItsDirectoryAndThenItsFinalizer) {
   run(seconds(1));
   EXPECT_TRUE(machine_.disk().stat("/data/pods"));
   EXPECT_TRUE(
-      has_event("VolumeFailedDelete: \"/data/pods\" does not lie in /data/storage of node "
-                "gw-1 under the volume's name"));
+      has_event("VolumeFailedDelete: cannot delete \"/data/pods\": it is not the directory in "
+                "/data/storage of node "
+                "gw-1 that is named after the volume"));
   cluster_.put(api::kPersistentVolume, released);
   run(seconds(1));
   EXPECT_FALSE(machine_.disk().stat("/data/storage/pv-1"));

@@ -81,7 +81,7 @@ TEST_F(SandboxTest, ASubPathNeverLeadsOutOfItsVolume) {
     const std::string id = join({"c", std::to_string(path[0]), "-0"});
     EXPECT_EQ(bound(id, path, false).find("stolen"), std::string::npos) << path;
   }
-  EXPECT_NE(bound("d-0", "nothing", false).find("errno 2"), std::string::npos);
+  EXPECT_NE(bound("d-0", "nothing", false).find("no such file or directory"), std::string::npos);
 }
 
 TEST_F(SandboxTest, HostNetworkStaysOutside) {
@@ -164,7 +164,7 @@ TEST_F(SandboxTest, FailedSetUpSaysWhy) {
   ASSERT_TRUE(sandbox);
   sandbox_ = std::move(*sandbox);
   ASSERT_TRUE(wait([&] { return notes_.lost > 0; }));
-  EXPECT_EQ(notes_.why, "mount tmpfs on /no/such/place: errno 2");
+  EXPECT_EQ(notes_.why, "mount tmpfs on /no/such/place: no such file or directory");
 }
 
 TEST_F(SandboxTest, FailedStartCarriesTheWordsOfCrun) {
