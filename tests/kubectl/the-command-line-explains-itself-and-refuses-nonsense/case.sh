@@ -27,7 +27,7 @@ contains "status shows the node" "$status" node-1
 contains "status shows Pods" "$status" Pods
 "$CORACLE" kubeconfig alice staff --data-dir "$WORK/data" --server https://127.0.0.1:6443 > "$WORK/alice.kubeconfig"
 refuses Forbidden "$KUBECTL" --kubeconfig "$WORK/alice.kubeconfig" -n "$NS" get pods
-contains "alice is known" "$("$KUBECTL" --kubeconfig "$WORK/alice.kubeconfig" -n "$NS" get pods 2>&1)" alice
+refuses alice "$KUBECTL" --kubeconfig "$WORK/alice.kubeconfig" -n "$NS" get pods
 "$CORACLE" kubeconfig --data-dir "$WORK/data" --server https://127.0.0.1:6443 > "$WORK/admin2.kubeconfig"
 "$KUBECTL" --kubeconfig "$WORK/admin2.kubeconfig" -n "$NS" get pods
 # Without --server it leads where the server's own does.
@@ -56,5 +56,5 @@ refuses "is an agent of a cluster" "$CORACLE" server --data-dir "$WORK/d4" --run
 for option in certificate-life timing load-balancer eviction-hard token; do
   equal "nonsense" "$(code_of "$CORACLE" server --data-dir "$WORK/d6" --run-dir "$WORK/r6" --$option x)" 2
   contains "names the option" "$(cat "$WORK/cli.out")" "$option:"
-  equal "nothing was made" "$(ls "$WORK/d6" 2> /dev/null)" ""
+  equal "nothing was made" "$(find "$WORK" -maxdepth 2 -path "$WORK/d6/*")" ""
 done

@@ -143,6 +143,17 @@ TEST_F(PodImagesTest, OnlyAPodThatRanBeforeStartsFromTheCacheAfterAPowerCut) {
   EXPECT_EQ(state_of("new"), "ImagePullBackOff");
 }
 
+TEST_F(PodImagesTest, ACorrectedImageDoesNotWaitForTheBackOffOfTheWrongOne) {
+  put_pod("web", "Always", {}, "app:none");
+  run(seconds(3));
+  ASSERT_EQ(state_of("web"), "ImagePullBackOff");
+  const json::Node root = cluster_.state().get(api::kPod, "default", "web")->parse(tree_);
+  root["spec"]["containers"].at(0).set("image", "app:1");
+  cluster_.put(api::kPod, json::write(root));
+  run(seconds(1));
+  EXPECT_EQ(state_of("web"), "running");
+}
+
 TEST_F(PodImagesTest, AChangedImageIsNotReplacedByTheCachedOne) {
   put_pod("web", "Always");
   registry_.is_down = true;
