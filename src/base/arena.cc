@@ -14,6 +14,11 @@ constexpr size_t kBlockMax = 64 * 1024;
 
 void* Arena::allocate(size_t bytes) {
   const size_t need = (std::max<size_t>(bytes, 1) + kAlign - 1) / kAlign * kAlign;
+#ifdef __SANITIZE_ADDRESS__
+  // AddressSanitizer sees an access beyond an allocation only if that is a heap block of its own.
+  used_ += need;
+  return blocks_.emplace_back(new char[std::max<size_t>(bytes, 1)]).get();
+#endif
   if (need > left_) {
     const size_t grown = std::min(kBlockMax, kFirstBlock << std::min<size_t>(blocks_.size(), 5));
     const size_t size = std::max(need, grown);
