@@ -34,6 +34,7 @@ class AdmissionPolicies;
 class Aggregation;
 class Authenticator;
 class Authorizer;
+class CustomResources;
 class Meter;
 class Outbound;
 class Pages;
@@ -65,6 +66,7 @@ struct Parts {
   Webhooks& webhooks;
   Aggregation& aggregation;
   Meter& meter;
+  const CustomResources& custom_resources;
   api::PodStreams* streams = nullptr;  // of this node
   streams::Agents* agents = nullptr;   // of the others
   api::Usages* usages = nullptr;       // what nodes use

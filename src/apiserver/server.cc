@@ -260,9 +260,9 @@ ApiServer::State::State(port::Clock& clock,
       aggregation(store),
       reads(clock, meter.reads, limits::kReadsInFlightMax),
       writes(clock, meter.writes, limits::kWritesInFlightMax),
-      parts{clock,         drawn,      store,     logs,     options,     tokens,
-            authenticator, authorizer, addresses, watches,  pages,       pipeline,
-            quotas,        policies,   outbound,  webhooks, aggregation, meter},
+      parts{clock,      drawn,     store,       logs,  options,         tokens, authenticator,
+            authorizer, addresses, watches,     pages, pipeline,        quotas, policies,
+            outbound,   webhooks,  aggregation, meter, custom_resources},
       pipeline(parts) {
   store.subscribe(*this);
 }

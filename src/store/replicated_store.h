@@ -243,6 +243,7 @@ class ReplicatedStore final : public Store,
   Applied applied_now() override;
   void try_install();
   void on_installed(const Applied& applied, Result<> result);
+  void finish_install();
 
   Parts parts_;
   Reserve reserve_;
@@ -296,6 +297,7 @@ class ReplicatedStore final : public Store,
   bool seals_again_ = false;           // there may be Secrets that the newest key did not seal
   bool found_unsealed_ = false;
   bool install_runs_ = false;
+  bool finishing_install_ = false;  // The new state is in use; the feeds hear what changed.
   bool pumping_ = false;
   bool starting_ = false;
   bool failed_ = false;

@@ -17,6 +17,7 @@
 #include "store/memtable.h"
 #include "store/owners.h"
 #include "store/recent.h"
+#include "store/replication/differences.h"
 #include "store/ring.h"
 #include "store/store.h"
 #include "store/view.h"
@@ -31,9 +32,12 @@ class StateMachine {
   Result<> start(uint64_t version);
   // `object` is what the proposer already made of the text, if it has the right version.
   Result<api::Change> apply(const Mutation& mutation, uint64_t index, api::ObjectRef object);
-  // The state was replaced: tells the feeds what is different now, as if it had just changed. All
-  // these changes have one version. `old` shows its rows as they are stored.
-  void tell_differences(const View& old);
+  // The state was replaced: the feeds are notified of what is different now, as if it had just
+  // changed. All these changes have one version. Each continue_comparison() does a bounded part,
+  // and nothing may be applied while comparing().
+  void begin_comparison(std::unique_ptr<Reader> old_reader, Memtable old_memtable);
+  void continue_comparison();
+  bool comparing() const { return comparison_ != nullptr; }
   void skip(uint64_t index) { applied_ = index; }  // an entry that changes nothing
   // A proposal will look the key up when it is applied: keeps the answer until then.
   Result<uint64_t> look_up(const std::string& key);
@@ -41,7 +45,9 @@ class StateMachine {
   void forget_lookups() { looked_up_.clear(); }
 
   uint64_t applied() const { return applied_; }
-  uint64_t delivered() const { return fresh_.empty() && !delivering_ ? applied_ : delivered_; }
+  uint64_t delivered() const {
+    return fresh_.empty() && !delivering_ && !comparing() ? applied_ : delivered_;
+  }
   Memtable& memtable() { return memtable_; }
   const View& view() const { return view_; }
   const Vault& vault() const { return vault_; }
@@ -102,6 +108,7 @@ class StateMachine {
   uint64_t applied_ = 0;
   uint64_t delivered_ = 0;  // while changes wait or are being delivered
   bool delivering_ = false;
+  std::unique_ptr<SnapshotComparison> comparison_;
   std::map<std::string, std::optional<Stored>, std::less<>> looked_up_;
   std::vector<Subscription> feeds_;
   std::vector<api::Change> fresh_;  // applied in this turn

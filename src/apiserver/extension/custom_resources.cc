@@ -74,30 +74,6 @@ void read_version(json::Node spec, json::Node version, api::CustomKind& kind) {
   read_subresources(version, kind);
 }
 
-// What another established definition of the group has that this one wants.
-std::string taken_name(Parts& parts, const Request& request) {
-  const json::Node spec = request.object["spec"];
-  const json::Node names = spec["names"];
-  std::string taken;
-  api::for_each(parts.store, api::kCustomResourceDefinition, {}, [&](const api::ObjectRef& other) {
-    if (other->name() == request.object["metadata"]["name"].string() || !taken.empty()) return;
-    json::Tree tree;
-    const json::Node theirs = other->parse(tree);
-    if (theirs["spec"]["group"].string() != spec["group"].string()) return;
-    const json::Node accepted = theirs["status"]["acceptedNames"];
-    for (std::string_view name : {"plural", "singular", "kind", "listKind"}) {
-      const std::string_view wanted = names[name].string();
-      if (!wanted.empty() && accepted[name].string() == wanted) taken = std::string(wanted);
-    }
-    for (const json::Node name : names["shortNames"]) {
-      for (const json::Node their_name : accepted["shortNames"]) {
-        if (name.string() == their_name.string()) taken = std::string(name.string());
-      }
-    }
-  });
-  return taken;
-}
-
 void note_stored_version(json::Node spec, json::Node status) {
   const json::Node stored = status.array("storedVersions");
   for (const json::Node version : spec["versions"]) {
@@ -132,6 +108,8 @@ void CustomResources::on_change(const api::Change& change) {
   json::Tree tree;
   const json::Node definition = change.after->parse(tree);
   if (change.type == api::ChangeType::kDeleted) {
+    accepted_names_[std::string(definition["spec"]["group"].string())].erase(
+        std::string(change.after->name()));
     retire(definition["spec"]["group"].string(), definition["spec"]["names"]["plural"].string());
   } else {
     take(definition, *change.after);
@@ -144,6 +122,8 @@ void CustomResources::take(json::Node definition, const api::Object& object) {
   const std::string_view group = spec["group"].string();
   const std::string_view plural = spec["names"]["plural"].string();
   retire(group, plural);
+  accepted_names_[std::string(group)][std::string(object.name())] =
+      json::write(definition["status"]["acceptedNames"]);
   if (!is_established(definition)) return;
   const bool asks = spec["conversion"]["strategy"].string() == "Webhook";
   const std::string converter = asks ? json::write(spec["conversion"]["webhook"]) : "";
@@ -174,6 +154,29 @@ void CustomResources::take(json::Node definition, const api::Object& object) {
   }
 }
 
+std::string CustomResources::taken_name(json::Node definition) const {
+  const json::Node names = definition["spec"]["names"];
+  const auto group = accepted_names_.find(definition["spec"]["group"].string());
+  if (group == accepted_names_.end()) return {};
+  for (const auto& [other, text] : group->second) {
+    json::Tree tree;
+    const Result<json::Node> accepted = tree.parse(text);
+    if (!accepted || other == definition["metadata"]["name"].string()) continue;
+    std::string_view taken;
+    for (std::string_view name : {"plural", "singular", "kind", "listKind"}) {
+      const std::string_view wanted = names[name].string();
+      if (!wanted.empty() && (*accepted)[name].string() == wanted) taken = wanted;
+    }
+    for (const json::Node name : names["shortNames"]) {
+      for (const json::Node their_name : (*accepted)["shortNames"]) {
+        if (name.string() == their_name.string()) taken = name.string();
+      }
+    }
+    if (!taken.empty()) return std::string(taken);
+  }
+  return {};
+}
+
 void CustomResources::retire(std::string_view group, std::string_view plural) {
   for (api::CustomKind* kind : api::custom_kinds()) {
     if (kind->group == group && kind->plural == plural) kind->served = false;
@@ -194,7 +197,7 @@ Result<> admit_definition(Parts& parts, Request& request) {
   api::apply_defaults(*request.kind, object);
   const Wall now = parts.clock.wall();
   const json::Node status = object.object("status");
-  const std::string taken = taken_name(parts, request);
+  const std::string taken = parts.custom_resources.taken_name(object);
   const bool good = taken.empty();
   const std::string_view value = good ? "True" : "False";
   api::set_condition(status,

@@ -3,6 +3,8 @@
 // definitions say, and judges their names.
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "api/client.h"
@@ -19,6 +21,8 @@ class CustomResources final : api::Feed {
   CustomResources& operator=(const CustomResources&) = delete;
 
   void start();  // takes in what is stored
+  // A name that the definition wants and another one of its group has; empty: none.
+  std::string taken_name(json::Node definition) const;
 
  private:
   void on_change(const api::Change& change) override;
@@ -28,6 +32,8 @@ class CustomResources final : api::Feed {
   store::Store& store_;
   Pages& pages_;
   bool started_ = false;
+  // status.acceptedNames as JSON, by group and definition. Whole definitions are too large to read.
+  std::map<std::string, std::map<std::string, std::string>, std::less<>> accepted_names_;
   std::vector<api::CustomKind*> served_;  // at some time
 };
 

@@ -9,6 +9,7 @@ namespace {
 constexpr Duration kKept = minutes(60);
 constexpr Duration kLookEvery = minutes(10);
 constexpr size_t kDeletesMax = 256;  // at a look; the rest follows soon
+constexpr size_t kSliceBytes = 128 * 1024;
 constexpr Duration kRest = seconds(10);
 
 Wall last_seen(json::Node event) {
@@ -22,17 +23,25 @@ Wall last_seen(json::Node event) {
   return latest;
 }
 
+// One slice of a scan.
 struct Old final : api::Visitor {
-  Old(Wall first, Wall last) : from(first), to(last) {}
+  Old(Wall first, Wall last, std::vector<api::ObjectRef>& expired)
+      : from(first),
+        to(last),
+        found(expired) {}
   bool visit(const api::ObjectRef& event) override {
     json::Tree tree;
     const Wall seen = last_seen(event->parse(tree));
     if (seen < from || seen > to) found.push_back(event);
-    return found.size() < kDeletesMax;
+    bytes += event->bytes();
+    if (found.size() >= kDeletesMax || bytes >= kSliceBytes) stopped_at = event->key();
+    return stopped_at.empty();
   }
   const Wall from;
   const Wall to;
-  std::vector<api::ObjectRef> found;
+  std::vector<api::ObjectRef>& found;
+  size_t bytes = 0;
+  std::string stopped_at;  // empty: at the end
 };
 
 }  // namespace
@@ -52,9 +61,12 @@ void EventExpiry::on_alarm(port::Timer&) {
   // what was before the start: then they are to be read for as long as others.
   const Wall now = parts_.clock.wall();
   const bool doubts = parts_.clock.now() - started_at_ < kKept;
-  Old old(now + kKept * -1, doubts ? Wall{INT64_MAX} : now + kKept);
-  parts_.store.list(api::kEvent, {}, old);
-  for (const api::ObjectRef& event : old.found) {
+  Old old(now + kKept * -1, doubts ? Wall{INT64_MAX} : now + kKept, expired_);
+  parts_.store.list_after(api::kEvent, scanned_to_, old);
+  scanned_to_ = std::move(old.stopped_at);
+  if (!scanned_to_.empty() && expired_.size() < kDeletesMax)
+    return timer_->arm(parts_.clock.now() + milliseconds(1));
+  for (const api::ObjectRef& event : std::exchange(expired_, {})) {
     parts_.store.propose({store::Operation::kDelete,
                           &api::kEvent,
                           std::string(event->ns()),
@@ -63,7 +75,7 @@ void EventExpiry::on_alarm(port::Timer&) {
                           event->version()},
                          *this);
   }
-  timer_->arm(parts_.clock.now() + (old.found.size() < kDeletesMax ? kLookEvery : kRest));
+  timer_->arm(parts_.clock.now() + (scanned_to_.empty() ? kLookEvery : kRest));
 }
 
 // An Event that was counted up meanwhile stays; what the store refused is tried at the next look.

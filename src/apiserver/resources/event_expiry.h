@@ -5,6 +5,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "apiserver/exchange.h"
 #include "port/clock.h"
@@ -27,6 +29,8 @@ class EventExpiry final : port::Alarm, store::Waiter {
   Parts& parts_;
   std::unique_ptr<port::Timer> timer_;
   Mono started_at_;
+  std::string scanned_to_;               // storage key; empty between scans
+  std::vector<api::ObjectRef> expired_;  // found by this scan, and not yet deleted
 };
 
 }  // namespace coracle::apiserver

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/tooth.h"
 #include "store/replicated_store.h"
+#include "store/unavailable.h"
 
 namespace coracle::store {
 namespace {
@@ -18,16 +19,11 @@ constexpr Duration kElectionMax = seconds(4);
 constexpr Duration kShortReadWait = seconds(1);
 
 Error disk_stalled() {
-  Error error = fail(Code::kUnavailable, "the disk of this server does not respond");
-  error.retry_after_s = 1;
-  return error;
+  return unavailable("the disk of this server does not respond");
 }
 
 Error disk_failed() {
-  Error error =
-      fail(Code::kUnavailable, "the disk failed: the store is read-only until it restarts");
-  error.retry_after_s = 10;
-  return error;
+  return unavailable("the disk failed: the store is read-only until it restarts", 10);
 }
 
 }  // namespace
@@ -69,12 +65,13 @@ raft::Term ReplicatedStore::leading_term() const {
 bool ReplicatedStore::may_serve_cached() const {
   if (bites(Tooth::kServesBeforeCaughtUp)) return true;
   const raft::Index needed = std::min(recovered_end_, core_->machine().log().last_index());
-  return !removed_ && state_.delivered() >= std::max<raft::Index>(needed, 1);
+  return !removed_ && !state_.comparing() && state_.delivered() >= std::max<raft::Index>(needed, 1);
 }
 
 // Feeds come first: whoever hears of a refusal or a confirmed read relies on their indexes.
 void ReplicatedStore::on_turn_end() {
   if (gone_) return;
+  if (finishing_install_ && !failed_) finish_install();
   state_.deliver_changes();
   proposer_.release_deferred(state_.applied());
   proposer_.deliver_refusals();

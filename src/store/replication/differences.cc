@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// After a snapshot: two states side by side, in key order, and what became of each key.
+#include "store/replication/differences.h"
+
 #include <utility>
 
 #include "base/log.h"
@@ -9,38 +10,12 @@
 namespace coracle::store {
 namespace {
 
-constexpr const char* kFirst = "/";
-constexpr const char* kEnd = "0";  // behind all keys that start with kFirst
+constexpr const char* kEnd = "0";  // behind all keys
+constexpr size_t kSliceBytes = 128 * 1024;
 
-// The rows of a view one after another.
-class Walk {
- public:
-  explicit Walk(const View& view) : view_(view) {}
-  // Null at the end, or when it cannot be read any further.
-  const ViewRow* row() {
-    while (at_ == chunk_.rows.size() && !chunk_.last) {
-      Result<Chunk> next = view_.chunk(after_, kEnd);
-      if (!next) {
-        LOG(kError, "store: cannot read the state before the snapshot",
-            kv("error", next.error().message));
-        chunk_ = {};
-        chunk_.last = true;
-      } else {
-        chunk_ = std::move(*next);
-      }
-      after_ = chunk_.reached;
-      at_ = 0;
-    }
-    return at_ == chunk_.rows.size() ? nullptr : &chunk_.rows[at_];
-  }
-  void next() { at_++; }
-
- private:
-  const View& view_;
-  std::string after_ = kFirst;
-  Chunk chunk_;
-  size_t at_ = 0;
-};
+size_t size_of(const ViewRow& row) {
+  return row.key.size() + (row.object ? row.object->bytes() : row.text.size());
+}
 
 // Only rows that differ are decrypted and unpacked.
 Result<api::ObjectRef> object_in(const api::Kind& kind, const ViewRow* row, const Vault& vault) {
@@ -52,6 +27,23 @@ Result<api::ObjectRef> object_in(const api::Kind& kind, const ViewRow* row, cons
 }
 
 }  // namespace
+
+const ViewRow* RowCursor::row() {
+  while (at_ == chunk_.rows.size() && !chunk_.last) {
+    Result<Chunk> next = view_.chunk(after_, kEnd);
+    if (!next) {
+      LOG(kError, "store: cannot read the state before the snapshot",
+          kv("error", next.error().message));
+      chunk_ = {};
+      chunk_.last = true;
+    } else {
+      chunk_ = std::move(*next);
+    }
+    after_ = chunk_.reached;
+    at_ = 0;
+  }
+  return at_ == chunk_.rows.size() ? nullptr : &chunk_.rows[at_];
+}
 
 // An object that was replaced under its name is deleted and added, as it was in the log.
 Result<> StateMachine::tell(const ViewRow* was, const ViewRow* is) {
@@ -72,16 +64,20 @@ Result<> StateMachine::tell(const ViewRow* was, const ViewRow* is) {
   return {};
 }
 
-void StateMachine::tell_differences(const View& old) {
+void StateMachine::begin_comparison(std::unique_ptr<Reader> old_reader, Memtable old_memtable) {
   if (feeds_.empty()) return;
-  const View stored(memtable_, reader_, nullptr);
-  Walk before(old);
-  Walk after(stored);
-  delivering_ = true;
-  for (;;) {
+  comparison_ = std::make_unique<SnapshotComparison>(std::move(old_reader), std::move(old_memtable),
+                                                     View(memtable_, reader_, nullptr));
+}
+
+void StateMachine::continue_comparison() {
+  if (comparison_ == nullptr) return;
+  RowCursor& before = comparison_->before;
+  RowCursor& after = comparison_->after;
+  for (size_t bytes = 0; bytes < kSliceBytes;) {
     const ViewRow* was = before.row();
     const ViewRow* is = after.row();
-    if (was == nullptr && is == nullptr) break;
+    if (was == nullptr && is == nullptr) return comparison_.reset();
     const bool gone = is == nullptr || (was != nullptr && was->key < is->key);
     const bool fresh = was == nullptr || (is != nullptr && is->key < was->key);
     const bool same = !gone && !fresh && was->version == is->version;
@@ -90,10 +86,10 @@ void StateMachine::tell_differences(const View& old) {
       if (!told)
         LOG(kError, "store: cannot notify watchers of a change", kv("error", told.error().message));
     }
+    bytes += (fresh ? 0 : size_of(*was)) + (gone ? 0 : size_of(*is));
     if (!fresh) before.next();
     if (!gone) after.next();
   }
-  delivering_ = false;
 }
 
 }  // namespace coracle::store

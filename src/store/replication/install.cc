@@ -150,8 +150,6 @@ void ReplicatedStore::try_install() {
 }
 
 void ReplicatedStore::on_installed(const Applied& applied, Result<> result) {
-  install_runs_ = false;
-  const raft::Snapshot snapshot = *std::exchange(installing_, std::nullopt);
   if (gone_) return;
   state_.deliver_changes();
   snapshots_installed_++;
@@ -159,7 +157,7 @@ void ReplicatedStore::on_installed(const Applied& applied, Result<> result) {
   if (result && !roster) result = fail(Code::kCorrupt, "the snapshot's member list is damaged");
   const std::string old = std::exchange(parts_.path, other_file(parts_.path));
   Result<std::unique_ptr<Reader>> old_rows = Reader::open(old, parts_.disk.sqlite_vfs());
-  const Memtable old_memory = state_.memtable().copy();
+  Memtable old_memory = state_.memtable().copy();
   if (result) result = parts_.reader->reopen(parts_.path);
   if (result) result = state_.start(applied.last.index);
   if (!result) return fail_for_good(std::move(result).error());
@@ -171,14 +169,23 @@ void ReplicatedStore::on_installed(const Applied& applied, Result<> result) {
   roster_changed();
   proposer_.reset();
   flusher_.restart(applied);
-  if (old_rows) {
-    state_.tell_differences(View(old_memory, **old_rows, nullptr));
-    old_rows->reset();
-  }
-  static_cast<void>(remove_database(parts_.disk, old));  // else at the next start
+  if (old_rows) state_.begin_comparison(std::move(*old_rows), std::move(old_memory));
+  finishing_install_ = true;
+  parts_.clock.at_turn_end(*this);
+}
+
+// Raft learns that the snapshot is stored only after the last slice, so nothing is applied and no
+// campaign starts meanwhile. Heartbeats are answered between the slices.
+void ReplicatedStore::finish_install() {
+  state_.continue_comparison();
+  if (state_.comparing()) return parts_.clock.at_turn_end(*this);
+  finishing_install_ = false;
+  install_runs_ = false;
+  installing_.reset();
+  static_cast<void>(
+      remove_database(parts_.disk, other_file(parts_.path)));  // else at the next start
   appender_->install_ended();
   apply_waiting();
-  parts_.clock.at_turn_end(*this);
 }
 
 }  // namespace coracle::store

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "store/backup/fence.h"
 #include "store/replicated_store.h"
+#include "store/unavailable.h"
 
 namespace coracle::store {
 namespace {
@@ -14,12 +15,6 @@ namespace {
 constexpr Duration kHandOverNext = seconds(1);    // to another one, if it came back
 constexpr Duration kHandOverAgain = seconds(20);  // once each was tried
 constexpr raft::Index kCaughtUp = 128;  // entries that a learner may lack and still be promoted
-
-Error try_again(std::string message) {
-  Error error = fail(Code::kUnavailable, std::move(message));
-  error.retry_after_s = 1;
-  return error;
-}
 
 // "192.0.2.7:6444", "[2001:db8::7]:6444"
 std::optional<port::Endpoint> endpoint_of(std::string_view address) {
@@ -116,7 +111,7 @@ void ReplicatedStore::transfer(raft::NodeId to, MembershipWaiter& waiter) {
   if (member == nullptr) return desk_.refuse(waiter, fail(Code::kNotFound, "no such member"));
   if (member->role != MemberRole::kVoter)
     return desk_.refuse(waiter, fail(Code::kConflict, "only a voter can become the leader"));
-  if (leader == raft::kNobody) return desk_.refuse(waiter, try_again("there is no leader"));
+  if (leader == raft::kNobody) return desk_.refuse(waiter, unavailable("there is no leader"));
   // Writes would wait in vain for it.
   if (leads() && knows_who_is_there() && !hears(to))
     return desk_.refuse(waiter, fail(Code::kConflict, join({member->name, " is unreachable"})));
@@ -129,7 +124,8 @@ void ReplicatedStore::ask_for_change(MemberRequest request, MembershipWaiter& wa
   parts_.clock.at_turn_end(*this);
   request.sequence = proposer_.fresh_origin().sequence;
   const Stance now = closing_ ? Stance::kWaiting : stance();
-  Result<> asked = now == Stance::kWaiting ? Result<>(try_again("there is no leader")) : Result<>();
+  Result<> asked =
+      now == Stance::kWaiting ? Result<>(unavailable("there is no leader")) : Result<>();
   if (asked && now == Stance::kFollowing) {
     raft::ConfChange change;
     asked = roster_.judge(request, change);
@@ -191,7 +187,7 @@ Result<> ReplicatedStore::check_quorum_stays(const MemberRequest& request, bool 
 Result<> ReplicatedStore::propose_change(const MemberRequest& request) {
   const raft::ConfState& now = roster_.configuration();
   if (last_change_ > last_applied_.index || !now.voters_outgoing.empty())
-    return try_again("another membership change is in progress");
+    return unavailable("another membership change is in progress");
   raft::ConfChange change;
   TRY(roster_.judge(request, change));
   const bool voter_goes = request.verb == MemberVerb::kRemove &&
@@ -200,7 +196,7 @@ Result<> ReplicatedStore::propose_change(const MemberRequest& request) {
   TRY(check_quorum_stays(request, heir != nullptr));
   if (heir != nullptr) change.changes.push_back({raft::Change::Type::kAddVoter, heir->id});
   if (!core_->give({.kind = raft::Input::Kind::kChange, .change = std::move(change)}))
-    return try_again("the leader cannot accept a membership change now");
+    return unavailable("the leader cannot accept a membership change now");
   last_change_ = core_->machine().log().last_index();
   return {};
 }

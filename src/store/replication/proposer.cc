@@ -8,6 +8,7 @@
 #include "base/tooth.h"
 #include "store/disk/pack.h"
 #include "store/replication/heartbeat.h"
+#include "store/unavailable.h"
 #include "store/write_effect.h"
 
 namespace coracle::store {
@@ -21,12 +22,6 @@ constexpr Duration kLeaderWait = seconds(2);  // for a leader to be found
 // For a proposal to be applied: while there is no leader, and behind several slow syncs.
 constexpr Duration kLeaderlessOutcomeWait = seconds(4);
 constexpr Duration kOutcomeWait = seconds(20);
-
-Error unavailable(std::string message, uint32_t retry_after_s) {
-  Error error = fail(Code::kUnavailable, std::move(message));
-  error.retry_after_s = retry_after_s;
-  return error;
-}
 
 Error full_error() {
   return unavailable("the disk is full: only deletions are accepted", kFullRetryAfter);

@@ -4,18 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "store/unavailable.h"
+
 namespace coracle::store {
 namespace {
 
 constexpr Duration kQuorumWait = seconds(4);
 constexpr Duration kApplyWait = seconds(15);  // for this member's own disk, after the answer
 constexpr Duration kAskAgain = milliseconds(1000);
-
-Error retry_error(std::string message) {
-  Error error = fail(Code::kUnavailable, std::move(message));
-  error.retry_after_s = 1;
-  return error;
-}
 
 }  // namespace
 
@@ -99,8 +95,8 @@ void ReadGate::expire(Mono now) {
   });
   if (slow) ask_again();
   fail_overdue(now, false,
-               retry_error("there is no leader: no quorum of the servers is reachable"));
-  fail_overdue(now, true, retry_error("this server has not caught up with the leader"));
+               unavailable("there is no leader: no quorum of the servers is reachable"));
+  fail_overdue(now, true, unavailable("this server has not caught up with the leader"));
 }
 
 void ReadGate::fail_overdue(Mono now, bool answered, const Error& error) {

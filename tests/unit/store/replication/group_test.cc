@@ -310,6 +310,45 @@ TEST_F(GroupTest, FeedsHearWhatASnapshotChanged) {
   EXPECT_EQ(mirror.values, should);
 }
 
+// Counts the changes that it hears of in one turn of the loop.
+struct TurnCounter final : api::Feed, port::TurnEnd {
+  TurnCounter(Store& watched, port::Clock& loop) : store(watched), clock(loop) {}
+  void on_change(const api::Change&) override {
+    total++;
+    most = std::max(most, ++in_turn);
+    served_early = served_early || store.may_serve_cached();
+    clock.at_turn_end(*this);
+  }
+  void on_turn_end() override { in_turn = 0; }
+
+  Store& store;
+  port::Clock& clock;
+  int total = 0;
+  int in_turn = 0;
+  int most = 0;
+  bool served_early = false;
+};
+
+TEST_F(GroupTest, ASnapshotIsComparedInSlices) {
+  grow(3);
+  const raft::NodeId lead = group.leader()->id;
+  const raft::NodeId away = lead == 3 ? 2 : 3;
+  ASSERT_TRUE(group.settle_all());
+  group.net().cut_off(away);
+  for (int i = 0; i < 800; ++i)
+    put(lead, std::to_string(i), sim::filler(1500));
+  TurnCounter counter(group.store(away), group.peer(away).machine.clock());
+  group.store(away).subscribe(counter);
+  group.net().heal();
+  ASSERT_TRUE(group.settle_all());
+  group.store(away).unsubscribe(counter);
+  EXPECT_GT(group.net().snapshots(), 0u);
+  EXPECT_EQ(counter.total, 800);
+  EXPECT_LT(counter.most, 300);
+  EXPECT_FALSE(counter.served_early);
+  EXPECT_TRUE(group.store(away).may_serve_cached());
+}
+
 TEST_F(GroupTest, AWholeClusterSurvivesAPowerCut) {
   grow(3);
   uint64_t version = 0;
