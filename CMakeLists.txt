@@ -48,12 +48,15 @@ add_link_options(-pie -Wl,-O2 -Wl,--gc-sections -Wl,-z,relro,-z,now -Wl,--as-nee
 # lld folds functions that came out equal, a fifteenth of the binary; nobody here compares functions.
 # 15 is the first that packs relocations as loaders want them.
 find_program(LLD NAMES ld.lld HINTS /usr/lib/llvm-19/bin /usr/lib/llvm-16/bin /usr/lib/llvm-15/bin)
-if(LLD AND NOT CORACLE_SANITIZE AND NOT CORACLE_FUZZ)
+if(LLD AND NOT CORACLE_FUZZ)
   execute_process(COMMAND ${LLD} --version OUTPUT_VARIABLE lld_version)
   string(REGEX MATCH "LLD ([0-9]+)" lld_version "${lld_version}")
   if(CMAKE_MATCH_1 GREATER_EQUAL 15)
     get_filename_component(lld_folder ${LLD} DIRECTORY)
-    add_link_options(-B${lld_folder} -fuse-ld=lld -Wl,--icf=all)
+    add_link_options(-B${lld_folder} -fuse-ld=lld)
+    if(NOT CORACLE_SANITIZE)  # a report must name the function that ran
+      add_link_options(-Wl,--icf=all)
+    endif()
   endif()
 endif()
 if(NOT CMAKE_CROSSCOMPILING)  # the loader has to know them, too: glibc 2.36, musl 1.2.4
@@ -67,8 +70,10 @@ if(NOT CMAKE_CROSSCOMPILING)  # the loader has to know them, too: glibc 2.36, mu
   endif()
 endif()
 if(CORACLE_SANITIZE)
-  add_compile_options(-fsanitize=address,undefined -fno-omit-frame-pointer)
-  add_link_options(-fsanitize=address,undefined)
+  add_compile_options(-fsanitize=address,undefined,float-cast-overflow -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)  # an index beyond a container's size, but within its allocation
+  # With g++'s two shared runtimes UBSan ignores log_path, and ASan refuses to start behind an LD_PRELOAD library.
+  add_link_options(-fsanitize=address,undefined "$<$<CXX_COMPILER_ID:GNU>:-static-libasan;-static-libubsan>")
 endif()
 # The scheduler alone, with a store that costs nothing.
 if(CORACLE_TESTS)
@@ -103,7 +108,7 @@ set(hot_sources
   src/api/skim.cc src/api/schema/fields.cc src/api/schema/defaults.cc src/api/object.cc src/http/head.cc src/store/disk/pack.cc
   src/pki/sha256_x86.cc)
 set_source_files_properties(${hot_sources}
-  PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2> SKIP_PRECOMPILE_HEADERS ON)
+  PROPERTIES COMPILE_OPTIONS $<$<OR:$<CONFIG:Release>,$<BOOL:${CORACLE_SANITIZE}>>:-O2> SKIP_PRECOMPILE_HEADERS ON)
 
 if(CORACLE_UNITY)
   find_program(PYTHON3 python3 NO_CMAKE_FIND_ROOT_PATH)
