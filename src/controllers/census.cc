@@ -62,17 +62,17 @@ void Census::see(const News& change) {
 }
 
 bool Census::counts(const api::Kind& kind) {
-  return &kind == &api::kSecret || &kind == &api::kConfigMap;
+  return &kind == &api::kSecret || &kind == &api::kConfigMap || kind.is_custom;
 }
 
 void Census::see_counted(const api::Change& change) {
   const api::Object& object = *change.after;
   const bool deleted = change.type == api::ChangeType::kDeleted;
-  api::Key key{&object.kind(), std::string(object.ns()), {}};
-  if (change.type == api::ChangeType::kAdded) ++counts_[key];
-  if (deleted && --counts_[key] <= 0) counts_.erase(key);
+  const std::string prefix = join({api::storage_prefix(object.kind()), object.ns()});
+  if (change.type == api::ChangeType::kAdded) ++counts_[prefix];
+  if (deleted && --counts_[prefix] <= 0) counts_.erase(prefix);
   if (&object.kind() != &api::kSecret) return;
-  key.name = std::string(object.name());
+  api::Key key{&object.kind(), std::string(object.ns()), std::string(object.name())};
   if (!deleted && contains(object.text(), "kubernetes.io/service-account-token"))
     account_tokens_.insert(std::move(key));
   else
@@ -80,7 +80,7 @@ void Census::see_counted(const api::Change& change) {
 }
 
 int64_t Census::count(const api::Kind& kind, std::string_view ns) const {
-  const auto found = counts_.find({&kind, std::string(ns), {}});
+  const auto found = counts_.find(join({api::storage_prefix(kind), ns}));
   return found == counts_.end() ? 0 : found->second;
 }
 

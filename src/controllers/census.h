@@ -63,7 +63,8 @@ class Census {
   std::vector<api::ObjectRef> services_for(const api::State& state,
                                            std::string_view ns,
                                            json::Node labels) const;
-  // Secrets and ConfigMaps are large, so plans use these instead of reading a namespace's worth.
+  // Secrets, ConfigMaps and custom resources may be large, so plans use these instead of reading a
+  // namespace's worth.
   static bool counts(const api::Kind& kind);
   int64_t count(const api::Kind& kind, std::string_view ns) const;
   // The Secrets of a namespace that may be of the type kubernetes.io/service-account-token.
@@ -84,7 +85,8 @@ class Census {
   // Names of Services behind the hash of their namespace and one label that they select.
   std::set<std::pair<size_t, std::string>> selecting_;
   size_t ended_ = 0;
-  std::map<api::Key, int64_t> counts_;  // by kind and namespace
+  // By storage prefix and namespace: all versions of a custom kind have one prefix.
+  std::map<std::string, int64_t> counts_;
   std::set<api::Key> account_tokens_;
 };
 

@@ -14,7 +14,7 @@ database_below() { [ "$(cat "$WORK/h$1"/data/store/state*.db | wc -c)" -lt "$2" 
 
 ks 1 create namespace bench > /dev/null
 create_latency empty
-python3 "$TOP/tests/large/fill.py" "$(address 1)" 0 400
+python3 "$TOP/tests/large/fill.py" "$(address 1)" secrets 0 400
 first=$(leader)
 slowly create serviceaccount spare
 trap 'for n in $SERVERS; do unthrottle "$n"; done' EXIT
@@ -30,7 +30,7 @@ sleep 10
 equal "term after a new leader has started" "$(newest_term)" $((term + 1))
 for n in $SERVERS; do unthrottle "$n"; done
 
-python3 "$TOP/tests/large/fill.py" "$(address 1)" 400 1280
+python3 "$TOP/tests/large/fill.py" "$(address 1)" secrets 400 1280
 create_latency full
 cat "$RESULTS"
 for n in $SERVERS; do

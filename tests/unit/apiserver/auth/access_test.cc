@@ -629,6 +629,22 @@ TEST(Events, AreForgottenHoweverManyAndWhateverTheClockSaid) {
   EXPECT_EQ(bench.get(kEvents)->json()["items"].size(), 0u);
 }
 
+TEST(Events, AnOldOneIsFoundBehindManySlicesOfNewOnes) {
+  Bench bench;
+  const auto make = [&](std::string_view name) {
+    bench.create(kEvents,
+                 join({R"({"metadata":{"name":")", name, R"("},"message":")",
+                       std::string(1000, 'm'), R"(","involvedObject":{"namespace":"default"}})"}));
+  };
+  make("z");
+  bench.world.run_for(minutes(40));
+  for (int i = 0; i < 400; ++i)
+    make(join({"e", std::to_string(i)}));
+  bench.world.run_for(minutes(31));
+  EXPECT_EQ(bench.get(join({kEvents, "/z"}))->status, 404);
+  EXPECT_EQ(bench.get(kEvents)->json()["items"].size(), 400u);
+}
+
 TEST(LocalClient, ForgetsTheOneWhoLeaves) {
   Bench bench;
   LocalClient client(*bench.server, {"system:kube-controller-manager", {}});

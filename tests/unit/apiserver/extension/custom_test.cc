@@ -65,6 +65,32 @@ TEST(Custom, ServesWhatADefinitionDeclares) {
   EXPECT_NE(openapi->body.find(R"("com.example.sea.v1.Boat":{)"), std::string::npos);
 }
 
+TEST(Custom, ANameBelongsToOneDefinitionOfAGroup) {
+  Bench bench;
+  const auto accepted = [&](std::string_view plural, std::string_view group,
+                            std::string_view kind) {
+    const std::string body =
+        join({R"({"metadata":{"name":")", plural, ".", group, R"("},"spec":{"group":")", group,
+              R"(","scope":"Cluster","names":{"plural":")", plural, R"(","kind":")", kind,
+              R"(","shortNames":["bt"]},"versions":[{"name":"v1","served":true,"storage":true,)"
+              R"("schema":{"openAPIV3Schema":{"type":"object"}}}]}})"});
+    const auto made = bench.create(kDefinitions, body);
+    return std::string(made->json()["status"]["conditions"].first()["reason"].string());
+  };
+  EXPECT_EQ(accepted("bats", "air.example.com", "Bat"), "NoConflicts");
+  EXPECT_EQ(accepted("bots", "air.example.com", "Bot"), "NameConflict");
+  EXPECT_EQ(accepted("bots", "land.example.com", "Bot"), "NoConflicts");
+
+  const std::string bats = join({kDefinitions, "/bats.air.example.com"});
+  const auto released = bench.call({.method = "PATCH",
+                                    .path = bats,
+                                    .body = R"({"metadata":{"finalizers":null}})",
+                                    .type = "application/merge-patch+json"});
+  EXPECT_EQ(released->json()["status"]["conditions"].first()["reason"].string(), "NoConflicts");
+  ASSERT_EQ(bench.call({.method = "DELETE", .path = bats})->status, 200);
+  EXPECT_EQ(accepted("bits", "air.example.com", "Bit"), "NoConflicts");
+}
+
 TEST(Custom, RefusesWhatTheSchemaForbids) {
   Bench bench;
   bench.create(kDefinitions, definition());

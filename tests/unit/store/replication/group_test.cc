@@ -337,7 +337,7 @@ TEST_F(GroupTest, ASnapshotIsComparedInSlices) {
   group.net().cut_off(away);
   for (int i = 0; i < 800; ++i)
     put(lead, std::to_string(i), sim::filler(1500));
-  TurnCounter counter(group.store(away), group.peer(away).machine.clock());
+  TurnCounter counter(group.store(away), group.peer(away).machine->clock());
   group.store(away).subscribe(counter);
   group.net().heal();
   ASSERT_TRUE(group.settle_all());
