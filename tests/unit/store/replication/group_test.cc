@@ -341,6 +341,7 @@ TEST_F(GroupTest, ASnapshotIsComparedInSlices) {
   group.store(away).subscribe(counter);
   group.net().heal();
   ASSERT_TRUE(group.settle_all());
+  world.run_for(seconds(1));
   group.store(away).unsubscribe(counter);
   EXPECT_GT(group.net().snapshots(), 0u);
   EXPECT_EQ(counter.total, 800);
