@@ -124,6 +124,7 @@ k apply -f "$WORK/kinds.yaml"
 while read -r kind columns; do
   equal "$kind" "$(head_of "$kind")" "$columns"
   [ "$kind" = volumeattributesclasses ] && continue  # kubectl 1.33 describes a beta that 1.36 does not serve
+  [[ $kind =~ ^(ipaddresses|servicecidrs)$ && $KUBECTL_MINOR -lt 33 ]] && continue  # and so does 1.32 for these
   contains "description of $kind" "$(kn describe "$kind")" Name:
 done <<'T'
 certificatesigningrequests NAME AGE SIGNERNAME REQUESTOR REQUESTEDDURATION CONDITION

@@ -70,12 +70,12 @@ tar -C "$dir/x" -cf "$dir/altered.tar" manifest.json config.json layer.tar; refu
 equal "nothing is left of them" "$(blobs)" "$before"
 lacks "not listed" "$(image ls)" late
 
-skopeo copy -q "docker-archive:$dir/late.tar" "oci:$dir/layout:base" || fail skopeo
+skopeo --insecure-policy copy -q "docker-archive:$dir/late.tar" "oci:$dir/layout:base" || fail skopeo
 umoci unpack --rootless --image "$dir/layout:base" "$dir/bundle" > /dev/null
 mkdir -p "$dir/bundle/rootfs/data"; echo built > "$dir/bundle/rootfs/data/file"; rm "$dir/bundle/rootfs/bin/vi"
 umoci repack --image "$dir/layout:built" "$dir/bundle" > /dev/null
 umoci config --image "$dir/layout:built" --config.entrypoint sh --config.entrypoint -c --config.cmd 'id -u; pwd; cat file; echo $FLAVOUR; ls /bin/vi' --config.workingdir /data --config.user 65534 --config.env FLAVOUR=sweet
-skopeo copy -q "oci:$dir/layout:built" "oci-archive:$dir/built.tar:coracle.local/built:2" || fail skopeo
+skopeo --insecure-policy copy -q "oci:$dir/layout:built" "oci-archive:$dir/built.tar:coracle.local/built:2" || fail skopeo
 contains oci "$(image load "$dir/built.tar")" "loaded coracle.local/built:2"
 kn run built --image=coracle.local/built:2 --restart=Never
 eventually_equal 10 Failed kn get pod built -o 'jsonpath={.status.phase}'
@@ -83,7 +83,7 @@ contains "what the image says" "$(kn logs built)" $'65534\n/data\nbuilt\nsweet\n
 contains whiteout "$(kn logs built)" '/bin/vi: No such file'
 kn delete pod built
 image rm coracle.local/built:2
-skopeo copy -q "oci:$dir/layout:built" "docker-archive:$dir/named.tar:docker.io/library/short:1" || fail skopeo
+skopeo --insecure-policy copy -q "oci:$dir/layout:built" "docker-archive:$dir/named.tar:docker.io/library/short:1" || fail skopeo
 image load "$dir/named.tar"
 kn run short --image=short:1 --image-pull-policy=IfNotPresent --restart=Never
 eventually_equal 10 Failed kn get pod short -o 'jsonpath={.status.phase}'
