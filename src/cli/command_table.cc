@@ -83,7 +83,8 @@ constexpr Verb kVerbs[] = {
      kMember | kBackupCommand | kListingCommand, run_backup},
     {"restore", kRestoreForms, "create a one-server cluster from a backup",
      "The server must be stopped and its data directory must contain no store. Only the backup and "
-     "its secrets.key are needed. Former servers stop when they connect to the restored one.",
+     "its secrets.key are needed. Former servers stop when they connect to the restored one; while "
+     "they have a quorum, it starts only with --force.",
      kServer | kBackupCommand, run_restore},
     {"token", kTokenForms, "create, list and revoke join tokens",
      "`create` prints one line, the value for --token. Run it on a server.",

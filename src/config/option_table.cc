@@ -237,9 +237,10 @@ constexpr Option kOptions[] = {
         .of(kCertificateCommand)
         .help("with rotate-ca: end the overlap and reject all old credentials"),
     OptionRow("force", &Config::force)
-        .of(kNodeCommand | kCertificateCommand)
+        .of(kServer | kNodeCommand | kCertificateCommand)
         .help("with revoke: accept a name that is not listed; with --finish: proceed although some "
-              "nodes lack the new CA"),
+              "nodes lack the new CA; with server and restore: replace former servers that still "
+              "have a quorum"),
     OptionRow("uses", "COUNT", &Config::uses)
         .of(kToken)
         .default_value("0")

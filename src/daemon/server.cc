@@ -10,8 +10,10 @@
 #include "base/log.h"
 #include "cluster/join/bootstrap_token.h"
 #include "cluster/join/server_join.h"
+#include "cluster/network_files.h"
 #include "cluster/pod_network.h"
 #include "cluster/recovery/cluster_reset.h"
+#include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/store_mending.h"
 #include "config/release.h"
 #include "pki/join_token.h"
@@ -141,6 +143,7 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   vault_ =
       store::Vault({config_.data_dir + cluster::kSecretsKeyFile, identity_.service_account_key},
                    machine_.disk(), machine_.random());
+  TRY(cluster::check_former_servers(machine_, config_, identity_, options));
   TRY(cluster::reset_cluster_if_asked(machine_, config_, identity_, options, vault_));
   const auto open = [&] {
     return store::open_store(options, vault_, machine_.clock(), machine_.disk(), *log_lane_,
@@ -160,6 +163,7 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
     opened = cluster::without_other_servers(config_, opened.error());
   store_ = TRY(std::move(opened).with("store"));
   backups_.open({*store_, vault_, machine_.clock(), *unpack_lane_, config_, layout_.node_name});
+  TRY(cluster::check_networks(*store_, machine_.disk(), config_));
   TRY(cluster::finish_joining(machine_.disk(), config_));
   TRY(cluster::check_same_cluster(config_, identity_));
   TRY(cluster::check_wish_to_join(*store_, machine_.disk(), config_));
