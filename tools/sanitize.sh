@@ -51,4 +51,4 @@ for report in "$reports"/*; do
   head -n 40 "$report"
   count_failed
 done
-close_report
+close_report sanitize
