@@ -4,6 +4,9 @@
 # Use
 #   make run               build, start a one-node cluster on this machine, deploy a demo and fetch its page
 #   make stop              stop that daemon and its Pods, and remove their network links and rules
+#   make install           install under PREFIX (/usr/local), below DESTDIR if it is set; `make uninstall` removes it
+#   make package           a .deb for this machine in build/packages (CROSS=arm64 or armhf: for that architecture)
+#   make packages          the .deb files for this machine, arm64 and armhf
 #   make image             the files for a device image in build/image (CROSS=arm64 or armhf: for that architecture)
 #   make coracle           build only the daemon and its shim; `make all` also builds the tests
 #   make deps              only install what building and testing need
@@ -20,6 +23,7 @@
 #
 # Longer tests, which `make test` leaves out or shortens
 #   make sanitize          unit tests and kubectl cases under ASan and UBSan (ROOM=x: one module; CASES="a b": those cases)
+#   make package-test      the package tests, lintian, any cross packages in an emulator, and `make run` in a fresh clone
 #   make analyze           clang-analyzer; later runs read only the files that changed
 #   make fuzz              run every fuzz target (SECONDS_EACH=20)
 #   make sim               simulated power cuts and clusters (SEED=n replays one; WORLDS=n run for HOURS=n), then 1,000 real kills
@@ -46,6 +50,8 @@ SECONDS_EACH ?= 20
 ROOM ?=
 CASES ?=
 CROSS ?=
+PREFIX ?= /usr/local
+DESTDIR ?=
 
 # CROSS may name this machine's own architecture.
 FOREIGN = $(if $(CROSS),$(filter-out $(shell dpkg --print-architecture),$(CROSS)))
@@ -53,7 +59,7 @@ PRODUCT = $(if $(FOREIGN),build/$(FOREIGN),$(BUILD))
 
 .DEFAULT_GOAL := all
 .PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test history-test large-store-test damage-test beside golden fuzz bench flash budget image clean
-.PHONY: product sanitize
+.PHONY: product install uninstall package packages package-test sanitize
 
 deps:
 	@tools/deps.sh $(if $(filter deps,$(MAKECMDGOALS)),--tests)
@@ -152,6 +158,23 @@ product: $(if $(FOREIGN),deps,coracle)
 
 image: product
 	@tools/image.sh $(PRODUCT)
+
+install: product
+	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" tools/install.sh $(PRODUCT) $(if $(FOREIGN),tools/cross.sh $(FOREIGN) --run)
+
+uninstall:
+	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" tools/install.sh --uninstall
+
+package: product
+	@tools/package.sh $(PRODUCT) $(FOREIGN)
+	@$(if $(CROSS),,echo "For other architectures: make package CROSS=arm64, make package CROSS=armhf, or make packages for all.")
+
+packages:
+	@for arch in $(sort $(shell dpkg --print-architecture) arm64 armhf); do $(MAKE) --no-print-directory package CROSS=$$arch || exit; done
+
+package-test: coracle
+	@command -v lintian > /dev/null || apt-get install -q -y --no-install-recommends lintian > build/lintian.log
+	@SLOW=1 tests/package/run.sh $(BUILD) $(CASES)
 
 clean:
 	@rm -rf build

@@ -30,32 +30,15 @@ for _ in $(seq 1 600); do
   running || kill -0 "${started:-}" 2> /dev/null || { tail -n 3 "$run/coracle.log" >&2; exit 1; }
   sleep 0.05
 done
-"$kubectl" wait --for=condition=Ready node --all --timeout=30s
-echo "node is Ready"
-
-"$top/tools/demo_image.sh" "$run/demo.tar"
-"$coracle" image load "$run/demo.tar" --data-dir "$run/data" --run-dir "$run"
-"$kubectl" apply -f "$top/tools/demo.yaml"
-"$kubectl" rollout status deployment/demo --timeout=60s
-
+CORACLE=$coracle KUBECTL=$kubectl "$top/tools/demo.sh" --data-dir "$run/data" --run-dir "$run"
 vip=$("$kubectl" get service demo -o 'jsonpath={.spec.clusterIP}')
-page=
-for _ in $(seq 1 50); do
-  page=$(curl -sf --max-time 2 "http://$vip/" || true)
-  [ -n "$page" ] && break
-  sleep 0.1
-done
-[ -n "$page" ] || { echo "run: the Service at http://$vip/ did not answer" >&2; exit 1; }
-echo
-echo "http://$vip/ says: $page"
-echo
 "$coracle" status --data-dir "$run/data" --kubeconfig "$KUBECONFIG"
 cat <<EOT
 
 A Deployment of two Pods serves a page from a ConfigMap behind a Service VIP.
 
-  export KUBECONFIG=$KUBECONFIG
-  kubectl get pods -o wide       # any kubectl from 1.27 on
+  export KUBECONFIG=$KUBECONFIG PATH=$top/build/bin:\$PATH
+  kubectl get pods -o wide
   kubectl logs deployment/demo
   curl http://$vip/
 

@@ -6,3 +6,7 @@
 # data-dir: /var/lib/coracle
 # tls-san: [gateway-1.local]
 # node-label: [site=roof]
+#
+# To join an existing cluster, set both before the first start, and make this file readable only by root:
+# join: 192.0.2.10
+# token: TOKEN
