@@ -8,10 +8,13 @@ own_hosts 6 7
 start_shop 6 7 --service-cidr 10.77.0.0/16 --cluster-dns 10.77.0.10
 cp "$KUBECONFIG" "$WORK/$CASE.laptop"
 export KUBECONFIG=$WORK/$CASE.laptop
-stop_daemon 6  # what came before is in the database, what follows only in the log
+stop_daemon 6  # what came before is in the database, what follows in its WAL or only in the log
 launch 6 server
 eventually 20 is_ready 6
 for name in first second; do ks 6 -n shop create secret generic "$name" --from-literal=a=1 > /dev/null; done
+head -c 300000 /dev/urandom > "$WORK/$CASE.large"
+fill_wal() { ks 6 create configmap "large-$RANDOM" --from-file=a="$WORK/$CASE.large" && test -s "$WORK/h6/data/store/state.db-wal"; }
+eventually 30 fill_wal
 eventually 30 pods_run 6
 eventually 20 grep -q '"name":"db-0"' "$WORK/h7/data/memory"
 dump_objects 6 "$WORK/objects.before"

@@ -100,8 +100,12 @@ refuses "is not in" on10 backup verify "$WORK/h10/state.backup" --secrets-key "$
 refuses --secrets-key on10 restore "$WORK/h10/state.backup"
 contains restore "$(on10 restore "$WORK/h10/state.backup" --secrets-key "$WORK/h10/secrets.key")" "restored the CAs"
 
-# The former servers have a quorum and do not know the new address. The restored server finds them.
-start_server 7
+# The former servers regain a quorum after the restored one has started, and do not know its address. It finds them.
+stop_daemon 6
+start_server 10
+eventually 20 is_ready 10
+stop_daemon 10
+for n in 6 7; do start_server "$n"; done
 eventually 20 is_ready 7
 start_server 10
 eventually 20 is_ready 10

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # Three servers and an agent of the binary $RELEASED are upgraded one by one while writes go on. No write is lost, no
-# container restarts, no workload rolls and no Node becomes NotReady. At each step both releases lead once.
+# container restarts, no workload rolls and no Node becomes NotReady. At each step both releases lead once. Then all go back.
 SERVERS="6 7 8"
 own_hosts 6 7 8 9
 released start_shop "$SERVERS" 9
@@ -50,6 +50,17 @@ stop_daemon 9
 start_agent 9
 eventually 20 ks 6 -n shop logs db-0
 everything_works
+
+# And back, in the opposite order.
+stop_daemon 9
+released start_agent 9
+for downgraded in $SERVERS; do
+  stop_daemon "$downgraded"
+  released start_server "$downgraded"
+  eventually 20 is_ready "$downgraded"
+done
+eventually 20 ks 6 -n shop logs db-0
+everything_works
 stop_writers 60000
 
 equal containers "$(containers)" "$containers_before"
@@ -58,5 +69,5 @@ equal "when the Nodes became Ready" "$(transitions)" "$transitions_before"
 serves_claim 9
 for n in $SERVERS; do objects_are_as_in "$n" "$WORK/objects.before"; done
 for field in clusterIP 'ports[0].nodePort'; do
-  equal "$field that Services share" "$(ks 6 get services -A -o "jsonpath={range .items[*]}{.spec.$field}{'\n'}{end}" | grep . | sort | uniq -d)" ""
+  equal "$field that Services share" "$(ks 6 get services -A -o "jsonpath={range .items[*]}{.spec.$field}{'\n'}{end}" | sed '/^$/d' | sort | uniq -d)" ""
 done
