@@ -346,6 +346,8 @@ Result<std::unique_ptr<ReplicatedStore>> open_as_it_is(const StoreOptions& optio
     const auto identity = TRY(parts.writer->identity().with("open store"));
     if (!identity) return fail(Code::kCorrupt, "open store: the database has no identity");
     parts.identity = *identity;
+    TRY(parts.writer->check_structure().with("open store"));
+    parts.writer->release_memory();
     TRY(make_shrinkable(parts).with("open store"));
   } else if (!parts.log->pristine()) {
     return fail(Code::kCorrupt, "open store: the log exists but the database was lost");

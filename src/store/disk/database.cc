@@ -298,6 +298,18 @@ Result<bool> Writer::checkpoint() {
   return true;
 }
 
+Result<> Writer::check_structure() {
+  constexpr uint64_t kCheckedBytesMax = uint64_t{16} << 20;
+  if (bytes_used_ > kCheckedBytesMax) return {};
+  SqliteStatement statement;
+  TRY(compile(database_, "PRAGMA integrity_check(1)", statement));
+  Use use(statement);
+  TRY(use.step("check the database"));
+  if (use.bytes(0) == "ok") return {};
+  const std::string_view finding = split(use.bytes(0), '\n').back();
+  return fail(Code::kCorrupt, join({"the database is damaged: ", finding}));
+}
+
 Result<> Writer::measure() {
   Use pages(page_count_);
   TRY(pages.step("count pages"));

@@ -75,6 +75,9 @@ class Writer {
   uint64_t bytes_used() const { return bytes_used_; }  // after the last commit, without free pages
   uint64_t bytes_free() const { return bytes_free_; }  // in the file, unused
   Result<> measure();
+  // kCorrupt if a page or the index of keys is damaged, which hides rows from lists and lookups.
+  // It reads the whole file, so a large one is not checked.
+  Result<> check_structure();
   // Whether shrink() works: not in a file that a release without it has created.
   bool can_shrink() const { return can_shrink_; }
   // Moves up to `pages` unused pages to the end of the file; the next checkpoint cuts them off.

@@ -231,6 +231,7 @@ TEST_F(DamageTest, FlippedBitsOfTheDatabaseNeverGiveWrongText) {
     if (bench.open()) {
       for (int i = 0; i < 30; ++i) {
         const auto object = bench.store->find(api::kConfigMap, "d", "k" + std::to_string(i));
+        EXPECT_TRUE(!object || *object) << "silently lost by a flip at " << at;
         if (object && *object) {
           EXPECT_EQ(Bench::value_in((*object)->text()), "value" + std::to_string(i)) << at;
         }
