@@ -138,6 +138,7 @@ Result<> ReplicatedStore::lead_alone() {
   give({.kind = raft::Input::Kind::kCampaign});
   for (;;) {
     pump();
+    if (!damage_.empty()) return fail(Code::kCorrupt, damage_);
     if (failed_) return fail(Code::kIo, "the disk failed");
     const bool all = last_applied_.index == core_->machine().log().last_index();
     const bool leads_all = stance() == Stance::kLeading && all;
