@@ -30,6 +30,7 @@ whole() {  # whole N SECRET
   [ "$(ks "$1" get secrets first "$2" -o 'jsonpath={.items[*].data.a}')" = "$(printf first | base64) $(printf %s "$2" | base64)" ] &&
     ks "$1" create service clusterip "new-$RANDOM" --tcp=80 -o 'jsonpath={.spec.clusterIP}' | grep -q '^10\.77\.'
 }
+whole_or_ended() { has_exited "$1" || whole "$@"; }
 power_cycle() {  # power_cycle N COMMAND...: runs it while the power is off
   local n=$1; shift
   crash "$n"
@@ -49,12 +50,11 @@ trial() {  # trial FILE HOW
   local n=${1:1:1} secret=before-$RANDOM$BASHPID
   eventually 20 ks "$n" create secret generic "$secret" --from-literal=a="$secret"
   power_cycle "$n" damage_what_counts "$1" "$2"
-  whole_or_ended() { has_exited "$n" || whole "$n" "$secret"; }
-  eventually 30 whole_or_ended
+  eventually 30 whole_or_ended "$n" "$secret"
   # Damage that shows only while the server runs ends it, and its supervisor starts it again.
   if grep -q 'restart this server' "$WORK/h$n/log"; then
     power_cycle "$n" true
-    eventually 30 whole_or_ended
+    eventually 30 whole_or_ended "$n" "$secret"
   fi
   ! has_exited "$n" || fail "the server ended"
   if grep -q 'store is damaged' "$WORK/h$n/log"; then echo "joined again"
