@@ -54,7 +54,8 @@ int fill_random(void* random, unsigned char* out, size_t bytes) {
 std::string describe(int code) {
   if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return "certificate verification failed";
   if (code == MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE) return "the client sent no certificate";
-  if (code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) return "the peer sent a fatal alert";
+  if (code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE)
+    return "the peer sent a fatal alert (it rejected a certificate or the TLS parameters)";
   if (code == MBEDTLS_ERR_SSL_INVALID_RECORD)
     return "invalid TLS record; the peer may not be using TLS";
   if (code == MBEDTLS_ERR_SSL_INVALID_MAC) return "a TLS record failed authentication";

@@ -58,3 +58,12 @@ for option in certificate-life timing load-balancer eviction-hard token; do
   contains "names the option" "$(cat "$WORK/cli.out")" "$option:"
   equal "nothing was made" "$(find "$WORK" -maxdepth 2 -path "$WORK/d6/*")" ""
 done
+# TLS failures name their cause.
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=other -keyout "$WORK/other.key" -out "$WORK/other.crt"
+status_with() {  # status_with KEY FILE: the kubeconfig's KEY is replaced by the content of FILE
+  sed "s|$1: .*|$1: $(base64 -w 0 "$2")|" "$KUBECONFIG" > "$WORK/changed.kubeconfig"
+  "$CORACLE" status --data-dir "$WORK/data" --run-dir "$WORK/run" --kubeconfig "$WORK/changed.kubeconfig"
+}
+refuses "TLS handshake failed: the certificate is signed by an unknown authority" status_with certificate-authority-data "$WORK/other.crt"
+refuses "cannot load the TLS private key: malformed key" status_with client-key-data "$WORK/other.crt"
+refuses 'unknown subcommand "lst"' "$CORACLE" member lst

@@ -100,7 +100,7 @@ TEST(Client, TellsWhyAConnectionFails) {
   world.client.send(get("/a b"), malformed);
   world.network.run();
   EXPECT_NE(refused.failed, "");
-  EXPECT_NE(wrong_name.failed.find("does not match"), std::string::npos) << wrong_name.failed;
+  EXPECT_NE(wrong_name.failed.find("is not valid for"), std::string::npos) << wrong_name.failed;
   EXPECT_EQ(malformed.failed, "malformed request");
 }
 

@@ -109,7 +109,7 @@ TEST(Server, ClientChecksTheName) {
   EXPECT_TRUE(by_name.open) << by_name.why;
   EXPECT_FALSE(wrong_name.open);
   EXPECT_FALSE(wrong_address.open);
-  EXPECT_TRUE(has(wrong_address.why, "does not match")) << wrong_address.why;
+  EXPECT_TRUE(has(wrong_address.why, "is not valid for")) << wrong_address.why;
 }
 
 TEST(Server, LargeUnfinishedHeadsShareOneBudget) {
