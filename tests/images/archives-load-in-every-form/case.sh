@@ -16,7 +16,7 @@ contains "a bare tag" "$(offline load "$WORK/box.layout" 2>&1)" "only the tag 1.
 equal "--name" "$(offline load "$WORK/box.layout" --name example.com/app)" "loaded example.com/app:1.4.2"
 contains ls "$(offline ls)" " KiB  loaded  $digest"
 equal "temporary files" "$(ls -A "$WORK/$CASE/images/tmp")" ""
-refuses 'standard input: it is empty' offline load - < /dev/null
+refuses 'standard input: the input is empty' offline load - < /dev/null
 refuses 'needs an archive with one image' offline load "$LAYOUT" --name several
 oci make foreign "$WORK/s390x"
 skopeo copy -q "oci:$WORK/s390x:1" "docker-archive:$WORK/s390x.tar:foreign:1"

@@ -26,6 +26,6 @@ equal "manifests fetched again" "$(grep -c 'GET /v2/library/box/manifests' "$WOR
 refuses '429 Too Many Requests: You have reached your pull rate limit (retry after 30m)' offline pull front.test/exhausted/a:1
 refuses '403 Forbidden: requested access to the resource is denied' offline pull front.test/quay/for-quay:1
 refuses '404 Not Found: manifest unknown' offline pull box:absent
-refuses 'refused to go from HTTPS to http://' offline pull front.test/downgrade/library/box:1
+refuses 'refused a redirect from HTTPS to http://' offline pull front.test/downgrade/library/box:1
 refuses 'too many redirects' offline pull front.test/loop/a:1
 refuses 'captive portal' offline pull front.test/portal/a:1

@@ -7,7 +7,7 @@ oci make small "$WORK/routed"
 oci push "$WORK/routed" "$PUSH/mirror/team/app"
 name=mirror/team/app:1
 
-refuses 'the server answered in plain HTTP (to allow that' offline pull "plain.test:5000/$name"
+refuses 'the server responded in plain HTTP (to allow that' offline pull "plain.test:5000/$name"
 refuses 'signed by an unknown authority' offline pull "mutual.test:5002/$name"
 refuses 'not valid for misnamed.test' offline pull "misnamed.test:5001/$name"
 refuses 'DNS lookup' offline pull "absent.test/$name"

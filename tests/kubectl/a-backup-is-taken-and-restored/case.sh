@@ -30,7 +30,7 @@ mkdir -p "$WORK/elsewhere/pki"
 cp "$WORK/data/pki/secrets.key" "$WORK/elsewhere/pki/"
 cp "$WORK/state.backup" "$WORK/cut.backup"
 truncate -s -1 "$WORK/cut.backup"
-refuses 'damaged or cut short: restore another one' restore "$WORK/cut.backup" "$WORK/elsewhere"
+refuses 'damaged or truncated: restore another one' restore "$WORK/cut.backup" "$WORK/elsewhere"
 cp "$WORK/state.backup" "$WORK/rotten.backup"
 printf 'xyz' | dd bs=1 seek=20000 conv=notrunc status=none of="$WORK/rotten.backup"
 refuses damaged restore "$WORK/rotten.backup" "$WORK/elsewhere"
@@ -49,7 +49,7 @@ k wait --for=condition=Ready node/node-1 --timeout=120s
 
 # A new key: what is there is sealed with it.
 told=$(kn get secret told -o 'jsonpath={.metadata.resourceVersion}')
-contains rotation "$("$CORACLE" secrets rotate --run-dir "$WORK/run" --data-dir "$WORK/data")" 'a new key seals all Secrets'
+contains rotation "$("$CORACLE" secrets rotate --run-dir "$WORK/run" --data-dir "$WORK/data")" 'Secrets are encrypted with a new key'
 written_again() { [ "$(kn get secret told -o 'jsonpath={.metadata.resourceVersion}')" -gt "$told" ]; }
 eventually 5 written_again
 equal keys "$(wc -l < "$WORK/data/pki/secrets.key")" 2

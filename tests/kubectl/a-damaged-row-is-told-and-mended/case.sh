@@ -34,8 +34,8 @@ END
 start_server
 refuses 'is damaged: its checksum does not match' kn get configmap precious
 eventually_equal 25 True condition status
-contains message "$(condition message)" ": delete it, make it anew"
-tells() { lost | grep -q "/$1: delete it, make it anew"; }
+contains message "$(condition message)" ": delete and recreate the object"
+tells() { lost | grep -q "/$1: delete and recreate the object"; }
 eventually 10 tells "configmaps/$NS/precious"
 eventually 10 tells "pods/$NS/steady"
 equal other "$(kn get configmap other -o 'jsonpath={.data.a}')" 1
