@@ -3,7 +3,6 @@
 # lint.sh [CHECK...]: part of `make check`. Runs shellcheck, flake8, mypy (on tools/) and tidy (clang-tidy on C++ tests and the
 # shim) on every file that is not listed in tools/lint_exempt.txt. That list names the files that are older than these checks:
 # an entry follows its file when that moves, and no new file is added. The check "assertions" covers all test scripts.
-# shellcheck disable=SC2317  # The checks are called by name.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 files=$(git ls-files -co --exclude-standard | while read -r file; do [ ! -f "$file" ] || echo "$file"; done)
@@ -23,7 +22,8 @@ check_exempt() {
   return 1
 }
 # Cases are sourced by their runners, which define the variables that they use and read those that they set.
-check_shellcheck() { scripts sh 'sh|bash|dash' | xargs shellcheck --external-sources --exclude=SC1091,SC2153,SC2034; }
+# Functions are often called by name, as by `eventually`, which looks unreachable.
+check_shellcheck() { scripts sh 'sh|bash|dash' | xargs shellcheck --external-sources --exclude=SC1091,SC2153,SC2034,SC2317; }
 check_flake8() { scripts py python3 | xargs /usr/bin/flake8 --max-line-length 140; }
 check_mypy() {
   scripts py python3 | grep ^tools/ | xargs /usr/bin/mypy --strict --follow-imports=silent --no-error-summary --cache-dir build/mypy
