@@ -162,8 +162,11 @@ class PeerNet final : port::Alarm {
       if (!to->events_->on_snapshot_chunk(stream.from, chunk)) end(stream, true);
       return;
     }
-    const Result<> taken = to->events_->on_snapshot_end(stream.from, std::move(stream.message));
+    const Result<> taken = to->events_->on_snapshot_end(stream.from, stream.message);
     stream.begun = false;
+    // A slow receiver finds the start of the sender's next attempt right behind the end.
+    if (taken && to->events_->on_snapshot_begin(stream.from, stream.message))
+      to->events_->on_snapshot_broken(stream.from);
     if (taken) snapshots_++;
     end(stream, !taken);
   }

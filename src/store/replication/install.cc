@@ -76,7 +76,9 @@ class ReplicatedStore::InstallJob : public port::Job {
 
 Result<> ReplicatedStore::on_snapshot_begin(raft::NodeId from, const raft::Message& message) {
   if (stopped() || closing_) return fail(Code::kUnavailable, "the store has stopped");
-  if (installing_) return fail(Code::kUnavailable, "another snapshot is being installed");
+  // Raft may have accepted one whose installation has not begun. Its rows must stay in loader_.
+  if (installing_ || !core_->machine().log().unstable().snapshot().empty())
+    return fail(Code::kUnavailable, "another snapshot is being installed");
   if (message.from != from || message.snapshot.index <= last_applied_.index)
     return fail(Code::kConflict, "the snapshot is older than the local state");
   const std::string path = other_file(parts_.path);
