@@ -111,6 +111,18 @@ Y
   k patch node "$1" --subresource=status -p '{"status":{"capacity":{"cpu":"8","memory":"8Gi","pods":"10"},"allocatable":{"cpu":"8","memory":"8Gi","pods":"10"},"conditions":[{"type":"Ready","status":"True"}]}}'
 }
 
+# renew_leases NODE...: keeps such nodes Ready until the case ends, however long a busy machine takes for it
+renew_leases() {
+  local owner=$BASHPID node
+  while kill -0 "$owner"; do
+    for node; do
+      k -n kube-node-lease patch lease "$node" -p "{\"spec\":{\"renewTime\":\"$(date -u +%FT%T.%6NZ)\"}}" || true
+    done
+    sleep 5
+  done > /dev/null 2>&1 &
+  disown $!
+}
+
 launch_server() {  # only the process
   "$CORACLE" server --data-dir "$WORK/data" --run-dir "$WORK/run" --pid-file "$WORK/coracle.pid" --bind-address 127.0.0.1 \
     --node-name node-1 --node-ip 172.30.0.1 --port 6443 --write-kubeconfig "$KUBECONFIG" --shim "$BUILD_DIR/coracle-shim" \

@@ -4,6 +4,7 @@ trap 'kn delete pods --all --grace-period=0 --force > /dev/null 2>&1; k delete n
 paper paper-1 east
 paper paper-2 east
 paper paper-3 west
+renew_leases paper-1 paper-2 paper-3
 eventually_equal 5 '' k get node paper-1 paper-2 paper-3 -o 'jsonpath={.items[*].spec.taints}'
 spec='nodeSelector: {paper: "yes"}, terminationGracePeriodSeconds: 0, containers: [{name: main, image: "coracle.local/demo:1"}]'
 for i in 1 2 3 4; do

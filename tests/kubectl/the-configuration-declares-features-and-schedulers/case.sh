@@ -5,6 +5,7 @@ CORACLE_NODE_LABEL=example.com/can-bus=true,topology.kubernetes.io/zone=roof COR
 eventually_equal 5 node/node-1 k get nodes -l topology.kubernetes.io/zone=roof -o name
 paper busy east
 paper empty east
+renew_leases busy empty
 eventually_equal 5 '' k get nodes -l paper -o 'jsonpath={..taints}'
 lands() {  # lands NODE POD SPEC REQUESTS
   kn create -f - << Y
