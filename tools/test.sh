@@ -77,6 +77,7 @@ step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
 step access tests/access/run.sh "$build"
 step budget tools/budget.sh "$build" --untimed
 step package tests/package/run.sh "$build"
+step docs tests/docs/run.sh "$build"
 
 show_suite check $check
 for name in kubectl images; do show_suite $name $first; done
