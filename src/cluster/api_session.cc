@@ -92,7 +92,7 @@ Result<std::string> ApiSession::ask(const http::Request& request) {
   const auto status = tree.parse(body_);
   const std::string_view message = status ? (*status)["message"].string() : std::string_view();
   return fail(Code::kUnavailable,
-              join({"the server returned HTTP status ", std::to_string(status_), " ", message}));
+              join({"the server returned HTTP status ", std::to_string(status_), ": ", message}));
 }
 
 void ApiSession::on_head(int status, const std::vector<http::Header>&) {

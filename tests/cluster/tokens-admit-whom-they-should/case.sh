@@ -24,7 +24,7 @@ lacks "list" "$(token list)" "$id"
 refuses "no such token" token revoke "$id"
 short=$(token create --ttl 1s)
 sleep 1.2
-refuses "said 401" join agent "$short"  # expired, or already cleaned up
+refuses "HTTP status 401" join agent "$short"  # expired, or already cleaned up
 refuses "has not joined a cluster yet" host "$last" "$CORACLE" agent --data-dir "$WORK/stranger" --run-dir /run/stranger --pid-file /run/stranger.pid
 
 # Devices that were flashed with one name: the second does not drive out the first, nor forget that it was told to join.
