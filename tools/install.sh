@@ -23,7 +23,7 @@ each_file() {
   "$1" 755 bin/coracle-shim cat "$build/coracle-shim"
   "$1" 644 "$unit" sed "s|^ExecStart=/usr/|ExecStart=$prefix/|" "rootfs-overlay/usr/$unit"
   "$1" 644 share/man/man1/coracle.1 coracle help --format man
-  "$1" 644 share/man/man1/coracle-shim.1 cat packaging/coracle-shim.1
+  "$1" 644 share/man/man1/coracle-shim.1 cat tools/packaging/coracle-shim.1
   "$1" 644 share/bash-completion/completions/coracle coracle completion bash
   "$1" 644 share/fish/vendor_completions.d/coracle.fish coracle completion fish
   if [ "$prefix" = /usr ] && [ -e /etc/debian_version ]; then  # Debian's zsh does not search /usr/share/zsh/site-functions
@@ -73,7 +73,7 @@ fi
 build=$1 runner=("${@:2}")
 each_file install_file
 install_configuration rootfs-overlay/etc/coracle/config.yaml /etc/coracle/config.yaml
-install_configuration packaging/coracle.default /etc/default/coracle
+install_configuration tools/packaging/coracle.default /etc/default/coracle
 if [ -z "$destdir" ]; then
   case $prefix in /usr | /usr/local) service=coracle ;; *) service=$prefix/$unit ;; esac  # systemd searches only those two
   echo

@@ -31,8 +31,8 @@ stage_files() {
   DESTDIR=$root PREFIX=/usr tools/install.sh "$build" "${runner[@]}" > /dev/null
   "$strip" --remove-section=.comment --remove-section=.note "$root"/usr/bin/*
   rm "$doc/LICENSE"  # Debian keeps one copy, in /usr/share/common-licenses
-  install -m 644 packaging/debian/copyright "$doc"
-  install -D -m 644 packaging/debian/lintian-overrides "$root/usr/share/lintian/overrides/coracle"
+  install -m 644 tools/packaging/debian/copyright "$doc"
+  install -D -m 644 tools/packaging/debian/lintian-overrides "$root/usr/share/lintian/overrides/coracle"
   printf 'coracle (%s) unstable; urgency=medium\n\n  * Build of commit %s.\n\n -- %s  %s\n' \
     "$version" "$(last_commit %h || echo unknown)" "$maintainer" "$(date -u -R -d "@$SOURCE_DATE_EPOCH")" > "$doc/changelog"
   gzip -9n "$doc/changelog" "$root"/usr/share/man/man1/*
@@ -49,11 +49,11 @@ write_control_files() {
   size=$(du -sk --apparent-size "$root" | cut -f1)
   mkdir "$root/DEBIAN"
   libraries=$(library_dependencies)
-  control=$(grep -v '^#' packaging/debian/control)
+  control=$(grep -v '^#' tools/packaging/debian/control)
   control=${control/@VERSION@/"$version"} control=${control/@ARCH@/"$arch"} control=${control/@MAINTAINER@/"$maintainer"}
   control=${control/@SIZE@/"$size"} control=${control/@LIBRARIES@/"$libraries"}
   echo "$control" > "$root/DEBIAN/control"
-  for script in postinst prerm postrm; do install -m 755 "packaging/debian/$script.sh" "$root/DEBIAN/$script"; done
+  for script in postinst prerm postrm; do install -m 755 "tools/packaging/debian/$script.sh" "$root/DEBIAN/$script"; done
   (cd "$root" && find etc -type f -printf '/%p\n' | sort > DEBIAN/conffiles && find usr -type f | sort | xargs md5sum > DEBIAN/md5sums)
 }
 

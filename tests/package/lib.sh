@@ -3,6 +3,8 @@
 # Sourced before every case, after tests/kubectl/lib.sh. $PACKAGE is the .deb of $BUILD_DIR, and $WORK is the case's own folder.
 mount --make-rprivate /
 mkdir -p "$WORK"
+exec 7> "$WORK/failed-substitutions"  # by descriptor, since the temporary root hides the path
+watch_substitutions /dev/fd/7
 unset MAKEFLAGS MAKELEVEL KUBECONFIG PREFIX DESTDIR CROSS
 KUBECTL=$(readlink -f "$("$TOP/tools/kubectl.sh" | tail -n 1)")
 
@@ -19,7 +21,9 @@ in_own_network() {
   # shellcheck disable=SC2046  # one word for each function
   export -f $(compgen -A function)
   export KUBECTL
-  unshare -n bash -euo pipefail -c 'set_up_network; "$@"' bash "$@"
+  substitutions_succeeded "before $1"
+  # shellcheck disable=SC2016  # the inner shell expands its arguments
+  unshare -n bash -euo pipefail -c 'watch_substitutions /dev/fd/7; set_up_network; "$@"; substitutions_succeeded "$1"' bash "$@"
 }
 
 # Makes an overlay of this machine's root file system the root. Changes go to a tmpfs that ends with the mount namespace. The

@@ -40,7 +40,8 @@ for name in "${cases[@]}"; do
   begin=$SECONDS result=ok cgroup=coracle-package-$$
   # shellcheck disable=SC2016  # the inner shell expands $0
   PACKAGE=$PACKAGE WORK=$logs/$name CGROUP_PARENT=$cgroup unshare -m -u -p -f --kill-child --mount-proc \
-    bash -euo pipefail -c '. ../kubectl/lib.sh; . ./lib.sh; . "./$0/case.sh"' "$name" > "$logs/$name.log" 2>&1 < /dev/null || result=FAILED
+    bash -euo pipefail -c '. ../kubectl/lib.sh; . ./lib.sh; . "./$0/case.sh"; substitutions_succeeded "$0"' "$name" \
+    > "$logs/$name.log" 2>&1 < /dev/null || result=FAILED
   find /sys/fs/cgroup -depth -type d -path "*/$cgroup*" -exec rmdir {} + 2> /dev/null || true
   printf '%-60s %s (%d s)\n' "$name" $result $((SECONDS - begin))
   if [ $result = ok ]; then
