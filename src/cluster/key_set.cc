@@ -61,11 +61,9 @@ std::string pem_body(std::string_view text) {
 // Secrets' keys are wrapped with the exact text of a key, so bytes that no parser reads count, too.
 Result<> check_pem(const std::string& path, const std::string& text) {
   if (text.empty()) return damaged_file(path, "it is empty", kRemedy);
-  const std::string body = pem_body(text);
-  const std::optional<std::string> bytes = from_base64(body);
-  const bool has_stray_bits = bytes && body.ends_with('=') && base64(*bytes) != body;
+  const bool is_one_block = text.rfind("-----BEGIN") == 0;
   if (!trim(text).ends_with("-----") || text.find_first_of("\v\f") != std::string::npos ||
-      (has_stray_bits && text.rfind("-----BEGIN") == 0))
+      (is_one_block && !from_base64(pem_body(text))))
     return damaged_file(path, "it is not complete PEM text", kRemedy);
   return {};
 }
