@@ -4,13 +4,9 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/limits.h"
+
 namespace coracle::api {
-
-namespace {
-
-constexpr size_t kBytesPerTurn = 128 * 1024;  // some 50 pods: milliseconds, even on a slow board
-
-}  // namespace
 
 void Informer::start(std::vector<const Kind*> kinds) {
   kinds_ = std::move(kinds);
@@ -27,9 +23,9 @@ void Informer::stop() {
 
 void Informer::on_turn_end() {
   bytes_ = 0;
-  while (!synced() && bytes_ < kBytesPerTurn) {
+  while (!synced() && bytes_ < limits::kSliceBytes) {
     client_.state().list_after(*kinds_[told_.first], told_.second, *this);
-    if (bytes_ < kBytesPerTurn) told_ = {told_.first + 1, {}};
+    if (bytes_ < limits::kSliceBytes) told_ = {told_.first + 1, {}};
   }
   read_[told_] = client_.state().version();
   if (synced())
@@ -42,7 +38,7 @@ bool Informer::visit(const ObjectRef& object) {
   told_.second = object->key();
   bytes_ += object->bytes();
   listener_.on_found(object);
-  return bytes_ < kBytesPerTurn;
+  return bytes_ < limits::kSliceBytes;
 }
 
 // The state shows a change before the feed tells of it.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Every bound in Coracle and what happens when it is reached. Nothing in src/ is unbounded.
+// The bounds that several modules share, and what happens when one is reached.
 #pragma once
 
 #include <cstddef>
@@ -53,11 +53,12 @@ inline constexpr size_t kMemtableBytesMax = 1024 * 1024;
 inline constexpr Duration kMemtableAgeMax = seconds(60);
 inline constexpr size_t kSegmentBytes = 2 * 1024 * 1024;
 inline constexpr size_t kSegments = 4;
-inline constexpr size_t kDatabaseBytesMax = 64 * 1024 * 1024;  // 503, deletes still served
-inline constexpr size_t kProposalsMax = 1024;                  // waiting for commit: 429
-inline constexpr Duration kLazyWriteDelayMax = seconds(1);     // lazy class shares one fdatasync
+inline constexpr size_t kProposalsMax = 1024;               // waiting for commit: 429
+inline constexpr Duration kLazyWriteDelayMax = seconds(1);  // lazy class shares one fdatasync
 
 // --- Watches and lists
+// A scan reads this much, plus one object, in one turn of the loop: milliseconds on a slow board.
+inline constexpr size_t kSliceBytes = 128 * 1024;
 inline constexpr size_t kWatchersMax = 2048;  // 429
 inline constexpr size_t kListChunkBytes = 64 * 1024;
 inline constexpr Duration kBookmarkInterval = minutes(1);

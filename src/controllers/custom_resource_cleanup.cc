@@ -5,6 +5,7 @@
 #include "api/conditions.h"
 #include "api/crd/custom_kinds.h"
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "controllers/api_registration.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
@@ -15,8 +16,7 @@ namespace coracle::controllers {
 namespace {
 
 constexpr std::string_view kFinalizer = "customresourcecleanup.apiextensions.k8s.io";
-constexpr size_t kDeletedBytesMax = 128 * 1024;  // of one plan
-constexpr size_t kDeletionsMax = 100;            // of one plan
+constexpr size_t kDeletionsMax = 100;  // of one plan
 
 void tell_of_cleanup(const Now& now, const Parsed& definition, api::Plan& plan) {
   const json::Node status = definition.node.object("status");
@@ -31,7 +31,9 @@ void tell_of_cleanup(const Now& now, const Parsed& definition, api::Plan& plan) 
 // Stops reading when the plan has as many deletions as it may.
 struct Deleter final : api::Visitor {
   explicit Deleter(api::Plan& plan_in) : plan(plan_in) {}
-  bool is_full() const { return plan.calls.size() >= kDeletionsMax || bytes >= kDeletedBytesMax; }
+  bool is_full() const {
+    return plan.calls.size() >= kDeletionsMax || bytes >= limits::kSliceBytes;
+  }
   bool visit(const api::ObjectRef& instance) override {
     found = true;
     if (instance->deleting()) return true;

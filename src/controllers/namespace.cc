@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "base/search.h"
 #include "controllers/census.h"
 #include "controllers/controller.h"
@@ -16,7 +17,6 @@ namespace coracle::controllers {
 namespace {
 
 constexpr size_t kDeletesPerPlan = 256;
-constexpr size_t kBytesPerPlan = 128 * 1024;  // of objects to delete: each is read once more
 
 // What is left, counted as the conditions tell it; sorted, so that they change only when it does.
 struct Remains {
@@ -36,7 +36,7 @@ std::string tell(const Remains::Counts& counts, std::string_view between) {
 }
 
 bool is_full(const api::Plan& plan, const Remains& remains) {
-  return plan.calls.size() >= kDeletesPerPlan || remains.deleted_bytes >= kBytesPerPlan;
+  return plan.calls.size() >= kDeletesPerPlan || remains.deleted_bytes >= limits::kSliceBytes;
 }
 
 // Deletes what is not being deleted yet; counts what is left, unless there is more to delete than

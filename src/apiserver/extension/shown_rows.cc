@@ -2,12 +2,12 @@
 #include "apiserver/extension/shown_rows.h"
 
 #include "api/crd/custom_kinds.h"
+#include "base/limits.h"
 
 namespace coracle::apiserver {
 namespace {
 
-constexpr size_t kSliceBytes = 128 * 1024;  // read in one turn of the loop, plus one object
-constexpr size_t kAheadMax = 500;           // objects of one question
+constexpr size_t kAheadMax = 500;  // objects of one question
 constexpr size_t kAheadBytesMax = 256 * 1024;
 
 }  // namespace
@@ -38,7 +38,7 @@ Result<bool> ShownRows::next_stored(store::Rows::Row& row) {
 }
 
 Result<ShownRows::Read> ShownRows::next(store::Rows::Row& row) {
-  if (slice_bytes_ >= kSliceBytes) {
+  if (slice_bytes_ >= limits::kSliceBytes) {
     parts_.clock.at_turn_end(*this);
     return Read::kWait;
   }

@@ -3,13 +3,14 @@
 
 #include <algorithm>
 
+#include "base/limits.h"
+
 namespace coracle::apiserver {
 namespace {
 
 constexpr Duration kKept = minutes(60);
 constexpr Duration kLookEvery = minutes(10);
 constexpr size_t kDeletesMax = 256;  // at a look; the rest follows soon
-constexpr size_t kSliceBytes = 128 * 1024;
 constexpr Duration kRest = seconds(10);
 
 Wall last_seen(json::Node event) {
@@ -34,7 +35,7 @@ struct Old final : api::Visitor {
     const Wall seen = last_seen(event->parse(tree));
     if (seen < from || seen > to) found.push_back(event);
     bytes += event->bytes();
-    if (found.size() >= kDeletesMax || bytes >= kSliceBytes) stopped_at = event->key();
+    if (found.size() >= kDeletesMax || bytes >= limits::kSliceBytes) stopped_at = event->key();
     return stopped_at.empty();
   }
   const Wall from;

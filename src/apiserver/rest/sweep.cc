@@ -10,12 +10,12 @@
 #include "apiserver/rest/selection.h"
 #include "apiserver/rest/write.h"
 #include "apiserver/status.h"
+#include "base/limits.h"
 
 namespace coracle::apiserver {
 namespace {
 
 constexpr size_t kInFlightMax = 32;
-constexpr size_t kSliceBytes = 128 * 1024;  // read in one turn of the loop, plus one object
 
 class Sweep final : public Stream, port::TurnEnd {
  public:
@@ -88,7 +88,7 @@ Result<> Sweep::fill() {
   store::Rows::Row row;
   Result<> result;
   while (rows_ && !error_ && in_flight_.size() < kInFlightMax) {
-    if (slice_bytes_ >= kSliceBytes) {
+    if (slice_bytes_ >= limits::kSliceBytes) {
       parts_.clock.at_turn_end(*this);
       break;
     }

@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "base/limits.h"
 #include "base/log.h"
 #include "base/tooth.h"
 #include "store/state_machine.h"
@@ -11,7 +12,6 @@ namespace coracle::store {
 namespace {
 
 constexpr const char* kEnd = "0";  // behind all keys
-constexpr size_t kSliceBytes = 128 * 1024;
 
 size_t size_of(const ViewRow& row) {
   return row.key.size() + (row.object ? row.object->bytes() : row.text.size());
@@ -74,7 +74,7 @@ void StateMachine::continue_comparison() {
   if (comparison_ == nullptr) return;
   RowCursor& before = comparison_->before;
   RowCursor& after = comparison_->after;
-  for (size_t bytes = 0; bytes < kSliceBytes;) {
+  for (size_t bytes = 0; bytes < limits::kSliceBytes;) {
     const ViewRow* was = before.row();
     const ViewRow* is = after.row();
     if (was == nullptr && is == nullptr) return comparison_.reset();
