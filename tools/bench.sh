@@ -197,6 +197,21 @@ bench_growth() {
   done
 }
 
+# The same for bytes: creates in an empty store, and beside 640 MiB. Each is taken three times.
+bench_large() {
+  local state
+  start_anew
+  k create namespace bench > /dev/null
+  for state in empty full; do
+    if [ $state = full ]; then measure large.fill create-configmaps 2 "$(scaled 1280)" --bytes 524288; fi
+    sleep 5  # for the database to take over what the log holds
+    for _ in 1 2 3; do measure large.create.$state create-configmaps 1 "$(scaled 2000)" --bytes 1024; done
+  done
+  note large.size "$(du -sm "$WORK/data/store" | cut -f1)" MiB
+  note large.rss "$(mebibytes "$(rss "$TARGET_PID")")" MiB
+  stop_server
+}
+
 # What others wait while the server is flooded with bad requests.
 bench_flood() {
   k create namespace flood > /dev/null
@@ -229,6 +244,7 @@ for run in $(seq 1 "$RUNS"); do
   bench_upstream
   bench_growth
   stop_server
+  bench_large
   bench_customs
   apart store bench_store.sh
   apart leader bench_leader.sh

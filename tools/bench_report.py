@@ -76,6 +76,10 @@ ROWS = [
     *by_clients("etcd.put", "peer: etcd alone, 1 KiB puts/s through its JSON gateway"),
     *((f"growth.create.{size}", f"growth.create.{size}", "value", f"128 B ConfigMap creates/s, 1 client, beside {size} others", "-")
       for size in ("1k", "10k", "100k")),
+    ("large.size", "large.size", "value", "MiB of a store that is filled with ConfigMaps of 512 KiB", "-"),
+    ("large.rss", "large.rss", "value", "MiB of its server", "<= 32 MiB"),
+    ("large.create.empty", "large.create.empty", "p50_ms", "ms for a create before the store is filled", "-"),
+    ("large.create.full", "large.create.full", "p50_ms", "ms for a create afterwards", "<= 1.2x large.create.empty"),
     *by_clients("write.ha", "3 servers: 1 KiB ConfigMap creates/s through the leader", {1: ">= 1.5x etcd.ha", 64: ">= 1x etcd.ha"}),
     *by_clients("etcd.ha.put", "peer: 3 members of etcd, 1 KiB puts/s through the leader"),
     *by_clients("read.ha", "3 servers: linearizable gets/s of a 1 KiB ConfigMap", dict.fromkeys(CLIENTS, ">= 3x etcd.ha.get")),
