@@ -266,7 +266,7 @@ void NftTable::replace_service(NftBatch& batch,
   replace_slots(batch, at, old_one.backends, new_one.backends, false);
   replace_slots(batch, at, old_one.inside, new_one.inside, true);
   for (size_t i = 0; i < new_marks.size(); i++) {
-    if (old_marks[i] != new_marks[i]) put_mark(batch, *after, new_marks[i]);
+    if (old_marks[i] != new_marks[i]) put_mark(batch, new_one, new_marks[i]);
   }
   if (after != nullptr) count_backends(batch, *after, 1);
   if (before != nullptr) count_backends(batch, *before, -1);
