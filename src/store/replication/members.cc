@@ -158,7 +158,9 @@ bool ReplicatedStore::knows_who_is_there() const {
 
 // Without a quorum nobody could undo the change.
 Result<> ReplicatedStore::check_quorum_stays(const MemberRequest& request, bool has_heir) const {
-  const Member& changed = *roster_.find(request.member.id);
+  const Member* member = roster_.find(request.member.id);
+  if (member == nullptr) return {};  // a server that is being added has no vote yet
+  const Member& changed = *member;
   if (request.verb == MemberVerb::kPromote && !keeps_up(changed))
     return fail(Code::kConflict, join({changed.name,
                                        " is unreachable or behind (`coracle member list`): it can "
