@@ -76,8 +76,9 @@ Sums sum_of(json::Node spec, std::string_view resource) {
     for (json::Node container : spec[list]) {
       const json::Node resources = container["resources"];
       const int64_t limit = quantity_millis(resources["limits"][resource].string()).value_or(0);
-      sums.limits += limit;
-      sums.requests += quantity_millis(resources["requests"][resource].string()).value_or(0);
+      const int64_t request = quantity_millis(resources["requests"][resource].string()).value_or(0);
+      sums.limits = capped_sum(sums.limits, limit);
+      sums.requests = capped_sum(sums.requests, request);
       sums.limited_everywhere = sums.limited_everywhere && limit > 0;
     }
   }
@@ -105,7 +106,8 @@ void default_pod_template(json::Node pod_template) {
 std::string_view quality_of_service(json::Node spec) {
   const Sums cpu = sum_of(spec, "cpu");
   const Sums memory = sum_of(spec, "memory");
-  if (cpu.requests + cpu.limits + memory.requests + memory.limits == 0) return "BestEffort";
+  if (cpu.requests == 0 && cpu.limits == 0 && memory.requests == 0 && memory.limits == 0)
+    return "BestEffort";
   const bool equal = cpu.requests == cpu.limits && memory.requests == memory.limits;
   return equal && cpu.limited_everywhere && memory.limited_everywhere ? "Guaranteed" : "Burstable";
 }
