@@ -134,7 +134,8 @@ TEST_F(SandboxTest, ContainersMayShareProcesses) {
   EXPECT_EQ(namespace_of(notes_.last["a-0"].pid, "pid"), shared);
   const auto members = [&] {
     int count = 0;
-    for (const std::string& each : *port_.disk().list("/proc")) {
+    const auto processes = port_.disk().list("/proc");
+    for (const std::string& each : *processes) {
       const auto pid = parse_unsigned(each);
       if (pid && namespace_of(static_cast<int64_t>(*pid), "pid") == shared) count++;
     }
