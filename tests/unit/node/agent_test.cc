@@ -516,7 +516,8 @@ TEST_F(AgentTest, RefusesPodsThatNameANodeThatDoesNotSuitThem) {
                                   "containers: [{name: c, image: busybox, imagePullPolicy: Never, ",
                                   "resources: {requests: {", resources, "}}}]}"}));
     run(seconds(1));
-    return join({status()["reason"].string(), " ", status()["message"].string()});
+    const json::Node now = status();  // the next call frees this one's tree
+    return join({now["reason"].string(), " ", now["message"].string()});
   };
   EXPECT_EQ(refused("", "cpu: 700m, example.com/elsewhere: 1"), " ");
   cluster_.put(api::kPod, R"(
