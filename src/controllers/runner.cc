@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/cron.h"
+#include "api/turn_budget.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/search.h"
@@ -156,11 +157,13 @@ void Runner::enqueue(Task task) {
 void Runner::on_turn_end() {
   // What a plan would not know yet, it would do once more.
   if (!informer_.synced() || overdue_ > 0) return;
+  const api::TurnBudget budget(clock_);
   for (size_t i = 0; i < kKeysPerTurn && !queue_.empty(); ++i) {
     Task task = std::move(queue_.front());
     queue_.pop_front();
     queued_.erase(task);
     run(std::move(task));
+    if (budget.is_spent()) break;
   }
   if (!queue_.empty()) clock_.at_turn_end(*this);
 }

@@ -7,6 +7,7 @@
 #include "api/pod/allocated.h"
 #include "api/pod/pod_phase.h"
 #include "api/skim.h"
+#include "api/turn_budget.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
@@ -327,10 +328,12 @@ void Scheduler::dequeue(const PodName& name) {
 void Scheduler::on_turn_end() {
   if (!informer_.synced() || overdue_ > 0) return;  // nodes may be fuller than they look yet
   if (retry_due_) retry_stuck();
+  const api::TurnBudget budget(clock_);
   for (size_t i = 0; i < kPodsPerTurn && !queue_.empty() && under_way_ < kCallsMax; ++i) {
     const auto next = queue_.extract(queue_.begin());
     queued_.erase(next.value().pod);
     schedule(next.value());
+    if (budget.is_spent()) break;
   }
   if (queue_.empty())
     tell_bound();
