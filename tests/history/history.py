@@ -64,13 +64,19 @@ def retry(method, path, body=None, servers=SERVERS):
     return answer[1]
 
 
+def owner_label(meta):
+    """The label `most` and the owner's UID. A repeated POST creates a Job again if the first one has expired meanwhile."""
+    most = meta.get("labels", {}).get("most")
+    return most and most + "." + "".join(owner["uid"] for owner in meta.get("ownerReferences", []))
+
+
 def digest(thing):
     """What is judged of an object. Nothing older may be read once a client has seen it."""
     meta, phase = thing["metadata"], thing.get("status", {}).get("phase")
     with lock:
         newest[0] = max(newest[0], int(meta["resourceVersion"]))
     return {"name": meta.get("name"), "uid": meta.get("uid"), "rv": int(meta["resourceVersion"]),
-            "content": [meta.get("labels", {}).get("side"), thing.get("data", {})], "most": meta.get("labels", {}).get("most"),
+            "content": [meta.get("labels", {}).get("side"), thing.get("data", {})], "most": owner_label(meta),
             "ended": "deletionTimestamp" in meta or phase in ("Succeeded", "Failed")}
 
 
