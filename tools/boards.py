@@ -92,7 +92,7 @@ def check_license() -> None:
 
 
 def check_overlay():
-    options = set(re.findall(r'_option\([\w\s|]+,\s*"([a-z-]+)"', read("src/config/config.cc")))
+    options = set(re.findall(r'OptionRow\("([a-z-]+)"', read("src/config/option_table.cc")))
     sample = "rootfs-overlay/etc/coracle/config.yaml"
     for option in re.findall(r"^# ([a-z-]+):", read(sample), re.M):
         need(sample, f"option {option}", option in options)
