@@ -87,7 +87,7 @@ contains "address of the node" "$(kn get service gateway --no-headers)" " 172.30
 gateway() { far http://172.30.0.1:8088/name | grep -q '^web-'; }
 eventually 10 gateway
 kn create service loadbalancer later --tcp=8088:8080
-sees_trouble() { kn get events --field-selector reason=SyncLoadBalancerFailed | grep -q "a port that Service $NS/gateway has"; }
+sees_trouble() { kn get events --field-selector reason=SyncLoadBalancerFailed | grep -q "a port that Service $NS/gateway already uses"; }
 eventually 10 sees_trouble
 contains "waits for the port" "$(kn get service later --no-headers)" "<pending>"
 kn delete service gateway

@@ -62,7 +62,7 @@ TEST_P(LinksTest, StaleLinkOfAnEarlierPodIsReplaced) {
 TEST_P(LinksTest, ErrorsNameWhatIsMissing) {
   const auto no_bridge = links_.connect_pod(pod_link(new_pod(), "cor-a", "10.42.0.5/24"));
   ASSERT_FALSE(no_bridge);
-  EXPECT_EQ(no_bridge.error().message, "no link cni-test");
+  EXPECT_EQ(no_bridge.error().message, "no such interface: cni-test");
   ASSERT_TRUE(ensure_bridge());
   EXPECT_FALSE(links_.connect_pod(pod_link(99999999, "cor-a", "10.42.0.5/24")));
   EXPECT_FALSE(links_.connect_pod(pod_link(new_pod(), "a-name-that-is-too-long", "10.42.0.5/24")));
