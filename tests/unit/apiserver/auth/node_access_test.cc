@@ -32,13 +32,12 @@ class NodeAccess : public testing::Test {
   }
   int as_node(std::string_view method, std::string_view path, std::string_view body = {}) {
     const std::string_view type = method == "PATCH" ? "application/merge-patch+json" : "";
-    const std::unique_ptr<Answer> answer =
-        bench_.call({.method = method,
-                     .path = path,
-                     .body = body,
-                     .type = type,
-                     .user = "system:node:n1",
-                     .groups = groups_});
+    const std::unique_ptr<Answer> answer = bench_.call({.method = method,
+                                                        .path = path,
+                                                        .body = body,
+                                                        .type = type,
+                                                        .user = "system:node:n1",
+                                                        .groups = groups_});
     return answer->status;
   }
   std::string mirror_pod(std::string_view more) const {
