@@ -78,6 +78,7 @@ def write_unit(path, files):
         taken = known.setdefault(room, names_of_headers(room) | names_of_headers("src/base"))
         for name in sorted(names & taken):
             text = re.sub(r"(?<![.>:/\w\"])" + name + r"\b", name + (f"{i}" if name[0] == "k" else f"_{i}" if name[0].islower() else f"{i}"), text)
+            text = text.replace(f"{name}{i}::{name}(", f"{name}{i}::{name}{i}(")  # a constructor
         taken |= names
         copy = os.path.join(FOLDER, source)
         os.makedirs(os.path.dirname(copy), exist_ok=True)
