@@ -57,7 +57,7 @@ bench_writes() {
   measure write.ha.c64 create-configmaps 64 "$(scaled 7000)" --bytes 1024
   measure write.ha.c256 create-configmaps 256 "$(scaled 7000)" --bytes 1024
   ks 1 -n bench create configmap read --from-literal=content="$(printf '%01000d' 0)" > /dev/null
-  for clients in $CLIENTS; do measure read.ha.c$clients get $clients "$(scaled $((2000 + clients * 100)))" --path "$read"; done
+  for clients in $CLIENTS; do measure read.ha.c$clients get $clients "$(scaled $((10000 + clients * 300)))" --path "$read"; done
   aim "$(one_other_than "$(leader)")" 6443 coracle
   measure write.follower.c1 create-configmaps 1 "$(scaled 1000)" --bytes 1024
   measure write.follower.c64 create-configmaps 64 "$(scaled 4000)" --bytes 1024
