@@ -3,6 +3,7 @@
 # coracle
 #
 ################################################################################
+
 # SPDX-License-Identifier: GPL-2.0-or-later
 
 # The sources are those that this file lies in.
@@ -16,12 +17,28 @@ CORACLE_DEPENDENCIES = \
 	host-pkgconf cjson libmnl libnftnl libuv libyaml mbedtls nghttp2 sqlite zlib zstd
 CORACLE_CONF_OPTS = -DCORACLE_TESTS=OFF -DCORACLE_WERROR=OFF
 
+# A Python script groups the sources, which halves the time of the build.
+ifeq ($(call suitable-host-package,python3,3.9 python3),)
+CORACLE_CONF_OPTS += -DCORACLE_UNITY=OFF
+endif
+
+# Config.in cannot depend on an option of a package that it selects.
+ifeq ($(BR2_PACKAGE_CORACLE)$(BR2_PACKAGE_SQLITE_NO_SYNC)$(BR_BUILDING),yyy)
+$(error coracle would lose data at a power cut: disable BR2_PACKAGE_SQLITE_NO_SYNC)
+endif
+
 CORACLE_KERNEL_OPTIONS = \
 	$(shell sed -n 's/=y$$//p' $(CORACLE_SITE)/board-configs/kernel/coracle.cfg)
 
 define CORACLE_LINUX_CONFIG_FIXUPS
 	$(foreach option,$(CORACLE_KERNEL_OPTIONS),\
 		$(call KCONFIG_ENABLE_OPT,$(option))$(sep))
+endef
+
+# It runs after the S30 scripts of the cgroupfs packages, and yields to them.
+define CORACLE_INSTALL_INIT_SYSV
+	$(INSTALL) -D -m 0755 $(@D)/board-configs/common/cgroup2-mount \
+		$(TARGET_DIR)/etc/init.d/S31cgroup2-mount
 endef
 
 define CORACLE_PERMISSIONS

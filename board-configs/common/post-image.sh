@@ -1,0 +1,13 @@
+#!/bin/sh
+# SPDX-License-Identifier: GPL-2.0-or-later
+# post-image.sh BINARIES_DIR BOARD: Buildroot runs this last. It writes disk.img as the board's genimage.cfg describes it.
+set -eu
+common=$(dirname "$0")
+board=$common/../$2
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+
+[ ! -d "$board/boot" ] || cp -R "$board/boot/." "$1"
+mkdir "$scratch/empty"
+genimage --config "$board/genimage.cfg" --includepath "$common" --inputpath "$1" --outputpath "$1" \
+	--rootpath "$scratch/empty" --tmppath "$scratch/genimage"
