@@ -39,18 +39,38 @@ class TurnEnd {
   ~TurnEnd() = default;
 };
 
+// What a daemon knows about the date beyond its machine's clock: cluster/time/cluster_time.h.
+class TimeSource {
+ public:
+  virtual Wall cluster_time() const = 0;
+  virtual Wall corrected_wall() const = 0;
+  virtual void note_expiry(Wall at) = 0;
+
+ protected:
+  ~TimeSource() = default;
+};
+
 class Clock {
  public:
   virtual ~Clock() = default;
   virtual Mono now() const = 0;   // cached for the turn
   virtual Wall wall() const = 0;  // as the machine has it, which may be 1970
-  // For certificates and tokens: wall(), but never before what is known to have passed.
+  // For certificates and tokens: the cluster time. Without a source, the later of wall() and
+  // floor().
   Wall trusted() const {
-    const Wall least = floor_ + (now() - floor_set_);
-    return least < wall() ? wall() : least;
+    if (source_ != nullptr) return source_->cluster_time();
+    return floor() < wall() ? wall() : floor();
   }
+  // For schedules and clean-ups: wall(), unless the other servers' clocks show that it is wrong.
+  Wall corrected_wall() const { return source_ != nullptr ? source_->corrected_wall() : wall(); }
+  // A credential ends or has ended at `at`, and must stay expired after a power cut.
+  void note_expiry(Wall at) {
+    if (source_ != nullptr) source_->note_expiry(at);
+  }
+  void use_source(TimeSource* source) { source_ = source; }
+  Wall floor() const { return floor_ + (now() - floor_set_); }  // this time has certainly passed
   void raise_floor(Wall passed) {
-    if (passed <= trusted()) return;
+    if (passed <= floor()) return;
     floor_ = passed;
     floor_set_ = now();
   }
@@ -59,6 +79,7 @@ class Clock {
   virtual void cancel_turn_end(TurnEnd& what) = 0;  // before `what` is destroyed
 
  private:
+  TimeSource* source_ = nullptr;
   Wall floor_;
   Mono floor_set_;
 };

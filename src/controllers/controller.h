@@ -135,6 +135,7 @@ struct Now {
   Memories* memories = nullptr;
   Signer* signer = nullptr;  // null: nobody signs
   bool balances = true;      // Services of type LoadBalancer get the nodes' addresses
+  Wall cluster_time = wall;  // for credentials
 };
 
 using Keys = std::set<api::Key>;

@@ -29,7 +29,8 @@ enum class Dialect : uint8_t {
   kSealed = 3,  // Secrets: vault.h
   kPacked = 4,  // the text of objects: pack.h
   kClaims = 5,  // forwarded proposals carry claims: entry.h
-  kNewest = kClaims
+  kClocks = 6,  // clock reports: peer/frame.h
+  kNewest = kClocks
 };
 
 // Where a member can be reached. Ids are never used twice in the life of a cluster.
