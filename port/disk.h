@@ -36,6 +36,9 @@ struct FileStat {
   Wall modified;
   uint32_t device_major = 0;  // of a device
   uint32_t device_minor = 0;
+  uint64_t allocated = 0;  // bytes of the blocks that it occupies
+  uint64_t inode = 0;
+  uint32_t links = 1;
 };
 
 using Attributes = std::vector<std::pair<std::string, std::string>>;
@@ -95,6 +98,7 @@ struct Space {
   uint64_t available = 0;
   uint64_t inodes = 0;
   uint64_t inodes_free = 0;
+  bool read_only = false;
 };
 
 class Disk {

@@ -161,7 +161,8 @@ Result<port::Space> RealDisk::space(const std::string& path) {
   struct statvfs found;
   if (::statvfs(path.c_str(), &found) != 0) return os_error(errno, path);
   const uint64_t unit = found.f_frsize;
-  return port::Space{found.f_blocks * unit, found.f_bavail * unit, found.f_files, found.f_ffree};
+  return port::Space{found.f_blocks * unit, found.f_bavail * unit, found.f_files, found.f_ffree,
+                     (found.f_flag & ST_RDONLY) != 0};
 }
 
 }  // namespace coracle::port_linux

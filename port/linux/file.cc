@@ -196,6 +196,9 @@ port::FileStat file_stat(const struct stat& from) {
   to.uid = from.st_uid;
   to.gid = from.st_gid;
   to.size = static_cast<uint64_t>(from.st_size);
+  to.allocated = static_cast<uint64_t>(from.st_blocks) * 512;
+  to.inode = from.st_ino;
+  to.links = static_cast<uint32_t>(from.st_nlink);
   to.device_major = major(from.st_rdev);
   to.device_minor = minor(from.st_rdev);
   to.modified = {static_cast<int64_t>(from.st_mtim.tv_sec) * 1'000'000'000 + from.st_mtim.tv_nsec};

@@ -98,7 +98,9 @@ Result<> outcome(Trouble trouble, std::string_view what) {
 }
 
 port::FileStat stat_of(const Node& node) {
-  return {node.type, node.mode, node.uid, node.gid, node.bytes.size(), node.modified};
+  port::FileStat stat{node.type, node.mode, node.uid, node.gid, node.bytes.size(), node.modified};
+  stat.allocated = stat.size;
+  return stat;
 }
 
 std::vector<std::string> names_in(const Node& directory) {

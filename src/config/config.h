@@ -37,6 +37,9 @@ struct Config : ClusterNetworks {
   std::string crun;
   std::string shim;
   std::string pid_file;
+  std::string log_file;
+  std::string shutdown_grace_period;
+  bool now = false;
   std::string log_level;
   std::string server;
   std::string kubeconfig;
@@ -90,6 +93,7 @@ enum Commands : uint16_t {
   kAllCommands = 4095,  // that read the configuration
   kListingCommand = 4096,
   kHelpCommand = 8192,
+  kSupervisorCommand = 32768,
 };
 
 struct Option {
