@@ -25,6 +25,7 @@ struct AgentOptions {
   int64_t pods_max = limits::kPodsPerNodeMax;
   std::vector<std::pair<std::string, std::string>>
       labels;               // beside kubernetes.io/hostname, os, arch
+  std::string taints;       // JSON of spec.taints for a Node that is created; may be empty
   std::string cluster_dns;  // empty: pods use the node's resolver
   std::string cluster_domain = "cluster.local";
   // "192.0.2.1" or "192.0.2.1,2001:db8::1"; empty: the first address of port::Links. One that names

@@ -148,6 +148,9 @@ void Registration::create_node() {
     meta.object("labels").set(name, std::string_view(value));
   meta.object("annotations").set(api::kStorageDirectory, options_.storage_directory());
   api::put_pod_cidrs(node.object("spec"), options_.pod_cidr);
+  json::Tree taints;
+  if (const Result<json::Node> parsed = taints.parse(options_.taints))
+    node.object("spec").set("taints", *parsed);
   node_pending_ = true;
   sent_status_.clear();
   submit(api::CallVerb::kCreate, {&api::kNode, {}, options_.node_name}, json::write(node),
