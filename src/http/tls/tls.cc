@@ -160,6 +160,7 @@ Result<std::shared_ptr<const TlsServerContext>> make_tls_server(const TlsServerO
   auto context = std::make_shared<TlsServerContext>();
   TlsSettings& settings = context->settings;
   TRY(settings.set_up(MBEDTLS_SSL_IS_SERVER, random));
+  settings.ignore_dates = options.ignore_dates;
   TRY(settings.use_certificate(options.certificate_pem, options.key_pem));
   if (options.require_client && options.client_ca_pem.empty()) {
     return fail(Code::kInternal, "cannot verify TLS clients: no CA certificate is configured");
@@ -189,6 +190,7 @@ Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientO
   context->server_subject = options.server_subject;
   TlsSettings& settings = context->settings;
   TRY(settings.set_up(MBEDTLS_SSL_IS_CLIENT, random));
+  settings.ignore_dates = options.ignore_dates;
   context->single_use = options.single_use;
   if (!options.unverified)
     TRY(options.single_use ? settings.trust_bundle(options.ca_pem)

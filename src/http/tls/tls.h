@@ -21,6 +21,7 @@ struct TlsServerOptions {
       client_ca_pem;  // client certificates are optional; an unverifiable one fails the handshake
   bool http2 = true;  // ALPN h2 before http/1.1
   bool require_client = false;  // no handshake without a client certificate
+  bool ignore_dates = false;    // of the client's chain: for peers that hold the CA's key anyway
 };
 
 // Shared by all connections made with it (the one use of shared ownership: connections outlive a
@@ -43,6 +44,7 @@ struct TlsClientOptions {
   // The context serves one connection of a port::Worker. `ca_pem` is then a bundle: certificates
   // that cannot be parsed are skipped, and the others are freed after the handshake.
   bool single_use = false;
+  bool ignore_dates = false;  // of the server's chain: for servers that hold the CA's key anyway
 };
 
 class TlsClientContext;

@@ -35,6 +35,7 @@ struct TlsSettings {
   mutable mbedtls_x509_crt anchors;
   mbedtls_pk_context key;
   port::Random* random = nullptr;
+  bool ignore_dates = false;
 };
 
 class TlsServerContext {

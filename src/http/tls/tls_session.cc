@@ -28,6 +28,7 @@ std::string text(const mbedtls_x509_time& at) {
 }
 
 uint32_t time_problems(const mbedtls_x509_crt& certificate, const std::string& now) {
+  if (now.empty()) return 0;
   if (now < text(certificate.valid_from)) return MBEDTLS_X509_BADCERT_FUTURE;
   if (now > text(certificate.valid_to)) return MBEDTLS_X509_BADCERT_EXPIRED;
   return 0;
@@ -79,7 +80,7 @@ TlsTicket::TlsTicket() = default;
 TlsTicket::~TlsTicket() = default;
 
 struct TlsSession::Core {
-  Core(const TlsSettings& settings, Wall at) : now(rfc3339(at)) {
+  Core(const TlsSettings& settings, Wall at) : now(settings.ignore_dates ? "" : rfc3339(at)) {
     mbedtls_ssl_init(&ssl);
     const int code = mbedtls_ssl_setup(&ssl, &settings.config);
     ASSERT(code == 0);  // out of memory
@@ -101,7 +102,7 @@ struct TlsSession::Core {
   std::shared_ptr<const TlsServerContext> server;
   std::shared_ptr<const TlsClientContext> client;
   mbedtls_ssl_context ssl;
-  std::string now;
+  std::string now;   // empty: dates are not checked
   std::string kept;  // input of earlier events
   size_t kept_taken = 0;
   std::string_view fresh;  // input of this event
