@@ -1,0 +1,251 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Emulated devices that run an image of tools/boot/build.sh. A DEVICE is a directory with its disk and QEMU's sockets."""
+import argparse
+import base64
+import os
+import re
+import shlex
+import signal
+import socket
+import subprocess
+import sys
+import time
+import uuid
+from dataclasses import dataclass
+from pathlib import Path
+
+MIB = 1 << 20
+PATIENCE = 900.0  # seconds; an emulator on a busy machine is slow
+KERNEL_OPTIONS = "quiet panic=5 cgroup_no_v1=all mitigations=off cryptomgr.notests nokaslr cma=0 swiotlb=noforce"
+
+
+@dataclass(frozen=True)
+class Machine:
+    emulator: str
+    console: str
+    bus: str
+
+
+MACHINES = {
+    "qemu-armv7": Machine("qemu-system-arm -M virt,highmem=off -cpu cortex-a7", "ttyAMA0", "device"),
+    "qemu-aarch64": Machine("qemu-system-aarch64 -M virt -cpu cortex-a53", "ttyAMA0", "device"),
+    "qemu-x86_64": Machine("qemu-system-x86_64 -M pc", "ttyS0", "pci"),
+}
+
+
+class DeviceError(Exception):
+    pass
+
+
+class Device:
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory.resolve()
+        self.disk = self.directory / "disk.img"
+
+    def flash(self, image: Path, size_mib: int = 1024) -> None:
+        """Writes the image to a new disk. On a disk that exists it replaces the system, and keeps data and provisioning."""
+        if self.pid():
+            raise DeviceError(f"{self.directory} is running; power it off first")
+        content = (image / "disk.img").read_bytes()
+        self.directory.mkdir(parents=True, exist_ok=True, mode=0o700)
+        (self.directory / "image").unlink(missing_ok=True)
+        (self.directory / "image").symlink_to(image.resolve())
+        if not self.disk.exists():
+            with self.disk.open("wb") as disk:
+                disk.write(content)
+                disk.truncate(max(size_mib * MIB, len(content)))
+            return
+        provisioning = subprocess.run(["mtype", "-i", self.boot_partition(), "::coracle.yaml"], capture_output=True)
+        with self.disk.open("r+b") as disk:
+            table = disk.read(512)
+            if any(table[start:start + 8] != content[start:start + 8] for start in (454, 470)):  # extents of partitions 1 and 2
+                raise DeviceError(f"the image's partitions differ from those of {self.disk}; remove that file to start without data")
+            disk.write(content[512:])
+        if provisioning.returncode == 0:
+            self.provision(provisioning.stdout)
+
+    def boot_partition(self) -> str:
+        return f"{self.disk}@@{MIB}"
+
+    def provision(self, content: bytes) -> None:
+        if self.pid():
+            raise DeviceError(f"{self.directory} is running; power it off first")
+        subprocess.run(["mcopy", "-o", "-i", self.boot_partition(), "-", "::coracle.yaml"], input=content, check=True)
+
+    def boot_options(self, machine: Machine, append: str) -> list[str]:
+        if (self.directory / "image/u-boot.bin").exists():
+            if append:
+                raise DeviceError("this image boots through U-Boot, which sets the kernel command line")
+            return ["-bios", "image/u-boot.bin"]
+        # QEMU acts as the boot loader, with the files of the boot partition.
+        subprocess.run(["mcopy", "-n", "-i", self.boot_partition(), "::vmlinuz", "::initrd", self.directory], check=True)
+        return ["-kernel", "vmlinuz", "-initrd", "initrd", "-append", f"console={machine.console} {KERNEL_OPTIONS} {append}"]
+
+    def power_on(self, memory_mib: int = 128, clock: str = "utc", tap: str = "", port: int = 0, mac: str = "", append: str = "",
+                 qemu: str = "") -> None:
+        if self.pid():
+            raise DeviceError(f"{self.directory} is already running")
+        machine = MACHINES[(self.directory / "image/board").read_text().strip()]
+        network = f"tap,ifname={tap},script=no,downscript=no" if tap else "user"
+        if port and not tap:
+            network += f",hostfwd=tcp:127.0.0.1:{port}-:6443"
+        command = [
+            *machine.emulator.split(), "-accel", "tcg", "-m", str(memory_mib), "-nodefaults", "-display", "none", "-daemonize",
+            "-pidfile", str(self.directory / "qemu.pid"), "-rtc", f"base={clock}", *self.boot_options(machine, append),
+            "-drive", "file=disk.img,if=none,id=disk,format=raw,discard=unmap", "-device", f"virtio-blk-{machine.bus},drive=disk",
+            "-netdev", f"{network},id=net", "-device", f"virtio-net-{machine.bus},netdev=net,mac={mac or self.own_mac()}",
+            "-chardev", "socket,id=console,path=console.sock,server=on,wait=off,logfile=console.log", "-serial", "chardev:console",
+            "-chardev", "socket,id=shell,path=shell.sock,server=on,wait=off", "-device", f"virtio-serial-{machine.bus},max_ports=2",
+            "-device", "virtconsole,chardev=shell", "-device", f"virtio-rng-{machine.bus}", *shlex.split(qemu)]
+        started = subprocess.run(command, cwd=self.directory, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+        if started.returncode:
+            raise DeviceError(f"QEMU did not start: {started.stderr.strip()}")
+
+    def own_mac(self) -> str:
+        file = self.directory / "mac"
+        if not file.exists():
+            file.write_text("52:54:00:" + os.urandom(3).hex(":"))
+        return file.read_text()
+
+    def pid(self) -> int:
+        """QEMU's process ID, or 0 if the device is off."""
+        file = self.directory / "qemu.pid"
+        try:
+            pid = int(file.read_text())
+            return pid if bytes(file) in Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0") else 0
+        except (OSError, ValueError):
+            return 0
+
+    def connect(self, name: str) -> socket.socket:
+        if not self.pid():
+            raise DeviceError(f"{self.directory} is not running")
+        connection = socket.socket(socket.AF_UNIX)
+        directory = os.open(self.directory, os.O_PATH)  # a socket's path is limited to 108 bytes
+        try:
+            connection.connect(f"/proc/self/fd/{directory}/{name}")
+        finally:
+            os.close(directory)
+        return connection
+
+    def exchange(self, connection: socket.socket, script: str, timeout: float) -> tuple[int, bytes]:
+        request = uuid.uuid4().hex[:8].encode()
+        connection.sendall(b"\n" + request + b" " + base64.b64encode(script.encode()) + b"\n")
+        received, deadline = b"", time.monotonic() + timeout
+        while not (reply := re.search(b"\n" + request + rb" (\d+) (\S*)\n", received)):
+            connection.settimeout(max(deadline - time.monotonic(), 0.001))
+            data = connection.recv(65536)
+            if not data:
+                raise DeviceError(f"{self.directory} went off")
+            received += data
+        return int(reply[1]), base64.b64decode(reply[2])
+
+    def run(self, script: str, timeout: float = PATIENCE) -> tuple[int, bytes]:
+        """Runs a shell script on the device, as soon as that has booted. Returns its status and output."""
+        deadline = time.monotonic() + timeout
+        with self.connect("shell.sock") as connection:
+            while time.monotonic() < deadline:
+                try:
+                    self.exchange(connection, "true", 1)  # input is lost until the device has opened its console
+                    return self.exchange(connection, script, deadline - time.monotonic())
+                except TimeoutError:
+                    continue
+        raise DeviceError(f"no reply within {timeout:.0f} s; see {self.directory}/console.log")
+
+    def check(self, script: str, timeout: float = PATIENCE) -> str:
+        status, output = self.run(script, timeout)
+        if status:
+            raise DeviceError(f"`{script}` ended with status {status}: {output.decode(errors='replace')}")
+        return output.decode()
+
+    def wait_until_off(self) -> None:
+        deadline = time.monotonic() + PATIENCE
+        while self.pid():
+            if time.monotonic() > deadline:
+                raise DeviceError(f"{self.directory} did not power off; see its console.log")
+            time.sleep(0.05)
+
+    def power_off(self) -> None:
+        if self.pid():
+            self.check("(sleep 1; poweroff) &")
+            self.wait_until_off()
+
+    def cut_power(self) -> None:
+        if pid := self.pid():
+            os.kill(pid, signal.SIGKILL)
+            self.wait_until_off()
+        (self.directory / "qemu.pid").unlink(missing_ok=True)
+
+
+def attach_console(device: Device) -> None:
+    """Connects the terminal to the serial console, line by line, until end of input."""
+    with device.connect("console.sock") as connection:
+        print("Press Enter for a root shell, and Ctrl-D to leave.", flush=True)
+        with subprocess.Popen(["cat"], stdin=connection.fileno()) as reader:
+            for line in sys.stdin.buffer:
+                connection.sendall(line)
+            reader.terminate()
+
+
+def parse_arguments() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    commands = parser.add_subparsers(dest="command", required=True)
+
+    def add(name: str, description: str) -> argparse.ArgumentParser:
+        command = commands.add_parser(name, help=description, description=description)
+        command.add_argument("device", type=Path, metavar="DEVICE")
+        return command
+
+    flash = add("flash", "write an image to the disk; an existing disk keeps its data and its coracle.yaml")
+    flash.add_argument("image", type=Path, help="a directory such as build/boot/qemu-armv7")
+    flash.add_argument("--size", type=int, default=1024, metavar="MIB", help="of a new disk (1024)")
+    add("provision", "copy a file to the boot partition as coracle.yaml").add_argument("file", type=Path)
+    on = add("on", "power on")
+    on.add_argument("--memory", type=int, default=128, metavar="MIB", help="(128)")
+    on.add_argument("--clock", default="utc", metavar="TIME", help="such as 1970-01-01T00:00:10 (this machine's time)")
+    on.add_argument("--tap", default="", metavar="LINK", help="attach to this tap link (QEMU's NAT)")
+    on.add_argument("--port", type=int, default=0, help="with NAT: the port of 127.0.0.1 that leads to the API")
+    on.add_argument("--mac", default="", help="(chosen once, at random)")
+    on.add_argument("--append", default="", metavar="WORDS", help="for the kernel command line")
+    on.add_argument("--qemu", default="", metavar="OPTIONS", help="more options for QEMU")
+    run = add("run", "run a shell script on the device, once it has booted")
+    run.add_argument("script")
+    run.add_argument("--timeout", type=float, default=PATIENCE, metavar="SECONDS")
+    add("console", "attach to the serial console")
+    add("running", "succeed if the device is on")
+    add("off", "shut down, and wait for the end")
+    add("cut", "cut the power")
+    return parser.parse_args()
+
+
+def main() -> int:
+    arguments = parse_arguments()
+    device = Device(arguments.device)
+    match arguments.command:
+        case "flash":
+            device.flash(arguments.image, arguments.size)
+        case "provision":
+            device.provision(arguments.file.read_bytes())
+        case "on":
+            device.power_on(arguments.memory, arguments.clock, arguments.tap, arguments.port, arguments.mac, arguments.append,
+                            arguments.qemu)
+        case "run":
+            status, output = device.run(arguments.script, arguments.timeout)
+            sys.stdout.buffer.write(output)
+            return status
+        case "console":
+            attach_console(device)
+        case "running":
+            return 0 if device.pid() else 1
+        case "off":
+            device.power_off()
+        case "cut":
+            device.cut_power()
+    return 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except (DeviceError, OSError, subprocess.CalledProcessError) as error:
+        sys.exit(f"board: {error}")
