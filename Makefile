@@ -8,6 +8,8 @@
 #   make package           a .deb for this machine in build/packages (CROSS=arm64 or armhf: for that architecture)
 #   make packages          the .deb files for this machine, arm64 and armhf
 #   make image             the files for a device image in build/image (CROSS=arm64 or armhf: for that architecture)
+#   make image BOARD=x     a bootable disk image in build/boot/x, for qemu-aarch64, qemu-armv7 or qemu-x86_64
+#   make boot BOARD=x      start that image in QEMU, and print how to reach it with kubectl
 #   make coracle           build only the daemon and its shim; `make all` also builds the tests
 #   make deps              only install what building and testing need
 #   make clean             remove build/
@@ -50,6 +52,8 @@ SECONDS_EACH ?= 20
 ROOM ?=
 CASES ?=
 CROSS ?=
+BOARD ?=
+UPDATES ?=
 PREFIX ?= /usr/local
 DESTDIR ?=
 
@@ -156,8 +160,16 @@ sanitize: deps
 product: $(if $(FOREIGN),deps,coracle)
 	@$(if $(FOREIGN),tools/cross.sh $(FOREIGN) coracle coracle-shim)
 
-image: product
-	@tools/image.sh $(PRODUCT)
+image: $(if $(BOARD),coracle,product)
+	@$(if $(BOARD),tools/boot/build.sh $(BUILD) $(BOARD),tools/image.sh $(PRODUCT))
+
+# An image that exists is started as it is, with whatever IMAGES and OVERLAY it was built.
+BOOT_IMAGE = build/boot/$(BOARD)$(if $(UPDATES),-$(UPDATES))
+boot: deps
+	@$(if $(BOARD),,$(error name a board: make boot BOARD=qemu-aarch64, BOARD=qemu-armv7 or BOARD=qemu-x86_64))
+	@test -e $(BOOT_IMAGE)/disk.img || $(MAKE) --no-print-directory image
+	@tools/boot/boot.sh $(BOOT_IMAGE)
+.PHONY: boot
 
 install: product
 	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" tools/install.sh $(PRODUCT) $(if $(FOREIGN),tools/cross.sh $(FOREIGN) --run)

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Installs the Debian packages that building, running and testing need; does nothing when all are there. Fetches a
 # current kubectl if the machine has none. With --tests it also fetches the other clients and servers of the end-to-end tests.
+# With --only PACKAGE... it installs just those.
 set -eu
 cd "$(dirname "$0")/.."
 packages="g++ cmake ninja-build pkg-config libuv1-dev libmbedtls-dev libcjson-dev libyaml-dev libsqlite3-dev
@@ -12,6 +13,7 @@ if [ "${1:-}" = --tests ]; then
   packages="$packages zsh fish mandoc groff-base"
   command -v node > /dev/null || packages="$packages nodejs npm"
 fi
+[ "${1:-}" != --only ] || packages=$(shift; echo "$*")
 missing=""
 for package in $packages; do
   state=$(dpkg-query -W -f='${db:Status-Abbrev}' "$package" 2>/dev/null || true)
@@ -38,6 +40,7 @@ install_missing() {
   }
 }
 [ -z "$missing" ] || install_missing
+[ "${1:-}" != --only ] || exit 0
 
 [ "${1:-}" = --tests ] || exec tools/clients.sh kubectl
 tools/clients.sh
