@@ -11,7 +11,6 @@ import socket
 import subprocess
 import sys
 import time
-import uuid
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -128,8 +127,7 @@ class Device:
             os.close(directory)
         return connection
 
-    def exchange(self, connection: socket.socket, script: str, timeout: float) -> tuple[int, bytes]:
-        request = uuid.uuid4().hex[:8].encode()
+    def exchange(self, connection: socket.socket, request: bytes, script: str, timeout: float) -> tuple[int, bytes]:
         connection.sendall(b"\n" + request + b" " + base64.b64encode(script.encode()) + b"\n")
         received, deadline = b"", time.monotonic() + timeout
         while not (reply := re.search(b"\n" + request + rb" (\d+) (\S*)\n", received)):
@@ -143,11 +141,12 @@ class Device:
     def run(self, script: str, timeout: float = PATIENCE) -> tuple[int, bytes]:
         """Runs a shell script on the device, as soon as that has booted. Returns its status and output."""
         deadline = time.monotonic() + timeout
+        ping, request = (os.urandom(4).hex().encode() for _ in range(2))
         with self.connect("shell.sock") as connection:
             while time.monotonic() < deadline:
                 try:
-                    self.exchange(connection, "true", 1)  # input is lost until the device has opened its console
-                    return self.exchange(connection, script, deadline - time.monotonic())
+                    self.exchange(connection, ping, "", 1)  # input is lost until the device has opened its console
+                    return self.exchange(connection, request, script, deadline - time.monotonic())
                 except TimeoutError:
                     continue
         raise DeviceError(f"no reply within {timeout:.0f} s; see {self.directory}/console.log")

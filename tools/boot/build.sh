@@ -3,7 +3,7 @@
 # build.sh BUILD BOARD: `make image BOARD=...`. Makes the bootable disk image build/boot/BOARD/disk.img.
 # BUILD holds a coracle for this machine; one for another architecture is cross-compiled. docs/boot-images.md has the variables
 # IMAGES, OVERLAY, UPDATES, VERSION, RAUC_CERT and RAUC_KEY. PROGRAMS names a build to take the board's programs from, and
-# OUTPUT another directory for the result.
+# OUTPUT another directory for the result. PARTS=only stops after downloading and compiling, and PARTS=ready skips those.
 set -euo pipefail
 umask 022
 cd "$(dirname "$0")/../.."
@@ -13,9 +13,9 @@ host_build=$1 board=${2:-}
 die() { echo "image: $*" >&2; exit 1; }
 
 case $board in
-  qemu-armv7) arch=armhf flavour=armmp platform=linux/arm/v7 bus=virtio_mmio ;;
-  qemu-aarch64) arch=arm64 flavour=arm64 platform=linux/arm64 bus=virtio_mmio ;;
-  qemu-x86_64) arch=amd64 flavour=amd64 platform=linux/amd64 bus=virtio_pci ;;
+  qemu-armv7) arch=armhf triplet=arm-linux-gnueabihf flavour=armmp platform=linux/arm/v7 bus=virtio_mmio ;;
+  qemu-aarch64) arch=arm64 triplet=aarch64-linux-gnu flavour=arm64 platform=linux/arm64 bus=virtio_mmio ;;
+  qemu-x86_64) arch=amd64 triplet=x86_64-linux-gnu flavour=amd64 platform=linux/amd64 bus=virtio_pci ;;
   *) die "cannot build an image for BOARD=$board; use qemu-aarch64, qemu-armv7 or qemu-x86_64 (other boards: board-configs/README.md)" ;;
 esac
 case ${UPDATES:-}:$board in
@@ -47,10 +47,9 @@ obtain_parts() {
   [ -z "${UPDATES:-}" ] || obtain_rauc
 }
 
-if [ -z "${FAKEROOTKEY:-}" ]; then
-  obtain_parts
-  [ "$(id -u)" = 0 ] || exec fakeroot tools/boot/build.sh "$@"  # the root file system has owners and device nodes
-fi
+[ "${PARTS:-}" = ready ] || obtain_parts
+[ "${PARTS:-}" != only ] || exit 0
+[ "$(id -u)" = 0 ] || PARTS=ready exec fakeroot tools/boot/build.sh "$@"  # the root file system has owners and device nodes
 rm -rf "$work"
 mkdir -p "$work"
 echo "assembling the image for $board"
@@ -59,7 +58,7 @@ make_initramfs "$work/initrd"
 make_root
 [ -z "${UPDATES:-}" ] || add_rauc
 [ -z "${OVERLAY:-}" ] || copy_tree "$OVERLAY"
-mksquashfs "$root" "$work/root.squashfs" -comp zstd -Xcompression-level 9 -noappend -quiet -no-progress
+mksquashfs "$root" "$work/root.squashfs" -comp lz4 -Xhc -noappend -quiet -no-progress
 if [ -z "${UPDATES:-}" ]; then make_disk; else make_rauc_disk; fi
 list_footprint > "$out/footprint.txt"
 echo "$board" > "$out/board"

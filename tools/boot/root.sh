@@ -7,10 +7,22 @@ ROOT_MODULES=(overlay bridge br_netfilter veth nf_tables nft_chain_nat nft_nat n
   nft_reject_ipv6 nft_reject_inet nft_fib_ipv4 nft_fib_ipv6 nft_fib_inet nf_conntrack_netlink
   virtio_net virtio_console virtio_rng loop ext4 crc32c_generic vfat nls_cp437 nls_ascii)
 
+# A kernel that unpacks itself takes seconds under emulation. The ARM kernels get a form that the boot loader unpacks.
 make_kernel() {  # make_kernel FILE
-  # Debian's kernel for arm64 is not compressed. QEMU and U-Boot accept one that is.
-  if [ "$arch" = arm64 ]; then gzip -n < "$kernel"/boot/vmlinuz-* > "$1"; else cp "$kernel"/boot/vmlinuz-* "$1"; fi
+  local original offset
+  original=$(echo "$kernel"/boot/vmlinuz-*)
+  case $arch in
+    amd64) cp "$original" "$1" ;;
+    arm64) gzip -n < "$original" > "$1" ;;
+    armhf)
+      offset=$(LC_ALL=C grep -obUaP '\xfd7zXZ\x00\x00' "$original" | tail -n 1 | cut -d: -f1)
+      dd if="$original" bs=1M iflag=skip_bytes skip="$offset" status=none | xz -d --single-stream | gzip -n > "$work/Image.gz"
+      mkimage -A arm -T kernel -C gzip -a 0x40208000 -e 0x40208000 -d "$work/Image.gz" "$1" > /dev/null
+      ;;
+  esac
 }
+
+strip_file() { "$(command -v "$triplet-strip" || echo strip)" "$@"; }
 
 add_modules() {  # add_modules ROOT MODULE...: with the modules that they depend on
   local release from to
@@ -20,6 +32,7 @@ add_modules() {  # add_modules ROOT MODULE...: with the modules that they depend
   mkdir -p "$to"
   cp "$from"/modules.{order,builtin,builtin.modinfo} "$to"
   modprobe -C /dev/null -d "$kernel" -S "$release" -a --show-depends "${@:2}" | awk '$1 == "insmod" {print $2}' | sort -u | xargs cp -t "$to"
+  strip_file --strip-debug --remove-section=.BTF "$to"/*.ko  # also drops the signatures, which are slow to verify
   depmod -b "$1" "$release"
   rm "$to"/modules.{*.bin,order,builtin.modinfo,symbols}  # BusyBox reads only the text files
 }
@@ -30,7 +43,7 @@ make_initramfs() {  # make_initramfs FILE
   install -D "$userland/usr/bin/busybox" "$tree/bin/busybox"
   install tools/boot/initramfs_init.sh "$tree/init"
   add_modules "$tree" "$bus" virtio_blk squashfs
-  (cd "$tree" && find . | sort | cpio -o -H newc -R 0:0 --quiet) | gzip -n > "$1"
+  (cd "$tree" && find . | sort | cpio -o -H newc -R 0:0 --quiet) > "$1"
 }
 
 needed_libraries() { readelf -d "$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'; }
@@ -39,7 +52,7 @@ needed_libraries() { readelf -d "$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'; }
 find_library() {  # find_library NAME
   local sysroot="" file
   [ ! -d "$programs.sysroot" ] || sysroot=$programs.sysroot
-  for file in {"$userland","$userland-rauc","$sysroot"}/{usr/,}lib/"${triplet:?}/$1"; do
+  for file in {"$userland","$userland-rauc","$sysroot"}/{usr/,}lib/"$triplet/$1"; do
     if [ -e "$file" ]; then echo "$file"; return; fi
   done
   die "cannot find the library $1 for $arch"
@@ -90,9 +103,7 @@ add_skeleton() {
 
 add_coracle() {
   local program
-  for program in coracle coracle-shim; do
-    "$(command -v "$triplet-strip" || echo strip)" -o "$root/usr/bin/$program" "$programs/$program"
-  done
+  for program in coracle coracle-shim; do strip_file -o "$root/usr/bin/$program" "$programs/$program"; done
   add_libraries "$root/usr/bin/coracle"
   add_programs "$userland/usr/bin/crun"
   copy_tree rootfs-overlay
@@ -110,7 +121,6 @@ add_firmware_images() {
 }
 
 make_root() {
-  triplet=$(dpkg-architecture -a "$arch" -q DEB_HOST_MULTIARCH 2> /dev/null)
   add_skeleton
   add_coracle
   add_programs "$userland"/usr/sbin/{e2fsck,mke2fs,sfdisk} "$userland/usr/bin/partx"

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Mounts the kernel's file systems, the boot partition and the data partition, which a device creates at its first boot.
 disk=/dev/vda
+options=noatime,errors=remount-ro
 
 # The partition table is written last, in one sector. So a partition that it lists has a complete file system and is never
 # formatted again, and a power cut before that only repeats the work.
@@ -14,15 +15,20 @@ create_data_partition() {
   echo "Creating the data partition"
   modprobe loop && losetup -o $((start * 512)) /dev/loop0 $disk &&
     /usr/bin/mke2fs -q -F -t ext4 -b 4096 -i 16384 -L data /dev/loop0 && losetup -d /dev/loop0 &&
-    echo "${disk}3 : start=$start, type=83" | /usr/bin/sfdisk --quiet --append --no-reread --no-tell-kernel -W never $disk > /dev/null &&
+    echo "${disk}3 : start=$start, type=83" | /usr/bin/sfdisk --quiet --append --no-reread --no-tell-kernel -W never $disk > /dev/null 2>&1 &&
     /usr/bin/partx --add --nr 3 $disk
 }
 
 mount_data_partition() {
   [ -b ${disk}3 ] || create_data_partition || return
-  /usr/bin/e2fsck -p ${disk}3 > /run/e2fsck.log 2>&1
-  [ $? -lt 4 ] || { cat /run/e2fsck.log; return 1; }
-  mount -t ext4 -o noatime,errors=remount-ro ${disk}3 /var/lib
+  # The kernel replays the journal. A check is needed only if that fails, or if the kernel has recorded errors.
+  if mount -t ext4 -o $options ${disk}3 /var/lib; then
+    read -r errors < /sys/fs/ext4/vda3/errors_count
+    [ "$errors" != 0 ] || return 0
+    umount /var/lib
+  fi
+  /usr/bin/e2fsck -f -p ${disk}3
+  [ $? -lt 4 ] && mount -t ext4 -o $options ${disk}3 /var/lib
 }
 
 mount -t proc -o nosuid,nodev,noexec proc /proc

@@ -6,6 +6,8 @@ stty -F /dev/hvc0 > /dev/null 2>&1 || exec sleep 2147483647
 exec < /dev/hvc0 > /dev/hvc0
 stty raw -echo
 while read -r id script; do
+  [ -n "$id" ] || continue
+  [ -n "$script" ] || { printf '\n%s 0 \n' "$id"; continue; }
   echo "$script" | base64 -d > /run/remote-script 2> /dev/null || continue
   sh /run/remote-script < /dev/null > /run/remote-output 2>&1
   printf '\n%s %s %s\n' "$id" $? "$(base64 -w 0 /run/remote-output)"
