@@ -30,6 +30,9 @@ class PeerLine final : public store::Transport {
   void send(raft::Message message) override {
     if (to_ != nullptr) to_->send(std::move(message));
   }
+  void send_now(raft::Message message) override {
+    if (to_ != nullptr) to_->send_now(std::move(message));
+  }
   store::Dialect dialect(raft::NodeId member) const override {
     return to_ != nullptr ? to_->dialect(member) : store::Dialect::kFirst;
   }

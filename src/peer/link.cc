@@ -300,6 +300,15 @@ void Link::on_turn() {
   pump();
 }
 
+void Link::send_urgent_now() {
+  if (phase_ != Phase::kOpen) return;
+  std::string frames;
+  while (stream_->unsent() + frames.size() < kFeedBytes && outbox_.next_urgent(frames)) {
+  }
+  stream_->write(frames);
+  stream_->send_now();
+}
+
 // Hands over a little at a time: what comes to wait later may be more urgent.
 void Link::pump() {
   if (phase_ != Phase::kOpen) return;

@@ -90,6 +90,7 @@ class Link final : private http::SecureEvents, private port::Alarm {
   Mono began() const { return began_; }
   Outbox& outbox() { return outbox_; }
   void wake() { stream_->wake(); }  // something waits in the outbox
+  void send_urgent_now();           // with no event
   void close_inbox() { inbox_.close(); }
 
  private:

@@ -35,10 +35,11 @@ class Outbox {
   // Why the source failed, once: the stream was broken off by this side.
   std::string take_source_error() { return std::exchange(source_error_, {}); }
 
+  bool next_urgent(std::string& out);  // like next(), but only small messages
+
  private:
   enum class Phase : uint8_t { kNone, kBegin, kRows, kAwaitingReply };
 
-  bool next_urgent(std::string& out);
   bool next_part(std::string& out);
   bool next_row(std::string& out);
   void begin_snapshot(std::string& out);

@@ -175,6 +175,12 @@ void Peers::send(raft::Message message) {
   clock_.at_turn_end(*this);
 }
 
+void Peers::send_now(raft::Message message) {
+  Remote* to = find(message.to);
+  send(std::move(message));
+  if (to != nullptr && to->current != nullptr) to->current->send_urgent_now();
+}
+
 void Peers::send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) {
   Remote& to = remote(message.to);
   if (to.current != nullptr && to.current->outbox().start_snapshot(message, std::move(rows))) {

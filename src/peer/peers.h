@@ -66,6 +66,7 @@ class Peers final : public store::Transport,
   void stop() override;
   void set_members(std::span<const store::PeerAddress> members) override;
   void send(raft::Message message) override;
+  void send_now(raft::Message message) override;
   store::Dialect dialect(raft::NodeId member) const override;
   void reconnect();  // closes every link; they are made again with the present credentials
   void send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) override;

@@ -55,6 +55,7 @@ class ReplicatedStore final : public Store,
                               private port::Alarm,
                               private AppendListener,
                               private FlushListener,
+                              private SliceListener,
                               private Vault::Owner {
  public:
   struct Parts {
@@ -203,6 +204,7 @@ class ReplicatedStore final : public Store,
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void on_tick();
+  void on_slice_end() override;
   void arm_tick();
   bool waits_for_disk() const;
   bool stalled() const;

@@ -175,8 +175,12 @@ void StateMachine::unsubscribe(api::Feed& feed) {
 
 Result<> StateMachine::index_owners() {
   struct Index : RowSink {
-    Index(Owners& owners_in, const Vault& vault_in) : owners(owners_in), vault(vault_in) {}
+    Index(Owners& owners_in, const Vault& vault_in, ReadSlices& slices_in)
+        : owners(owners_in),
+          vault(vault_in),
+          slices(slices_in) {}
     bool on_row(const RowFields& row) override {
+      slices.count_read();
       const api::StoredName name = api::parse_storage_key(row.key);
       std::string text(row.value);
       if (!row.intact || name.kind == nullptr || !vault.open(row.key, text)) {
@@ -190,9 +194,10 @@ Result<> StateMachine::index_owners() {
     }
     Owners& owners;
     const Vault& vault;
+    ReadSlices& slices;
     uint64_t damaged = 0;
   };
-  Index index(owners_, vault_);
+  Index index(owners_, vault_, slices_);
   TRY(reader_.scan_owned(index));
   damaged_rows_ += index.damaged;
   return {};
@@ -230,6 +235,7 @@ void StateMachine::note_damaged(const std::string& key) const {
 Result<api::ObjectRef> StateMachine::find(const api::Kind& kind,
                                           std::string_view ns,
                                           std::string_view name) const {
+  slices_.count_read();
   std::string key = api::storage_key(kind, ns, name);
   const bool often = std::ranges::find(kAskedOften, &kind) != std::end(kAskedOften);
   if (const Recent::Objects* known = often ? recent_.find(key) : nullptr) return known->front();
@@ -262,6 +268,7 @@ void StateMachine::list(const api::Kind& kind, std::string_view ns, api::Visitor
   if (const Recent::Objects* known = recent_.find(prefix)) {
     const Recent::Objects objects = *known;  // visitors may read, too
     for (const api::ObjectRef& object : objects) {
+      slices_.count_read();
       if (!visitor.visit(object)) return;
     }
     return;
@@ -302,6 +309,7 @@ bool StateMachine::visit_range(const api::Kind& kind,
     last = chunk->last;
     after = chunk->reached;
     for (ViewRow& row : chunk->rows) {
+      slices_.count_read();
       const Result<api::ObjectRef> object = object_of(kind, row);
       if (object) {
         if (!visitor.visit(*object)) return false;
@@ -318,6 +326,7 @@ bool StateMachine::visit_range(const api::Kind& kind,
 
 void StateMachine::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
   for (const std::string& key : owners_.keys_of(uid)) {
+    slices_.count_read();
     const Result<std::optional<Stored>> stored = view_.find(key);
     if (!stored || !*stored) continue;
     // One of its owners has this hash: where the text knows the uid, too, it need not be parsed.

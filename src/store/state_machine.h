@@ -16,6 +16,7 @@
 #include "store/entry.h"
 #include "store/memtable.h"
 #include "store/owners.h"
+#include "store/read_slices.h"
 #include "store/recent.h"
 #include "store/replication/differences.h"
 #include "store/ring.h"
@@ -48,6 +49,7 @@ class StateMachine {
   uint64_t delivered() const {
     return fresh_.empty() && !delivering_ && !comparing() ? applied_ : delivered_;
   }
+  ReadSlices& slices() { return slices_; }
   Memtable& memtable() { return memtable_; }
   const View& view() const { return view_; }
   const Vault& vault() const { return vault_; }
@@ -105,6 +107,7 @@ class StateMachine {
   Ring ring_;
   Owners owners_;
   mutable Recent recent_;
+  mutable ReadSlices slices_{clock_};
   uint64_t applied_ = 0;
   uint64_t delivered_ = 0;  // while changes wait or are being delivered
   bool delivering_ = false;

@@ -131,7 +131,11 @@ void SecureStream::on_turn_end() {
   if (!ended_) flush();
 }
 
-void SecureStream::flush() {
+void SecureStream::send_now() {
+  if (open_ && !ended_ && !finishing_) send_output();
+}
+
+void SecureStream::send_output() {
   if (tls_ == nullptr) {
     if (!plain_.empty()) stream_->send(std::exchange(plain_, {}));
   } else {
@@ -141,6 +145,10 @@ void SecureStream::flush() {
     if (finishing_) tls_->close();
     if (tls_->output_bytes() > 0) stream_->send(tls_->take_output());
   }
+}
+
+void SecureStream::flush() {
+  send_output();
   if (finishing_) return stream_->finish();
   if (stream_->queued() == 0) return on_drained();
   watch_for_stall();

@@ -39,6 +39,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   void connect(port::Network& network, const port::Endpoint& to);
 
   void write(std::string_view bytes);
+  void send_now();          // what was written, before the turn ends; no event comes from inside
   size_t unsent() const;    // accepted by write() and not yet taken by the kernel
   void wake();              // on_turn() at the end of this turn
   void pause(bool paused);  // no on_plain meanwhile
@@ -55,6 +56,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   void on_alarm(port::Timer& timer) override;
   void pump();
   void read_plain();
+  void send_output();
   void flush();
   void watch_for_stall();
   void end(std::string_view why);

@@ -112,6 +112,7 @@ void ReplicatedStore::on_alarm(port::Timer& timer) {
 
 void ReplicatedStore::arm_tick() {
   if (alone() || stopped() || tick_timer_->armed()) return;
+  state_.slices().listen(*this, parts_.options.timing.tick);
   tick_timer_->arm(parts_.clock.now() + parts_.options.timing.tick);
 }
 
@@ -142,6 +143,24 @@ void ReplicatedStore::keep_heartbeat_interval(Mono now) {
     give({.kind = raft::Input::Kind::kTick});
   pump();
   arm_tick();
+}
+
+// Raft cannot be stepped from inside a read, so these bypass it. They carry no commit index and no
+// read number: all they do is to keep the followers from campaigning, and the leader from stepping
+// down for lack of a quorum.
+void ReplicatedStore::on_slice_end() {
+  Transport* transport = parts_.options.transport;
+  if (transport == nullptr || stopped()) return;
+  const raft::NodeId self = parts_.identity.member;
+  const raft::NodeId leader = core_->machine().leader();
+  for (const Member& member : members()) {
+    if (member.id == self || (leader != self && leader != member.id)) continue;
+    transport->send_now({.type = leader == self ? raft::MessageType::kHeartbeat
+                                                : raft::MessageType::kHeartbeatReply,
+                         .to = member.id,
+                         .from = self,
+                         .term = core_->machine().term()});
+  }
 }
 
 void ReplicatedStore::on_tick() {

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -79,6 +80,8 @@ class Transport {
   // Dropped (and reported as unreachable) when there is no connection or its queue is full: raft
   // repeats what matters.
   virtual void send(raft::Message message) = 0;
+  // Also hands it to the kernel before the turn ends, if the connection takes it.
+  virtual void send_now(raft::Message message) { send(std::move(message)); }
   // The newest that both sides understand, as far as is known.
   virtual Dialect dialect(raft::NodeId) const { return Dialect::kNewest; }
   // `message` is the kSnapshot message, delivered behind the last chunk.
