@@ -6,9 +6,12 @@
 set -eu
 cd "$(dirname "$0")/.."
 packages="g++ cmake ninja-build pkg-config libuv1-dev libmbedtls-dev libcjson-dev libyaml-dev libsqlite3-dev
-libmnl-dev libnftnl-dev libnghttp2-dev zlib1g-dev libzstd-dev libgtest-dev lld-16
-crun busybox-static iproute2 nftables procps strace python3 curl ca-certificates openssl tzdata bsdutils e2fsprogs fakeroot squashfs-tools
+libmnl-dev libnftnl-dev libnghttp2-dev zlib1g-dev libzstd-dev libgtest-dev python3 curl ca-certificates"
+# Without root nothing can be installed, and `make run` starts no Pods: what builds the program is enough.
+if [ "$(id -u)" = 0 ] || [ "${1:-}" = --tests ]; then
+  packages="$packages lld-16 crun busybox-static iproute2 nftables procps strace openssl tzdata bsdutils e2fsprogs fakeroot squashfs-tools
 clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev shellcheck flake8 mypy git dpkg-dev init-system-helpers xz-utils"
+fi
 if [ "${1:-}" = --tests ]; then
   packages="$packages zsh fish mandoc groff-base"
   command -v node > /dev/null || packages="$packages nodejs npm"
