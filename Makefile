@@ -33,6 +33,7 @@
 #   make upgrade-test      build the last release from git and upgrade a running cluster from it (RELEASED=its binary)
 #   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
 #   make large-store-test  three servers with 640 MiB of Secrets; needs 5 GiB of disk
+#   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
 #   make beside            send the same requests to Coracle and to upstream's control plane, and compare the results
 #
@@ -62,7 +63,7 @@ FOREIGN = $(if $(CROSS),$(filter-out $(shell dpkg --print-architecture),$(CROSS)
 PRODUCT = $(if $(FOREIGN),build/$(FOREIGN),$(BUILD))
 
 .DEFAULT_GOAL := all
-.PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test history-test large-store-test damage-test beside golden fuzz bench flash budget image clean
+.PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test history-test large-store-test field-test damage-test beside golden fuzz bench flash budget image clean
 .PHONY: product install uninstall package packages package-test sanitize
 
 deps:
@@ -112,6 +113,9 @@ history-test: coracle
 large-store-test: coracle
 	@ninja -C $(BUILD) coracle_bench
 	@SUITE=large AGENTS= tests/cluster/run.sh $(BUILD); status=$$?; cat build/test-large/a-*.log; exit $$status
+
+field-test: coracle
+	@SUITE=field tests/cluster/run.sh $(BUILD) $(CASES)
 
 damage-test: coracle
 	@SAMPLE=all SEED=$(SEED) SERVERS=1 AGENTS= tests/cluster/run.sh $(BUILD) one-damaged-file-is-rebuilt-or-named a-damaged-file-comes-from-the-other-servers
