@@ -37,7 +37,11 @@ constexpr Form kCredentialForms[] = {
     {"list", "", "list the client certificates issued to users", kHasJson},
     {"revoke", "ID|USER", "revoke one certificate, or all of a user"},
 };
-constexpr Form kNodeForms[] = {{"revoke", "NAME", "revoke the credentials of a lost node"}};
+constexpr Form kNodeForms[] = {
+    {"revoke", "NAME", "revoke the credentials of a lost node"},
+    {"prepare-reboot", "", "succeed only if this device may reboot now"},
+    {"cancel-reboot", "[NAME]", "release the reboot lock of this server, or of NAME"},
+};
 constexpr Form kCertificateForms[] = {
     {"rotate-ca", "", "start a CA rotation, or complete it with --finish"},
     {"status", "", "show the phase of the rotation and the trusted CAs", kHasJson},
@@ -98,10 +102,14 @@ constexpr Verb kVerbs[] = {
      "`revoke USER` also revokes certificates that are not listed, such as those issued by an "
      "older release. After `revoke admin`, each server writes a new admin kubeconfig.",
      kMember | kNodeCommand | kListingCommand, run_credential},
-    {"node", kNodeForms, "revoke the access of a node",
-     "Revokes the node's certificate, the tokens of its Pods and the token that it joined with, "
-     "and closes its connections. Run it on a server.",
-     kMember | kNodeCommand, run_node},
+    {"node", kNodeForms, "revoke the access of a node, or prepare its reboot",
+     "`revoke` revokes the node's certificate, the tokens of its Pods and the token that it joined "
+     "with, "
+     "and closes its connections. Run it on a server.\n"
+     "`prepare-reboot` exits with 1 while another server is down or rebooting. Otherwise it takes "
+     "the cluster's reboot lock, "
+     "which is released when this server is healthy after its next boot. Agents need no lock.",
+     kMember | kNodeCommand | kWaitingCommand, run_node},
     {"certificate", kCertificateForms, "rotate the CAs and the ServiceAccount signing key",
      "`rotate-ca` deletes all join tokens and starts an overlap in which both old and new "
      "credentials are valid. --finish ends the overlap. No Pod restarts. Run it on a server.",
@@ -114,6 +122,12 @@ constexpr Verb kVerbs[] = {
     {"status", kReportForms, "show the leader, quorum, servers, nodes and Pods",
      "Queries the server on this machine; kubectl is not needed.", kStatus | kListingCommand,
      run_status},
+    {"health", kNoOperands, "exit with 0 if the daemon on this device is healthy",
+     "A server must have a quorum, have caught up and be able to write. An agent must be connected "
+     "to a server. "
+     "The Node must have become Ready since this boot. Use it with --wait before marking a "
+     "firmware update good.",
+     kMember | kWaitingCommand, run_health},
     {"check", kReportForms, "test the kernel features that Coracle needs",
      "Tests each feature by using it, and prints the Kconfig symbol of each missing one. Exits "
      "with 1 if a required feature is missing. Needs root.",

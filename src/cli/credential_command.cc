@@ -26,6 +26,14 @@ Result<std::string> ask(port_linux::Machine& machine,
 }  // namespace
 
 Result<int> run_node(const Arguments& arguments) {
+  const std::string& verb = arguments.positional[0];
+  if (arguments.config.force && verb != "revoke")
+    return fail(Code::kBadRequest, "flag --force is supported only by `coracle node revoke`");
+  if (verb == "prepare-reboot") return run_prepare_reboot(arguments);
+  if (arguments.config.wait || !arguments.config.timeout.empty())
+    return fail(Code::kBadRequest,
+                "flags --wait and --timeout are supported only by `coracle node prepare-reboot`");
+  if (verb == "cancel-reboot") return run_cancel_reboot(arguments);
   if (arguments.positional[1].empty()) return usage_error(*find_verb("node"), arguments.positional);
   port_linux::Machine machine;
   print(TRY(ask(machine, arguments.config, {"node", "revoke", arguments.positional[1]})));

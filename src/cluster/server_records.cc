@@ -6,6 +6,7 @@
 #include "api/credential_records.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "cluster/agentless.h"
 #include "cluster/join/bootstrap_token.h"
 #include "cluster/join/token_gate.h"
 #include "pki/integrity.h"
@@ -98,7 +99,8 @@ void ServerRecords::on_alarm(port::Timer&) {
   if (!is_admin_accepted(stored(admin_record_))) return start(Task::kAdmin, admin_record_);
   const std::string name = api::record_name("server", options_.node_name);
   const json::Node names = stored(name);
-  if (names ? json::write(names) != names_text() : options_.has_extra_names)
+  if (names ? json::write(names) != names_text()
+            : options_.has_extra_names || options_.is_agentless)
     start(Task::kNames, name);
 }
 
@@ -163,6 +165,7 @@ std::string ServerRecords::names_text() const {
   for (const std::string& name : context_.options.dns_names) {
     if (name != options_.node_name) names.append(std::string_view(name));
   }
+  if (options_.is_agentless) tree.root().set(kAgentlessKey, true);
   return json::write(tree.root());
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What a server keeps up to date in the store about itself. Each task is retried until it is done:
 // - the token given to the first server, stored once, so that it stays revoked after a restart;
-// - the extra DNS names of its certificate, which no agent may take;
+// - the extra DNS names of its certificate, which no agent may take, and whether it has an agent;
 // - a new administrator's certificate, when the one that it has was revoked.
 #pragma once
 
@@ -19,6 +19,7 @@ struct ServerRecordOptions {
   std::string node_name;
   std::optional<pki::JoinToken> first_token;
   bool has_extra_names = false;  // by --tls-san
+  bool is_agentless = false;
 };
 
 // Adds a client certificate of this cluster to the record of its user.

@@ -68,6 +68,9 @@ struct Config : ClusterNetworks {
   std::string secrets_key;
   std::string user;
   std::vector<std::string> group;
+  bool disable_agent = false;
+  bool wait = false;
+  std::string timeout;
   bool finish = false;
   bool force = false;
   std::string output;
@@ -93,6 +96,7 @@ enum Commands : uint16_t {
   kAllCommands = 4095,  // that read the configuration
   kListingCommand = 4096,
   kHelpCommand = 8192,
+  kWaitingCommand = 16384,
   kSupervisorCommand = 32768,
 };
 

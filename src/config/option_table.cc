@@ -55,6 +55,10 @@ class OptionRow {
     option_.flag_only = true;
     return *this;
   }
+  constexpr OptionRow& persistent() {  // a switch that files and the environment may set
+    option_.flag_only = false;
+    return *this;
+  }
   constexpr Option help(std::string_view text) {
     option_.help = text;
     return option_;
@@ -233,6 +237,14 @@ constexpr Option kOptions[] = {
         .of(kKubeconfig)
         .flag_only()
         .help("group of that user"),
+    OptionRow("wait", &Config::wait)
+        .of(kWaitingCommand)
+        .help("try again until it succeeds or --timeout is over"),
+    OptionRow("timeout", "DURATION", &Config::timeout)
+        .of(kWaitingCommand)
+        .flag_only()
+        .computed_default("5m")
+        .help("with --wait: how long to try, such as 90s or 10m; 0 for no limit"),
     OptionRow("finish", &Config::finish)
         .of(kCertificateCommand)
         .help("with rotate-ca: end the overlap and reject all old credentials"),
@@ -268,6 +280,10 @@ constexpr Option kOptions[] = {
         .of(kServer)
         .help("after the other servers are lost, make this server a one-member cluster that keeps "
               "its data"),
+    OptionRow("disable-agent", &Config::disable_agent)
+        .of(kServer | kCheck)
+        .persistent()
+        .help("run no Pods and register no Node; such a server needs no root, crun or nftables"),
     OptionRow("new-ca", &Config::new_ca)
         .of(kServer)
         .help("create missing CAs and keys although cluster state exists; every agent must then "

@@ -70,9 +70,13 @@ void ImageControl::close() {
   images_ = nullptr;
 }
 
+bool is_image_command(const std::vector<std::string>& words) {
+  return asks_for_json(words, "image ls") || (words.size() >= 2 && words[0] == "image");
+}
+
 bool ImageControl::take(uint64_t token, const std::vector<std::string>& words) {
+  if (!is_image_command(words)) return false;
   const bool lists_json = asks_for_json(words, "image ls");
-  if (!lists_json && (words.size() < 2 || words[0] != "image")) return false;
   if (images_ == nullptr) {
     replies_.answer(token, fail(Code::kUnavailable, "the node is not ready yet"));
     return true;

@@ -15,6 +15,8 @@
 
 namespace coracle::control {
 
+bool is_image_command(const std::vector<std::string>& words);
+
 class ImageControl final : node::ImageTaskListener {
  public:
   explicit ImageControl(ControlReplies& replies) : replies_(replies) {}

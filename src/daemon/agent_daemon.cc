@@ -10,6 +10,7 @@
 #include "cluster/instance_book.h"
 #include "cluster/join/join.h"
 #include "cluster/node_identity.h"
+#include "control/health.h"
 
 namespace coracle::daemon {
 
@@ -203,6 +204,7 @@ void AgentDaemon::on_links_changed() {
 }
 
 void AgentDaemon::on_connection(bool up) {
+  connected_ = up;
   beacon_.reset();
   look_->disarm();
   if (!up) look_later(kLookFirst);
@@ -284,7 +286,19 @@ Result<> AgentDaemon::start_node(const Networks& pods) {
   return {};
 }
 
+Result<std::string> AgentDaemon::health() {
+  if (!connected_ || !client_->complete())
+    return fail(Code::kUnavailable, "this agent is not connected to a server");
+  TRY(control::check_node_health(client_->state(), layout_.node_name,
+                                 control::read_boot_id(machine_.disk())));
+  return std::string();
+}
+
 void AgentDaemon::on_command(uint64_t token, const std::vector<std::string>& words) {
+  if (words.size() == 1 && words[0] == control::kHealthCommand)
+    return control_.answer(token, health());
+  if (!words.empty() && words[0] == "reboot")
+    return control_.answer(token, std::string());  // no lock
   if (images_.take(token, words)) return;
   control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToAgent)));
 }

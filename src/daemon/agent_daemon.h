@@ -48,6 +48,7 @@ class AgentDaemon final : port_linux::SignalEvents,
 
  private:
   Result<> know_identity();
+  Result<std::string> health();
   Result<> save_identity();
   std::string instance();
   void look_later(Duration pause);
@@ -85,6 +86,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   bool remembered_ = false;
   bool patience_over_ = false;  // no server answered in time
   bool asked_ = false;
+  bool connected_ = false;
   bool started_ = false;
   bool moved_ = false;
   Duration look_pause_;

@@ -4,12 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/credential_records.h"
 #include "api/servers_annotation.h"
 #include "api/service_name.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
+#include "cluster/agentless.h"
 
 namespace coracle::daemon {
 
@@ -18,6 +20,7 @@ namespace {
 using apiserver::LocalUser;
 
 constexpr Duration kRetryAfter = seconds(1);
+constexpr Duration kTransferInterval = seconds(10);
 constexpr std::string_view kLeases[] = {"kube-controller-manager", "kube-scheduler"};
 
 std::string slice_body(const std::vector<port::Endpoint>& servers, std::string_view all_hosts) {
@@ -109,6 +112,7 @@ void LeaderSide::stop() {
   if (!started_) return;
   started_ = false;
   store_.membership().unlisten(*this);
+  store_.membership().forget(*this);
   store_.unsubscribe(*this);
   poll_->disarm();
   controllers_.stop();
@@ -119,6 +123,7 @@ void LeaderSide::stop() {
 // next one changes nothing.
 void LeaderSide::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
+  if (api::is_record(object.kind(), object.ns(), object.name())) has_agent_.clear();
   if (!leading_ || !keeps_endpoints_ || object.name() != "kubernetes" || object.ns() != "default" ||
       (&object.kind() != &api::kEndpointSlice && &object.kind() != &api::kEndpoints))
     return;
@@ -136,6 +141,7 @@ void LeaderSide::on_turn_end() {
     scheduler_.start();
     published_.clear();
     keeps_endpoints_ = false;
+    first_commit_ = store_.membership().standing().commit;
   }
   if (!leads && leading_) {
     LOG(kInfo, "daemon: no longer the leader");
@@ -154,8 +160,32 @@ void LeaderSide::on_turn_end() {
   }
   if (company && !std::exchange(keeps_endpoints_, true)) recall_ready_servers();
   if (keeps_endpoints_) publish_servers();
+  if (company && options_.is_agentless) hand_over_to_full_server();
   if (company && !poll_->armed())
     poll_->arm(clock_.now() + cluster::ServerReadiness::kPollInterval);
+}
+
+bool LeaderSide::has_agent(const store::Member& member) {
+  const auto [known, is_new] = has_agent_.try_emplace(member.id);
+  if (is_new) known->second = !cluster::is_agentless(store_, member.name);
+  return known->second;
+}
+
+// Only to a voter that has synced an entry of this term: one whose disk hangs has not.
+void LeaderSide::hand_over_to_full_server() {
+  if (clock_.now() < transfer_not_before_) return;
+  store::Membership& membership = store_.membership();
+  const store::Standing standing = membership.standing();
+  for (const store::Member& member : membership.members()) {
+    const auto lag = std::ranges::find(standing.members, member.id, &store::Standing::Lag::id);
+    if (member.id == standing.self || member.role != store::MemberRole::kVoter ||
+        lag == standing.members.end() || !lag->active || lag->match < first_commit_ ||
+        !readiness_.is_ready(member.id) || !has_agent(member))
+      continue;
+    LOG(kInfo, "daemon: transferring leadership to a server with an agent", kv("to", member.name));
+    transfer_not_before_ = clock_.now() + kTransferInterval;
+    return membership.transfer(member.id, *this);
+  }
 }
 
 // An election alone must not change the endpoints.
@@ -181,12 +211,14 @@ void LeaderSide::publish_servers() {
         std::min(publish_not_before_, clock_.now() + cluster::ServerReadiness::kPollInterval));
   std::string all_hosts;
   std::vector<port::Endpoint> ready;
+  std::vector<port::Endpoint> agentless;  // they cannot call webhooks in Pods
   for (const store::Member& member : store_.membership().members()) {
     const Result<port::Endpoint> server = cluster::parse_server(member.api_address);
     if (!server || server->host.starts_with("127.")) continue;
     all_hosts += join({all_hosts.empty() ? "" : ",", server->host});
-    if (readiness_.is_ready(member.id)) ready.push_back(*server);
+    if (readiness_.is_ready(member.id)) (has_agent(member) ? ready : agentless).push_back(*server);
   }
+  if (ready.empty()) ready = std::move(agentless);
   if (ready.empty()) return;
   std::string slice = slice_body(ready, all_hosts);
   if (slice == published_) return;

@@ -3,6 +3,7 @@
 // ready API servers behind default/kubernetes. Leases in kube-system show who it is.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -22,10 +23,12 @@ struct LeaderOptions {
   pki::KeyAndCertificate authority;
   std::string cluster_cidr;
   std::vector<scheduler::Profile> profiles = {};
-  bool balances = true;  // nodes stand in for load balancers
+  bool balances = true;       // nodes stand in for load balancers
+  bool is_agentless = false;  // it hands leadership to a server that has an agent
 };
 
 class LeaderSide final : store::StandingListener,
+                         store::MembershipWaiter,
                          api::Feed,
                          port::TurnEnd,
                          port::Alarm,
@@ -57,6 +60,9 @@ class LeaderSide final : store::StandingListener,
   }
   void recall_ready_servers();
   void publish_servers();
+  bool has_agent(const store::Member& member);
+  void hand_over_to_full_server();
+  void on_membership(Result<>) override {}
   void publish_leader(std::string_view name);
   void write(const api::Kind& kind, std::string_view ns, std::string_view name, std::string body);
 
@@ -76,6 +82,9 @@ class LeaderSide final : store::StandingListener,
   Mono publish_not_before_;       // after a failure
   bool keeps_endpoints_ = false;  // it has had other members while it led
   raft::Term announced_ = 0;      // in the Leases
+  std::map<raft::NodeId, bool> has_agent_;  // as read from the servers' records
+  uint64_t first_commit_ = 0;               // of this term
+  Mono transfer_not_before_;
   bool started_ = false;
   bool leading_ = false;
 };

@@ -16,6 +16,7 @@
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/store_mending.h"
 #include "config/release.h"
+#include "control/health.h"
 #include "pki/join_token.h"
 #include "pki/kubeconfig.h"
 #include "store/backup/fence.h"
@@ -92,13 +93,15 @@ Result<> Server::start() {
                                                      machine_.disk(), *unpack_lane_);
   std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
+  // Without an agent there is no bridge to listen on.
+  if (config_.disable_agent) layout_.listen_addresses = {layout_.bind_address};
   TRY(load_identity());
   bool is_new = joining.has_value();
   TRY(open_store(std::move(joining), is_new));
   if (is_new) catch_up();
   store_->subscribe(*this);
   TRY(start_api());
-  TRY(serve_logs());
+  if (!config_.disable_agent) TRY(serve_logs());
   leader_->start();
   if (node_started_) TRY(start_node());
   TRY(start_credentials());
@@ -179,29 +182,36 @@ void Server::catch_up() {
       on_alarm(*timer);
     }
     void on_alarm(port::Timer&) override {
-      if (server.know_own_pods()) return server.machine_.stop();
+      if (server.has_caught_up()) return server.machine_.stop();
       timer->arm(server.machine_.clock().now() + milliseconds(20));
     }
     Server& server;
     std::unique_ptr<port::Timer> timer;
   };
   LOG(kInfo, "daemon: waiting for the cluster state from the leader");
-  if (know_own_pods()) return;
+  if (has_caught_up()) return;
   Look look(*this);
   machine_.run();
-  node_started_ = true;
+  node_started_ = !config_.disable_agent;
+}
+
+bool Server::has_caught_up() {
+  if (!config_.disable_agent) return know_own_pods();
+  return store_->get(api::kNamespace, {}, "kube-system") && store_->may_serve_cached();
 }
 
 // The first server takes the first part of the pod addresses; the others wait for theirs.
 bool Server::know_own_pods() {
+  if (config_.disable_agent) return false;
   if (!config_.node_cidr.empty()) return true;
   const api::ObjectRef own = store_->get(api::kNode, {}, layout_.node_name);
   json::Tree tree;
   auto pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
   const bool founder = store_->membership().standing().self == kFounder;
   const bool recovered = store::first_version_of(store_->membership().cluster()) != 0;
+  const bool was_agentless = cluster::is_agentless(*store_, layout_.node_name);
   // A server on loopback listens on the gateway of the first part, and has no other nodes.
-  if (!pods && founder && recovered && !is_loopback(layout_.bind_address))
+  if (!pods && founder && (recovered || was_agentless) && !is_loopback(layout_.bind_address))
     pods = cluster::first_free_pod_network(*store_, layout_.cluster_cidr);
   if (!pods) return founder;
   layout_.node_cidr = *pods;
@@ -238,7 +248,7 @@ Result<> Server::start_api() {
   api_->use_pod_logs(logs_.get());
   api_->use_usages(usages_.get());
   api_->use_agents(logs_.get());
-  node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
+  if (!config_.disable_agent) node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
   // The bridge carries an address that a server on loopback listens on.
   if (node_started_) TRY(node_->set_up_links(layout_));
   make_leader_side();
@@ -333,19 +343,21 @@ void Server::make_leader_side() {
                                                        {identity_.ca_key_pem, identity_.ca_bundle},
                                                        layout_.cluster_cidr.text(),
                                                        profiles_,
-                                                       config_.load_balancer == "nodes"});
+                                                       config_.load_balancer == "nodes",
+                                                       config_.disable_agent});
 }
 
 void Server::renew_pod_tokens() {
-  if (node_->agent() != nullptr) node_->agent()->renew_tokens();
+  if (node_ && node_->agent() != nullptr) node_->agent()->renew_tokens();
 }
 
 bool Server::is_renewing_pod_tokens() const {
-  return node_->agent() != nullptr && node_->agent()->is_renewing_tokens();
+  return node_ && node_->agent() != nullptr && node_->agent()->is_renewing_tokens();
 }
 
 Result<> Server::start_credentials() {
-  cluster::ServerRecordOptions options{layout_.node_name, {}, !config_.tls_san.empty()};
+  cluster::ServerRecordOptions options{
+      layout_.node_name, {}, !config_.tls_san.empty(), config_.disable_agent};
   // A token agreed on beforehand, so that a whole cluster starts with the same words everywhere.
   const bool founder = store_->membership().standing().self == kFounder;
   if (!config_.token.empty() && config_.join.empty() && founder)
@@ -357,9 +369,16 @@ Result<> Server::start_credentials() {
                                            identity_,
                                            identity_options_,
                                            *this};
+  if (!node_started_)
+    own_node_ = std::make_unique<cluster::ServerNode>(*join_client_, machine_.clock(),
+                                                      layout_.node_name, !config_.disable_agent);
   records_ = std::make_unique<cluster::ServerRecords>(context, std::move(options));
   join_site_->await_token_of(records_.get());
   credentials_ = std::make_unique<control::CredentialHandler>(context, control_);
+  reboots_ = std::make_unique<control::RebootHandler>(
+      context, control_,
+      control::RebootHandler::Self{layout_.node_name, control::read_boot_id(machine_.disk()),
+                                   !config_.disable_agent});
   return {};
 }
 
@@ -450,7 +469,7 @@ void Server::on_alarm(port::Timer& timer) {
 // Certificates, Node and members all name the address: with another one the daemon begins anew, and
 // pods go on.
 void Server::on_links_changed() {
-  node_->on_links_changed();
+  if (node_) node_->on_links_changed();
   if (!has_moved(config_, machine_.links(), layout_)) return;
   moved_ = true;
   stop();
@@ -468,9 +487,23 @@ void Server::stop() {
   machine_.stop();
 }
 
+Result<std::string> Server::health() {
+  TRY(control::check_member_health(*store_));
+  if (config_.disable_agent) return std::string();
+  TRY(control::check_node_health(*store_, layout_.node_name,
+                                 control::read_boot_id(machine_.disk())));
+  return std::string();
+}
+
 void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
+  if (words.size() == 1 && words[0] == control::kHealthCommand)
+    return control_.answer(token, health());
+  if (config_.disable_agent && control::is_image_command(words))
+    return control_.answer(
+        token, fail(Code::kConflict, "this server runs with disable-agent and has no images"));
   const bool taken = images_.take(token, words) || members_->take(token, words) ||
-                     backups_.take(token, words) || credentials_->take(token, words);
+                     backups_.take(token, words) || credentials_->take(token, words) ||
+                     reboots_->take(token, words);
   if (taken) return;
   if (words.size() != 2 || words[0] != "secrets" || words[1] != "rotate")
     return control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToServer)));

@@ -10,6 +10,7 @@
 #include "apiserver/local_client.h"
 #include "apiserver/server.h"
 #include "base/result.h"
+#include "cluster/agentless.h"
 #include "cluster/identity.h"
 #include "cluster/join/join_site.h"
 #include "cluster/join/member_admission.h"
@@ -22,6 +23,7 @@
 #include "control/credential_handler.h"
 #include "control/image_control.h"
 #include "control/member_desk.h"
+#include "control/reboot_handler.h"
 #include "daemon/audit_log.h"
 #include "daemon/leader_side.h"
 #include "daemon/node_side.h"
@@ -65,7 +67,9 @@ class Server final : port_linux::SignalEvents,
   Result<> use_certificates();
   Result<> start_node();
   void catch_up();
+  bool has_caught_up();
   bool know_own_pods();
+  Result<std::string> health();
   void renew();
   void make_leader_side();
   Result<> reload_identity() override;
@@ -113,7 +117,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<nodeapi::PodLogRouter> logs_;
   std::unique_ptr<nodeapi::UsageRouter> usages_;
   std::unique_ptr<LeaderSide> leader_;
-  std::unique_ptr<NodeSide> node_;
+  std::unique_ptr<NodeSide> node_;  // null with disable-agent
   std::unique_ptr<StateConfirmation> confirmation_;
   std::unique_ptr<cluster::MemberAdmission> admission_;
   std::unique_ptr<cluster::JoinSite> join_site_;
@@ -126,6 +130,8 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<control::MemberDesk> members_;
   std::unique_ptr<cluster::ServerRecords> records_;
   std::unique_ptr<control::CredentialHandler> credentials_;
+  std::unique_ptr<control::RebootHandler> reboots_;
+  std::unique_ptr<cluster::ServerNode> own_node_;
 };
 
 }  // namespace coracle::daemon

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/agentless.h"
+
+#include <utility>
+
+#include "api/credential_records.h"
+#include "base/log.h"
+#include "json/tree.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr Duration kNodeRetry = seconds(2);
+
+}  // namespace
+
+bool is_agentless(const api::State& state, std::string_view server) {
+  json::Tree tree;
+  const api::ObjectRef record =
+      state.get(api::kConfigMap, api::kRecordNamespace, api::record_name("server", server));
+  return api::parse_record(record, tree)[kAgentlessKey].boolean();
+}
+
+ServerNode::ServerNode(api::Client& client, port::Clock& clock, std::string name, bool has_agent)
+    : client_(client),
+      clock_(clock),
+      name_(std::move(name)),
+      has_agent_(has_agent),
+      timer_(clock.timer(*this)) {
+  if (!has_agent_) client_.subscribe(*this);
+  if (!has_agent_ || is_agentless(client_.state(), name_)) timer_->arm(clock_.now());
+}
+
+ServerNode::~ServerNode() {
+  if (!has_agent_) client_.unsubscribe(*this);
+  client_.forget(*this);
+}
+
+void ServerNode::on_change(const api::Change& change) {
+  if (&change.after->kind() == &api::kNode && change.after->name() == name_)
+    timer_->arm(clock_.now());
+}
+
+void ServerNode::on_alarm(port::Timer&) {
+  const api::ObjectRef node = client_.state().get(api::kNode, {}, name_);
+  if (node && !has_agent_) remove_if_empty(*node);
+  if (node || !has_agent_) return;
+  json::Tree tree;
+  const json::Node body = tree.make_object();
+  body.set("kind", "Node");
+  body.set("apiVersion", "v1");
+  body.object("metadata").set("name", std::string_view(name_));
+  api::Call call;
+  call.key = {&api::kNode, {}, name_};
+  call.body = json::write(body);
+  client_.submit(std::move(call), *this, 0);
+}
+
+// A Node that has run may have Pods and volumes; its removal is the administrator's decision.
+void ServerNode::remove_if_empty(const api::Object& node) {
+  json::Tree tree;
+  if (!node.parse(tree)["status"]["nodeInfo"]["kubeletVersion"].string().empty()) {
+    if (!std::exchange(warned_, true))
+      LOG(kWarn,
+          "cluster: disable-agent is set, but this server still has a Node; end its Pods with "
+          "`coracle stop`, then remove it with `kubectl delete node`",
+          kv("node", name_));
+    return;
+  }
+  api::Call call;
+  call.verb = api::CallVerb::kDelete;
+  call.key = {&api::kNode, {}, name_};
+  client_.submit(std::move(call), *this, 0);
+}
+
+void ServerNode::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  if (!answer) timer_->arm(clock_.now() + kNodeRetry);
+}
+
+}  // namespace coracle::cluster

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Servers that run with disable-agent: they vote and serve the API, but have no Node and cannot
+// reach Pods. Each says so in its record in the store (server_records.h).
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "api/client.h"
+#include "port/clock.h"
+
+namespace coracle::cluster {
+
+inline constexpr std::string_view kAgentlessKey = "agentless";  // in a server's record
+
+bool is_agentless(const api::State& state, std::string_view server);
+
+// Keeps the Node of a server in step with disable-agent. Joining creates an empty Node, which a
+// server without an agent removes. A server that gets its agent back creates one.
+class ServerNode final : api::Feed, api::Caller, port::Alarm {
+ public:
+  ServerNode(api::Client& client, port::Clock& clock, std::string name, bool has_agent);
+  ~ServerNode();
+  ServerNode(const ServerNode&) = delete;
+  ServerNode& operator=(const ServerNode&) = delete;
+
+ private:
+  void on_change(const api::Change& change) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_alarm(port::Timer& timer) override;
+  void remove_if_empty(const api::Object& node);
+
+  api::Client& client_;
+  port::Clock& clock_;
+  const std::string name_;
+  const bool has_agent_;
+  std::unique_ptr<port::Timer> timer_;
+  bool warned_ = false;
+};
+
+}  // namespace coracle::cluster
