@@ -108,6 +108,7 @@ Result<int> run_status(const Arguments& arguments) {
   };
   TRY(store::check_not_fenced(config.data_dir + "/store", machine.disk()));
   if (wants_json(config)) return print_status_json(machine, config);
+  if (const auto clock = control::ask_daemon(machine, control, {"clock"})) print(*clock);
   Result<std::string> standing = control::ask_daemon(machine, control, {"standing"});
   if (standing) {
     const Result<std::string> backup = control::ask_daemon(machine, control, {"backup"});

@@ -57,7 +57,9 @@ Result<std::unique_ptr<ApiSession>> ApiSession::open(Host machine,
 Result<std::unique_ptr<ApiSession>> ApiSession::open(Host machine,
                                                      const port::Endpoint& server,
                                                      const http::TlsClientOptions& options) {
-  auto tls = TRY(http::make_tls_client(options, machine.random()));
+  http::TlsClientOptions with_any_clock = options;
+  with_any_clock.ignore_dates = true;
+  auto tls = TRY(http::make_tls_client(with_any_clock, machine.random()));
   std::unique_ptr<ApiSession> session(new ApiSession(machine));
   session->host_ = join({server.host, ":", std::to_string(server.port)});
   session->client_ =

@@ -14,10 +14,6 @@ namespace coracle::cluster {
 
 namespace {
 
-constexpr Duration kDay = seconds(86'400);
-constexpr Duration kBackdate =
-    kDay * 3650;  // peers with a wrong clock must not find a certificate "not yet valid"
-
 Result<> save(port::Disk& disk, const std::string& path, const pki::KeyAndCertificate& pair) {
   TRY(disk.replace_file(path + ".key", pair.key_pem, 0600));
   return disk.replace_file(path + ".crt", pair.certificate_pem, 0600);
@@ -68,7 +64,7 @@ bool is_fit(const Issuing& by,
       !pki::check_issued_by(pair.certificate_pem, by.authority.certificate_pem))
     return false;
   const Wall renew_at{facts->not_after.ns - by.life.ns / 3};
-  if (by.now >= renew_at) return false;
+  if (by.now >= renew_at || by.now < facts->not_before) return false;
   for (const std::string& name : wanted.dns_names) {
     if (std::ranges::find(facts->names, name) == facts->names.end()) return false;
   }
@@ -83,7 +79,7 @@ Result<pki::KeyAndCertificate> leaf(const Issuing& by,
                                     pki::CertificateOptions wanted) {
   auto kept = load(by.disk, path);
   if (kept && is_fit(by, *kept, wanted)) return std::move(kept).value();
-  wanted.not_before = Wall{std::max<int64_t>(0, by.now.ns - kBackdate.ns)};
+  wanted.not_before = Wall{};  // also valid if `now` turns out to have been ahead
   wanted.not_after = by.now + by.life;
   pki::KeyAndCertificate made = TRY(pki::issue(wanted, by.authority, by.random));
   try_to_keep(by.disk, path, made);

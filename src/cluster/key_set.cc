@@ -16,7 +16,6 @@ namespace {
 
 constexpr Duration kDay = seconds(86'400);
 constexpr Duration kAuthorityLife = kDay * (30 * 365);
-constexpr Duration kBackdate = kDay * 3650;  // a peer's clock may be far behind
 constexpr size_t kCrossCertificatesMax = 3;
 constexpr std::string_view kRotationFile = "/rotation.json";
 constexpr std::string_view kChainFile = "/ca-chain.json";
@@ -123,7 +122,7 @@ pki::CertificateOptions authority_options(std::string common_name, Wall now) {
   pki::CertificateOptions options;
   options.common_name = std::move(common_name);
   options.usage = pki::Usage::kAuthority;
-  options.not_before = Wall{std::max<int64_t>(0, now.ns - kBackdate.ns)};
+  options.not_before = Wall{};  // also valid if `now` turns out to have been ahead
   options.not_after = now + kAuthorityLife;
   return options;
 }
@@ -145,9 +144,10 @@ Result<pki::KeyAndCertificate> renewed(const Directory& in,
                                        pki::KeyAndCertificate own,
                                        const std::string& path) {
   const pki::CertificateFacts facts = TRY(pki::read_certificate(own.certificate_pem));
-  if (facts.not_after - in.now > Duration{kAuthorityLife.ns / 3}) return own;
+  const bool has_begun = facts.not_before <= in.now;  // release 0.1.0 backdated by ten years only
+  if (has_begun && facts.not_after - in.now > Duration{kAuthorityLife.ns / 3}) return own;
   pki::CertificateOptions options = authority_options(facts.common_name, in.now);
-  options.not_before = facts.not_before;
+  options.not_after = std::max(options.not_after, facts.not_after);
   const std::string public_key = TRY(pki::public_key_pem(own.key_pem, in.random));
   own.certificate_pem = TRY(pki::certify(options, public_key, own, in.random));
   if (const Result<> saved = put_pair(in.disk, path, own); !saved)

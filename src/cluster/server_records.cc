@@ -34,10 +34,13 @@ Result<std::string> add_certificate(json::Node record,
   const std::vector<std::string_view> issuers = split(pins, ',');
   api::UserRecord user = api::read_user_record(record);
   user.name = facts.common_name;
-  // A revoked certificate stays listed while that alone refuses it: the clock may be wrong.
+  // A revoked certificate stays listed while that alone refuses it, and an expired one while that
+  // alone accepts it: the clock may be wrong.
+  const bool is_full = user.certificates.size() >= kCertificatesMax;
   std::erase_if(user.certificates, [&](const api::UserRecord::Certificate& each) {
     if (!has_word(pins, ',', each.issuer)) return true;
-    return each.revoked ? user.unlisted_revoked : each.expires < now;
+    if (each.revoked) return user.unlisted_revoked;
+    return each.expires < now && (is_full || !user.unlisted_revoked);
   });
   if (user.certificates.size() >= kCertificatesMax)
     return fail(Code::kConflict,

@@ -105,8 +105,10 @@ Result<std::string> CredentialHandler::Command::revise(json::Node record) {
   doomed_tokens_.clear();
   if (what_ == "node revoke") return revoke_node(api::read_node_record(record));
   if (what_ == "credential revoke") return revoke_user(api::read_user_record(record));
-  if (what_ == "credential add")
+  if (what_ == "credential add") {
+    context_.clock.note_expiry(TRY(pki::read_certificate(subject_)).not_after);
     return cluster::add_certificate(record, subject_, context_.identity, context_.clock.trusted());
+  }
   if (what_.starts_with("certificate")) return rotate(cluster::read_rotation_record(record));
   text_ = as_json_ ? credentials_json() : credential_table();
   return std::string();

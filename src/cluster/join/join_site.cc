@@ -372,6 +372,7 @@ void JoinSite::show_authority(const http::Request& request, http::Response& resp
   json::Tree tree;
   const json::Node answer = tree.make_object();
   answer.set("authority", std::string_view(identity_.ca_pem));
+  answer.set("time", rfc3339(context_.clock.trusted()));
   for (const auto& [name, id] : http::parse_query(request.query)) {
     if (name != "token") continue;
     const BootstrapToken token = gate_.find(id);

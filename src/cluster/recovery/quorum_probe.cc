@@ -23,6 +23,7 @@ class QuorumProbe final : port::Alarm {
     http::TlsClientOptions options;
     options.ca_pem = identity.ca_bundle;
     options.server_name = "kubernetes";
+    options.ignore_dates = true;
     const auto anonymous = TRY(http::make_tls_client(options, host_.random()));
     options.certificate_pem = identity.admin.certificate_pem;
     options.key_pem = identity.admin.key_pem;
