@@ -5,110 +5,12 @@
 #include <optional>
 
 #include "base/bytes.h"
-#include "json/tree.h"
+#include "config/config_files.h"
+#include "config/option_source.h"
 
 namespace coracle {
 
 namespace {
-
-const Option* find_option(std::string_view name) {
-  for (const Option& option : options()) {
-    if (option.name == name) return &option;
-  }
-  return nullptr;
-}
-
-Error unknown(std::string_view what, std::string_view name) {
-  std::vector<std::string_view> known;
-  for (const Option& option : options())
-    known.push_back(option.name);
-  return fail(Code::kBadRequest,
-              join({"unknown ", what, " \"", name, "\"", suggestion(name, known)}));
-}
-
-Error invalid_value(const Option& option, std::string_view value, std::string_view expected) {
-  return fail(Code::kBadRequest,
-              join({option.name, ": invalid value \"", value, "\": expected ", expected}));
-}
-
-Result<> assign(Config& config, const Option& option, std::string_view value) {
-  switch (option.type) {
-    case OptionType::kText:
-      // A value from a file is checked by the command that uses it, so that it stops no other.
-      if (option.flag_only && !choices(option).empty() && !has_word(option.value, '|', value))
-        return invalid_value(option, value, option.value);
-      config.*option.text = std::string(value);
-      return {};
-    case OptionType::kList:
-      (config.*option.list).emplace_back(value);
-      return {};
-    case OptionType::kSwitch:
-      if (value != "true" && value != "false") return invalid_value(option, value, "true or false");
-      config.*option.on = value == "true";
-      return {};
-    case OptionType::kNumber: {
-      const auto number = parse_signed(value);
-      if (!number || *number < option.least || *number > option.most) {
-        return invalid_value(option, value,
-                             join({"a number from ", std::to_string(option.least), " to ",
-                                   std::to_string(option.most)}));
-      }
-      config.*option.number = *number;
-      return {};
-    }
-  }
-  return {};
-}
-
-Result<> assign_node(Config& config, const Option& option, json::Node value) {
-  if (option.type == OptionType::kList) (config.*option.list).clear();
-  if (option.type == OptionType::kList && value.is_array()) {
-    for (const json::Node member : value) {
-      if (!member.is_string())
-        return fail(Code::kBadRequest, join({option.name, ": list items must be strings"}));
-      TRY(assign(config, option, member.string()));
-    }
-    return {};
-  }
-  if (value.is_string()) return assign(config, option, value.string());
-  if (value.is_integer()) return assign(config, option, std::to_string(value.integer()));
-  return fail(
-      Code::kBadRequest,
-      join({option.name, ": invalid value: expected ",
-            option.type == OptionType::kList ? "a list of strings" : "a string or an integer"}));
-}
-
-Result<> read_config_file(Config& config, port::Disk& disk, const std::string& path) {
-  const std::string text = TRY(disk.read_file(path, 256 * 1024));
-  if (trim(text).empty()) return {};
-  json::Tree tree;
-  const json::Node root = TRY(tree.parse_yaml(text).with(path));
-  if (root.is_null()) return {};
-  if (!root.is_object())
-    return fail(Code::kBadRequest, path + ": expected a YAML mapping of option names to values");
-  for (const json::Node member : root) {
-    const Option* option = find_option(member.key());
-    if (option == nullptr) return unknown("key", member.key()).with(path);
-    if (option->flag_only)
-      return fail(Code::kBadRequest,
-                  join({path, ": \"", member.key(), "\" can only be given as a flag"}));
-    TRY(assign_node(config, *option, member).with(path));
-  }
-  return {};
-}
-
-// The file itself may be absent only if it is the default one.
-Result<> read_config_files(Config& config, port::Disk& disk, bool named_by_user) {
-  const std::string main_file = config.config;
-  if (named_by_user || disk.stat(main_file)) TRY(read_config_file(config, disk, main_file));
-  const std::string directory = main_file + ".d";
-  const auto names = disk.list(directory);
-  if (!names) return {};
-  for (const std::string& name : *names) {
-    if (name.ends_with(".yaml")) TRY(read_config_file(config, disk, join({directory, "/", name})));
-  }
-  return {};
-}
 
 struct Flag {
   const Option* option = nullptr;
@@ -131,14 +33,14 @@ Result<WrittenFlag> read_flag(std::string_view argument) {
   if (!argument.starts_with("--")) {
     const auto all = options();
     const auto option = std::ranges::find(all, argument[1], &Option::letter);
-    if (option == all.end()) return unknown("flag", argument);
+    if (option == all.end()) return unknown_option("flag", argument);
     if (argument.size() == 2) return WrittenFlag{&*option, {}};
     return WrittenFlag{&*option, argument.substr(argument[2] == '=' ? 3 : 2)};
   }
   const size_t equals = std::min(argument.find('='), argument.size());
   const std::string_view name = argument.substr(2, equals - 2);
   const Option* option = find_option(name);
-  if (option == nullptr) return unknown("flag", name.empty() ? argument : name);
+  if (option == nullptr) return unknown_option("flag", name.empty() ? argument : name);
   if (equals == argument.size()) return WrittenFlag{option, {}};
   return WrittenFlag{option, argument.substr(equals + 1)};
 }
@@ -177,32 +79,56 @@ Result<ParsedFlags> parse_flags(std::span<const std::string> arguments, uint16_t
 }
 
 Result<> assign_flags(Config& config, const std::vector<Flag>& flags) {
-  for (const Flag& flag : flags) {
-    if (flag.option->type == OptionType::kList) (config.*flag.option->list).clear();
-  }
+  OptionSource source(config);
   for (const Flag& flag : flags)
-    TRY(assign(config, *flag.option, flag.value));
+    TRY(source.set(*flag.option, flag.value));
   return {};
 }
 
 Result<> assign_environment(Config& config, Environment environment) {
+  OptionSource source(config);
   for (const Option& option : options()) {
     const std::string name = environment_name(option.name);
     for (const auto& [key, value] : environment) {
-      if (key != name || option.flag_only) continue;
-      if (option.type != OptionType::kList) {
-        TRY(assign(config, option, value).with(name));
-        continue;
-      }
-      (config.*option.list).clear();
-      for (const std::string_view member : split(value, ','))
-        TRY(assign(config, option, member));
+      if (key == name && !option.flag_only)
+        TRY(source.set_comma_separated(option, value).with(name));
     }
   }
   return {};
 }
 
-void fill_derived(Config& config) {
+// Where a source is may come from the environment, a flag, or a source that is read before it.
+Result<Config> with_overrides(Config config, Environment environment, const ParsedFlags& parsed) {
+  TRY(assign_environment(config, environment));
+  TRY(assign_flags(config, parsed.flags));
+  return config;
+}
+
+Result<> read_stored_sources(Config& config,
+                             uint16_t command,
+                             Environment environment,
+                             const ParsedFlags& parsed,
+                             port::Disk& disk) {
+  ConfigFiles files(config, command, disk);
+  Config paths = TRY(with_overrides(config, environment, parsed));
+  TRY(files.read_main(paths.config));
+  const std::string configured_role = config.role;
+  paths = TRY(with_overrides(config, environment, parsed));
+  TRY(files.read_boot(paths.boot_config));
+  TRY(files.read_kernel_command_line(paths.kernel_cmdline));
+  if ((command & kToken) == 0) return {};
+  // The role that a device is provisioned with must not widen the tokens that are created on it.
+  config.role = configured_role;
+  const bool has_flag = std::ranges::any_of(
+      parsed.flags, [](const Flag& flag) { return flag.option->name == "role"; });
+  if (paths.role == "server" && !has_flag)
+    config.warnings.emplace_back(
+        "the configuration has `role: server`, so new tokens also admit servers; use --role agent");
+  return {};
+}
+
+void fill_derived(Config& config, uint16_t command) {
+  if (config.role.empty() && (command & kToken) != 0) config.role = "agent";
   if (config.write_kubeconfig.empty())
     config.write_kubeconfig = config.data_dir + "/admin.kubeconfig";
   if (config.kubeconfig.empty()) config.kubeconfig = config.write_kubeconfig;
@@ -259,24 +185,29 @@ Result<Arguments> read_arguments(std::span<const std::string> arguments,
                                  Environment environment,
                                  port::Disk& disk) {
   Arguments read;
+  OptionSource defaults(read.config);
   for (const Option& option : options()) {
-    if (!option.otherwise.empty()) TRY(assign(read.config, option, option.otherwise));
+    if (!option.otherwise.empty()) TRY(defaults.set(option, option.otherwise));
   }
   ParsedFlags parsed = TRY(parse_flags(arguments, command));
   // `help` and `version` must work while the configuration is broken.
   if ((command & kAllCommands) != 0) {
-    // Where the file is may itself come from the environment or a flag.
-    TRY(assign_environment(read.config, environment));
-    TRY(assign_flags(read.config, parsed.flags));
-    const bool named = read.config.config != find_option("config")->otherwise;
-    TRY(read_config_files(read.config, disk, named));
+    TRY(read_stored_sources(read.config, command, environment, parsed, disk));
     TRY(assign_environment(read.config, environment));
   }
   TRY(assign_flags(read.config, parsed.flags));
-  fill_derived(read.config);
+  fill_derived(read.config, command);
   read.positional = std::move(parsed.positional);
   read.help = parsed.help;
   return read;
+}
+
+Result<> refuse_skipped_keys(const Config& config) {
+  if (config.skipped.empty()) return {};
+  std::string lines;
+  for (const std::string& why : config.skipped)
+    lines += join({lines.empty() ? "" : "\n", why});
+  return fail(Code::kBadRequest, lines);
 }
 
 }  // namespace coracle

@@ -48,7 +48,7 @@ TEST_F(ConfigTest, AShortFlagTakesItsValueInEveryForm) {
 TEST_F(ConfigTest, HelpIgnoresABrokenConfiguration) {
   port::Disk& disk = world.machine().disk();
   ASSERT_TRUE(disk.make_directories("/etc/coracle", 0755));
-  ASSERT_TRUE(disk.write_file("/etc/coracle/config.yaml", "prot: 1", 0600));
+  ASSERT_TRUE(disk.write_file("/etc/coracle/config.yaml", "port: [", 0600));
   EXPECT_NE(refusal({}, kServer), "");
   EXPECT_EQ(refusal({}, kHelpCommand), "");
 }

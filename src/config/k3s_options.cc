@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "config/k3s_options.h"
+
+#include "base/bytes.h"
+
+namespace coracle {
+
+namespace {
+
+struct K3sAnswer {
+  std::string_view names;  // separated by spaces; "*" at the end of one matches any rest
+  std::string_view text;
+};
+
+// The first row that matches counts.
+constexpr K3sAnswer kK3sAnswers[] = {
+    {"cluster-init", "remove it; a server without `join` creates a cluster that others can join"},
+    {"cluster-reset-restore-path", "use `coracle restore FILE`"},
+    {"agent-token agent-token-file",
+     "use `coracle token create --role agent`, and give agents the result as `token`"},
+    {"https-listen-port supervisor-port apiserver-port", "use `port`"},
+    {"apiserver-bind-address", "use `bind-address`"},
+    {"advertise-address flannel-iface", "use `node-ip`"},
+    {"advertise-port", "use `port`; a server advertises the port that it listens on"},
+    {"node-external-ip node-external-dns node-internal-dns",
+     "a node has only `node-ip`; add other addresses and names of a server to `tls-san`"},
+    {"tls-san-security", "remove it; the certificate never has names from clients' requests"},
+    {"with-node-id", "remove it; a generic host name gets a unique suffix, or set `node-name`"},
+    {"write-kubeconfig-group", "use `write-kubeconfig` with a setgid directory of that group"},
+    {"debug v vmodule", "use `log-level: debug`"},
+    {"log alsologtostderr", "the daemon logs to standard error, which the init system collects"},
+    {"disable no-deploy",
+     "remove it; no add-ons are deployed. For servicelb, use `load-balancer: none`; DNS, local "
+     "storage and metrics are built in"},
+    {"servicelb-namespace", "remove it; LoadBalancer Services need no Pods"},
+    {"disable-helm-controller helm-job-image",
+     "remove it; there is no Helm controller, and charts are installed with helm"},
+    {"disable-cloud-controller kube-cloud-controller-*", "remove it; there is no cloud controller"},
+    {"disable-network-policy", "remove it; no network policy controller runs"},
+    {"disable-apiserver disable-controller-manager disable-scheduler disable-etcd",
+     "a server runs the whole control plane; use `role: agent` for a node without it"},
+    {"disable-kube-proxy", "the Service proxy is part of every node and cannot be replaced"},
+    {"etcd-snapshot-schedule-cron", "use `backup-interval`"},
+    {"etcd-snapshot-retention", "use `backup-retention`"},
+    {"etcd-snapshot-dir", "use `backup-dir`"},
+    {"etcd-disable-snapshots", "remove it; no backups are taken unless `backup-interval` is set"},
+    {"etcd-snapshot-* etcd-s3*",
+     "backups are local files; use `backup-interval` and copy them from `backup-dir`"},
+    {"etcd-* datastore-* kine-*",
+     "remove it; the store is built in, and `timing` and `max-store-size` tune it"},
+    {"secrets-encryption*", "remove it; Secrets are always encrypted, see `coracle secrets`"},
+    {"flannel-* vpn-auth*",
+     "remove it; Pod traffic is routed directly, as with host-gw, so nodes must share a network"},
+    {"egress-selector-mode", "remove it; servers connect directly to port 10250 of the nodes"},
+    {"lb-server-port disable-apiserver-lb", "remove it; agents fail over between all servers"},
+    {"service-node-port-range", "the range is always 30000-32767"},
+    {"resolv-conf", "the cluster DNS forwards to the resolvers of the node; see dnsConfig of Pods"},
+    {"default-local-storage-path", "claims are in <data-dir>/storage; mount the disk there"},
+    {"kubelet-arg",
+     "there is no kubelet; use `max-pods`, `eviction-hard`, `image-gc-high-threshold`, "
+     "`image-gc-low-threshold`, `node-label` and `node-taint`"},
+    {"kube-scheduler-arg", "there is no kube-scheduler; use `scheduler-profile`"},
+    {"kube-apiserver-arg",
+     "there is no kube-apiserver; use `audit-log-maxsize`, `certificate-life` and `tls-san`"},
+    {"kube-controller-* kube-proxy-arg", "remove it; the component is built in and has no flags"},
+    {"docker container-runtime-endpoint image-service-endpoint default-runtime",
+     "containers run with crun, without CRI; `crun` names its path"},
+    {"snapshotter", "remove it; image layers always use overlayfs"},
+    {"pause-image", "remove it; Pods need no pause container"},
+    {"system-default-registry disable-default-registry-endpoint embedded-registry",
+     "configure mirrors in the file that `private-registry` names"},
+    {"airgap-extra-registry", "use `coracle image load --name`, or `firmware-dir`"},
+    {"image-credential-provider-*", "put credentials in the file that `private-registry` names"},
+    {"rootless", "Pods need root; a server with `disable-agent` does not"},
+    {"selinux", "containers get no SELinux labels"},
+    {"protect-kernel-defaults", "remove it; `coracle check` tests the kernel"},
+    {"prefer-bundled-bin", "remove it; no programs are bundled"},
+    {"nonroot-devices", "remove it; devices reach Pods as hostPath volumes"},
+    {"enable-pprof supervisor-metrics", "remove it; the API server has /metrics and no profiler"},
+};
+
+bool matches_k3s_name(std::string_view pattern, std::string_view name) {
+  if (!pattern.ends_with('*')) return pattern == name;
+  return name.starts_with(pattern.substr(0, pattern.size() - 1));
+}
+
+}  // namespace
+
+std::string_view answer_to_k3s_option(std::string_view name) {
+  for (const K3sAnswer& answer : kK3sAnswers) {
+    for (const std::string_view pattern : split(answer.names, ' ')) {
+      if (matches_k3s_name(pattern, name)) return answer.text;
+    }
+  }
+  return {};
+}
+
+}  // namespace coracle
