@@ -63,4 +63,20 @@ Result<> check_name(const api::Object& node, bool as_agent, std::string_view add
             "; choose another with --node-name, or stop that one and try again in a minute"}));
 }
 
+std::string new_node_body(std::string_view name,
+                          std::string_view identity,
+                          std::string_view taints_json) {
+  json::Tree tree;
+  const json::Node node = tree.make_object();
+  node.set("kind", "Node");
+  node.set("apiVersion", "v1");
+  const json::Node metadata = node.object("metadata");
+  metadata.set("name", name);
+  if (!identity.empty()) metadata.object("annotations").set(api::kIdentityAnnotation, identity);
+  json::Tree taints;
+  if (const Result<json::Node> parsed = taints.parse(taints_json))
+    node.object("spec").set("taints", *parsed);
+  return json::write(node);
+}
+
 }  // namespace coracle::cluster

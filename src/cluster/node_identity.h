@@ -29,4 +29,9 @@ std::string_view internal_ip(json::Node node);
 // yes, but not a second one beside the first.
 Result<> check_name(const api::Object& node, bool as_agent, std::string_view address);
 
+// A Node as it is before its device reports. `identity` and `taints_json` may be empty.
+std::string new_node_body(std::string_view name,
+                          std::string_view identity,
+                          std::string_view taints_json);
+
 }  // namespace coracle::cluster

@@ -5,8 +5,13 @@
 #include "base/log.h"
 #include "cluster/api_session.h"
 #include "cluster/certificate_renewal.h"
+#include "cluster/join/join_addresses.h"
+#include "cluster/join/server_join.h"
 #include "cluster/key_set.h"
 #include "cluster/node_identity.h"
+#include "cluster/startup/daemon_status.h"
+#include "cluster/startup/node_name.h"
+#include "config/node_taints.h"
 #include "config/release.h"
 #include "pki/digest.h"
 #include "pki/integrity.h"
@@ -26,8 +31,14 @@ struct Attempt {
   Host machine;
   port::Endpoint server;
   const pki::JoinToken& token;
-  bool reached = false;  // a server has answered something
+  bool reached = false;      // the server has given a final answer
+  bool is_verified = false;  // the token has vouched for the server
 };
+
+// Busy, throttling and leaderless servers are asked again.
+bool is_final(int status) {
+  return status != 0 && status != 429 && status < 500;
+}
 
 Result<std::string> fetch_authority(Attempt& attempt) {
   http::TlsClientOptions tls;
@@ -36,7 +47,7 @@ Result<std::string> fetch_authority(Attempt& attempt) {
   const auto session = TRY(ApiSession::open(attempt.machine, attempt.server, tls));
   const Result<std::string> text =
       session->get("/coracle/v1/authority", "token=" + attempt.token.id);
-  attempt.reached = session->status() != 0 && session->status() < 500;
+  attempt.reached = is_final(session->status());
   if (!text) return text.error();
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(*text));
@@ -71,6 +82,9 @@ Result<std::string> request_body(const Application& application) {
   body.set("nodeName", std::string_view(application.node_name));
   body.set("publicKey", std::string_view(application.public_key));
   body.set("restrictedLabels", true);
+  json::Tree taints;
+  if (const Result<json::Node> parsed = taints.parse(application.taints))
+    body.set("taints", *parsed);
   if (!application.more.empty()) {
     json::Tree more_tree;
     const json::Node more = TRY(more_tree.parse(application.more));
@@ -85,6 +99,7 @@ Result<std::string> try_once(Attempt& attempt, const std::string& body) {
   tls.server_name = std::string(kServerName);
   tls.server_subject = kApiServerSubject;
   tls.ca_pem = TRY(fetch_authority(attempt));
+  attempt.is_verified = true;
   const auto session = TRY(ApiSession::open(attempt.machine, attempt.server, tls));
   http::Request request;
   request.method = "POST";
@@ -95,9 +110,41 @@ Result<std::string> try_once(Attempt& attempt, const std::string& body) {
       {"authorization", join({"Bearer ", attempt.token.id, ".", attempt.token.secret})}};
   request.body = body;
   Result<std::string> answer = session->ask(request);
-  // Busy and leaderless servers are asked again as well.
-  attempt.reached = session->status() != 0 && session->status() < 500;
+  attempt.reached = is_final(session->status());
   return answer;
+}
+
+// A server tells the others its address, which DHCP may provide or change while it waits.
+Result<std::string> try_with_own_address(Attempt& attempt,
+                                         const Config& config,
+                                         Application& application) {
+  if (application.role == "server") {
+    const Layout layout = TRY(make_layout(config, attempt.machine.disk(), attempt.machine.links()));
+    if (config.node_ip.empty() && is_loopback(layout.node_ip))
+      return fail(Code::kUnavailable, "this device has no network address yet");
+    application.more = server_application(layout).more;
+  }
+  const std::string body = TRY(request_body(application));
+  return try_once(attempt, body);
+}
+
+// Asks each server for a new certificate until one answers. The status is 0 if none does.
+std::pair<int, Result<std::string>> ask_for_renewal(Host machine,
+                                                    const std::vector<port::Endpoint>& servers,
+                                                    const AgentIdentity& identity) {
+  // After a rotation the server's chain still leads to the CA that this device knows.
+  http::TlsClientOptions tls;
+  tls.server_name = std::string(kServerName);
+  tls.server_subject = kApiServerSubject;
+  tls.ca_pem = identity.authority_pem;
+  for (const port::Endpoint& server : servers) {
+    const auto session = ApiSession::open(machine, server, tls);
+    const Result<http::Request> request = renewal_request(identity.own, machine.random());
+    if (!session || !request) break;
+    Result<std::string> answer = (*session)->ask(*request);
+    if (is_final((*session)->status())) return {(*session)->status(), std::move(answer)};
+  }
+  return {0, fail(Code::kUnavailable, "no server has answered")};
 }
 
 std::string token_digest(const Config& config) {
@@ -125,20 +172,29 @@ Result<> forget_joining_key(port::Disk& disk, const Config& config) {
   return disk.remove(joining_key_path(config));
 }
 
-Result<std::string> apply_to_join(Host machine,
-                                  const Config& config,
-                                  const Application& application) {
+Result<JoinAnswer> apply_to_join(Host machine, const Config& config, Application application) {
   const pki::JoinToken token = TRY(pki::parse_join_token(config.token));
-  const std::string body = TRY(request_body(application));
-  Attempt attempt{machine, TRY(parse_server(config.join)), token, false};
-  for (bool told = false;; told = true) {
-    attempt.reached = false;
-    Result<std::string> answer = try_once(attempt, body);
-    if (answer || attempt.reached) return answer;
-    if (!told) {
-      LOG(kWarn, "daemon: cannot join the cluster yet; retrying", kv("server", config.join),
-          kv("error", answer.error().message));
+  std::vector<port::Endpoint> servers = TRY(parse_join_addresses(config.join));
+  application.taints = TRY(node_taints_json(config.node_taint));
+  save_node_name(machine.disk(), config);
+  std::string refusals;
+  for (size_t round = 0;; ++round) {
+    std::string reasons;
+    for (auto server = servers.begin(); server != servers.end();) {
+      Attempt attempt{machine, *server, token};
+      Result<std::string> answer = try_with_own_address(attempt, config, application);
+      if (answer) return JoinAnswer{std::move(*answer), *server};
+      if (attempt.reached && (attempt.is_verified || servers.size() == 1)) return answer.error();
+      if (round % kTellEvery == 0 || attempt.reached) {
+        LOG(kWarn, "daemon: cannot join the cluster yet; retrying",
+            kv("server", endpoint_text(*server)), kv("error", answer.error().message));
+      }
+      (attempt.reached ? refusals : reasons) += answer.error().message + "; ";
+      server = attempt.reached ? servers.erase(server) : server + 1;
     }
+    write_daemon_status(machine.disk(), config.run_dir,
+                        {false, join({"cannot join the cluster yet: ", refusals, reasons,
+                                      "run `coracle status` on a server, or correct `join`"})});
     pause(machine, kRetryAfter);
   }
 }
@@ -192,20 +248,13 @@ Result<> rejoin_if_refused(Host machine, const Config& config, AgentIdentity& id
     identity.token_digest = digest;
     return {};
   }
-  // After a rotation the server's chain still leads to the CA that this device knows.
-  http::TlsClientOptions tls;
-  tls.server_name = std::string(kServerName);
-  tls.server_subject = kApiServerSubject;
-  tls.ca_pem = identity.authority_pem;
-  const port::Endpoint server = TRY(parse_server(config.join));
-  const auto session = TRY(ApiSession::open(machine, server, tls));
-  const Result<std::string> renewed =
-      session->ask(TRY(renewal_request(identity.own, machine.random())));
+  const std::vector<port::Endpoint> servers = TRY(parse_join_addresses(config.join));
+  const auto [status, renewed] = ask_for_renewal(machine, servers, identity);
   if (renewed) {
     json::Tree tree;
     const json::Node answer = TRY(tree.parse(*renewed));
     TRY(take_join_answer(identity, answer));
-  } else if (session->status() == 401 || session->status() == 403) {
+  } else if (status == 401 || status == 403) {
     LOG(kWarn, "cluster: the certificate was rejected; joining again with the token",
         kv("error", renewed.error().message));
     identity = TRY(join_as_agent(machine, config, identity.node_name));
@@ -242,12 +291,12 @@ Result<AgentIdentity> join_as_agent(Host machine,
   application.role = "agent";
   application.node_name = node_name;
   application.public_key = TRY(pki::public_key_pem(identity.own.key_pem, machine.random()));
-  const std::string text = TRY(apply_to_join(machine, config, application));
+  const JoinAnswer joined = TRY(apply_to_join(machine, config, application));
   json::Tree tree;
-  const json::Node answer = TRY(tree.parse(text));
+  const json::Node answer = TRY(tree.parse(joined.text));
   TRY(take_join_answer(identity, answer).with("invalid response from the server"));
   // The address that is known to work counts first.
-  const port::Endpoint reached = TRY(parse_server(config.join));
+  const port::Endpoint& reached = joined.server;
   std::erase_if(identity.servers, [&](const port::Endpoint& each) {
     return each.host == reached.host && each.port == reached.port;
   });

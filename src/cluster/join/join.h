@@ -20,6 +20,7 @@ struct Application {
   std::string node_name;
   std::string public_key;
   std::string more;             // JSON object whose members are added
+  std::string taints = {};      // JSON array
   std::string ca_key_pem = {};  // apply_to_rejoin() signs the request with it
 };
 
@@ -33,10 +34,15 @@ std::string server_proof_claims(std::string_view request_body);
 Result<std::string> joining_key(Host machine, const Config& config, const std::string& node_name);
 Result<> forget_joining_key(port::Disk& disk, const Config& config);
 
-// The server's answer. Waits for a server that cannot be reached; a refusal ends it.
-Result<std::string> apply_to_join(Host machine,
-                                  const Config& config,
-                                  const Application& application);
+struct JoinAnswer {
+  std::string text;
+  port::Endpoint server;  // who gave it
+};
+
+// Asks the servers of `config.join` in turn until one admits this device. Waits for those that
+// cannot be reached and, as a server, for an address of its own. A refusal ends it, except that
+// servers of another cluster are passed over while the list has others.
+Result<JoinAnswer> apply_to_join(Host machine, const Config& config, Application application);
 
 // A server that must become a new member: the CA's key proves that it is one. Asks until one takes
 // it.

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/join/join.h"
+#include "cluster/join/key_handler.h"
 #include "cluster/node_identity.h"
 #include "cluster/recovery/key_repair.h"
 #include "cluster/status_answer.h"
@@ -36,11 +37,13 @@ struct Wish {
   std::string node;
   std::string public_key;
   bool restricted_labels = false;  // api/node_labels.h
+  std::string taints = {};         // JSON; a node may not change them later
 };
 
 Result<Wish> read_wish(json::Node body) {
   Wish wish{std::string(body["role"].string()), std::string(body["nodeName"].string()),
             std::string(body["publicKey"].string()), body["restrictedLabels"].boolean()};
+  if (body["taints"].is_array()) wish.taints = json::write(body["taints"]);
   if (wish.role != "agent" && wish.role != "server")
     return fail(Code::kBadRequest, "role: must be agent or server");
   const std::string problem = api::dns1123_subdomain_problem(wish.node);
@@ -68,17 +71,6 @@ Result<> check_token_is_new(const api::NodeRecord& record, const BootstrapToken&
   return fail(
       Code::kForbidden,
       join({"node \"", record.name, "\" was revoked after this token was created; ", kMakeToken}));
-}
-
-std::string node_body(std::string_view name, std::string_view identity) {
-  json::Tree tree;
-  const json::Node node = tree.make_object();
-  node.set("kind", "Node");
-  node.set("apiVersion", "v1");
-  const json::Node metadata = node.object("metadata");
-  metadata.set("name", name);
-  if (!identity.empty()) metadata.object("annotations").set(api::kIdentityAnnotation, identity);
-  return json::write(node);
 }
 
 }  // namespace
@@ -216,7 +208,7 @@ void JoinSite::Joining::put_node() {
   api::Call call;
   call.key = {&api::kNode, {}, wish_.node};
   call.verb = stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
-  call.body = node_body(wish_.node, agent ? device_ : "");
+  call.body = new_node_body(wish_.node, agent ? device_ : "", stored ? "" : wish_.taints);
   site_.client_.submit(std::move(call), *this, 0);
 }
 
@@ -300,7 +292,8 @@ void JoinSite::on_request(http::Request&& request, http::Response& response) {
     return answer_status(response, fail(Code::kUnavailable, "the server is starting"));
   if (get) return show_authority(request, response);
   if (request.path == kRenew) return renew(request, response);
-  if (request.path == kKeysPath) return share_keys(request, response);
+  if (request.path == kKeysPath)
+    return KeyHandler(identity_, servers_, gate_, context_.random).handle(request, response);
   begin_join(request, response);
 }
 
@@ -432,28 +425,6 @@ void JoinSite::add_terms(json::Node answer) const {
   put_networks(answer, terms_);
   const json::Node servers = answer.array("servers");
   servers.append(std::string_view(terms_.own_address));
-}
-
-Result<std::string> JoinSite::make_key_answer(std::string_view body) {
-  json::Tree tree;
-  const json::Node parsed = TRY(tree.parse(body));
-  const KeyRequest asked = TRY(read_key_request(parsed, identity_));
-  if (servers_ == nullptr) return fail(Code::kForbidden, "this server has no other members");
-  const std::string welcome = TRY(servers_->welcome_of(asked.cluster, asked.member));
-  return key_answer(asked, welcome, context_.random);
-}
-
-void JoinSite::share_keys(const http::Request& request, http::Response& response) {
-  const Result<std::string> answer = make_key_answer(request.body);
-  if (!answer) {
-    gate_.count_failure(request.peer_address);
-    LOG(kWarn, "cluster: request for the keys refused", kv("from", request.peer_address),
-        kv("error", answer.error().message));
-    return answer_status(response, answer.error());
-  }
-  LOG(kWarn, "cluster: sent the keys to a member with a damaged key file",
-      kv("to", request.peer_address));
-  response.answer(200, "application/json", *answer);
 }
 
 // --- The next certificate

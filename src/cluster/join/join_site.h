@@ -3,7 +3,7 @@
 //   GET  /coracle/v1/authority?token=<id>   the cluster's authority and a code made from the secret
 //   POST /coracle/v1/join                   Bearer <id>.<secret>: a certificate for a new key
 //   POST /coracle/v1/renew                  proof by the key of before: the next certificate
-//   POST /coracle/v1/keys                   proof by a CA's key: recovery/key_repair.h
+//   POST /coracle/v1/keys                   proof by a CA's key: key_handler.h
 // Everything else goes on to the API server.
 #pragma once
 
@@ -81,8 +81,6 @@ class JoinSite final : public http::Site {
   Result<> check_agent_name(std::string_view name) const;
   void show_authority(const http::Request& request, http::Response& response);
   void begin_join(const http::Request& request, http::Response& response);
-  void share_keys(const http::Request& request, http::Response& response);
-  Result<std::string> make_key_answer(std::string_view body);
   void renew(const http::Request& request, http::Response& response);
   Result<std::string> issue(std::string_view node,
                             std::string_view identity,

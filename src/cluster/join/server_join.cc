@@ -11,6 +11,7 @@
 #include "cluster/network_files.h"
 #include "cluster/recovery/key_repair.h"
 #include "cluster/recovery/member_file.h"
+#include "cluster/startup/node_name.h"
 #include "pki/join_token.h"
 
 namespace coracle::cluster {
@@ -106,7 +107,8 @@ Result<> check_room(port::Disk& disk, const std::string& directory) {
 Result<> apply(Host machine, const Config& config) {
   if (config.token.empty())
     return fail(Code::kBadRequest,
-                "--join needs --token; `coracle token create --role server` on a server of the "
+                "--join needs --token, and so does --server; `coracle token create --role server` "
+                "on a server of the "
                 "cluster prints one");
   const Layout layout = TRY(make_layout(config, machine.disk(), machine.links()));
   TRY(check_room(machine.disk(), config.data_dir));
@@ -114,8 +116,8 @@ Result<> apply(Host machine, const Config& config) {
   Application application = server_application(layout);
   const std::string key = TRY(joining_key(machine, config, layout.node_name));
   application.public_key = TRY(pki::public_key_pem(key, machine.random()));
-  const std::string answer = TRY(apply_to_join(machine, config, application));
-  return keep_welcome(machine.disk(), config, answer);
+  const JoinAnswer answer = TRY(apply_to_join(machine, config, application));
+  return keep_welcome(machine.disk(), config, answer.text);
 }
 
 }  // namespace
@@ -222,6 +224,8 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
                 config.data_dir, " first"}));
   }
   TRY(load_networks(disk, config));
+  // Before the store exists, but not for options that are about to be refused.
+  if (stored || make_layout(config, disk, machine.links())) save_node_name(disk, config);
   // Also if its store was begun: who lost power in between would found a cluster of his own.
   if (!disk.stat(paths.welcome)) return std::optional<store::Joining>();
   Welcome welcome = TRY(load_welcome(disk, paths.welcome));

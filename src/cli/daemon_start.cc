@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/daemon_start.h"
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cli/hardware_id.h"
+#include "cluster/startup/daemon_status.h"
+#include "cluster/startup/node_name.h"
+#include "cluster/startup/startup_options.h"
+#include "port/linux/machine.h"
+
+namespace coracle::cli {
+
+namespace {
+
+Result<> prepare_daemon(std::string_view command, Config& config) {
+  TRY(resolve_node_name(config));
+  port_linux::Machine machine;
+  TRY(cluster::resolve_startup_options(command, config, machine.disk()));
+  for (const std::string& why : config.skipped)
+    LOG(kWarn, "config: an option is ignored", kv("error", why));
+  for (const std::string& warning : config.warnings)
+    LOG(kWarn, "config: check this option", kv("warning", warning));
+  return {};
+}
+
+}  // namespace
+
+Result<> resolve_node_name(Config& config) {
+  port_linux::Machine machine;
+  config.node_name = TRY(cluster::choose_node_name(config, hardware_id(machine.disk()),
+                                                   machine.disk(), machine.random()));
+  return {};
+}
+
+Result<int> start_daemon(std::string_view command, Config config, RunDaemon run_daemon) {
+  const Result<> prepared = prepare_daemon(command, config);
+  Result<int> code = prepared ? run_daemon(config.role, config) : prepared.error();
+  // kAlreadyExists: another daemon has this run directory.
+  if (code || code.error().code == Code::kAlreadyExists) return code;
+  port_linux::Machine machine;
+  cluster::write_daemon_status(machine.disk(), config.run_dir, {true, code.error().message});
+  return code;
+}
+
+Result<> report_configuration(std::string_view command, const Config& config) {
+  if (command == "check" || command == "status" || command == "token") {
+    for (const std::string& warning : config.warnings)
+      print_error(join({"warning: ", warning, "\n"}));
+  }
+  if (command == "check") return refuse_skipped_keys(config);
+  for (const std::string& why : config.skipped)
+    print_error(join({"warning: ", why, "\n"}));
+  return {};
+}
+
+}  // namespace coracle::cli

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/node_warnings.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "json/tree.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr size_t kWarningsMax = 32;
+constexpr size_t kEventMessageBytesMax = 1024;
+constexpr Duration kEventPauseFirst = milliseconds(500);
+constexpr Duration kEventPauseMax = minutes(1);
+
+}  // namespace
+
+void NodeWarnings::add(std::string_view node, std::string_view reason, std::string_view message) {
+  if (waiting_.size() >= kWarningsMax) return;
+  serial_ = std::max(serial_ + 1, clock_.wall().ns);
+  const std::string name = join({node, ".", std::to_string(serial_)});
+  const std::string now = rfc3339(clock_.wall());
+  json::Tree tree;
+  const json::Node event = tree.make_object();
+  event.set("kind", "Event");
+  event.set("apiVersion", "v1");
+  event.object("metadata").set("name", std::string_view(name));
+  event.object("metadata").set("namespace", "default");
+  const json::Node about = event.object("involvedObject");
+  about.set("kind", "Node");
+  about.set("name", node);
+  about.set("uid", node);  // as the kubelet's, which `kubectl describe node` looks for
+  event.set("type", "Warning");
+  event.set("reason", reason);
+  event.set("message", message.substr(0, kEventMessageBytesMax));
+  event.set("firstTimestamp", std::string_view(now));
+  event.set("lastTimestamp", std::string_view(now));
+  event.set("count", 1);
+  event.object("source").set("component", "coracle");
+  api::Call& call = waiting_.emplace_back();
+  call.key = {&api::kEvent, "default", name};
+  call.body = json::write(event);
+  if (waiting_.size() == 1) retry_->arm(clock_.now());
+}
+
+void NodeWarnings::on_alarm(port::Timer&) {
+  client_.submit(waiting_.front(), *this, 0);
+}
+
+void NodeWarnings::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  const bool is_done = answer || answer.error().code == Code::kAlreadyExists ||
+                       answer.error().code == Code::kInvalid;
+  pause_ = is_done ? Duration{} : std::clamp(pause_ * 2, kEventPauseFirst, kEventPauseMax);
+  if (is_done) waiting_.pop_front();
+  if (!waiting_.empty()) retry_->arm(clock_.now() + pause_);
+}
+
+std::unique_ptr<NodeWarnings> warn_about_skipped_keys(api::Client& client,
+                                                      port::Clock& clock,
+                                                      const Config& config) {
+  if (config.skipped.empty()) return nullptr;
+  auto warnings = std::make_unique<NodeWarnings>(client, clock);
+  for (const std::string& why : config.skipped)
+    warnings->add(config.node_name, "ConfigurationIgnored", why);
+  return warnings;
+}
+
+}  // namespace coracle::cluster

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Warning Events about a Node that must not get lost while no server can be reached.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "api/client.h"
+#include "config/config.h"
+#include "port/clock.h"
+
+namespace coracle::cluster {
+
+// Sends them one after another, and repeats each until it is stored. The Node need not exist.
+class NodeWarnings final : api::Caller, port::Alarm {
+ public:
+  NodeWarnings(api::Client& client, port::Clock& clock)
+      : client_(client),
+        clock_(clock),
+        retry_(clock.timer(*this)) {}
+  ~NodeWarnings() { client_.forget(*this); }
+  NodeWarnings(const NodeWarnings&) = delete;
+  NodeWarnings& operator=(const NodeWarnings&) = delete;
+
+  // Dropped if too many wait.
+  void add(std::string_view node, std::string_view reason, std::string_view message);
+
+ private:
+  void on_alarm(port::Timer& timer) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+
+  api::Client& client_;
+  port::Clock& clock_;
+  std::unique_ptr<port::Timer> retry_;
+  std::deque<api::Call> waiting_;  // the first one is under way
+  Duration pause_;
+  int64_t serial_ = 0;  // in the name of the latest
+};
+
+// One Event for each key that the daemon ignores. Null if there is none.
+std::unique_ptr<NodeWarnings> warn_about_skipped_keys(api::Client& client,
+                                                      port::Clock& clock,
+                                                      const Config& config);
+
+}  // namespace coracle::cluster

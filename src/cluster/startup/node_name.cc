@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/startup/node_name.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/agent_identity.h"
+#include "cluster/checked_json.h"
+#include "cluster/network_files.h"
+#include "config/layout.h"
+#include "pki/certificate.h"
+#include "pki/digest.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr const char* kNodeNameFile = "/node.json";
+constexpr size_t kSuffixBytes = 4;
+constexpr std::string_view kUnsetHostNames = "(none) localhost localhost.localdomain unknown";
+// The defaults of build systems and distributions. Yocto uses the name of the MACHINE.
+constexpr std::string_view kGenericHostNames =
+    "buildroot coracle linux poky yocto openwrt alpine debian ubuntu fedora archlinux alarm nixos "
+    "armbian dietpi arm beaglebone beaglebone-yocto beaglebone-black raspberrypi raspberrypi0 "
+    "raspberrypi0-wifi raspberrypi0-2w raspberrypi0-2w-64 raspberrypi-zero2w raspberrypi2 "
+    "raspberrypi3 raspberrypi3-64 raspberrypi4 raspberrypi4-64 raspberrypi5 raspberrypi-cm3 "
+    "raspberrypi-armv7 raspberrypi-armv8 qemuarm qemuarm64 qemux86 qemux86-64 qemuriscv64 "
+    "genericarm64 genericx86 genericx86-64 intel-corei7-64 orangepi nanopi odroid rock64";
+
+std::string host_name(port::Disk& disk) {
+  const Result<std::string> text = disk.read_file("/proc/sys/kernel/hostname");
+  return text ? lower_case(trim(*text)) : std::string();
+}
+
+std::string saved_node_name(port::Disk& disk, const std::string& data_dir) {
+  const Result<std::string> text = disk.read_file(data_dir + kNodeNameFile);
+  if (!text) return {};
+  json::Tree tree;
+  const Result<json::Node> root = parse_checked(tree, *text, kNodeNameFile, {});
+  return root ? std::string((*root)["name"].string()) : std::string();
+}
+
+// For a server of a release without node.json, or one that has lost it. The API server's
+// certificate has "localhost" first and then the name that it was issued under.
+std::string certified_node_name(port::Disk& disk, const std::string& data_dir) {
+  const std::string host = host_name(disk);
+  const Result<std::string> pem = disk.read_file(data_dir + "/pki/server.crt");
+  if (!pem) return host;
+  const Result<pki::CertificateFacts> facts = pki::read_certificate(*pem);
+  if (!facts || facts->names.size() < 2 || facts->names[0] != "localhost") return host;
+  const bool has_host = std::ranges::find(facts->names, host) != facts->names.end();
+  return has_host && host != "localhost" ? host : facts->names[1];
+}
+
+// Empty on a new device. A saved name alone does not count: the card of a device that never joined
+// may have been copied for a fleet.
+std::string former_node_name(port::Disk& disk, const std::string& data_dir) {
+  std::string saved = saved_node_name(disk, data_dir);
+  if (has_server_state(disk, data_dir) && !saved.empty()) return saved;
+  if (const auto agent = read_agent_identity(disk, agent_identity_path(data_dir)))
+    return agent->node_name;
+  if (has_server_state(disk, data_dir)) return certified_node_name(disk, data_dir);
+  return disk.stat(data_dir + "/pods") ? saved : std::string();
+}
+
+// Release 0.1.0 read `node-name: 0042` as a number, and named the node 34.
+bool was_read_as_number(const std::string& configured, const std::string& former) {
+  json::Tree tree;
+  const Result<json::Node> value = tree.parse_yaml(configured);
+  return value && value->is_integer() && json::write(*value) == former;
+}
+
+std::string new_node_name(const std::string& data_dir,
+                          std::string_view hardware_id,
+                          port::Disk& disk,
+                          port::Random& random) {
+  std::string stem = host_name(disk);
+  if (stem.empty() || has_word(kUnsetHostNames, ' ', stem))
+    stem = "node";
+  else if (!has_word(kGenericHostNames, ' ', stem))
+    return stem;
+  if (!hardware_id.empty())
+    return join({stem, "-", hex(pki::sha256(hardware_id).substr(0, kSuffixBytes))});
+  if (std::string saved = saved_node_name(disk, data_dir); saved.starts_with(stem + "-"))
+    return saved;
+  char suffix[kSuffixBytes];
+  random.fill(suffix, sizeof suffix);
+  return join({stem, "-", hex({suffix, sizeof suffix})});
+}
+
+}  // namespace
+
+bool has_server_state(port::Disk& disk, const std::string& data_dir) {
+  for (const char* name : {kFoundedFile, kJoinedFile, "/store/state.db", "/store/log"}) {
+    if (disk.stat(data_dir + name)) return true;
+  }
+  return false;
+}
+
+bool has_agent_state(port::Disk& disk, const std::string& data_dir) {
+  return static_cast<bool>(disk.stat(agent_identity_path(data_dir)));
+}
+
+Result<std::string> choose_node_name(const Config& config,
+                                     std::string_view hardware_id,
+                                     port::Disk& disk,
+                                     port::Random& random) {
+  Config chosen;
+  chosen.node_name = former_node_name(disk, config.data_dir);
+  if (!config.node_name.empty() && !was_read_as_number(config.node_name, chosen.node_name))
+    chosen.node_name = config.node_name;
+  if (chosen.node_name.empty())
+    chosen.node_name = new_node_name(config.data_dir, hardware_id, disk, random);
+  return find_node_name(chosen, disk);
+}
+
+void save_node_name(port::Disk& disk, const Config& config) {
+  if (config.node_name.empty() || saved_node_name(disk, config.data_dir) == config.node_name)
+    return;
+  json::Tree tree;
+  const json::Node root = tree.make_object();
+  root.set("name", std::string_view(config.node_name));
+  const Result<> saved =
+      disk.replace_file(config.data_dir + kNodeNameFile, write_checked(root), 0600);
+  if (!saved) LOG(kWarn, "cluster: cannot save the node name", kv("error", saved.error().message));
+}
+
+}  // namespace coracle::cluster

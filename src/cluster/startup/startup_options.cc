@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/startup/startup_options.h"
+
+#include "base/bytes.h"
+#include "cluster/join/join_addresses.h"
+#include "cluster/network_files.h"
+#include "cluster/startup/admin_kubeconfig.h"
+#include "cluster/startup/node_name.h"
+#include "config/node_taints.h"
+#include "config/option_source.h"
+#include "config/text_file.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+Result<> resolve_role(std::string_view command, Config& config, port::Disk& disk) {
+  if (!config.role.empty() && config.role != "server" && config.role != "agent")
+    return fail(Code::kBadRequest,
+                join({"role: invalid value \"", config.role, "\": expected server or agent"}));
+  const bool is_server = has_server_state(disk, config.data_dir);
+  const bool is_agent = has_agent_state(disk, config.data_dir);
+  if (command != "start") {
+    if (!config.role.empty() && config.role != command)
+      config.skipped.push_back(join({"the role is ", config.role, ", but the command is `coracle ",
+                                     command, "`; use `coracle start`, or remove `role`"}));
+    config.role = command;
+  } else if (config.role.empty()) {
+    config.role = is_agent && !is_server ? "agent" : "server";
+  } else if (config.role == "agent" && is_server && !is_agent && config.join.empty() &&
+             config.server.empty()) {
+    config.skipped.emplace_back("role: this device is a server; as an agent it needs `join`");
+    config.role = "server";
+  }
+  return {};
+}
+
+Result<> read_token_file(Config& config, port::Disk& disk) {
+  const std::vector<std::string> lines = TRY(read_text_lines(disk, config.token_file));
+  if (lines.size() != 1)
+    return fail(Code::kBadRequest, config.token_file + " must have one line, the join token");
+  config.token = lines.front();
+  return {};
+}
+
+bool is_own_name(const Config& config, std::string_view host) {
+  for (const std::string& names : config.tls_san) {
+    if (has_word(lower_case(names), ',', host)) return true;
+  }
+  return host == "localhost" || host == "127.0.0.1" || host == config.node_name ||
+         has_word(config.node_ip, ',', host);
+}
+
+// `server` is also the URL for `coracle kubeconfig`, which is all that it was in release 0.1.0.
+Result<> join_by_server_option(Config& config, port::Disk& disk) {
+  const bool is_founder = disk.stat(config.data_dir + kFoundedFile).has_value();
+  const Result<std::vector<port::Endpoint>> servers = parse_join_addresses(config.server);
+  if (!servers)
+    return fail(Code::kBadRequest, join({"server: invalid URL \"", config.server,
+                                         "\": use the form https://192.0.2.1:6443"}));
+  if (config.role == "server" && is_founder && disk.stat(config.data_dir + "/store")) {
+    if (is_own_name(config, servers->front().host) || config.token.empty()) return {};
+    return fail(Code::kConflict,
+                join({"server: this device has created a cluster and does not join ", config.server,
+                      "; to join another cluster, empty ", config.data_dir}));
+  }
+  if (config.role == "server" && config.token.empty() && is_own_name(config, servers->front().host))
+    return {};
+  config.join = config.server;
+  return {};
+}
+
+// One file serves the servers and the agents of a fleet, so these are no errors.
+void warn_about_unused_keys(Config& config) {
+  const uint16_t running = config.role == "server" ? kServer : kAgent;
+  for (const auto& [key, path] : config.key_sources) {
+    const uint16_t commands = find_option(key)->commands;
+    if ((commands & running) != 0) continue;
+    config.warnings.push_back(
+        join({path, ": \"", key, "\" has no effect on `coracle ", config.role, "`; it is for ",
+              (commands & kServer) != 0 ? "servers" : "other commands"}));
+  }
+}
+
+}  // namespace
+
+Result<> resolve_startup_options(std::string_view command, Config& config, port::Disk& disk) {
+  const auto skip_on_error = [&](const Result<>& outcome) {
+    if (!outcome) config.skipped.push_back(outcome.error().message);
+  };
+  TRY(resolve_role(command, config, disk));
+  TRY(node_taints_json(config.node_taint));
+  TRY(kubeconfig_mode(config));
+  if (!config.token_file.empty()) skip_on_error(read_token_file(config, disk).with("token-file"));
+  if (config.join.empty() && !config.server.empty())
+    skip_on_error(join_by_server_option(config, disk));
+  warn_about_unused_keys(config);
+  const bool is_first_start =
+      !has_server_state(disk, config.data_dir) && !has_agent_state(disk, config.data_dir);
+  return is_first_start ? refuse_skipped_keys(config) : Result<>();
+}
+
+}  // namespace coracle::cluster
