@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cli/cli.h"
+#include "cli/daemon_start.h"
 #include "cli/json_output.h"
 #include "cluster/recovery/restore.h"
 #include "config/layout.h"
@@ -48,8 +49,9 @@ Result<int> run_backup(const Arguments& arguments) {
 
 Result<int> run_restore(const Arguments& arguments) {
   set_log_level(Level::kWarn);
+  Config config = arguments.config;
+  TRY(resolve_node_name(config));
   port_linux::Machine machine;
-  const Config& config = arguments.config;
   store::Member self;
   self.name = TRY(make_layout(config, machine.disk(), machine.links())).node_name;
   print(TRY(cluster::restore_cluster(machine, config, self, arguments.positional[0])));

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "cli/command_table.h"
+#include "cli/daemon_start.h"
 #include "cli/help_text.h"
 #include "port/linux/machine.h"
 
@@ -56,7 +57,9 @@ Result<int> run_verb(const Verb& verb,
     TRY(settle_directories(machine.disk(), arguments.config));
   }
   TRY(check_invocation(verb, arguments));
-  return verb.run != nullptr ? verb.run(arguments) : run_daemon(verb.name, arguments.config);
+  if (verb.run == nullptr) return start_daemon(verb.name, std::move(arguments.config), run_daemon);
+  TRY(report_configuration(verb.name, arguments.config));
+  return verb.run(arguments);
 }
 
 // Why standard output has not taken all that was printed; 0: it has.

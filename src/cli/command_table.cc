@@ -62,6 +62,10 @@ constexpr Form kCompletionForms[] = {
 constexpr Form kHelpForms[] = {{"", "[COMMAND]"}};
 
 constexpr Verb kVerbs[] = {
+    {"start", kNoOperands, "run a server or an agent, as the option role says",
+     "Without a role, it runs an agent on a device that has joined as one, and otherwise a server. "
+     "With role, join, token and node-label in /boot/coracle.yaml, one image serves a whole fleet.",
+     kServer | kAgent, nullptr},
     {"server", kNoOperands, "run a server: the control plane and a node agent",
      "Runs in the foreground until SIGTERM or SIGINT. Pods keep running when it exits, and it "
      "adopts them when it starts again.",

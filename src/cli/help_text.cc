@@ -54,7 +54,8 @@ std::string flag_synopsis(const Option& option) {
 }
 
 std::string option_summary(const Option& option) {
-  if (option.type == OptionType::kList) return join({option.help, " (repeatable)"});
+  if (option.type == OptionType::kList || option.accumulates)
+    return join({option.help, " (repeatable)"});
   if (option.type != OptionType::kNumber) return std::string(option.help);
   return join({option.help, " (range ", std::to_string(option.least), " to ",
                std::to_string(option.most), ")"});

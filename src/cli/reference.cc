@@ -19,13 +19,17 @@ constexpr std::string_view kPrecedence =
     "default, "
     "`/etc/coracle/config.yaml` (or the file named by `--config`), the files "
     "`config.yaml.d/*.yaml` next to it in the order of their names, "
+    "`/boot/coracle.yaml`, the words `coracle.KEY=VALUE` of the kernel command line, "
     "the environment, and the command line.";
 constexpr std::string_view kSyntax =
     "The key in a file is the flag without its leading dashes. The environment variable is the key "
     "in upper case, with underscores and the prefix `CORACLE_`. "
-    "A repeatable option is a YAML list in a file and a comma-separated list in the environment; "
-    "each source replaces the whole list. "
-    "An unknown key or flag is an error. The daemon reads its configuration only when it starts.";
+    "A repeatable option is a YAML list in a file and a comma-separated list in the environment "
+    "and on the kernel command line; "
+    "each source replaces the whole list, but a key that ends with `+` adds to it. "
+    "An unknown flag is an error. An unknown key is an error at the first start of a device and in "
+    "`coracle check`; "
+    "later it is a warning and an Event. The daemon reads its configuration only when it starts.";
 constexpr std::string_view kExitStatus =
     "The exit status is 0 on success, 1 if the operation failed, and 2 if the command line or the "
     "configuration is invalid.";
@@ -37,6 +41,7 @@ constexpr std::string_view kJsonOutput =
 
 constexpr std::pair<std::string_view, std::string_view> kManFiles[] = {
     {"/etc/coracle/config.yaml", "The configuration file."},
+    {"/boot/coracle.yaml", "The provisioning file of this device."},
     {kDefaultRegistriesFile, "Registry mirrors, credentials and TLS settings."},
     {"/var/lib/coracle", "The data directory: cluster state, keys, images and Pod data."},
     {"/var/lib/coracle/admin.kubeconfig", "The kubeconfig of the administrator."},

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Configuration: one row per option in option_table.cc. Later sources win: defaults,
-// /etc/coracle/config.yaml, config.yaml.d/*.yaml (sorted), environment (CORACLE_DATA_DIR), flags
-// (--data-dir). Keys are the flag names. An unknown key is refused with a suggestion. Lists (list
-// options) may be given several times; each source replaces the list.
+// /etc/coracle/config.yaml, config.yaml.d/*.yaml (sorted), /boot/coracle.yaml, the kernel command
+// line (coracle.data-dir=), environment (CORACLE_DATA_DIR), flags (--data-dir). Keys are the flag
+// names. Lists (list options) may be given several times; each source replaces the list.
 #pragma once
 
 #include <span>
@@ -20,6 +20,8 @@ inline constexpr std::string_view kDefaultRegistriesFile = "/etc/coracle/registr
 
 struct Config : ClusterNetworks {
   std::string config = "/etc/coracle/config.yaml";
+  std::string boot_config;
+  std::string kernel_cmdline;
   std::string data_dir;
   std::string run_dir;
   std::string node_name;
@@ -27,11 +29,13 @@ struct Config : ClusterNetworks {
   std::string bind_address;
   int64_t port = 0;
   std::string write_kubeconfig;
+  std::string write_kubeconfig_mode;
   std::vector<std::string> tls_san;
   std::string node_cidr;
   std::string bridge;
   std::string cgroup_parent;
   std::vector<std::string> node_label;
+  std::vector<std::string> node_taint;
   int64_t max_pods = 0;
   std::string eviction_hard;
   std::string crun;
@@ -43,8 +47,9 @@ struct Config : ClusterNetworks {
   std::string log_level;
   std::string server;
   std::string kubeconfig;
-  std::string join;
+  std::string join;  // separated by commas
   std::string token;
+  std::string token_file;
   std::string ttl;
   int64_t uses = 0;
   std::string role;
@@ -75,6 +80,11 @@ struct Config : ClusterNetworks {
   bool force = false;
   std::string output;
   std::string format;
+
+  // Not options, but what was found while they were read.
+  std::vector<std::string> skipped;   // why a key was not used; errors at a device's first start
+  std::vector<std::string> warnings;  // never errors
+  std::vector<std::pair<std::string_view, std::string>> key_sources;  // key and file
 };
 
 enum class OptionType : uint8_t { kText, kNumber, kList, kSwitch };
@@ -116,6 +126,7 @@ struct Option {
   std::string_view help = {};
   int64_t least = 0;  // range of numbers
   int64_t most = 0;
+  bool accumulates = false;  // a repeatable text, whose values are joined with commas
   bool flag_only = false;  // it concerns one invocation, so files and the environment cannot set it
 };
 
@@ -136,6 +147,9 @@ Result<Arguments> read_arguments(std::span<const std::string> arguments,
                                  uint16_t command,
                                  Environment environment,
                                  port::Disk& disk);
+
+// Config::skipped as one error, if it is not empty.
+Result<> refuse_skipped_keys(const Config& config);
 
 // "did you mean data-dir?", or empty.
 std::string suggestion(std::string_view unknown, std::span<const std::string_view> known);

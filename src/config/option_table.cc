@@ -51,6 +51,10 @@ class OptionRow {
     option_.most = most;
     return *this;
   }
+  constexpr OptionRow& accumulates() {
+    option_.accumulates = true;
+    return *this;
+  }
   constexpr OptionRow& flag_only() {
     option_.flag_only = true;
     return *this;
@@ -81,6 +85,14 @@ constexpr Option kOptions[] = {
         .of(kAllCommands)
         .default_value("/etc/coracle/config.yaml")
         .help("configuration file; the files FILE.d/*.yaml are read after it"),
+    OptionRow("boot-config", "FILE", &Config::boot_config)
+        .of(kAllCommands)
+        .default_value("/boot/coracle.yaml")
+        .help("provisioning file of this device, read after the configuration file if it exists"),
+    OptionRow("kernel-cmdline", "FILE", &Config::kernel_cmdline)
+        .of(kAllCommands)
+        .default_value("/proc/cmdline")
+        .help("file whose words coracle.KEY=VALUE are read after the provisioning file"),
     OptionRow("data-dir", "DIR", &Config::data_dir)
         .of(kAllCommands)
         .default_value("/var/lib/coracle")
@@ -91,7 +103,7 @@ constexpr Option kOptions[] = {
         .help("directory of the control socket and other volatile state"),
     OptionRow("node-name", "NAME", &Config::node_name)
         .of(kDaemons)
-        .computed_default("the host name")
+        .computed_default("the host name at the first start, with a unique suffix if it is generic")
         .help("name of this node"),
     OptionRow("node-ip", "IPV4[,IPV6]", &Config::node_ip)
         .of(kDaemons | kKubeconfig)
@@ -110,6 +122,11 @@ constexpr Option kOptions[] = {
         .of(kServer)
         .computed_default("<data-dir>/admin.kubeconfig")
         .help("where the server writes the admin kubeconfig"),
+    OptionRow("write-kubeconfig-mode", "MODE", &Config::write_kubeconfig_mode)
+        .of(kServer)
+        .computed_default("0600")
+        .help("permissions of the admin kubeconfig; other users read it as "
+              "<run-dir>/admin.kubeconfig unless write-kubeconfig is set"),
     OptionRow("tls-san", "NAME", &Config::tls_san)
         .of(kServer)
         .help("additional DNS name or IP address for the server certificate"),
@@ -144,6 +161,9 @@ constexpr Option kOptions[] = {
     OptionRow("node-label", "KEY=VALUE", &Config::node_label)
         .of(kDaemons)
         .help("label to add when the node registers"),
+    OptionRow("node-taint", "KEY[=VALUE]:EFFECT", &Config::node_taint)
+        .of(kDaemons)
+        .help("taint that the Node is created with"),
     OptionRow("max-pods", "COUNT", &Config::max_pods)
         .of(kDaemons)
         .default_value("64")
@@ -211,19 +231,24 @@ constexpr Option kOptions[] = {
         .range(0, 1024)
         .help("maximum size of <data-dir>/audit.log in MiB; 0 disables the audit log"),
     OptionRow("server", "URL", &Config::server)
-        .of(kKubeconfig)
-        .computed_default("https://<node-ip>:<port>")
-        .help("API server URL to put into the kubeconfig"),
+        .of(kDaemons | kKubeconfig)
+        .computed_default("for a kubeconfig, https://<node-ip>:<port>")
+        .help("URL of a server: the one to join if `join` is not set, and the one to put into a "
+              "kubeconfig"),
     OptionRow("kubeconfig", "FILE", &Config::kubeconfig)
         .of(kMember | kToken | kKubeconfig | kStatus)
         .computed_default("<data-dir>/admin.kubeconfig")
         .help("kubeconfig for requests to the API"),
-    OptionRow("join", "IP[:PORT]", &Config::join)
+    OptionRow("join", "HOST[:PORT],...", &Config::join)
         .of(kDaemons)
-        .help("address of a server of the cluster to join"),
+        .accumulates()
+        .help("addresses or DNS names of servers of the cluster to join, tried in turn"),
     OptionRow("token", "TOKEN", &Config::token)
         .of(kDaemons)
         .help("join token; not needed after this node has joined"),
+    OptionRow("token-file", "FILE", &Config::token_file)
+        .of(kDaemons)
+        .help("file that contains the join token"),
     OptionRow("ttl", "DURATION", &Config::ttl)
         .of(kToken | kKubeconfig)
         .computed_default("24h for a token, 365d for a kubeconfig")
@@ -259,9 +284,10 @@ constexpr Option kOptions[] = {
         .range(0, 100000)
         .help("number of nodes that can join with the token; 0 for no limit"),
     OptionRow("role", "agent|server", &Config::role)
-        .of(kToken)
-        .default_value("agent")
-        .help("role that the token grants; a server token is also valid for agents"),
+        .of(kDaemons | kToken)
+        .computed_default("server for a new device, agent for a token")
+        .help("role that `coracle start` runs, or that a new token grants; a server token is also "
+              "valid for agents"),
     OptionRow("load-balancer", "nodes|none", &Config::load_balancer)
         .of(kServer)
         .default_value("nodes")

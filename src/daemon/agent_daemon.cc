@@ -10,6 +10,8 @@
 #include "cluster/instance_book.h"
 #include "cluster/join/join.h"
 #include "cluster/node_identity.h"
+#include "cluster/startup/node_name.h"
+#include "config/node_taints.h"
 #include "control/health.h"
 
 namespace coracle::daemon {
@@ -76,6 +78,7 @@ Result<> AgentDaemon::start() {
   look_later(kLookFirst);
   client_->subscribe(*this);
   client_->start(*this);
+  warnings_ = cluster::warn_about_skipped_keys(*client_, machine_.clock(), config_);
   patience_->arm(machine_.clock().now() + kPatience);
   TRY(machine_.watch_links(*this));
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
@@ -110,6 +113,7 @@ Result<> AgentDaemon::know_identity() {
   TRY(save_identity());
   TRY(cluster::forget_joining_key(machine_.disk(), config_));
   config_.node_name = identity_.node_name;
+  cluster::save_node_name(machine_.disk(), config_);
   static_cast<ClusterNetworks&>(config_) = identity_;
   config_.node_cidr.clear();
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
@@ -263,8 +267,7 @@ void AgentDaemon::ask_for_node() {
   asked_ = true;
   api::Call call;
   call.key = {&api::kNode, {}, layout_.node_name};
-  call.body = join({"{\"kind\":\"Node\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"",
-                    layout_.node_name, "\"}}"});
+  call.body = cluster::new_node_body(layout_.node_name, {}, *node_taints_json(config_.node_taint));
   client_->submit(std::move(call), *this, 0);
   patience_->arm(machine_.clock().now() + kAskAgain);
 }

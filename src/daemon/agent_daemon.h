@@ -12,6 +12,7 @@
 #include "cluster/agent_rotation.h"
 #include "cluster/beacon.h"
 #include "cluster/certificate_renewal.h"
+#include "cluster/node_warnings.h"
 #include "cluster/time_floor.h"
 #include "config/config.h"
 #include "config/layout.h"
@@ -96,6 +97,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<cluster::TimeFloor> time_floor_;
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<client::RemoteClient> client_;
+  std::unique_ptr<cluster::NodeWarnings> warnings_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   std::unique_ptr<cluster::AgentRotation> rotation_;
   std::unique_ptr<NodeSide> node_;

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "cluster/startup/daemon_status.h"
 #include "config/image_settings.h"
 #include "daemon/agent_daemon.h"
 #include "daemon/server.h"
@@ -34,6 +35,7 @@ Result<int> run(const Config& config) {
     if (pid_file == nullptr) pid_file = TRY(port_linux::PidFile::take(config.pid_file));
     Daemon daemon(machine, config);
     TRY(daemon.start());
+    cluster::remove_daemon_status(machine.disk(), config.run_dir);
     machine.run();
     TRY(daemon.failure());
     if (!daemon.moved()) return 0;

@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "config/image_settings.h"
+#include "config/node_taints.h"
 #include "control/runtime_version.h"
 
 namespace coracle::daemon {
@@ -118,6 +119,7 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   options.node_ip = layout.node_ip.text();
   if (layout.node_ip6) options.node_ip += "," + layout.node_ip6->text();
   options.runtime_version = runtime_version_;
+  options.taints = TRY(node_taints_json(config_.node_taint));
   options.is_confirmed = role.is_confirmed;
   if (role.is_server) options.labels.emplace_back("node-role.kubernetes.io/control-plane", "true");
   for (const std::string& label : config_.node_label) {

@@ -15,6 +15,7 @@
 #include "cluster/recovery/cluster_reset.h"
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/store_mending.h"
+#include "cluster/startup/admin_kubeconfig.h"
 #include "config/release.h"
 #include "control/health.h"
 #include "pki/join_token.h"
@@ -105,6 +106,7 @@ Result<> Server::start() {
   leader_->start();
   if (node_started_) TRY(start_node());
   TRY(start_credentials());
+  warnings_ = cluster::warn_about_skipped_keys(*join_client_, machine_.clock(), config_);
   TRY(write_kubeconfig());
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
@@ -422,11 +424,7 @@ Result<> Server::write_kubeconfig() {
   options.ca_pem = identity_.ca_bundle;
   options.certificate_pem = identity_.admin.certificate_pem;
   options.key_pem = identity_.admin.key_pem;
-  const std::string text = pki::kubeconfig(options);
-  const auto present = machine_.disk().read_file(config_.write_kubeconfig);
-  if (present && *present == text) return {};  // no flash write at every start
-  return machine_.disk()
-      .replace_file(config_.write_kubeconfig, text, 0600)
+  return cluster::write_admin_kubeconfig(machine_.disk(), config_, pki::kubeconfig(options))
       .with("write-kubeconfig");
 }
 

@@ -14,6 +14,7 @@
 #include "cluster/identity.h"
 #include "cluster/join/join_site.h"
 #include "cluster/join/member_admission.h"
+#include "cluster/node_warnings.h"
 #include "cluster/recovery/store_mending.h"
 #include "cluster/time_floor.h"
 #include "config/config.h"
@@ -114,6 +115,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<apiserver::LocalClient> node_client_;
   std::unique_ptr<apiserver::LocalClient> join_client_;
   std::unique_ptr<cluster::StoreMending> mending_;
+  std::unique_ptr<cluster::NodeWarnings> warnings_;
   std::unique_ptr<nodeapi::PodLogRouter> logs_;
   std::unique_ptr<nodeapi::UsageRouter> usages_;
   std::unique_ptr<LeaderSide> leader_;
