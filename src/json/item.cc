@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "json/item.h"
 
+#include <cmath>
+#include <cstdlib>
 #include <cstring>
 #include <new>
 #include <string>
@@ -44,6 +46,13 @@ Item* new_integer(Arena& arena, int64_t value) {
   item->valuestring = const_cast<char*>(digits.data());
   item->text_size = static_cast<uint32_t>(digits.size());
   return item;
+}
+
+Item* new_double(Arena& arena, double value) {
+  if (std::fabs(value) <= 0x1p53 || std::fabs(value) >= 0x1p63) return new_number(arena, value);
+  std::string digits;
+  write_number(digits, value);
+  return new_integer(arena, std::strtoll(digits.c_str(), nullptr, 10));
 }
 
 Item* copy_item(Arena& arena, const Item* from) {

@@ -37,6 +37,7 @@ Item* new_item(Arena& arena, int type);
 Item* new_text(Arena& arena, std::string_view text);
 Item* new_number(Arena& arena, double value);
 Item* new_integer(Arena& arena, int64_t value);   // has its digits as text if a double is not exact
+Item* new_double(Arena& arena, double value);     // an integer if it is written as one
 Item* copy_item(Arena& arena, const Item* from);  // deep; without key and siblings
 void name_item(Arena& arena, Item* item, std::string_view name);
 void take_value(Item* to, const Item* from);  // `to` keeps its key and siblings

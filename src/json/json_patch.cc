@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// RFC 6902. Where the RFC leaves room this follows evanphx/json-patch, which upstream's API server
-// uses: a `test` for null also passes when the member is absent. Negative array indices are not
-// taken.
+// RFC 6902 as evanphx/json-patch v4 has it, which upstream's API server uses. It departs from the
+// RFC: an absent member of an object reads as null, so `replace` sets it and `test` for null
+// passes; negative indices count from the end; an absent `value` is null.
 #include <algorithm>
+#include <charconv>
 
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/item.h"
 #include "json/merge.h"
-#include "json/path.h"
 
 namespace coracle::json {
 
@@ -33,6 +33,43 @@ bool measure(const Item* item, size_t depth, Size& size) {
   return true;
 }
 
+using Tokens = std::vector<std::string>;
+
+// Unlike in RFC 6901, a `~` that starts no escape is itself.
+Result<Tokens> tokens_of(Node operation, std::string_view member) {
+  const Node pointer = operation[member];
+  if (!pointer.is_string()) return fail(Code::kInvalid, join({"missing \"", member, "\""}));
+  Tokens tokens;
+  const std::string_view text = pointer.string();
+  if (!text.empty() && text[0] != '/') return fail(Code::kInvalid, "a path must start with '/'");
+  if (text.find('\0') != std::string_view::npos) return fail(Code::kInvalid, "NUL in a path");
+  for (size_t i = 0; i < text.size(); i++) {
+    const std::string_view pair = text.substr(i, 2);
+    if (text[i] == '/') {
+      tokens.emplace_back();
+    } else if (pair == "~0" || pair == "~1") {
+      tokens.back() += text[++i] == '0' ? '~' : '/';
+    } else {
+      tokens.back() += text[i];
+    }
+  }
+  return tokens;
+}
+
+// The position that a token names among `size` positions. Go's Atoi takes a sign and leading zeros.
+Result<size_t> position(std::string_view token, size_t size) {
+  if (token.starts_with('+') && !token.starts_with("+-")) token.remove_prefix(1);
+  int64_t index = 0;
+  const char* const end = token.data() + token.size();
+  const auto read = std::from_chars(token.data(), end, index);
+  if (read.ec != std::errc() || read.ptr != end) return fail(Code::kInvalid, "not an array index");
+  if (index < 0) index += static_cast<int64_t>(size);
+  if (index < 0 || index >= static_cast<int64_t>(size)) {
+    return fail(Code::kInvalid, "array index out of bounds");
+  }
+  return static_cast<size_t>(index);
+}
+
 class Patch {
  public:
   explicit Patch(Node target)
@@ -43,19 +80,18 @@ class Patch {
   Result<> finish() const;
 
  private:
-  using Tokens = std::vector<std::string>;
-
   Result<> add(const Tokens& path, Item* value);
   Result<Item*> take(const Tokens& path);
-  Result<> replace(const Tokens& path, Node value);
+  Result<> replace(const Tokens& path, Item* value);
   Result<> move(const Tokens& from, const Tokens& path);
   Result<> copy(const Tokens& from, const Tokens& path);
   Result<> test(const Tokens& path, Node value);
 
   Result<Item*> walk(const Tokens& path,
                      size_t count);  // the node named by the first `count` tokens
-  Result<Item*> child(Item* parent, const std::string& token);  // null if absent
-  Result<Item*> existing(const Tokens& path);
+  // Null if absent. `spare` positions behind the end of an array are valid, too.
+  Result<Item*> child(Item* parent, const std::string& token, size_t spare = 0);
+  Result<Item*> find(const Tokens& path);  // null if only the last member is absent
   Error missing() const { return fail(Code::kInvalid, "the path does not exist"); }
 
   Item* root_;
@@ -64,16 +100,16 @@ class Patch {
   Size copied_;
 };
 
-Result<Item*> Patch::child(Item* parent, const std::string& token) {
+Result<Item*> Patch::child(Item* parent, const std::string& token, size_t spare) {
   Item* at = parent->first();
   if (parent->is(cJSON_Object)) {
     while (at != nullptr && at->key() != token)
       at = at->following(), steps_++;
   } else if (parent->is(cJSON_Array)) {
-    auto index = array_index(token);
-    if (!index) return fail(Code::kInvalid, "not an array index");
-    while (at != nullptr && (*index)-- > 0)
-      at = at->following(), steps_++;
+    const auto size = static_cast<size_t>(cJSON_GetArraySize(parent));
+    steps_ += size;
+    for (size_t index = TRY(position(token, size + spare)); index > 0; index--)
+      at = at->following();
   } else {
     return missing();
   }
@@ -90,8 +126,10 @@ Result<Item*> Patch::walk(const Tokens& path, size_t count) {
   return at;
 }
 
-Result<Item*> Patch::existing(const Tokens& path) {
-  return walk(path, path.size());
+Result<Item*> Patch::find(const Tokens& path) {
+  if (path.empty()) return root_;
+  Item* parent = TRY(walk(path, path.size() - 1));
+  return child(parent, path.back());
 }
 
 Result<> Patch::add(const Tokens& path, Item* value) {
@@ -105,7 +143,7 @@ Result<> Patch::add(const Tokens& path, Item* value) {
     link_last(parent, value);
     return {};
   }
-  Item* at = TRY(child(parent, last));
+  Item* at = TRY(child(parent, last, 1));
   if (parent->is(cJSON_Object)) {
     if (at != nullptr) {
       take_value(at, value);
@@ -114,11 +152,6 @@ Result<> Patch::add(const Tokens& path, Item* value) {
       link_last(parent, value);
     }
     return {};
-  }
-  const auto size = static_cast<size_t>(cJSON_GetArraySize(parent));
-  steps_ += at == nullptr ? size : 0;
-  if (at == nullptr && array_index(last) != size) {
-    return fail(Code::kInvalid, "array index out of bounds");
   }
   link_before(parent, at, value);
   return {};
@@ -136,14 +169,15 @@ Result<Item*> Patch::take(const Tokens& path) {
   return at;
 }
 
-Result<> Patch::replace(const Tokens& path, Node value) {
-  Item* at = TRY(existing(path));
-  take_value(at, copy_item(arena_, Inside::item(value)));
+Result<> Patch::replace(const Tokens& path, Item* value) {
+  Item* at = TRY(find(path));
+  if (at == nullptr) return add(path, value);
+  take_value(at, value);
   return {};
 }
 
 Result<> Patch::move(const Tokens& from, const Tokens& path) {
-  TRY(existing(from));
+  TRY(walk(from, from.size()));
   if (from == path) return {};
   const bool inside =
       from.size() < path.size() && std::equal(from.begin(), from.end(), path.begin());
@@ -154,7 +188,8 @@ Result<> Patch::move(const Tokens& from, const Tokens& path) {
 
 // Copies are the only operation whose result may be larger than the patch.
 Result<> Patch::copy(const Tokens& from, const Tokens& path) {
-  const Item* item = TRY(existing(from));
+  const Item* item = TRY(find(from));
+  if (item == nullptr) return add(path, new_item(arena_, cJSON_NULL));
   if (!measure(item, limits::kJsonDepthMax, copied_)) {
     return fail(Code::kInvalid, "the result is nested too deeply");
   }
@@ -165,12 +200,8 @@ Result<> Patch::copy(const Tokens& from, const Tokens& path) {
 }
 
 Result<> Patch::test(const Tokens& path, Node value) {
-  const Item* at = root_;
-  if (!path.empty()) {
-    Item* parent = TRY(walk(path, path.size() - 1));
-    at = TRY(child(parent, path.back()));
-  }
-  if (at == nullptr && value.is_null()) return {};
+  const Item* at = TRY(find(path));
+  if ((at == nullptr || at->is(cJSON_NULL)) && (!value || value.is_null())) return {};
   if (at == nullptr) return missing();
   if (!equal(Inside::node(const_cast<Item*>(at), nullptr), value)) {
     return fail(Code::kInvalid, "the test failed");
@@ -180,26 +211,22 @@ Result<> Patch::test(const Tokens& path, Node value) {
 
 Result<> Patch::apply(Node operation) {
   const std::string_view op = operation["op"].string();
-  const Node path_node = operation["path"];
-  const Node from_node = operation["from"];
   const Node value = operation["value"];
-  if (!path_node.is_string()) return fail(Code::kBadRequest, "missing \"path\"");
-  const Tokens path = TRY(parse_pointer(path_node.string()));
+  const Tokens path = TRY(tokens_of(operation, "path"));
   if (op == "remove") {
     TRY(take(path));
     return {};
   }
   if (op == "move" || op == "copy") {
-    if (!from_node.is_string()) return fail(Code::kBadRequest, "missing \"from\"");
-    const Tokens from = TRY(parse_pointer(from_node.string()));
+    const Tokens from = TRY(tokens_of(operation, "from"));
     return op == "move" ? move(from, path) : copy(from, path);
   }
-  if (op != "add" && op != "replace" && op != "test") {
-    return fail(Code::kBadRequest, "op must be add, remove, replace, move, copy or test");
+  if (op == "test") return test(path, value);
+  if (op != "add" && op != "replace") {
+    return fail(Code::kInvalid, "op must be add, remove, replace, move, copy or test");
   }
-  if (!value) return fail(Code::kBadRequest, "missing \"value\"");
-  if (op == "add") return add(path, copy_item(arena_, Inside::item(value)));
-  return op == "replace" ? replace(path, value) : test(path, value);
+  Item* item = value ? copy_item(arena_, Inside::item(value)) : new_item(arena_, cJSON_NULL);
+  return op == "add" ? add(path, item) : replace(path, item);
 }
 
 Result<> Patch::finish() const {
@@ -223,6 +250,9 @@ Result<> json_patch(Node target, Node operations) {
   Patch patch(target);
   size_t number = 0;
   for (const Node operation : operations) {
+    if (!operation.is_object() && !operation.is_null()) {
+      return fail(Code::kBadRequest, "JSON patch must be an array of objects");
+    }
     auto done = patch.apply(operation);
     if (!done) {
       const std::string_view path = operation["path"].string().substr(0, kEchoMax);

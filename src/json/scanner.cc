@@ -18,7 +18,7 @@ namespace {
 
 constexpr size_t kNotesMax = 100;        // as upstream's strict decoder
 constexpr size_t kEchoMax = 20;          // bytes of the input an error may repeat
-constexpr size_t kNumberBytesMax = 128;  // strtod is handed nothing longer
+constexpr size_t kNumberBytesMax = 400;  // strtod is handed nothing longer
 constexpr size_t kSafeDigits = 16;       // 2^53 has sixteen
 constexpr uint64_t kIntegerMax = uint64_t{1} << 53;
 
@@ -230,17 +230,20 @@ Item* Scanner::number() {
     while (is_digit(*at_))
       at_++;
   }
+  return floating(begin);
+}
+
+Item* Scanner::floating(const char* begin) {
   if (static_cast<size_t>(at_ - begin) > kNumberBytesMax) return refuse("number too long");
   // The process never calls setlocale, so strtod reads '.'.
   const double value = std::strtod(begin, nullptr);
   if (!std::isfinite(value)) return refuse("number out of range");
-  return new_number(arena_, value);
+  return new_double(arena_, value);
 }
 
 Item* Scanner::long_integer(const char* begin) {
   int64_t value = 0;
-  if (std::from_chars(begin, at_, value).ec != std::errc())
-    return refuse("integer does not fit in 64 bits");
+  if (std::from_chars(begin, at_, value).ec != std::errc()) return floating(begin);
   return new_integer(arena_, value);
 }
 
@@ -298,14 +301,15 @@ bool Scanner::escape(char*& to) {
   if (!code_unit(code)) return false;
   if (code == 0) return refuse("NUL in a string") != nullptr;
   if (code >= 0xD800 && code <= 0xDFFF) {
+    char* const behind = at_;
     uint32_t low = 0;
-    if (code >= 0xDC00 || *at_ != '\\' || at_[1] != 'u') {
-      return refuse("unpaired surrogate in a string") != nullptr;
+    if (code < 0xDC00 && *at_ == '\\' && at_[1] == 'u') {
+      at_++;
+      if (!code_unit(low)) return false;
     }
-    at_++;
-    if (!code_unit(low)) return false;
-    if (low < 0xDC00 || low > 0xDFFF) return refuse("unpaired surrogate in a string") != nullptr;
-    code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00);
+    const bool paired = low >= 0xDC00 && low <= 0xDFFF;
+    if (!paired) at_ = behind;
+    code = paired ? 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00) : 0xFFFD;
   }
   to += utf8_put(to, code);
   return true;

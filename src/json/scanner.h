@@ -55,6 +55,7 @@ class Scanner {
   Item* literal(std::string_view word, int type);
   Item* number();
   [[gnu::cold]] Item* long_integer(const char* begin);  // beyond 2^53
+  Item* floating(const char* begin);
   Item* string_value();
   Item* member(Item* object);
   bool text(char*& begin, uint32_t& size);

@@ -7,6 +7,7 @@
 #include "json/item.h"
 #include "json/lookup.h"
 #include "json/scanner.h"
+#include "json/utf8.h"
 
 namespace coracle::json {
 
@@ -275,7 +276,13 @@ Tree::~Tree() = default;
 Result<Node> Tree::parse(std::string_view text, ParseNotes* notes) {
   root_ = nullptr;
   arena_ = Arena();
-  root_ = TRY(Scanner(arena_, text, notes).document());
+  Result<Item*> read = Scanner(arena_, text, notes).document();
+  if (!read && text.size() <= limits::kJsonBytesMax && text.find('\0') == std::string_view::npos) {
+    // Go reads bytes that are not UTF-8 as U+FFFD, which is too long to be decoded in place.
+    const std::string repaired = repair_utf8(text);
+    if (repaired.size() != text.size()) return parse(repaired, notes);
+  }
+  root_ = TRY(std::move(read));
   return root();
 }
 

@@ -150,6 +150,12 @@ void write_fraction(Pieces& out, double value) {
     out += text;
     return;
   }
+  if (exponent > 0 && exponent < 21) {  // whole, and Go writes it without an exponent
+    std::erase(mantissa, '.');
+    mantissa.resize(static_cast<size_t>(exponent) + (value < 0 ? 2 : 1), '0');
+    out += mantissa;
+    return;
+  }
   if (mantissa.back() == '.') mantissa.pop_back();
   out += mantissa;
   std::snprintf(text, sizeof text, "e%c%d", exponent < 0 ? '-' : '+', std::abs(exponent));

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// libyaml's events to items. Guarded at event level: depth and sizes as for JSON, one document, and
-// no anchors, aliases or tags, so a small text cannot become a large tree.
+// libyaml's events to items, as sigs.k8s.io/yaml reads them. Depth and sizes are bounded as for
+// JSON. What an alias expands to counts towards those bounds, so a small text cannot become a large
+// tree.
+#include <algorithm>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -8,7 +11,9 @@
 
 #include "base/bytes.h"
 #include "json/item.h"
+#include "json/lookup.h"
 #include "json/scanner.h"
+#include "json/utf8.h"
 #include "json/yaml_scalar.h"
 
 namespace coracle::json {
@@ -20,7 +25,7 @@ class Events {
   explicit Events(std::string_view text) {
     if (yaml_parser_initialize(&parser_) == 0) return;
     ready_ = true;
-    yaml_parser_set_encoding(&parser_, YAML_UTF8_ENCODING);
+    // With no encoding set, libyaml takes it from a byte order mark and skips the mark.
     yaml_parser_set_input_string(&parser_, reinterpret_cast<const unsigned char*>(text.data()),
                                  text.size());
   }
@@ -55,6 +60,26 @@ std::string_view view(const yaml_event_t& event) {
   return {reinterpret_cast<const char*>(event.data.scalar.value), event.data.scalar.length};
 }
 
+std::string_view view(const yaml_char_t* text) {
+  return text != nullptr ? reinterpret_cast<const char*>(text) : "";
+}
+
+// The type that a tag asks for: "int" for `!!int`. Any other tag makes a scalar a string.
+std::string_view tag_type(std::string_view tag) {
+  constexpr std::string_view kStandard = "tag:yaml.org,2002:";
+  return tag.starts_with(kStandard) ? tag.substr(kStandard.size()) : "str";
+}
+
+bool has_type(const YamlScalar& value, std::string_view type) {
+  using Kind = YamlScalar::Kind;
+  if (type == "null") return value.kind == Kind::kNull;
+  if (type == "bool") return value.kind == Kind::kBoolean;
+  return value.kind == Kind::kInteger || (type == "float" && value.kind == Kind::kNumber);
+}
+
+// Starts the placeholder name of a merge key. No key of a document does: it is not UTF-8.
+constexpr char kMergeMark = '\xff';
+
 class Builder {
  public:
   Builder(Arena& arena, std::string_view text, ParseNotes* notes)
@@ -69,14 +94,25 @@ class Builder {
     Item* container;
     Item* named = nullptr;  // carries the key that waits for its value
     size_t children = 0;
+    bool merges = false;
   };
 
   bool take(const yaml_event_t& event);
   bool scalar(const yaml_event_t& event);
-  bool key(const yaml_event_t& event);
-  bool start(int type);
+  Item* scalar_value(const yaml_event_t& event);
+  Item* binary(std::string_view text);
+  bool alias(std::string_view name);
+  bool charge(const Item* item, size_t depth);
+  bool key(const Item* value);
+  bool name_next(std::string_view name);
+  bool start(int type, std::string_view anchor);
   bool end();
+  bool merge(Item* object);
+  bool merge_from(const Item* source, Item* object, Item* before);
   bool attach(Item* item);
+  bool count_node() {
+    return ++nodes_ <= limits::kJsonNodesMax || refuse("too many values in one document");
+  }
   bool expects_key() const {
     return !levels_.empty() && levels_.back().container->is(cJSON_Object) &&
            levels_.back().named == nullptr;
@@ -90,10 +126,11 @@ class Builder {
   Events events_;
   ParseNotes* notes_;
   std::vector<Level> levels_;
+  std::map<std::string, const Item*, std::less<>> anchors_;
   Trail trail_;
   Item* root_ = nullptr;
   size_t nodes_ = 0;
-  size_t documents_ = 0;
+  size_t alias_bytes_ = 0;
   bool as_text_ = false;
   const char* why_ = nullptr;
 };
@@ -113,20 +150,14 @@ Result<Item*> Builder::document() {
 
 bool Builder::take(const yaml_event_t& event) {
   switch (event.type) {
-    case YAML_DOCUMENT_START_EVENT:
-      return ++documents_ == 1 || refuse("more than one document");
     case YAML_ALIAS_EVENT:
-      return refuse("aliases are not supported");
+      return alias(view(event.data.alias.anchor));
     case YAML_SCALAR_EVENT:
       return scalar(event);
     case YAML_SEQUENCE_START_EVENT:
-      if (event.data.sequence_start.anchor != nullptr) return refuse("anchors are not supported");
-      if (event.data.sequence_start.tag != nullptr) return refuse("tags are not supported");
-      return start(cJSON_Array);
+      return start(cJSON_Array, view(event.data.sequence_start.anchor));
     case YAML_MAPPING_START_EVENT:
-      if (event.data.mapping_start.anchor != nullptr) return refuse("anchors are not supported");
-      if (event.data.mapping_start.tag != nullptr) return refuse("tags are not supported");
-      return start(cJSON_Object);
+      return start(cJSON_Object, view(event.data.mapping_start.anchor));
     case YAML_SEQUENCE_END_EVENT:
     case YAML_MAPPING_END_EVENT:
       return end();
@@ -136,72 +167,113 @@ bool Builder::take(const yaml_event_t& event) {
 }
 
 bool Builder::scalar(const yaml_event_t& event) {
-  if (event.data.scalar.anchor != nullptr) return refuse("anchors are not supported");
-  if (event.data.scalar.tag != nullptr) return refuse("tags are not supported");
-  if (view(event).find('\0') != std::string_view::npos) return refuse("NUL in a string");
-  if (expects_key()) return key(event);
-  if (event.data.scalar.style != YAML_PLAIN_SCALAR_STYLE) {
-    return attach(new_text(arena_, view(event)));
+  const auto& scalar = event.data.scalar;
+  if (expects_key() && view(event) == "<<" &&
+      (scalar.plain_implicit != 0 || tag_type(view(scalar.tag)) == "merge")) {
+    levels_.back().merges = true;
+    return name_next(kMergeMark + std::to_string(levels_.back().children));
   }
-  const YamlScalar value = resolve_yaml(view(event));
-  if (as_text_ && value.kind != YamlScalar::Kind::kNull)
-    return attach(new_text(arena_, view(event)));
+  Item* value = scalar_value(event);
+  if (value == nullptr) return false;
+  if (value->text().find('\0') != std::string_view::npos) return refuse("NUL in a string");
+  if (scalar.anchor != nullptr) anchors_[std::string(view(scalar.anchor))] = value;
+  if (!expects_key()) return attach(value);
+  return as_text_ && value->is(cJSON_NULL) ? name_next(view(event)) : key(value);
+}
+
+// Null if it is refused.
+Item* Builder::scalar_value(const yaml_event_t& event) {
+  using Kind = YamlScalar::Kind;
+  const std::string_view text = view(event);
+  const bool tagged = event.data.scalar.tag != nullptr;
+  const std::string_view type = tag_type(view(event.data.scalar.tag));
+  if (type == "binary") return binary(text);
+  const bool resolves = tagged
+                            ? type == "null" || type == "bool" || type == "int" || type == "float"
+                            : event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE;
+  if (!resolves) return new_text(arena_, text);
+  const YamlScalar value = resolve_yaml(text);
+  if (tagged && value.kind != Kind::kRefused && !has_type(value, type)) {
+    refuse("the value does not have the type that its tag names");
+    return nullptr;
+  }
+  if (as_text_ && value.kind != Kind::kNull) return new_text(arena_, text);
   switch (value.kind) {
-    case YamlScalar::Kind::kNull:
-      return attach(new_item(arena_, cJSON_NULL));
-    case YamlScalar::Kind::kInteger:
-      return attach(new_integer(arena_, value.whole));
-    case YamlScalar::Kind::kNumber:
-      return attach(new_number(arena_, value.number));
-    case YamlScalar::Kind::kString:
-      return attach(new_text(arena_, view(event)));
-    case YamlScalar::Kind::kRefused:
-      return refuse(value.why);
-    case YamlScalar::Kind::kBoolean:
+    case Kind::kNull:
+      return new_item(arena_, cJSON_NULL);
+    case Kind::kInteger:
+      return new_integer(arena_, value.whole);
+    case Kind::kNumber:
+      return new_double(arena_, value.number);
+    case Kind::kString:
+      return new_text(arena_, text);
+    case Kind::kRefused:
+      refuse(value.why);
+      return nullptr;
+    case Kind::kBoolean:
       break;
   }
-  return attach(new_item(arena_, value.boolean ? cJSON_True : cJSON_False));
+  return new_item(arena_, value.boolean ? cJSON_True : cJSON_False);
+}
+
+Item* Builder::binary(std::string_view text) {
+  std::string packed(text);
+  std::erase_if(packed, [](char c) { return c == '\n' || c == '\r'; });
+  const auto bytes = from_base64(packed);
+  if (bytes) return new_text(arena_, repair_utf8(*bytes));
+  refuse("a !!binary value is not base64");
+  return nullptr;
+}
+
+bool Builder::alias(std::string_view name) {
+  const auto found = anchors_.find(name);
+  if (found == anchors_.end()) return refuse("an alias names no earlier anchor");
+  const Item* target = found->second;
+  if (std::ranges::find(levels_, target, &Level::container) != levels_.end()) {
+    return refuse("an anchor's value contains itself");
+  }
+  if (!charge(target, trail_.depth())) return false;
+  return expects_key() ? key(target) : attach(copy_item(arena_, target));
+}
+
+// Counts a copy of `item` at `depth` towards the bounds, before it is made.
+bool Builder::charge(const Item* item, size_t depth) {
+  alias_bytes_ += size_t{item->text_size} + item->key_size;
+  if (alias_bytes_ > limits::kBodyBytesMax) return refuse("aliases expand to too much text");
+  if (item->is_container() && depth == limits::kJsonDepthMax) return refuse("nested too deeply");
+  for (const Item* child = item->first(); child != nullptr; child = child->following()) {
+    if (!count_node() || !charge(child, depth + 1)) return false;
+  }
+  return true;
 }
 
 // Keys that are not strings become the text of their value, as sigs.k8s.io/yaml has it: `on: 1` is
 // {"true":1}.
-bool Builder::key(const yaml_event_t& event) {
+bool Builder::key(const Item* value) {
+  if (value->is_container()) return refuse("a key must be a scalar");
+  if (value->is(cJSON_NULL)) return refuse("a key must not be null");
+  if (value->is(cJSON_String)) return name_next(value->text());
+  return name_next(write(Inside::node(const_cast<Item*>(value), nullptr)));
+}
+
+bool Builder::name_next(std::string_view name) {
   if (++levels_.back().children > limits::kJsonKeysMax) {
     return refuse("too many keys in one object");
   }
-  YamlScalar value;
-  if (event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE && !as_text_)
-    value = resolve_yaml(view(event));
-  std::string text(view(event));
-  switch (value.kind) {
-    case YamlScalar::Kind::kNull:
-      return refuse("a key must not be null");
-    case YamlScalar::Kind::kRefused:
-      return refuse(value.why);
-    case YamlScalar::Kind::kBoolean:
-      text = value.boolean ? "true" : "false";
-      break;
-    case YamlScalar::Kind::kInteger:
-      text = std::to_string(value.whole);
-      break;
-    case YamlScalar::Kind::kNumber:
-      text.clear();
-      write_number(text, value.number);
-      break;
-    case YamlScalar::Kind::kString:
-      break;
-  }
+  if (name.find('\0') != std::string_view::npos) return refuse("NUL in a key");
   Item* named = new_item(arena_, cJSON_NULL);
-  name_item(arena_, named, text);
+  name_item(arena_, named, name);
   levels_.back().named = named;
-  trail_.at(named->key());
+  trail_.at(name.starts_with(kMergeMark) ? "<<" : named->key());
   return true;
 }
 
 // Takes over the key that waits for this value.
 bool Builder::attach(Item* item) {
-  if (++nodes_ > limits::kJsonNodesMax) return refuse("too many values in one document");
+  if (!count_node()) return false;
   if (levels_.empty()) {
+    if (item->is(cJSON_NULL)) return true;  // an empty document, as behind a closing `---`
+    if (root_ != nullptr) return refuse("more than one document");
     root_ = item;
     return true;
   }
@@ -217,11 +289,12 @@ bool Builder::attach(Item* item) {
   return true;
 }
 
-bool Builder::start(int type) {
+bool Builder::start(int type, std::string_view anchor) {
   if (expects_key()) return refuse("a key must be a scalar");
   if (trail_.depth() == limits::kJsonDepthMax) return refuse("nested too deeply");
   Item* container = new_item(arena_, type);
   if (!attach(container)) return false;
+  if (!anchor.empty()) anchors_[std::string(anchor)] = container;
   trail_.enter(container);
   levels_.push_back({container});
   return true;
@@ -230,8 +303,47 @@ bool Builder::start(int type) {
 bool Builder::end() {
   const Level& level = levels_.back();
   if (level.children > 1) note_duplicates(level.container, level.children, trail_, notes_);
+  if (level.merges && !merge(level.container)) return false;
   levels_.pop_back();
   trail_.leave();
+  return true;
+}
+
+// Replaces each `<<` by the members of its value. As in go-yaml v2, they override the keys above
+// it, and the first mapping of a list overrides the later ones.
+bool Builder::merge(Item* object) {
+  for (Item *child = object->first(), *next = nullptr; child != nullptr; child = next) {
+    next = child->following();
+    if (!child->key().starts_with(kMergeMark)) continue;
+    std::vector<const Item*> sources;
+    if (!child->is(cJSON_Array)) sources.push_back(child);
+    for (const Item* item = child->first(); child->is(cJSON_Array) && item != nullptr;
+         item = item->following()) {
+      sources.push_back(item);
+    }
+    for (; !sources.empty(); sources.pop_back()) {
+      if (!merge_from(sources.back(), object, child)) return false;
+    }
+    unlink(object, child);
+  }
+  const auto size = static_cast<size_t>(cJSON_GetArraySize(object));
+  if (size > limits::kJsonKeysMax) return refuse("too many keys in one object");
+  drop_duplicates(
+      object, size, [](void*, std::string_view) {}, nullptr);
+  return true;
+}
+
+// The source leaves the tree, so its values are shared and not copied.
+bool Builder::merge_from(const Item* source, Item* object, Item* before) {
+  if (!source->is(cJSON_Object)) return refuse("`<<` needs a mapping or a list of mappings");
+  for (const Item* member = source->first(); member != nullptr; member = member->following()) {
+    if (!count_node()) return false;
+    Item* made = new_item(arena_, cJSON_NULL);
+    take_value(made, member);
+    made->string = member->string;
+    made->key_size = member->key_size;
+    link_before(object, before, made);
+  }
   return true;
 }
 

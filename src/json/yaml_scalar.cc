@@ -23,8 +23,6 @@ constexpr YamlScalar kTrue{.kind = Kind::kBoolean, .boolean = true};
 constexpr YamlScalar kFalse{.kind = Kind::kBoolean, .boolean = false};
 constexpr YamlScalar kNotFinite{.kind = Kind::kRefused,
                                 .why = "infinity and NaN are not supported"};
-constexpr YamlScalar kTooBig{.kind = Kind::kRefused, .why = "integer does not fit in 64 bits"};
-constexpr YamlScalar kMergeKey{.kind = Kind::kRefused, .why = "merge keys are not supported"};
 constexpr Word kWords[] = {
     {"", kNull},           {"~", kNull},          {"null", kNull},       {"Null", kNull},
     {"NULL", kNull},       {"y", kTrue},          {"Y", kTrue},          {"yes", kTrue},
@@ -35,7 +33,7 @@ constexpr Word kWords[] = {
     {"off", kFalse},       {"Off", kFalse},       {"OFF", kFalse},       {".nan", kNotFinite},
     {".NaN", kNotFinite},  {".NAN", kNotFinite},  {".inf", kNotFinite},  {".Inf", kNotFinite},
     {".INF", kNotFinite},  {"+.inf", kNotFinite}, {"+.Inf", kNotFinite}, {"+.INF", kNotFinite},
-    {"-.inf", kNotFinite}, {"-.Inf", kNotFinite}, {"-.INF", kNotFinite}, {"<<", kMergeKey},
+    {"-.inf", kNotFinite}, {"-.Inf", kNotFinite}, {"-.INF", kNotFinite},
 };
 
 bool is_digit(char c) {
@@ -56,7 +54,7 @@ int digit_value(char c) {
 }
 
 // Go's strconv.ParseInt with base 0: 0x, 0o, 0b, a bare leading 0 for octal. False if it is no
-// integer.
+// integer of 64 bits, signed or not.
 bool integer(std::string_view text, YamlScalar& out) {
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);
@@ -67,15 +65,20 @@ bool integer(std::string_view text, YamlScalar& out) {
     text.remove_prefix(mark == 'x' || mark == 'b' || mark == 'o' ? 2 : 1);
   }
   if (text.empty()) return false;
-  int64_t value = 0;  // grows away from zero: there is one more below it
-  bool fits = true;
+  uint64_t value = 0;
   for (const char c : text) {
     const int digit = digit_value(c);
-    if (digit >= base) return false;
-    fits = fits && !__builtin_mul_overflow(value, base, &value) &&
-           !__builtin_add_overflow(value, negative ? -digit : digit, &value);
+    if (digit >= base || __builtin_mul_overflow(value, base, &value) ||
+        __builtin_add_overflow(value, digit, &value)) {
+      return false;
+    }
   }
-  out = fits ? YamlScalar{.kind = Kind::kInteger, .whole = value} : kTooBig;
+  if (value <= uint64_t{INT64_MAX} + (negative ? 1 : 0)) {
+    out = {.kind = Kind::kInteger, .whole = static_cast<int64_t>(negative ? 0 - value : value)};
+    return true;
+  }
+  if (negative) return false;
+  out = {.kind = Kind::kNumber, .number = static_cast<double>(value)};
   return true;
 }
 
@@ -100,8 +103,8 @@ bool fraction(std::string_view text, YamlScalar& out) {
   }
   if (at != text.size()) return false;
   const double value = std::strtod(std::string(text).c_str(), nullptr);
-  out = kNotFinite;
-  if (std::isfinite(value)) out = {.kind = Kind::kNumber, .number = value};
+  if (!std::isfinite(value)) return false;  // text, such as the commit id 8e70123
+  out = {.kind = Kind::kNumber, .number = value};
   return true;
 }
 

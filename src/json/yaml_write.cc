@@ -52,7 +52,8 @@ bool looks_like_time(std::string_view text) {
 
 yaml_scalar_style_t style_of(std::string_view text) {
   if (text.find('\n') != std::string_view::npos) return YAML_LITERAL_SCALAR_STYLE;
-  const bool safe = resolve_yaml(text).kind == YamlScalar::Kind::kString && !looks_like_time(text);
+  const bool safe = resolve_yaml(text).kind == YamlScalar::Kind::kString && text != "<<" &&
+                    !looks_like_time(text);
   return safe ? YAML_PLAIN_SCALAR_STYLE : YAML_DOUBLE_QUOTED_SCALAR_STYLE;
 }
 

@@ -181,8 +181,6 @@ constexpr BadBody kBadBodies[] = {
     {"single quotes", "{'metadata':{}}", 400},
     {"NUL in a text", kNul, 400},
     {"a control character", "{\"metadata\":{\"name\":\"a\nb\"}}", 400},
-    {"bad UTF-8", "{\"metadata\":{\"name\":\"\xc3\x28\"}}", 400},
-    {"a lone surrogate", "{\"metadata\":{\"name\":\"\\ud800\"}}", 400},
     {"a bad escape", "{\"metadata\":{\"name\":\"\\x\"}}", 400},
     {"not a number", "{\"metadata\":{\"generation\":NaN}}", 400},
     {"a leading zero", "{\"metadata\":{\"generation\":01}}", 400},

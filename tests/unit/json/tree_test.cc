@@ -42,6 +42,13 @@ TEST(Parse, DecodesEscapes) {
   EXPECT_EQ(root->string(), "A\u00e9\u20ac\U0001F600\b\f\n\r\t\"\\/");
 }
 
+TEST(Parse, ReplacesWhatIsNotUnicodeAsGoDoes) {
+  EXPECT_EQ(again(R"(["\ud800","\udc00","\ud800\u0041","\ud800\ud83d\ude00"])"),
+            "[\"\uFFFD\",\"\uFFFD\",\"\uFFFDA\",\"\uFFFD\U0001F600\"]");
+  EXPECT_EQ(again("[\"\xff\",\"\xc0\x80\",\"\xed\xa0\x80\",\"\xe2\x82\"]"),
+            "[\"\uFFFD\",\"\uFFFD\uFFFD\",\"\uFFFD\uFFFD\uFFFD\",\"\uFFFD\uFFFD\"]");
+}
+
 TEST(Parse, Numbers) {
   EXPECT_EQ(again("[-0,1.0,1e3,1.5,0.1,-2.5e-3,100,1E+2]"), "[0,1,1000,1.5,0.1,-0.0025,100,100]");
   EXPECT_EQ(again("[9007199254740992,-9007199254740992]"), "[9007199254740992,-9007199254740992]");
@@ -49,7 +56,10 @@ TEST(Parse, Numbers) {
             "[1e+21,1e-7,1.7976931348623157e+308,5e-324,0.000001]");
   EXPECT_EQ(again("[0.30000000000000004,123456.789,4503599627370495.5]"),
             "[0.30000000000000004,123456.789,4503599627370495.5]");
-  EXPECT_EQ(again("1e16"), "1e+16");
+  EXPECT_EQ(again("[1e16,9223372036854775808,-9223372036854775809,99999999999999999999999]"),
+            "[10000000000000000,9223372036854776000,-9223372036854776000,1e+23]");
+  Tree one, other;
+  EXPECT_TRUE(equal(*one.parse("1.5e17"), *other.parse("150000000000000000")));
 }
 
 TEST(Parse, KeepsIntegersOf64BitsExact) {
@@ -98,25 +108,14 @@ TEST(Parse, RefusesWhatIsNotStrictJson) {
                            "NaN",
                            "Infinity",
                            "1e999",
-                           "9223372036854775808",
-                           "-9223372036854775809",
-                           "99999999999999999999999",
                            "\"",
                            "\"\\",
                            "\"\\x\"",
                            "\"\\u12\"",
                            "\"\\u000",
                            "\"\\u0000\"",
-                           "\"\\ud800\"",
-                           "\"\\udc00\"",
-                           "\"\\ud800\\u0041\"",
                            "\"\n\"",
                            "\"\x01\"",
-                           "\"\xff\"",
-                           "\"\xc0\x80\"",
-                           "\"\xed\xa0\x80\"",
-                           "\"\xf4\x90\x80\x80\"",
-                           "\"\xe2\x82\"",
                            "1 2",
                            "{} x",
                            "// c\n1",

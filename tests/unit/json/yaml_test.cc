@@ -85,36 +85,84 @@ TEST(ReadYaml, KeysBecomeStrings) {
             R"({"1":"a","16":"b","true":"c","on":"d","1.5":"e","":"f"})");
 }
 
-TEST(ReadYaml, RefusesWhatKubernetesDoesNotNeed) {
-  for (const char* text : {"a: &x 1\n",
-                           "a: &x [1]\n",
-                           "&x {a: 1}",
-                           "a: *x\n",
-                           "a: !!str 1\n",
-                           "a: !foo {}\n",
-                           "a: !!seq []\n",
-                           "--- 1\n--- 2\n",
-                           "[a]: 1\n",
-                           "{a: 1}: 2\n",
-                           "~: 1\n",
-                           "<<: {a: 1}\n",
-                           "a: .inf\n",
-                           "a: -.Inf\n",
-                           "a: .nan\n",
-                           "a: 9223372036854775808\n",
-                           "a: 0x7fffffffffffffffffffffff\n",
-                           "a: 1e999\n",
-                           "a: \"\\0\"\n",
-                           "a: [1\n",
-                           "a: }\n",
-                           "\ta: 1\n",
-                           "a: 1\n b: 2\n",
-                           "a: \"\\xZZ\"\n",
-                           "\xff",
-                           "a: \x01\n"}) {
+TEST(ReadYaml, NumbersThatOverflowAreDoublesOrText) {
+  EXPECT_EQ(read("[8e70123, 0x00112233445566778899aabbccddeeff, -0x8000000000000001]"),
+            R"(["8e70123","0x00112233445566778899aabbccddeeff","-0x8000000000000001"])");
+  EXPECT_EQ(read("[9223372036854775808, 0xffffffffffffffff, -9223372036854775808, 1e16]"),
+            "[9223372036854776000,18446744073709552000,-9223372036854775808,10000000000000000]");
+}
+
+TEST(ReadYaml, TakesAByteOrderMarkAndUtf16) {
+  for (const std::string start : {"", "# comment\n", "---\n"}) {
+    const std::string text = start + "a: 1\r\nb: 2\r\n";
+    std::string little = "\xff\xfe", big = "\xfe\xff";
+    for (const char c : text) {
+      little += {c, '\0'};
+      big += {'\0', c};
+    }
+    for (const std::string& encoded : {"\xef\xbb\xbf" + text, little, big})
+      EXPECT_EQ(read(encoded), R"({"a":1,"b":2})") << start;
+  }
+}
+
+TEST(ReadYaml, SkipsEmptyDocuments) {
+  EXPECT_EQ(read("---\n# header\n---\n{a: [1, 2,], b: ,}\n---\n# end\n"),
+            R"({"a":[1,2],"b":null})");
+  EXPECT_EQ(read("a: 1\n---\nb: 2\n"), "invalid YAML at line 3: more than one document");
+}
+
+TEST(ReadYaml, ExpandsAliasesAndMergeKeys) {
+  EXPECT_EQ(read("a: &x {k: [1]}\nb: *x\n&n c: &x 2\nd: {*n : *x}\n"),
+            R"({"a":{"k":[1]},"b":{"k":[1]},"c":2,"d":{"c":2}})");
+  Tree tree;
+  ParseNotes notes;
+  auto root = tree.parse_yaml(
+      "- &one {a: 1, b: 1}\n- {<<: [*one, &two {b: 2, c: 2}], a: 3}\n"
+      "- {c: 4, <<: *two, <<: {d: 5}, '<<': <<}\n",
+      &notes);
+  ASSERT_TRUE(root);
+  EXPECT_EQ(
+      write(*root),
+      R"([{"a":1,"b":1},{"c":2,"b":1,"a":3},{"b":2,"c":2,"d":5,"\u003c\u003c":"\u003c\u003c"}])");
+  EXPECT_TRUE(notes.duplicates.empty());
+}
+
+TEST(ReadYaml, BoundsWhatAliasesExpandTo) {
+  std::string doubling = "- &a [x]\n";
+  std::string deepening = doubling;
+  for (size_t i = 0; i < limits::kJsonDepthMax; i++) {
+    const std::string name = i % 2 == 0 ? "b" : "a", other = i % 2 == 0 ? "a" : "b";
+    doubling += "- &" + name + " [*" + other + ", *" + other + "]\n";
+    deepening += "- &" + name + " [*" + other + "]\n";
+  }
+  EXPECT_NE(read(doubling).find("too many values"), std::string::npos);
+  EXPECT_NE(read(deepening).find("nested too deeply"), std::string::npos);
+  const std::string large = "- &a " + std::string(limits::kBodyBytesMax / 3, 'x');
+  EXPECT_NE(read(large + "\n- [*a, *a, *a, *a]").find("too much text"), std::string::npos);
+}
+
+TEST(ReadYaml, TagsChooseTheType) {
+  EXPECT_EQ(read("!x [!!str 3, !!int '4', !!float 5, !!bool yes, !!null '', !!binary aGk=, !own 6,"
+                 " ! 7, !!map {!!str on: 1}]"),
+            R"(["3",4,5,true,null,"hi","6","7",{"on":1}])");
+}
+
+TEST(ReadYaml, AsTextKeepsScalarsThroughAliases) {
+  Tree tree;
+  EXPECT_EQ(write(*tree.parse_yaml_as_text("a: &x 0042\n<<: {on: *x, b: .inf}\nc:\n")),
+            R"({"a":"0042","on":"0042","b":".inf","c":null})");
+}
+
+TEST(ReadYaml, RefusesWhatJsonCannotHold) {
+  for (const char* text :
+       {"a: *x\n",   "a: &x [*x]\n", "a: !!int x\n",  "a: !!binary '*'\n", "--- 1\n--- 2\n",
+        "[a]: 1\n",  "{a: 1}: 2\n",  "~: 1\n",        "<<: 1\n",           "<<: [[]]\n",
+        "a: .inf\n", "a: -.Inf\n",   "a: .nan\n",     "a: \"\\0\"\n",      "a: [1\n",
+        "a: }\n",    "\ta: 1\n",     "a: 1\n b: 2\n", "a: \"\\xZZ\"\n",    "\xff",
+        "a: \x01\n"}) {
     EXPECT_EQ(read(text).substr(0, 20), "invalid YAML at line") << text;
   }
-  EXPECT_EQ(read("a: 1\nb: *x\n"), "invalid YAML at line 2: aliases are not supported");
+  EXPECT_EQ(read("a: 1\nb: *x\n"), "invalid YAML at line 2: an alias names no earlier anchor");
 }
 
 TEST(ReadYaml, KeepsItsBounds) {
