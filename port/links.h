@@ -25,21 +25,25 @@ struct PodLink {
 struct HostAddress {
   std::string link;
   Cidr address;
+  bool has_default_route = false;  // the best one of its family uses this link
+  std::vector<Cidr> routes = {};  // other networks of its family that the host routes over the link
 };
 
 class Links {
  public:
   virtual ~Links() = default;
   // Creates the bridge, gives it the addresses (one a family, IPv4 first), sets it up and turns
-  // forwarding on. Idempotent. An error about IPv6 leaves all done that IPv4 needs.
+  // forwarding on. Idempotent. An error about IPv6 leaves all done that IPv4 needs. kConflict: the
+  // host has a link of that name for another purpose.
   virtual Result<> ensure_bridge(const std::string& name, const std::vector<Cidr>& addresses) = 0;
   // veth pair, eth0 and lo up inside, addresses, default routes; hairpin mode on the bridge port.
-  // Idempotent.
+  // Both ends get the bridge's MTU. Idempotent.
   virtual Result<> connect_pod(const PodLink& pod) = 0;
   virtual Result<> remove_link(const std::string& name) = 0;  // absent is fine
   virtual Result<std::vector<std::string>> links_with_prefix(const std::string& prefix) = 0;
   // `destination` via device `link` (scope link). Idempotent; used for the Service CIDR, which
-  // needs a route on nodes without a default route.
+  // needs a route on nodes without a default route. Routes of the host are never replaced
+  // (kConflict) or removed.
   virtual Result<> ensure_route(const Cidr& destination, const std::string& link) = 0;
   // `destination` by way of `gateway`, which must be a neighbour: the pods of another node.
   // Idempotent; a new gateway takes the place of the old one.

@@ -6,6 +6,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,10 @@ struct VirtualService {
   // TCP connections to a backend that is gone are forgotten too, so that their next packet gets a
   // reset from another backend instead of silence.
   bool resets_connections = false;
+  // If set, new connections from other sources are dropped. All of the family of `at`.
+  std::optional<std::vector<Cidr>> sources = {};
+  // Any other service with the same `at` takes precedence. Only the proxy reads this.
+  bool is_fallback = false;
   const std::vector<Backend>& for_inside() const { return inside.empty() ? backends : inside; }
   friend bool operator==(const VirtualService&, const VirtualService&) = default;
 };
@@ -66,6 +71,7 @@ class PacketFilter {
   // call after start adopts the table that an earlier daemon left, without a moment in which it is
   // empty. Flushes the conntrack entries of UDP flows, and of the connections of
   // services with resets_connections, to backends that are gone.
+  // Restores the table if another program has changed it.
   virtual Result<> apply(const Ruleset& ruleset) = 0;
   virtual Result<> remove() = 0;  // deletes the tables; absent is fine
 };

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/sort.h"
 #include "node/eviction/pressure.h"
+#include "node/network/overlap.h"
 
 namespace coracle {
 
@@ -32,7 +33,14 @@ Result<Ip4> address(std::string_view option, const std::string& text) {
   return *parsed;
 }
 
-Result<> find_node_ip(const Config& config, port::Links& links, Layout& layout) {
+Result<> find_node_ip(const Config& config, port::Disk& disk, port::Links& links, Layout& layout) {
+  const std::string& link = config.node_interface;
+  if (link.size() > 15 || link.find_first_of(" \t\n/:,") != std::string::npos ||
+      (!link.empty() && link == config.bridge))
+    return fail(Code::kBadRequest, join({"node-interface: invalid value \"", link,
+                                         "\": expected an interface of the host, such as eth0"}));
+  if (!link.empty() && !config.node_ip.empty())
+    return fail(Code::kBadRequest, "node-interface and node-ip exclude each other");
   if (!config.node_ip.empty()) {
     const size_t comma = config.node_ip.find(',');
     layout.node_ip = TRY(address("node-ip", config.node_ip.substr(0, comma)));
@@ -41,12 +49,13 @@ Result<> find_node_ip(const Config& config, port::Links& links, Layout& layout) 
     if (layout.node_ip6 && layout.node_ip6->is_ip6()) return {};
     return fail(Code::kBadRequest, "node-ip: the second address must be IPv6");
   }
-  layout.node_ip = Ip4{0x7F000001};
-  for (const port::HostAddress& candidate : TRY(links.addresses())) {
-    const std::optional<Ip4> four = candidate.address.address.ip4();
-    if (!four || candidate.link == config.bridge) continue;
-    layout.node_ip = *four;
-    break;
+  const std::vector<port::HostAddress> addresses = TRY(links.addresses());
+  layout.chosen_address = choose_node_address(config, disk, addresses);
+  layout.node_ip = layout.chosen_address.address;
+  // The server's certificate is also good at the uplink's address, if the node prefers its LAN.
+  if (link.empty() && !addresses.empty() && addresses.front().has_default_route) {
+    if (const std::optional<Ip4> uplink = addresses.front().address.address.ip4())
+      layout.server_addresses.push_back(*uplink);
   }
   return {};
 }
@@ -120,8 +129,9 @@ void name_server(const Config& config, Layout& layout) {
                          "kubernetes.default",
                          "kubernetes.default.svc",
                          join({"kubernetes.default.svc.", config.cluster_domain})};
-  layout.server_addresses = {Ip4{0x7F000001}, layout.node_ip, layout.gateway(),
-                             Ip4{layout.service_cidr.four.address.value + 1}};
+  layout.server_addresses.insert(layout.server_addresses.end(),
+                                 {Ip4{0x7F000001}, layout.node_ip, layout.gateway(),
+                                  Ip4{layout.service_cidr.four.address.value + 1}});
   if (layout.bind_address.value != 0) layout.server_addresses.push_back(layout.bind_address);
   for (const std::string& extra : config.tls_san) {
     for (const std::string_view each : split(extra, ',')) {
@@ -156,7 +166,7 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
   layout.node_name = TRY(find_node_name(config, disk));
   TRY(check_labels(config.node_label));
   TRY(node::parse_thresholds(config.eviction_hard).with("eviction-hard"));
-  TRY(find_node_ip(config, links, layout));
+  TRY(find_node_ip(config, disk, links, layout));
   layout.bind_address = TRY(address("bind-address", config.bind_address));
   layout.port = static_cast<uint16_t>(config.port);
   layout.cluster_cidr = TRY(networks("cluster-cidr", config.cluster_cidr));
@@ -175,7 +185,9 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
     reached_at = layout.bind_address;
   }
   const std::string port = std::to_string(layout.port);
-  layout.advertised = join({reached_at.text(), ":", port});
+  // Without an address, the node's Pods still reach the API at their gateway.
+  layout.advertised =
+      join({(is_loopback(reached_at) ? layout.gateway() : reached_at).text(), ":", port});
   const Ip4 people = is_loopback(layout.bind_address) ? layout.bind_address : reached_at;
   layout.local_url = join({"https://", people.text(), ":", port});
   name_server(config, layout);
@@ -183,16 +195,42 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
 }
 
 bool has_moved(const Config& config, port::Links& links, const Layout& layout) {
-  Layout now;
-  if (!find_node_ip(config, links, now) || is_loopback(now.node_ip)) return false;
   const auto all = links.addresses();
-  if (!all || std::any_of(all->begin(), all->end(), [&](const port::HostAddress& each) {
-        return each.address.address == layout.node_ip;
-      }))
-    return false;
-  LOG(kInfo, "daemon: the node IP address changed; restarting", kv("from", layout.node_ip.text()),
-      kv("to", now.node_ip.text()));
-  return true;
+  if (!all || !config.node_ip.empty()) return false;
+  bool has_another = false;
+  for (const port::HostAddress& each : *all) {
+    const Ip& address = each.address.address;
+    if (address.is_ip6() || is_loopback(address) || each.link == config.bridge || each.link == "lo")
+      continue;
+    if (address == layout.node_ip) return false;
+    has_another = true;
+  }
+  if (has_another)
+    LOG(kInfo, "daemon: the node IP address changed; restarting",
+        kv("from", layout.node_ip.text()));
+  return has_another;
+}
+
+Result<> check_new_ranges(const Config& config,
+                          const Layout& layout,
+                          port::Disk& disk,
+                          port::HostNetwork& host) {
+  const bool is_new =
+      !disk.stat(config.data_dir + "/store") && !disk.stat(config.data_dir + "/pki");
+  if (!is_new) return {};
+  const port::NetworkState state = TRY(host.read_state());
+  for (const auto& [option, networks] : {std::pair{"cluster-cidr", &layout.cluster_cidr},
+                                         std::pair{"service-cidr", &layout.service_cidr}}) {
+    for (const Cidr& range : node::ranges_of(*networks)) {
+      const std::optional<node::Overlap> overlap = node::find_overlap(state, config.bridge, range);
+      if (!overlap || !overlap->cuts_host_off) continue;
+      return fail(Code::kBadRequest,
+                  join({option, ": ", range.text(), " overlaps ", overlap->text,
+                        "; choose other ranges, such as cluster-cidr 172.20.0.0/16, service-cidr "
+                        "172.21.0.0/16 and cluster-dns 172.21.0.10"}));
+    }
+  }
+  return {};
 }
 
 Result<> check_data_directory(const std::string& path, port::Disk& disk) {

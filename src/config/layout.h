@@ -9,14 +9,20 @@
 #include "base/ip.h"
 #include "base/result.h"
 #include "config/config.h"
+#include "config/node_address.h"
 #include "port/disk.h"
 #include "port/links.h"
 
 namespace coracle {
 
+namespace port {
+class HostNetwork;
+}
+
 struct Layout {
   std::string node_name;
   Ip4 node_ip;
+  NodeAddress chosen_address;  // how node_ip was found, unless --node-ip names it
   std::optional<Ip> node_ip6;  // if --node-ip says so; the node agent looks for one otherwise
   Ip4 bind_address;
   uint16_t port = 0;
@@ -33,8 +39,14 @@ struct Layout {
 };
 
 Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links);
-// Whether this machine has lost the address that `layout` gave it and has another one.
+// Whether this machine has another address than `layout` gave it, and no longer that one.
 bool has_moved(const Config& config, port::Links& links, const Layout& layout);
+// Before a new cluster is created: its ranges cannot be changed later, so they must not hold an
+// address or router of this host.
+Result<> check_new_ranges(const Config& config,
+                          const Layout& layout,
+                          port::Disk& disk,
+                          port::HostNetwork& host);
 
 // Of the configuration, else the host's.
 Result<std::string> find_node_name(const Config& config, port::Disk& disk);

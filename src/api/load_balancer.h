@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the controller and the proxy both know about Services of type LoadBalancer.
+#pragma once
+
+#include <string_view>
+
+#include "json/tree.h"
+
+namespace coracle::api {
+
+// The older form of spec.loadBalancerSourceRanges, separated by commas.
+inline constexpr std::string_view kSourceRangesAnnotation =
+    "service.beta.kubernetes.io/load-balancer-source-ranges";
+
+// No other implementation is named by loadBalancerClass.
+inline bool is_balanced_by_nodes(json::Node service) {
+  const std::string_view wanted = service["spec"]["loadBalancerClass"].string();
+  return service["spec"]["type"].string() == "LoadBalancer" &&
+         (wanted.empty() || wanted == "coracle.io/nodes");
+}
+
+}  // namespace coracle::api

@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "config/node_address.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "api/skim.h"
+#include "base/bytes.h"
+#include "base/log.h"
+
+namespace coracle {
+
+namespace {
+
+// How long an address may be gone before one of another link replaces it.
+constexpr Duration kAddressGrace = seconds(10);
+constexpr uint8_t kRoutePrefixMin = 8;  // a VPN replaces the default route by two of length 1
+constexpr std::string_view kModemLinks[] = {"ww", "ppp", "rmnet", "qmimux"};
+constexpr std::string_view kContainerLinks[] = {"docker", "podman", "virbr",  "lxcbr",
+                                                "lxdbr",  "cni",    "flannel"};
+
+enum class Reach : uint8_t { kNone, kByDefaultRoute, kByRoute, kOnLink };
+
+bool has_prefix(std::string_view name, std::span<const std::string_view> prefixes) {
+  return std::ranges::any_of(prefixes, [name](auto prefix) { return name.starts_with(prefix); });
+}
+
+// Docker calls its bridges "br-" and twelve digits; OpenWrt's "br-lan" is a real network.
+bool is_container_link(std::string_view name) {
+  return has_prefix(name, kContainerLinks) || (name.starts_with("br-") && name.size() == 15);
+}
+
+// A carrier's network is wide, and says nothing about who is a neighbour.
+Reach reach_of(const port::HostAddress& own, const Ip& peer) {
+  if (peer == own.address.address || is_container_link(own.link)) return Reach::kNone;
+  if (own.address.contains(peer) && !has_prefix(own.link, kModemLinks)) return Reach::kOnLink;
+  const bool is_routed = std::ranges::any_of(own.routes, [&](const Cidr& route) {
+    return route.prefix >= kRoutePrefixMin && route.contains(peer);
+  });
+  if (is_routed) return Reach::kByRoute;
+  return own.has_default_route ? Reach::kByDefaultRoute : Reach::kNone;
+}
+
+bool is_candidate(const Config& config, const port::HostAddress& each) {
+  if (each.address.is_ip6() || is_loopback(each.address.address)) return false;
+  if (!config.node_interface.empty()) return each.link == config.node_interface;
+  return each.link != config.bridge && each.link != "lo";
+}
+
+std::string address_path(const Config& config) {
+  return config.data_dir + "/node-address";
+}
+
+std::string address_line(const port::HostAddress& each) {
+  return join({each.link, " ", each.address.address.text(), "\n"});
+}
+
+std::string remembered_line(const Config& config, port::Disk& disk) {
+  const Result<std::string> text = disk.read_file(address_path(config), 64);
+  return text ? *text : std::string();
+}
+
+// The best way to a server of --join. Names are not looked up.
+Reach reach_of_join(const Config& config, const port::HostAddress& own) {
+  Reach best = Reach::kNone;
+  for (std::string_view server : split(config.join, ',')) {
+    server = trim(server);
+    if (server.starts_with("https://")) server.remove_prefix(8);
+    const std::optional<Ip4> peer = parse_ip4(server.substr(0, server.find_first_of(":/")));
+    if (peer) best = std::max(best, reach_of(own, *peer));
+  }
+  return best;
+}
+
+AddressRank rank_of(const Config& config,
+                    std::string_view remembered,
+                    const port::HostAddress& own) {
+  const Reach reach = reach_of_join(config, own);
+  if (remembered == address_line(own)) return AddressRank::kRemembered;
+  if (reach == Reach::kOnLink) return AddressRank::kBesideJoin;
+  if (is_link_local(own.address.address)) return AddressRank::kPrivate;
+  if (remembered.starts_with(own.link + " ")) return AddressRank::kRememberedLink;
+  if (reach == Reach::kByRoute) return AddressRank::kRoutedToJoin;
+  if (reach == Reach::kByDefaultRoute) return AddressRank::kDefaultRoute;
+  if (has_prefix(own.link, kModemLinks)) return AddressRank::kModem;
+  if (own.has_default_route) return AddressRank::kDefaultRoute;
+  return is_container_link(own.link) ? AddressRank::kPrivate : AddressRank::kOrdinary;
+}
+
+std::string_view addresses_text(const api::Object& node) {
+  return api::skim_value(node.text(), {"status", "addresses"});
+}
+
+struct Peer {
+  Ip address;
+  bool is_earlier = false;  // by name, than this node
+};
+
+std::vector<Peer> peers_of(const api::State& state, std::string_view own_name) {
+  std::vector<Peer> peers;
+  api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& node) {
+    json::Tree tree;
+    const Result<json::Node> addresses = tree.parse(addresses_text(*node));
+    if (!addresses || node->name() == own_name) return;
+    for (const json::Node each : *addresses) {
+      const std::optional<Ip4> address = parse_ip4(each["address"].string());
+      if (address && !is_loopback(*address) && each["type"].string() == "InternalIP")
+        peers.push_back({*address, node->name() < own_name});
+    }
+  });
+  return peers;
+}
+
+}  // namespace
+
+NodeAddress choose_node_address(const Config& config,
+                                port::Disk& disk,
+                                const std::vector<port::HostAddress>& addresses) {
+  const std::string remembered = remembered_line(config, disk);
+  NodeAddress best;
+  for (const port::HostAddress& each : addresses) {
+    if (!is_candidate(config, each)) continue;
+    const AddressRank rank = rank_of(config, remembered, each);
+    if (rank > best.rank) best = {*each.address.address.ip4(), each.link, rank};
+  }
+  return best;
+}
+
+AddressWatch::AddressWatch(const Context& context, std::string node_name, NodeAddress current)
+    : context_(context),
+      node_name_(std::move(node_name)),
+      current_(std::move(current)),
+      timer_(context.clock.timer(*this)) {}
+
+void AddressWatch::observe(const api::Change& change) {
+  if (&change.after->kind() != &api::kNode || change.after->name() == node_name_) return;
+  if (!change.before || addresses_text(*change.before) != addresses_text(*change.after))
+    timer_->arm(context_.clock.now());
+}
+
+void AddressWatch::check() {
+  const Config& config = context_.config;
+  if (!config.node_ip.empty()) return;
+  const Mono now = context_.clock.now();
+  const Result<std::vector<port::HostAddress>> all = context_.links.addresses();
+  if (!all) return timer_->arm(now + seconds(1));
+  const bool is_overdue = deadline_ && now >= *deadline_;
+  bool waits = !follow_peers(*all, is_overdue);
+  const NodeAddress best = choose_node_address(config, context_.disk, *all);
+  std::vector<port::HostAddress> own = *all;
+  std::erase_if(own, [&](const auto& each) { return each.address.address != current_.address; });
+  AddressRank held = choose_node_address(config, context_.disk, own).rank;
+  const bool is_lost = held == AddressRank::kNone && current_.rank != AddressRank::kNone;
+  // A default route that fails over to another uplink does not move the node.
+  if (current_.rank == AddressRank::kDefaultRoute) held = std::max(held, current_.rank);
+  const bool is_replaced = best.link == current_.link || best.rank > AddressRank::kDefaultRoute;
+  if (best.address != current_.address &&
+      (is_lost ? is_replaced || is_overdue : best.rank > held)) {
+    LOG(kInfo, "daemon: the node IP address changed; restarting",
+        kv("from", current_.address.text()), kv("to", best.address.text()));
+    timer_->disarm();
+    return context_.listener.on_address_changed();
+  }
+  waits = waits || is_lost;
+  if (!waits) deadline_.reset();
+  if (waits && (!deadline_ || is_overdue)) deadline_ = now + kAddressGrace;
+  if (deadline_) timer_->arm(*deadline_);
+}
+
+// Remembers the address that reaches the other nodes best. False: that has to wait. Of two nodes
+// that share two networks, the later one by name moves first, or they would swap forever.
+bool AddressWatch::follow_peers(const std::vector<port::HostAddress>& addresses, bool is_overdue) {
+  const Config& config = context_.config;
+  const std::string remembered = remembered_line(config, context_.disk);
+  const std::vector<Peer> peers = peers_of(context_.state, node_name_);
+  const port::HostAddress* best = nullptr;
+  std::tuple<Reach, bool, bool> best_score{};  // how, whether it is ours now, of an earlier peer
+  for (const port::HostAddress& each : addresses) {
+    for (const Peer& peer : peers) {
+      const Reach reach = is_candidate(config, each) ? reach_of(each, peer.address) : Reach::kNone;
+      // The default route is also what remains while the peers' link is down.
+      if (reach == Reach::kNone || (reach == Reach::kByDefaultRoute && !remembered.empty()))
+        continue;
+      const std::tuple score{reach, each.address.address == current_.address, peer.is_earlier};
+      if (score <= best_score) continue;
+      best = &each;
+      best_score = score;
+    }
+  }
+  if (best == nullptr || address_line(*best) == remembered) return true;
+  const auto [reach, is_current, is_earlier] = best_score;
+  if (!is_current && !is_earlier && !is_overdue) return false;
+  const Result<> written =
+      context_.disk.replace_file(address_path(config), address_line(*best), 0644);
+  if (!written)
+    LOG(kWarn, "daemon: cannot save the node's address", kv("error", written.error().message));
+  return true;
+}
+
+}  // namespace coracle

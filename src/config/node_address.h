@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Which of the host's IPv4 addresses is the node's. The choice at a start depends only on the
+// options, the host's addresses, and <data-dir>/node-address, which names the address that last
+// reached the other nodes. AddressWatch keeps that file, and says when a start would choose better.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/client.h"
+#include "config/config.h"
+#include "port/clock.h"
+#include "port/disk.h"
+#include "port/links.h"
+
+namespace coracle {
+
+// Later ones are preferred.
+enum class AddressRank : uint8_t {
+  kNone,
+  kPrivate,  // of a container bridge, or link-local
+  kModem,
+  kOrdinary,
+  kDefaultRoute,
+  kRoutedToJoin,
+  kRememberedLink,
+  kBesideJoin,
+  kRemembered,
+};
+
+struct NodeAddress {
+  Ip4 address{0x7f000001};  // loopback while the host has no other
+  std::string link;
+  AddressRank rank = AddressRank::kNone;
+};
+
+NodeAddress choose_node_address(const Config& config,
+                                port::Disk& disk,
+                                const std::vector<port::HostAddress>& addresses);
+
+class AddressWatch final : port::Alarm {
+ public:
+  class Listener {
+   public:
+    virtual void on_address_changed() = 0;  // the daemon must start again
+
+   protected:
+    ~Listener() = default;
+  };
+  struct Context {
+    const Config& config;
+    port::Clock& clock;
+    port::Disk& disk;
+    port::Links& links;
+    const api::State& state;
+    Listener& listener;
+  };
+
+  AddressWatch(const Context& context, std::string node_name, NodeAddress current);
+
+  void check();                             // the host's addresses or routes have changed
+  void observe(const api::Change& change);  // of any object
+
+ private:
+  void on_alarm(port::Timer&) override { check(); }
+  bool follow_peers(const std::vector<port::HostAddress>& addresses, bool is_overdue);
+
+  Context context_;
+  const std::string node_name_;
+  const NodeAddress current_;
+  std::optional<Mono> deadline_;  // of a change that waits
+  std::unique_ptr<port::Timer> timer_;
+};
+
+}  // namespace coracle
