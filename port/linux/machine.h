@@ -19,6 +19,11 @@
 #include "port/sandbox.h"
 #include "port/worker.h"
 
+namespace coracle::port {
+class HostNetwork;
+class PolicyFilter;
+}  // namespace coracle::port
+
 namespace coracle::port_linux {
 
 class SignalEvents {
@@ -31,7 +36,7 @@ class SignalEvents {
 
 class LinkEvents {
  public:
-  // Links, addresses or routes, by whomever; a moment ago.
+  // Links, addresses, routes or forwarding, or nftables by another program; a moment ago.
   virtual void on_links_changed() = 0;
 
  protected:
@@ -57,7 +62,9 @@ class Machine {
   port::Disk& disk();
   port::Processes& processes();
   port::Links& links();
+  port::HostNetwork& host_network();
   port::PacketFilter& packet_filter();
+  port::PolicyFilter& policy_filter();
   port::Sandboxes& sandboxes();
   port::Workers& workers();
   std::unique_ptr<port::Lane> lane(const std::string& name);  // its thread's name, <= 15 characters

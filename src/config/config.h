@@ -33,6 +33,12 @@ struct Config : ClusterNetworks {
   std::vector<std::string> tls_san;
   std::string node_cidr;
   std::string bridge;
+  std::string node_interface;
+  int64_t pod_mtu = 0;
+  std::string resolv_conf;
+  std::vector<std::string> dns_stub;
+  std::vector<std::string> dns_host;
+  int64_t proxy_health_port = 0;
   std::string cgroup_parent;
   std::vector<std::string> node_label;
   std::vector<std::string> node_taint;
