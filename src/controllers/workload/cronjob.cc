@@ -59,7 +59,7 @@ class Cron {
   void drop_oldest(std::vector<const Parsed*> jobs, int64_t limit);
   const TimeZone* zone();
   std::string told(Wall at);
-  void mend_clock(const api::CronSchedule& schedule);
+  void mend_clock(std::optional<Wall> next);
   Wall earliest(const api::CronSchedule& schedule) const;
   void keep_schedule();
   void start(Wall at);
@@ -176,10 +176,10 @@ std::string Cron::told(Wall at) {
 }
 
 // A last time beyond the next one means that the clock was wrong then: the schedule begins anew.
-void Cron::mend_clock(const api::CronSchedule& schedule) {
+void Cron::mend_clock(std::optional<Wall> next) {
   const auto last = parse_rfc3339(status_["lastScheduleTime"].string());
-  const Wall next = schedule.next(now_.wall).value_or(now_.wall);
-  if (last && *last > next + kClockSlack) status_.set("lastScheduleTime", rfc3339(now_.wall));
+  if (last && *last > next.value_or(now_.wall) + kClockSlack)
+    status_.set("lastScheduleTime", rfc3339(now_.wall));
 }
 
 // Times from here on are still owed.
@@ -205,10 +205,10 @@ struct Due {
 };
 
 // By halves: how long nobody looked costs nothing.
-Due find_due(const api::CronSchedule& schedule, Wall from, Wall now) {
+Due find_due(const api::CronSchedule& schedule, const TimeZone& zone, Wall from, Wall now) {
   Due due;
   const auto is_due = [&](Wall at) {
-    const auto next = schedule.next(at);
+    const auto next = zone.next_time(schedule, at);
     return next && *next <= now;
   };
   if (from >= now || !is_due(from)) return due;
@@ -224,10 +224,10 @@ Due find_due(const api::CronSchedule& schedule, Wall from, Wall now) {
     const Wall middle = low + seconds((high - low).seconds() / 2);
     (is_due(middle) ? low : high) = middle;
   }
-  due.last = schedule.next(low);
+  due.last = zone.next_time(schedule, low);
   Wall at = from;
   for (int64_t i = 0; i <= kTooMany; ++i) {
-    const auto next = schedule.next(at);
+    const auto next = zone.next_time(schedule, at);
     if (!next || *next > now) return due;
     at = *next;
   }
@@ -248,16 +248,16 @@ void Cron::keep_schedule() {
                 join({"invalid timeZone: \"", name, "\": unknown time zone ", name}));
   }
   if (zone == nullptr) zone = &utc;
-  mend_clock(*schedule);
-  const Wall local = zone->to_local(now_.wall);
-  const Due due = find_due(*schedule, zone->to_local(earliest(*schedule)), local);
+  const std::optional<Wall> next = zone->next_time(*schedule, now_.wall);
+  mend_clock(next);
+  const Due due = find_due(*schedule, *zone, earliest(*schedule), now_.wall);
   if (due.many)
     tell(true, "TooManyMissedTimes",
          "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check "
          "clock skew");
-  if (due.last) start(zone->to_utc(*due.last));
-  if (const auto next = schedule->next(local)) {
-    const Duration wait = zone->to_utc(*next) - now_.wall + milliseconds(100);
+  if (due.last) start(*due.last);
+  if (next) {
+    const Duration wait = *next - now_.wall + milliseconds(100);
     plan_.again_after = std::clamp(wait, milliseconds(100), kLookAgain);
   }
 }

@@ -112,6 +112,19 @@ int64_t TimeZone::Rule::offset_at(int64_t at) const {
   return is_summer ? summer : standard;
 }
 
+int64_t TimeZone::Rule::next_transition(int64_t at) const {
+  int64_t next = INT64_MAX;
+  if (!has_summer) return next;
+  const std::chrono::sys_days date{std::chrono::days((at + standard) / kDay)};
+  const int64_t this_year = int{std::chrono::year_month_day(date).year()};
+  for (const int64_t year : {this_year, this_year + 1}) {
+    for (const int64_t each : {begins.in_year(year) - standard, ends.in_year(year) - summer}) {
+      if (each > at) next = std::min(next, each);
+    }
+  }
+  return next;
+}
+
 bool TimeZone::parse_day(std::string_view& text, Day& day) {
   if (!take(text, ',') || !take(text, 'M') || !take_number(text, day.month) || !take(text, '.') ||
       !take_number(text, day.week) || !take(text, '.') || !take_number(text, day.weekday))
@@ -178,14 +191,26 @@ int64_t TimeZone::offset_at(int64_t at) const {
   return after == transitions_.begin() ? first_ : std::prev(after)->second;
 }
 
-Wall TimeZone::to_utc(Wall local) const {
-  const int64_t at = local.seconds();
-  const int64_t before = offset_at(at - kDay);  // as it was well before
-  const int64_t after = offset_at(at + kDay);
-  for (const int64_t offset : {before, after}) {
-    if (offset_at(at - offset) == offset) return local + seconds(-offset);
+int64_t TimeZone::next_transition(int64_t at) const {
+  const auto after =
+      std::upper_bound(transitions_.begin(), transitions_.end(), std::pair{at, INT64_MAX});
+  if (after != transitions_.end()) return after->first;
+  return rule_ ? rule_->next_transition(at) : INT64_MAX;
+}
+
+// Searches one period with a constant offset at a time.
+std::optional<Wall> TimeZone::next_time(const api::CronSchedule& schedule, Wall at) const {
+  if (schedule.every_seconds > 0) return schedule.next(at);
+  constexpr int64_t kSearched = kDay * 366 * 5;
+  for (int64_t from = at.seconds() + 1; from < at.seconds() + kSearched;) {
+    const int64_t offset = offset_at(from);
+    const std::optional<Wall> local = schedule.next(unix_time(from - 1 + offset));
+    if (!local) break;
+    const int64_t end = next_transition(from);
+    if (local->seconds() - offset < end) return *local + seconds(-offset);
+    from = end;
   }
-  return local + seconds(-before);
+  return std::nullopt;
 }
 
 }  // namespace coracle::controllers

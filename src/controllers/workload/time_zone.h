@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/cron.h"
 #include "base/result.h"
 #include "base/time.h"
 
@@ -20,10 +21,9 @@ class TimeZone {
   static Result<TimeZone> parse(std::string_view tzif);
 
   int64_t offset_at(int64_t utc_seconds) const;  // seconds east of Greenwich
-  Wall to_local(Wall utc) const { return utc + seconds(offset_at(utc.seconds())); }
-  // Local times that a change to summer time skips become the time after it; of two that are the
-  // same the first one is meant.
-  Wall to_utc(Wall local) const;
+  // The first time after `at` at which the zone's clocks match the schedule. As upstream, a time
+  // that a change to summer time skips never comes, and one that is repeated comes twice.
+  std::optional<Wall> next_time(const api::CronSchedule& schedule, Wall at) const;
 
  private:
   // The rule for times after the last transition: "CET-1CEST,M3.5.0,M10.5.0/3".
@@ -41,7 +41,9 @@ class TimeZone {
     Day begins;
     Day ends;
     int64_t offset_at(int64_t utc_seconds) const;
+    int64_t next_transition(int64_t utc_seconds) const;
   };
+  int64_t next_transition(int64_t utc_seconds) const;  // INT64_MAX: there is none
   static std::optional<Rule> parse_rule(std::string_view text);
   static bool parse_day(std::string_view& text, Day& day);
 

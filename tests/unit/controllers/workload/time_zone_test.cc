@@ -40,14 +40,44 @@ TEST_F(ZoneFiles, KnowSummerTimeNowAndInTheFarFuture) {
   EXPECT_EQ(sydney.offset_at(at("2080-07-15T12:00:00Z").seconds()), 36'000);
 }
 
-TEST_F(ZoneFiles, TurnLocalTimesThatAreSkippedOrTwiceIntoOne) {
+std::string next_times(const TimeZone& zone, const char* schedule, const char* from, int count) {
+  std::string times;
+  std::optional<Wall> time = at(from);
+  while (count-- > 0 && (time = zone.next_time(*api::CronSchedule::parse(schedule), *time)))
+    times += (times.empty() ? "" : " ") + rfc3339(*time).substr(5, 11);
+  return times;
+}
+
+TEST_F(ZoneFiles, SchedulesSkipAndRepeatHoursAsTheClocksDo) {
   const TimeZone berlin = read("Europe/Berlin");
   if (!known_) GTEST_SKIP() << "skipped: no time zones on this machine";
-  EXPECT_EQ(rfc3339(berlin.to_utc(at("2026-01-15T12:00:00Z"))), "2026-01-15T11:00:00Z");
-  EXPECT_EQ(rfc3339(berlin.to_utc(at("2026-07-15T12:00:00Z"))), "2026-07-15T10:00:00Z");
-  // 02:30 on 2026-03-29 does not exist; 02:30 on 2026-10-25 comes twice.
-  EXPECT_EQ(rfc3339(berlin.to_utc(at("2026-03-29T02:30:00Z"))), "2026-03-29T01:30:00Z");
-  EXPECT_EQ(rfc3339(berlin.to_utc(at("2026-10-25T02:30:00Z"))), "2026-10-25T00:30:00Z");
+  EXPECT_EQ(next_times(berlin, "30 2 * * *", "2026-03-27T12:00:00Z", 2), "03-28T01:30 03-30T00:30");
+  EXPECT_EQ(next_times(berlin, "30 2 * * *", "2026-10-24T12:00:00Z", 3),
+            "10-25T00:30 10-25T01:30 10-26T01:30");
+  EXPECT_EQ(next_times(berlin, "*/15 * * * *", "2026-10-25T00:40:00Z", 3),
+            "10-25T00:45 10-25T01:00 10-25T01:15");
+  EXPECT_EQ(next_times(berlin, "@every 1h", "2026-10-25T00:30:00Z", 2), "10-25T01:30 10-25T02:30");
+}
+
+// The judge looks at every quarter of an hour. 2080 lies beyond the transitions that the files
+// list.
+TEST_F(ZoneFiles, SchedulesFollowTheLocalClockForAYear) {
+  for (const char* name :
+       {"Europe/Berlin", "America/Havana", "Australia/Lord_Howe", "Asia/Kolkata"}) {
+    const TimeZone zone = read(name);
+    if (!known_) GTEST_SKIP() << "skipped: no time zones on this machine";
+    const api::CronSchedule schedule = *api::CronSchedule::parse("0,45 0-2 * * *");
+    for (const Wall from : {at("2026-01-01T00:00:00Z"), at("2080-01-01T00:00:00Z")}) {
+      Wall last = from;
+      for (Wall time = from + minutes(15); time < from + minutes(366 * 1440);
+           time = time + minutes(15)) {
+        const int64_t local = (time.seconds() + zone.offset_at(time.seconds())) % 86'400 / 60;
+        if (local >= 180 || (local % 60 != 0 && local % 60 != 45)) continue;
+        ASSERT_EQ(zone.next_time(schedule, last), time) << name << " " << rfc3339(time);
+        last = time;
+      }
+    }
+  }
 }
 
 TEST(TimeZone, RefusesWhatIsNoZone) {
