@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "store/backup/fence.h"
+#include "store/disk/later_format.h"
 #include "store/replicated_store.h"
 
 namespace coracle::store {
@@ -107,6 +108,25 @@ std::unique_ptr<SnapshotSource> with_attachment(std::unique_ptr<SnapshotSource> 
   return std::make_unique<PrefixedSource>(std::move(pieces), std::move(backup));
 }
 
+// Each section begins with a chunk.
+Result<std::unique_ptr<SnapshotSource>> in_first_format(std::unique_ptr<SnapshotSource> backup) {
+  std::string head;
+  TRY(backup->next(head));
+  ASSERT(head.size() == kHeadBytes);
+  head[kMagic.size()] = static_cast<char>(kFormatRowsOnly);
+  for (uint32_t type = kOrigin; type != kEnd;) {
+    std::string chunk;
+    TRY(backup->next(chunk));
+    type = get_u32(&chunk[4]);
+    for (size_t left = kSectionHeadBytes + get_u32(&chunk[8]) - chunk.size(); left > 0;) {
+      TRY(backup->next(chunk));
+      left -= chunk.size();
+    }
+  }
+  return std::unique_ptr<SnapshotSource>(std::make_unique<PrefixedSource>(
+      std::deque<std::string>{std::move(head)}, std::move(backup)));
+}
+
 Result<BackupFile> BackupFile::open(port::Disk& disk, const std::string& path) {
   BackupFile backup;
   backup.file_ = TRY(disk.open(path, port::OpenMode::kRead));
@@ -114,8 +134,8 @@ Result<BackupFile> BackupFile::open(port::Disk& disk, const std::string& path) {
   if (!head.starts_with(kMagic)) return fail(Code::kCorrupt, "the file is not a Coracle backup");
   if (head.size() < kHeadBytes) return damaged();
   const uint32_t format = get_u32(&head[8]);
-  if (format != kFormat && format != kFormatRowsOnly)
-    return fail(Code::kCorrupt, "unsupported backup format: use the version that wrote it");
+  if (is_later_format(format, kFormat)) return later_format("the backup", format, kFormat);
+  if (format != kFormat && format != kFormatRowsOnly) return damaged();
   if (get_u32(&head[12]) != crc32c(std::string_view(head).substr(16))) return damaged();
   backup.at_ = {get_u64(&head[24]), get_u64(&head[16])};
   backup.cluster_ = get_u64(&head[32]);

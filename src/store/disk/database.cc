@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "store/disk/later_format.h"
 
 namespace coracle::store {
 namespace {
@@ -199,6 +200,14 @@ Result<> Writer::prepare() {
     TRY(run(database_, kTables));
     TRY(compile(database_, "SELECT v FROM meta WHERE k = ?1", get_meta_));
   }
+  {
+    Use use(get_meta_);
+    const bool found = TRY(use.number(kMetaFormat).step("read the database's format"));
+    const uint64_t format = found ? use.integer(0) : 0;
+    if (is_later_format(format, kFormat)) return later_format("the database", format, kFormat);
+    if (format != kFormat)
+      return fail(Code::kCorrupt, "the format number of the database is damaged");
+  }
   TRY(compile(database_, "BEGIN IMMEDIATE", begin_));
   TRY(compile(database_, "COMMIT", commit_));
   TRY(compile(database_,
@@ -210,13 +219,6 @@ Result<> Writer::prepare() {
   TRY(compile(database_, "INSERT OR REPLACE INTO meta(k, v) VALUES(?1, ?2)", set_meta_));
   TRY(compile(database_, "PRAGMA page_count", page_count_));
   TRY(compile(database_, "PRAGMA freelist_count", free_count_));
-  Use use(get_meta_);
-  const bool found = TRY(use.number(kMetaFormat).step("read the database's format"));
-  if (!found || use.integer(0) != kFormat) {
-    return fail(Code::kCorrupt,
-                "unsupported database format: start with the version that wrote it, or with an "
-                "empty directory");
-  }
   return measure();
 }
 

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/tooth.h"
+#include "store/disk/later_format.h"
 
 namespace coracle::store {
 namespace {
@@ -73,6 +74,7 @@ Result<> Log::open_segment(size_t number, port::Disk& disk) {
   segment.bytes = TRY(segment.file->size());
   std::string head(kSegmentHeaderBytes, '\0');
   TRY(segment.file->read_at(0, head.data(), head.size()));
+  TRY(check_segment_format(head));
   segment.header = get_segment_header(head);
   if (!segment.header && segment.bytes < options_.segment_bytes) {
     TRY(write_zeros(*segment.file, options_.segment_bytes));

@@ -2,6 +2,7 @@
 #include "store/disk/record.h"
 
 #include "base/bytes.h"
+#include "store/disk/later_format.h"
 
 namespace coracle::store {
 namespace {
@@ -64,6 +65,14 @@ uint32_t put_segment_header(std::string& out, const SegmentHeader& header) {
   put_u64(out, header.commit);
   out.resize(begin + kSegmentHeaderBytes);
   return seal_item(out, begin);
+}
+
+Result<> check_segment_format(std::string_view bytes) {
+  if (bytes.size() < kSegmentHeaderBytes || bytes.substr(8, 8) != kSegmentMagic) return {};
+  const uint32_t format = get_u32(&bytes[16]);
+  const bool is_intact = get_u32(bytes.data()) == crc32c(bytes.substr(4, kSegmentHeaderBytes - 4));
+  if (is_intact && format > kLogFormat) return later_format("the log", format, kLogFormat);
+  return {};
 }
 
 std::optional<SegmentHeader> get_segment_header(std::string_view bytes) {
