@@ -11,6 +11,7 @@
 #include "store/disk/damage.h"
 #include "store/disk/file_check.h"
 #include "store/replicated_store.h"
+#include "store/unavailable.h"
 
 namespace coracle::store {
 namespace {
@@ -189,8 +190,7 @@ Result<> ReplicatedStore::close() {
     parts_.log_lane.drain();
     parts_.state_lane.drain();
   }
-  Error closing = fail(Code::kUnavailable, "the store is closing");
-  closing.retry_after_s = 1;
+  const Error closing = unavailable("the store is closing");
   if (!failed_)
     proposer_.end(closing, fail(Code::kTimeout, "the store closed before the outcome was known"));
   desk_.end(closing);
