@@ -2,12 +2,14 @@
 #include "cluster/certificate_renewal.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/node_labels.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "client/answer.h"
 #include "cluster/node_identity.h"
+#include "cluster/time/clock_vote.h"
 #include "json/writer.h"
 #include "pki/token.h"
 
@@ -15,10 +17,18 @@ namespace coracle::cluster {
 
 namespace {
 
-constexpr Duration kLookEvery = minutes(60);  // the wall clock may be set meanwhile
+constexpr Duration kLookEvery = minutes(60);         // the cluster time may step meanwhile
+constexpr Duration kFutureIssue = minutes(24 * 60);  // by more, the cluster time was ahead
 constexpr Duration kRetryFirst = seconds(5);
 constexpr Duration kRetryMax = minutes(10);
 constexpr size_t kAnswerBytesMax = 64 * 1024;
+
+http::Request time_request() {
+  http::Request request;
+  request.method = "GET";
+  request.path = "/coracle/v1/authority";
+  return request;
+}
 
 }  // namespace
 
@@ -70,34 +80,59 @@ void CertificateRenewal::watch(const AgentIdentity& identity) {
   authority_ = identity.authority_pem;
   own_ = identity.own;
   attempts_ = 0;
+  warned_ = false;
   const Result<pki::CertificateFacts> facts = pki::read_certificate(own_.certificate_pem);
+  issued_ = facts ? facts->not_before + kCertificateBackdate : Wall{};
   due_ = facts ? renewal_time(*facts) : Wall{};
+  if (std::exchange(watched_before_, true)) {
+    renewing_ = false;
+    return wait(std::max(due_ - issued_, seconds(1)));  // it has just been issued
+  }
   // Only once per start, since a server of release 0.1.0 does not add the group.
-  if (!std::exchange(watched_before_, true) && facts && !has_restricted_labels(*facts))
-    due_ = Wall{};
-  timer_->arm(clock_.now());
+  renewing_ = !facts || !has_restricted_labels(*facts);
+  const Wall now = clock_.trusted();
+  const bool looks_wrong = now + kClockTolerance < issued_;
+  wait(renewing_ || looks_wrong ? Duration{} : due_ - now);
 }
 
 void CertificateRenewal::renew_now() {
-  due_ = Wall{};
+  renewing_ = true;
   if (client_ != nullptr) client_->close();
   ++attempts_;  // a request that is still open may be to a server that is gone
+  wait({});
+}
+
+void CertificateRenewal::check_now() {
+  if (!asking_) wait({});
+}
+
+std::optional<Wall> CertificateRenewal::cluster_time() const {
+  if (!cluster_lead_) return std::nullopt;
+  return Wall{clock_.now().ns} + *cluster_lead_;
+}
+
+// The alarm comes at once, to close the connection.
+void CertificateRenewal::wait(Duration time) {
+  asking_ = false;
+  next_request_ = clock_.now() + std::min(time, kLookEvery);
   timer_->arm(clock_.now());
 }
 
 void CertificateRenewal::on_alarm(port::Timer&) {
-  const Duration left = due_ - clock_.trusted();
-  if (left.ns > 0) return timer_->arm(clock_.now() + std::min(left, kLookEvery));
+  client_.reset();
+  if (clock_.now() < next_request_) return timer_->arm(next_request_);
+  asking_ = true;
   if (const Result<> asked = ask(); !asked) failed(asked.error().message);
 }
 
 Result<> CertificateRenewal::ask() {
   const port::Endpoint& server = servers_[attempts_ % servers_.size()];
-  const http::Request request = TRY(renewal_request(own_, random_));
+  const http::Request request = renewing_ ? TRY(renewal_request(own_, random_)) : time_request();
   http::TlsClientOptions tls;
   tls.ca_pem = authority_;
   tls.server_name = "kubernetes";
   tls.server_subject = kApiServerSubject;
+  tls.ignore_dates = true;
   auto context = TRY(http::make_tls_client(tls, random_));
   client_ = std::make_unique<http::Client>(clock_, network_, server, std::move(context));
   status_ = 0;
@@ -113,7 +148,19 @@ void CertificateRenewal::on_body(std::string_view bytes) {
 void CertificateRenewal::on_end() {
   if (status_ != 200) return failed(client::read_error(status_, body_).message);
   const std::string answer = std::exchange(body_, {});
+  if (!renewing_) return on_cluster_time(answer);
   if (const Result<> used = listener_.on_renewed(answer); !used) failed(used.error().message);
+}
+
+void CertificateRenewal::on_cluster_time(std::string_view answer) {
+  json::Tree tree;
+  const Result<json::Node> root = tree.parse(answer);
+  // A server of release 0.1.0 does not tell it.
+  const std::optional<Wall> told = root ? parse_rfc3339((*root)["time"].string()) : std::nullopt;
+  if (told) cluster_lead_ = *told - Wall{clock_.now().ns};
+  const Wall now = told.value_or(clock_.trusted());
+  renewing_ = now >= due_ || (told && now + kFutureIssue < issued_);
+  wait(renewing_ ? Duration{} : due_ - now);
 }
 
 void CertificateRenewal::on_failed(std::string_view why) {
@@ -121,11 +168,11 @@ void CertificateRenewal::on_failed(std::string_view why) {
 }
 
 void CertificateRenewal::failed(std::string_view why) {
-  if (attempts_ == 0)
+  if (renewing_ && !std::exchange(warned_, true))
     LOG(kWarn, "daemon: cannot renew the certificate; retrying", kv("error", why));
   ++attempts_;
   const auto doublings = std::min<size_t>(attempts_, 8);
-  timer_->arm(clock_.now() + std::min(kRetryFirst * (int64_t{1} << doublings), kRetryMax));
+  wait(std::min(kRetryFirst * (int64_t{1} << doublings), kRetryMax));
 }
 
 }  // namespace coracle::cluster

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Asks for the next certificate of this agent when two thirds of the life of the present one are
 // over, also long after its end: the key proves who asks, so a device that was off for years comes
-// back by itself.
+// back by itself. The age is measured by the cluster time, which it asks a server for, so the
+// agent's own clock may be wrong.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -35,6 +37,8 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
 
   void watch(const AgentIdentity& identity);
   void renew_now();  // whatever the age of the certificate
+  void check_now();  // no server lets this agent in: perhaps its certificate has expired
+  std::optional<Wall> cluster_time() const;  // as a server has last told it
   void use_servers(std::vector<port::Endpoint> servers) { servers_ = std::move(servers); }
 
  private:
@@ -44,6 +48,8 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
   void on_failed(std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
   Result<> ask();
+  void on_cluster_time(std::string_view answer);
+  void wait(Duration time);
   void failed(std::string_view why);
 
   port::Clock& clock_;
@@ -54,8 +60,14 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
   std::vector<port::Endpoint> servers_;
   std::string authority_;
   pki::KeyAndCertificate own_;
+  Wall issued_;
   Wall due_;
+  bool renewing_ = false;  // otherwise the next request asks for the time
+  bool asking_ = false;
+  Mono next_request_;
+  std::optional<Duration> cluster_lead_;  // over the monotonic clock
   size_t attempts_ = 0;
+  bool warned_ = false;
   bool watched_before_ = false;
   int status_ = 0;
   std::string body_;

@@ -14,6 +14,7 @@ namespace {
 
 constexpr size_t kCheckedMax = 1024;
 constexpr int64_t kExtendedSeconds = int64_t{365} * 86'400;
+constexpr int64_t kLeewaySeconds = 60;  // for nbf, as upstream
 constexpr std::string_view kRevocations = "coracle.io/node-revocations";
 constexpr std::string_view kPrivate = "kubernetes.io";
 
@@ -146,6 +147,7 @@ Result<Token> Tokens::mint(const TokenTerms& terms) {
   out.member("sub",
              std::string_view(join({"system:serviceaccount:", terms.ns, ":", terms.account})));
   out.end_object();
+  if (terms.bound.kind.empty()) clock_.note_expiry(unix_time(now + terms.seconds));
   return Token{TRY(pki::sign_token(claims, key_pem_, random_)), unix_time(now + terms.seconds)};
 }
 
@@ -195,6 +197,19 @@ bool Tokens::still_exists(json::Node own) const {
   return true;
 }
 
+// A token that was minted while the cluster time was ahead starts in the future. That is accepted
+// where deleting its Pod or Secret ends it, since many programs read their token only once.
+bool Tokens::is_current(json::Node claims) const {
+  const int64_t now = clock_.trusted().seconds();
+  if (!claims["exp"].is_integer()) return false;
+  if (const int64_t end = claims["exp"].integer(); end <= now) {
+    clock_.note_expiry(unix_time(std::max<int64_t>(end, 0)));
+    return false;
+  }
+  const json::Node own = claims[kPrivate];
+  return own["pod"] || own["secret"] || claims["nbf"].integer() <= now + kLeewaySeconds;
+}
+
 Result<Tokens::Bearer> Tokens::verify(std::string_view token,
                                       const std::vector<std::string>& audiences) {
   if (key_pem_.empty()) return unauthorized();
@@ -204,10 +219,7 @@ Result<Tokens::Bearer> Tokens::verify(std::string_view token,
   const Result<json::Node> parsed = tree.parse(*text);
   if (!parsed) return unauthorized();
   const json::Node claims = *parsed;
-  const int64_t now = clock_.trusted().seconds();
-  if (claims["iss"].string() != kIssuer) return unauthorized();
-  if (!claims["exp"].is_integer() || claims["exp"].integer() <= now) return unauthorized();
-  if (claims["nbf"].integer() > now) return unauthorized();
+  if (claims["iss"].string() != kIssuer || !is_current(claims)) return unauthorized();
   const std::vector<std::string> own{std::string(kIssuer)};
   Bearer bearer;
   bearer.audiences = shared_audiences(claims["aud"], audiences.empty() ? own : audiences);

@@ -63,6 +63,7 @@ class Tokens {
 
  private:
   Result<std::string> claims_of(std::string_view token);
+  bool is_current(json::Node claims) const;
   bool still_exists(json::Node private_claims) const;
   bool is_of_revoked_node(json::Node claims) const;
 

@@ -36,6 +36,7 @@ std::string token_secret_body(const BootstrapToken& token) {
   put("usage-bootstrap-authentication", "true");
   put("coracle-role", token.role);
   if (token.expires) put("expiration", rfc3339(*token.expires));
+  if (token.issued) put("coracle-issued", rfc3339(*token.issued));
   if (token.uses) put("coracle-uses", std::to_string(*token.uses));
   if (!token.description.empty()) put("description", token.description);
   return json::write(root);

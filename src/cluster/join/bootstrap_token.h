@@ -19,6 +19,7 @@ struct BootstrapToken {
   std::string id;
   std::string secret;
   std::string role = "agent";   // "server" admits both
+  std::optional<Wall> issued;   // by the cluster time: controllers/token_cleaner.cc
   std::optional<Wall> expires;  // unset: never
   std::optional<int64_t> uses;  // left; unset: any number
   std::string description;

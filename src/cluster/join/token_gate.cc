@@ -86,9 +86,12 @@ Result<BootstrapToken> TokenGate::check(const http::Request& request,
     count_failure(request.peer_address);
     return unknown_token();
   }
-  if (token.expires && *token.expires <= clock_.trusted())
+  if (token.expires && *token.expires <= clock_.trusted()) {
+    clock_.note_expiry(*token.expires);
     return fail(Code::kUnauthorized,
-                join({"the token expired at ", rfc3339(*token.expires), "; ", kMakeToken}));
+                join({"the token expired at ", rfc3339(*token.expires), " (the cluster time is ",
+                      rfc3339(clock_.trusted()), "); ", kMakeToken}));
+  }
   if (!device.empty() && token.devices.find(device) != std::string::npos) token.uses.reset();
   if (token.uses && *token.uses <= 0)
     return fail(Code::kUnauthorized, join({"the token has reached its use limit; ", kMakeToken}));

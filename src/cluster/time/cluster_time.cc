@@ -1,0 +1,285 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/time/cluster_time.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/time/clock_problem.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr Duration kUpdateInterval = seconds(5);
+constexpr Duration kReportInterval = seconds(30);
+constexpr Duration kReportLife = seconds(100);
+constexpr Duration kNoticeable = seconds(1);
+constexpr Duration kFirstSaveAfter = minutes(10);
+constexpr Duration kSaveInterval = minutes(6 * 60);
+constexpr Duration kConfirmAfter = minutes(14 * 24 * 60);
+constexpr Duration kLongJump = minutes(30 * 24 * 60);
+constexpr int64_t kSlewDivisor = 16;  // a floor that is ahead of the clock runs slower by this part
+constexpr size_t kExpiriesMax = 32;   // the latest are left to the regular saves
+
+bool differ(Duration a, Duration b, Duration tolerance) {
+  return std::abs(a.ns - b.ns) > tolerance.ns;
+}
+
+bool differ(std::optional<Wall> a, std::optional<Wall> b, Duration tolerance) {
+  return a && b ? time_between(*a, *b) > tolerance : a.has_value() != b.has_value();
+}
+
+SavedTime read_saved_time(const std::string& path, port::Disk& disk, Wall build_date) {
+  const Result<std::string> text = disk.read_file(path);
+  SavedTime saved = text ? SavedTime::parse(*text) : SavedTime{};
+  saved.minimum = std::max(saved.minimum, build_date);
+  if (saved.estimate) saved.estimate = std::max(*saved.estimate, build_date);
+  return saved;
+}
+
+}  // namespace
+
+// One at a time: the lane may be busy with an image for minutes.
+class ClusterTime::SaveJob final : public port::Job {
+ public:
+  SaveJob(ClusterTime& owner, std::string text)
+      : owner_(&owner),
+        disk_(owner.disk_),
+        path_(owner.path_),
+        text_(std::move(text)) {}
+  void run() override { outcome_ = disk_.replace_file(path_, text_, 0600); }
+  void done() override {
+    if (!outcome_)
+      LOG(kWarn, "daemon: cannot save the last known time", kv("error", outcome_.error().message));
+    if (owner_ != nullptr) owner_->saving_ = nullptr;
+  }
+  void forget_owner() { owner_ = nullptr; }
+
+ private:
+  ClusterTime* owner_;
+  port::Disk& disk_;
+  const std::string path_;
+  const std::string text_;
+  Result<> outcome_;
+};
+
+ClusterTime::ClusterTime(const std::string& data_dir,
+                         port::Clock& clock,
+                         port::Disk& disk,
+                         port::Lane& lane)
+    : path_(join({data_dir, kTimeFile})),
+      clock_(clock),
+      disk_(disk),
+      lane_(lane),
+      build_date_(clock.floor()),
+      timer_(clock.timer(*this)),
+      known_(read_saved_time(path_, disk, build_date_)),
+      updated_at_(clock.now()),
+      wall_lead_(clock.wall() - mono()),
+      steady_since_(clock.now()) {
+  if (known_.floor) saved_ = Received{{std::nullopt, known_.estimate}, updated_at_};
+  decision_ = decide();
+  announced_lead_ = decision_.lead;
+  clock_.use_source(this);
+}
+
+ClusterTime::~ClusterTime() {
+  clock_.use_source(nullptr);
+  if (saving_ != nullptr) saving_->forget_owner();
+}
+
+void ClusterTime::start_as_agent() {
+  servers_ = 1;
+  update();
+}
+
+void ClusterTime::start_as_server(store::Store& store, ClockReportSender& sender) {
+  store_ = &store;
+  sender_ = &sender;
+  update();
+}
+
+void ClusterTime::listen(TimeStepListener& listener) {
+  listener_ = &listener;
+  timer_->arm(clock_.now());
+}
+
+void ClusterTime::on_connected(raft::NodeId member, bool can_report) {
+  if (can_report) {
+    without_reports_.erase(member);
+    sent_.reset();
+  } else {
+    without_reports_.insert(member);
+    received_.erase(member);
+  }
+  timer_->arm(clock_.now());
+}
+
+void ClusterTime::on_report(raft::NodeId member, std::string_view bytes) {
+  const std::optional<ClockReport> report = ClockReport::decode(bytes);
+  if (!report) return;
+  received_[member] = {*report, clock_.now()};
+  timer_->arm(clock_.now());
+}
+
+ClockReport ClusterTime::own_report() const {
+  const SavedTime now = known();
+  return {now.judge(clock_.wall(), build_date_), now.estimate};
+}
+
+ClusterTime::Decision ClusterTime::decide() const {
+  std::vector<ClockReport> reports{own_report()};
+  for (const auto& [member, each] : received_)
+    reports.push_back(each.report.after(clock_.now() - each.at));
+  const ClockVote result = vote(reports, servers_ == 0 ? 2 : servers_);
+  return {result.time.value_or(clock_.floor()) - mono(), result.from_clock,
+          servers_ != 0 && reports.size() * 2 > servers_};
+}
+
+// A clock that has just been set counts at once.
+ClusterTime::Decision ClusterTime::current() const {
+  if (!differ(clock_.wall() - mono(), wall_lead_, kNoticeable)) return decision_;
+  timer_->arm(clock_.now());
+  return decide();
+}
+
+Wall ClusterTime::cluster_time() const {
+  return mono() + current().lead;
+}
+
+Wall ClusterTime::corrected_wall() const {
+  const Wall wall = clock_.wall();
+  if (received_.empty()) return wall;
+  const Decision now = current();
+  const Wall time = mono() + now.lead;
+  return now.from_clock && time_between(wall, time) > kClockTolerance ? time : wall;
+}
+
+void ClusterTime::note_expiry(Wall at) {
+  if (saved_ && at <= *saved_->report.estimate) return;
+  if (!expiries_.insert(at).second) return;
+  if (expiries_.size() > kExpiriesMax) expiries_.erase(std::prev(expiries_.end()));
+  timer_->arm(clock_.now());
+}
+
+void ClusterTime::on_alarm(port::Timer&) {
+  update();
+  if (listener_ == nullptr) return;
+  const Duration before = std::exchange(announced_lead_, decision_.lead);
+  if (differ(decision_.lead, before, kClockTolerance))
+    listener_->on_time_step(decision_.lead - before);
+}
+
+void ClusterTime::read_members() {
+  const std::vector<store::Member>& members = store_->membership().members();
+  const auto is_gone = [&](raft::NodeId id) {
+    return std::ranges::find(members, id, &store::Member::id) == members.end();
+  };
+  std::erase_if(without_reports_, is_gone);
+  std::erase_if(received_, [&](const auto& each) {
+    return is_gone(each.first) || clock_.now() - each.second.at > kReportLife;
+  });
+  servers_ = members.size() - without_reports_.size();
+}
+
+void ClusterTime::update() {
+  if (store_ != nullptr) read_members();
+  const Wall wall = clock_.wall();
+  const Duration elapsed = clock_.now() - updated_at_;
+  known_ = known();
+  updated_at_ = clock_.now();
+  wall_lead_ = wall - mono();
+  if (known_.floor && wall < *known_.floor && known_.judge(wall, build_date_) == known_.floor)
+    known_.floor = std::max(wall, *known_.floor + Duration{-elapsed.ns / kSlewDivisor});
+
+  const Decision before = std::exchange(decision_, decide());
+  const Wall time = mono() + decision_.lead;
+  if (differ(decision_.lead, before.lead, kClockTolerance))
+    note_step(decision_.lead - before.lead, before.from_clock);
+  if (decision_.has_majority) remember(time);
+  if (sender_ != nullptr) report();
+  if (is_save_due(time)) save();
+
+  const bool is_wrong = time_between(wall, time) > kClockTolerance;
+  if (!std::exchange(was_wrong_, is_wrong) && is_wrong)
+    LOG(kWarn, "daemon: the clock differs from the cluster time", kv("cause", problem()));
+  const auto next_expiry = expiries_.upper_bound(time);
+  const Duration wait = next_expiry == expiries_.end() ? kUpdateInterval : *next_expiry - time;
+  timer_->arm(clock_.now() + std::min(wait, kUpdateInterval));
+}
+
+void ClusterTime::note_step(Duration step, bool was_from_clock) {
+  const Wall time = mono() + decision_.lead;
+  const Wall before = time + step * -1;
+  LOG(kInfo, "daemon: the cluster time stepped", kv("from", rfc3339(before)),
+      kv("to", rfc3339(time)));
+  steady_since_ = clock_.now();
+  jumped_from_.reset();
+  // A device that has never known the date counts from the day of its build.
+  const bool knew_date = was_from_clock || before - known_.minimum > kClockTolerance;
+  if (step > kLongJump && knew_date) jumped_from_ = before;
+}
+
+void ClusterTime::remember(Wall time) {
+  known_.estimate = time;
+  const bool is_confirmed = decision_.from_clock && clock_.now() - steady_since_ >= kConfirmAfter;
+  if (is_confirmed) jumped_from_.reset();
+  // Another server's clock can lower the floor, but never raise it above this device's clock.
+  const Wall bound = std::min(time, own_report().clock.value_or(time));
+  if (!known_.floor) saved_.reset();
+  if (!known_.floor || is_confirmed || time < *known_.floor) known_.floor = bound;
+}
+
+void ClusterTime::report() {
+  const ClockReport now = own_report();
+  if (sent_ && clock_.now() - sent_->at < kReportInterval) {
+    const ClockReport assumed = sent_->report.after(clock_.now() - sent_->at);
+    if (!differ(now.clock, assumed.clock, kNoticeable) &&
+        !differ(now.estimate, assumed.estimate, kNoticeable))
+      return;
+  }
+  sent_ = Received{now, clock_.now()};
+  sender_->send_clock_report(now.encode());
+}
+
+// After a step or an expiry, and once in a run. Beyond that only where the store writes anyway.
+bool ClusterTime::is_save_due(Wall time) const {
+  if (saving_ != nullptr || servers_ == 0 || !known_.estimate) return false;
+  if (!saved_ || (!expiries_.empty() && *expiries_.begin() <= std::min(time, *known_.estimate)))
+    return true;
+  const Duration age = clock_.now() - saved_->at;
+  if (differ(known_.estimate, saved_->report.after(age).estimate, kClockTolerance)) return true;
+  if (!saved_in_this_run_) return age >= kFirstSaveAfter;
+  return store_ != nullptr && store_->version() != saved_version_ && age >= kSaveInterval;
+}
+
+void ClusterTime::save() {
+  expiries_.erase(expiries_.begin(), expiries_.upper_bound(*known_.estimate));
+  saved_in_this_run_ = true;
+  saved_ = Received{{std::nullopt, known_.estimate}, clock_.now()};
+  if (store_ != nullptr) saved_version_ = store_->version();
+  auto job = std::make_unique<SaveJob>(*this, known_.text());
+  saving_ = job.get();
+  lane_.submit(std::move(job));
+}
+
+std::string ClusterTime::problem() const {
+  const Decision now = current();
+  const Wall wall = clock_.wall();
+  return describe_clock_problem({.wall = wall,
+                                 .judged = own_report().clock,
+                                 .cluster_time = mono() + now.lead,
+                                 .from_clock = now.from_clock,
+                                 .jumped_from = jumped_from_});
+}
+
+Wall time_without_daemon(const std::string& data_dir, const port::Clock& clock, port::Disk& disk) {
+  const SavedTime saved = read_saved_time(join({data_dir, kTimeFile}), disk, clock.floor());
+  return saved.judge(clock.wall(), clock.floor()).value_or(saved.estimate.value_or(clock.floor()));
+}
+
+}  // namespace coracle::cluster

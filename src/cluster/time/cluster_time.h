@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The time by which credentials are issued and checked (docs/security.md, "Clocks"). While an
+// object of this class exists, port::Clock::trusted() returns it.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "cluster/time/clock_vote.h"
+#include "cluster/time/saved_time.h"
+#include "port/clock.h"
+#include "port/disk.h"
+#include "store/store.h"
+
+namespace coracle::cluster {
+
+class ClockReportSender {
+ public:
+  virtual void send_clock_report(std::string_view report) = 0;  // to every connected server
+
+ protected:
+  ~ClockReportSender() = default;
+};
+
+class TimeStepListener {
+ public:
+  virtual void on_time_step(Duration step) = 0;  // the cluster time jumped; negative: back
+
+ protected:
+  ~TimeStepListener() = default;
+};
+
+class ClusterTime final : port::TimeSource, port::Alarm {
+ public:
+  // Reads the saved time. Nothing is saved until one of the next two functions is called.
+  ClusterTime(const std::string& data_dir, port::Clock& clock, port::Disk& disk, port::Lane& lane);
+  ~ClusterTime();
+  ClusterTime(const ClusterTime&) = delete;
+  ClusterTime& operator=(const ClusterTime&) = delete;
+
+  void start_as_agent();  // by its own clock alone
+  void start_as_server(store::Store& store, ClockReportSender& sender);
+  // Also hears of a step between the construction and this call.
+  void listen(TimeStepListener& listener);
+
+  // `can_report` is false for a server of release 0.1.0, which then has no vote.
+  void on_connected(raft::NodeId member, bool can_report);
+  void on_report(raft::NodeId member, std::string_view bytes);
+
+  // What is wrong with this device's clock, and the remedy. Empty: nothing.
+  std::string problem() const;
+  // Advances only while a daemon runs, whatever the clocks say.
+  Wall run_clock() const { return known().minimum; }
+
+ private:
+  struct Received {
+    ClockReport report;
+    Mono at;
+  };
+  struct Decision {
+    Duration lead;  // of the cluster time over the monotonic clock
+    bool from_clock = false;
+    bool has_majority = false;  // of reports; only then is it remembered
+  };
+  class SaveJob;
+
+  Wall cluster_time() const override;
+  Wall corrected_wall() const override;
+  void note_expiry(Wall at) override;
+  void on_alarm(port::Timer& timer) override;
+
+  Wall mono() const { return Wall{clock_.now().ns}; }
+  SavedTime known() const { return known_.after(clock_.now() - updated_at_); }
+  ClockReport own_report() const;
+  Decision decide() const;
+  Decision current() const;
+  void read_members();
+  void update();
+  void remember(Wall time);
+  void note_step(Duration step, bool was_from_clock);
+  void report();
+  bool is_save_due(Wall time) const;
+  void save();
+
+  const std::string path_;
+  port::Clock& clock_;
+  port::Disk& disk_;
+  port::Lane& lane_;
+  const Wall build_date_;
+  std::unique_ptr<port::Timer> timer_;
+  store::Store* store_ = nullptr;
+  ClockReportSender* sender_ = nullptr;
+  TimeStepListener* listener_ = nullptr;
+
+  std::map<raft::NodeId, Received> received_;
+  std::set<raft::NodeId> without_reports_;
+  size_t servers_ = 0;  // that have a vote; 0: not known yet
+
+  SavedTime known_;  // at updated_at_
+  Mono updated_at_;
+  Duration wall_lead_;  // of the machine's clock over the monotonic clock, at updated_at_
+  Decision decision_;
+  Duration announced_lead_;  // as the listener knows it
+  Mono steady_since_;
+  std::optional<Wall> jumped_from_;  // by a long way, and not confirmed yet
+  bool was_wrong_ = false;
+
+  std::optional<Received> sent_;
+  std::optional<Received> saved_;  // the estimate in the file
+  uint64_t saved_version_ = 0;     // of the store at that time
+  bool saved_in_this_run_ = false;
+  std::set<Wall> expiries_;
+  SaveJob* saving_ = nullptr;
+};
+
+// For commands that work while no daemon runs.
+Wall time_without_daemon(const std::string& data_dir, const port::Clock& clock, port::Disk& disk);
+
+}  // namespace coracle::cluster
