@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/recovery/data_format.h"
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/agent_identity.h"
+#include "cluster/checked_json.h"
+#include "cluster/time/saved_time.h"
+#include "config/release.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr int64_t kDataFormat = 2;  // 1 is that of release 0.1.0, which has no record
+constexpr std::string_view kFormatFile = "/format.json";
+
+// Release 0.1.0 leaves the record alone, but rewrites the saved time after ten minutes.
+bool was_rolled_back(port::Disk& disk, const std::string& data_dir) {
+  const Result<std::string> text = disk.read_file(join({data_dir, kTimeFile}));
+  const SavedTime saved = text ? SavedTime::parse(*text) : SavedTime{};
+  return saved.estimate && !saved.floor;
+}
+
+bool has_state(port::Disk& disk, const std::string& data_dir) {
+  const Result<std::vector<std::string>> store = disk.list(data_dir + "/store");
+  return (store && !store->empty()) || disk.stat(agent_identity_path(data_dir));
+}
+
+}  // namespace
+
+Result<DataFormat> read_data_format(port::Disk& disk, const std::string& data_dir) {
+  const std::string path = join({data_dir, kFormatFile});
+  const Result<std::string> text = disk.read_file(path);
+  if (!text && text.error().code == Code::kNotFound)
+    return has_state(disk, data_dir) ? DataFormat::kOlder : DataFormat::kUnrecorded;
+  json::Tree tree;
+  const Result<json::Node> record = text ? parse_checked(tree, *text, path, {}) : text.error();
+  const int64_t format = record ? (*record)["format"].integer() : 0;
+  if (format < kDataFormat) return DataFormat::kUnrecorded;
+  if (format == kDataFormat)
+    return was_rolled_back(disk, data_dir) ? DataFormat::kOlder : DataFormat::kCurrent;
+  return fail(Code::kUnsupportedMediaType,
+              join({data_dir, " has data format ", std::to_string(format), " of Coracle ",
+                    (*record)["release"].string("(unknown)"), ", but Coracle ", kRelease.version,
+                    " reads formats up to ", std::to_string(kDataFormat),
+                    "; install the newer release again, or go back to the data of before the "
+                    "upgrade: `sh ",
+                    data_dir, "/rollback/restore.sh`"}));
+}
+
+void record_data_format(port::Disk& disk, const std::string& data_dir) {
+  json::Tree tree;
+  const json::Node record = tree.make_object();
+  record.set("format", kDataFormat);
+  record.set("release", std::string_view(kRelease.version));
+  const Result<> saved =
+      disk.replace_file(join({data_dir, kFormatFile}), write_checked(record), 0600);
+  if (!saved)
+    LOG(kWarn, "cluster: cannot record the data format", kv("error", saved.error().message));
+}
+
+}  // namespace coracle::cluster

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// <data-dir>/format.json: the format of the data directory as a whole (docs/formats.md). The number
+// rises with each release that can store something that the release before it cannot read.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "port/disk.h"
+
+namespace coracle::cluster {
+
+enum class DataFormat : uint8_t {
+  kCurrent,
+  kUnrecorded,  // a new directory, or a damaged record
+  kOlder,       // release 0.1.0 has run on it last
+};
+
+// Changes nothing. Fails if a later release has used the directory.
+Result<DataFormat> read_data_format(port::Disk& disk, const std::string& data_dir);
+// A failure, as on a full disk, is only logged.
+void record_data_format(port::Disk& disk, const std::string& data_dir);
+
+}  // namespace coracle::cluster
