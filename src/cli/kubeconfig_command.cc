@@ -3,6 +3,8 @@
 #include "cli/cli.h"
 #include "cluster/join/bootstrap_token.h"
 #include "cluster/key_set.h"
+#include "cluster/time/clock_problem.h"
+#include "cluster/time/cluster_time.h"
 #include "config/layout.h"
 #include "control/control.h"
 #include "json/tree.h"
@@ -47,6 +49,14 @@ Result<pki::CertificateOptions> read_subject(const Arguments& arguments) {
   return options;
 }
 
+Wall cluster_time(port_linux::Machine& machine, const Config& config) {
+  const Result<std::string> status =
+      control::ask_daemon(machine, control::control_path(config.run_dir), {"clock"});
+  if (const auto time = status ? cluster::time_in_clock_status(*status) : std::nullopt)
+    return *time;
+  return cluster::time_without_daemon(config.data_dir, machine.clock(), machine.disk());
+}
+
 // Without --user the command works without a running server, as it always did.
 Result<> record(port_linux::Machine& machine,
                 const Config& config,
@@ -72,10 +82,11 @@ Result<int> run_kubeconfig(const Arguments& arguments) {
       TRY(cluster::parse_ttl(config.ttl.empty() ? "365d" : config.ttl).with("ttl"))
           .value_or(kLongestLife);
   options.not_before = Wall{0};
-  options.not_after = machine.clock().trusted() + std::min(life, kLongestLife);
+  const Wall now = cluster_time(machine, config);
+  options.not_after = now + std::min(life, kLongestLife);
   const cluster::SharedKeys keys =
       TRY(cluster::load_shared_keys(config.data_dir + "/pki", cluster::Creation::kNothing,
-                                    machine.disk(), machine.random(), machine.clock().trusted())
+                                    machine.disk(), machine.random(), now)
               .with("cannot load the CA (run this command on a server)"));
   const auto pair = TRY(pki::issue(options, keys.current.ca, machine.random()));
   pki::KubeconfigOptions out;

@@ -22,6 +22,11 @@ http::Request request_to(std::string_view method, std::string path) {
   return request;
 }
 
+// A server of release 0.1.0 does not tell it.
+Wall cluster_time(json::Node authority_answer, port_linux::Machine& machine) {
+  return parse_rfc3339(authority_answer["time"].string()).value_or(machine.clock().trusted());
+}
+
 Result<> create(const Config& config, port_linux::Machine& machine, cluster::ApiSession& session) {
   if (config.role != "agent" && config.role != "server")
     return fail(Code::kBadRequest,
@@ -36,7 +41,8 @@ Result<> create(const Config& config, port_linux::Machine& machine, cluster::Api
   token.id = made.id;
   token.secret = made.secret;
   token.role = config.role;
-  if (ttl) token.expires = machine.clock().trusted() + *ttl;
+  token.issued = cluster_time(answer, machine);
+  if (ttl) token.expires = *token.issued + *ttl;
   if (config.uses > 0) token.uses = config.uses;
   token.description = "created by coracle token create";
   http::Request request = request_to("POST", std::string(kSecrets));
@@ -75,8 +81,11 @@ Result<> list(const Config& config, port_linux::Machine& machine, cluster::ApiSe
       session.get(std::string(kSecrets), "fieldSelector=type%3Dbootstrap.kubernetes.io%2Ftoken"));
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(text));
+  const std::string authority = TRY(session.get("/coracle/v1/authority"));
+  json::Tree authority_tree;
+  const Wall now = cluster_time(TRY(authority_tree.parse(authority)), machine);
   if (wants_json(config)) {
-    print_tokens_json(answer["items"], machine.clock().trusted());
+    print_tokens_json(answer["items"], now);
     return {};
   }
   if (answer["items"].size() == 0) {
@@ -89,7 +98,7 @@ Result<> list(const Config& config, port_linux::Machine& machine, cluster::ApiSe
     print(control::cell(token.id, 9) + control::cell(token.role, 9) +
           control::cell(token.uses ? std::to_string(*token.uses) : "any", 12) +
           control::cell(token.expires ? rfc3339(*token.expires) : "never", 23) +
-          state_of(token, machine.clock().trusted()) + "\n");
+          state_of(token, now) + "\n");
   }
   return {};
 }

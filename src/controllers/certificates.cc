@@ -49,8 +49,8 @@ pki::CertificateOptions terms(const Now& now, json::Node spec, const pki::Signin
     if (usage.string() == "key encipherment") options.key_usage |= pki::kKeyEncipherment;
   }
   const int64_t life = spec["expirationSeconds"].integer(kYearSeconds);
-  options.not_before = now.wall + kBackdate * -1;
-  options.not_after = now.wall + seconds(std::min(life, kYearSeconds));
+  options.not_before = now.cluster_time + kBackdate * -1;
+  options.not_after = now.cluster_time + seconds(std::min(life, kYearSeconds));
   return options;
 }
 

@@ -17,7 +17,7 @@ constexpr Duration kNews = seconds(10);
 
 void Chronicle::start(const api::State& state) {
   started_at_ = checked_at_ = clock_.now();
-  wall_ahead_ = clock_.wall() - Wall{clock_.now().ns};
+  wall_ahead_ = clock_.corrected_wall() - Wall{clock_.now().ns};
   old_version_ = last_version_ = state.version();
   api::for_each(state, api::kNode, {}, [this](const api::ObjectRef& node) {
     see_node({api::ChangeType::kAdded, node->version(), {}, node});
@@ -102,7 +102,7 @@ Duration Chronicle::since_taint(std::string_view node, std::string_view key) con
 }
 
 Duration Chronicle::since(const api::Object& object, json::Node stamp) const {
-  wall_ahead_ = std::min(wall_ahead_, clock_.wall() - Wall{clock_.now().ns});
+  wall_ahead_ = std::min(wall_ahead_, clock_.corrected_wall() - Wall{clock_.now().ns});
   const auto [found, is_new] = stamps_.try_emplace(join({object.uid(), "/", stamp.key()}));
   Stamp& known = found->second;
   if (is_new || known.text != stamp.string())

@@ -172,11 +172,20 @@ void Runner::run(Task task) {
   forget_delay(task);  // the plan says when to look again
   const auto failure = failures_.find(task);
   const bool refused = failure != failures_.end() && failure->second.refusal;
-  const Now now{client_.state(), clock_.wall(), chronicle_,
-                census_,         ca_pem_,       refused ? &*failure->second.refusal : nullptr,
-                pod_cidr_,       this,          clock_.now(),
-                metrics_,        this,          signer_,
-                balances_};
+  const Now now{client_.state(),
+                clock_.corrected_wall(),
+                chronicle_,
+                census_,
+                ca_pem_,
+                refused ? &*failure->second.refusal : nullptr,
+                pod_cidr_,
+                this,
+                clock_.now(),
+                metrics_,
+                this,
+                signer_,
+                balances_,
+                clock_.trusted()};
   Result<api::Plan> plan = task.controller->plan(now, task.key);
   if (!plan) {
     LOG(kWarn, "controllers: reconciliation failed", kv("controller", task.controller->name),

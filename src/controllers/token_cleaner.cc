@@ -22,16 +22,44 @@ constexpr std::string_view kAccountName = "kubernetes.io/service-account.name";
 constexpr std::string_view kAccountUid = "kubernetes.io/service-account.uid";
 // Clocks are set: what is due in years is looked at again before.
 constexpr Duration kAgainMax = minutes(60);
+constexpr Duration kAgainIssued = minutes(1);
 // A token that ran out while somebody watched goes at once. One that is found to be long over is
-// kept for a day: it admits nobody, and a clock that is years ahead is put right until then.
+// kept for a day, or for its whole life: it admits nobody, and the clock may be years ahead.
 constexpr Duration kDoubt = minutes(60 * 24);
+constexpr std::string_view kIssued = "coracle-issued";
 
-// Unset: never, or not readable: then nobody is admitted and a person should see why.
-std::optional<Duration> time_left(const Now& now, json::Node secret) {
-  const auto text = from_base64(secret["data"]["expiration"].string());
-  const auto at = text ? parse_rfc3339(*text) : std::nullopt;
-  if (!at) return std::nullopt;
-  return *at - now.wall;
+// Unset: absent, or not readable: then nobody is admitted and a person should see why.
+std::optional<Wall> time_in(json::Node secret, std::string_view key) {
+  const auto text = from_base64(secret["data"][key].string());
+  return text ? parse_rfc3339(*text) : std::nullopt;
+}
+
+// Returns whether the token is to be deleted.
+bool plan_expiry(const Now& now, const Parsed& secret, api::Plan& plan) {
+  const std::optional<Wall> expires = time_in(secret.node, "expiration");
+  if (!expires) return false;
+  const std::optional<Wall> issued = time_in(secret.node, kIssued);
+  const Duration life = issued ? *expires - *issued : Duration{};
+  // Created while the cluster time was ahead: it would last for as much longer.
+  if (issued && *issued - now.cluster_time > kDoubt) {
+    const json::Node data = secret.node["data"];
+    data.set(kIssued, base64(rfc3339(now.cluster_time)));
+    data.set("expiration", base64(rfc3339(now.cluster_time + life)));
+    plan.calls.push_back(update_call(secret));
+    return false;
+  }
+  const Duration left = *expires - now.cluster_time;
+  if (left.ns > 0) {
+    plan.again_after = std::min(left, issued ? kAgainIssued : kAgainMax);
+    return false;
+  }
+  if (left > kAgainMax * -2) return true;
+  const json::Node created = secret.node["metadata"]["creationTimestamp"];
+  if (now.ages.since_start() >= std::max(kDoubt, life) &&
+      (!issued || now.ages.since(*secret.ref, created) >= life))
+    return true;
+  plan.again_after = kAgainMax;
+  return false;
 }
 
 bool is_orphan(const Now& now, const Parsed& secret) {
@@ -49,12 +77,7 @@ Result<api::Plan> plan_tokens(const Now& now, const api::Key& key) {
   const Parsed secret = parse(object);
   const std::string_view type = secret.node["type"].string();
   bool gone = type == kAccountToken && is_orphan(now, secret);
-  if (type == kBootstrap && key.ns == "kube-system") {
-    const std::optional<Duration> left = time_left(now, secret.node);
-    const bool over = left && left->ns <= 0;
-    gone = over && (*left > kAgainMax * -2 || now.ages.since_start() >= kDoubt);
-    if (left && !gone) plan.again_after = over ? kAgainMax : std::min(*left, kAgainMax);
-  }
+  if (type == kBootstrap && key.ns == "kube-system") gone = plan_expiry(now, secret, plan);
   // The API server fills in the token whenever such a Secret is written. It could not if the
   // account was made at the same moment.
   if (type == kAccountToken && !gone && !secret.node["data"]["token"] &&

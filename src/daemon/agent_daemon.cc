@@ -10,7 +10,9 @@
 #include "cluster/instance_book.h"
 #include "cluster/join/join.h"
 #include "cluster/node_identity.h"
+#include "cluster/recovery/data_format.h"
 #include "cluster/startup/node_name.h"
+#include "cluster/time/clock_problem.h"
 #include "config/node_taints.h"
 #include "control/health.h"
 
@@ -51,9 +53,13 @@ AgentDaemon::~AgentDaemon() {
 Result<> AgentDaemon::start() {
   TRY(check_data_directory(config_.data_dir, machine_.disk()));
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
+  if (TRY(cluster::read_data_format(machine_.disk(), config_.data_dir)) !=
+      cluster::DataFormat::kCurrent)
+    cluster::record_data_format(machine_.disk(), config_.data_dir);
   unpack_lane_ = machine_.lane("unpack");
-  time_floor_ = std::make_unique<cluster::TimeFloor>(config_.data_dir + "/time", machine_.clock(),
-                                                     machine_.disk(), *unpack_lane_);
+  time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(),
+                                                 machine_.disk(), *unpack_lane_);
+  time_->start_as_agent();
   TRY(know_identity());
   const client::RemotePorts ports{machine_.clock(), machine_.network(), machine_.random(),
                                   machine_.disk(), *unpack_lane_};
@@ -83,6 +89,7 @@ Result<> AgentDaemon::start() {
   TRY(machine_.watch_links(*this));
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
+  time_->listen(*this);
   LOG(kInfo, "daemon: agent started", kv("node", layout_.node_name),
       kv("servers", identity_.servers.size()));
   port_linux::notify_supervisor("READY=1");
@@ -151,6 +158,7 @@ Result<> AgentDaemon::use_certificate() {
   tls.server_name = "kubernetes";
   tls.server_subject = cluster::kApiServerSubject;
   tls.http2 = true;
+  tls.ignore_dates = true;
   client_->use_tls(TRY(http::make_tls_client(tls, machine_.random()).with("cannot configure TLS")));
   renewal_->watch(identity_);
   return listen_for_logs();
@@ -161,6 +169,7 @@ Result<> AgentDaemon::listen_for_logs() {
   tls.certificate_pem = identity_.own.certificate_pem;
   tls.key_pem = identity_.own.key_pem;
   tls.client_ca_pem = identity_.authority_pem;
+  tls.ignore_dates = true;  // only servers are let in
   auto context = TRY(http::make_tls_server(tls, machine_.random()).with("cannot configure TLS"));
   if (log_server_ != nullptr) {
     log_server_->use_tls(std::move(context));
@@ -222,6 +231,7 @@ void AgentDaemon::look_later(Duration pause) {
 
 // Where the servers are if none is where it was.
 void AgentDaemon::look_for_servers() {
+  if (look_pause_ > kLookFirst) renewal_->check_now();
   look_later(look_pause_ * 2);
   cluster::BeaconListener& finds = *this;
   cluster::BeaconOptions options;
@@ -297,12 +307,21 @@ Result<std::string> AgentDaemon::health() {
   return std::string();
 }
 
+std::string AgentDaemon::clock_status() {
+  const std::optional<Wall> known = renewal_->cluster_time();
+  if (!known) return cluster::clock_status_text(machine_.clock().trusted(), time_->problem());
+  const std::string problem = cluster::describe_clock_difference(machine_.clock().wall(), *known);
+  if (!problem.empty()) renewal_->check_now();  // the cluster time may have been the wrong one
+  return cluster::clock_status_text(*known, problem);
+}
+
 void AgentDaemon::on_command(uint64_t token, const std::vector<std::string>& words) {
   if (words.size() == 1 && words[0] == control::kHealthCommand)
     return control_.answer(token, health());
   if (!words.empty() && words[0] == "reboot")
     return control_.answer(token, std::string());  // no lock
   if (images_.take(token, words)) return;
+  if (words.size() == 1 && words[0] == "clock") return control_.answer(token, clock_status());
   control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToAgent)));
 }
 

@@ -13,7 +13,7 @@
 #include "cluster/beacon.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/node_warnings.h"
-#include "cluster/time_floor.h"
+#include "cluster/time/cluster_time.h"
 #include "config/config.h"
 #include "config/layout.h"
 #include "control/control.h"
@@ -28,6 +28,7 @@ namespace coracle::daemon {
 class AgentDaemon final : port_linux::SignalEvents,
                           port_linux::LinkEvents,
                           control::ControlSite,
+                          cluster::TimeStepListener,
                           client::RemoteListener,
                           cluster::RenewalListener,
                           cluster::AgentRotation::Owner,
@@ -52,6 +53,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   Result<std::string> health();
   Result<> save_identity();
   std::string instance();
+  std::string clock_status();
   void look_later(Duration pause);
   void look_for_servers();
   void on_found(uint64_t member, const port::Endpoint& server) override;
@@ -61,6 +63,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   void try_to_start_node();
   void ask_for_node();
 
+  void on_time_step(Duration) override { renewal_->check_now(); }
   void on_signal(int signal) override;
   void on_links_changed() override;
   void on_command(uint64_t token, const std::vector<std::string>& words) override;
@@ -94,7 +97,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<port::Timer> look_;
   std::unique_ptr<cluster::Beacon> beacon_;
   std::unique_ptr<port::Lane> unpack_lane_;
-  std::unique_ptr<cluster::TimeFloor> time_floor_;
+  std::unique_ptr<cluster::ClusterTime> time_;
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<client::RemoteClient> client_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;

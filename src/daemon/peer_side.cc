@@ -19,9 +19,10 @@ constexpr Duration kSearchFirst = seconds(1);
 
 }  // namespace
 
-PeerSide::PeerSide(port_linux::Machine& machine, const Layout& layout)
+PeerSide::PeerSide(port_linux::Machine& machine, const Layout& layout, cluster::ClusterTime& time)
     : machine_(machine),
       layout_(layout),
+      time_(time),
       reachable_(!is_loopback(layout.bind_address) && !is_loopback(layout.node_ip)),
       timer_(machine.clock().timer(*this)),
       search_(machine.clock().timer(*this)) {}
@@ -66,6 +67,7 @@ Result<> PeerSide::open(store::Membership& membership,
   peers.listen = {{layout_.bind_address.text(), api::kMemberPort}};
   peers.build = kRelease.version;
   peers.newest = kRelease.dialect;
+  peers.clocks = this;
   const peer::Credentials own = TRY(credentials(identity, options));
   peers_ = TRY(peer::Peers::open(std::move(peers), own, machine_.clock(), machine_.network(),
                                  machine_.random())

@@ -8,6 +8,7 @@
 
 #include "cluster/beacon.h"
 #include "cluster/identity.h"
+#include "cluster/time/cluster_time.h"
 #include "config/layout.h"
 #include "daemon/peer_line.h"
 #include "peer/peers.h"
@@ -16,12 +17,14 @@
 
 namespace coracle::daemon {
 
-class PeerSide final : store::MembershipWaiter,
+class PeerSide final : public cluster::ClockReportSender,
+                       peer::ClockListener,
+                       store::MembershipWaiter,
                        store::StandingListener,
                        cluster::BeaconListener,
                        port::Alarm {
  public:
-  PeerSide(port_linux::Machine& machine, const Layout& layout);
+  PeerSide(port_linux::Machine& machine, const Layout& layout, cluster::ClusterTime& time);
   ~PeerSide();
   PeerSide(const PeerSide&) = delete;
   PeerSide& operator=(const PeerSide&) = delete;
@@ -35,11 +38,20 @@ class PeerSide final : store::MembershipWaiter,
                 const cluster::IdentityOptions& options);
   Result<> renew(const cluster::Identity& identity, const cluster::IdentityOptions& options);
   void close();  // before the store goes
+  void send_clock_report(std::string_view report) override {
+    if (peers_ != nullptr) peers_->send_clock_report(report);
+  }
 
  private:
   Result<peer::Credentials> credentials(const cluster::Identity& identity,
                                         const cluster::IdentityOptions& options);
   void on_membership(Result<> outcome) override;
+  void on_connected(raft::NodeId member, bool can_report) override {
+    time_.on_connected(member, can_report);
+  }
+  void on_clock_report(raft::NodeId member, std::string_view report) override {
+    time_.on_report(member, report);
+  }
   void on_standing() override;
   void on_alarm(port::Timer& timer) override;
   void on_found(uint64_t member, const port::Endpoint& server) override;
@@ -48,6 +60,7 @@ class PeerSide final : store::MembershipWaiter,
 
   port_linux::Machine& machine_;
   const Layout& layout_;
+  cluster::ClusterTime& time_;
   const bool reachable_;
   PeerLine line_;
   std::unique_ptr<peer::Peers> peers_;

@@ -16,6 +16,7 @@
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/store_mending.h"
 #include "cluster/startup/admin_kubeconfig.h"
+#include "cluster/time/clock_problem.h"
 #include "config/release.h"
 #include "control/health.h"
 #include "pki/join_token.h"
@@ -89,9 +90,11 @@ Result<> Server::start() {
   TRY(read_options());
   TRY(check_data_directory(config_.data_dir, machine_.disk()));
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
+  const cluster::DataFormat format =
+      TRY(cluster::read_data_format(machine_.disk(), config_.data_dir));
   unpack_lane_ = machine_.lane("unpack");
-  time_floor_ = std::make_unique<cluster::TimeFloor>(config_.data_dir + "/time", machine_.clock(),
-                                                     machine_.disk(), *unpack_lane_);
+  time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(),
+                                                 machine_.disk(), *unpack_lane_);
   std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
   // Without an agent there is no bridge to listen on.
@@ -99,6 +102,9 @@ Result<> Server::start() {
   TRY(load_identity());
   bool is_new = joining.has_value();
   TRY(open_store(std::move(joining), is_new));
+  rollback_ = std::make_unique<cluster::RollbackCopy>(config_.data_dir, machine_.clock(),
+                                                      machine_.disk(), *time_);
+  rollback_->start(is_new ? cluster::DataFormat::kUnrecorded : format, *store_);
   if (is_new) catch_up();
   store_->subscribe(*this);
   TRY(start_api());
@@ -110,6 +116,7 @@ Result<> Server::start() {
   TRY(write_kubeconfig());
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
+  time_->listen(*this);
   TRY(machine_.watch_links(*this));
   LOG(kInfo, "daemon: started", kv("node", layout_.node_name), kv("api", layout_.local_url));
   port_linux::notify_supervisor("READY=1");
@@ -136,7 +143,7 @@ Result<> Server::load_identity() {
 Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new) {
   log_lane_ = machine_.lane("log");
   state_lane_ = machine_.lane("state");
-  peers_ = std::make_unique<PeerSide>(machine_, layout_);
+  peers_ = std::make_unique<PeerSide>(machine_, layout_, *time_);
   store::StoreOptions options;
   options.entropy = machine_.random().next();
   options.self = peers_->self();
@@ -172,6 +179,7 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   TRY(cluster::finish_joining(machine_.disk(), config_));
   TRY(cluster::check_same_cluster(config_, identity_));
   TRY(cluster::check_wish_to_join(*store_, machine_.disk(), config_));
+  time_->start_as_server(*store_, *peers_);
   TRY(peers_->open(store_->membership(), identity_, identity_options_));
   node_started_ = know_own_pods();
   return {};
@@ -503,6 +511,9 @@ void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
                      backups_.take(token, words) || credentials_->take(token, words) ||
                      reboots_->take(token, words);
   if (taken) return;
+  if (words.size() == 1 && words[0] == "clock")
+    return control_.answer(
+        token, cluster::clock_status_text(machine_.clock().trusted(), time_->problem()));
   if (words.size() != 2 || words[0] != "secrets" || words[1] != "rotate")
     return control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToServer)));
   // Servers may disagree about the key that wraps the new one.

@@ -15,8 +15,9 @@
 #include "cluster/join/join_site.h"
 #include "cluster/join/member_admission.h"
 #include "cluster/node_warnings.h"
+#include "cluster/recovery/rollback_copy.h"
 #include "cluster/recovery/store_mending.h"
-#include "cluster/time_floor.h"
+#include "cluster/time/cluster_time.h"
 #include "config/config.h"
 #include "config/layout.h"
 #include "control/backup_desk.h"
@@ -43,6 +44,7 @@ namespace coracle::daemon {
 class Server final : port_linux::SignalEvents,
                      port_linux::LinkEvents,
                      control::ControlSite,
+                     cluster::TimeStepListener,
                      cluster::CredentialUser,
                      api::Feed,
                      store::MembershipWaiter,
@@ -78,6 +80,7 @@ class Server final : port_linux::SignalEvents,
   bool is_renewing_pod_tokens() const override;
   Result<> write_kubeconfig();
   Result<> start_credentials();
+  void on_time_step(Duration) override { renew(); }
   void on_signal(int signal) override;
   void on_command(uint64_t token, const std::vector<std::string>& words) override;
   void on_change(const api::Change& change) override;
@@ -103,7 +106,8 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<port::Lane> log_lane_;
   std::unique_ptr<port::Lane> state_lane_;
   std::unique_ptr<port::Lane> unpack_lane_;
-  std::unique_ptr<cluster::TimeFloor> time_floor_;
+  std::unique_ptr<cluster::ClusterTime> time_;
+  std::unique_ptr<cluster::RollbackCopy> rollback_;
   std::unique_ptr<port::Timer> renewal_;
   std::unique_ptr<port::Timer> farewell_;  // once it stops, if it led
   std::unique_ptr<PeerSide> peers_;        // the store's transport

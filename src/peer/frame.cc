@@ -35,6 +35,7 @@ constexpr Extent kExtents[] = {
     {5, 1024},                               // snapshot reply
     {16, 16},                                // sighting
     {16, 16},                                // dispute
+    {16, 64},                                // clock
 };
 
 static_assert(kHeaderBytes + 8 + store::kSnapshotChunkBytesMax <= kFrameBytesMax);

@@ -28,6 +28,7 @@ enum class FrameType : uint8_t {
   kSnapshotReply,  // u32 number, u8 taken whole (1) or failed (0), text for people
   kSighting,       // u64 member, u64 instance: it is connected here
   kDispute,        // u64 member, u64 instance: but this one is alive here, too
+  kClock,          // from version 6: cluster/time/clock_vote.h
 };
 
 struct Frame {

@@ -141,6 +141,8 @@ void Link::take(const Frame& frame) {
     case FrameType::kSighting:
     case FrameType::kDispute:
       return take_sighting(frame);
+    case FrameType::kClock:
+      return around_.owner.on_clock_report(*this, frame.payload);
     default:
       break;
   }
@@ -198,6 +200,10 @@ void Link::tell(const Sighting& sighting) {
   put_u64(payload, sighting.member);
   put_u64(payload, sighting.instance);
   say(sighting.disputes ? FrameType::kDispute : FrameType::kSighting, payload);
+}
+
+void Link::send_clock_report(std::string_view report) {
+  if (is_open() && stream_->unsent() <= kUnsentBytesMax / 2) say(FrameType::kClock, report);
 }
 
 void Link::admit() {

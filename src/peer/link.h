@@ -37,6 +37,7 @@ class LinkOwner {
   virtual void on_retired(Link& link) = 0;  // once; never from inside refuse() or leave()
   virtual void on_snapshot_settled(Link& link, bool failed, std::string_view why) = 0;
   virtual void on_sighting(Link& link, const Sighting& sighting) = 0;
+  virtual void on_clock_report(Link& link, std::string_view report) = 0;
   virtual void on_own_removal() = 0;  // another member says so
 
  protected:
@@ -72,6 +73,7 @@ class Link final : private http::SecureEvents, private port::Alarm {
   void leave(const std::string& why);   // in peace
   void cut(std::string_view why);       // at once
   void tell(const Sighting& sighting);
+  void send_clock_report(std::string_view report);
   void probe();  // shows soon whether the other side is there
 
   Phase phase() const { return phase_; }

@@ -65,11 +65,14 @@ Result<> Peers::use_credentials(const Credentials& credentials) {
   server.client_ca_pem = credentials.authority_pem;
   server.http2 = false;
   server.require_client = true;
+  // Members learn the time from each other, and each of them can issue itself any dates.
+  server.ignore_dates = true;
   http::TlsClientOptions client;
   client.ca_pem = credentials.authority_pem;
   client.certificate_pem = credentials.certificate_pem;
   client.key_pem = credentials.key_pem;
   client.any_server = true;  // it is judged by its certificate's name, wherever it lives
+  client.ignore_dates = true;
   auto server_tls = TRY(http::make_tls_server(server, random_).with("peers"));
   client_tls_ = TRY(http::make_tls_client(client, random_).with("peers"));
   server_tls_ = std::move(server_tls);
@@ -252,6 +255,18 @@ void Peers::on_open(Link& link) {
   LOG(kInfo, "peer: connected", kv("member", link.member()), kv("address", link.address().host),
       kv("version", link.hello().build));
   tell_others(link);
+  if (options_.clocks != nullptr)
+    options_.clocks->on_connected(link.member(), dialect(link.member()) >= store::Dialect::kClocks);
+}
+
+void Peers::send_clock_report(std::string_view report) {
+  for (const auto& [id, each] : remotes_) {
+    if (dialect(id) >= store::Dialect::kClocks) each->current->send_clock_report(report);
+  }
+}
+
+void Peers::on_clock_report(Link& link, std::string_view report) {
+  if (options_.clocks != nullptr) options_.clocks->on_clock_report(link.member(), report);
 }
 
 void Peers::reconnect() {

@@ -17,12 +17,22 @@
 
 namespace coracle::peer {
 
+class ClockListener {
+ public:
+  virtual void on_connected(raft::NodeId member, bool can_report) = 0;
+  virtual void on_clock_report(raft::NodeId member, std::string_view report) = 0;
+
+ protected:
+  ~ClockListener() = default;
+};
+
 struct PeersOptions {
   uint64_t cluster = 0;
   raft::NodeId self = raft::kNobody;
   std::vector<port::Endpoint> listen;  // all with the same port
   std::string build;                   // version, shown to the others
   uint8_t newest = kProtocolNewest;    // dialect
+  ClockListener* clocks = nullptr;
 };
 
 // See pki/member_name.h for what the certificate must say.
@@ -61,6 +71,7 @@ class Peers final : public store::Transport,
   // Perhaps it is there: tried at once, unless it is connected.
   void hint(raft::NodeId member, const port::Endpoint& at);
   port::Endpoint local() const;
+  void send_clock_report(std::string_view report);  // to all that understand it
 
   void start(store::TransportEvents& events) override;
   void stop() override;
@@ -83,6 +94,7 @@ class Peers final : public store::Transport,
   void on_retired(Link& link) override;
   void on_snapshot_settled(Link& link, bool failed, std::string_view why) override;
   void on_sighting(Link& link, const Sighting& sighting) override;
+  void on_clock_report(Link& link, std::string_view report) override;
   void on_own_removal() override;
   void on_turn_end() override;
 

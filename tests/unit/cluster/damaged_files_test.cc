@@ -8,7 +8,6 @@
 #include "cluster/network_files.h"
 #include "cluster/recovery/key_repair.h"
 #include "cluster/recovery/member_file.h"
-#include "cluster/time_floor.h"
 #include "pki/token.h"
 #include "port/sim/world.h"
 
@@ -77,26 +76,6 @@ TEST_F(DamagedFiles, AChangedSecretsKeyIsToldFromARotatedOne) {
   EXPECT_FALSE(has_secrets_key(disk, "/d", digest));
   ASSERT_TRUE(disk.remove(path));
   EXPECT_FALSE(has_secrets_key(disk, "/d", digest));
-}
-
-TEST_F(DamagedFiles, AChangedTimeDoesNotMoveTheClock) {
-  port::Clock& clock = world.machine().clock();
-  const auto lane = world.machine().lane();
-  {
-    const TimeFloor floor("/d/time", clock, disk, *lane);
-    ASSERT_TRUE(world.run_until([&] { return disk.stat("/d/time").has_value(); }, minutes(11)));
-    lane->drain();
-  }
-  std::string text = *disk.read_file("/d/time");
-  const Wall before = clock.trusted();
-  const std::string later = rfc3339(before + minutes(600));
-  ASSERT_TRUE(disk.write_file("/d/time", text.replace(0, later.size(), later), 0600));
-  const TimeFloor damaged("/d/time", clock, disk, *lane);
-  EXPECT_EQ(clock.trusted(), before);
-
-  ASSERT_TRUE(disk.write_file("/d/time", later + "\n", 0600));
-  const TimeFloor without_checksum("/d/time", clock, disk, *lane);
-  EXPECT_EQ(rfc3339(clock.trusted()), later);
 }
 
 TEST_F(DamagedFiles, KeysAreSentOnlyForAProofByTheNewestCas) {

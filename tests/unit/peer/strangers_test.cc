@@ -64,7 +64,8 @@ TEST_F(Strangers, ACertificateThatNamesNoMemberIsRefused) {
   }
 }
 
-TEST_F(Strangers, AnExpiredCertificateIsRefused) {
+// A member whose clock is wrong must be able to connect: it learns the time from the others.
+TEST_F(Strangers, TheDatesOfAMembersCertificateDoNotCount) {
   members.world.run_for(seconds(10));
   pki::CertificateOptions options;
   options.common_name = pki::member_common_name(kCluster, 3);
@@ -72,8 +73,9 @@ TEST_F(Strangers, AnExpiredCertificateIsRefused) {
   options.not_after = members[1].machine.clock().trusted() + seconds(-5);
   const Credentials credentials = Authority::ours().issue(options);
   Stranger stranger(members.world, members[1], credentials);
-  EXPECT_TRUE(ends(stranger));
-  EXPECT_TRUE(stranger.got.empty());
+  stranger.greet(3, 1);
+  EXPECT_TRUE(members.world.run_until([&] { return !stranger.got.empty(); }, seconds(1)));
+  EXPECT_EQ(stranger.refusal, "");
 }
 
 TEST_F(Strangers, AGreetingThatDoesNotFitIsRefusedWithTheReason) {
