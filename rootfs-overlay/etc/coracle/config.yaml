@@ -6,7 +6,9 @@
 # data-dir: /var/lib/coracle
 # tls-san: [gateway-1.local]
 # node-label: [site=roof]
+# shutdown-grace-period: 30s
 #
-# To join an existing cluster, set both before the first start, and make this file readable only by root:
+# To join an existing cluster, set these before the first start, and make this file readable only by root:
+# role: agent
 # join: 192.0.2.10
 # token: TOKEN

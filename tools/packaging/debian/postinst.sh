@@ -19,7 +19,6 @@ if [ "$1" = configure ] && [ -z "${2:-}" ]; then
   cat << 'END'
 Coracle is installed but not started.
   To create a new cluster:  systemctl enable --now coracle
-  To join an existing one:  first set join and token in /etc/coracle/config.yaml,
-                            and for an agent ROLE=agent in /etc/default/coracle
+  To join an existing one:  first set role, join and token in /etc/coracle/config.yaml
 END
 fi

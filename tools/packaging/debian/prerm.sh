@@ -6,8 +6,6 @@ set -e
 # In a chroot, the network links and nftables rules are the host's.
 if ischroot; then exit 0; fi
 
-if [ -d /run/systemd/system ]; then deb-systemd-invoke stop coracle.service || true; fi
-
 stop_pods() (
   set -a  # the service's environment may name another configuration file or data directory
   [ ! -r /etc/default/coracle ] || . /etc/default/coracle
@@ -15,3 +13,6 @@ stop_pods() (
 )
 # A failure must not make the package impossible to remove.
 stop_pods || echo "coracle: cannot stop the Pods of this node: any that are running will end at the next reboot" >&2
+
+# Only now, because the daemon serves DNS and the API to the Pods while they stop.
+if [ -d /run/systemd/system ]; then deb-systemd-invoke stop coracle.service coracle-pods.service || true; fi
