@@ -1,134 +1,113 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `coracle stop`: ends the daemon, then every sandbox that it left running, and what the kernel
-// holds for them.
+// `coracle stop`: stops the Pods, the daemon and its supervisor, and removes what the kernel holds
+// for them. The daemon stops the Pods if it can, so that DNS and the API serve them to the end. If
+// it is absent, hangs or is an older release, this command does.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <vector>
+
+#include <unistd.h>
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/supervisor_command.h"
+#include "control/stop_control.h"
+#include "node/pod/detached_pod.h"
 #include "node/runtime/links.h"
 #include "port/linux/machine.h"
+#include "port/linux/service/pid_file_owner.h"
 
 namespace coracle::cli {
 
 namespace {
 
-constexpr int kTerminate = 15;
-constexpr Duration kDaemonPatience = seconds(10);
+constexpr Duration kDaemonSilenceMax = seconds(10);
+constexpr Duration kLeftoverGrace = seconds(5);  // for Pods whose spec the daemon could not read
 constexpr Duration kSandboxPatience = seconds(20);
 constexpr Duration kPoll = milliseconds(20);
 
-// Runs the loop until `done` or the time is over.
-class Wait final : port::Alarm {
+// Ends the wait for a daemon that has sent no notice for too long.
+class SilenceTimeout final : public control::NoticeListener, port::Alarm {
  public:
-  using Done = bool (*)(void* what);
-  static bool until(port_linux::Machine& machine, Duration patience, Done done, void* what) {
-    Wait wait(machine, done, what);
-    wait.deadline_ = machine.clock().now() + patience;
-    wait.timer_->arm(machine.clock().now());
-    machine.run();
-    return done(what);
+  explicit SilenceTimeout(port_linux::Machine& machine)
+      : machine_(machine),
+        timer_(machine.clock().timer(*this)) {
+    on_notice({});
+  }
+  void on_notice(const control::Notice&) override {
+    timer_->arm(machine_.clock().now() + kDaemonSilenceMax);
   }
 
  private:
-  Wait(port_linux::Machine& machine, Done done, void* what)
-      : machine_(machine),
-        done_(done),
-        what_(what),
-        timer_(machine.clock().timer(*this)) {}
-  void on_alarm(port::Timer& timer) override {
-    if (done_(what_) || machine_.clock().now() >= deadline_)
-      machine_.stop();
-    else
-      timer.arm(machine_.clock().now() + kPoll);
-  }
+  void on_alarm(port::Timer&) override { machine_.stop(); }
 
   port_linux::Machine& machine_;
-  Done done_;
-  void* what_;
   std::unique_ptr<port::Timer> timer_;
-  Mono deadline_;
 };
 
-// One sandbox on its way out.
-class Ending final : public port::SandboxEvents {
+// The number of Pods that the daemon has stopped; nothing if it did not.
+std::optional<uint64_t> stop_pods_through_daemon(const Config& config) {
+  if (!port_linux::pid_file_owner(config.pid_file)) return std::nullopt;
+  port_linux::Machine machine;
+  SilenceTimeout timeout(machine);
+  const auto answer = control::ask_daemon(machine, control::control_path(config.run_dir),
+                                          {"stop", config.shutdown_grace_period}, &timeout);
+  if (!answer) return std::nullopt;
+  // It exits by itself. A signal now would cut short the transfer of leadership.
+  port_linux::wait_for_pid_file_release(config.pid_file, kDaemonSilenceMax);
+  return parse_unsigned(*answer);
+}
+
+// The Pods that the daemon has left running.
+class DetachedPods final : node::StoppablePods, node::ShutdownListener, port::Alarm {
  public:
-  bool start(port::Sandboxes& sandboxes, const std::string& directory) {
-    auto adopted = sandboxes.adopt(directory, *this);
-    if (!adopted) {
-      gone_ = true;
-      return false;
-    }
-    sandbox_ = std::move(*adopted);
-    return true;
+  DetachedPods(port_linux::Machine& machine, const Config& config) : machine_(machine) {
+    const std::string directory = config.data_dir + "/pods";
+    const node::DetachedPodPorts ports{machine.clock(), machine.disk(), machine.network(),
+                                       machine.random(), machine.sandboxes()};
+    const auto uids = machine.disk().list(directory);
+    for (const std::string& uid : uids ? *uids : std::vector<std::string>())
+      pods_.push_back(std::make_unique<node::DetachedPod>(ports, join({directory, "/", uid}),
+                                                          join({config.run_dir, "/pods/", uid})));
   }
-  bool gone() const { return gone_; }
+
+  // Returns how many were running.
+  Result<uint64_t> stop(Duration grace) {
+    if (grace.ns > 0 && !pods_.empty()) {
+      const node::Shutdown shutdown(machine_.clock(), *this, grace, *this);
+      machine_.run();
+    }
+    for (const auto& pod : pods_)
+      pod->kill();
+    give_up_at_ = machine_.clock().now() + kSandboxPatience;
+    const std::unique_ptr<port::Timer> timer = machine_.clock().timer(*this);
+    timer->arm(machine_.clock().now());
+    machine_.run();
+    if (!are_gone())
+      return fail(Code::kUnavailable,
+                  "cannot stop all Pods: some did not exit within 20 s; run the command again");
+    return static_cast<uint64_t>(std::ranges::count_if(pods_, &node::DetachedPod::was_running));
+  }
 
  private:
-  void on_ready() override { sandbox_->end(); }
-  void on_container(const port::ContainerRecord&) override {}
-  void on_lost(std::string_view) override { gone_ = true; }
-
-  std::unique_ptr<port::Sandbox> sandbox_;
-  bool gone_ = false;
-};
-
-struct DaemonProcess {
-  port_linux::Machine& machine;
-  int64_t pid;
-  uint64_t started;
-};
-
-bool daemon_is_gone(void* what) {
-  const auto& daemon = *static_cast<DaemonProcess*>(what);
-  const auto started = daemon.machine.processes().start_time(daemon.pid);
-  return !started || *started != daemon.started;
-}
-
-Result<> stop_daemon(port_linux::Machine& machine, const std::string& pid_file) {
-  const auto text = machine.disk().read_file(pid_file);
-  if (!text) return {};
-  const auto pid = parse_unsigned(trim(*text));
-  if (!pid || port_linux::PidFile::take(pid_file)) return {};  // nobody holds the file: a leftover
-  DaemonProcess daemon{machine, static_cast<int64_t>(*pid), 0};
-  const auto started = machine.processes().start_time(daemon.pid);
-  if (!started) return {};
-  daemon.started = *started;
-  TRY(machine.processes().signal(daemon.pid, kTerminate));
-  if (!Wait::until(machine, kDaemonPatience, daemon_is_gone, &daemon)) {
-    return fail(Code::kUnavailable, join({"cannot stop the daemon (pid ", std::to_string(*pid),
-                                          "): it did not exit within 10 s of SIGTERM"}));
+  std::vector<node::StoppablePod*> stoppable_pods() override {
+    std::vector<node::StoppablePod*> all;
+    for (const auto& pod : pods_)
+      all.push_back(pod.get());
+    return all;
   }
-  print("daemon stopped\n");
-  return {};
-}
-
-using Endings = std::vector<std::unique_ptr<Ending>>;
-
-bool all_gone(void* what) {
-  const auto& endings = *static_cast<Endings*>(what);
-  return std::ranges::all_of(endings, [](const auto& ending) { return ending->gone(); });
-}
-
-Result<> stop_pods(port_linux::Machine& machine, const Config& config) {
-  Endings endings;
-  const std::string pods = config.data_dir + "/pods";
-  if (const auto names = machine.disk().list(pods)) {
-    for (const std::string& uid : *names) {
-      auto ending = std::make_unique<Ending>();
-      if (ending->start(machine.sandboxes(), join({pods, "/", uid, "/sandbox"}))) {
-        endings.push_back(std::move(ending));
-      }
-    }
+  void on_shutdown_finished(size_t) override { machine_.stop(); }
+  void on_alarm(port::Timer& timer) override {
+    if (are_gone() || machine_.clock().now() >= give_up_at_) return machine_.stop();
+    timer.arm(machine_.clock().now() + kPoll);
   }
-  if (endings.empty()) return {};
-  if (!Wait::until(machine, kSandboxPatience, all_gone, &endings))
-    return fail(Code::kUnavailable,
-                "cannot stop all Pods: some did not exit within 20 s; run the command again");
-  print(join({std::to_string(endings.size()), " pods stopped\n"}));
-  return {};
-}
+  bool are_gone() const { return std::ranges::none_of(pods_, &node::DetachedPod::has_sandbox); }
+
+  port_linux::Machine& machine_;
+  std::vector<std::unique_ptr<node::DetachedPod>> pods_;
+  Mono give_up_at_;
+};
 
 // Deepest first; what is not empty belongs to somebody else and stays.
 void remove_cgroup(port::Disk& disk, const std::string& path) {
@@ -175,10 +154,22 @@ Result<> clean_kernel(port_linux::Machine& machine, const Config& config) {
 
 Result<int> run_stop(const Arguments& arguments) {
   const Config& config = arguments.config;
+  const Duration grace =
+      config.now ? Duration{}
+                 : TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
+  const std::optional<uint64_t> by_daemon =
+      grace.ns > 0 ? stop_pods_through_daemon(config) : std::nullopt;
+  // A daemon that cannot even be killed must not keep the Pods from stopping.
+  const Result<bool> had_daemon = stop_daemon_and_supervisor(config);
+  if (had_daemon && (*had_daemon || by_daemon)) print("daemon stopped\n");
   port_linux::Machine machine({config.shim, config.crun});
-  TRY(stop_daemon(machine, config.pid_file));
-  TRY(stop_pods(machine, config));
-  TRY(clean_kernel(machine, config));
+  DetachedPods left(machine, config);
+  const uint64_t stopped =
+      by_daemon.value_or(0) + TRY(left.stop(by_daemon ? std::min(grace, kLeftoverGrace) : grace));
+  if (stopped > 0) print(join({std::to_string(stopped), " pods stopped\n"}));
+  if (!had_daemon) return had_daemon.error();
+  // A server without a node agent needs no root, and has put nothing into the kernel.
+  if (::geteuid() == 0) TRY(clean_kernel(machine, config));
   print("Coracle is stopped on this node\n");
   return 0;
 }

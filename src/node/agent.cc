@@ -80,7 +80,7 @@ Result<> Agent::start() {
   started_ = true;
   TickListener& ticks = *this;
   registration_.start({around_.machine, images_.store(), evictor_.pressure(), node_events_, ticks,
-                       around_.node_ip});
+                       around_.node_ip, problem_});
   TRY(adopt_all());
   take_all();
   forget_absent_pods();
@@ -91,6 +91,22 @@ Result<> Agent::start() {
   LOG(kInfo, "node: started", kv("name", options_.node_name), kv("pods", pods_.size()),
       kv("images", images_.store().all().size()));
   return {};
+}
+
+void Agent::shut_down(Duration grace, ShutdownListener& listener) {
+  if (shutdown_ != nullptr) return;
+  LOG(kInfo, "node: stopping all Pods", kv("grace", human_duration(grace)));
+  problem_ = {"KubeletNotReady", "node is shutting down"};
+  registration_.schedule();
+  StoppablePods& pods = *this;
+  shutdown_ = std::make_unique<Shutdown>(ports_.clock, pods, grace, listener);
+}
+
+std::vector<StoppablePod*> Agent::stoppable_pods() {
+  std::vector<StoppablePod*> all;
+  for (const auto& [uid, actor] : pods_)
+    all.push_back(actor.get());
+  return all;
 }
 
 void Agent::on_lease_tick() {
@@ -139,6 +155,17 @@ void Agent::find_ip6() {
   around_.node_ip = std::move(found);
   for (const auto& [uid, actor] : pods_)
     actor->node_changed();
+}
+
+std::vector<NetworkedPod> Agent::networked_pods() const {
+  std::vector<NetworkedPod> all;
+  for (const auto& [uid, actor] : pods_) {
+    const PodRecord& record = actor->record();
+    const bool is_running = record.phase == Phase::kRunning || record.phase == Phase::kStopping;
+    if (record.ip && (is_running || record.phase == Phase::kSettingUp))
+      all.push_back({record.ns, actor->object(), actor->link(), is_running});
+  }
+  return all;
 }
 
 // --- Changes

@@ -20,6 +20,7 @@
 #include "node/eviction/evictor.h"
 #include "node/image/node_images.h"
 #include "node/logs.h"
+#include "node/network/pod_network.h"
 #include "node/options.h"
 #include "node/pod/pod_actor.h"
 #include "node/registration.h"
@@ -34,6 +35,7 @@ ImageOptions image_options(port::Disk& disk, const AgentOptions& options);
 class Agent final : public api::PodLogs,
                     public api::PodStreams,
                     public api::UsageSource,
+                    public NetworkedPods,
                     api::Feed,
                     port::TurnEnd,
                     port::Alarm,
@@ -42,6 +44,7 @@ class Agent final : public api::PodLogs,
                     LogLife,
                     EvictionHost,
                     TickListener,
+                    StoppablePods,
                     ImageHost {
  public:
   Agent(api::Client& client, const AgentPorts& ports, AgentOptions options);
@@ -55,6 +58,9 @@ class Agent final : public api::PodLogs,
   void confirm();  // the state is by now what a server says
   // A quorum is in reach and this node is catching up: Pods wait a little longer for confirm().
   void extend_wait_for_quorum();
+
+  // Stops all Pods so that they start again with the next agent, and starts none from now on.
+  void shut_down(Duration grace, ShutdownListener& listener);
 
   void renew_tokens();              // every Pod requests its ServiceAccount tokens again now
   bool is_renewing_tokens() const;  // a running Pod still has a token from before that call
@@ -76,6 +82,10 @@ class Agent final : public api::PodLogs,
   // api::UsageSource: reads the control groups
   api::NodeUsage usage() override;
 
+  // NetworkedPods
+  std::vector<NetworkedPod> networked_pods() const override;
+  void on_network_status() override { registration_.schedule(); }
+
   NodeImages& images() { return images_; }
 
   size_t pods() const { return pods_.size(); }
@@ -95,6 +105,7 @@ class Agent final : public api::PodLogs,
   std::set<std::string> images_in_use() const override;
   void on_images_changed() override;
   void on_image_warning(std::string_view reason, const std::string& message) override;
+  std::vector<StoppablePod*> stoppable_pods() override;
   void find_ip6();
   void watch_clock();
   Result<> adopt_all();
@@ -134,6 +145,8 @@ class Agent final : public api::PodLogs,
   CpuMeter meter_;
   Duration clock_lead_;  // of the time of day before that of timers
   std::unique_ptr<port::Timer> offline_timer_;
+  std::unique_ptr<Shutdown> shutdown_;
+  NodeProblem problem_;
   Mono waiting_since_;
   Mono offline_at_;
   bool offline_ = false;  // no quorum confirmed the state in time

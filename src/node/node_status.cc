@@ -5,6 +5,7 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "node/network/pod_network.h"
 
 namespace coracle::node {
 
@@ -55,16 +56,20 @@ void put_conditions(json::Node status, json::Node stored, const NodeFacts& facts
       {"PIDPressure", pids, pids ? "KubeletHasInsufficientPID" : "KubeletHasSufficientPID",
        pids ? "kubelet has insufficient PID available" : "kubelet has sufficient PID available"},
       facts.now);
-  const bool ready = facts.network_problem.empty();
-  put_condition(list, stored,
-                {"Ready", ready, ready ? "KubeletReady" : "KubeletNotReady",
-                 ready ? std::string("kubelet is posting ready status")
-                       : join({"container runtime network not ready: ", facts.network_problem})},
-                facts.now);
+  const PodNetwork* network = facts.options.network;
+  if (const NetworkStatus now = network ? network->status() : NetworkStatus(); !now.reason.empty())
+    put_condition(list, stored, {"NetworkDegraded", true, now.reason, now.message}, facts.now);
+  Condition ready{"Ready", true, "KubeletReady", "kubelet is posting ready status"};
+  if (!facts.network_problem.empty())
+    ready = {"Ready", false, "KubeletNotReady",
+             join({"container runtime network not ready: ", facts.network_problem})};
+  if (!facts.problem.message.empty())
+    ready = {"Ready", false, facts.problem.reason, facts.problem.message};
+  put_condition(list, stored, ready, facts.now);
   for (const json::Node old : stored["conditions"]) {
     const std::string_view type = old["type"].string();
     if (type != "MemoryPressure" && type != "DiskPressure" && type != "PIDPressure" &&
-        type != "Ready")
+        type != "Ready" && type != "NetworkDegraded")
       list.append(old);
   }
 }

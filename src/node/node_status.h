@@ -2,6 +2,7 @@
 // What a Node says of its machine: pure, facts in, status out.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "json/tree.h"
@@ -14,6 +15,12 @@
 
 namespace coracle::node {
 
+// Why the node is not Ready; an empty message: it is.
+struct NodeProblem {
+  std::string reason;
+  std::string message;
+};
+
 struct NodeFacts {
   const AgentOptions& options;
   const Machine& machine;
@@ -23,6 +30,7 @@ struct NodeFacts {
   const Pressure& pressure;
   port::Space space;  // of the data directory
   Wall now;
+  NodeProblem problem = {};
 };
 
 // The Node's status as it shall be; `stored` (may be a null Node) gives transition times.

@@ -11,8 +11,11 @@
 #include "node/eviction/pressure.h"
 #include "node/image/collector.h"
 #include "node/image/registry/registry_session.h"
+#include "port/runtime.h"
 
 namespace coracle::node {
+
+class PodNetwork;
 
 struct AgentOptions {
   std::string node_name;
@@ -28,10 +31,13 @@ struct AgentOptions {
   std::string taints;       // JSON of spec.taints for a Node that is created; may be empty
   std::string cluster_dns;  // empty: pods use the node's resolver
   std::string cluster_domain = "cluster.local";
+  std::string resolv_conf = "/etc/resolv.conf";
+  PodNetwork* network = nullptr;  // outlives the agent; null: the agent only sets up the bridge
   // "192.0.2.1" or "192.0.2.1,2001:db8::1"; empty: the first address of port::Links. One that names
   // no IPv6 address gets the first that the links have, if pods have some, too.
   std::string node_ip;
-  std::string runtime_version;  // of crun: "1.8.1"
+  std::string runtime_version;       // of crun: "1.8.1"
+  port::Runtime* runtime = nullptr;  // outlives the agent; null: it has every feature
   std::string kubelet_version = "v1.36.2+coracle";
   int64_t reserved_memory_bytes = 0;  // allocatable = capacity - reserved
   int64_t reserved_cpu_millis = 0;

@@ -7,6 +7,7 @@
 #include "api/pod_cidrs.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/network/pod_network.h"
 #include "node/node_status.h"
 #include "node/runtime/addresses.h"
 
@@ -88,6 +89,10 @@ void Registration::on_turn_end() {
 }
 
 void Registration::ensure_network() {
+  if (options_.network != nullptr) {
+    network_problem_ = options_.network->status().failure;
+    return;
+  }
   if (network_problem_.empty()) return;
   const Result<> made = links_.ensure_bridge(options_.bridge, bridge_addresses(options_.pod_cidr));
   network_problem_ = made ? std::string() : made.error().message;
@@ -186,7 +191,8 @@ void Registration::patch_status(const api::Object& stored, json::Node node) {
                   network_problem_,
                   sources_->pressure,
                   {},
-                  clock_.wall()};
+                  clock_.wall(),
+                  sources_->problem};
   if (const Result<port::Space> space = disk_.space(options_.data_directory)) facts.space = *space;
   json::Tree tree;
   const json::Node wanted = make_node_status(tree, node["status"], facts);

@@ -17,6 +17,7 @@
 #include "node/image/images.h"
 #include "node/machine.h"
 #include "node/node_events.h"
+#include "node/node_status.h"
 #include "node/options.h"
 #include "port/clock.h"
 #include "port/disk.h"
@@ -51,6 +52,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
     NodeEvents& events;
     TickListener& listener;
     const std::string& node_ip;  // may change
+    const NodeProblem& problem;  // likewise
   };
   void start(const Sources& sources);
   void schedule();  // look again at the end of the turn: images changed, the Node was touched

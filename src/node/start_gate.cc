@@ -82,6 +82,7 @@ bool Agent::may_admit(const api::Object& pod) const {
 }
 
 StartPermit Agent::start_permit(const PodRecord& record) const {
+  if (shutdown_ != nullptr) return StartPermit::kWait;
   const bool replaces_live_pod = std::ranges::any_of(pods_, [&](const auto& entry) {
     const PodRecord& other = entry.second->record();
     return &other != &record && has_name_of(other, record.ns, record.name) &&

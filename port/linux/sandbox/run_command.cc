@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -18,10 +19,11 @@ namespace coracle::port_linux {
 namespace {
 
 constexpr size_t kSaidBytesMax = 4096;
+constexpr size_t kSocketPathBytesMax = 100;
 constexpr Duration kLookAgain = milliseconds(20);
 // What a command leaves behind may hold its pipes for ever; what was written before is in them.
 constexpr Duration kDrain = milliseconds(100);
-constexpr const char* kFiles[] = {".json", ".pid", ".sock"};
+constexpr const char* kFiles[] = {".json", ".pid"};
 
 struct Pipe {
   Fd read;
@@ -48,12 +50,16 @@ RunCommand::~RunCommand() {
   if (!exited_ && process_ != nullptr && !(is_terminal_ && terminal_.valid())) {
     const int64_t command = pid();
     if (command <= 0) kill_children_of(process_->pid());
-    kill(command > 0 ? command : process_->pid());
+    if (command > 0 && kills_descendants_)
+      owner_.kill_process_tree({command, process_->pid(), std::move(output_pipes_)});
+    else
+      kill(command > 0 ? command : process_->pid());
   }
   RealDisk disk;
   console_.reset();
   for (const char* suffix : kFiles)
     static_cast<void>(disk.remove(path_ + suffix));
+  if (!console_path_.empty()) static_cast<void>(disk.remove(console_path_));
 }
 
 Result<> RunCommand::start(const port::CommandOptions& options,
@@ -61,12 +67,16 @@ Result<> RunCommand::start(const port::CommandOptions& options,
                            int64_t shim) {
   RealDisk disk;
   is_terminal_ = options.terminal;
+  kills_descendants_ = options.kill_descendants;
   TRY(disk.remove(path_ + ".pid"));
   TRY(disk.write_file(path_ + ".json", options.process, 0600));
   if (is_terminal_) {
     Taker& taker = *this;
     console_ = std::make_unique<HandedFd>(loop_, taker);
-    TRY(console_->listen(path_ + ".sock"));
+    console_path_ = path_ + ".sock";
+    if (console_path_.size() > kSocketPathBytesMax)
+      console_path_ = directory + console_path_.substr(path_.rfind('/'));
+    TRY(console_->listen(console_path_));
   }
   return spawn(options, directory, shim);
 }
@@ -78,16 +88,22 @@ Result<> RunCommand::spawn(const port::CommandOptions& options,
   spawn.arguments = {owner_.programs().shim, "enter",       directory,   owner_.programs().runtime,
                      std::to_string(shim),   "exec",        "--process", path_ + ".json",
                      "--pid-file",           path_ + ".pid"};
-  if (is_terminal_) {  // by way of the shim's working directory: addresses of sockets are short
-    spawn.arguments.insert(
-        spawn.arguments.end(),
-        {"--tty", "--console-socket",
-         join({"/proc/", std::to_string(shim), "/cwd", path_.substr(directory.size()), ".sock"})});
+  if (is_terminal_) {  // a long path goes by way of the shim's working directory
+    const std::string socket =
+        console_path_.starts_with(directory)
+            ? join({"/proc/", std::to_string(shim), "/cwd", console_path_.substr(directory.size())})
+            : console_path_;
+    spawn.arguments.insert(spawn.arguments.end(), {"--tty", "--console-socket", socket});
   }
   spawn.arguments.push_back(options.id);
   Pipe in = options.input && !is_terminal_ ? TRY(make_pipe()) : Pipe{};
   Pipe out = is_terminal_ ? Pipe{} : TRY(make_pipe());
   Pipe err = TRY(make_pipe());
+  for (const Pipe* pipe : {&out, &err}) {
+    struct stat found;
+    if (::fstat(pipe->write.get(), &found) == 0)
+      output_pipes_.push_back(join({"pipe:[", std::to_string(found.st_ino), "]"}));
+  }
   const std::array<int, 4> fds = {in.read.get(), out.write.get(), err.write.get(), -1};
   port::ProcessEvents& events = *this;
   process_ = TRY(owner_.processes().spawn_with(spawn, fds, events));

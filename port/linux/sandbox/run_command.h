@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "port/clock.h"
 #include "port/linux/sandbox/handed_fd.h"
@@ -45,6 +46,8 @@ class RunCommand final : public Stdio,
   port::CommandEvents& events_;
   std::unique_ptr<port::Process> process_;
   std::unique_ptr<HandedFd> console_;
+  std::string console_path_;
+  std::vector<std::string> output_pipes_;
   std::unique_ptr<port::Timer> timer_;
   std::string said_;  // on stderr while it was not known to run: crun's words, or its own
   Fd terminal_;       // another of what out_ reads, until that ends
@@ -52,6 +55,7 @@ class RunCommand final : public Stdio,
   uint16_t rows_ = 0;
   int exit_code_ = 0;
   bool is_terminal_ = false;
+  bool kills_descendants_ = false;
   bool started_ = false;
   bool exited_ = false;
   bool over_ = false;

@@ -15,6 +15,8 @@ namespace {
 constexpr std::string_view kUsualPath =
     "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
+}  // namespace
+
 Result<std::string> find_program(std::string_view name) {
   const char* given = ::getenv("PATH");
   for (std::string_view path : {given != nullptr ? std::string_view(given) : "", kUsualPath}) {
@@ -26,23 +28,27 @@ Result<std::string> find_program(std::string_view name) {
   return fail(Code::kNotFound, join({name, ": not found in PATH"}));
 }
 
-Result<std::string> beside_us(std::string_view name) {
+Result<std::string> find_shim() {
+  constexpr std::string_view kName = "coracle-shim";
   char self[4096];
   const ssize_t length = ::readlink("/proc/self/exe", self, sizeof self);
   if (length > 0) {
     const std::string_view path(self, static_cast<size_t>(length));
-    std::string program = join({path.substr(0, path.rfind('/')), "/", name});
+    std::string program = join({path.substr(0, path.rfind('/')), "/", kName});
     if (::access(program.c_str(), X_OK) == 0) return program;
   }
-  return find_program(name);
+  return find_program(kName);
 }
 
-}  // namespace
-
 Result<> ShimSandboxes::find_programs() {
-  if (programs_.shim.empty()) programs_.shim = TRY(beside_us("coracle-shim"));
+  if (programs_.shim.empty()) programs_.shim = TRY(find_shim());
   if (programs_.runtime.empty()) programs_.runtime = TRY(find_program("crun"));
   return {};
+}
+
+void ShimSandboxes::kill_process_tree(CommandProcesses processes) {
+  std::erase_if(kills_, [](const auto& kill) { return kill->is_done(); });
+  kills_.push_back(std::make_unique<ProcessTreeKill>(clock_, std::move(processes)));
 }
 
 Result<std::unique_ptr<port::Sandbox>> ShimSandboxes::create(const port::SandboxOptions& options,

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include "port/linux/clock.h"
 #include "port/linux/net.h"
 #include "port/linux/process.h"
+#include "port/linux/sandbox/process_tree.h"
 #include "port/sandbox.h"
 
 namespace coracle::port_linux {
+
+Result<std::string> find_program(std::string_view name);  // in PATH, then in the usual places
+Result<std::string> find_shim();                          // beside our own executable, then so
 
 struct SandboxPrograms {
   std::string shim;     // empty: coracle-shim beside our own executable
@@ -33,12 +38,15 @@ class ShimSandboxes : public port::Sandboxes {
   // Before each use of programs(): containers run on while the runtime is being replaced.
   Result<> find_programs();
   const SandboxPrograms& programs() const { return programs_; }
+  void kill_process_tree(CommandProcesses processes);
 
  private:
   Loop& loop_;
   LoopNetwork& network_;
   LoopProcesses& processes_;
   SandboxPrograms programs_;
+  LoopClock clock_{loop_};
+  std::vector<std::unique_ptr<ProcessTreeKill>> kills_;
 };
 
 }  // namespace coracle::port_linux

@@ -134,8 +134,10 @@ Result<std::unique_ptr<port::Command>> ShimSandbox::run(const port::CommandOptio
                                                         port::CommandEvents& events) {
   if (pid_ <= 0) return fail(Code::kUnavailable, "the sandbox is not ready");
   TRY(owner_.find_programs());
+  const std::string& scratch =
+      options.scratch_directory.empty() ? directory_ : options.scratch_directory;
   auto command = std::make_unique<RunCommand>(
-      owner_, join({directory_, "/x", std::to_string(++commands_)}), events);
+      owner_, join({scratch, "/x", std::to_string(++commands_)}), events);
   TRY(command->start(options, directory_, pid_));
   return std::unique_ptr<port::Command>(std::move(command));
 }

@@ -6,6 +6,8 @@
 //   deletes with crun what the containers of a dead shim left behind (cgroups, state), then ends.
 // coracle-shim enter DIRECTORY CRUN PID WORDS...
 //   becomes crun in the namespaces of the shim PID: commands beside a container's own.
+// coracle-shim status
+//   prints /proc/self/status: the program of the container that `coracle check` starts.
 // README.md tells the whole story.
 #include "port/linux/shim/enter.h"
 #include "port/linux/shim/mounts.h"
@@ -131,10 +133,17 @@ bool set_up(const Words& words, Writer& message) {
   serve();
 }
 
+int print_status() {
+  char text[4096];
+  const size_t count = read_some("/proc/self/status", text, sizeof text);
+  return count > 0 && sys_write(1, text, count) == static_cast<long>(count) ? 0 : 1;
+}
+
 }  // namespace
 
 [[noreturn]] void run(const long* stack) {
   const Words words{stack[0], reinterpret_cast<const char* const*>(stack + 1)};
+  if (same(words.word(1), "status")) sys_exit(print_status());
   place = {words.word(2), words.word(3)};
   if (words.count < 4 || sys(__NR_chdir, place.directory) != 0) sys_exit(2);
   if (same(words.word(1), "hold") && words.count >= 8) hold(words);

@@ -62,6 +62,8 @@ class Decider {
   void setting_up();
   void running();
   void stopping();
+  void shutting_down();
+  bool stop_containers();
   void ended();
   // Others may declare a pod over, too: upstream tears it down (pod_workers.go).
   bool must_stop() const {
@@ -96,6 +98,7 @@ class Decider {
 
 void Decider::fresh() {
   if (must_stop()) return move(Phase::kEnded);
+  if (record_.shutdown_by) return;
   const std::string what = unsupported_feature(pod_);
   if (!what.empty()) {
     decision_.actions.push_back({ActionType::kFail, 0, Phase::kNew, "Unsupported", what});
@@ -113,6 +116,7 @@ void Decider::setting_up() {
 
 void Decider::running() {
   if (must_stop()) return move(Phase::kStopping);
+  if (record_.shutdown_by) return shutting_down();
   if (past_deadline()) return;
   for (size_t i = 0; i < specs_.size(); ++i)
     consider_stop(i);
@@ -120,9 +124,27 @@ void Decider::running() {
   if (init_phase()) main_phase();
 }
 
-// Main containers end first, then sidecars, the last one first. Every preStop runs at once: only
-// the signal waits for its turn (upstream terminationOrdering).
 void Decider::stopping() {
+  if (!stop_containers()) return;
+  act(ActionType::kEndSandbox);
+  move(Phase::kEnded);
+}
+
+// The phase stays, so that the Pod starts again at the next boot. One that is never restarted
+// fails: an exit code of 0 after the signal does not mean that its work is done.
+void Decider::shutting_down() {
+  if (restart_policy(pod_) == RestartPolicy::kNever &&
+      std::ranges::any_of(record_.containers, &ContainerState::alive)) {
+    decision_.actions.push_back({ActionType::kFail, 0, Phase::kNew, std::string(kShutdownReason),
+                                 std::string(kShutdownMessage)});
+  } else if (stop_containers()) {
+    act(ActionType::kEndSandbox);
+  }
+}
+
+// Main containers end first, then sidecars, the last one first. Every preStop runs at once: only
+// the signal waits for its turn (upstream terminationOrdering). True when none is left.
+bool Decider::stop_containers() {
   bool alive = false;
   for (const bool sidecars : {false, true}) {
     for (size_t i = specs_.size(); i-- > 0;) {
@@ -136,9 +158,7 @@ void Decider::stopping() {
       alive = true;
     }
   }
-  if (alive) return;
-  act(ActionType::kEndSandbox);
-  move(Phase::kEnded);
+  return !alive;
 }
 
 void Decider::ended() {
@@ -239,7 +259,7 @@ void Decider::consider_stop(size_t index) {
   const ContainerState& at = state(index);
   if (!at.alive()) return;
   const bool wanted =
-      record_.phase == Phase::kStopping || !at.kill_reason.empty() ||
+      record_.phase == Phase::kStopping || record_.shutdown_by || !at.kill_reason.empty() ||
       (at.run == RunState::kRunning && at.image != specs_[index].node["image"].string());
   if (!wanted) return;
   if (!at.stopped_at) return act(ActionType::kStop, index);
@@ -255,6 +275,21 @@ void Decider::consider_stop(size_t index) {
     wake(deadline);
 }
 
+Mono own_stop_deadline(json::Node pod, const PodRecord& record, size_t container, Mono told) {
+  const Duration grace = seconds(std::min<int64_t>(grace_seconds(pod), 1 << 30));
+  if (record.gone) return told + (is_deleting(pod) ? std::min(grace, kGraceMin) : kGraceMin);
+  // Hard thresholds leave no time (upstream hardEvictionGracePeriod; a second is the least there
+  // is).
+  if (record.reason == "Evicted") return told + seconds(1);
+  const ContainerState& at = record.containers[container];
+  if (record.phase == Phase::kRunning && at.kill_grace_s) return told + seconds(*at.kill_grace_s);
+  // Sidecars have what the others left of it (upstream terminationOrdering).
+  if ((record.phase == Phase::kStopping || record.shutdown_by) &&
+      containers_of(pod)[container].sidecar)
+    return std::max(record.stopping_since + grace, told + kGraceMin);
+  return told + grace;
+}
+
 }  // namespace
 
 std::string_view action_name(ActionType type) {
@@ -266,17 +301,11 @@ Decision decide(json::Node pod, const PodRecord& record, Mono now) {
 }
 
 Mono stop_deadline(json::Node pod, const PodRecord& record, size_t container, Mono told) {
-  const Duration grace = seconds(std::min<int64_t>(grace_seconds(pod), 1 << 30));
-  if (record.gone) return told + (is_deleting(pod) ? std::min(grace, kGraceMin) : kGraceMin);
-  // Hard thresholds leave no time (upstream hardEvictionGracePeriod; a second is the least there
-  // is).
-  if (record.reason == "Evicted") return told + seconds(1);
-  const ContainerState& at = record.containers[container];
-  if (record.phase == Phase::kRunning && at.kill_grace_s) return told + seconds(*at.kill_grace_s);
-  // Sidecars have what the others left of it (upstream terminationOrdering).
-  if (record.phase == Phase::kStopping && containers_of(pod)[container].sidecar)
-    return std::max(record.stopping_since + grace, told + kGraceMin);
-  return told + grace;
+  const Mono own = own_stop_deadline(pod, record, container, told);
+  if (!record.shutdown_by) return own;
+  // A sidecar whose turn comes at the very end still has a moment for its signal.
+  const Mono by = *record.shutdown_by;
+  return std::min(own, std::max(told, std::clamp(told + kGraceMin, by, by + kGraceMin)));
 }
 
 bool will_restart(json::Node pod, size_t container, const ContainerState& state) {

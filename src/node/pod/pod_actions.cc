@@ -7,6 +7,8 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/image/stop_signal.h"
+#include "node/network/pod_network.h"
+#include "node/pod/detached_pod.h"
 #include "node/pod/pod_actor.h"
 #include "node/pod/pod_files.h"
 #include "node/runtime/bundle.h"
@@ -142,18 +144,25 @@ void PodActor::fail_sandbox(std::string_view reason, const std::string& message)
   warn(reason, message);
 }
 
+port::PodLink PodActor::link() const {
+  const bool answers = sandbox_ != nullptr && !adopting_ && !ending_ && !sandbox_over_;
+  return {answers ? sandbox_->pid() : 0, pod_link_name(around_.options.bridge, record_.uid),
+          around_.options.bridge, around_.addresses.of_pod(*record_.ip, record_.ip6)};
+}
+
 // Its namespaces exist: connects them.
 bool PodActor::try_sandbox(json::Node pod) {
   Result<> connected;
   if (!pod["spec"]["hostNetwork"].boolean() && record_.ip) {
-    port::PodLink link;
-    link.namespace_pid = sandbox_->pid();
-    link.host_name = pod_link_name(around_.options.bridge, record_.uid);
-    link.bridge = around_.options.bridge;
-    link.addresses = around_.addresses.of_pod(*record_.ip, record_.ip6);
-    connected = around_.ports.links.connect_pod(link);
+    if (around_.options.network != nullptr) connected = around_.options.network->prepare_for_pod();
+    port::PodLink wanted = link();
+    wanted.namespace_pid = sandbox_->pid();
+    if (connected) connected = around_.ports.links.connect_pod(wanted);
   }
   if (connected) connected = write_pod_files(around_, pod, record_, place());
+  if (connected)
+    connected = save_shutdown_spec(around_.ports.disk, around_.pod_directory(record_.uid), pod,
+                                   place().pod_ip());
   if (connected) {
     record_.retry_delay = {};
     return true;
@@ -200,8 +209,9 @@ void PodActor::start_container(size_t index, json::Node pod) {
                          id, attempt, sandbox_->pid(), sandbox_->first_pid()});
   if (!start) return refuse_start(state, "CreateContainerConfigError", start.error().message);
   if (state.ended) {
-    state.back_off =
-        state.back_off.ns == 0 ? kBackOffFirst : std::min(state.back_off * 2, kBackOffMax);
+    if (!state.interrupted)
+      state.back_off =
+          state.back_off.ns == 0 ? kBackOffFirst : std::min(state.back_off * 2, kBackOffMax);
     state.before = std::move(state.ended);
     remove_later(around_.ports.unpack, around_.ports.disk,
                  bundle_path(around_, record_.uid, state.id()));
@@ -273,7 +283,7 @@ void PodActor::stop_container(size_t index, json::Node pod) {
   state.stopped_at = now;
   stop_probes(index);
   std::string why = state.kill_reason;
-  if (why.empty() && record_.phase == Phase::kRunning)
+  if (why.empty() && record_.phase == Phase::kRunning && !record_.shutdown_by)
     why = join({"Container ", state.name, " definition changed, will be restarted"});
   if (why.empty()) why = join({"Stopping container ", state.name});
   event("Killing", why, state.name);

@@ -53,6 +53,8 @@ void PodActor::recall_start() {
   if (record_.since.starts_with(boot))
     record_.started_mono.ns = parse_signed(std::string_view(record_.since).substr(boot.size()))
                                   .value_or(record_.started_mono.ns);
+  else if (!record_.since.empty())
+    forget_back_off(record_);
   record_.since = join({boot, std::to_string(record_.started_mono.ns)});
 }
 
@@ -226,6 +228,19 @@ void PodActor::evict(const std::string& message) {
   schedule();
 }
 
+bool PodActor::is_critical() const {
+  json::Tree tree;
+  return pod_ && is_critical_pod(pod_->parse(tree));
+}
+
+void PodActor::shut_down(Mono deadline) {
+  if (record_.shutdown_by) return;
+  record_.shutdown_by = deadline;
+  if (record_.phase < Phase::kStopping) record_.stopping_since = around_.ports.clock.now();
+  images_.cancel_pulls();
+  schedule();
+}
+
 // --- The turn
 
 void PodActor::on_turn_end() {
@@ -306,7 +321,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       record_.failed = true;
       record_.reason = action.reason;
       record_.message = action.message;
-      if (action.reason == "DeadlineExceeded")
+      if (action.reason == "DeadlineExceeded" || action.reason == kShutdownReason)
         event(action.reason, action.message);  // upstream: nothing went wrong
       else
         warn(action.reason, action.message);
@@ -354,7 +369,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
     }
     case ActionType::kEndSandbox:
       end_sandbox();
-      return true;
+      return false;
     case ActionType::kDelete:
       delete_object();
       return false;

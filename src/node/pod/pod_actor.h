@@ -21,6 +21,7 @@
 #include "node/pod/spec.h"
 #include "node/probe/hook.h"
 #include "node/probe/probe.h"
+#include "node/shutdown.h"
 #include "node/surroundings.h"
 #include "node/volume/tokens.h"
 #include "node/volume/volume_owner.h"
@@ -29,7 +30,8 @@
 
 namespace coracle::node {
 
-class PodActor final : port::SandboxEvents,
+class PodActor final : public StoppablePod,
+                       port::SandboxEvents,
                        port::Alarm,
                        port::TurnEnd,
                        api::Caller,
@@ -63,10 +65,17 @@ class PodActor final : port::SandboxEvents,
   void evict(const std::string& message);  // ends it as Failed, at once
   const PodRecord& record() const { return record_; }
   const api::ObjectRef& object() const { return pod_; }
+  port::PodLink link() const;  // the record must have an address
   bool removed() const {
     return record_.phase == Phase::kRemoved && sandbox_ == nullptr && !ending_;
   }
   void add_images_in_use(std::set<std::string>& ids) const;
+
+  // --- StoppablePod
+  bool is_critical() const override;
+  void shut_down(Mono deadline) override;
+  bool has_sandbox() const override { return sandbox_ != nullptr && !spared_; }
+  bool is_reporting() const override { return status_pending_; }
 
   // --- Streams (pod_streams.cc)
   bool runs(std::string_view container) const;

@@ -43,6 +43,7 @@ void PodActor::container_running(size_t index, const port::ContainerRecord& now)
   state.pid = now.pid;
   state.started = now.started;
   if (state.run == RunState::kRunning) return;  // adopted
+  state.running_since = around_.ports.clock.now();
   event("Started", "Container started", state.name);
   json::Tree tree;
   const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
@@ -88,7 +89,9 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
   }
   // One that never started has no start to measure from, and must not be tried again and again.
   const bool ran = end.started.ns != 0;
-  if (ran && end.finished - end.started >= kBackOffForgottenAfter) state.back_off = {};
+  const Duration lasted = state.running_since ? around_.ports.clock.now() - *state.running_since
+                                              : end.finished - end.started;
+  if (ran && lasted >= kBackOffForgottenAfter) state.back_off = {};
   // A changed image wants another start of any Pod, a probe or a resize of those that restart at
   // all (upstream computePodActions).
   const bool never = restart_policy(pod) == RestartPolicy::kNever;
@@ -138,11 +141,7 @@ void PodActor::on_lost(std::string_view why) {
   schedule();
   sandbox_over_ = true;
   // A reboot is no crash of theirs.
-  if (std::exchange(adopting_, false)) {
-    for (ContainerState& state : record_.containers) {
-      if (state.alive()) state.back_off = {};
-    }
-  }
+  if (std::exchange(adopting_, false) || record_.shutdown_by) forget_back_off(record_);
   confirm_by_.reset();
   ending_ = false;
   lose_containers();
@@ -158,17 +157,18 @@ void PodActor::on_lost(std::string_view why) {
     if (record_.ip) around_.addresses.release(*record_.ip);
     record_.ip.reset();
   } else if (record_.phase == Phase::kSettingUp || record_.phase == Phase::kRunning) {
-    LOG(kWarn, "node: pod sandbox was lost", kv("pod", record_.ns + "/" + record_.name),
-        kv("error", why));
     const bool was_running = record_.phase == Phase::kRunning;
     around_.cgroups.remove_pod(record_.uid);
     move(Phase::kNew);
+    for (ContainerState& state : record_.containers)
+      state.start_probed = false;
+    if (record_.shutdown_by) return;
+    LOG(kWarn, "node: pod sandbox was lost", kv("pod", record_.ns + "/" + record_.name),
+        kv("error", why));
     if (was_running)
       event("SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
     else
       fail_sandbox("FailedCreatePodSandBox", join({"Failed to create pod sandbox: ", why}));
-    for (size_t i = 0; i < record_.containers.size(); ++i)
-      record_.containers[i].start_probed = false;
   }
 }
 

@@ -58,6 +58,7 @@ Result<std::unique_ptr<port::Command>> PodActor::run(const api::PodCommand& comm
                           command.words, command.terminal));
   options.input = command.input;
   options.terminal = command.terminal;
+  options.scratch_directory = around_.pod_run_directory(record_.uid);
   return sandbox_->run(options, events);
 }
 
@@ -71,6 +72,8 @@ Result<std::unique_ptr<port::Command>> PodActor::run_in(size_t container,
   options.id = record_.containers[container].id();
   options.process = TRY(joining_process(
       around_.ports.disk, bundle_path(around_, record_.uid, options.id), words, false));
+  options.kill_descendants = true;
+  options.scratch_directory = around_.pod_run_directory(record_.uid);
   return sandbox_->run(options, events);
 }
 

@@ -88,6 +88,16 @@ void align(PodRecord& record, json::Node pod) {
   record.containers = std::move(aligned);
 }
 
+void forget_back_off(PodRecord& record) {
+  for (ContainerState& state : record.containers) {
+    state.back_off = {};
+    state.interrupted = true;
+    if (state.waiting_reason != "CrashLoopBackOff") continue;
+    state.waiting_reason.clear();
+    state.waiting_message.clear();
+  }
+}
+
 // --- Text form
 
 namespace {
@@ -122,6 +132,7 @@ void write_state(json::Writer& out, const ContainerState& state) {
   out.member("backOffMs", state.back_off.ms());
   out.member("startProbed", state.start_probed);
   if (state.again) out.member("again", true);
+  if (state.interrupted) out.member("interrupted", true);
   if (state.ended) write_termination(out, "ended", *state.ended);
   if (state.before) write_termination(out, "before", *state.before);
   out.end_object();
@@ -163,6 +174,7 @@ ContainerState read_state(json::Node from) {
   state.back_off = milliseconds(from["backOffMs"].integer());
   state.start_probed = from["startProbed"].boolean();
   state.again = from["again"].boolean();
+  state.interrupted = from["interrupted"].boolean();
   state.ended = read_termination(from["ended"]);
   state.before = read_termination(from["before"]);
   return state;

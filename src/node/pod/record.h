@@ -38,6 +38,11 @@ inline constexpr std::string_view kUnknownReason = "ContainerStatusUnknown";
 inline constexpr std::string_view kUnknownMessage =
     "The container could not be located when the pod was terminated";
 
+// Of a Pod that is never restarted and was running at a shutdown, as upstream reports it.
+inline constexpr std::string_view kShutdownReason = "Terminated";
+inline constexpr std::string_view kShutdownMessage =
+    "Pod was terminated in response to imminent node shutdown.";
+
 struct Termination {
   int exit_code = 0;
   int signal = 0;
@@ -66,9 +71,11 @@ struct ContainerState {
   Duration back_off;                  // to wait after the next exit; 0 for the first one
   bool start_probed = false;          // passed its startup probe, or has none
   bool again = false;                 // was ended to be started anew, whatever its exit code
+  bool interrupted = false;           // by a shutdown or reboot: its next start adds no back-off
 
   // --- Not kept over a restart of the daemon.
   bool ready = false;
+  std::optional<Mono> running_since;
   Mono not_before;        // of the next start
   Mono show_back_off_at;  // ErrImagePull becomes ImagePullBackOff then; 0: never
   Duration image_back_off;
@@ -117,6 +124,7 @@ struct PodRecord {
   Mono stopping_since;         // of kStopping
   Mono retry_at;               // of kNew after a failure
   Duration retry_delay;
+  std::optional<Mono> shutdown_by;  // the node is shutting down: its containers must end by then
 
   // As status.podIPs, "10.42.0.5" or "10.42.0.5,fd42::5"; empty: it has none yet.
   std::string ips() const;
@@ -128,6 +136,9 @@ struct PodRecord {
 PodRecord new_record(json::Node pod, Wall now);
 // Keeps states by name; containers that the spec no longer has are dropped, new ones wait.
 void align(PodRecord& record, json::Node pod);
+
+// After a shutdown or a reboot, which is no failure of any container.
+void forget_back_off(PodRecord& record);
 
 std::string record_text(const PodRecord& record);
 Result<PodRecord> parse_record(std::string_view text);

@@ -78,6 +78,10 @@ bool is_deleting(json::Node pod) {
   return !pod["metadata"]["deletionTimestamp"].string().empty();
 }
 
+bool is_critical_pod(json::Node pod) {
+  return pod["spec"]["priority"].integer() >= 2'000'000'000;
+}
+
 int64_t grace_seconds(json::Node pod) {
   const int64_t of_spec = pod["spec"]["terminationGracePeriodSeconds"].integer(30);
   if (!is_deleting(pod)) return of_spec < 0 ? 1 : of_spec;

@@ -228,6 +228,8 @@ Condition initialized(json::Node pod, const PodRecord& record, std::string_view 
 Condition containers_ready(json::Node pod, const PodRecord& record, std::string_view phase) {
   if (phase == "Succeeded") return {"ContainersReady", "False", "PodCompleted", ""};
   if (phase == "Failed") return {"ContainersReady", "False", "PodFailed", ""};
+  if (record.shutdown_by)
+    return {"ContainersReady", "False", "ContainersNotReady", "the node is shutting down"};
   std::vector<std::string_view> unready;
   const std::vector<ContainerSpec> specs = containers_of(pod);
   for (size_t i = 0; i < specs.size() && i < record.containers.size(); ++i) {
@@ -291,7 +293,8 @@ void put_conditions(json::Node status, std::string_view phase, const StatusConte
   const ResizeState& resize = record.resize;
   if (!resize.type.empty())
     put_condition(list, {resize.type, "True", std::string(resize.reason), resize.message}, context);
-  const bool evicted = is_over(record) && record.reason == "Evicted";
+  const bool evicted =
+      is_over(record) && (record.reason == "Evicted" || record.reason == kShutdownReason);
   if (evicted)
     put_condition(list, {kDisruption, "True", "TerminationByKubelet", record.message}, context);
   for (const json::Node condition : stored) {

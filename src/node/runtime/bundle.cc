@@ -365,11 +365,7 @@ void Config::sysctls() {
 }
 
 void Config::seccomp() {
-  if (privileged()) return;
-  const json::Node own = security_["seccompProfile"];
-  const json::Node profile = own ? own : pod_security()["seccompProfile"];
-  if (profile["type"].string() != "RuntimeDefault")
-    return;  // unconfined, as upstream without seccompDefault
+  if (!has_seccomp_filter(b_.pod, b_.container)) return;
   out_.key("seccomp");
   out_.raw(default_seccomp());
 }
@@ -378,6 +374,13 @@ void Config::seccomp() {
 
 std::string oci_config(const Bundle& bundle) {
   return Config(bundle).write();
+}
+
+bool has_seccomp_filter(json::Node pod, json::Node container) {
+  if (container["securityContext"]["privileged"].boolean()) return false;
+  const json::Node own = container["securityContext"]["seccompProfile"];
+  const json::Node profile = own ? own : pod["spec"]["securityContext"]["seccompProfile"];
+  return profile["type"].string() == "RuntimeDefault";
 }
 
 int64_t oom_score_adjust(json::Node pod,

@@ -35,6 +35,9 @@ struct Bundle {
 
 std::string oci_config(const Bundle& bundle);
 
+// Without a profile a container is unconfined, as upstream without seccompDefault.
+bool has_seccomp_filter(json::Node pod, json::Node container);
+
 // The pod's or the container's: 1000 for best effort, -997 for guaranteed; never below the daemon's
 // own, which only a privileged process could raise above.
 int64_t oom_score_adjust(json::Node pod,

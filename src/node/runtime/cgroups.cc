@@ -127,6 +127,11 @@ void Cgroups::remove_pod(std::string_view uid) {
   }
 }
 
+void Cgroups::remove_parent() {
+  for (const std::string& root : roots())
+    static_cast<void>(disk_.remove_directory(join({root, "/", parent_})));
+}
+
 std::vector<std::string> Cgroups::pods() const {
   std::vector<std::string> uids;
   for (const std::string& root : roots()) {

@@ -25,6 +25,7 @@ class Cgroups {
   // In place, of a running container: `resources` of its spec. An error leaves what was.
   Result<> limit(const std::string& path, json::Node resources) const;
   void remove_pod(std::string_view uid);  // empty groups only: a live process keeps its own
+  void remove_parent();                   // if no pod is left in it
   std::vector<std::string> pods() const;  // uids that still have a group
 
  private:

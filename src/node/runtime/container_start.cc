@@ -10,6 +10,7 @@
 #include "node/pod/environment.h"
 #include "node/pod/pod_files.h"
 #include "node/runtime/bundle.h"
+#include "node/runtime/isolation.h"
 #include "node/runtime/users.h"
 
 namespace coracle::node {
@@ -92,6 +93,10 @@ Result<port::ContainerStart> Starter::run() {
   root_ = TRY(open_image(c_.image));
   const AccountFiles accounts = read_accounts(root_);
   const ProcessUser user = TRY(process_user(c_.pod, container, c_.image, accounts));
+  if (port::Runtime* runtime = around_.options.runtime) {
+    const port::RuntimeFeatures features = TRY(runtime->features());
+    TRY(check_isolation(features, c_.pod, container, user));
+  }
   const std::string bundle = bundle_path(around_, uid_, c_.id);
   TRY(disk.remove_tree(bundle));
   TRY(disk.make_directories(bundle + "/rootfs", 0755));
@@ -299,7 +304,7 @@ Result<> write_pod_files(Surroundings& around,
   const std::string directory = around.pod_directory(record.uid) + "/etc";
   TRY(disk.make_directories(directory, 0755));
   const Result<std::string> node_hosts = disk.read_file("/etc/hosts", 256 * 1024);
-  const Result<std::string> node_resolv = disk.read_file("/etc/resolv.conf", 64 * 1024);
+  const Result<std::string> node_resolv = disk.read_file(around.options.resolv_conf, 64 * 1024);
   const std::string hosts =
       hosts_file(pod, place.pod_ips, node_hosts ? *node_hosts : "127.0.0.1\tlocalhost\n",
                  around.options.cluster_domain);

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "port/linux/sandbox/process_tree.h"
+
+#include <algorithm>
+#include <array>
+#include <csignal>
+
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "port/linux/disk.h"
+
+namespace coracle::port_linux {
+namespace {
+
+constexpr int kLeafRoundsMax = 25;
+constexpr int kKillRoundsMax = 30;
+constexpr Duration kKillRoundPause = milliseconds(20);
+
+struct ProcessEntry {
+  int64_t pid = 0;
+  int64_t parent = 0;
+  int64_t session = 0;
+  bool is_zombie = false;
+  bool is_member = false;
+};
+
+std::string proc_link(int64_t pid, std::string_view name) {
+  std::array<char, 64> target;
+  const std::string path = join({"/proc/", std::to_string(pid), "/", name});
+  const ssize_t size = ::readlink(path.c_str(), target.data(), target.size());
+  return {target.data(), size > 0 ? static_cast<size_t>(size) : 0};
+}
+
+std::vector<ProcessEntry> processes_in(const std::string& pid_namespace) {
+  RealDisk disk;
+  std::vector<ProcessEntry> all;
+  const auto names = disk.list("/proc");
+  if (!names || pid_namespace.empty()) return all;
+  for (const std::string& name : *names) {
+    const auto pid = parse_signed(name);
+    if (!pid || proc_link(*pid, "ns/pid") != pid_namespace) continue;
+    const auto stat = disk.read_file(join({"/proc/", name, "/stat"}), 4096);
+    if (!stat) continue;
+    // After the name, which may hold anything: state, parent, process group, session.
+    const auto fields = split(trim(std::string_view(*stat).substr(stat->rfind(')') + 1)), ' ');
+    if (fields.size() < 4) continue;
+    all.push_back({*pid, parse_signed(fields[1]).value_or(0), parse_signed(fields[3]).value_or(0),
+                   fields[0] == "Z"});
+  }
+  return all;
+}
+
+bool writes_to(int64_t pid, const std::vector<std::string>& pipes) {
+  return std::ranges::find(pipes, proc_link(pid, "fd/1")) != pipes.end() ||
+         std::ranges::find(pipes, proc_link(pid, "fd/2")) != pipes.end();
+}
+
+bool has_member_parent(const std::vector<ProcessEntry>& all, const ProcessEntry& child) {
+  const auto parent = std::ranges::find(all, child.parent, &ProcessEntry::pid);
+  return parent != all.end() && parent->is_member;
+}
+
+void mark_members(std::vector<ProcessEntry>& all, const CommandProcesses& of) {
+  for (ProcessEntry& each : all)
+    each.is_member =
+        each.pid != of.runtime &&
+        (each.pid == of.command || each.session == of.command || writes_to(each.pid, of.pipes));
+  for (bool has_grown = true; has_grown;) {
+    has_grown = false;
+    for (ProcessEntry& each : all) {
+      if (each.is_member || !has_member_parent(all, each)) continue;
+      each.is_member = true;
+      has_grown = true;
+    }
+  }
+}
+
+}  // namespace
+
+ProcessTreeKill::ProcessTreeKill(port::Clock& clock, CommandProcesses processes)
+    : clock_(clock),
+      processes_(std::move(processes)),
+      pid_namespace_(proc_link(processes_.command, "ns/pid")),
+      timer_(clock.timer(*this)) {
+  on_alarm(*timer_);
+}
+
+ProcessTreeKill::~ProcessTreeKill() {
+  if (!is_done()) kill_round(true);
+}
+
+void ProcessTreeKill::on_alarm(port::Timer&) {
+  ++rounds_;
+  if (kill_round(rounds_ > kLeafRoundsMax) && rounds_ < kKillRoundsMax)
+    timer_->arm(clock_.now() + kKillRoundPause);
+}
+
+bool ProcessTreeKill::kill_round(bool is_last) {
+  std::vector<ProcessEntry> all = processes_in(pid_namespace_);
+  mark_members(all, processes_);
+  const bool only_leaves = !is_last && std::ranges::any_of(all, [](const ProcessEntry& each) {
+    return each.is_zombie && !each.is_member;
+  });
+  std::vector<pid_t> victims;
+  bool is_any_left = false;
+  for (const ProcessEntry& each : all) {
+    if (!each.is_member || each.is_zombie) continue;
+    is_any_left = true;
+    if (!only_leaves || std::ranges::find(all, each.pid, &ProcessEntry::parent) == all.end())
+      victims.push_back(static_cast<pid_t>(each.pid));
+  }
+  // Stopped first, so that no script goes on when its child dies.
+  for (const int signal : {SIGSTOP, SIGKILL}) {
+    for (const pid_t pid : victims)
+      ::kill(pid, signal);
+  }
+  return is_any_left;
+}
+
+}  // namespace coracle::port_linux
