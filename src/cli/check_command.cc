@@ -9,10 +9,16 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
+#include "cli/trial_container.h"
 #include "control/runtime_version.h"
 #include "json/tree.h"
+#include "port/linux/check/data_disk_check.h"
 #include "port/linux/check/kernel_check.h"
+#include "port/linux/check/time_width.h"
+#include "port/linux/disk.h"
 #include "port/linux/machine.h"
+#include "port/linux/sandbox/crun.h"
+#include "port/linux/sandbox/sandbox.h"
 
 namespace coracle::cli {
 
@@ -31,15 +37,75 @@ std::string existing_directory(port::Disk& disk, std::string path) {
   return path.empty() ? "." : path;
 }
 
-Finding find_runtime(port_linux::Machine& machine, const Config& config) {
-  Finding finding{"crun", "", true, true, {}, {}};
-  finding.detail = control::runtime_version(machine, config.crun, config.data_dir);
-  if (finding.detail != "unknown") return finding;
-  finding.present = false;
-  finding.detail = config.crun.empty() ? "not found" : join({"not found at ", config.crun});
-  finding.remedy =
-      "install crun (Debian: apt install crun; Buildroot: BR2_PACKAGE_CRUN), or set --crun";
-  return finding;
+// The kernel is tried in another directory if that of the data is not writable.
+std::vector<Finding> check_kernel_and_disk(const std::string& directory) {
+  const Finding writable = port_linux::check_writable(directory);
+  std::vector<Finding> findings;
+  if (writable.present) findings = port_linux::check_kernel(directory);
+  for (const char* other : {"/run", "/tmp", "/dev/shm", "/dev"}) {
+    if (!findings.empty() || !port_linux::check_writable(other).present) continue;
+    findings = port_linux::check_kernel(other);
+    std::erase_if(findings, [](const Finding& finding) {
+      return finding.feature == port_linux::kOverlayOnDataDir;
+    });
+  }
+  findings.push_back(writable);
+  if (writable.present) findings.push_back(port_linux::check_persistent(directory));
+  return findings;
+}
+
+void check_runtime(const Config& config, const std::string& crun, std::vector<Finding>& findings) {
+  const Result<port::RuntimeFeatures> features = port_linux::Crun(crun).features();
+  if (!features) {
+    const bool is_absent = features.error().code == Code::kNotFound;
+    const std::string absent = crun.empty() ? "not found" : "not found at " + crun;
+    findings.push_back(
+        {"crun", "", true, false, is_absent ? absent : features.error().message,
+         "install crun (Debian: apt install crun; Buildroot: BR2_PACKAGE_CRUN), or set --crun"});
+    return;
+  }
+  port_linux::Machine machine;
+  findings.push_back(
+      {"crun", "", true, true, control::runtime_version(machine, crun, config.run_dir), {}});
+  const auto add = [&](std::string_view feature, bool has, const char* effect, const char* remedy) {
+    findings.push_back({feature, "", true, has, has ? "" : effect, has ? "" : remedy});
+  };
+  add("crun with libcap", features->capabilities,
+      "no +CAP in `crun --version`; Pods are refused, since they would run as root",
+      "build crun with libcap (Buildroot: BR2_PACKAGE_LIBCAP; Yocto: PACKAGECONFIG caps)");
+  add("crun with libseccomp", features->seccomp,
+      "no +SECCOMP in `crun --version`; Pods with a seccompProfile are refused",
+      "build crun with libseccomp (Buildroot: BR2_PACKAGE_LIBSECCOMP; Yocto: PACKAGECONFIG "
+      "seccomp)");
+}
+
+// Only if nothing is missing: it would fail for the same cause, in less clear words.
+void check_container(const Config& config,
+                     const std::string& directory,
+                     std::vector<Finding>& findings) {
+  bool has_seccomp = true;
+  for (const Finding& finding : findings) {
+    if (finding.needed && !finding.present) return;
+    if (finding.feature == port_linux::kSystemCallFilter) has_seccomp = finding.present;
+  }
+  const Result<> ran = run_trial_container(config, directory, has_seccomp);
+  findings.push_back(
+      {"container", "", true, ran.has_value(),
+       ran ? "started, without root or capabilities" : ran.error().message,
+       ran ? "" : "check coracle-shim and crun, and that data-dir is not mounted with noexec"});
+}
+
+std::vector<Finding> check_machine(const Config& config) {
+  port_linux::RealDisk disk;
+  const std::string directory = existing_directory(disk, config.data_dir);
+  // First, because its probes are forks of a process without threads.
+  std::vector<Finding> findings = check_kernel_and_disk(directory);
+  const Result<std::string> found = port_linux::find_program("crun");
+  const std::string crun = config.crun.empty() && found ? *found : config.crun;
+  if (sizeof(void*) < sizeof(int64_t)) findings.push_back(port_linux::check_time_width({crun}));
+  check_runtime(config, crun, findings);
+  check_container(config, directory, findings);
+  return findings;
 }
 
 std::string_view state(const Finding& finding) {
@@ -90,14 +156,7 @@ Result<int> run_check(const Arguments& arguments) {
   if (::geteuid() != 0)
     return fail(Code::kForbidden,
                 "must be run as root, because it tests kernel features by using them");
-  std::string scratch;
-  {
-    port_linux::Machine machine;
-    scratch = existing_directory(machine.disk(), arguments.config.data_dir);
-  }
-  std::vector<Finding> findings = port_linux::check_kernel(scratch);
-  port_linux::Machine machine;  // only now: probes are forks of a process without threads
-  findings.push_back(find_runtime(machine, arguments.config));
+  const std::vector<Finding> findings = check_machine(arguments.config);
   const auto lacks = [&](bool needed) -> int64_t {
     return std::count_if(findings.begin(), findings.end(), [needed](const Finding& finding) {
       return !finding.present && finding.needed == needed;

@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <optional>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -45,7 +46,8 @@ constexpr Probe kProbes[] = {
     {"message queues", "POSIX_MQUEUE", kNeeded, probe_mount, "mqueue"},
     {"terminals", "UNIX98_PTYS", kNeeded, probe_mount, "devpts"},
     {"overlay", "OVERLAY_FS", kNeeded, probe_overlay, "tmpfs"},
-    {"overlay on data-dir", "", kNeeded, probe_overlay, "", "", kUpperRemedy},
+    {kOverlayOnDataDir, "", kNeeded, probe_overlay, "", "", kUpperRemedy},
+    {"root file system", "", kNeeded, probe_pivot_root, "", "", "run Coracle outside of a chroot"},
     {"paths kept beneath", "", kNeeded, probe_openat2, "", "", "use Linux 5.6 or later"},
     {"bridge", "BRIDGE", kNeeded, probe_bridge},
     {"veth pair", "VETH", kNeeded, probe_veth},
@@ -72,7 +74,7 @@ constexpr Probe kProbes[] = {
      "containers with a memory limit do not start", kMemoryRemedy},
     {"freezer", "CGROUP_FREEZER", kNeeded, probe_freezer},
     {"device access", "CGROUP_DEVICE CGROUP_BPF BPF_SYSCALL", kNeeded, probe_devices},
-    {"system call filter", "SECCOMP SECCOMP_FILTER", kWanted, probe_seccomp, "",
+    {kSystemCallFilter, "SECCOMP SECCOMP_FILTER", kWanted, probe_seccomp, "",
      "pods with a seccompProfile do not start"},
     {"session keyrings", "KEYS", kWanted, probe_keys, "", "containers share the daemon's keyring"},
 };
@@ -92,40 +94,25 @@ Outcome read_back(std::string_view text) {
 }
 
 [[noreturn]] void answer(const Probe& probe, const std::string& scratch, int to) {
+  for (const int output : {STDOUT_FILENO, STDERR_FILENO})  // if it hangs, it must not hold a pipe
+    ::dup2(to, output);
   const std::string text = written(probe.run(scratch, probe.argument));
   static_cast<void>(!::write(to, text.data(), text.size()));
   ::_exit(0);
 }
 
 // Reads until the child closes its end; a child that hangs is given up.
-std::string listen_to(int from) {
+std::optional<std::string> listen_to(int from) {
   std::string text;
   std::array<char, 512> some{};
   while (text.size() < kAnswerBytesMax) {
     pollfd waiting{from, POLLIN, 0};
-    if (::poll(&waiting, 1, kPatienceMs) <= 0) return {};
+    if (::poll(&waiting, 1, kPatienceMs) <= 0) return std::nullopt;
     const ssize_t got = ::read(from, some.data(), some.size());
     if (got <= 0) break;
     text.append(some.data(), static_cast<size_t>(got));
   }
   return text;
-}
-
-Outcome run_in_child(const Probe& probe, const std::string& scratch) {
-  int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return refused("pipe", errno);
-  Fd from(ends[0]);
-  Fd to(ends[1]);
-  const pid_t child = ::fork();
-  if (child < 0) return refused("fork", errno);
-  if (child == 0) answer(probe, scratch, to.get());
-  to.reset();
-  const std::string text = listen_to(from.get());
-  ::kill(child, SIGKILL);  // done anyway, unless it hung
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  return read_back(text);
 }
 
 std::string usual_remedy(std::string_view symbol) {
@@ -146,6 +133,25 @@ Outcome refused(std::string_view what, int errno_value) {
   const std::string why = join({what, ": ", std::strerror(errno_value)});
   const bool forbidden = errno_value == EPERM || errno_value == EACCES;
   return {false, why, forbidden ? "run as root on the machine itself, not in a container" : ""};
+}
+
+Outcome run_in_child(const Probe& probe, const std::string& scratch) {
+  int ends[2];
+  if (::pipe2(ends, O_CLOEXEC) != 0) return refused("pipe", errno);
+  Fd from(ends[0]);
+  Fd to(ends[1]);
+  const pid_t child = ::fork();
+  if (child < 0) return refused("fork", errno);
+  if (child == 0) answer(probe, scratch, to.get());
+  to.reset();
+  const std::optional<std::string> text = listen_to(from.get());
+  ::kill(child, SIGKILL);  // done anyway, unless it hung
+  // One that waits for a disk does not die, and is left to init.
+  if (!text) return {false, "the probe did not finish within 10 s", {}, true};
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  return read_back(*text);
 }
 
 std::span<const Probe> kernel_probes() {

@@ -19,6 +19,9 @@ struct Finding {
   std::string remedy;  // if missing
 };
 
+inline constexpr std::string_view kOverlayOnDataDir = "overlay on data-dir";
+inline constexpr std::string_view kSystemCallFilter = "system call filter";
+
 // `scratch_directory` exists and lies where the data directory does or will: overlays are tried in
 // a directory in it, which is removed afterwards.
 std::vector<Finding> check_kernel(const std::string& scratch_directory);

@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "port/linux/disk.h"
 #include "port/linux/os_error.h"
 
 namespace coracle::port_linux {
@@ -104,6 +105,21 @@ Outcome probe_overlay(const std::string& scratch, const char* upper) {
   if (::mount("overlay", root.c_str(), "overlay", 0, options.c_str()) != 0)
     return refused("mount overlay", errno);
   return use_overlay(root);
+}
+
+// The kernel refuses it while the root is the initramfs, or the directory of a chroot.
+Outcome probe_pivot_root(const std::string& scratch, const char*) {
+  if (!own_mounts()) return refused("mount namespace", errno);
+  const Result<std::string> mounts = RealDisk().read_file("/proc/self/mountinfo", 1 << 20);
+  if (::mount("tmpfs", scratch.c_str(), "tmpfs", 0, nullptr) != 0 || ::chdir(scratch.c_str()) != 0)
+    return refused("mount tmpfs", errno);
+  if (::syscall(SYS_pivot_root, ".", ".") == 0) return works();
+  const int error = errno;
+  if (error != EINVAL || !mounts || mounts->find(" - rootfs ") == std::string::npos)
+    return refused("pivot_root", error);
+  return {
+      false, "the root file system is the initramfs, where containers cannot pivot_root",
+      "switch_root to another file system at boot; a tmpfs with a copy of the initramfs will do"};
 }
 
 Outcome probe_seccomp(const std::string&, const char*) {

@@ -14,6 +14,7 @@ struct Outcome {
   bool present = false;
   std::string detail = {};
   std::string remedy = {};  // empty: that of the row
+  bool timed_out = false;
 };
 
 Outcome works(std::string detail = {});
@@ -32,12 +33,14 @@ struct Probe {
 };
 
 std::span<const Probe> kernel_probes();
+Outcome run_in_child(const Probe& probe, const std::string& scratch);
 Finding try_probe(const Probe& probe, const std::string& scratch_directory);
 
 // --- Namespaces and file systems (kernel_probe.cc).
 Outcome probe_namespace(const std::string& scratch, const char* kind);  // "net", "pid", ...
 Outcome probe_mount(const std::string& scratch, const char* type);      // with no options
 Outcome probe_overlay(const std::string& scratch, const char* upper);   // "tmpfs", "" for scratch
+Outcome probe_pivot_root(const std::string& scratch, const char*);
 Outcome probe_seccomp(const std::string& scratch, const char*);
 Outcome probe_keys(const std::string& scratch, const char*);
 Outcome probe_openat2(const std::string& scratch, const char*);

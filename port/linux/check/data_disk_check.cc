@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "port/linux/check/data_disk_check.h"
+
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+
+#include <linux/magic.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "port/linux/check/kernel_probe.h"
+#include "port/linux/os_error.h"
+
+namespace coracle::port_linux {
+namespace {
+
+constexpr const char* kFailingDiskRemedy =
+    "look for disk errors with `dmesg`; reboot to check the file system, and replace a failing "
+    "card";
+
+Outcome write_failure(const std::string& directory, int error) {
+  if (error == EROFS)
+    return {false, directory + " is on a read-only file system",
+            join({"mount a writable partition at data-dir; if it was writable before, ",
+                  kFailingDiskRemedy})};
+  if (error == ENOSPC || error == EDQUOT)
+    return {false, directory + " is on a file system without a free block or inode",
+            join({"remove files; `du -x ", directory, " | sort -n` shows the largest"})};
+  Outcome outcome = refused("write in " + directory, error);
+  if (outcome.remedy.empty()) outcome.remedy = kFailingDiskRemedy;
+  return outcome;
+}
+
+Outcome probe_writable(const std::string& directory, const char*) {
+  std::string path = directory + "/coracle-check-XXXXXX";
+  const Fd file(::mkstemp(path.data()));
+  if (!file.valid()) return write_failure(directory, errno);
+  ::unlink(path.c_str());
+  if (::write(file.get(), "x", 1) != 1 || ::fdatasync(file.get()) != 0)
+    return write_failure(directory, errno);
+  return works();
+}
+
+}  // namespace
+
+Finding check_writable(const std::string& directory) {
+  Outcome outcome = run_in_child({"", "", true, probe_writable}, directory);
+  if (outcome.timed_out)
+    outcome = {false, directory + " is on a disk that does not respond", kFailingDiskRemedy};
+  return {"writable data-dir", "", true, outcome.present, outcome.detail, outcome.remedy};
+}
+
+Finding check_persistent(const std::string& directory) {
+  Finding finding{"persistent data-dir", "", false, true, {}, {}};
+  struct statfs found;
+  if (::statfs(directory.c_str(), &found) != 0) return finding;
+  const auto type = static_cast<uint32_t>(found.f_type);
+  if (type != TMPFS_MAGIC && type != RAMFS_MAGIC) return finding;
+  finding.present = false;
+  finding.detail = join({directory, " is volatile (", type == TMPFS_MAGIC ? "tmpfs" : "ramfs",
+                         "); a reboot loses the node's identity, its state and its volumes"});
+  finding.remedy = "mount a partition at data-dir";
+  return finding;
+}
+
+}  // namespace coracle::port_linux
