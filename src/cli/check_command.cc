@@ -98,6 +98,8 @@ void check_container(const Config& config,
 std::vector<Finding> check_machine(const Config& config) {
   port_linux::RealDisk disk;
   const std::string directory = existing_directory(disk, config.data_dir);
+  if (config.disable_agent)
+    return {port_linux::check_writable(directory), port_linux::check_persistent(directory)};
   // First, because its probes are forks of a process without threads.
   std::vector<Finding> findings = check_kernel_and_disk(directory);
   const Result<std::string> found = port_linux::find_program("crun");
@@ -153,7 +155,7 @@ void append_findings(json::Node items, const std::vector<Finding>& findings) {
 }  // namespace
 
 Result<int> run_check(const Arguments& arguments) {
-  if (::geteuid() != 0)
+  if (::geteuid() != 0 && !arguments.config.disable_agent)
     return fail(Code::kForbidden,
                 "must be run as root, because it tests kernel features by using them");
   const std::vector<Finding> findings = check_machine(arguments.config);

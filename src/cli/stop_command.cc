@@ -169,7 +169,7 @@ Result<int> run_stop(const Arguments& arguments) {
   if (stopped > 0) print(join({std::to_string(stopped), " pods stopped\n"}));
   if (!had_daemon) return had_daemon.error();
   // A server without a node agent needs no root, and has put nothing into the kernel.
-  if (::geteuid() == 0) TRY(clean_kernel(machine, config));
+  if (::geteuid() == 0 && !config.disable_agent) TRY(clean_kernel(machine, config));
   print("Coracle is stopped on this node\n");
   return 0;
 }
