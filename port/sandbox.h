@@ -79,7 +79,10 @@ struct CommandOptions {
   std::string id;       // of the running container
   std::string process;  // what runs in it, as an OCI process (JSON)
   bool input = false;
-  bool terminal = false;  // `process` says so too; stderr is then part of stdout
+  bool terminal = false;          // `process` says so too; stderr is then part of stdout
+  bool kill_descendants = false;  // destroying the running command also kills what it started
+  // For the files that it needs while it runs; empty: the sandbox's, whose disk may be full.
+  std::string scratch_directory = {};
 };
 
 struct CommandEnd {

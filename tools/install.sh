@@ -15,13 +15,14 @@ fi
 prefix=$(realpath -ms "$prefix") prefix=${prefix%/}
 [ -z "$destdir" ] || destdir=$(realpath -ms "$destdir")
 cd "$(dirname "$0")/.."
-unit=lib/systemd/system/coracle.service
+unit=lib/systemd/system/coracle.service pods_unit=lib/systemd/system/coracle-pods.service
 
 # each_file FUNCTION: calls it with the mode, the path below the prefix, and a command that prints the contents.
 each_file() {
   "$1" 755 bin/coracle cat "$build/coracle"
   "$1" 755 bin/coracle-shim cat "$build/coracle-shim"
   "$1" 644 "$unit" sed "s|^ExecStart=/usr/|ExecStart=$prefix/|" "rootfs-overlay/usr/$unit"
+  "$1" 644 "$pods_unit" sed "s|^ExecStop=/usr/|ExecStop=$prefix/|" "rootfs-overlay/usr/$pods_unit"
   "$1" 644 share/man/man1/coracle.1 coracle help --format man
   "$1" 644 share/man/man1/coracle-shim.1 cat tools/packaging/coracle-shim.1
   "$1" 644 share/bash-completion/completions/coracle coracle completion bash
@@ -78,5 +79,6 @@ if [ -z "$destdir" ]; then
   case $prefix in /usr | /usr/local) service=coracle ;; *) service=$prefix/$unit ;; esac  # systemd searches only those two
   echo
   echo "To join an existing cluster, first edit /etc/coracle/config.yaml and /etc/default/coracle. Start Coracle with:"
+  [ "$service" = coracle ] || echo "  systemctl link $prefix/$pods_unit"
   echo "  systemctl daemon-reload && systemctl enable --now $service"
 fi

@@ -79,7 +79,8 @@ class Group:
         self.fixed |= private_in(path) - renamable_in(path)
 
     def text(self) -> str:
-        lines = []
+        # The kernel's network headers yield to those of the C library only if these come first.
+        lines = ["#include <netinet/in.h>"] if any("<linux/" in cpp_names.read(path) for path in self.files) else []
         for number, path in enumerate(self.files):
             others = [other for other in (*self.files, *self.headers) if other != path]
             renamed = sorted(name for name in renamable_in(path) if any(name in words_in(other) for other in others))

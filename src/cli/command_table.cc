@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/supervisor_command.h"
 
 namespace coracle::cli {
 
@@ -53,6 +54,11 @@ constexpr Form kImageForms[] = {
     {"rm", "NAME", "remove a name, and the image if it has no other"},
     {"prune", "", "remove unused pulled images and unfinished downloads"},
     {"unpack", "FILE", "import into --firmware-dir, for a root file system"},
+};
+constexpr Form kSupervisorForms[] = {
+    {"start", "[ROLE]", "run the daemon in the background, and wait up to 10 s until it is ready"},
+    {"stop", "", "stop the daemon and the supervisor; Pods keep running"},
+    {"status", "", "print the state; exit with 0 if ready, 1 if not ready, 3 if stopped"},
 };
 constexpr Form kCompletionForms[] = {
     {"bash", "", "print the script for bash"},
@@ -132,14 +138,22 @@ constexpr Verb kVerbs[] = {
      "The Node must have become Ready since this boot. Use it with --wait before marking a "
      "firmware update good.",
      kMember | kWaitingCommand, run_health},
-    {"check", kReportForms, "test the kernel features that Coracle needs",
-     "Tests each feature by using it, and prints the Kconfig symbol of each missing one. Exits "
+    {"check", kReportForms, "test the kernel, the data disk and the container runtime",
+     "Tests each feature by using it, and prints the Kconfig symbol of each missing one. If "
+     "nothing is missing, it ends by starting a container. Exits "
      "with 1 if a required feature is missing. Needs root.",
      kCheck | kListingCommand, run_check},
     {"stop", kNoOperands, "stop the daemon and all Pods on this node",
-     "Removes their processes, namespaces, mounts, network interfaces, nftables rules and routes. "
-     "The data directory is kept.",
+     "Pods get their preStop hook, their stop signal and their grace period, up to "
+     "shutdown-grace-period; critical Pods stop last. Then their mounts, network interfaces, "
+     "nftables rules and routes are removed. The data directory is kept and can be unmounted, and "
+     "the Pods start again with the daemon.",
      kStop, run_stop},
+    {"supervisor", kSupervisorForms, "supervise the daemon on a system without systemd",
+     "The init script uses it. The supervisor restarts a daemon that fails or hangs, keeps its log "
+     "and protects it from the OOM killer. ROLE is server or agent; without it, the supervisor "
+     "runs `coracle start`.",
+     kSupervisorCommand, run_supervisor},
     {"completion", kCompletionForms, "print a shell completion script",
      "To load it into the current shell, run `source <(coracle completion bash)`, the same with "
      "zsh after compinit, or `coracle completion fish | source`.",

@@ -109,7 +109,7 @@ enum Commands : uint16_t {
   kBackupCommand = 512,  // backup and restore
   kNodeCommand = 1024,
   kCertificateCommand = 2048,
-  kAllCommands = 4095,  // that read the configuration
+  kAllCommands = 4095 | 32768,  // that read the configuration
   kListingCommand = 4096,
   kHelpCommand = 8192,
   kWaitingCommand = 16384,

@@ -98,7 +98,7 @@ constexpr Option kOptions[] = {
         .default_value("/var/lib/coracle")
         .help("directory of all persistent state; must not be on overlayfs"),
     OptionRow("run-dir", "DIR", &Config::run_dir)
-        .of(kDaemons | kMember | kKubeconfig | kImage | kStatus | kStop)
+        .of(kDaemons | kMember | kKubeconfig | kImage | kStatus | kStop | kSupervisorCommand)
         .default_value("/run/coracle")
         .help("directory of the control socket and other volatile state"),
     OptionRow("node-name", "NAME", &Config::node_name)
@@ -206,7 +206,7 @@ constexpr Option kOptions[] = {
         .computed_default("crun in PATH")
         .help("path of the container runtime"),
     OptionRow("shim", "FILE", &Config::shim)
-        .of(kDaemons | kStop)
+        .of(kDaemons | kCheck | kStop)
         .computed_default("next to this program, then in PATH")
         .help("path of coracle-shim"),
     OptionRow("scheduler-profile", "NAME=STRATEGY", &Config::scheduler_profile)
@@ -214,9 +214,18 @@ constexpr Option kOptions[] = {
         .help("scoring strategy for Pods whose spec.schedulerName is NAME: LeastAllocated, "
               "MostAllocated or RequestedToCapacityRatio:0=0,100=10"),
     OptionRow("pid-file", "FILE", &Config::pid_file)
-        .of(kDaemons | kStop)
+        .of(kDaemons | kStop | kSupervisorCommand)
         .computed_default("<run-dir>/coracle.pid")
         .help("file with the process ID of the daemon"),
+    OptionRow("shutdown-grace-period", "DURATION", &Config::shutdown_grace_period)
+        .of(kDaemons | kStop)
+        .computed_default("30s")
+        .help("time that Pods have to exit at a shutdown and with `coracle stop`; at most 10m"),
+    OptionRow("now", &Config::now).of(kStop).help("kill the Pods at once, without hook or signal"),
+    OptionRow("log-file", "FILE", &Config::log_file)
+        .of(kSupervisorCommand)
+        .computed_default("<run-dir>/coracle.log")
+        .help("where the supervisor keeps the daemon's log: 256 KiB, and as much in FILE.1"),
     OptionRow("log-level", "error|warn|info|debug", &Config::log_level)
         .of(kDaemons)
         .default_value("info")

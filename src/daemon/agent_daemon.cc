@@ -320,7 +320,7 @@ void AgentDaemon::on_command(uint64_t token, const std::vector<std::string>& wor
     return control_.answer(token, health());
   if (!words.empty() && words[0] == "reboot")
     return control_.answer(token, std::string());  // no lock
-  if (images_.take(token, words)) return;
+  if (images_.take(token, words) || stops_.take(token, words, node_->agent())) return;
   if (words.size() == 1 && words[0] == "clock") return control_.answer(token, clock_status());
   control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToAgent)));
 }

@@ -18,6 +18,7 @@
 #include "config/layout.h"
 #include "control/control.h"
 #include "control/image_control.h"
+#include "control/stop_control.h"
 #include "daemon/node_side.h"
 #include "http/server.h"
 #include "nodeapi/log_site.h"
@@ -108,6 +109,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<http::Server> log_server_;
   control::ControlServer control_;
   control::ImageControl images_;
+  control::StopControl stops_{control_, config_.shutdown_grace_period};
 };
 
 }  // namespace coracle::daemon

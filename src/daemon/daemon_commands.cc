@@ -9,6 +9,7 @@
 #include "config/image_settings.h"
 #include "daemon/agent_daemon.h"
 #include "daemon/server.h"
+#include "port/linux/service/watchdog.h"
 
 namespace coracle::daemon {
 
@@ -27,9 +28,11 @@ Result<Level> log_level(const std::string& text) {
 template <class Daemon>
 Result<int> run(const Config& config) {
   set_log_level(TRY(log_level(config.log_level)));
+  TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
   std::unique_ptr<port_linux::PidFile> pid_file;
   for (;;) {
     port_linux::Machine machine({config.shim, config.crun});
+    port_linux::Watchdog watchdog(machine.clock());
     TRY(check_image_settings(machine.disk(), config));
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) pid_file = TRY(port_linux::PidFile::take(config.pid_file));

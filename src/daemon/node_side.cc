@@ -75,6 +75,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
                                machine_.links(),   machine_.sandboxes(), unpack_lane_,
                                machine_.network(), machine_.workers()};
   node::AgentOptions chosen = TRY(options(layout, role));
+  chosen.runtime = &crun_;
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   agent_ = std::make_unique<node::Agent>(clients.node, ports, std::move(chosen));
   proxy_->start();

@@ -13,6 +13,7 @@
 #include "node/agent.h"
 #include "node/peer_routes.h"
 #include "port/linux/machine.h"
+#include "port/linux/sandbox/crun.h"
 #include "proxy/dns_server.h"
 #include "proxy/service_proxy.h"
 
@@ -49,6 +50,7 @@ class NodeSide final {
   const Config& config_;
   port::Lane& unpack_lane_;
   const std::string runtime_version_;
+  port_linux::Crun crun_{config_.crun};
   std::unique_ptr<proxy::ServiceProxy> proxy_;
   std::unique_ptr<proxy::DnsServer> dns_;
   std::unique_ptr<node::PeerRoutes> routes_;

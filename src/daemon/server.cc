@@ -507,6 +507,7 @@ void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
   if (config_.disable_agent && control::is_image_command(words))
     return control_.answer(
         token, fail(Code::kConflict, "this server runs with disable-agent and has no images"));
+  if (stops_.take(token, words, node_ ? node_->agent() : nullptr)) return;
   const bool taken = images_.take(token, words) || members_->take(token, words) ||
                      backups_.take(token, words) || credentials_->take(token, words) ||
                      reboots_->take(token, words);

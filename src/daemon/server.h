@@ -26,6 +26,7 @@
 #include "control/image_control.h"
 #include "control/member_desk.h"
 #include "control/reboot_handler.h"
+#include "control/stop_control.h"
 #include "daemon/audit_log.h"
 #include "daemon/leader_side.h"
 #include "daemon/node_side.h"
@@ -132,6 +133,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<http::Server> log_server_;
   control::ControlServer control_;
   control::ImageControl images_;
+  control::StopControl stops_{control_, config_.shutdown_grace_period};
   control::BackupDesk backups_;
   std::unique_ptr<control::MemberDesk> members_;
   std::unique_ptr<cluster::ServerRecords> records_;
