@@ -35,8 +35,11 @@ Result<> Vault::load() {
   if (disk_ == nullptr || !disk_->stat(sealing_.file)) return {};
   const std::string text = TRY(disk_->read_file(sealing_.file));
   keys_.clear();
-  for (const std::string_view line : split(trim(text), '\n')) {
-    std::optional<std::string> key = from_hex(line);
+  // People keep a copy of this file, and an editor may add a byte order mark and carriage returns.
+  const std::string_view lines =
+      std::string_view(text).substr(text.starts_with("\xEF\xBB\xBF") ? 3 : 0);
+  for (const std::string_view line : split(trim(lines), '\n')) {
+    std::optional<std::string> key = from_hex(trim(line));
     if (!key || key->size() != pki::kSealKeyBytes)
       return fail(Code::kCorrupt,
                   join({sealing_.file, " is damaged: copy it from another server"}));
