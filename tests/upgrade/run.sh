@@ -1,12 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make upgrade-test`: runs this build beside the last release. Usage: run.sh BUILD [fixture]
+# `make upgrade-test`: runs this build beside the last release. Usage: run.sh BUILD [fixture | CASE...]
 # With `fixture` it writes the fixture of `make test` instead. $RELEASED names a ready binary of the release, with its
 # coracle-shim beside it; otherwise that commit is built from git, below build/.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
 [ "$(id -u)" != 0 ] || RELEASED=$("$top/tools/released.sh")
 export RELEASED
-names=(a-live-cluster-is-upgraded an-agent-of-the-release-keeps-its-labels former-members-of-the-release-are-fenced)
+names=(a-live-cluster-is-upgraded an-agent-of-the-release-keeps-its-labels former-members-of-the-release-are-fenced
+  one-server-is-rolled-back one-of-three-is-rolled-back)
+[ $# = 1 ] || names=("${@:2}")
 [ "${2:-}" != fixture ] || names=(the-release-writes-the-fixture)
 SUITE=upgrade SERVERS=1 AGENTS='' exec "$top/tests/cluster/run.sh" "$1" "${names[@]}"
