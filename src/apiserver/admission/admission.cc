@@ -91,6 +91,17 @@ Result<> check_time_zone(Parts& parts, Request& request) {
   return errors.to_error("CronJob.batch", request.name);
 }
 
+// Deleting its Node does not end the membership of a server: one that runs registers it again.
+void warn_about_member(Parts& parts, Request& request) {
+  const std::vector<store::Member>& members = parts.store.membership().members();
+  for (const store::Member& member : members) {
+    if (member.name != request.name || members.size() == 1) continue;
+    request.warnings.push_back(
+        join({"server ", member.name, " is still a member of the cluster and still votes; ",
+              "to retire it, run `coracle member remove ", member.name, "` on a server"}));
+  }
+}
+
 constexpr AdmissionRule kRules[] = {
     {"NamespaceLifecycle", nullptr, true, true, namespace_lifecycle},
     {"EphemeralContainers", &api::kPod, true, false, refuse_ephemeral},
@@ -224,6 +235,7 @@ Result<> admit_delete(Parts& parts, Request& request) {
       if (request.name == name) return forbidden(request, "this namespace may not be deleted");
     }
   }
+  if (request.kind == &api::kNode) warn_about_member(parts, request);
   return admit_node_delete(parts, request);
 }
 
