@@ -19,6 +19,8 @@ inline constexpr std::string_view kBoundByController = "pv.kubernetes.io/bound-b
 inline constexpr std::string_view kProvisionedBy = "pv.kubernetes.io/provisioned-by";
 // Of a volume, "true": its node sees to it that it holds no more than its capacity.
 inline constexpr std::string_view kQuota = "coracle.io/quota";
+// Of a local-path volume, "true": its node has made the directory, so a missing one is a loss.
+inline constexpr std::string_view kDirectoryCreated = "coracle.io/directory-created";
 // Of a Node: the directory below which its local-path volumes lie.
 inline constexpr std::string_view kStorageDirectory = "coracle.io/storage-directory";
 

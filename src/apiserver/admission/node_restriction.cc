@@ -187,8 +187,17 @@ Result<> check_claim(const Request& request, std::string_view node) {
                 "is not allowed to update fields other than status.capacity and status.conditions");
 }
 
-// Not in upstream, where a node writes no volumes. When a node has removed the directory of a
-// deleted local-path volume, it removes that finalizer. It may change nothing else.
+bool only_marks_directory_created(const Request& request) {
+  const json::Node before = request.old["metadata"]["annotations"];
+  const json::Node after = request.object["metadata"]["annotations"];
+  return before[api::kProvisionedBy].string() == api::kLocalPath &&
+         after[api::kDirectoryCreated].string() == "true" &&
+         !differs_except(after, before, api::kDirectoryCreated) &&
+         !changes_metadata_except(request, "annotations");
+}
+
+// Not in upstream, where a node writes no volumes. A node annotates a local-path volume when it has
+// made the directory, and removes the finalizer when it has removed it. It may change nothing else.
 Result<> check_volume(Parts& parts, const Request& request, std::string_view node) {
   json::Tree tree;
   const json::Node remaining = tree.detached_array();
@@ -198,15 +207,14 @@ Result<> check_volume(Parts& parts, const Request& request, std::string_view nod
   }
   const bool releases = before["deletionTimestamp"] &&
                         remaining.size() < before["finalizers"].size() &&
-                        !differs(remaining, request.object["metadata"]["finalizers"]);
-  const bool keeps_rest =
-      !differs_except(request.object, request.old, "apiVersion,kind,metadata") &&
-      !changes_metadata_except(request, "finalizers");
+                        !differs(remaining, request.object["metadata"]["finalizers"]) &&
+                        !changes_metadata_except(request, "finalizers");
+  const bool is_allowed = (releases || only_marks_directory_created(request)) &&
+                          !differs_except(request.object, request.old, "apiVersion,kind,metadata");
   const api::ObjectRef self = parts.store.get(api::kNode, {}, node);
   const json::Node terms = request.old["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"];
   json::Tree node_tree;
-  if (releases && keeps_rest && self && api::any_term_matches(terms, self->parse(node_tree)))
-    return {};
+  if (is_allowed && self && api::any_term_matches(terms, self->parse(node_tree))) return {};
   return refuse(request, node, "can only remove the finalizer of deleted local volumes on itself");
 }
 
