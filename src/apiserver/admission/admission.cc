@@ -73,8 +73,7 @@ Result<> refuse_ephemeral(Parts&, Request& request) {
   return errors.to_error("Pod", request.name);
 }
 
-// apis/batch/validation validateTimeZone, as far as the machine knows: one without a database, or
-// with a part of it that lacks even UTC, leaves it to the controller.
+// apis/batch/validation validateTimeZone. UTC needs no file.
 Result<> check_time_zone(Parts& parts, Request& request) {
   const json::Node zone = request.object["spec"]["timeZone"];
   const std::string_view name = zone.string();
@@ -82,12 +81,15 @@ Result<> check_time_zone(Parts& parts, Request& request) {
   if (parts.disk == nullptr || !well_formed || json::equal(zone, request.old["spec"]["timeZone"]))
     return {};
   const auto has = [&parts](std::string_view each) {
-    const Result<port::FileStat> stat = parts.disk->stat(join({api::kZoneFolder, each}));
-    return stat && stat->type == port::FileType::kFile;
+    const Result<std::string> file = parts.disk->read_file(join({api::kZoneFolder, each}));
+    return file && file->starts_with("TZif");
   };
-  if (has(name) || !has("UTC")) return {};
+  if (name == "UTC" || name == "Etc/UTC" || has(name)) return {};
+  const std::string_view hint =
+      has("UTC") ? ""
+                 : ": the server has no time zone database in /usr/share/zoneinfo; install tzdata";
   api::Errors errors;
-  errors.invalid("spec.timeZone", zone, join({"unknown time zone ", name}));
+  errors.invalid("spec.timeZone", zone, join({"unknown time zone ", name, hint}));
   return errors.to_error("CronJob.batch", request.name);
 }
 

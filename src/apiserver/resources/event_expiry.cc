@@ -60,7 +60,7 @@ void EventExpiry::start() {
 void EventExpiry::on_alarm(port::Timer&) {
   // Events of the future were written while the clock was ahead. Or it is behind now, and they tell
   // what was before the start: then they are to be read for as long as others.
-  const Wall now = parts_.clock.wall();
+  const Wall now = parts_.clock.corrected_wall();
   const bool doubts = parts_.clock.now() - started_at_ < kKept;
   Old old(now + kKept * -1, doubts ? Wall{INT64_MAX} : now + kKept, expired_);
   parts_.store.list_after(api::kEvent, scanned_to_, old);

@@ -381,7 +381,6 @@ TEST(Objects, ServicesShareNoAddress) {
   EXPECT_EQ(bench.create(kServices, service("b", wanted))->status, 201);
 }
 
-// Who has no database of time zones cannot know.
 TEST(Objects, CronJobsNameTimeZonesThatExist) {
   Bench bench;
   constexpr std::string_view kCronJobs = "/apis/batch/v1/namespaces/default/cronjobs";
@@ -394,7 +393,8 @@ TEST(Objects, CronJobsNameTimeZonesThatExist) {
   };
   port::Disk& disk = bench.machine.disk();
   bench.server->use_zones_of(disk);
-  EXPECT_EQ(make("early", "Mars/Base")->status, 201);
+  EXPECT_EQ(make("utc", "Etc/UTC")->status, 201);
+  EXPECT_TRUE(make("a", "Europe/Berlin")->message().ends_with("install tzdata"));
   EXPECT_TRUE(disk.make_directories("/usr/share/zoneinfo/Europe"));
   EXPECT_TRUE(disk.write_file("/usr/share/zoneinfo/UTC", "TZif", 0644));
   EXPECT_TRUE(disk.write_file("/usr/share/zoneinfo/Europe/Berlin", "TZif", 0644));
@@ -404,7 +404,8 @@ TEST(Objects, CronJobsNameTimeZonesThatExist) {
   EXPECT_EQ(refused->message(),
             "CronJob.batch \"b\" is invalid: spec.timeZone: Invalid value: \"Mars/Base\": unknown "
             "time zone Mars/Base");
-  EXPECT_EQ(bench.merge(path(kCronJobs, "early"), R"({"spec":{"suspend":true}})")->status, 200)
+  EXPECT_TRUE(disk.remove("/usr/share/zoneinfo/Europe/Berlin"));
+  EXPECT_EQ(bench.merge(path(kCronJobs, "a"), R"({"spec":{"suspend":true}})")->status, 200)
       << "it was there before";
 }
 
