@@ -5,6 +5,7 @@
 
 #include "api/crd/custom_kinds.h"
 #include "api/crd/structural.h"
+#include "api/pod/network_view.h"
 #include "api/schema/processing.h"
 #include "api/skim.h"
 #include "base/bytes.h"
@@ -102,7 +103,13 @@ bool read_shape(const Clause& clause, Format& format) {
 
 }  // namespace
 
+bool watches_network_view(const Request& request) {
+  return request.verb == Verb::kWatch && request.http.header("accept") == api::kNetworkViewType &&
+         (request.kind == &api::kPod || request.kind == &api::kNamespace);
+}
+
 Result<Format> negotiate(const Request& request) {
+  if (watches_network_view(request)) return Format{Shape::kNetworkView};
   for (const Clause& clause : read_accept(request.http.header("accept"))) {
     Format format;
     if (!is_json(clause.type) || !read_shape(clause, format)) continue;
@@ -285,6 +292,8 @@ void append_formatted(std::string& out, const View& view, Format format, Wall no
   switch (format.shape) {
     case Shape::kObject:
       return append_object(out, view);
+    case Shape::kNetworkView:
+      return append_text(out, api::network_view(*view.kind, view.text), view.version);
     case Shape::kPartial:
       return append_partial(out, view, format.beta);
     case Shape::kTable:

@@ -15,7 +15,7 @@
 
 namespace coracle::apiserver {
 
-enum class Shape : uint8_t { kObject, kTable, kPartial };
+enum class Shape : uint8_t { kObject, kTable, kPartial, kNetworkView };
 enum class Include : uint8_t { kMetadata, kObject, kNone };  // of a Table row
 
 struct Format {
@@ -27,12 +27,14 @@ struct Format {
   uint32_t number() const {  // small and distinct, for caches
     return static_cast<uint32_t>(shape) * 6 + static_cast<uint32_t>(include) * 2 + (beta ? 1u : 0u);
   }
-  static constexpr uint32_t kNumbers = 18;
+  static constexpr uint32_t kNumbers = 24;
 };
 
 // By the Accept header: 406 if nothing that it takes is served. Who takes JSON gets it; who takes
 // protobuf alone gets what JSON would say, as protobuf (api/protobuf/protobuf_answer.h).
 Result<Format> negotiate(const Request& request);
+// A watch that asks for nothing but api::network_view(), which negotiate() then chooses.
+bool watches_network_view(const Request& request);
 // Where only plain JSON is served (reviews, subresources without objects).
 Result<> accept_json(const Request& request);
 bool wants_protobuf(const Request& request);

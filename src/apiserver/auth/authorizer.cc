@@ -4,6 +4,7 @@
 #include "api/selector.h"
 #include "apiserver/auth/node_authorizer.h"
 #include "apiserver/auth/rbac.h"
+#include "apiserver/format.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
@@ -165,6 +166,7 @@ Attributes attributes_of(const Request& request) {
   // may be allowed to read it.
   if (asked.resource == "namespaces" && asked.group.empty()) asked.ns = request.name;
   asked.fields = request.options.field_selector;
+  asked.is_network_view = watches_network_view(request);
   return asked;
 }
 

@@ -22,7 +22,8 @@ struct Attributes {
   std::string_view ns;
   std::string_view name;
   std::string_view path;
-  std::string_view fields;  // the selector of a list or watch
+  std::string_view fields;       // the selector of a list or watch
+  bool is_network_view = false;  // see watches_network_view()
 };
 
 struct Decision {
