@@ -59,7 +59,7 @@ class Cron {
   void drop_oldest(std::vector<const Parsed*> jobs, int64_t limit);
   const TimeZone* zone();
   std::string told(Wall at);
-  void mend_clock(std::optional<Wall> next);
+  void mend_clock(Wall next);
   Wall earliest(const api::CronSchedule& schedule) const;
   void keep_schedule();
   void start(Wall at);
@@ -176,10 +176,9 @@ std::string Cron::told(Wall at) {
 }
 
 // A last time beyond the next one means that the clock was wrong then: the schedule begins anew.
-void Cron::mend_clock(std::optional<Wall> next) {
+void Cron::mend_clock(Wall next) {
   const auto last = parse_rfc3339(status_["lastScheduleTime"].string());
-  if (last && *last > next.value_or(now_.wall) + kClockSlack)
-    status_.set("lastScheduleTime", rfc3339(now_.wall));
+  if (last && *last > next + kClockSlack) status_.set("lastScheduleTime", rfc3339(now_.wall));
 }
 
 // Times from here on are still owed.
@@ -249,17 +248,18 @@ void Cron::keep_schedule() {
   }
   if (zone == nullptr) zone = &utc;
   const std::optional<Wall> next = zone->next_time(*schedule, now_.wall);
-  mend_clock(next);
+  if (!next)
+    return tell(true, "InvalidSchedule",
+                join({"invalid schedule: ", text, " : it names no time in the next five years"}));
+  mend_clock(*next);
   const Due due = find_due(*schedule, *zone, earliest(*schedule), now_.wall);
   if (due.many)
     tell(true, "TooManyMissedTimes",
          "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check "
          "clock skew");
   if (due.last) start(*due.last);
-  if (next) {
-    const Duration wait = *next - now_.wall + milliseconds(100);
-    plan_.again_after = std::clamp(wait, milliseconds(100), kLookAgain);
-  }
+  const Duration wait = *next - now_.wall + milliseconds(100);
+  plan_.again_after = std::clamp(wait, milliseconds(100), kLookAgain);
 }
 
 void Cron::start(Wall at) {
