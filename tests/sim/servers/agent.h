@@ -9,11 +9,16 @@
 
 #include "client/remote_client.h"
 #include "cluster/agent_identity.h"
+#include "cluster/certificate_renewal.h"
 #include "tests/sim/servers/device.h"
 
 namespace coracle::sim {
 
-class Agent final : public Device, client::RemoteListener, port::Alarm {
+class Agent final : public Device,
+                    client::RemoteListener,
+                    cluster::RenewalListener,
+                    cluster::TimeStepListener,
+                    port::Alarm {
  public:
   Agent(port_sim::World& world, Ledger& ledger, Findings& findings, const std::string& name);
   ~Agent() override { kill(); }
@@ -21,20 +26,28 @@ class Agent final : public Device, client::RemoteListener, port::Alarm {
   Result<> start() override;
   void kill() override;
   bool is_up() const override { return client_ != nullptr; }
+  bool is_connected() const { return is_connected_; }
 
  private:
+  Result<> use_certificate();
+  Result<> on_renewed(std::string_view answer) override;
+  void on_time_step(Duration) override { renewal_->check_now(); }
   void on_complete() override { timer_->arm(clock().now()); }
-  void on_connection(bool) override {}
+  void on_connection(bool up) override;
   void on_servers(const std::vector<port::Endpoint>& servers) override {
     identity_.servers = servers;
+    renewal_->use_servers(servers);
   }
   void on_alarm(port::Timer& timer) override;
 
   cluster::AgentIdentity identity_;
   std::shared_ptr<const http::TlsClientContext> tls_;
   std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<port::Timer> offline_;
   std::unique_ptr<port::Lane> lane_;
   std::unique_ptr<client::RemoteClient> client_;
+  std::unique_ptr<cluster::CertificateRenewal> renewal_;
+  bool is_connected_ = false;
 };
 
 }  // namespace coracle::sim

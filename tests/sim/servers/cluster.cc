@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "cluster/join/bootstrap_token.h"
+#include "tests/sim/servers/clock_faults.h"
 #include "tests/sim/servers/invariants.h"
 
 namespace coracle::sim {
@@ -23,14 +24,20 @@ bool has_three_voters(Server& server) {
 
 }  // namespace
 
-Cluster::Cluster(uint64_t seed) : world(seed), net(world.machine("wire").clock(), seed) {
+Cluster::Cluster(uint64_t seed)
+    : world(seed),
+      net(world.machine("wire").clock(), seed),
+      clock_reports(net, world.machine("wire").clock()) {
   for (size_t i = 1; i <= kServers; ++i)
-    servers.push_back(
-        std::make_unique<Server>(world, net, ledger, findings, "server-" + std::to_string(i)));
+    servers.push_back(std::make_unique<Server>(world, net, clock_reports, ledger, findings,
+                                               "server-" + std::to_string(i)));
   agent = std::make_unique<Agent>(world, ledger, findings, "agent");
 }
 
 void Cluster::form() {
+  if (dice.chance(40))
+    set_one_clock_wrong(
+        *this, *devices()[dice.chance(50) ? 0 : static_cast<size_t>(dice.below(kServers + 1))]);
   start(server(0));
   if (!findings.none()) return;
   connect_client();
@@ -43,24 +50,38 @@ void Cluster::form() {
   add(server(2), dice.chance(50) ? 0 : 1);
   add(*agent, static_cast<size_t>(dice.below(kServers)));
   if (findings.none() && !server(0).load_image()) findings.add("the image was not loaded");
+  correct_clocks(*this);
   heal();
   create_fixtures();
 }
 
+// The administrator gets in whatever the founder's clock says.
 void Cluster::connect_client() {
   const cluster::Identity& identity = server(0).identity();
+  pki::CertificateOptions admin;
+  admin.common_name = "admin";
+  admin.organizations = {"system:masters"};
+  admin.not_after = right_time() + minutes(int64_t{100} * 365 * 24 * 60);
+  client = make_client(
+      *pki::issue(admin, {identity.ca_key_pem, identity.ca_pem}, server(0).random()), false);
+}
+
+std::unique_ptr<ApiClient> Cluster::make_client(const pki::KeyAndCertificate& own,
+                                                bool checks_dates) {
   port_sim::Machine& laptop = world.machine("laptop");
+  if (first_ca_.empty()) first_ca_ = server(0).identity().ca_pem;
   http::TlsClientOptions tls;
-  tls.ca_pem = identity.ca_pem;
-  tls.certificate_pem = identity.admin.certificate_pem;
-  tls.key_pem = identity.admin.key_pem;
+  tls.ca_pem = first_ca_;
+  tls.certificate_pem = own.certificate_pem;
+  tls.key_pem = own.key_pem;
+  tls.ignore_dates = !checks_dates;
   tls.server_name = "kubernetes";
   tls.http2 = true;
   std::vector<std::string> addresses;
   for (const auto& each : servers)
     addresses.push_back(each->machine().address());
-  client = std::make_unique<ApiClient>(laptop, std::move(addresses),
-                                       *http::make_tls_client(tls, laptop.random()));
+  return std::make_unique<ApiClient>(laptop, std::move(addresses),
+                                     *http::make_tls_client(tls, laptop.random()));
 }
 
 void Cluster::create_fixtures() {
@@ -108,13 +129,17 @@ Duration Cluster::up_to(Duration most) {
 }
 
 Reply Cluster::call(size_t to, http::Request request, Duration limit) {
+  return call(*client, to, std::move(request), limit);
+}
+
+Reply Cluster::call(ApiClient& as, size_t to, http::Request request, Duration limit) {
   struct Awaited final : Receiver {
     void on_reply(const Reply& given) override { reply = given; }
     std::optional<Reply> reply;
   } awaited;
-  client->send(to, std::move(request), awaited);
+  as.send(to, std::move(request), awaited);
   wait_for([&] { return awaited.reply.has_value(); }, limit);
-  client->forget(awaited);
+  as.forget(awaited);
   return awaited.reply.value_or(Reply{to, 0, {}});
 }
 

@@ -46,6 +46,7 @@ class Cluster {
   Duration up_to(Duration most);  // a random time
 
   Reply call(size_t server, http::Request request, Duration limit = seconds(7));
+  Reply call(ApiClient& as, size_t server, http::Request request, Duration limit = seconds(7));
   void create(size_t server, const std::string& path, const std::string& body);  // until it exists
 
   void heal();      // ends all faults, and waits until the three servers are ready
@@ -54,11 +55,15 @@ class Cluster {
   std::vector<Device*> devices();
   bool is_api_endpoint(Server& server) const;
   UserContext user_context();
+  // On a laptop whose clock is right.
+  std::unique_ptr<ApiClient> make_client(const pki::KeyAndCertificate& own, bool checks_dates);
+  Wall right_time() { return world.machine("laptop").clock().wall(); }
 
   Findings findings;
   port_sim::World world;
   port_sim::Dice& dice = world.dice();
   PeerNet net;
+  ClockReports clock_reports;
   Ledger ledger{findings};
   std::vector<std::unique_ptr<Server>> servers;
   std::unique_ptr<Agent> agent;
@@ -68,6 +73,8 @@ class Cluster {
  private:
   void connect_client();
   void create_fixtures();
+
+  std::string first_ca_;  // as the founder made it
 };
 
 }  // namespace coracle::sim

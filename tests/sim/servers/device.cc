@@ -13,6 +13,7 @@ namespace coracle::sim {
 namespace {
 
 constexpr Duration kSyncTime = milliseconds(500);  // ample for a node agent on a fast disk
+constexpr Duration kAgeOfBuild = minutes(400 * 24 * 60);
 constexpr Mono kNotYet{INT64_MAX};
 
 }  // namespace
@@ -28,6 +29,7 @@ Device::Device(port_sim::World& world, Ledger& ledger, Findings& findings, const
   Result<Arguments> arguments = read_arguments(flags, kServer, {}, disk());
   ASSERT(arguments);
   config_ = std::move(arguments->config);
+  clock().raise_floor(clock().wall() + kAgeOfBuild * -1);
   links_.of_host = {{"eth0", *parse_cidr(machine_.address() + "/24")}};
   ASSERT(disk().make_directories("/proc") && disk().make_directories(config_.data_dir));
   ASSERT(
@@ -92,6 +94,17 @@ Result<> Device::start_node_agent(api::Client& client,
   containers_.daemon_started();
   agent_ = std::make_unique<node::Agent>(client, ports, std::move(options));
   return agent_->start();
+}
+
+void Device::start_cluster_time() {
+  kill_cluster_time();
+  time_lane_ = machine_.lane();
+  time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, clock(), disk(), *time_lane_);
+}
+
+void Device::kill_cluster_time() {
+  time_.reset();
+  time_lane_.reset();
 }
 
 void Device::kill_node_agent() {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/client.h"
+#include "cluster/time/cluster_time.h"
 #include "config/config.h"
 #include "node/agent.h"
 #include "port/sim/world.h"
@@ -50,6 +51,8 @@ class Device {
  protected:
   Result<> start_node_agent(api::Client& client, const Networks& pod_cidr, bool is_confirmed);
   void kill_node_agent();
+  void start_cluster_time();
+  void kill_cluster_time();
 
   port_sim::World& world_;
   port_sim::Machine& machine_;
@@ -57,11 +60,13 @@ class Device {
   Findings& findings_;
   Config config_;
   std::unique_ptr<node::Agent> agent_;
+  std::unique_ptr<cluster::ClusterTime> time_;
 
  private:
   node::FakeLinks links_;
   Containers containers_;
   std::unique_ptr<port::Lane> unpack_lane_;
+  std::unique_ptr<port::Lane> time_lane_;
   api::Client* client_ = nullptr;  // of the node agent
   Mono disk_fast_from_;            // jobs that began on a slow disk have ended by then
   Mono killed_at_;

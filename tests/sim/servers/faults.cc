@@ -9,6 +9,7 @@
 #include "api/conditions.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "tests/sim/servers/clock_faults.h"
 
 namespace coracle::sim {
 namespace {
@@ -106,6 +107,12 @@ void hung_disk(Cluster& cluster) {
   server.heal_disk();
 }
 
+// It stays wrong through the faults that follow.
+void wrong_clock(Cluster& cluster) {
+  set_one_clock_wrong(cluster, *cluster.devices()[pick_device(cluster)]);
+  cluster.run_for(cluster.up_to(seconds(3)));
+}
+
 // The server misses more than the log holds, and a Pod of its node is replaced meanwhile.
 void snapshot(Cluster& cluster) {
   cluster.heal();
@@ -189,17 +196,12 @@ struct Fault {
   void (*inject)(Cluster&);
 };
 constexpr Fault kFaults[] = {
-    {"crash", 8, crash},
-    {"blackout", 2, blackout},
-    {"partition", 4, partition},
-    {"lossy network", 2, lossy_network},
-    {"slow disk", 5, slow_disk},
-    {"slow disks and an election", 2, slow_disks_and_an_election},
-    {"hung disk", 2, hung_disk},
-    {"snapshot", 5, snapshot},
-    {"dead server", 2, dead_server_leaves_the_api_service},
-    {"boot alone", 3, boot_alone},
-    {"long loss of one server", 1, long_loss_of_one_server},
+    {"crash", 8, crash},           {"blackout", 2, blackout},
+    {"partition", 4, partition},   {"lossy network", 2, lossy_network},
+    {"slow disk", 5, slow_disk},   {"slow disks and an election", 2, slow_disks_and_an_election},
+    {"hung disk", 2, hung_disk},   {"wrong clock", 3, wrong_clock},
+    {"snapshot", 5, snapshot},     {"dead server", 2, dead_server_leaves_the_api_service},
+    {"boot alone", 3, boot_alone}, {"long loss of one server", 1, long_loss_of_one_server},
 };
 
 }  // namespace

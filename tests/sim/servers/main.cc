@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// coracle_servers [--seed N] [--worlds N] [--seconds N] [--failures N] [--log]: simulates whole
-// clusters, one from each seed. A failure prints its seed and how to replay it.
+// coracle_servers [--seed N] [--worlds N] [--seconds N] [--failures N] [--clocks] [--log]:
+// simulates whole clusters, one from each seed. A failure prints its seed and how to replay it.
 #include <algorithm>
 #include <cinttypes>
 #include <cstdio>
@@ -13,6 +13,7 @@
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "tests/sim/servers/clock_faults.h"
 #include "tests/sim/servers/cluster.h"
 #include "tests/sim/servers/faults.h"
 #include "tests/sim/servers/registers.h"
@@ -29,6 +30,7 @@ struct Options {
   uint64_t seconds = 0;   // of processor time; then no further world begins
   uint64_t failures = 5;  // likewise
   bool log = false;
+  bool only_clocks = false;  // no other faults, and no users
 };
 
 struct Outcome {
@@ -86,6 +88,7 @@ uint64_t work_through_faults(Cluster& cluster) {
   cluster.run_for(seconds(2));
   for (uint64_t i = 0; i < kFaultsPerWorld && cluster.findings.none(); ++i)
     inject_fault(cluster);
+  correct_clocks(cluster);
   for (const auto& writer : writers)
     writer->stop();
   check_at_rest(cluster);
@@ -95,15 +98,16 @@ uint64_t work_through_faults(Cluster& cluster) {
   return registers.answered();
 }
 
-Outcome simulate(uint64_t seed) {
+Outcome simulate(uint64_t seed, bool only_clocks) {
   const auto cluster = std::make_unique<Cluster>(seed);
   logged_world = &cluster->world;
   Outcome outcome;
   cluster->form();
-  if (cluster->findings.none()) outcome.operations = work_through_faults(*cluster);
+  if (cluster->findings.none() && !only_clocks) outcome.operations = work_through_faults(*cluster);
+  if (cluster->findings.none()) check_credentials_through_clock_faults(*cluster);
   outcome.changes = cluster->ledger.changes().size();
   outcome.snapshots = cluster->net.snapshots();
-  if (cluster->findings.none() && cluster->dice.chance(50)) {
+  if (cluster->findings.none() && !only_clocks && cluster->dice.chance(50)) {
     lose_quorum_and_recover(*cluster);
     check_at_rest(*cluster);
     outcome.recoveries = 1;
@@ -123,14 +127,15 @@ int run(const Options& options) {
     const auto spent = static_cast<uint64_t>(clock()) / static_cast<uint64_t>(CLOCKS_PER_SEC);
     if (options.seconds != 0 && spent >= options.seconds) break;
     const uint64_t seed = options.seed + worlds;
-    Outcome outcome = simulate(seed);
-    if (outcome.failure.empty() && seed % kRepeatEvery == 1 && simulate(seed).hash != outcome.hash)
+    Outcome outcome = simulate(seed, options.only_clocks);
+    if (outcome.failure.empty() && seed % kRepeatEvery == 1 &&
+        simulate(seed, options.only_clocks).hash != outcome.hash)
       outcome.failure = "the same seed gave another history";
     if (!outcome.failure.empty()) {
       ++failed;
       std::printf("FAILED seed %" PRIu64 ": %s\n  replay: coracle_servers --seed %" PRIu64
-                  " --worlds 1 --log\n",
-                  seed, outcome.failure.c_str(), seed);
+                  " --worlds 1 --log%s\n",
+                  seed, outcome.failure.c_str(), seed, options.only_clocks ? " --clocks" : "");
       std::fflush(stdout);
     }
     for (const auto figure : {&Outcome::changes, &Outcome::operations, &Outcome::snapshots,
@@ -148,8 +153,8 @@ int run(const Options& options) {
 bool parse(int count, char** words, Options& options) {
   for (int i = 1; i < count; ++i) {
     const std::string_view word = words[i];
-    if (word == "--log") {
-      options.log = true;
+    if (word == "--log" || word == "--clocks") {
+      (word == "--log" ? options.log : options.only_clocks) = true;
       continue;
     }
     uint64_t* const number = word == "--seed"       ? &options.seed
@@ -175,9 +180,9 @@ void print_log_line(Level, std::string_view line) {
 int main(int count, char** words) {
   coracle::sim::Options options;
   if (!coracle::sim::parse(count, words, options)) {
-    std::fprintf(
-        stderr,
-        "usage: coracle_servers [--seed N] [--worlds N] [--seconds N] [--failures N] [--log]\n");
+    std::fprintf(stderr,
+                 "usage: coracle_servers [--seed N] [--worlds N] [--seconds N] [--failures N] "
+                 "[--clocks] [--log]\n");
     return 2;
   }
   coracle::set_log_sink([](coracle::Level, std::string_view) {});

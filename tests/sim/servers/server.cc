@@ -18,7 +18,7 @@
 namespace coracle::sim {
 namespace {
 
-constexpr Duration kCertificateLife = seconds(int64_t{30} * 365 * 86'400);
+constexpr Duration kCertificateLife = seconds(int64_t{365} * 86'400);
 // A small log, so that a server that misses a few writes needs a snapshot.
 constexpr size_t kSegmentBytes = 64 * 1024;
 constexpr size_t kSegments = 4;
@@ -35,6 +35,7 @@ struct Server::Daemon {
   std::unique_ptr<port::Lane> log_lane;
   std::unique_ptr<port::Lane> state_lane;
   std::unique_ptr<PeerTransport> transport;
+  std::unique_ptr<ClockReports::Port> clock_reports;
   store::Vault vault;
   std::unique_ptr<store::Store> store;
   std::unique_ptr<apiserver::ApiServer> api;
@@ -50,11 +51,13 @@ struct Server::Daemon {
 
 Server::Server(port_sim::World& world,
                PeerNet& net,
+               ClockReports& clock_reports,
                Ledger& ledger,
                Findings& findings,
                const std::string& name)
     : Device(world, ledger, findings, name),
-      net_(net) {}
+      net_(net),
+      clock_reports_(clock_reports) {}
 
 Server::~Server() {
   kill();
@@ -65,20 +68,31 @@ store::Store& Server::store() {
 }
 
 Result<> Server::start() {
+  start_cluster_time();
   std::optional<store::Joining> joining = TRY(cluster::join_as_server(*this, config_));
   if (joining) member_ = joining->member;
   layout_ = TRY(make_layout(config_, disk(), links()));
-  const cluster::IdentityOptions options{config_.data_dir + "/pki", layout_.server_names,
-                                         layout_.server_addresses, kCertificateLife};
-  const std::string certificate_before = identity_.server.certificate_pem;
-  identity_ = TRY(cluster::load_or_make_identity(options, disk(), random(), clock().trusted()));
-  if (identity_.server.certificate_pem != certificate_before) tls_.reset();
+  TRY(load_identity());
   Result<> started = open_store(std::move(joining));
   if (started) started = start_api();
   if (started) started = serve_https();
   if (started) started = start_node();
+  if (started) time_->listen(*this);
   if (!started) kill();
   return started;
+}
+
+Result<> Server::load_identity() {
+  const cluster::IdentityOptions options{config_.data_dir + "/pki", layout_.server_names,
+                                         layout_.server_addresses, kCertificateLife};
+  const std::string before = identity_.server.certificate_pem + identity_.ca_pem;
+  identity_ = TRY(cluster::load_or_make_identity(options, disk(), random(), clock().trusted()));
+  if (identity_.server.certificate_pem + identity_.ca_pem != before) tls_.reset();
+  return {};
+}
+
+void Server::on_time_step(Duration) {
+  if (load_identity()) ASSERT(use_certificate());
 }
 
 Result<> Server::open_store(std::optional<store::Joining> joining) {
@@ -106,6 +120,8 @@ Result<> Server::open_store(std::optional<store::Joining> joining) {
   TRY(cluster::finish_joining(disk(), config_));
   if (!machine_.disk().platter().powered()) return fail(Code::kIo, "the power failed");
   daemon_ = std::move(daemon);
+  daemon_->clock_reports = std::make_unique<ClockReports::Port>(clock_reports_, member_, *time_);
+  time_->start_as_server(store(), *daemon_->clock_reports);
   if (config_.cluster_reset) ledger_.restart_from(store());
   ledger_.read_replayed(store());
   store().subscribe(ledger_);
@@ -144,6 +160,12 @@ Result<> Server::serve_https() {
   daemon_->admission = std::make_unique<cluster::MemberAdmission>(store().membership(), clock(),
                                                                   identity_, daemon_->vault);
   daemon_->join_site->admit_servers_by(daemon_->admission.get());
+  daemon_->http = std::make_unique<http::Server>(clock(), random(), *daemon_->join_site);
+  TRY(use_certificate());
+  return daemon_->http->listen(network(), {machine_.address(), kHttpsPort});
+}
+
+Result<> Server::use_certificate() {
   if (tls_ == nullptr) {
     http::TlsServerOptions tls;
     tls.certificate_pem = identity_.server.certificate_pem;
@@ -151,9 +173,8 @@ Result<> Server::serve_https() {
     tls.client_ca_pem = identity_.ca_pem;
     tls_ = TRY(http::make_tls_server(tls, random()));
   }
-  daemon_->http = std::make_unique<http::Server>(clock(), random(), *daemon_->join_site);
   daemon_->http->use_tls(tls_);
-  return daemon_->http->listen(network(), {machine_.address(), kHttpsPort});
+  return {};
 }
 
 // The founder takes the first node network; the others wait for theirs.
@@ -184,6 +205,7 @@ void Server::kill() {
   clock().cancel_turn_end(*this);
   kill_node_agent();
   daemon_.reset();
+  kill_cluster_time();
 }
 
 }  // namespace coracle::sim

@@ -13,14 +13,16 @@
 #include "http/tls/tls.h"
 #include "store/store.h"
 #include "tests/sim/peer_net.h"
+#include "tests/sim/servers/clock_reports.h"
 #include "tests/sim/servers/device.h"
 
 namespace coracle::sim {
 
-class Server final : public Device, api::Feed, port::TurnEnd {
+class Server final : public Device, api::Feed, port::TurnEnd, cluster::TimeStepListener {
  public:
   Server(port_sim::World& world,
          PeerNet& net,
+         ClockReports& clock_reports,
          Ledger& ledger,
          Findings& findings,
          const std::string& name);
@@ -37,14 +39,18 @@ class Server final : public Device, api::Feed, port::TurnEnd {
 
  private:
   struct Daemon;
+  Result<> load_identity();
+  Result<> use_certificate();
   Result<> open_store(std::optional<store::Joining> joining);
   Result<> start_api();
   Result<> serve_https();
   Result<> start_node();
   void on_change(const api::Change& change) override;
   void on_turn_end() override;
+  void on_time_step(Duration step) override;
 
   PeerNet& net_;
+  ClockReports& clock_reports_;
   raft::NodeId member_ = 1;
   Layout layout_;
   cluster::Identity identity_;
