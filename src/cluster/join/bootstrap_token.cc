@@ -50,6 +50,7 @@ BootstrapToken read_token_secret(json::Node secret) {
   token.description = value_of(secret, "description");
   const std::string expiration = value_of(secret, "expiration");
   if (!expiration.empty()) token.expires = parse_rfc3339(expiration).value_or(Wall{});
+  token.issued = parse_rfc3339(value_of(secret, "coracle-issued"));
   token.devices = value_of(secret, "coracle-devices");
   const std::string uses = value_of(secret, "coracle-uses");
   if (!uses.empty()) token.uses = parse_signed(uses).value_or(0);

@@ -218,6 +218,7 @@ void ClusterTime::note_step(Duration step, bool was_from_clock) {
   LOG(kInfo, "daemon: the cluster time stepped", kv("from", rfc3339(before)),
       kv("to", rfc3339(time)));
   steady_since_ = clock_.now();
+  stepped_from_estimate_ = !was_from_clock;
   jumped_from_.reset();
   // A device that has never known the date counts from the day of its build.
   const bool knew_date = was_from_clock || before - known_.minimum > kClockTolerance;

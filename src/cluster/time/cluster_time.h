@@ -53,6 +53,7 @@ class ClusterTime final : port::TimeSource, port::Alarm {
 
   // What is wrong with this device's clock, and the remedy. Empty: nothing.
   std::string problem() const;
+  bool has_stepped_from_estimate() const { return stepped_from_estimate_; }  // at its last step
   // Advances only while a daemon runs, whatever the clocks say.
   Wall run_clock() const { return known().minimum; }
 
@@ -107,6 +108,7 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   Duration announced_lead_;  // as the listener knows it
   Mono steady_since_;
   std::optional<Wall> jumped_from_;  // by a long way, and not confirmed yet
+  bool stepped_from_estimate_ = false;
   bool was_wrong_ = false;
 
   std::optional<Received> sent_;

@@ -72,3 +72,10 @@ for n in 6 7 8; do
   is_locked_out "$n"
 done
 agent_writes 7
+
+# A join token that is created before the servers learn the date is still good afterwards. Older ones are not.
+early_token=$(token_on 6 create --ttl 1h)
+for n in 7 8; do jump "$n" $((10 * 86400)); done
+state_of() { token_on 6 list | awk -v id="$(cut -d. -f3 <<< "$1")" '$1 == id {print $5}'; }
+eventually_equal 20 expired state_of "$join_token"
+eventually_equal 20 valid state_of "$early_token"

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A join token that was created before the servers learned the date would expire the moment they
+// do. This moves its expiry by as much as the cluster time has stepped.
+#pragma once
+
+#include <cstdint>
+
+#include "api/client.h"
+#include "base/time.h"
+
+namespace coracle::cluster {
+
+class JoinTokenCorrection final : api::Caller {
+ public:
+  explicit JoinTokenCorrection(api::Client& client)
+      : client_(client),
+        since_version_(client.state().version()) {}
+  ~JoinTokenCorrection() { client_.forget(*this); }
+  JoinTokenCorrection(const JoinTokenCorrection&) = delete;
+  JoinTokenCorrection& operator=(const JoinTokenCorrection&) = delete;
+
+  // After a step from an estimate to `now`. Every server may try; the first one succeeds.
+  void on_date_learned(Wall now, Duration step);
+
+ private:
+  void on_answer(uint64_t, Result<api::ObjectRef>) override {}
+
+  api::Client& client_;
+  const uint64_t since_version_;  // older tokens may have expired while the servers were off
+};
+
+}  // namespace coracle::cluster
