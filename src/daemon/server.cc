@@ -329,6 +329,12 @@ void Server::renew() {
     LOG(kError, "daemon: cannot renew the certificates", kv("error", renewed.error().message));
 }
 
+void Server::on_time_step(Duration step) {
+  renew();
+  if (time_->has_stepped_from_estimate())
+    join_tokens_->on_date_learned(machine_.clock().trusted(), step);
+}
+
 Result<> Server::reload_identity() {
   TRY(load_identity());
   vault_.use_secret(identity_.service_account_key);
@@ -383,6 +389,7 @@ Result<> Server::start_credentials() {
     own_node_ = std::make_unique<cluster::ServerNode>(*join_client_, machine_.clock(),
                                                       layout_.node_name, !config_.disable_agent);
   records_ = std::make_unique<cluster::ServerRecords>(context, std::move(options));
+  join_tokens_ = std::make_unique<cluster::JoinTokenCorrection>(*join_client_);
   join_site_->await_token_of(records_.get());
   credentials_ = std::make_unique<control::CredentialHandler>(context, control_);
   reboots_ = std::make_unique<control::RebootHandler>(

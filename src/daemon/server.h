@@ -13,6 +13,7 @@
 #include "cluster/agentless.h"
 #include "cluster/identity.h"
 #include "cluster/join/join_site.h"
+#include "cluster/join/join_token_correction.h"
 #include "cluster/join/member_admission.h"
 #include "cluster/node_warnings.h"
 #include "cluster/recovery/rollback_copy.h"
@@ -81,7 +82,7 @@ class Server final : port_linux::SignalEvents,
   bool is_renewing_pod_tokens() const override;
   Result<> write_kubeconfig();
   Result<> start_credentials();
-  void on_time_step(Duration) override { renew(); }
+  void on_time_step(Duration step) override;
   void on_signal(int signal) override;
   void on_command(uint64_t token, const std::vector<std::string>& words) override;
   void on_change(const api::Change& change) override;
@@ -137,6 +138,7 @@ class Server final : port_linux::SignalEvents,
   control::BackupDesk backups_;
   std::unique_ptr<control::MemberDesk> members_;
   std::unique_ptr<cluster::ServerRecords> records_;
+  std::unique_ptr<cluster::JoinTokenCorrection> join_tokens_;
   std::unique_ptr<control::CredentialHandler> credentials_;
   std::unique_ptr<control::RebootHandler> reboots_;
   std::unique_ptr<cluster::ServerNode> own_node_;
