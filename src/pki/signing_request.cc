@@ -19,6 +19,8 @@ constexpr auto kExtensionRequest = "\x2a\x86\x48\x86\xf7\x0d\x01\x09\x0e"sv;
 // ...WithSHA256, 384 and 512 are neighbours.
 constexpr auto kEcdsaWithSha = "\x2a\x86\x48\xce\x3d\x04\x03"sv;
 constexpr auto kRsaWithSha = "\x2a\x86\x48\x86\xf7\x0d\x01\x01"sv;
+constexpr auto kEd25519 = "\x2b\x65\x70"sv;
+constexpr auto kEd448 = "\x2b\x65\x71"sv;
 constexpr mbedtls_md_type_t kDigests[] = {MBEDTLS_MD_SHA256, MBEDTLS_MD_SHA384, MBEDTLS_MD_SHA512};
 constexpr size_t kRsaBitsMin = 2048;  // TLS refuses shorter ones
 
@@ -56,6 +58,9 @@ Result<> check_signature(std::string_view message,
                          std::string_view signature,
                          std::string_view public_key) {
   const std::optional<mbedtls_md_type_t> digest = digest_of(algorithm);
+  if (algorithm == kEd25519 || algorithm == kEd448)
+    return fail(Code::kBadRequest,
+                "Ed25519 and Ed448 keys are not supported by mbedTLS; use an ECDSA or RSA key");
   if (!digest) return malformed("unsupported signature algorithm");
   Key key;
   if (mbedtls_pk_parse_public_key(&key.pk, raw(public_key), public_key.size()) != 0)

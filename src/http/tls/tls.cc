@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "http/tls/tls.h"
 
-#include <cstdio>
-
 #if __has_include(<psa/crypto.h>)
 #include <psa/crypto.h>
 #endif
 
-#include <mbedtls/error.h>
-
-#include "base/bytes.h"
+#include "http/tls/ca_bundle.h"
+#include "http/tls/tls_errors.h"
 #include "http/tls/tls_mbed.h"
 
 namespace coracle::http {
@@ -33,14 +30,17 @@ constexpr int kCipherSuites[] = {
     0,
 };
 
-// P-256 is the curve that mbedTLS computes fastest; the others are for clients that lack it.
+// P-256 is the curve that mbedTLS computes fastest; the others are for peers that lack it, and
+// for the keys of their certificates.
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000
 constexpr uint16_t kGroups[] = {
     MBEDTLS_SSL_IANA_TLS_GROUP_SECP256R1, MBEDTLS_SSL_IANA_TLS_GROUP_X25519,
-    MBEDTLS_SSL_IANA_TLS_GROUP_SECP384R1, MBEDTLS_SSL_IANA_TLS_GROUP_NONE};
+    MBEDTLS_SSL_IANA_TLS_GROUP_SECP384R1, MBEDTLS_SSL_IANA_TLS_GROUP_SECP521R1,
+    MBEDTLS_SSL_IANA_TLS_GROUP_NONE};
 #else
 constexpr mbedtls_ecp_group_id kGroups[] = {MBEDTLS_ECP_DP_SECP256R1, MBEDTLS_ECP_DP_CURVE25519,
-                                            MBEDTLS_ECP_DP_SECP384R1, MBEDTLS_ECP_DP_NONE};
+                                            MBEDTLS_ECP_DP_SECP384R1, MBEDTLS_ECP_DP_SECP521R1,
+                                            MBEDTLS_ECP_DP_NONE};
 #endif
 
 const char* alpn_of_both[] = {"h2", "http/1.1", nullptr};
@@ -51,33 +51,7 @@ int fill_random(void* random, unsigned char* out, size_t bytes) {
   return 0;
 }
 
-std::string describe(int code) {
-  if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return "certificate verification failed";
-  if (code == MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE) return "the client sent no certificate";
-  if (code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE)
-    return "the peer sent a fatal alert (it rejected a certificate or the TLS parameters)";
-  if (code == MBEDTLS_ERR_SSL_INVALID_RECORD)
-    return "invalid TLS record; the peer may not be using TLS";
-  if (code == MBEDTLS_ERR_SSL_INVALID_MAC) return "a TLS record failed authentication";
-  if (code == MBEDTLS_ERR_SSL_CONN_EOF) return "the peer closed the connection";
-  if (code == MBEDTLS_ERR_X509_INVALID_FORMAT) return "malformed certificate";
-  if (code == MBEDTLS_ERR_PK_KEY_INVALID_FORMAT) return "malformed key";
-  char text[200];
-#ifdef MBEDTLS_ERROR_C
-  mbedtls_strerror(code, text, sizeof text);
-#else
-  static_cast<void>(std::snprintf(text, sizeof text,
-                                  "mbedTLS, built without error texts, returned -0x%04X",
-                                  static_cast<unsigned>(-code)));
-#endif
-  return text;
-}
-
 }  // namespace
-
-Error tls_error(std::string_view what, int code) {
-  return fail(Code::kIo, join({what, ": ", describe(code)}));
-}
 
 TlsSettings::TlsSettings() {
   mbedtls_ssl_config_init(&config);
@@ -111,6 +85,11 @@ Result<> TlsSettings::set_up(int endpoint, port::Random& source) {
   mbedtls_ssl_conf_min_version(&config, MBEDTLS_SSL_MAJOR_VERSION_3, MBEDTLS_SSL_MINOR_VERSION_3);
   mbedtls_ssl_conf_curves(&config, kGroups);
 #endif
+#if defined(MBEDTLS_SSL_PROTO_TLS1_3)
+  // A resumed session also exchanges new keys.
+  mbedtls_ssl_conf_tls13_key_exchange_modes(&config,
+                                            MBEDTLS_SSL_TLS1_3_KEY_EXCHANGE_MODE_EPHEMERAL_ALL);
+#endif
 #if defined(MBEDTLS_SSL_RENEGOTIATION)
   mbedtls_ssl_conf_renegotiation(&config, MBEDTLS_SSL_RENEGOTIATION_DISABLED);
 #endif
@@ -135,9 +114,8 @@ Result<> TlsSettings::use_certificate(std::string_view certificate_pem, std::str
   return {};
 }
 
-Result<> TlsSettings::trust_bundle(const std::string& bundle_pem) {
-  const int code = mbedtls_x509_crt_parse(&anchors, raw(bundle_pem), bundle_pem.size() + 1);
-  if (code < 0) return tls_error("cannot load any CA certificate", code);
+Result<> TlsSettings::trust_bundle(std::string_view bundle_pem) {
+  TRY(load_ca_bundle(bundle_pem, anchors));
   mbedtls_ssl_conf_ca_chain(&config, &anchors, nullptr);
   return {};
 }
@@ -192,16 +170,25 @@ Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientO
   TRY(settings.set_up(MBEDTLS_SSL_IS_CLIENT, random));
   settings.ignore_dates = options.ignore_dates;
   context->single_use = options.single_use;
-  if (!options.unverified)
-    TRY(options.single_use ? settings.trust_bundle(options.ca_pem)
-                           : settings.trust(options.ca_pem));
-    // PSA, which TLS 1.3 always uses, has global key slots that only MBEDTLS_THREADING_C protects.
+  if (!options.unverified) TRY(settings.trust_bundle(options.ca_pem));
+#if defined(MBEDTLS_SSL_PROTO_TLS1_3)
+  context->offers_tls13 = true;
+#endif
+#if defined(MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED) && \
+    defined(MBEDTLS_SSL_PROTO_TLS1_3)
+  // Since 3.6.1 a client drops the tickets of TLS 1.3 unless it asks for them.
+  mbedtls_ssl_conf_tls13_enable_signal_new_session_tickets(
+      &settings.config, MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED);
+#endif
+  // PSA, which TLS 1.3 always uses, has global key slots that only MBEDTLS_THREADING_C protects.
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000 && !defined(MBEDTLS_THREADING_C)
 #if defined(MBEDTLS_USE_PSA_CRYPTO)
 #error "mbedTLS with MBEDTLS_USE_PSA_CRYPTO must also be built with MBEDTLS_THREADING_C"
 #endif
-  if (options.single_use)
+  if (options.single_use) {
     mbedtls_ssl_conf_max_tls_version(&settings.config, MBEDTLS_SSL_VERSION_TLS1_2);
+    context->offers_tls13 = false;
+  }
 #endif
   mbedtls_ssl_conf_authmode(
       &settings.config, options.unverified ? MBEDTLS_SSL_VERIFY_NONE : MBEDTLS_SSL_VERIFY_REQUIRED);

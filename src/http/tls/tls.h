@@ -31,7 +31,7 @@ Result<std::shared_ptr<const TlsServerContext>> make_tls_server(const TlsServerO
                                                                 port::Random& random);
 
 struct TlsClientOptions {
-  std::string ca_pem;           // the only trust anchor
+  std::string ca_pem;           // all that is trusted; unreadable certificates are skipped
   std::string certificate_pem;  // optional client certificate
   std::string key_pem;
   std::string server_name;  // checked against the certificate (DNS name or address); never empty
@@ -41,8 +41,8 @@ struct TlsClientOptions {
   bool http2 = false;  // ALPN offers h2 before http/1.1; http::Client itself speaks only HTTP/1.1
   // Believes any server: only to fetch what is checked by other means afterwards.
   bool unverified = false;
-  // The context serves one connection of a port::Worker. `ca_pem` is then a bundle: certificates
-  // that cannot be parsed are skipped, and the others are freed after the handshake.
+  // The context serves one connection of a port::Worker. The CA certificates are freed after the
+  // handshake.
   bool single_use = false;
   bool ignore_dates = false;  // of the server's chain: for servers that hold the CA's key anyway
 };

@@ -27,8 +27,8 @@ struct TlsSettings {
   Result<> set_up(int endpoint, port::Random& random);
   Result<> use_certificate(std::string_view certificate_pem, std::string_view key_pem);
   Result<> trust(std::string_view ca_pem);
-  Result<> trust_bundle(const std::string& bundle_pem);
-  void release_anchors() const;  // no later handshake can succeed
+  Result<> trust_bundle(std::string_view bundle_pem);  // clients only: ca_bundle.h
+  void release_anchors() const;                        // no later handshake can succeed
 
   mbedtls_ssl_config config;
   mbedtls_x509_crt own;
@@ -41,7 +41,7 @@ struct TlsSettings {
 class TlsServerContext {
  public:
   TlsSettings settings;
-  TlsTickets tickets;
+  mutable TlsTickets tickets;
 };
 
 class TlsClientContext {
@@ -50,6 +50,7 @@ class TlsClientContext {
   std::string server_name;
   std::string server_subject;
   bool single_use = false;
+  bool offers_tls13 = false;
   mutable TlsTicket last;  // TlsSession::remember()
 };
 
@@ -60,6 +61,8 @@ inline std::string_view view(const mbedtls_asn1_buf& buffer) {
   return {reinterpret_cast<const char*>(buffer.p), buffer.len};
 }
 
-Error tls_error(std::string_view what, int code);
+inline bool uses_tls13(const mbedtls_ssl_context& ssl) {
+  return std::string_view(mbedtls_ssl_get_version(&ssl)) == "TLSv1.3";
+}
 
 }  // namespace coracle::http

@@ -6,6 +6,9 @@
 
 #include "base/bytes.h"
 #include "base/ip.h"
+#include "http/tls/ca_bundle.h"
+#include "http/tls/name_constraints.h"
+#include "http/tls/tls_errors.h"
 #include "http/tls/tls_mbed.h"
 
 namespace coracle::http {
@@ -17,6 +20,7 @@ constexpr auto kCommonName = "\x55\x04\x03"sv;
 constexpr auto kOrganization = "\x55\x04\x0a"sv;
 constexpr int kSanAddress = 0x87;  // [7] IMPLICIT OCTET STRING
 constexpr uint32_t kNoCertificate = MBEDTLS_X509_BADCERT_MISSING | MBEDTLS_X509_BADCERT_SKIP_VERIFY;
+constexpr uint32_t kNameNotPermitted = MBEDTLS_X509_BADCERT_OTHER;
 constexpr uint32_t kTimeFlags = MBEDTLS_X509_BADCERT_EXPIRED | MBEDTLS_X509_BADCERT_FUTURE;
 
 // In the form of rfc3339(), whose texts order as the times do.
@@ -68,12 +72,23 @@ bool is_printable(std::string_view name) {
 
 }  // namespace
 
+// The client's certificate from the ticket of a resumed TLS 1.3 session.
+struct ResumedCertificate {
+  ResumedCertificate() { mbedtls_x509_crt_init(&parsed); }
+  ~ResumedCertificate() { mbedtls_x509_crt_free(&parsed); }
+  ResumedCertificate(const ResumedCertificate&) = delete;
+  ResumedCertificate& operator=(const ResumedCertificate&) = delete;
+  mbedtls_x509_crt parsed;
+};
+
 struct TlsTicket::Saved {
   Saved() { mbedtls_ssl_session_init(&session); }
   ~Saved() { mbedtls_ssl_session_free(&session); }
   Saved(const Saved&) = delete;
   Saved& operator=(const Saved&) = delete;
   mbedtls_ssl_session session;
+  // With a saved session, mbedTLS 3.6 offers only its TLS version. The next server may lack that.
+  bool failed = false;
 };
 
 TlsTicket::TlsTicket() = default;
@@ -82,6 +97,7 @@ TlsTicket::~TlsTicket() = default;
 struct TlsSession::Core {
   Core(const TlsSettings& settings, Wall at) : now(settings.ignore_dates ? "" : rfc3339(at)) {
     mbedtls_ssl_init(&ssl);
+    identity.ssl = &ssl;
     const int code = mbedtls_ssl_setup(&ssl, &settings.config);
     ASSERT(code == 0);  // out of memory
     mbedtls_ssl_set_bio(&ssl, this, put, take, nullptr);
@@ -97,6 +113,9 @@ struct TlsSession::Core {
   void fail_with(std::string_view what, int code);
   void note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems);
   std::string verification_failure(uint32_t problems) const;
+  void check_server(const mbedtls_x509_crt& certificate, int depth, uint32_t& problems);
+  void restore_identity();
+  const mbedtls_x509_crt* peer_certificate() const;
   void check_peer();
 
   std::shared_ptr<const TlsServerContext> server;
@@ -109,9 +128,15 @@ struct TlsSession::Core {
   std::string output;
   std::string why;
   std::string validity_limit;  // that a certificate of the peer violates
+  TicketIdentity identity;     // server side
+  std::unique_ptr<ResumedCertificate> resumed_certificate;
+  std::shared_ptr<TlsTicket::Saved> offered_session;  // client side, during the handshake
+  uint32_t issuer_problems = 0;                       // of the server's chain above its certificate
+  int alert = -1;  // that ended the handshake, if it was readable
   int error_code = 0;
   State state = State::kHandshaking;
   bool saw_certificates = false;
+  bool remembers = false;  // TlsSession::remember() was called
 };
 
 int TlsSession::Core::put(void* self, const unsigned char* bytes, size_t count) {
@@ -141,15 +166,32 @@ int TlsSession::Core::verify(void* self,
   core.saw_certificates = true;
   *problems = (*problems & ~kTimeFlags) | time_problems(*certificate, core.now);
   core.note_time_problems(*certificate, *problems);
-  if (core.client == nullptr || depth != 0) return 0;
-  const std::string& subject = core.client->server_subject;
-  if (!subject.empty() && !has_subject(*certificate, subject))
-    *problems |= MBEDTLS_X509_BADCERT_CN_MISMATCH;
-  const auto address = parse_ip(core.client->server_name);
-  if (address && !names_address(*certificate, *address)) {
-    *problems |= MBEDTLS_X509_BADCERT_CN_MISMATCH;
-  }
+  if (core.client != nullptr) core.check_server(*certificate, depth, *problems);
   return 0;
+}
+
+// Called from the top of the chain down to the server's own certificate, at depth 0.
+void TlsSession::Core::check_server(const mbedtls_x509_crt& certificate,
+                                    int depth,
+                                    uint32_t& problems) {
+  const std::string& name = client->server_name;
+  if (depth != 0) {
+    if (!name.empty() && !permits_server_name(certificate, name)) problems |= kNameNotPermitted;
+    issuer_problems |= std::exchange(problems, 0);
+    return;
+  }
+  // As in Go, a certificate that is itself in the bundle needs no issuer.
+  if (bundle_contains(client->settings.anchors, certificate)) {
+    problems &= ~uint32_t{MBEDTLS_X509_BADCERT_NOT_TRUSTED};
+  } else {
+    problems |= issuer_problems;
+  }
+  const std::string& subject = client->server_subject;
+  if (!subject.empty() && !has_subject(certificate, subject))
+    problems |= MBEDTLS_X509_BADCERT_CN_MISMATCH;
+  const auto address = parse_ip(name);
+  if (address && !names_address(certificate, *address))
+    problems |= MBEDTLS_X509_BADCERT_CN_MISMATCH;
 }
 
 void TlsSession::Core::fail_with(std::string_view what, int code) {
@@ -159,6 +201,11 @@ void TlsSession::Core::fail_with(std::string_view what, int code) {
   const uint32_t problems = mbedtls_ssl_get_verify_result(&ssl);
   if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED && problems != UINT32_MAX)
     why = join({what, ": ", verification_failure(problems)});
+  if (client == nullptr || code != MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) return;
+  const std::string cause = offered_session != nullptr
+                                ? std::string()  // the next attempt will tell
+                                : explain_server_alert(alert, client->offers_tls13);
+  if (!cause.empty()) why = join({what, ": ", cause});
 }
 
 void TlsSession::Core::note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems) {
@@ -181,6 +228,8 @@ std::string TlsSession::Core::verification_failure(uint32_t problems) const {
     return join({"the certificate is not valid for ", name,
                  name.empty() || subject.empty() ? "" : " as ", subject});
   }
+  if ((problems & kNameNotPermitted) != 0 && client != nullptr)
+    return join({"the name constraints of the CA do not permit ", client->server_name});
   if (!validity_limit.empty() && now < validity_limit)
     return join({"the clock of this node is behind: it reads ", now,
                  ", and the certificate is valid only from ", validity_limit, "; set the clock"});
@@ -196,11 +245,26 @@ std::string TlsSession::Core::verification_failure(uint32_t problems) const {
   return "certificate verification failed";
 }
 
+void TlsSession::Core::restore_identity() {
+  const std::string_view der = identity.resumed_certificate();
+  if (!der.empty()) {
+    resumed_certificate = std::make_unique<ResumedCertificate>();
+    const int code = mbedtls_x509_crt_parse_der(&resumed_certificate->parsed, raw(der), der.size());
+    if (code != 0) fail_with("invalid client certificate", code);
+  }
+  identity.offered.reset();
+}
+
+const mbedtls_x509_crt* TlsSession::Core::peer_certificate() const {
+  return resumed_certificate != nullptr ? &resumed_certificate->parsed
+                                        : mbedtls_ssl_get_peer_cert(&ssl);
+}
+
 // The server asks for a certificate without insisting; one that is sent must be good. A resumed
 // session brings its certificate along, so its times are looked at again.
 void TlsSession::Core::check_peer() {
-  const mbedtls_x509_crt* peer = mbedtls_ssl_get_peer_cert(&ssl);
-  if (server == nullptr || peer == nullptr) return;
+  const mbedtls_x509_crt* peer = peer_certificate();
+  if (server == nullptr || state != State::kOpen || peer == nullptr) return;
   const uint32_t problems = mbedtls_ssl_get_verify_result(&ssl) | time_problems(*peer, now);
   if ((problems & ~kNoCertificate) == 0) return;
   note_time_problems(*peer, time_problems(*peer, now));
@@ -226,7 +290,9 @@ TlsSession::TlsSession(std::shared_ptr<const TlsClientContext> context,
   if (code != 0) core_->fail_with("invalid TLS server name", code);
   // A refused session only means a full handshake.
   const TlsTicket& used = ticket.saved_ != nullptr ? ticket : core_->client->last;
-  if (used.saved_ != nullptr) mbedtls_ssl_set_session(&core_->ssl, &used.saved_->session);
+  if (used.saved_ == nullptr || used.saved_->failed) return;
+  mbedtls_ssl_set_session(&core_->ssl, &used.saved_->session);
+  core_->offered_session = used.saved_;
 }
 
 TlsSession::~TlsSession() = default;
@@ -249,13 +315,19 @@ void TlsSession::keep_rest() {
 TlsSession::State TlsSession::handshake() {
   Core& core = *core_;
   if (core.state != State::kHandshaking) return core.state;
+  if (core.alert < 0) core.alert = leading_alert(core.fresh);
+  if (core.server != nullptr) core.server->tickets.identity = &core.identity;
   const int code = mbedtls_ssl_handshake(&core.ssl);
+  if (core.server != nullptr) core.server->tickets.identity = nullptr;
   if (code == MBEDTLS_ERR_SSL_WANT_READ || code == MBEDTLS_ERR_SSL_WANT_WRITE) return core.state;
   if (code != 0) {
     core.fail_with("TLS handshake failed", code);
+    if (core.offered_session != nullptr) core.offered_session->failed = true;
     return core.state;
   }
   core.state = State::kOpen;
+  core.offered_session.reset();
+  core.restore_identity();
   core.check_peer();
   if (core.client != nullptr && core.client->single_use) core.client->settings.release_anchors();
   return core.state;
@@ -263,11 +335,18 @@ TlsSession::State TlsSession::handshake() {
 
 size_t TlsSession::read(char* out, size_t bytes) {
   Core& core = *core_;
+  auto* to = reinterpret_cast<unsigned char*>(out);
   while (core.state == State::kOpen) {
-    const int code = mbedtls_ssl_read(&core.ssl, reinterpret_cast<unsigned char*>(out), bytes);
+    int code = mbedtls_ssl_read(&core.ssl, to, bytes);
+    // A TLS 1.3 client gets WANT_READ once for each ticket, although more input may be there.
+    if (code == MBEDTLS_ERR_SSL_WANT_READ && mbedtls_ssl_check_pending(&core.ssl) != 0)
+      code = mbedtls_ssl_read(&core.ssl, to, bytes);
     if (code > 0) return static_cast<size_t>(code);
 #if defined(MBEDTLS_ERR_SSL_RECEIVED_NEW_SESSION_TICKET)
-    if (code == MBEDTLS_ERR_SSL_RECEIVED_NEW_SESSION_TICKET) continue;
+    if (code == MBEDTLS_ERR_SSL_RECEIVED_NEW_SESSION_TICKET) {
+      if (core.remembers) remember();
+      continue;
+    }
 #endif
     if (code == MBEDTLS_ERR_SSL_WANT_READ || code == MBEDTLS_ERR_SSL_WANT_WRITE) break;
     if (code == 0 || code == MBEDTLS_ERR_SSL_PEER_CLOSE_NOTIFY) {
@@ -312,9 +391,12 @@ std::string_view TlsSession::why() const {
 
 std::string TlsSession::explain_failure() const {
   const Core& core = *core_;
-  if (core.error_code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE)
-    return "the server refused the connection; it may require a client certificate, or a TLS "
-           "version or cipher that this build lacks (mbedTLS 2.28 has no TLS 1.3)";
+  if (core.error_code == MBEDTLS_ERR_SSL_FATAL_ALERT_MESSAGE) {
+    const std::string cause = explain_server_alert(core.alert, core.client->offers_tls13);
+    return !cause.empty()
+               ? cause
+               : "the server refused the connection; it may require a client certificate";
+  }
   if (core.error_code != MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return core.why;
   return core.verification_failure(mbedtls_ssl_get_verify_result(&core.ssl));
 }
@@ -326,7 +408,7 @@ bool TlsSession::chose_http2() const {
 
 PeerIdentity TlsSession::peer() const {
   PeerIdentity identity;
-  const mbedtls_x509_crt* peer = mbedtls_ssl_get_peer_cert(&core_->ssl);
+  const mbedtls_x509_crt* peer = core_->peer_certificate();
   if (core_->state != State::kOpen || peer == nullptr) return identity;
   if (mbedtls_ssl_get_verify_result(&core_->ssl) != 0) return identity;
   bool printable = true;
@@ -346,7 +428,7 @@ bool TlsSession::is_trusted_by(const TlsServerContext& context) const {
   mbedtls_x509_crt& anchors = context.settings.anchors;
   if (keeps_anchors(core_->server->settings.anchors, anchors)) return true;
   if (core_->state != State::kOpen) return false;
-  const mbedtls_x509_crt* peer = mbedtls_ssl_get_peer_cert(&core_->ssl);
+  const mbedtls_x509_crt* peer = core_->peer_certificate();
   if (peer == nullptr) return true;
   uint32_t problems = 0;
   // The library does not change the certificate, although it is not declared const.
@@ -359,12 +441,17 @@ bool TlsSession::resumed() const {
   return core_->state == State::kOpen && !core_->saw_certificates;
 }
 
+bool TlsSession::failed_to_resume() const {
+  return core_->offered_session != nullptr && core_->offered_session->failed;
+}
+
 void TlsSession::save(TlsTicket& ticket) const {
-  auto saved = std::make_unique<TlsTicket::Saved>();
+  auto saved = std::make_shared<TlsTicket::Saved>();
   if (mbedtls_ssl_get_session(&core_->ssl, &saved->session) == 0) ticket.saved_ = std::move(saved);
 }
 
 void TlsSession::remember() const {
+  core_->remembers = true;  // TLS 1.3 sends its tickets after the handshake
   save(core_->client->last);
 }
 

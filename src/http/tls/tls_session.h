@@ -28,7 +28,7 @@ class TlsTicket {
  private:
   friend class TlsSession;
   struct Saved;
-  std::unique_ptr<Saved> saved_;
+  std::shared_ptr<Saved> saved_;
 };
 
 class TlsSession {
@@ -62,6 +62,8 @@ class TlsSession {
   // rely on in an unfinished handshake.
   bool is_trusted_by(const TlsServerContext& context) const;
   bool resumed() const;  // client side: the handshake skipped the certificates
+  // The handshake failed with a saved session. The next one does without it, and may succeed.
+  bool failed_to_resume() const;
   void save(TlsTicket& ticket) const;
   // For the next session of the same context that brings no ticket, with whatever server.
   void remember() const;

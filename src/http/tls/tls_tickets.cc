@@ -13,11 +13,13 @@ namespace {
 constexpr uint32_t kDaySeconds = 24 * 60 * 60;
 constexpr size_t kKeyBytes = 32;
 
-// A ticket: u32 day, nonce, the session as mbedTLS saves it, tag.
+// A ticket: u32 day, nonce, body, tag. The body is encrypted: whether it is for TLS 1.3 (one
+// byte), the length (u32) and DER of the client's certificate, the session as mbedTLS saves it.
 constexpr size_t kDayBytes = 4;
 constexpr size_t kNonceBytes = 12;
 constexpr size_t kTagBytes = 16;
 constexpr size_t kHeadBytes = kDayBytes + kNonceBytes;
+constexpr size_t kBodyPrefixBytes = 5;
 
 uint32_t day_of(Wall at) {
   return static_cast<uint32_t>(at.seconds() / kDaySeconds);
@@ -34,7 +36,22 @@ struct Cipher {
   mbedtls_gcm_context gcm;
 };
 
+// A ticket is written before TlsSession rejects a certificate that failed verification.
+std::string_view certificate_for_ticket(const TicketIdentity& identity) {
+  if (!uses_tls13(*identity.ssl) || mbedtls_ssl_get_verify_result(identity.ssl) != 0) return {};
+  const mbedtls_x509_crt* peer = mbedtls_ssl_get_peer_cert(identity.ssl);
+  return peer != nullptr ? view(peer->raw) : identity.resumed_certificate();
+}
+
 }  // namespace
+
+// Anybody can offer a ticket seen on the network. mbedTLS may decline one that we could decrypt and
+// go on with a full handshake, which ends with a certificate or with the result "missing".
+std::string_view TicketIdentity::resumed_certificate() const {
+  const bool resumed = uses_tls13(*ssl) && mbedtls_ssl_get_verify_result(ssl) == 0 &&
+                       mbedtls_ssl_get_peer_cert(ssl) == nullptr;
+  return resumed && offered ? std::string_view(*offered) : std::string_view();
+}
 
 void TlsTickets::set_up(mbedtls_ssl_config& config, port::Random& random) {
   random_ = &random;
@@ -63,16 +80,22 @@ int TlsTickets::write(void* self,
                       uint32_t* lifetime) {
   TlsTickets& tickets = *static_cast<TlsTickets*>(self);
   const auto room = static_cast<size_t>(end - start);
-  if (room < kHeadBytes + kTagBytes) return MBEDTLS_ERR_SSL_BUFFER_TOO_SMALL;
+  const std::string_view certificate = certificate_for_ticket(*tickets.identity);
   std::string head;
   put_u32(head, day_of(tickets.now));
   head.resize(kHeadBytes);
   tickets.random_->fill(&head[kDayBytes], kNonceBytes);
-  head.copy(reinterpret_cast<char*>(start), kHeadBytes);
-  unsigned char* body = start + kHeadBytes;
+  head += uses_tls13(*tickets.identity->ssl) ? '\1' : '\0';
+  put_u32(head, static_cast<uint32_t>(certificate.size()));
+  head += certificate;
+  if (room < head.size() + kTagBytes) return MBEDTLS_ERR_SSL_BUFFER_TOO_SMALL;
+  head.copy(reinterpret_cast<char*>(start), head.size());
   size_t bytes = 0;
-  const int saved = mbedtls_ssl_session_save(session, body, room - kHeadBytes - kTagBytes, &bytes);
+  const int saved = mbedtls_ssl_session_save(session, start + head.size(),
+                                             room - head.size() - kTagBytes, &bytes);
   if (saved != 0) return saved;
+  unsigned char* body = start + kHeadBytes;
+  bytes += head.size() - kHeadBytes;
   Cipher cipher(tickets.key_of(day_of(tickets.now))->bytes);
   *lifetime = kDaySeconds;
   *length = kHeadBytes + bytes + kTagBytes;
@@ -87,7 +110,7 @@ int TlsTickets::parse(void* self,
                       unsigned char* ticket,
                       size_t length) {
   TlsTickets& tickets = *static_cast<TlsTickets*>(self);
-  if (length < kHeadBytes + kTagBytes) return MBEDTLS_ERR_SSL_INVALID_MAC;
+  if (length < kHeadBytes + kBodyPrefixBytes + kTagBytes) return MBEDTLS_ERR_SSL_INVALID_MAC;
   const Key* key = tickets.key_of(get_u32(reinterpret_cast<const char*>(ticket)));
   if (key == nullptr) return MBEDTLS_ERR_SSL_SESSION_TICKET_EXPIRED;
   unsigned char* body = ticket + kHeadBytes;
@@ -96,7 +119,16 @@ int TlsTickets::parse(void* self,
   const int opened =
       mbedtls_gcm_auth_decrypt(&cipher.gcm, bytes, ticket + kDayBytes, kNonceBytes, ticket,
                                kDayBytes, body + bytes, kTagBytes, body, body);
-  return opened != 0 ? MBEDTLS_ERR_SSL_INVALID_MAC : mbedtls_ssl_session_load(session, body, bytes);
+  TicketIdentity& identity = *tickets.identity;
+  if (opened != 0 || (body[0] != 0) != uses_tls13(*identity.ssl))
+    return MBEDTLS_ERR_SSL_INVALID_MAC;
+  std::string_view plain(reinterpret_cast<const char*>(body), bytes);
+  const std::string_view certificate = plain.substr(kBodyPrefixBytes, get_u32(&plain[1]));
+  plain.remove_prefix(kBodyPrefixBytes + certificate.size());
+  // mbedTLS does not say which of several tickets it accepted, so all must name the same client.
+  if (identity.offered && *identity.offered != certificate) return MBEDTLS_ERR_SSL_INVALID_MAC;
+  identity.offered = certificate;
+  return mbedtls_ssl_session_load(session, raw(plain), plain.size());
 }
 
 }  // namespace coracle::http

@@ -5,6 +5,7 @@
 // past. Private to http/tls*.cc.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include <mbedtls/ssl.h>
@@ -14,11 +15,23 @@
 
 namespace coracle::http {
 
+// mbedTLS leaves the client's certificate out of the tickets of TLS 1.3, so we add it.
+struct TicketIdentity {
+  const mbedtls_ssl_context* ssl = nullptr;
+  // The certificate in the tickets that the client has offered, as DER; empty if they have none.
+  std::optional<std::string> offered;
+
+  // That certificate, if the finished handshake resumed a TLS 1.3 session; otherwise empty.
+  std::string_view resumed_certificate() const;
+};
+
 class TlsTickets {
  public:
   void set_up(mbedtls_ssl_config& config, port::Random& random);
 
-  mutable Wall now;  // tells the day
+  Wall now;  // tells the day
+  // Of the connection whose handshake is running: mbedTLS does not pass it to the callbacks.
+  TicketIdentity* identity = nullptr;
 
  private:
   static int write(void* self,

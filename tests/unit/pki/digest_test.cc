@@ -12,7 +12,7 @@ TEST(Sha256, AgreesWithMbedTlsForEveryLengthAndSplit) {
   std::string text;
   for (size_t length = 0; length < 300; ++length) {
     unsigned char expected[32];
-    ASSERT_EQ(mbedtls_md(mbedtls_md_info_from_type(MBEDTLS_MD_SHA256),
+    ASSERT_EQ(mbedtls_md(mbedtls_md_info_from_string("SHA256"),
                          reinterpret_cast<const unsigned char*>(text.data()), length, expected),
               0);
     for (size_t split = 0; split <= length; split += 7) {
