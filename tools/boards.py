@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What board-configs and rootfs-overlay name has to exist: the recipes know all libraries that CMakeLists.txt asks for and
-find the sources and the kernel fragment; start scripts start what is installed; the sample configuration has real options."""
+find the sources and the kernel fragment; start scripts start what is installed; the sample configuration has real options;
+each board is complete."""
+import glob
 import hashlib
 import os
 import re
@@ -91,8 +93,49 @@ def check_license() -> None:
         expect(recipe, "the checksum of LICENSE", re.findall(r"file://LICENSE;md5=(\w+)", read(recipe)), [hashlib.md5(text).hexdigest()])
 
 
+def check_runtime_needs() -> None:
+    """What no build misses: without libcap and libseccomp, for example, crun builds and isolates nothing."""
+    config = f"{BUILDROOT}/package/coracle/Config.in"
+    selected = re.findall(r"^\tselect BR2_(\w+) # runtime", read(config), re.M)
+    for symbol in ("PACKAGE_CA_CERTIFICATES", "PACKAGE_CRUN", "PACKAGE_LIBCAP", "PACKAGE_LIBSECCOMP", "TARGET_TZ_INFO"):
+        need(config, f"select of {symbol}", symbol in selected)
+    [recipe] = glob.glob(f"{YOCTO}/recipes-coracle/coracle/*.bb")
+    expect(recipe, "RDEPENDS", re.findall(r'^RDEPENDS:\S+ = "(.*)"', read(recipe), re.M), ["ca-certificates crun tzdata"])
+    expect(recipe, "REQUIRED_DISTRO_FEATURES", re.findall(r'^REQUIRED_DISTRO_FEATURES = "(.*)"', read(recipe), re.M), ["seccomp"])
+    shim = sorted(set(re.findall(r"^#(?:el)?if defined\(__(\w+)__\)", read("port/linux/shim/syscall.h"), re.M)))
+    defaults = "".join(re.findall(r"^\tdefault y if (.*\n)", read(config), re.M))
+    expect(config, "the list of architectures", sorted(re.findall(r"BR2_([a-z]\w+)", defaults)), shim)
+    hosts = re.findall(r'^COMPATIBLE_HOST = "\((.*?)\)', read(recipe), re.M)
+    expect(recipe, "the list of architectures", sorted("|".join(hosts).split("|")), shim)
+
+
+def option_names() -> set[str]:
+    return set(re.findall(r'OptionRow\("([a-z-]+)"', read("src/config/option_table.cc")))
+
+
+def check_board(board: str) -> None:
+    folder = f"board-configs/{board}"
+    defconfig = f"{folder}/defconfig"
+    settings = dict(re.findall(r'^(BR2_\w+)="?(.*?)"?$', read(defconfig), re.M))
+    link = f"{BUILDROOT}/configs/coracle_{board.replace('-', '_')}_defconfig"
+    expect(link, "the target", os.path.realpath(link), os.path.realpath(defconfig))
+    for symbol, value in {"BR2_PACKAGE_CORACLE": "y", "BR2_CORACLE_DISK_IMAGE": "y", "BR2_ROOTFS_POST_SCRIPT_ARGS": board}.items():
+        expect(defconfig, symbol, settings.get(symbol), value)
+    paths = re.findall(r"\$\(BR2_EXTERNAL_CORACLE_PATH\)/\.\./([^ \"]+)", read(defconfig))
+    for path in paths:
+        need(defconfig, path, os.path.exists(f"board-configs/{path}"))
+    need(defconfig, "use of the board's kernel fragment", f"{board}/linux.fragment" in paths)
+    kernel = (f"linux-{settings['BR2_LINUX_KERNEL_CUSTOM_VERSION_VALUE']}.tar.xz" if "BR2_LINUX_KERNEL_CUSTOM_VERSION" in settings
+              else os.path.basename(settings["BR2_LINUX_KERNEL_CUSTOM_TARBALL_LOCATION"]))
+    need(defconfig, f"checksum of {kernel}", kernel in read("board-configs/common/patches/linux/linux.hash").split())
+    need(folder, "genimage.cfg", os.path.exists(f"{folder}/genimage.cfg"))
+    for option in re.findall(r"^([^#\s:]+):", read(f"{folder}/config.yaml"), re.M):
+        need(f"{folder}/config.yaml", f"option {option}", option in option_names())
+    need("docs/boards.md", f"row for {board}", f"\n| `{board}` |" in read("docs/boards.md"))
+
+
 def check_overlay():
-    options = set(re.findall(r'OptionRow\("([a-z-]+)"', read("src/config/option_table.cc")))
+    options = option_names()
     sample = "rootfs-overlay/etc/coracle/config.yaml"
     for option in re.findall(r"^# ([a-z-]+):", read(sample), re.M):
         need(sample, f"option {option}", option in options)
@@ -108,6 +151,9 @@ os.chdir(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 check_buildroot()
 check_yocto()
 check_license()
+check_runtime_needs()
+for board_defconfig in sorted(glob.glob("board-configs/*/defconfig")):
+    check_board(board_defconfig.split("/")[1])
 check_overlay()
-print("\n".join(findings) or "boards: recipes and overlay fit the sources")
+print("\n".join(findings) or "boards: recipes, boards and overlay fit the sources")
 sys.exit(bool(findings))
