@@ -46,9 +46,9 @@ endif()
 # -O2: strings that end alike are kept once.
 add_link_options(-pie -Wl,-O2 -Wl,--gc-sections -Wl,-z,relro,-z,now -Wl,--as-needed)
 # lld folds functions that came out equal, a fifteenth of the binary; nobody here compares functions.
-# 15 is the first that packs relocations as loaders want them.
+# 15 is the first that packs relocations as loaders want them. The toolchain file of a build system brings its own linker.
 find_program(LLD NAMES ld.lld HINTS /usr/lib/llvm-19/bin /usr/lib/llvm-16/bin /usr/lib/llvm-15/bin)
-if(LLD AND NOT CORACLE_FUZZ)
+if(LLD AND NOT CORACLE_FUZZ AND NOT CMAKE_TOOLCHAIN_FILE)
   execute_process(COMMAND ${LLD} --version OUTPUT_VARIABLE lld_version)
   string(REGEX MATCH "LLD ([0-9]+)" lld_version "${lld_version}")
   if(CMAKE_MATCH_1 GREATER_EQUAL 15)
@@ -228,8 +228,11 @@ if(shim_sources)
     target_compile_options(coracle-shim PRIVATE -mstack-protector-guard=global)
   endif()
   target_include_directories(coracle-shim PRIVATE ${PROJECT_SOURCE_DIR})
-  target_link_options(coracle-shim PRIVATE -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,noseparate-code -s
+  target_link_options(coracle-shim PRIVATE -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,noseparate-code
     -fno-sanitize=all)
+  if(NOT CMAKE_TOOLCHAIN_FILE)  # Build systems strip by themselves, and Yocto rejects a program that is already stripped.
+    target_link_options(coracle-shim PRIVATE -s)
+  endif()
 endif()
 
 # What a device gets. Paths are those that the start scripts name.
@@ -275,6 +278,10 @@ if(CORACLE_TESTS)
       add_test(NAME unit.${unit} COMMAND ${unit}_test WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
     endif()
   endforeach()
+endif()
+
+if(CORACLE_TESTS)
+  include(tests/mbedtls3/targets.cmake)
 endif()
 
 # Simulated power cuts and clusters (make sim), and kill -9 of a real writer on a real disk.

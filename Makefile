@@ -19,6 +19,7 @@
 #   make check             layering, banned constructs, formatting, clang-tidy and the linters for scripts
 #   make unit              only the unit tests
 #   make kubectl-tests     only the kubectl cases
+#   make mbedtls3-tests    only the TLS tests with mbedTLS 3.6, which Buildroot and Yocto ship
 #   make image-tests       only the tests that pull images
 #   make budget            only sizes and memory, against tools/budgets.txt
 #   make golden            rewrite the golden files after an intended change (ROOM=x: of one module); review the diff
@@ -122,6 +123,10 @@ damage-test: coracle
 
 beside: coracle
 	@tests/beside/run.sh $(BUILD)
+
+mbedtls3-tests: configure
+	@tests/mbedtls3/run.sh $(BUILD)
+.PHONY: mbedtls3-tests
 
 image-tests: coracle
 	@tests/images/run.sh $(BUILD)

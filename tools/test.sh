@@ -74,6 +74,7 @@ step sim "$build/coracle_sim" --cuts "${CUTS:-5000}"
 step members "$build/coracle_quorum" --worlds "${MEMBERS_WORLDS:-150}" --seconds 20
 step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
 step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
+step mbedtls3 tests/mbedtls3/run.sh "$build"
 step access tests/access/run.sh "$build"
 step budget tools/budget.sh "$build" --untimed
 step package tests/package/run.sh "$build"

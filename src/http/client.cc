@@ -217,10 +217,12 @@ void Client::State::on_ended(std::string_view why) {
 void Client::State::lose(std::string_view why) {
   const std::string reason(why);
   const bool stale = busy_ && reused_ && !parser_.started() && waiting_.front().repeatable;
+  const bool needs_full_handshake =
+      tls_ != nullptr && stream_ != nullptr && stream_->tls().failed_to_resume();
   const bool was_open = open_;
   const bool was_busy = busy_;
   disconnect();
-  if (stale || (was_open && !was_busy)) return;
+  if (stale || needs_full_handshake || (was_open && !was_busy)) return;
   // No connection at all: nobody who waits will get further.
   std::vector<Pending> failed;
   if (was_open) {
