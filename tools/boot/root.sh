@@ -88,6 +88,7 @@ add_skeleton() {
   ln -s usr/lib "$root/lib"
   ln -s usr/lib "$root/lib64"
   ln -s ../run "$root/var/run"
+  ln -s ../run/lock "$root/var/lock"
   ln -s ../run/resolv.conf "$root/etc/resolv.conf"
   ln -s ../proc/self/mounts "$root/etc/mtab"
   echo 'root:x:0:0:root:/root:/bin/sh' > "$root/etc/passwd"

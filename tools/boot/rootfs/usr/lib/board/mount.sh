@@ -7,7 +7,8 @@ options=noatime,errors=remount-ro
 # The partition table is written last, in one sector. So a partition that it lists has a complete file system and is never
 # formatted again, and a power cut before that only repeats the work.
 create_data_partition() {
-  start=$(($(cat /sys/block/vda/vda2/start) + $(cat /sys/block/vda/vda2/size)))
+  for last in /sys/block/vda/vda*; do :; done
+  start=$(($(cat "$last/start") + $(cat "$last/size")))
   if [ $(($(cat /sys/block/vda/size) - start)) -lt 262144 ]; then
     echo "The disk needs at least 128 MiB after the image, for the data partition."
     return 1
