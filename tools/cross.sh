@@ -3,7 +3,6 @@
 # cross.sh ARCH [TARGET...]      builds for boards in build/ARCH, with Debian's compiler and libraries for them; ARCH is
 #                                armhf (32 bits), arm64 or amd64
 # cross.sh ARCH --test           builds the unit tests, of one module with ROOM=x, and runs them in Debian's emulator
-# cross.sh ARCH --check          only reads the sources as that compiler does: finds numbers that 32 bits may not hold
 # cross.sh ARCH --run PROGRAM... runs a program of that architecture in the emulator
 # The libraries are Debian 12's. ARCH-trixie takes Debian 13's instead: they have mbedTLS 3.6, and a time_t of 64 bits on armhf.
 # They are unpacked below build/: of another architecture nothing is installed on this machine.
@@ -69,6 +68,5 @@ fi
 # Not `prepare || ...`: bash would ignore `set -e` in it.
 (trap '[ $? = 0 ] || tail -n 20 "$build.log" >&3' EXIT; prepare) 3>&2 > "$build.log" 2>&1
 refuse_static_libraries
-if [ "${1:-}" = --check ]; then exec tools/tidy.py "$build" --cross; fi
 if [ "${1:-}" = --test ]; then run_tests; fi
 exec ninja -C "$build" "$@"

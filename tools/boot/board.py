@@ -16,7 +16,7 @@ from pathlib import Path
 
 MIB = 1 << 20
 PATIENCE = 900.0  # seconds; an emulator on a busy machine is slow
-KERNEL_OPTIONS = "quiet panic=5 cgroup_no_v1=all mitigations=off cryptomgr.notests nokaslr cma=0 swiotlb=noforce"
+KERNEL_OPTIONS = "quiet panic=5 cgroup_no_v1=all mitigations=off cryptomgr.notests nokaslr cma=0 swiotlb=noforce no_timer_check"
 
 
 @dataclass(frozen=True)

@@ -32,7 +32,7 @@ fi
 
 status=0
 if $board run "$device" 'until [ -e /run/services-started ]; do [ -e /run/partitions-mounted ] || exit; sleep 1; done
-    coracle health --wait --timeout 5m || { tail -n 10 /var/log/messages; exit 1; }'; then
+    coracle health --wait --timeout 5m || { tail -n 10 /run/coracle/coracle.log; exit 1; }'; then
   if kubeconfig=$($board run "$device" 'cat /var/lib/coracle/admin.kubeconfig'); then
     (umask 077 && echo "${kubeconfig/server: https:\/\/*:6443/"server: https://127.0.0.1:$(cat "$device/port")"}" > "$device/kubeconfig")
     kubectl=$(tools/kubectl.sh | tail -n 1)
