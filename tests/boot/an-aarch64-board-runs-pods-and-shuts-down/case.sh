@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+# boards: qemu-aarch64
+. "$TOP/tests/boot/single_board.sh"
+run_single_board qemu-aarch64 arm64

@@ -1,0 +1,59 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The bootable images on emulated boards, which share a bridge in namespaces of their own. Usage: run.sh BUILD [CASE...]
+# A case is tests/boot/<what-happens>/case.sh, or in tests/NAME with SUITE=NAME. It names its images in a line "# boards: BOARD...",
+# where BOARD-rauc is the variant with A/B updates.
+set -euo pipefail
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
+BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
+. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/kubectl/lib.sh"
+. "$TOP/tests/boot/lib.sh"
+SUITE=${SUITE:-boot}
+select_cases "$SUITE" "$TOP/tests/$SUITE" "${@:2}"
+
+obtain_parts() {  # while there is a network
+  local name image
+  "$TOP/tools/clients.sh" kubectl
+  for image in $(for name in "${CASES[@]}"; do sed -n 's/^# boards: //p' "$TOP/tests/$SUITE/$name/case.sh"; done | xargs -n 1 | sort -u); do
+    "$TOP/tools/boot/deps.sh" "$([ "$image" = qemu-x86_64 ] && echo qemu-system-x86 || echo qemu-system-arm)"
+    PARTS=${PARTS:-only} run_builder "$image"
+  done
+}
+
+if [ -z "${CORACLE_INSIDE:-}" ]; then
+  require_root "$SUITE" ${#CASES[@]}
+  if [ ! -c /dev/net/tun ]; then
+    count_missing "needs /dev/net/tun" ${#CASES[@]}
+    close_report "$SUITE"
+    exit
+  fi
+  [ "${PARTS:-}" = ready ] || obtain_parts
+  enter_world "$0" "$@"
+fi
+export TOP BUILD_DIR PYTHONDONTWRITEBYTECODE=1
+enter_world "test-${WORK_NAME:-$SUITE}"
+start_dhcp_server
+
+stop_server() { for device in "$WORK"/*/device-*; do "$BOARD_TOOL" cut "$device"; done; }  # also called by the world, at the end
+run_case() {
+  mkdir "$WORK/$CASE"
+  cd "$WORK/$CASE"
+  # shellcheck source=/dev/null
+  . "$TOP/tests/$SUITE/$CASE/case.sh"
+  stop_server
+  rm -f device-*/disk.img
+}
+case_summary() { sed -n 's/^summary://p' "$WORK/$CASE.log" | tail -n 1; }
+after_failure() {
+  local device
+  for device in "$WORK/$CASE"/device-*; do
+    echo "-- ${device##*/}"
+    tail -n 8 "$device/console.log" || true
+    "$BOARD_TOOL" run "$device" 'tail -n 20 /run/coracle/coracle.log' --timeout 60 || true
+  done
+  echo "-- the case"
+  tail -n 25 "$WORK/$CASE.log"
+  stop_server
+}
+run_cases

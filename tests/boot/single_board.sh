@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+# Sourced by the cases that take one board from its first boot to a shutdown with running Pods.
+
+check_system() {
+  equal "name" "$(k get nodes -o name)" "node/$(node_name 1)"
+  equal "label from the kernel command line" "$(k get nodes -l site=roof -o name)" "node/$(node_name 1)"
+  equal "architecture" "$(k get nodes -o 'jsonpath={.items[0].status.nodeInfo.architecture}')" "$1"
+  equal "year" "$(on 1 'date +%Y')" 1970
+  equal "root" "$(on 1 "awk '\$2 == \"/\" {print \$3, substr(\$4, 1, 2)}' /proc/mounts")" "squashfs ro"
+  equal "cgroup file systems" "$(on 1 "awk '\$3 ~ /cgroup/ {print \$3}' /proc/mounts")" cgroup2
+  contains "the images" "$(on 1 'coracle image ls')" firmware
+}
+
+# The client has limits, and records on the data partition how it is stopped.
+start_client() {
+  k apply -f - << 'END'
+apiVersion: v1
+kind: Pod
+metadata: {name: client}
+spec:
+  terminationGracePeriodSeconds: 600
+  containers:
+  - name: main
+    image: coracle.local/demo:1
+    command: [sh, -c, 'trap "sleep 2; echo TERM >> /record/events; exit" TERM; : > /record/started; /bin/sleep 9999 & wait']
+    lifecycle: {preStop: {exec: {command: [sh, -c, 'echo preStop >> /record/events']}}}
+    resources: {limits: {cpu: 900m, memory: 12Mi}, requests: {cpu: 10m}}
+    volumeMounts: [{name: record, mountPath: /record}]
+  volumes: [{name: record, hostPath: {path: /var/lib/record, type: DirectoryOrCreate}}]
+END
+}
+
+check_limits() {
+  # shellcheck disable=SC2016
+  local script='process=$(grep -la "^/bin/sleep" /proc/[0-9]*/cmdline 2> /dev/null)
+    cd "/sys/fs/cgroup$(cut -d: -f3 "${process%/*}/cgroup")" && cat memory.max cpu.max | xargs'
+  equal "the kernel's limits" "$(on 1 "$script")" "12582912 90000 100000"
+  k run hungry --image coracle.local/demo:1 --restart Never \
+    --overrides '{"spec": {"containers": [{"name": "hungry", "image": "coracle.local/demo:1", "resources": {"limits": {"memory": "6Mi"}},
+      "command": ["dd", "if=/dev/zero", "of=/dev/null", "bs=16M", "count=1"]}]}}'
+  k wait --for=jsonpath='{.status.phase}'=Failed pod/hungry --timeout="${PATIENCE}s"
+  equal "a Pod over its limit" "$(k get pod hungry -o 'jsonpath={.status.containerStatuses[0].state.terminated.reason}')" OOMKilled
+}
+
+# shellcheck disable=SC2016
+daemon_rss() { on 1 'awk "/VmRSS/ {print \$2}" "/proc/$(cat /run/coracle/coracle.pid)/status"'; }  # in KiB
+emulator_ms() { awk -v hz="$(getconf CLK_TCK)" '{print int(($14 + $15) * 1000 / hz)}' "/proc/$(cat device-1/qemu.pid)/stat"; }
+
+# Prints the emulator's CPU time from the start of the daemon to that of the client's container.
+measure_start() {
+  local before
+  on 1 '/etc/init.d/S60coracle stop && rm /var/lib/record/*' >&2
+  before=$(emulator_ms)
+  on 1 '/etc/init.d/S60coracle start > /dev/null & until [ -e /var/lib/record/started ]; do sleep 0.5; done' >&2
+  echo $(($(emulator_ms) - before))
+  k wait --for=condition=Ready pod/client --timeout="${PATIENCE}s" >&2
+  wait_until_healthy 1 >&2
+}
+
+check_shutdown() {
+  board off 1
+  lacks "the data partition's features" "$(dumpe2fs -h "$(data_partition 1)" | grep 'Filesystem features')" needs_recovery
+  e2fsck -f -n "$(data_partition 1)"
+  equal "what the Pod saw" "$(debugfs -R 'cat /record/events' "$(data_partition 1)" | xargs)" "preStop TERM"
+}
+
+run_single_board() {  # run_single_board BOARD ARCHITECTURE [RSS_LIMIT_KIB]
+  local idle figures
+  build_image "$1"
+  [ "$(stat -c %s "$1/disk.img")" -le $((48 << 20)) ] || fail "the image is larger than 48 MiB"
+  board flash 1 "$1"
+  power_on 1 --append coracle.node-label=site=roof
+  wait_until_healthy 1
+  use_server 1
+  idle=$(daemon_rss)
+  [ "$idle" -le "${3:-$idle}" ] || fail "the idle server has an RSS of $idle KiB, more than $3"
+  check_system "$2"
+  start_client
+  deploy_demo
+  k wait --for=condition=Ready pod/client --timeout="${PATIENCE}s"
+  await prints "Hello from Coracle." k exec client -- wget -q -O - http://demo.default.svc.cluster.local
+  figures="RSS $idle KiB, $(daemon_rss) with three Pods"
+  check_limits
+  [ -z "${TIMED:-}" ] || figures+="; first Pod after $(measure_start) ms of CPU"
+  check_shutdown
+  echo "summary: $figures"
+}
