@@ -36,6 +36,8 @@
 #   make large-store-test  three servers with 640 MiB of Secrets; needs 5 GiB of disk
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
+#   make image-test        boot the images of all boards in QEMU: alone, as a cluster, and through an A/B update (CASES="a b")
+#   make power-cut-test    cut the power of an emulated board while it writes and pulls (POWER_CUTS=200, SEED=n)
 #   make beside            send the same requests to Coracle and to upstream's control plane, and compare the results
 #
 # Measure
@@ -145,7 +147,7 @@ check: configure
 
 analyze: configure
 	@tools/tidy.py $(BUILD) --analyze
-	@if command -v arm-linux-gnueabihf-g++ > /dev/null; then tools/cross.sh armhf --check; fi
+	@if command -v arm-linux-gnueabihf-g++ > /dev/null; then tools/cross.sh armhf coracle coracle-shim; fi
 
 golden: all
 	@CORACLE_REWRITE=1 tools/golden.sh $(BUILD) "$(ROOM)"
@@ -178,7 +180,13 @@ boot: deps
 	@$(if $(BOARD),,$(error name a board: make boot BOARD=qemu-aarch64, BOARD=qemu-armv7 or BOARD=qemu-x86_64))
 	@test -e $(BOOT_IMAGE)/disk.img || $(MAKE) --no-print-directory image
 	@tools/boot/boot.sh $(BOOT_IMAGE)
-.PHONY: boot
+
+image-test: coracle
+	@tests/boot/run.sh $(BUILD) $(CASES)
+
+power-cut-test: coracle
+	@SUITE=power-cuts tests/boot/run.sh $(BUILD)
+.PHONY: boot image-test power-cut-test
 
 install: product
 	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" tools/install.sh $(PRODUCT) $(if $(FOREIGN),tools/cross.sh $(FOREIGN) --run)

@@ -78,6 +78,7 @@ step mbedtls3 tests/mbedtls3/run.sh "$build"
 step access tests/access/run.sh "$build"
 step budget tools/budget.sh "$build" --untimed
 step package tests/package/run.sh "$build"
+step boot tests/boot/run.sh "$build" an-x86-64-board-runs-pods-and-shuts-down
 step docs tests/docs/run.sh "$build"
 
 show_suite check $check

@@ -6,14 +6,11 @@ tidy.py BUILD             every check but clang-analyzer. Many files are read as
                           of the library, is walked a few times instead of once a file: the tree takes less than a minute
 tidy.py BUILD --analyze   clang-analyzer too, file by file, seconds each. A file is not looked at again until its text,
                           its own headers or the checks change
-tidy.py BUILD --cross     what BUILD's compiler, for a board (tools/cross.sh), says about numbers that may not fit there
 """
 import concurrent.futures
 import hashlib
-import json
 import os
 import re
-import shlex
 import subprocess
 import sys
 
@@ -104,19 +101,6 @@ def tidy(number, files, flags):
     return findings.replace(os.path.abspath(FOLDER) + "/", "")
 
 
-def cross(build, number, files):
-    """Only reads: the code that a compiler would make of it takes most of a build's time."""
-    path = os.path.join(FOLDER, f"cross{number}.cc")
-    write_unit(path, files)
-    with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as commands:
-        words = shlex.split(next(one["command"] for one in json.load(commands) if "/coracle.dir/" in one["command"]))
-    kept = [word for word in words if re.match(r"/.*g\+\+$|--sysroot|-D|-I|-std|-fno-(exceptions|rtti)$", word)]
-    kept += [f"-isystem{words[i + 1]}" for i, word in enumerate(words) if word == "-isystem"]
-    run = subprocess.run([*kept, "-fsyntax-only", "-Wconversion", "-Wno-subobject-linkage", path], capture_output=True, text=True)
-    findings = run.stderr.replace(os.path.abspath(FOLDER) + "/", "")
-    return findings or (f"the compiler ended with status {run.returncode}" if run.returncode else "")
-
-
 def main():
     build = sys.argv[1]
     os.makedirs(FOLDER, exist_ok=True)
@@ -126,8 +110,6 @@ def main():
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
         if sys.argv[2:] == ["--analyze"]:
             results = list(pool.map(lambda f: analyze(build, f), files))
-        elif sys.argv[2:] == ["--cross"]:
-            results = list(pool.map(lambda i: cross(build, i, files[i::UNITS]), range(UNITS)))
         else:
             flags = [word for flag in include_flags(build) for word in flag.split()]
             results = list(pool.map(lambda i: tidy(i, files[i::UNITS], flags), range(UNITS)))
