@@ -53,7 +53,7 @@ void Reflector::run(http::Channel& channel) {
     request.path = collection_path(*selection_.kind, selection_.ns);
     request.query = query();
   }
-  request.headers = {{"accept", "application/json"}};
+  request.headers = {{"accept", std::string(selection_.accept)}};
   if (listing_) reflected_.on_list_begins(*this);
   channel.send(std::move(request), *this);
 }

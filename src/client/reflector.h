@@ -17,6 +17,7 @@ struct Selection {
   std::string name;  // empty: all
   std::string node;  // spec.nodeName; empty: any
   Duration every;    // > 0: not followed but read again after so long (one named object)
+  std::string_view accept = "application/json";
   bool covers(const api::Object& object) const {
     return &object.kind() == kind && (ns.empty() || object.ns() == ns) &&
            (name.empty() || object.name() == name);
@@ -58,8 +59,9 @@ class Reflector final : http::ClientEvents {
   bool answered() const { return complete_ || refused_; }
   uint64_t version() const { return version_; }
   void remember(uint64_t version) { version_ = version; }  // of what was known before the start
-  bool unavailable() const { return status_ == 503; }      // the server's last answer
-  bool ahead() const { return ahead_; }                    // of the server
+  bool is_forbidden() const { return status_ == 403; }
+  bool unavailable() const { return status_ == 503; }  // the server's last answer
+  bool ahead() const { return ahead_; }                // of the server
 
  private:
   void on_head(int status, const std::vector<http::Header>& headers) override;

@@ -61,8 +61,9 @@ bool is_same_work(const api::Change& change) {
 
 const std::vector<const api::Kind*>& kinds_kept() {
   static const std::vector<const api::Kind*> kKinds = {
-      &api::kNode,      &api::kService,          &api::kEndpointSlice,         &api::kSecret,
-      &api::kConfigMap, &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod};
+      &api::kNode,         &api::kService,          &api::kEndpointSlice,         &api::kSecret,
+      &api::kConfigMap,    &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod,
+      &api::kNetworkPolicy};
   return kKinds;
 }
 
@@ -102,6 +103,7 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
       link_(ports.clock, ports.network, ports.random, *this) {
   link_.use_servers(options_.servers);
   link_.use_mark(options_.mark);
+  follow({&api::kNetworkPolicy, {}, {}, {}, {}});  // first, so that they come before the Pods
   follow({&api::kNode, {}, {}, {}, {}});
   follow({&api::kService, {}, {}, {}, {}});
   follow({&api::kEndpointSlice, {}, {}, {}, {}});
@@ -252,8 +254,12 @@ void RemoteClient::on_turn_end() {
   leave_if_useless();
   run_due();
   if (complete_ || listener_ == nullptr || !held_.empty()) return;
-  complete_ =
-      std::ranges::all_of(base_, [](const auto& each) { return each->reflector.complete(); });
+  // A server of release 0.1.0 does not let nodes watch NetworkPolicies.
+  complete_ = std::ranges::all_of(base_, [](const auto& each) {
+    const Reflector& reflector = each->reflector;
+    return reflector.complete() ||
+           (reflector.selection().kind == &api::kNetworkPolicy && reflector.is_forbidden());
+  });
   if (complete_) listener_->on_complete();
 }
 
@@ -426,7 +432,7 @@ void RemoteClient::plan_save(const api::Change& change) {
   const api::Kind& kind = change.after->kind();
   if (&kind == &api::kLease) return;
   const bool soon = &kind == &api::kPod || &kind == &api::kSecret || &kind == &api::kConfigMap ||
-                    &kind == &api::kPersistentVolumeClaim ||
+                    &kind == &api::kPersistentVolumeClaim || &kind == &api::kNetworkPolicy ||
                     (&kind == &api::kNode && change.after->name() == options_.node_name);
   if (&kind == &api::kPod || &kind == &api::kNode) {
     if (is_same_work(change)) return;

@@ -61,6 +61,7 @@ class RemoteClient final : public api::Client,
   Result<> remember();
   void use_tls(std::shared_ptr<const http::TlsClientContext> tls) { link_.use_tls(std::move(tls)); }
   void start(RemoteListener& listener);
+  http::Channel* channel() const { return channel_; }  // null while the link is down
   bool complete() const { return complete_; }
   bool call(const port::Endpoint& found) { return link_.call(found); }  // as Link does
 
