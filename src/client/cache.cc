@@ -2,6 +2,7 @@
 #include "client/cache.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/search.h"
 
@@ -12,11 +13,18 @@ const Cache::Objects* Cache::of(const api::Kind& kind) const {
   return found == kinds_.end() ? nullptr : &found->second;
 }
 
-api::ObjectRef Cache::get(const api::Kind& kind, std::string_view ns, std::string_view name) const {
+const Cache::Entry* Cache::find(const api::Kind& kind,
+                                std::string_view ns,
+                                std::string_view name) const {
   const Objects* objects = of(kind);
-  if (objects == nullptr) return {};
+  if (objects == nullptr) return nullptr;
   const auto found = objects->find({std::string(ns), std::string(name)});
-  return found == objects->end() ? api::ObjectRef() : found->second;
+  return found == objects->end() ? nullptr : &found->second;
+}
+
+api::ObjectRef Cache::get(const api::Kind& kind, std::string_view ns, std::string_view name) const {
+  const Entry* entry = find(kind, ns, name);
+  return entry == nullptr ? api::ObjectRef() : entry->object;
 }
 
 void Cache::list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const {
@@ -24,14 +32,15 @@ void Cache::list(const api::Kind& kind, std::string_view ns, api::Visitor& visit
   if (objects == nullptr) return;
   for (auto at = objects->lower_bound({std::string(ns), {}}); at != objects->end(); ++at) {
     if (!ns.empty() && at->first.first != ns) return;
-    const api::ObjectRef held = at->second;
+    const api::ObjectRef held = at->second.object;
     if (!visitor.visit(held)) return;
   }
 }
 
 void Cache::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
   for (const auto& [kind, objects] : kinds_) {
-    for (const auto& [name, object] : objects) {
+    for (const auto& [name, entry] : objects) {
+      const api::ObjectRef& object = entry.object;
       if (!contains(object->text(), uid)) continue;
       json::Tree tree;
       bool owned = false;
@@ -44,9 +53,14 @@ void Cache::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
 
 std::optional<api::Change> Cache::put(const api::ObjectRef& object) {
   version_ = std::max(version_, object->version());
-  api::ObjectRef& slot = kinds_[api::group_resource(object->kind())]
-                               [{std::string(object->ns()), std::string(object->name())}];
-  if (slot && slot->version() >= object->version()) return std::nullopt;
+  Entry& entry = kinds_[api::group_resource(object->kind())]
+                       [{std::string(object->ns()), std::string(object->name())}];
+  api::ObjectRef& slot = entry.object;
+  if (std::exchange(entry.is_doubted, false)) {
+    if (slot->version() == object->version() && slot->text() == object->text()) return std::nullopt;
+  } else if (slot && slot->version() >= object->version()) {
+    return std::nullopt;
+  }
   const auto type = slot ? api::ChangeType::kModified : api::ChangeType::kAdded;
   api::Change change{type, object->version(), slot, object};
   slot = object;
@@ -54,10 +68,10 @@ std::optional<api::Change> Cache::put(const api::ObjectRef& object) {
 }
 
 std::optional<api::Change> Cache::remove_replaced(const api::Object& successor) {
-  const api::ObjectRef held = get(successor.kind(), successor.ns(), successor.name());
-  if (!held || held->uid() == successor.uid() || held->version() >= successor.version())
-    return std::nullopt;
-  return remove({&held->kind(), std::string(held->ns()), std::string(held->name())},
+  const Entry* held = find(successor.kind(), successor.ns(), successor.name());
+  if (held == nullptr || held->object->uid() == successor.uid()) return std::nullopt;
+  if (!held->is_doubted && held->object->version() >= successor.version()) return std::nullopt;
+  return remove({&successor.kind(), std::string(successor.ns()), std::string(successor.name())},
                 successor.version());
 }
 
@@ -67,11 +81,19 @@ std::optional<api::Change> Cache::remove(const api::Key& key, uint64_t version) 
   if (kind == kinds_.end()) return std::nullopt;
   const auto found = kind->second.find({key.ns, key.name});
   if (found == kind->second.end()) return std::nullopt;
-  if (version > 0 && found->second->version() > version) return std::nullopt;
-  api::Change change{api::ChangeType::kDeleted, std::max(version, found->second->version()),
-                     found->second, found->second};
+  const auto& [object, is_doubted] = found->second;
+  if (version > 0 && object->version() > version && !is_doubted) return std::nullopt;
+  api::Change change{api::ChangeType::kDeleted, std::max(version, object->version()), object,
+                     object};
   kind->second.erase(found);
   return change;
+}
+
+void Cache::doubt_all() {
+  for (auto& [kind, objects] : kinds_) {
+    for (auto& [name, entry] : objects)
+      entry.is_doubted = true;
+  }
 }
 
 }  // namespace coracle::client

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What an agent knows of the cluster: objects by kind and key, as State for the reactors. Versions
-// only rise: an older text of an object never replaces a newer one.
+// only rise: an older text of an object never replaces a newer one, unless that one is in doubt.
 #pragma once
 
 #include <map>
@@ -25,11 +25,19 @@ class Cache final : public api::State {
   std::optional<api::Change> remove_replaced(const api::Object& successor);
   // Unless it is newer than `version`; 0: whatever it is.
   std::optional<api::Change> remove(const api::Key& key, uint64_t version);
+  // Whatever is put or removed next wins over what is here now: the server may have been restored
+  // from an image, and have older versions, or the same ones with other contents.
+  void doubt_all();
 
  private:
   using Name = std::pair<std::string, std::string>;  // namespace, name
-  using Objects = std::map<Name, api::ObjectRef>;
+  struct Entry {
+    api::ObjectRef object;
+    bool is_doubted = false;
+  };
+  using Objects = std::map<Name, Entry>;
   const Objects* of(const api::Kind& kind) const;
+  const Entry* find(const api::Kind& kind, std::string_view ns, std::string_view name) const;
 
   std::map<std::string, Objects> kinds_;  // by group and plural: an order that is always the same
   uint64_t version_ = 0;

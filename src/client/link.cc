@@ -45,6 +45,10 @@ void Link::use_servers(std::vector<port::Endpoint> servers) {
   at_ = at;
 }
 
+std::string Link::server() const {
+  return server_.host.empty() ? std::string() : text_of(server_);
+}
+
 void Link::start() {
   timer_->arm(clock_.now());
 }
@@ -71,6 +75,7 @@ void Link::dial() {
 
 void Link::on_channel_open() {
   was_up_ = true;
+  had_lost_all_ = failures_ >= servers_.size();
   failures_ = 0;
   reported_ = false;
   found_.reset();
@@ -84,6 +89,7 @@ void Link::on_channel_closed(std::string_view why) {
         kv("error", why));
   }
   ++failures_;
+  last_error_ = join({text_of(server_), ": ", why});
   reported_ = failures_ >= servers_.size();  // each of them was named
   if (same(server_, servers_[at_])) at_ = (at_ + 1) % servers_.size();
   timer_->arm(clock_.now() + (found_ ? Duration{} : pause()));

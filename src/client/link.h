@@ -41,6 +41,10 @@ class Link final : http::ChannelEvents, port::Alarm {
   bool call(const port::Endpoint& found);
   void leave(std::string_view why) { channel_->close(why); }  // for the next server
   bool up() const { return channel_ != nullptr && channel_->open(); }
+  std::string server() const;  // in use, or tried last
+  const std::string& last_error() const { return last_error_; }
+  // Whether no server could be reached for a while before the present connection.
+  bool had_lost_all() const { return had_lost_all_; }
 
  private:
   void on_channel_open() override;
@@ -60,8 +64,10 @@ class Link final : http::ChannelEvents, port::Alarm {
   std::optional<port::Endpoint> found_;  // goes before it
   port::Endpoint server_;                // in use
   size_t failures_ = 0;                  // since a connection last stood
-  bool was_up_ = false;                  // this channel was open
-  bool reported_ = false;                // a loss is logged once, not at every attempt
+  std::string last_error_;
+  bool had_lost_all_ = false;
+  bool was_up_ = false;    // this channel was open
+  bool reported_ = false;  // a loss is logged once, not at every attempt
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<http::Channel> channel_;
 };

@@ -61,6 +61,8 @@ void Reflector::run(http::Channel& channel) {
 void Reflector::on_head(int status, const std::vector<http::Header>&) {
   status_ = status;
   ahead_ = status == 504;
+  unauthorized_ = status == 401;
+  if (status == 200) refusal_.clear();
 }
 
 void Reflector::on_body(std::string_view bytes) {
@@ -100,6 +102,7 @@ void Reflector::take_read() {
   json::Tree tree;
   const Result<json::Node> object = tree.parse(text);
   bad_ = !object;
+  version_ = 0;  // a read is of the newest state, whatever was known before
   if (object && status_ == 200) take_event("ADDED", *object);
   if (bad_) return;
   complete_ = true;
@@ -161,6 +164,7 @@ void Reflector::take_error(json::Node status) {
   }
   bad_ = true;
   refused_ = true;
+  refusal_ = status["message"].string();
   // Every list would say the same.
   if (code == 401 && selection_.kind == &api::kNode)
     LOG(kWarn, "client: authentication failed", kv("error", status["message"].string()));

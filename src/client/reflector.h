@@ -59,7 +59,12 @@ class Reflector final : http::ClientEvents {
   bool answered() const { return complete_ || refused_; }
   uint64_t version() const { return version_; }
   void remember(uint64_t version) { version_ = version; }  // of what was known before the start
+  void list_again() { listing_ = true; }                   // at the next run()
+  const std::string& refusal() const {
+    return refusal_;
+  }  // the server's last message, if it said no
   bool is_forbidden() const { return status_ == 403; }
+  bool unauthorized() const { return unauthorized_; }
   bool unavailable() const { return status_ == 503; }  // the server's last answer
   bool ahead() const { return ahead_; }                // of the server
 
@@ -81,6 +86,7 @@ class Reflector final : http::ClientEvents {
   Reflected& reflected_;
   const Selection selection_;
   std::string rest_;  // of a line not yet whole
+  std::string refusal_;
   uint64_t version_ = 0;
   int status_ = 0;
   bool listing_ = false;
@@ -88,6 +94,7 @@ class Reflector final : http::ClientEvents {
   bool complete_ = false;
   bool refused_ = false;
   bool ahead_ = false;
+  bool unauthorized_ = false;
   bool bad_ = false;
   Mono began_;
   Mono due_;

@@ -136,6 +136,7 @@ Result<> RemoteClient::remember() {
     add_needs(object->parse(tree),
               needs_[{std::string(object->ns()), std::string(object->name())}]);
   }
+  cache_.doubt_all();
   for (const auto& each : base_)
     each->reflector.remember(cache_.version());
   needs_changed_ = true;
@@ -188,12 +189,42 @@ void RemoteClient::on_link_up(http::Channel& channel) {
   channel_ = &channel;
   useful_ = ports_.clock.now();
   alone_ = false;
+  if (link_.had_lost_all()) list_all_again();
   for (const auto& each : base_)
     each->reflector.run(channel);
   for (const auto& [key, each] : needed_)
     each->reflector.run(channel);
   calls_.link_up(channel);
   listener_->on_connection(true);
+}
+
+// While all servers were away, their cards may have been restored from images. A watch would go on
+// from a version that means something else now. A list is read with a quorum, so it is the truth.
+void RemoteClient::list_all_again() {
+  cache_.doubt_all();
+  for (const auto& each : base_)
+    each->reflector.list_again();
+  for (const auto& [key, each] : needed_)
+    each->reflector.list_again();
+}
+
+Connection RemoteClient::connection() const {
+  Connection now{link_.server(), channel_ != nullptr, false, {}};
+  if (!now.is_up) {
+    now.problem = "no connection to a server";
+    if (!link_.last_error().empty()) now.problem += ": " + link_.last_error();
+    return now;
+  }
+  for (const auto& each : base_) {
+    const Reflector& reflector = each->reflector;
+    if (reflector.refusal().empty() || reflector.selection().kind == &api::kNetworkPolicy ||
+        reflector.selection().every.ns > 0)
+      continue;
+    now.is_refused = reflector.unauthorized();
+    now.problem = reflector.refusal();
+  }
+  if (now.problem.empty() && alone_) now.problem = "the server has no quorum";
+  return now;
 }
 
 void RemoteClient::on_link_down() {
@@ -391,6 +422,7 @@ void RemoteClient::settle_needs() {
         ports_.clock, self,
         Selection{key.kind, key.ns, key.name, {}, beyond ? kListedEvery : Duration{}});
     Reflector& reflector = made->reflector;
+    reflector.remember(cache_.version());
     needed_.emplace(key, std::move(made));
     if (channel_ != nullptr) reflector.run(*channel_);
   }

@@ -35,6 +35,13 @@ struct RemoteOptions {
   http::Header mark;  // of every request; may be empty
 };
 
+struct Connection {
+  std::string server;  // in use, or tried last
+  bool is_up = false;
+  bool is_refused = false;  // with 401
+  std::string problem;      // empty if the server is of use
+};
+
 class RemoteListener {
  public:
   virtual void on_complete() = 0;           // once: all was listed
@@ -63,6 +70,7 @@ class RemoteClient final : public api::Client,
   void start(RemoteListener& listener);
   http::Channel* channel() const { return channel_; }  // null while the link is down
   bool complete() const { return complete_; }
+  Connection connection() const;
   bool call(const port::Endpoint& found) { return link_.call(found); }  // as Link does
 
   const api::State& state() const override { return cache_; }
@@ -111,6 +119,7 @@ class RemoteClient final : public api::Client,
   void save();
   void saved(bool written);
   void run_due();
+  void list_all_again();
   bool knows_too_little() const;  // the server
   void leave_if_useless();
 

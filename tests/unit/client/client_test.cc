@@ -47,6 +47,22 @@ TEST(Cache, ANewUidUnderAnOldNameIsADeletion) {
   EXPECT_EQ(cache.put(pod("second", 9))->type, api::ChangeType::kAdded);
 }
 
+TEST(Cache, WhatIsDoubtedGivesWayOnce) {
+  Cache cache;
+  for (const char* name : {"older", "same", "different", "gone"})
+    cache.put(object(api::kPod, name, 9));
+  cache.doubt_all();
+  EXPECT_EQ(cache.put(object(api::kPod, "older", 4))->type, api::ChangeType::kModified);
+  EXPECT_FALSE(cache.put(object(api::kPod, "older", 3)));
+  EXPECT_FALSE(cache.put(object(api::kPod, "same", 9)));
+  EXPECT_FALSE(cache.remove({&api::kPod, "d", "same"}, 5));
+  json::Tree tree;
+  const json::Node different = object(api::kPod, "different", 9)->parse(tree);
+  different.object("spec").set("nodeName", "n");
+  EXPECT_TRUE(cache.put(*api::seal(api::kPod, different, 9)));
+  EXPECT_TRUE(cache.remove({&api::kPod, "d", "gone"}, 5));
+}
+
 TEST(Cache, ListsANamespaceInOrder) {
   Cache cache;
   for (const char* name : {"c", "a", "b"})
