@@ -62,23 +62,42 @@ std::string Beacon::text(char what, uint64_t cluster) const {
   return out;
 }
 
-// To the broadcast address of each link: there may be no default route.
-void Beacon::call() {
-  const auto addresses = links_.addresses();
-  if (!addresses) return;
+std::vector<BroadcastAddress> broadcast_addresses(port::Links& links) {
+  std::vector<BroadcastAddress> found;
+  const auto addresses = links.addresses();
+  if (!addresses) return found;
   for (const port::HostAddress& each : *addresses) {
     const std::optional<Cidr4> own = each.address.cidr4();
     if (!own || is_loopback(own->address) || own->prefix > 30) continue;
-    const Ip4 everybody{own->address.value | ~own->mask()};
+    found.push_back({each.link, Ip4{own->address.value | ~own->mask()}.text(), *own});
+  }
+  return found;
+}
+
+void Beacon::call() {
+  for (const BroadcastAddress& each : broadcast_addresses(links_)) {
     if (const auto sent =
-            socket_->send(text(kCall, clusters_.front()), {everybody.text(), api::kMemberPort});
+            socket_->send(text(kCall, clusters_.front()), {each.address, api::kMemberPort});
         !sent)
       LOG(kDebug, "daemon: cannot send the discovery broadcast", kv("link", each.link),
           kv("error", sent.error().message));
   }
 }
 
+// The answer is broadcast, too: the asker may be new hardware, at an address for which this machine
+// still has the MAC address of the old one.
+void Beacon::pass_to_responder(std::string_view bytes, const port::Endpoint& from) {
+  const std::optional<Ip4> asker = parse_ip4(from.host);
+  const std::string answer = asker ? responder_->respond(bytes, from) : std::string();
+  if (answer.empty()) return;
+  for (const BroadcastAddress& each : broadcast_addresses(links_)) {
+    if (each.network.contains(*asker))
+      static_cast<void>(socket_->send(answer, {each.address, from.port}));
+  }
+}
+
 void Beacon::on_datagram(std::string_view bytes, const port::Endpoint& from) {
+  if (responder_ != nullptr) pass_to_responder(bytes, from);
   if (bytes.size() != kBytes || !bytes.starts_with(kMagic)) return;
   const char what = bytes[4];
   const uint32_t peer_port = get_u32(bytes.data() + 5);

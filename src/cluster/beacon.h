@@ -21,6 +21,24 @@ class BeaconListener {
   ~BeaconListener() = default;
 };
 
+// Answers the other datagrams that arrive at a server's port.
+class DatagramResponder {
+ public:
+  virtual std::string respond(std::string_view bytes, const port::Endpoint& from) = 0;  // or empty
+
+ protected:
+  ~DatagramResponder() = default;
+};
+
+struct BroadcastAddress {
+  std::string link;
+  std::string address;
+  Cidr4 network;
+};
+
+// One for each link: there may be no default route.
+std::vector<BroadcastAddress> broadcast_addresses(port::Links& links);
+
 struct BeaconOptions {
   // The CAs of the cluster's API: who has none of them is not meant. Calls name the first.
   std::string authority_pem;
@@ -36,17 +54,20 @@ class Beacon final : port::DatagramEvents {
                                               port::Links& links,
                                               BeaconListener& listener);
   void use_authorities(std::string_view bundle);
+  void use_responder(DatagramResponder* responder) { responder_ = responder; }
   void call();  // answers come as on_found
 
  private:
   Beacon(const BeaconOptions& options, port::Links& links, BeaconListener& listener);
   void on_datagram(std::string_view bytes, const port::Endpoint& from) override;
+  void pass_to_responder(std::string_view bytes, const port::Endpoint& from);
   std::string text(char what, uint64_t cluster) const;
 
   const BeaconOptions options_;
   std::vector<uint64_t> clusters_;  // one for each CA
   port::Links& links_;
   BeaconListener& listener_;
+  DatagramResponder* responder_ = nullptr;
   std::unique_ptr<port::Datagrams> socket_;
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "cluster/node_identity.h"
 #include "json/tree.h"
 
 namespace coracle::cluster {
@@ -12,7 +13,8 @@ namespace coracle::cluster {
 namespace {
 
 constexpr size_t kInstanceBytesMax = 64;
-constexpr size_t kNodesMax = 1024;  // more are judged by what their Nodes say
+constexpr size_t kNodesMax = 1024;               // more are judged by what their Nodes say
+constexpr Duration kTimeToReport = seconds(30);  // after which a Node is no longer lost
 
 // Of "<identity>.<number>-<draw>", if it is of that identity.
 uint64_t number_of(std::string_view instance, std::string_view identity) {
@@ -21,24 +23,27 @@ uint64_t number_of(std::string_view instance, std::string_view identity) {
   return parse_unsigned(instance.substr(0, instance.find('-'))).value_or(0);
 }
 
-std::string annotated(const api::Object& node) {
-  if (node.text().find(kInstanceAnnotation) == std::string_view::npos) return {};
-  json::Tree tree;
-  return std::string(node.parse(tree)["metadata"]["annotations"][kInstanceAnnotation].string());
+bool is_lost(json::Node node) {
+  for (const json::Node condition : node["status"]["conditions"]) {
+    if (condition["type"].string() == "Ready") return condition["status"].string() == "Unknown";
+  }
+  return false;
 }
 
 Error copied(std::string_view node) {
   return fail(Code::kUnauthorized,
-              join({"another device runs with the identity of node \"", node,
-                    "\": one data directory is a copy of the other; on the copy, remove agent.json "
-                    "and join with a token under another name"}));
+              join({kCopyRefusal, " \"", node,
+                    "\": one data directory is a copy of the other. If that device is gone, this "
+                    "one is admitted in about a minute. To run both, remove agent.json on the copy "
+                    "and run `coracle agent --join SERVER --token TOKEN --node-name NAME` there"}));
 }
 
 }  // namespace
 
 Result<> InstanceBook::admit(const api::Object& node,
                              std::string_view identity,
-                             std::string_view given) {
+                             std::string_view given,
+                             std::string_view address) {
   if (given.empty()) return {};
   const std::string instance = join({identity, ".", given});
   const uint64_t number = number_of(instance, identity);
@@ -51,10 +56,20 @@ Result<> InstanceBook::admit(const api::Object& node,
     found = nodes_.emplace(std::string(node.name()), Known{}).first;
   }
   Known& known = found->second;
-  const std::string stored = annotated(node);
-  if (number_of(stored, identity) >= number_of(known.latest, identity)) known.latest = stored;
-  if (number > number_of(known.latest, identity)) {
+  json::Tree tree;
+  const json::Node root = node.parse(tree);
+  const json::Node annotations = root["metadata"]["annotations"];
+  if (const std::string_view stored = annotations[kInstanceAnnotation].string();
+      stored != known.stored) {
+    known.latest = known.stored = stored;
+    known.address = annotations[kInstanceAddressAnnotation].string();
+    known.keep_until = clock_.now() + kTimeToReport;
+  }
+  if (known.latest != instance &&
+      (number > number_of(known.latest, identity) || may_take_over(root, known, address))) {
     known.latest = instance;
+    known.address = address;
+    known.keep_until = clock_.now() + kTimeToReport;
     known.refused.clear();
   }
   if (known.latest == instance) {
@@ -62,18 +77,29 @@ Result<> InstanceBook::admit(const api::Object& node,
     return {};
   }
   Error error = copied(node.name());
-  if (known.refused != instance) alarm(node.name(), error);
-  known.refused = instance;
+  if (std::exchange(known.refused, instance) == instance) return error;
+  LOG(kError, "daemon: two devices use the same node identity", kv("node", node.name()),
+      kv("error", error.message));
+  warnings_.add(node.name(), "IdentityCopied", error.message);
   return error;
+}
+
+// Devices behind one NAT router share an address, but it is not that of their Node.
+bool InstanceBook::may_take_over(json::Node node,
+                                 const Known& known,
+                                 std::string_view address) const {
+  if (address == internal_ip(node) && (known.address.empty() || known.address == address))
+    return true;
+  return is_lost(node) && clock_.now() >= known.keep_until;
 }
 
 void InstanceBook::keep(std::string_view node, Known& known) {
   if (std::exchange(known.writing, true)) return;
   json::Tree tree;
   const json::Node body = tree.make_object();
-  body.object("metadata")
-      .object("annotations")
-      .set(kInstanceAnnotation, std::string_view(known.latest));
+  const json::Node annotations = body.object("metadata").object("annotations");
+  annotations.set(kInstanceAnnotation, std::string_view(known.latest));
+  annotations.set(kInstanceAddressAnnotation, std::string_view(known.address));
   api::Call call;
   call.verb = api::CallVerb::kMergePatch;
   call.key = {&api::kNode, {}, std::string(node)};
@@ -87,33 +113,6 @@ void InstanceBook::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   if (!answer)
     LOG(kWarn, "daemon: cannot record the instance ID of a node",
         kv("error", answer.error().message));
-}
-
-void InstanceBook::alarm(std::string_view node, const Error& error) {
-  LOG(kError, "daemon: two devices use the same node identity", kv("node", node),
-      kv("error", error.message));
-  const std::string now = rfc3339(clock_.wall());
-  json::Tree tree;
-  const json::Node event = tree.make_object();
-  event.set("kind", "Event");
-  event.set("apiVersion", "v1");
-  const std::string number = std::to_string(clock_.wall().ns);
-  event.object("metadata").set("name", std::string_view(join({node, ".", number})));
-  event.object("metadata").set("namespace", "default");
-  const json::Node about = event.object("involvedObject");
-  about.set("kind", "Node");
-  about.set("name", node);
-  event.set("type", "Warning");
-  event.set("reason", "IdentityCopied");
-  event.set("message", std::string_view(error.message));
-  event.set("firstTimestamp", std::string_view(now));
-  event.set("lastTimestamp", std::string_view(now));
-  event.set("count", 1);
-  event.object("source").set("component", "coracle");
-  api::Call call;
-  call.key = {&api::kEvent, "default", join({node, ".", number})};
-  call.body = json::write(event);
-  client_.submit(std::move(call), *this, 1);
 }
 
 }  // namespace coracle::cluster

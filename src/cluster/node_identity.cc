@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/node_identity.h"
 
+#include <algorithm>
+
 #include "api/conditions.h"
 #include "api/credential_records.h"
 #include "base/bytes.h"
@@ -31,6 +33,8 @@ bool is_reserved_name(const api::State& state,
   const std::string prefix = join({api::kRecordPrefix, "server-"});
   for (const api::ObjectRef& server :
        api::list_by_prefix(state, api::kConfigMap, api::kRecordNamespace, prefix)) {
+    // Left by a removed server that returns as an agent. The names of members are checked apart.
+    if (server->name() == api::record_name("server", name)) continue;
     json::Tree tree;
     for (const json::Node other : api::parse_record(server, tree)["names"]) {
       if (matches(other.string(), name)) return true;
@@ -46,13 +50,9 @@ std::string_view internal_ip(json::Node node) {
   return {};
 }
 
-Result<> check_name(const api::Object& node, bool as_agent, std::string_view address) {
+Result<> check_name(const api::Object& node, std::string_view address) {
   json::Tree tree;
   const json::Node root = node.parse(tree);
-  if (as_agent && root["metadata"]["labels"][kServerLabel])
-    return fail(Code::kConflict, join({"\"", node.name(),
-                                       "\" is the name of a server of this cluster; choose another "
-                                       "with --node-name"}));
   const json::Node status = root["status"];
   if (!api::is_condition_true(status, "Ready")) return {};
   const std::string_view known = internal_ip(root);
@@ -77,6 +77,24 @@ std::string new_node_body(std::string_view name,
   if (const Result<json::Node> parsed = taints.parse(taints_json))
     node.object("spec").set("taints", *parsed);
   return json::write(node);
+}
+
+std::string agent_node_patch(std::string_view identity) {
+  json::Tree tree;
+  const json::Node metadata = tree.make_object().object("metadata");
+  metadata.object("annotations").set(api::kIdentityAnnotation, identity);
+  metadata.object("labels").set_null(kServerLabel);
+  return json::write(tree.root());
+}
+
+bool is_node_of_member(const api::Object& node, const std::vector<store::Member>& members) {
+  json::Tree tree;
+  const json::Node root = node.parse(tree);
+  if (!root["metadata"]["labels"][kServerLabel]) return false;
+  const std::string host = join({internal_ip(root), ":"});
+  return std::ranges::any_of(members, [&](const store::Member& member) {
+    return member.addresses.empty() || member.addresses.front().starts_with(host);
+  });
 }
 
 }  // namespace coracle::cluster

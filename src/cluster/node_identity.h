@@ -10,6 +10,7 @@
 
 #include "api/client.h"
 #include "base/result.h"
+#include "store/replication/membership.h"
 
 namespace coracle::cluster {
 
@@ -27,11 +28,18 @@ std::string_view internal_ip(json::Node node);
 
 // Whether a device at `address` may join under the name of this Node: one that was flashed anew,
 // yes, but not a second one beside the first.
-Result<> check_name(const api::Object& node, bool as_agent, std::string_view address);
+Result<> check_name(const api::Object& node, std::string_view address);
 
 // A Node as it is before its device reports. `identity` and `taints_json` may be empty.
 std::string new_node_body(std::string_view name,
                           std::string_view identity,
                           std::string_view taints_json);
+
+// The merge patch with which an agent takes over a Node, which may be that of a removed server.
+std::string agent_node_patch(std::string_view identity);
+
+// Whether the Node is that of a present member. It may have another name than the member, if the
+// server was renamed.
+bool is_node_of_member(const api::Object& node, const std::vector<store::Member>& members);
 
 }  // namespace coracle::cluster

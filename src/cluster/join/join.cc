@@ -10,6 +10,7 @@
 #include "cluster/key_set.h"
 #include "cluster/node_identity.h"
 #include "cluster/startup/daemon_status.h"
+#include "cluster/startup/former_server.h"
 #include "cluster/startup/node_name.h"
 #include "config/node_taints.h"
 #include "config/release.h"
@@ -202,7 +203,8 @@ Result<JoinAnswer> apply_to_join(Host machine, const Config& config, Application
 Result<std::string> apply_to_rejoin(Host machine,
                                     const std::vector<port::Endpoint>& servers,
                                     http::TlsClientOptions tls,
-                                    const Application& application) {
+                                    const Application& application,
+                                    const std::string& run_dir) {
   tls.server_name = std::string(kServerName);
   http::Request request;
   request.method = "POST";
@@ -223,6 +225,9 @@ Result<std::string> apply_to_rejoin(Host machine,
     if (attempt % kTellEvery == 0) {
       LOG(kWarn, "daemon: cannot rejoin the cluster yet; retrying",
           kv("server", endpoint_text(server)), kv("error", why.message));
+      write_daemon_status(machine.disk(), run_dir,
+                          {false, join({"the store must be rebuilt from the other servers: ",
+                                        why.message, "; run `coracle status` on one of them"})});
     }
     pause(machine, kRetryAfter);
   }
@@ -295,6 +300,8 @@ Result<AgentIdentity> join_as_agent(Host machine,
   json::Tree tree;
   const json::Node answer = TRY(tree.parse(joined.text));
   TRY(take_join_answer(identity, answer).with("invalid response from the server"));
+  if (has_server_state(machine.disk(), config.data_dir))
+    TRY(set_server_state_aside(machine.disk(), config.data_dir));
   // The address that is known to work counts first.
   const port::Endpoint& reached = joined.server;
   std::erase_if(identity.servers, [&](const port::Endpoint& each) {

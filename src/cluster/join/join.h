@@ -49,7 +49,8 @@ Result<JoinAnswer> apply_to_join(Host machine, const Config& config, Application
 Result<std::string> apply_to_rejoin(Host machine,
                                     const std::vector<port::Endpoint>& servers,
                                     http::TlsClientOptions tls,
-                                    const Application& application);
+                                    const Application& application,
+                                    const std::string& run_dir);
 
 Result<AgentIdentity> join_as_agent(Host machine,
                                     const Config& config,

@@ -147,7 +147,7 @@ Result<> JoinSite::Joining::check_name_is_free() const {
   // The Node of a revoked device stays Ready for a while.
   const api::ObjectRef node = state.get(api::kNode, {}, wish_.node);
   if (!node || record.is_revoked() || (!device_.empty() && record.identity == device_)) return {};
-  return check_name(*node, agent, request_.peer_address);
+  return check_name(*node, request_.peer_address);
 }
 
 // False: there is nothing to count.
@@ -208,7 +208,8 @@ void JoinSite::Joining::put_node() {
   api::Call call;
   call.key = {&api::kNode, {}, wish_.node};
   call.verb = stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
-  call.body = new_node_body(wish_.node, agent ? device_ : "", stored ? "" : wish_.taints);
+  call.body = stored ? agent_node_patch(device_)
+                     : new_node_body(wish_.node, agent ? device_ : "", wish_.taints);
   site_.client_.submit(std::move(call), *this, 0);
 }
 
@@ -307,7 +308,8 @@ Result<> JoinSite::check_device(const http::Request& request) {
   const api::ObjectRef node = client_.state().get(api::kNode, {}, name);
   if (!node || node->text().find(instance) != std::string_view::npos) return {};
   TRY(api::check_node_certificate(client_.state(), peer.common_name, peer.organizations));
-  return instances_.admit(*node, api::identity_of(peer.organizations), instance);
+  return instances_.admit(*node, api::identity_of(peer.organizations), instance,
+                          request.peer_address);
 }
 
 // A server whose store is damaged comes back without a token. It signs its request with the CA's
@@ -332,11 +334,13 @@ bool JoinSite::is_a_server(const http::Request& request, std::string_view name) 
 // An agent's certificate is valid for serving under its name.
 Result<> JoinSite::check_agent_name(std::string_view name) const {
   const auto& members = context_.store.membership().members();
-  if (std::ranges::any_of(members, [&](const store::Member& each) { return each.name == name; }))
-    return fail(
-        Code::kConflict,
-        join({"\"", name,
-              "\" is the name of a server of this cluster; choose another with --node-name"}));
+  const api::ObjectRef node = context_.store.get(api::kNode, {}, name);
+  if (std::ranges::any_of(members, [&](const store::Member& each) { return each.name == name; }) ||
+      (node && is_node_of_member(*node, members)))
+    return fail(Code::kConflict, join({"\"", name,
+                                       "\" is the name of a server of this cluster; choose another "
+                                       "with --node-name, or first run `coracle member remove ",
+                                       name, "` on a server"}));
   if (!is_reserved_name(context_.store, terms_.server_names, name)) return {};
   return fail(Code::kConflict, join({"\"", name,
                                      "\" is reserved as a DNS name of the API servers or a "

@@ -11,6 +11,7 @@
 #include "cluster/network_files.h"
 #include "cluster/recovery/key_repair.h"
 #include "cluster/recovery/member_file.h"
+#include "cluster/search/former_cluster.h"
 #include "cluster/startup/node_name.h"
 #include "pki/join_token.h"
 
@@ -269,6 +270,10 @@ Result<> finish_joining(port::Disk& disk, const Config& config) {
   const Paths paths(config);
   TRY(save_networks(disk, config));
   TRY(forget_joining_key(disk, config));
+  if (disk.stat(paths.welcome)) {
+    TRY(forget_found_cluster(disk, config.data_dir));
+    TRY(disk.remove(agent_identity_path(config.data_dir)));  // of the agent that this device was
+  }
   return disk.remove(paths.welcome);
 }
 

@@ -7,6 +7,7 @@
 #include "cluster/agent_identity.h"
 #include "cluster/checked_json.h"
 #include "cluster/join/server_join.h"
+#include "config/text_file.h"
 #include "pki/digest.h"
 
 namespace coracle::cluster {
@@ -17,12 +18,11 @@ constexpr size_t kSecretsKeysKept = 8;  // by store/disk/vault.cc, which then dr
 
 // The newest first.
 std::vector<std::string> secrets_key_digests(port::Disk& disk, const std::string& data_dir) {
-  const Result<std::string> text = disk.read_file(data_dir + kSecretsKeyFile);
+  const auto lines = read_text_lines(disk, data_dir + kSecretsKeyFile);
   std::vector<std::string> digests;
-  if (!text) return digests;
-  for (const std::string_view line : split(trim(*text), '\n')) {
-    if (!line.empty()) digests.push_back(hex(pki::sha256(line).substr(0, 8)));
-  }
+  if (!lines) return digests;
+  for (const std::string& line : *lines)
+    digests.push_back(hex(pki::sha256(line).substr(0, 8)));
   return digests;
 }
 

@@ -11,6 +11,7 @@
 #include "cluster/recovery/cluster_reset.h"
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/member_file.h"
+#include "cluster/search/former_cluster.h"
 #include "cluster/startup/node_name.h"
 #include "store/backup/backup.h"
 
@@ -118,6 +119,7 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   const std::string keys = TRY(install_keys(disk, config.data_dir, files, vault.text()));
   TRY(record_recovery(disk, config.data_dir, *report));
   save_node_name(disk, config);
+  TRY(forget_found_cluster(disk, config.data_dir));
   const std::string directory = config.data_dir + "/store";
   TRY(disk.remove_directory(directory));
   TRY(disk.rename(options.directory, directory));

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "cluster/join/join.h"
 #include "cluster/recovery/member_file.h"
+#include "cluster/search/former_cluster.h"
 #include "store/backup/fence.h"
 #include "store/disk/damage.h"
 
@@ -62,7 +63,8 @@ Result<store::Joining> replace_store(Host machine,
                       remains.error().message, "): move ", directory,
                       " away and start once with --join and --token, or use `coracle restore "
                       "<backup>`"}));
-  const std::vector<port::Endpoint>& others = self->others;
+  std::vector<port::Endpoint> others = self->others;
+  if (const auto found = found_server(disk, config.data_dir)) others.push_back(*found);
   if (others.empty()) return without_other_servers(config, damage);
   LOG(kError, "daemon: the store is damaged; rebuilding it from the other servers",
       kv("error", with_file_name(config, damage)), kv("member", self->member),
@@ -74,7 +76,8 @@ Result<store::Joining> replace_store(Host machine,
   tls.key_pem = identity.admin.key_pem;
   Application application = server_application(layout);
   application.ca_key_pem = identity.newest_ca_key();
-  const std::string answer = TRY(apply_to_rejoin(machine, others, std::move(tls), application));
+  const std::string answer =
+      TRY(apply_to_rejoin(machine, others, std::move(tls), application, config.run_dir));
   TRY(keep_welcome(disk, config, answer));
   TRY(store::set_aside(directory, disk));
   Config same = config;

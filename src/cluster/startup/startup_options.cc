@@ -91,12 +91,17 @@ Result<> resolve_startup_options(std::string_view command, Config& config, port:
   TRY(resolve_role(command, config, disk));
   TRY(node_taints_json(config.node_taint));
   TRY(kubeconfig_mode(config));
-  if (!config.token_file.empty()) skip_on_error(read_token_file(config, disk).with("token-file"));
+  const bool is_first_start =
+      !has_server_state(disk, config.data_dir) && !has_agent_state(disk, config.data_dir);
+  if (!config.token_file.empty()) {
+    Result<> read = read_token_file(config, disk).with("token-file");
+    // Not as an invalid configuration, which the init system would not retry: it may come later.
+    if (!read && is_first_start && config.skipped.empty()) return read;
+    skip_on_error(read);
+  }
   if (config.join.empty() && !config.server.empty())
     skip_on_error(join_by_server_option(config, disk));
   warn_about_unused_keys(config);
-  const bool is_first_start =
-      !has_server_state(disk, config.data_dir) && !has_agent_state(disk, config.data_dir);
   return is_first_start ? refuse_skipped_keys(config) : Result<>();
 }
 

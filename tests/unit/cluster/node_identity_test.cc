@@ -11,10 +11,9 @@ namespace {
 
 struct NodeIdentityTest : ::testing::Test {
   // What is said to a device at 192.0.2.9 that wants the name of this Node; empty: it may have it.
-  std::string answer(const std::string& node, bool as_agent = true) {
+  std::string answer(const std::string& node) {
     cluster.put(api::kNode, node);
-    const Result<> free =
-        check_name(*cluster.state().get(api::kNode, {}, "gw"), as_agent, "192.0.2.9");
+    const Result<> free = check_name(*cluster.state().get(api::kNode, {}, "gw"), "192.0.2.9");
     return free ? "" : free.error().message;
   }
   static std::string running(const std::string& at, const std::string& ready = "True") {
@@ -30,7 +29,6 @@ struct NodeIdentityTest : ::testing::Test {
 TEST_F(NodeIdentityTest, ASecondDeviceOfTheNameDoesNotDriveOutTheFirst) {
   EXPECT_NE(answer(running("192.0.2.7")).find("runs at 192.0.2.7; choose another"),
             std::string::npos);
-  EXPECT_NE(answer(running("192.0.2.7"), false), "") << "a server neither";
 }
 
 TEST_F(NodeIdentityTest, ADeviceThatWasFlashedAnewKeepsItsName) {
@@ -43,11 +41,14 @@ TEST_F(NodeIdentityTest, ADeviceWithTwoAddressesIsKnownByTheFirst) {
   EXPECT_EQ(answer(running("192.0.2.9}, {type: InternalIP, address: \"2001:db8::9\"")), "");
 }
 
-TEST_F(NodeIdentityTest, AnAgentIsNotCalledLikeAServer) {
-  const std::string server =
-      "{metadata: {name: gw, labels: {node-role.kubernetes.io/control-plane: \"\"}}}";
-  EXPECT_NE(answer(server).find("is the name of a server"), std::string::npos);
-  EXPECT_EQ(answer(server, false), "");
+TEST_F(NodeIdentityTest, ARenamedServerIsKnownByItsAddress) {
+  cluster.put(api::kNode,
+              "{metadata: {name: gw, labels: {node-role.kubernetes.io/control-plane: \"\"}}, "
+              "status: {addresses: [{type: InternalIP, address: 192.0.2.7}]}}");
+  const api::ObjectRef node = cluster.state().get(api::kNode, {}, "gw");
+  EXPECT_TRUE(is_node_of_member(*node, {{1, "former-name", {"192.0.2.7:6444"}, {}}}));
+  EXPECT_FALSE(is_node_of_member(*node, {{2, "other", {"192.0.2.70:6444"}, {}}}))
+      << "it was removed";
 }
 
 }  // namespace

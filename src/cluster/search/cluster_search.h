@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Broadcasts a SearchQuery and judges the answers.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "cluster/host.h"
+#include "cluster/search/search_message.h"
+#include "config/config.h"
+#include "port/datagrams.h"
+
+namespace coracle::cluster {
+
+struct FoundCluster {
+  port::Endpoint server;  // its API
+  Relation relation = Relation::kHasToken;
+  uint64_t member = 0;
+  bool is_proven = false;  // it holds this device's token, or its CA's key
+};
+
+struct SearchOptions {
+  uint64_t cluster = 0;  // and member and the CA's key, if this server has a store
+  uint64_t member = 0;
+  std::string ca_key_pem = {};
+};
+
+class ClusterSearch final : port::DatagramEvents, port::Alarm {
+ public:
+  class Listener {
+   public:
+    // Once for each start(); at once if the answer leaves no doubt.
+    virtual void on_search_ended(const std::optional<FoundCluster>& found) = 0;
+
+   protected:
+    ~Listener() = default;
+  };
+
+  ClusterSearch(Host host,
+                port::DatagramNetwork& network,
+                const Config& config,
+                Listener& listener);
+
+  // Does nothing while a search is under way.
+  void start(SearchOptions options);
+
+ private:
+  void on_datagram(std::string_view bytes, const port::Endpoint& from) override;
+  void on_alarm(port::Timer& timer) override;
+  void send_query();
+  void finish();
+
+  Host host_;
+  port::DatagramNetwork& network_;
+  const Config& config_;
+  Listener& listener_;
+  std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<port::Datagrams> socket_;
+  SearchOptions options_;
+  SearchQuery query_;
+  std::string token_secret_;
+  size_t sent_ = 0;
+  bool has_namesake_ = false;
+  std::optional<FoundCluster> best_;
+};
+
+// Runs the event loop for one search of a server without a store.
+std::optional<FoundCluster> search_for_cluster(Host host,
+                                               port::DatagramNetwork& network,
+                                               const Config& config);
+
+}  // namespace coracle::cluster

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/search/former_cluster.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "cluster/agent_identity.h"
+#include "cluster/checked_json.h"
+#include "cluster/network_files.h"
+#include "cluster/startup/daemon_status.h"
+#include "cluster/startup/former_server.h"
+#include "cluster/startup/node_name.h"
+#include "store/backup/fence.h"
+#include "store/disk/damage.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr const char* kFoundClusterFile = "/found-cluster.json";
+constexpr const char* kSeparateClusterFile = "/separate-cluster";  // written by --force
+constexpr Duration kSearchPauseFirst = seconds(1);
+constexpr Duration kSearchPauseMax = minutes(10);
+// For so long after a first start, an answer without proof stops a server that is not in use yet.
+constexpr Duration kTrustUnproven = minutes(5);
+
+Result<> save_found(port::Disk& disk, const std::string& data_dir, const FoundCluster& found) {
+  json::Tree tree;
+  const json::Node root = tree.make_object();
+  root.set("server", std::string_view(endpoint_text(found.server)));
+  root.set("relation", static_cast<int64_t>(found.relation));
+  root.set("proven", found.is_proven);
+  const std::string text = write_checked(root);
+  const Result<std::string> present = disk.read_file(data_dir + kFoundClusterFile);
+  if (present && *present == text) return {};
+  return disk.replace_file(data_dir + kFoundClusterFile, text, 0600);
+}
+
+std::optional<FoundCluster> load_found(port::Disk& disk, const std::string& data_dir) {
+  const Result<std::string> text = disk.read_file(data_dir + kFoundClusterFile);
+  if (!text) return std::nullopt;
+  json::Tree tree;
+  const Result<json::Node> root = parse_checked(tree, *text, kFoundClusterFile, {});
+  if (!root) return std::nullopt;
+  const Result<port::Endpoint> server = parse_server((*root)["server"].string());
+  if (!server) return std::nullopt;
+  return FoundCluster{*server, static_cast<Relation>((*root)["relation"].integer()), 0,
+                      (*root)["proven"].boolean()};
+}
+
+std::string describe(const FoundCluster& found, const Config& config) {
+  const std::string cluster = "the cluster of the server at " + endpoint_text(found.server);
+  if (found.relation == Relation::kHasToken) return cluster + " has the same token";
+  if (found.relation == Relation::kHasName)
+    return join({cluster, " has a server named ", config.node_name});
+  return cluster + " has a server with the address of this device";
+}
+
+Error refuse_second_cluster(const FoundCluster& found, const Config& config) {
+  return fail(Code::kConflict,
+              join({"no new cluster is created, because ", describe(found, config),
+                    ". To join it, run `coracle server --join ", endpoint_text(found.server),
+                    " --token TOKEN` with a token from `coracle token create --role server` there; "
+                    "to create a separate cluster, run `coracle server --force` once"}));
+}
+
+}  // namespace
+
+Result<> check_for_former_cluster(Host host, port::DatagramNetwork& network, Config& config) {
+  port::Disk& disk = host.disk();
+  const std::string& data_dir = config.data_dir;
+  if (config.bind_address.starts_with("127.")) return {};
+  std::optional<FoundCluster> found = load_found(disk, data_dir);
+  if (found && found->relation == Relation::kHasGrown) return {};
+  if (config.force && (found || !has_server_state(disk, data_dir))) {
+    TRY(disk.replace_file(data_dir + kSeparateClusterFile, "", 0600));
+    return forget_found_cluster(disk, data_dir);
+  }
+  if (found && !disk.stat(data_dir + kJoinedFile) && has_server_state(disk, data_dir)) {
+    TRY(set_server_state_aside(disk, data_dir));
+    static_cast<void>(host.links().remove_link(config.bridge));  // it has that cluster's addresses
+  }
+  if (has_server_state(disk, data_dir)) return {};
+  const bool may_create = config.join.empty() && !has_agent_state(disk, data_dir);
+  // Without a token, the start is not delayed: FormerClusterWatch has its answer a moment later.
+  if (!may_create || disk.stat(data_dir + kSeparateClusterFile) || (config.token.empty() && !found))
+    return {};
+  if (auto fresh = search_for_cluster(host, network, config)) found = std::move(fresh);
+  if (!found) return {};
+  TRY(save_found(disk, data_dir, *found));
+  if (!found->is_proven || found->relation == Relation::kHasToken || config.token.empty())
+    return refuse_second_cluster(*found, config);
+  LOG(kWarn, "cluster: joining the former cluster of this server instead of creating one",
+      kv("reason", describe(*found, config)));
+  config.join = endpoint_text(found->server);
+  return {};
+}
+
+std::optional<port::Endpoint> found_server(port::Disk& disk, const std::string& data_dir) {
+  const std::optional<FoundCluster> found = load_found(disk, data_dir);
+  return found ? std::optional(found->server) : std::nullopt;
+}
+
+Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir) {
+  if (!disk.stat(data_dir + kFoundClusterFile)) return {};
+  TRY(disk.remove(data_dir + kFoundClusterFile));
+  return disk.sync_directory(data_dir);
+}
+
+FormerClusterWatch::FormerClusterWatch(const Parts& parts)
+    : parts_(parts),
+      started_(parts.host.clock().now()),
+      search_(parts.host, parts.network, parts.config, *this),
+      warnings_(parts.client, parts.host.clock()),
+      next_(parts.host.clock().timer(*this)) {
+  parts_.membership.listen(*this);
+  search();
+}
+
+FormerClusterWatch::~FormerClusterWatch() {
+  parts_.membership.unlisten(*this);
+}
+
+void FormerClusterWatch::search() {
+  const store::Membership& membership = parts_.membership;
+  if (membership.members().size() > 1 || parts_.config.bind_address.starts_with("127.")) return;
+  search_.start({membership.cluster(), membership.standing().self, parts_.identity.ca_key_pem});
+}
+
+void FormerClusterWatch::on_search_ended(const std::optional<FoundCluster>& found) {
+  pause_ = std::clamp(pause_ * 2, kSearchPauseFirst, kSearchPauseMax);
+  next_->arm(parts_.host.clock().now() + pause_);
+  const std::vector<store::Member>& members = parts_.membership.members();
+  if (!found || members.size() > 1) return;
+  if (found->relation == Relation::kHasGrown) return restart_with(*found);
+  // A restored or reset cluster is meant to replace the one that it finds.
+  const bool is_recovered = store::first_version_of(parts_.membership.cluster()) != 0;
+  const std::string& data_dir = parts_.config.data_dir;
+  port::Disk& disk = parts_.host.disk();
+  if (found->relation != Relation::kHasToken && !is_recovered &&
+      !disk.stat(data_dir + kJoinedFile) && !disk.stat(data_dir + kSeparateClusterFile))
+    on_expected_elsewhere(*found);
+}
+
+void FormerClusterWatch::on_expected_elsewhere(const FoundCluster& found) {
+  const Config& config = parts_.config;
+  const bool is_new =
+      parts_.is_first_start && parts_.host.clock().now() - started_ < kTrustUnproven;
+  if ((found.is_proven || is_new) && is_unused()) return restart_with(found);
+  if (std::exchange(has_warned_, true)) return;
+  const std::string message =
+      join({"this server runs a cluster of its own, but ", describe(found, config),
+            ". To give up this cluster and join that one, run `coracle stop`, empty ",
+            config.data_dir, " and start again; to keep both, run `coracle member remove` there"});
+  LOG(kError, "cluster: another cluster expects this server", kv("error", message));
+  warnings_.add(config.node_name, "SecondCluster", message);
+  write_daemon_status(parts_.host.disk(), config.run_dir, {false, message});
+}
+
+bool FormerClusterWatch::is_unused() const {
+  size_t users = 0;
+  const api::State& state = parts_.client.state();
+  api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& node) {
+    if (node->name() != parts_.config.node_name) ++users;
+  });
+  for (const api::Kind* kind : {&api::kPod, &api::kPersistentVolume})
+    api::for_each(state, *kind, {}, [&](const api::ObjectRef&) { ++users; });
+  return users == 0;
+}
+
+void FormerClusterWatch::restart_with(const FoundCluster& found) {
+  port::Disk& disk = parts_.host.disk();
+  const std::string& data_dir = parts_.config.data_dir;
+  Result<> saved = save_found(disk, data_dir, found);
+  if (saved && found.relation == Relation::kHasGrown)
+    saved = store::condemn(data_dir + "/store", "it is a copy from before the other servers joined",
+                           disk);
+  if (!saved) {
+    LOG(kError, "cluster: cannot record the cluster that expects this server",
+        kv("error", saved.error().message));
+    return;
+  }
+  LOG(kWarn, "cluster: found the cluster that this server belongs to; restarting",
+      kv("server", endpoint_text(found.server)));
+  parts_.restart = true;
+  parts_.host.stop();
+}
+
+}  // namespace coracle::cluster

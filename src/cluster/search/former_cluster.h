@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Keeps a server that has forgotten its cluster from running a second one: a first server that was
+// reflashed, or restored from an image that was taken before the others joined.
+//
+// What a search has found is kept in <data-dir>/found-cluster.json until this server has joined.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "cluster/identity.h"
+#include "cluster/node_warnings.h"
+#include "cluster/search/cluster_search.h"
+#include "store/store.h"
+
+namespace coracle::cluster {
+
+// Before join_as_server(). If a cluster expects this new server, sets `config.join`, or fails with
+// the command to use. With --force, clusters on the network are ignored from then on.
+Result<> check_for_former_cluster(Host host, port::DatagramNetwork& network, Config& config);
+
+// The server that a search has found, for a store that knows no other member.
+std::optional<port::Endpoint> found_server(port::Disk& disk, const std::string& data_dir);
+Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir);
+
+// Searches, less and less often, while a running server is the only member: the other servers may
+// be switched on later. If they expect it, it stops the event loop to be started anew, provided
+// that nothing is lost by that. Otherwise it warns.
+class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListener, port::Alarm {
+ public:
+  struct Parts {
+    Host host;
+    port::DatagramNetwork& network;
+    store::Membership& membership;
+    api::Client& client;
+    const Identity& identity;
+    const Config& config;
+    bool is_first_start;
+    bool& restart;
+  };
+  explicit FormerClusterWatch(const Parts& parts);
+  ~FormerClusterWatch();
+  FormerClusterWatch(const FormerClusterWatch&) = delete;
+  FormerClusterWatch& operator=(const FormerClusterWatch&) = delete;
+
+ private:
+  void on_search_ended(const std::optional<FoundCluster>& found) override;
+  void on_standing() override { search(); }
+  void on_alarm(port::Timer&) override { search(); }
+  void search();
+  void on_expected_elsewhere(const FoundCluster& found);
+  bool is_unused() const;
+  void restart_with(const FoundCluster& found);
+
+  const Parts parts_;
+  const Mono started_;
+  ClusterSearch search_;
+  NodeWarnings warnings_;
+  std::unique_ptr<port::Timer> next_;
+  Duration pause_;
+  bool has_warned_ = false;
+};
+
+}  // namespace coracle::cluster

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What becomes of the store and the keys on a device that stops being a server of their cluster.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "port/disk.h"
+
+namespace coracle::cluster {
+
+// Moves them to a new directory <data-dir>/former-server[.N]. Images and volumes stay. It can be
+// repeated after a power cut.
+Result<> set_server_state_aside(port::Disk& disk, const std::string& data_dir);
+
+}  // namespace coracle::cluster
