@@ -8,6 +8,7 @@
 #include "cluster/startup/node_name.h"
 #include "cluster/startup/startup_options.h"
 #include "port/linux/machine.h"
+#include "port/linux/service/pid_file_owner.h"
 
 namespace coracle::cli {
 
@@ -36,10 +37,12 @@ Result<> resolve_node_name(Config& config) {
 Result<int> start_daemon(std::string_view command, Config config, RunDaemon run_daemon) {
   const Result<> prepared = prepare_daemon(command, config);
   Result<int> code = prepared ? run_daemon(config.role, config) : prepared.error();
-  // kAlreadyExists: another daemon has this run directory.
-  if (code || code.error().code == Code::kAlreadyExists) return code;
   port_linux::Machine machine;
-  cluster::write_daemon_status(machine.disk(), config.run_dir, {true, code.error().message});
+  if (code)
+    cluster::remove_daemon_status(machine.disk(), config.run_dir);
+  else if (!port_linux::pid_file_owner(
+               config.pid_file))  // else the status is that of another daemon
+    cluster::write_daemon_status(machine.disk(), config.run_dir, {true, code.error().message});
   return code;
 }
 

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// `coracle status`: node and Pods as tables, made from the server's own Table answers.
+// `coracle status`: Nodes and Pods as tables. A server supplies them as Table answers; an agent
+// reports its own.
 #include <algorithm>
 #include <vector>
 
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
+#include "cli/status_device.h"
 #include "cli/status_json.h"
 #include "cluster/api_session.h"
 #include "cluster/recovery/cluster_reset.h"
 #include "control/control.h"
 #include "json/tree.h"
-#include "store/backup/fence.h"
 
 namespace coracle::cli {
 
@@ -78,6 +79,17 @@ Result<> show(cluster::ApiSession& session, const std::string& path, bool with_n
   return {};
 }
 
+Result<> show_node_problems(cluster::ApiSession& session) {
+  json::Tree tree;
+  const json::Node nodes = tree.detached_array();
+  TRY(add_node_summaries(session, nodes));
+  for (const json::Node node : nodes) {
+    for (const json::Node problem : node["problems"])
+      print(join({problem.string(), "\n"}));
+  }
+  return {};
+}
+
 constexpr std::string_view kNoQuorum = "\nquorum: no";
 
 std::string without_quorum(port::Disk& disk, const Config& config) {
@@ -90,11 +102,46 @@ std::string without_quorum(port::Disk& disk, const Config& config) {
   return text;
 }
 
-Result<> show_objects(cluster::ApiSession& session) {
+Result<> show_objects(port_linux::Machine& machine, const Config& config) {
+  const auto session = TRY(cluster::ApiSession::open(machine, config.kubeconfig));
+  TRY(session->get("/version"));  // no heading above nothing
   print("Nodes\n");
-  TRY(show(session, "/api/v1/nodes", false));
+  TRY(show(*session, "/api/v1/nodes", false));
+  TRY(show_node_problems(*session));
   print("\nPods\n");
-  return show(session, "/api/v1/pods", true);
+  return show(*session, "/api/v1/pods", true);
+}
+
+Result<int> show_agent(port_linux::Machine& machine, const Config& config) {
+  json::Tree tree;
+  const json::Node report = tree.make_object();
+  TRY(add_local_agent(machine, config, report));
+  const json::Node agent = report["agent"];
+  const json::Node node = report["nodes"].first();
+  const bool is_current = agent["problem"].is_null();
+  print(join({"agent: ", agent["name"].string(), "\nserver: ",
+              agent["connected"].boolean() ? agent["server"].string() : "none", "\n"}));
+  if (is_current) print(join({"node: ", node["ready"].boolean() ? "Ready" : "NotReady", "\n"}));
+  for (const json::Node problem : node["problems"])
+    print(join({problem.string(), "\n"}));
+  print(is_current ? "\nPods\n" : "\nPods, as a server last reported them\n");
+  Lines lines = {{"NAMESPACE", "NAME", "READY", "STATUS", "RESTARTS"}};
+  for (const json::Node pod : report["pods"]) {
+    const std::string_view state =
+        pod["terminating"].boolean() ? "Terminating" : pod["reason"].string(pod["phase"].string());
+    lines.push_back({cell_text(pod["namespace"]), cell_text(pod["name"]),
+                     join({cell_text(pod["readyContainers"]), "/", cell_text(pod["containers"])}),
+                     std::string(state), cell_text(pod["restarts"])});
+  }
+  print_lines(lines.size() > 1 ? lines : Lines{{"(none)"}});
+  TRY(check_local_agent(report));
+  return 0;
+}
+
+Result<int> show_without_daemon(port_linux::Machine& machine, const Config& config) {
+  const AbsentDaemon absent = find_why_absent(machine, config);
+  TRY(absent.explain(config, show_objects(machine, config)));
+  return 0;
 }
 
 }  // namespace
@@ -106,10 +153,15 @@ Result<int> run_status(const Arguments& arguments) {
   const auto lacks_quorum = [](const Result<std::string>& standing) {
     return standing && standing->find(kNoQuorum) != std::string::npos;
   };
-  TRY(store::check_not_fenced(config.data_dir + "/store", machine.disk()));
   if (wants_json(config)) return print_status_json(machine, config);
   if (const auto clock = control::ask_daemon(machine, control, {"clock"})) print(*clock);
   Result<std::string> standing = control::ask_daemon(machine, control, {"standing"});
+  if (!standing && standing.error().code == Code::kNotFound)
+    return show_without_daemon(machine, config);
+  const bool is_agent = !standing && standing.error().code == Code::kMethodNotAllowed;
+  if (is_agent && !machine.disk().stat(config.kubeconfig)) return show_agent(machine, config);
+  if (const std::string warning = daemon_warning(machine.disk(), config); !warning.empty())
+    print(join({"warning: ", warning, "\n\n"}));
   if (standing) {
     const Result<std::string> backup = control::ask_daemon(machine, control, {"backup"});
     print(join({*standing, backup ? *backup : "", "\n"}));
@@ -117,11 +169,7 @@ Result<int> run_status(const Arguments& arguments) {
       print(*members + "\n");
   }
   if (!lacks_quorum(standing)) {
-    auto opened = cluster::ApiSession::open(machine, config.kubeconfig);
-    // An agent has no kubeconfig, but knows where to ask.
-    if (!opened && !standing && standing.error().code != Code::kNotFound) return standing.error();
-    const auto session = TRY(std::move(opened));
-    const Result<> shown = show_objects(*session);
+    const Result<> shown = show_objects(machine, config);
     if (shown) return 0;
     standing = control::ask_daemon(machine, control, {"standing"});  // it may have noticed only now
     if (!lacks_quorum(standing)) return shown.error();

@@ -4,8 +4,12 @@
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "cli/json_output.h"
+#include "cli/status_device.h"
 #include "cluster/api_session.h"
+#include "control/agent_status.h"
+#include "control/control.h"
 #include "json/tree.h"
 
 namespace coracle::cli {
@@ -35,6 +39,11 @@ void summarize_node(json::Node node, json::Node out) {
   }
   set_string_or_null(out, "version", node["status"]["nodeInfo"]["kubeletVersion"]);
   set_string_or_null(out, "created", node["metadata"]["creationTimestamp"]);
+  const json::Node problems = out.array("problems");
+  const std::string lines = node_problems(node);
+  for (const std::string_view line : split(lines, '\n')) {
+    if (!line.empty()) problems.append(line);
+  }
 }
 
 void summarize_pod(json::Node pod, json::Node out) {
@@ -93,6 +102,20 @@ Result<> add_objects(port_linux::Machine& machine, const Config& config, json::N
   return {};
 }
 
+void add_clock(port_linux::Machine& machine, const Config& config, json::Node report) {
+  constexpr std::pair<std::string_view, std::string_view> kLines[] = {
+      {"cluster time: ", "clusterTime"}, {"clock problem: ", "clockProblem"}};
+  const Result<std::string> text =
+      control::ask_daemon(machine, control::control_path(config.run_dir), {"clock"});
+  for (const auto& [prefix, name] : kLines) {
+    report.set_null(name);
+    if (!text) continue;
+    for (const std::string_view line : split(*text, '\n')) {
+      if (line.starts_with(prefix)) report.set(name, line.substr(prefix.size()));
+    }
+  }
+}
+
 Result<> add_local_server(port_linux::Machine& machine, const Config& config, json::Node report) {
   const std::string server = TRY(ask_for_json(machine, config, {"standing"}));
   const std::string backup = TRY(ask_for_json(machine, config, {"backup"}));
@@ -106,17 +129,62 @@ Result<> add_local_server(port_linux::Machine& machine, const Config& config, js
 
 }  // namespace
 
+Result<> add_node_summaries(cluster::ApiSession& session, json::Node array) {
+  return append_summaries(session, "/api/v1/nodes", summarize_node, array);
+}
+
+Result<> add_local_agent(port_linux::Machine& machine, const Config& config, json::Node report) {
+  const std::string text = TRY(control::ask_daemon(machine, control::control_path(config.run_dir),
+                                                   {std::string(control::kAgentStatusCommand)}));
+  json::Tree tree;
+  const json::Node answer = TRY(tree.parse(text));
+  report.set("agent", answer["agent"]);
+  const json::Node nodes = report.array("nodes");
+  if (answer["node"]) summarize_node(answer["node"], nodes.append_object());
+  const json::Node pods = report.array("pods");
+  for (const json::Node pod : answer["pods"])
+    summarize_pod(pod, pods.append_object());
+  return {};
+}
+
+Result<> check_local_agent(json::Node report) {
+  const std::string_view problem = report["agent"]["problem"].string();
+  const std::string_view remedy = report["agent"]["remedy"].string();
+  if (problem.empty()) return {};
+  return fail(Code::kUnavailable, join({problem, remedy.empty() ? "" : "; ", remedy}));
+}
+
 Result<int> print_status_json(port_linux::Machine& machine, const Config& config) {
   json::Tree tree;
   const json::Node report = tree.make_object();
-  for (const std::string_view name : {"server", "scheduledBackup", "members", "nodes", "pods"})
+  for (const std::string_view name :
+       {"daemon", "agent", "server", "scheduledBackup", "members", "nodes", "pods"})
     report.set_null(name);
+  const json::Node daemon = report.object("daemon");
+  daemon.set("state", "running");
+  daemon.set_null("problem");
+  if (const std::string warning = daemon_warning(machine.disk(), config); !warning.empty())
+    daemon.set("problem", std::string_view(warning));
+  add_clock(machine, config, report);
   const Result<> local = add_local_server(machine, config, report);
-  // As for the text form, a kubeconfig is enough where no server runs.
   const bool is_agent = !local && local.error().code == Code::kMethodNotAllowed;
-  if (!local && local.error().code != Code::kNotFound &&
-      !(is_agent && machine.disk().stat(config.kubeconfig)))
-    return local.error();
+  // As for the text form, a kubeconfig is enough where no server runs.
+  if (is_agent && !machine.disk().stat(config.kubeconfig)) {
+    TRY(add_local_agent(machine, config, report));
+    print_json(report);
+    TRY(check_local_agent(report));
+    return 0;
+  }
+  if (!local && local.error().code == Code::kNotFound) {
+    const AbsentDaemon absent = find_why_absent(machine, config);
+    daemon.set("state", std::string_view(absent.state));
+    daemon.set("problem", std::string_view(absent.cause));
+    const Result<> listed = add_objects(machine, config, report);
+    print_json(report);
+    TRY(absent.explain(config, listed));
+    return 0;
+  }
+  if (!local && !is_agent) return local.error();
   const auto lacks_quorum = [&] { return !report["server"]["quorum"].boolean(true); };
   if (!lacks_quorum()) {
     const Result<> listed = add_objects(machine, config, report);

@@ -3,7 +3,9 @@
 #pragma once
 
 #include "base/result.h"
+#include "cluster/api_session.h"
 #include "config/config.h"
+#include "json/tree.h"
 #include "port/linux/machine.h"
 
 namespace coracle::cli {
@@ -11,5 +13,13 @@ namespace coracle::cli {
 // Prints {server, scheduledBackup, members, nodes, pods}. The first three are null if no daemon
 // runs on this machine. Without quorum the last two are null, and the result is an error.
 Result<int> print_status_json(port_linux::Machine& machine, const Config& config);
+
+// The report of the agent on this device, in the form that `-o json` prints. kMethodNotAllowed or
+// kNotFound: no agent of this release runs here.
+Result<> add_local_agent(port_linux::Machine& machine, const Config& config, json::Node report);
+// The problem that such a report names, as the command's error.
+Result<> check_local_agent(json::Node report);
+
+Result<> add_node_summaries(cluster::ApiSession& session, json::Node array);
 
 }  // namespace coracle::cli

@@ -135,8 +135,10 @@ std::string MemberDesk::standing() const {
     return member.role == store::MemberRole::kVoter;
   });
   if (now.removed)
-    return join({"this server was removed from the cluster (member ", std::to_string(now.self),
-                 "); to rejoin, empty its data directory and start it with --join and --token\n"});
+    return join(
+        {"this server was removed from the cluster (member ", std::to_string(now.self),
+         "); to rejoin, empty its data directory and start it with --join and --token; to "
+         "keep the device as an agent, run `coracle agent --join SERVER --token TOKEN` instead\n"});
   std::string out =
       join({"leader: ", now.leader == raft::kNobody ? "none" : name_of(members, now.leader),
             "\nterm: ", std::to_string(now.term), "\nserver: ", name_of(members, now.self),

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/status_device.h"
+
+#include "base/bytes.h"
+#include "cli/cli.h"
+#include "cluster/startup/daemon_status.h"
+#include "port/linux/service/pid_file_owner.h"
+#include "port/linux/service/supervisor.h"
+#include "store/backup/fence.h"
+
+namespace coracle::cli {
+
+Result<> AbsentDaemon::explain(const Config& config, const Result<>& asked) const {
+  const std::string message =
+      join({"the daemon on this device ", state == "failed" ? "has " : "is ", state, ": ", cause});
+  if (asked && is_explained()) print_error(join({"warning: ", message, "\n"}));
+  if (asked || (!is_explained() && config.kubeconfig != config.write_kubeconfig)) return asked;
+  return fail(Code::kUnavailable, message);
+}
+
+AbsentDaemon find_why_absent(port_linux::Machine& machine, const Config& config) {
+  const bool runs = port_linux::pid_file_owner(config.pid_file).has_value();
+  const auto status = cluster::read_daemon_status(machine.disk(), config.run_dir);
+  if (status && status->has_failed) return {"failed", status->message};
+  if (status && runs) return {"waiting", status->message};
+  if (const Result<> open = store::check_not_fenced(config.data_dir + "/store", machine.disk());
+      !open)
+    return {"failed", open.error().message};
+  // A daemon that crashes leaves no message, but its supervisor does.
+  const auto supervised =
+      machine.disk().read_file(port_linux::supervisor_state_path(config.run_dir));
+  if (!runs && supervised && supervised->starts_with("restarting"))
+    return {"failed", join({trim(*supervised), "; run `coracle check`, and see its log"})};
+  if (runs) return {"starting", "it does not answer yet; run `coracle status` again in a moment"};
+  return {"stopped",
+          "start its service, or run `coracle start`; if it does run, check --run-dir, and run "
+          "this as root"};
+}
+
+std::string daemon_warning(port::Disk& disk, const Config& config) {
+  const auto status = cluster::read_daemon_status(disk, config.run_dir);
+  return status && !status->has_failed ? status->message : std::string();
+}
+
+std::string node_problems(json::Node node) {
+  std::string lines;
+  for (const json::Node condition : node["status"]["conditions"]) {
+    const std::string_view type = condition["type"].string();
+    const std::string_view status = condition["status"].string();
+    const bool is_bad = type == "Ready" ? status != "True"
+                                        : status == "True" && (type.ends_with("Pressure") ||
+                                                               type.ends_with("Unavailable") ||
+                                                               type.ends_with("Damaged"));
+    if (!is_bad) continue;
+    lines += join({node["metadata"]["name"].string(), ": ", type == "Ready" ? "NotReady" : type,
+                   ": ", condition["reason"].string(), ": ", condition["message"].string(), "\n"});
+  }
+  return lines;
+}
+
+}  // namespace coracle::cli
