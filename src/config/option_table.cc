@@ -214,7 +214,7 @@ constexpr Option kOptions[] = {
         .help("scoring strategy for Pods whose spec.schedulerName is NAME: LeastAllocated, "
               "MostAllocated or RequestedToCapacityRatio:0=0,100=10"),
     OptionRow("pid-file", "FILE", &Config::pid_file)
-        .of(kDaemons | kStop | kSupervisorCommand)
+        .of(kDaemons | kStatus | kStop | kSupervisorCommand)
         .computed_default("<run-dir>/coracle.pid")
         .help("file with the process ID of the daemon"),
     OptionRow("shutdown-grace-period", "DURATION", &Config::shutdown_grace_period)
@@ -286,7 +286,7 @@ constexpr Option kOptions[] = {
         .of(kServer | kNodeCommand | kCertificateCommand)
         .help("with revoke: accept a name that is not listed; with --finish: proceed although some "
               "nodes lack the new CA; with server and restore: replace former servers that still "
-              "have a quorum"),
+              "have a quorum, or create a cluster although another one expects this device"),
     OptionRow("uses", "COUNT", &Config::uses)
         .of(kToken)
         .default_value("0")

@@ -9,11 +9,13 @@
 #include "base/log.h"
 #include "cluster/instance_book.h"
 #include "cluster/join/join.h"
+#include "cluster/join/join_addresses.h"
 #include "cluster/node_identity.h"
 #include "cluster/recovery/data_format.h"
 #include "cluster/startup/node_name.h"
 #include "cluster/time/clock_problem.h"
 #include "config/node_taints.h"
+#include "control/agent_status.h"
 #include "control/health.h"
 
 namespace coracle::daemon {
@@ -233,6 +235,9 @@ void AgentDaemon::look_later(Duration pause) {
 void AgentDaemon::look_for_servers() {
   if (look_pause_ > kLookFirst) renewal_->check_now();
   look_later(look_pause_ * 2);
+  // A name in `join` may lead to a new address, also beyond this link.
+  const auto named = cluster::parse_join_addresses(config_.join);
+  if (named && ++looks_ % 2 == 0) client_->call((*named)[looks_ / 2 % named->size()]);
   cluster::BeaconListener& finds = *this;
   cluster::BeaconOptions options;
   options.authority_pem = identity_.authority_pem;
@@ -320,6 +325,12 @@ void AgentDaemon::on_command(uint64_t token, const std::vector<std::string>& wor
     return control_.answer(token, health());
   if (!words.empty() && words[0] == "reboot")
     return control_.answer(token, std::string());  // no lock
+  if (words.size() == 1 && words[0] == control::kAgentStatusCommand) {
+    const client::Connection now = client_->connection();
+    const control::AgentFacts facts{layout_.node_name, now.server,  now.is_up,
+                                    now.is_refused,    now.problem, config_.data_dir};
+    return control_.answer(token, control::agent_status(facts, client_->state()));
+  }
   if (images_.take(token, words) || stops_.take(token, words, node_->agent())) return;
   if (words.size() == 1 && words[0] == "clock") return control_.answer(token, clock_status());
   control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToAgent)));

@@ -94,6 +94,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   bool connected_ = false;
   bool started_ = false;
   bool moved_ = false;
+  size_t looks_ = 0;
   Duration look_pause_;
   std::unique_ptr<port::Timer> look_;
   std::unique_ptr<cluster::Beacon> beacon_;

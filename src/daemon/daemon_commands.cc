@@ -2,6 +2,7 @@
 #include "daemon/daemon_commands.h"
 
 #include <memory>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/log.h"
@@ -30,6 +31,7 @@ Result<int> run(const Config& config) {
   set_log_level(TRY(log_level(config.log_level)));
   TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
   std::unique_ptr<port_linux::PidFile> pid_file;
+  bool has_retried_damage = false;
   for (;;) {
     port_linux::Machine machine({config.shim, config.crun});
     port_linux::Watchdog watchdog(machine.clock());
@@ -40,6 +42,11 @@ Result<int> run(const Config& config) {
     TRY(daemon.start());
     cluster::remove_daemon_status(machine.disk(), config.run_dir);
     machine.run();
+    // A store that is damaged, or older than the leader knows it, is rebuilt by the next start.
+    const Result<> failure = daemon.failure();
+    if (!failure && failure.error().code == Code::kCorrupt &&
+        !std::exchange(has_retried_damage, true))
+      continue;
     TRY(daemon.failure());
     if (!daemon.moved()) return 0;
   }

@@ -37,6 +37,9 @@ class PeerSide final : public cluster::ClockReportSender,
                 const cluster::Identity& identity,
                 const cluster::IdentityOptions& options);
   Result<> renew(const cluster::Identity& identity, const cluster::IdentityOptions& options);
+  void use_responder(cluster::DatagramResponder* responder) {
+    if (beacon_ != nullptr) beacon_->use_responder(responder);
+  }
   void close();  // before the store goes
   void send_clock_report(std::string_view report) override {
     if (peers_ != nullptr) peers_->send_clock_report(report);

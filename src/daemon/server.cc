@@ -16,6 +16,7 @@
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/store_mending.h"
 #include "cluster/startup/admin_kubeconfig.h"
+#include "cluster/startup/node_name.h"
 #include "cluster/time/clock_problem.h"
 #include "config/release.h"
 #include "control/health.h"
@@ -95,6 +96,8 @@ Result<> Server::start() {
   unpack_lane_ = machine_.lane("unpack");
   time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(),
                                                  machine_.disk(), *unpack_lane_);
+  TRY(cluster::check_for_former_cluster(machine_, machine_.datagrams(), config_));
+  const bool is_first_start = !cluster::has_server_state(machine_.disk(), config_.data_dir);
   std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
   // Without an agent there is no bridge to listen on.
@@ -112,6 +115,7 @@ Result<> Server::start() {
   leader_->start();
   if (node_started_) TRY(start_node());
   TRY(start_credentials());
+  start_search(is_first_start);
   warnings_ = cluster::warn_about_skipped_keys(*join_client_, machine_.clock(), config_);
   TRY(write_kubeconfig());
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
@@ -397,6 +401,16 @@ Result<> Server::start_credentials() {
       control::RebootHandler::Self{layout_.node_name, control::read_boot_id(machine_.disk()),
                                    !config_.disable_agent});
   return {};
+}
+
+void Server::start_search(bool is_first_start) {
+  store::Membership& membership = store_->membership();
+  search_responder_ =
+      std::make_unique<cluster::SearchResponder>(membership, *store_, identity_, layout_.port);
+  peers_->use_responder(search_responder_.get());
+  former_cluster_ = std::make_unique<cluster::FormerClusterWatch>(
+      cluster::FormerClusterWatch::Parts{machine_, machine_.datagrams(), membership, *join_client_,
+                                         identity_, config_, is_first_start, moved_});
 }
 
 Result<> Server::start_node() {

@@ -18,6 +18,8 @@
 #include "cluster/node_warnings.h"
 #include "cluster/recovery/rollback_copy.h"
 #include "cluster/recovery/store_mending.h"
+#include "cluster/search/former_cluster.h"
+#include "cluster/search/search_responder.h"
 #include "cluster/time/cluster_time.h"
 #include "config/config.h"
 #include "config/layout.h"
@@ -83,6 +85,7 @@ class Server final : port_linux::SignalEvents,
   Result<> write_kubeconfig();
   Result<> start_credentials();
   void on_time_step(Duration step) override;
+  void start_search(bool is_first_start);
   void on_signal(int signal) override;
   void on_command(uint64_t token, const std::vector<std::string>& words) override;
   void on_change(const api::Change& change) override;
@@ -122,6 +125,8 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<apiserver::LocalClient> join_client_;
   std::unique_ptr<cluster::StoreMending> mending_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
+  std::unique_ptr<cluster::SearchResponder> search_responder_;
+  std::unique_ptr<cluster::FormerClusterWatch> former_cluster_;
   std::unique_ptr<nodeapi::PodLogRouter> logs_;
   std::unique_ptr<nodeapi::UsageRouter> usages_;
   std::unique_ptr<LeaderSide> leader_;

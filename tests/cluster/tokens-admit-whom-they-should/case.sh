@@ -17,7 +17,7 @@ refuses "does not match the CA hash" join agent "C1.aaaaaaaaaaaaaaaaaaaaaaaaaa.$
 refuses "valid for agents only" join server "$good"
 contains "list" "$(token list)" "$id"
 token revoke "$id" > /dev/null
-refuses "ask on one of the servers" on "$last" status
+refuses "ask on one of the servers" on "$last" member list
 refuses "run this command on a server" host "$last" "$CORACLE" kubeconfig --data-dir "$WORK/h$last/data"
 refuses "does not know the token" join agent "$good"
 lacks "list" "$(token list)" "$id"
