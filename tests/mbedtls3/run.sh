@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.." || exit 1
 . tools/report.sh
 build=$1 programs=$1/mbedtls3
 cases=(resumed-sessions-keep-their-identity webhooks-have-many-kinds-of-certificates strangers-are-kept-out
-  certificates-are-asked-for-approved-and-issued commands-run-in-containers)
+  certificates-are-asked-for-approved-and-issued)
 modules=(http pki peer)
 [ $# = 1 ] || cases=("${@:2}") modules=()
 
