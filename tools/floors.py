@@ -180,6 +180,8 @@ def check_function_sizes(path, errors, longest=70):
             opened = re.match(r"^( {0,4})\S.*\)[^;=]*\{$|^( {0,4})\S.*\{$", line)
             if opened and "(" in line and not re.match(r"^\s*(namespace|class|struct|enum|extern|if|for|while|switch|do|else|constexpr .*\[\])", line) and "= {" not in line:
                 start, indent = number, len(line) - len(line.lstrip())
+                if line.startswith("    : "):  # the initializers of a constructor, whose body closes in column 0
+                    indent = 0
         elif re.match(r"^ {%d}\}" % indent, line):
             if number - start - 1 > longest:
                 errors.append(f"{path}:{start + 1}: function of {number - start - 1} lines (most: {longest})")
