@@ -13,6 +13,7 @@
 #include "node/machine.h"
 #include "node/pod/status.h"
 #include "node/runtime/container_start.h"
+#include "node/volume/claims.h"
 
 namespace coracle::node {
 
@@ -46,8 +47,9 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
                {ports_.clock, ports_.disk, ports_.unpack},
                events_,
                options_.node_name,
-               options_.storage_directory()),
+               options_.data_directory),
       evictor_(around_, pods_, *this),
+      disk_monitor_(ports.clock, ports.disk, ports.workers, options_.data_directory, *this),
       offline_timer_(ports.clock.timer(*this)) {}
 
 Agent::~Agent() {
@@ -61,6 +63,7 @@ namespace {
 Result<> make_private_directory(port::Disk& disk, const std::string& path) {
   TRY(disk.make_directories(path, 0700));
   const std::unique_ptr<port::Tree> tree = TRY(disk.tree(path));
+  if (TRY(tree->stat(".")).mode == 0700) return {};  // the disk may be read-only
   return tree->set_mode(".", 0700);
 }
 
@@ -109,9 +112,19 @@ std::vector<StoppablePod*> Agent::stoppable_pods() {
   return all;
 }
 
+void Agent::on_data_disk_changed() {
+  if (shutdown_ == nullptr) problem_ = disk_monitor_.problem();
+  registration_.schedule();
+  for (const auto& [uid, actor] : pods_)
+    actor->node_changed();
+}
+
 void Agent::on_lease_tick() {
-  images_.tick();
-  evictor_.look();
+  if (options_.monitor_data_disk) disk_monitor_.probe();
+  if (!disk_blocks_callers()) {
+    if (!has_disk_problem()) images_.tick();
+    evictor_.look();
+  }
   find_ip6();
   watch_clock();
 }
@@ -226,6 +239,7 @@ void Agent::admit(const api::ObjectRef& pod) {
   const json::Node node = pod->parse(tree);
   const bool is_over = api::has_ended(node);
   if (is_over && !pod->deleting()) return;  // ended in the life of an agent whose directory is gone
+  remember_used_claims(client_.state(), ports_.disk, options_.data_directory, node);
   PodRecord record = new_record(node, ports_.clock.wall());
   if (const auto started = parse_rfc3339(node["status"]["startTime"].string()))
     record.started = *started;

@@ -17,6 +17,7 @@
 #include "api/pod/pod_logs.h"
 #include "api/pod/pod_streams.h"
 #include "api/usage.h"
+#include "node/disk/disk_monitor.h"
 #include "node/eviction/evictor.h"
 #include "node/image/node_images.h"
 #include "node/logs.h"
@@ -45,6 +46,7 @@ class Agent final : public api::PodLogs,
                     EvictionHost,
                     TickListener,
                     StoppablePods,
+                    DiskMonitorListener,
                     ImageHost {
  public:
   Agent(api::Client& client, const AgentPorts& ports, AgentOptions options);
@@ -98,6 +100,10 @@ class Agent final : public api::PodLogs,
   void on_pod_over() override;
   StartPermit start_permit(const PodRecord& record) const override;
   bool is_state_confirmed() const override { return options_.is_confirmed; }
+  void on_claims_created() override { storage_.look_at_all(); }
+  bool has_disk_problem() const override { return !disk_monitor_.problem().message.empty(); }
+  bool disk_blocks_callers() const override { return disk_monitor_.blocks_callers(); }
+  void on_data_disk_changed() override;
   void on_lease_tick() override;
   bool free_images() override { return images_.free_all(); }
   void node_is_short(std::string_view resource) override;
@@ -142,6 +148,7 @@ class Agent final : public api::PodLogs,
   LocalStorage storage_;
   PodActors pods_;
   Evictor evictor_;
+  DiskMonitor disk_monitor_;
   CpuMeter meter_;
   Duration clock_lead_;  // of the time of day before that of timers
   std::unique_ptr<port::Timer> offline_timer_;

@@ -2,24 +2,18 @@
 // What a Node says of its machine: pure, facts in, status out.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include "json/tree.h"
 #include "node/eviction/pressure.h"
 #include "node/image/images.h"
 #include "node/machine.h"
+#include "node/node_problem.h"
 #include "node/options.h"
 #include "port/clock.h"
 #include "port/disk.h"
 
 namespace coracle::node {
-
-// Why the node is not Ready; an empty message: it is.
-struct NodeProblem {
-  std::string reason;
-  std::string message;
-};
 
 struct NodeFacts {
   const AgentOptions& options;

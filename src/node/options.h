@@ -42,6 +42,7 @@ struct AgentOptions {
   int64_t reserved_memory_bytes = 0;  // allocatable = capacity - reserved
   int64_t reserved_cpu_millis = 0;
   std::string storage_directory() const { return data_directory + "/storage"; }
+  bool monitor_data_disk = false;
   Thresholds eviction = default_thresholds();
   std::string firmware_images;  // a read-only image store; empty: none
   RegistryAccess registries;

@@ -17,7 +17,7 @@
 #include "node/image/images.h"
 #include "node/machine.h"
 #include "node/node_events.h"
-#include "node/node_status.h"
+#include "node/node_problem.h"
 #include "node/options.h"
 #include "port/clock.h"
 #include "port/disk.h"

@@ -47,6 +47,9 @@ class PodHost {
   virtual void on_pod_over() = 0;  // a pod that is gone from the API came closer to removed()
   virtual StartPermit start_permit(const PodRecord& record) const = 0;
   virtual bool is_state_confirmed() const = 0;
+  virtual void on_claims_created() = 0;
+  virtual bool has_disk_problem() const = 0;     // no container can start
+  virtual bool disk_blocks_callers() const = 0;  // any change to a file would block the loop
 
  protected:
   ~PodHost() = default;

@@ -5,7 +5,9 @@
 #include <cstdlib>
 #include <cstring>
 
+#include <fcntl.h>
 #include <linux/magic.h>
+#include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -43,13 +45,36 @@ Outcome probe_writable(const std::string& directory, const char*) {
   return works();
 }
 
+// As the daemon's probe: nothing is written to flash.
+Outcome probe_without_writing(const std::string& directory, const char*) {
+  struct statvfs found;
+  if (::statvfs(directory.c_str(), &found) != 0)
+    return errno == ENOENT || errno == EACCES ? works() : write_failure(directory, errno);
+  if ((found.f_flag & ST_RDONLY) != 0) return write_failure(directory, EROFS);
+  if (found.f_bavail == 0 || (found.f_files > 0 && found.f_ffree == 0))
+    return write_failure(directory, ENOSPC);
+  const std::string path = directory + "/disk-probe";
+  if (::access(path.c_str(), F_OK) != 0) return works();
+  ::unlink((path + ".absent").c_str());  // waits for a frozen file system
+  const Fd file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
+  if (file.valid() ? ::fdatasync(file.get()) == 0 : errno == EACCES) return works();
+  return write_failure(directory, errno);
+}
+
+Finding try_data_disk(const Probe& probe, const std::string& directory) {
+  Outcome outcome = run_in_child(probe, directory);
+  if (outcome.timed_out) outcome = {false, join({directory, kDiskHangs}), kFailingDiskRemedy};
+  return {"writable data-dir", "", true, outcome.present, outcome.detail, outcome.remedy};
+}
+
 }  // namespace
 
 Finding check_writable(const std::string& directory) {
-  Outcome outcome = run_in_child({"", "", true, probe_writable}, directory);
-  if (outcome.timed_out)
-    outcome = {false, directory + " is on a disk that does not respond", kFailingDiskRemedy};
-  return {"writable data-dir", "", true, outcome.present, outcome.detail, outcome.remedy};
+  return try_data_disk({"", "", true, probe_writable}, directory);
+}
+
+Finding check_writable_without_writing(const std::string& data_directory) {
+  return try_data_disk({"", "", true, probe_without_writing}, data_directory);
 }
 
 Finding check_persistent(const std::string& directory) {

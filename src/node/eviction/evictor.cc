@@ -7,6 +7,7 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/sort.h"
 #include "node/volume/volume_quota.h"
 
 namespace coracle::node {
@@ -45,6 +46,31 @@ bool may_be_evicted(const PodActor& pod) {
   const PodRecord& record = pod.record();
   return pod.object() && !record.failed && !record.gone && !pod.object()->deleting() &&
          (record.phase == Phase::kRunning || record.phase == Phase::kSettingUp);
+}
+
+// After a reboot on a full disk, the Pod that filled it gets no sandbox but still has its files.
+bool may_be_evicted_for_storage(const PodActor& pod) {
+  const PodRecord& record = pod.record();
+  const bool has_run = std::ranges::any_of(
+      record.containers, [](const ContainerState& state) { return !state.image_id.empty(); });
+  return may_be_evicted(pod) || (record.phase == Phase::kNew && has_run && pod.object() &&
+                                 !record.failed && !record.gone && !pod.object()->deleting());
+}
+
+bool is_being_evicted(const PodActor& pod) {
+  return pod.record().reason == "Evicted" &&
+         (pod.record().phase < Phase::kEnded || pod.has_sandbox());
+}
+
+bool has_only_logs(const PodActor& pod) {
+  return pod.record().phase == Phase::kEnded && !pod.has_sandbox();
+}
+
+// Evicting them would free next to nothing, so they stay while another Pod uses more.
+void spare_small_users(Signal signal, std::vector<Candidate>& candidates) {
+  const uint64_t least = signal == Signal::kStorage ? uint64_t{1} << 20 : 100;
+  const auto is_small = [least](const Candidate& each) { return each.usage < least; };
+  if (!std::ranges::all_of(candidates, is_small)) std::erase_if(candidates, is_small);
 }
 
 std::string amount(Signal signal, uint64_t value) {
@@ -104,7 +130,7 @@ void Evictor::look() {
     if (!may_be_evicted(*entry.second)) return false;
     json::Tree tree;
     const json::Node pod = entry.second->object()->parse(tree);
-    return has_storage_limits(pod) || !quota_parts(around_.client.state(), pod).empty();
+    return has_storage_limits(pod) || !quota_parts(around_, pod).empty();
   });
   if (short_of_.empty()) {
     told_ = {};
@@ -117,7 +143,7 @@ void Evictor::look() {
   if (!is_storage(first.signal)) {
     evict(first, {});
     if (limited) walk();
-  } else if (!host_.free_images()) {
+  } else if (!around_.host.has_disk_problem() && !host_.free_images()) {  // or nothing gets freed
     walk();
   }
 }
@@ -126,12 +152,16 @@ void Evictor::walk() {
   const Mono now = around_.ports.clock.now();
   if (jobs_.under_way() > 0 || now < walk_not_before_) return;
   std::vector<FootprintPart> parts;
+  is_walk_outdated_ = short_of_.empty() || !is_storage(short_of_.front().signal);
   for (const auto& [uid, pod] : pods_) {
-    if (!may_be_evicted(*pod)) continue;
+    if (is_being_evicted(*pod)) is_walk_outdated_ = true;
+    if (has_only_logs(*pod) && !short_of_.empty())
+      parts.push_back({uid, {}, around_.pod_directory(uid) + "/logs"});
+    if (!may_be_evicted_for_storage(*pod)) continue;
     json::Tree tree;
     const json::Node root = pod->object()->parse(tree);
     add_parts(around_, pod->record(), root, parts);
-    for (FootprintPart& part : quota_parts(around_.client.state(), root))
+    for (FootprintPart& part : quota_parts(around_, root))
       parts.push_back(std::move(part));
   }
   walk_began_ = now;
@@ -148,12 +178,33 @@ void Evictor::on_footprints(const Footprints& footprints) {
     if (found == pods_.end() || !may_be_evicted(*found->second)) continue;
     json::Tree tree;
     const json::Node pod = found->second->object()->parse(tree);
-    const std::string why =
-        storage_excess(pod, footprint) + quota_excess(around_.client.state(), pod, footprint);
-    if (!why.empty()) found->second->evict(why);
+    const std::string excess = storage_excess(pod, footprint);
+    const std::string why = excess + quota_excess(around_.client.state(), pod, footprint);
+    if (!why.empty())
+      found->second->evict(why, excess.empty() ? PodActor::Logs::kKeep : PodActor::Logs::kRemove);
   }
-  if (!short_of_.empty() && is_storage(short_of_.front().signal))
+  if (is_walk_outdated_) return;
+  short_of_ = shortages(around_.options.eviction, supplies());  // removals ran before the walk
+  if (short_of_.empty() || !is_storage(short_of_.front().signal)) return;
+  if (!remove_logs_of_ended_pods(short_of_.front(), footprints))
     evict(short_of_.front(), footprints);
+}
+
+// The largest first, and no more than needed. True if that ends the shortage.
+bool Evictor::remove_logs_of_ended_pods(const Shortage& shortage, const Footprints& footprints) {
+  std::vector<Candidate> ended;
+  for (const auto& [uid, footprint] : footprints) {
+    const auto found = pods_.find(uid);
+    if (found != pods_.end() && has_only_logs(*found->second) && footprint.files > 0)
+      ended.push_back({uid, 0, usage_of(shortage, found->second->record(), footprint), 0});
+  }
+  sort(ended, [](const Candidate& a, const Candidate& b) { return a.usage > b.usage; });
+  uint64_t available = shortage.available;
+  for (size_t i = 0; i < ended.size() && available < shortage.threshold; ++i) {
+    pods_.find(ended[i].uid)->second->remove_logs();
+    available += ended[i].usage;
+  }
+  return available >= shortage.threshold;
 }
 
 uint64_t Evictor::container_usage(const Shortage& shortage,
@@ -170,7 +221,7 @@ uint64_t Evictor::container_usage(const Shortage& shortage,
 uint64_t Evictor::usage_of(const Shortage& shortage,
                            const PodRecord& record,
                            const Footprint& footprint) const {
-  if (shortage.signal == Signal::kStorage) return footprint.total();
+  if (shortage.signal == Signal::kStorage) return footprint.reclaimable();
   if (shortage.signal == Signal::kInodes) return footprint.files;
   uint64_t sum = 0;
   for (const ContainerState& state : record.containers) {
@@ -209,23 +260,26 @@ void Evictor::evict(const Shortage& shortage, const Footprints& footprints) {
     const auto found = footprints.find(uid);
     return found == footprints.end() ? none : found->second;
   };
+  const bool for_storage = is_storage(shortage.signal);
   std::vector<Candidate> candidates;
   for (const auto& [uid, pod] : pods_) {
     // One that is going may be enough.
-    if (pod->record().reason == "Evicted" && pod->record().phase < Phase::kEnded) return;
-    if (!may_be_evicted(*pod)) continue;
+    if (is_being_evicted(*pod)) return;
+    if (!(for_storage ? may_be_evicted_for_storage(*pod) : may_be_evicted(*pod))) continue;
     json::Tree tree;
     const json::Node root = pod->object()->parse(tree);
     candidates.push_back({uid, root["spec"]["priority"].integer(),
                           usage_of(shortage, pod->record(), footprint_of(uid)),
                           requests_of(root, shortage.signal)});
   }
+  if (for_storage) spare_small_users(shortage.signal, candidates);
   const Candidate* first = first_to_go(candidates);
   if (first == nullptr) return;
   PodActor& pod = *pods_.find(first->uid)->second;
   LOG(kWarn, "node: pod evicted", kv("pod", pod.record().ns + "/" + pod.record().name),
       kv("resource", resource_name(shortage.signal)));
-  pod.evict(message(shortage, pod, footprint_of(first->uid)));
+  pod.evict(message(shortage, pod, footprint_of(first->uid)),
+            for_storage ? PodActor::Logs::kRemove : PodActor::Logs::kKeep);
 }
 
 }  // namespace coracle::node

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Ends pods that use more storage than they may, and pods of a node that is short of something:
-// first what nobody uses goes (images), then one pod at a look (upstream
+// first what nobody uses goes (images, logs of ended pods), then one pod at a look (upstream
 // pkg/kubelet/eviction/eviction_manager.go). Looks are at Lease ticks; storage is walked only when
 // a pod has a limit on it or the node is short of it.
 #pragma once
@@ -44,6 +44,7 @@ class Evictor final : FootprintListener {
   void on_footprints(const Footprints& footprints) override;
   Supplies supplies() const;
   void walk();
+  bool remove_logs_of_ended_pods(const Shortage& shortage, const Footprints& footprints);
   void evict(const Shortage& shortage, const Footprints& footprints);
   uint64_t usage_of(const Shortage& shortage,
                     const PodRecord& record,
@@ -64,6 +65,7 @@ class Evictor final : FootprintListener {
   std::string_view told_;  // what the node's event named last
   Mono walk_not_before_;
   Mono walk_began_;
+  bool is_walk_outdated_ = false;  // it began before the shortage, or during an eviction
   BoundJobs jobs_;
 };
 

@@ -2,6 +2,7 @@
 #include "node/eviction/footprint.h"
 
 #include <algorithm>
+#include <set>
 
 #include "api/quantity.h"
 #include "base/bytes.h"
@@ -18,15 +19,18 @@ constexpr std::string_view kResource = "ephemeral-storage";
 struct Count {
   uint64_t bytes = 0;
   uint64_t files = 0;
+  std::set<uint64_t> linked;  // inodes with several names that were counted
 };
 
 // What vanishes meanwhile counts nothing.
 void count(port::Tree& tree, const std::string& path, size_t depth, Count& sum) {
   const Result<port::FileStat> found = tree.stat(path);
   if (!found) return;
+  const bool is_directory = found->type == port::FileType::kDirectory;
+  if (!is_directory && found->links > 1 && !sum.linked.insert(found->inode).second) return;
   ++sum.files;
-  sum.bytes += found->size;
-  if (found->type != port::FileType::kDirectory || depth >= kDepthMax) return;
+  sum.bytes += found->allocated;
+  if (!is_directory || depth >= kDepthMax) return;
   const Result<std::vector<std::string>> names = tree.list(path);
   for (const std::string& name : names ? *names : std::vector<std::string>())
     count(tree, join({path, "/", name}), depth + 1, sum);
@@ -48,11 +52,10 @@ void add_parts(const Surroundings& around,
                std::vector<FootprintPart>& parts) {
   const std::string own = around.pod_directory(record.uid);
   for (const ContainerState& state : record.containers) {
-    for (const char* written : {"/upper", "/volumes"}) {
-      if (state.alive())
-        parts.push_back(
-            {record.uid, state.name, bundle_path(around, record.uid, state.id()) + written});
-    }
+    for (const char* written : {"/upper", "/volumes"})
+      parts.push_back({record.uid, state.name,
+                       bundle_path(around, record.uid, state.id()) + written,
+                       state.alive() ? &Footprint::containers : &Footprint::exited});
     parts.push_back({record.uid, state.name, join({own, "/logs/", state.name})});
   }
   for (const json::Node volume : pod["spec"]["volumes"]) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // How much storage of the node pods use: what containers wrote over their images, their logs, and
-// emptyDir volumes on disk. Counted by walking them on the unpack lane; all sizes are of files as
-// they read, so holes count.
+// emptyDir volumes on disk. Counted by walking them on the unpack lane; a size is that of the
+// allocated blocks, and a file with several names in one directory tree counts once.
 #pragma once
 
 #include <cstdint>
@@ -23,12 +23,19 @@ struct Footprint {
   Sizes containers;
   Sizes volumes;  // emptyDirs
   Sizes claims;   // with a quota; they outlive the pod, so `files` and total() leave them out
+  Sizes exited;   // containers: what they wrote counts for the node, but not for a limit
   uint64_t files = 0;
   uint64_t total() const {
     uint64_t sum = 0;
     for (const auto& [name, bytes] : containers)
       sum += bytes;
     for (const auto& [name, bytes] : volumes)
+      sum += bytes;
+    return sum;
+  }
+  uint64_t reclaimable() const {
+    uint64_t sum = total();
+    for (const auto& [name, bytes] : exited)
       sum += bytes;
     return sum;
   }

@@ -39,6 +39,7 @@ void PodActor::move(Phase to) {
   }
   if (to == Phase::kRunning) record_.last_ip = record_.ip;
   if (to == Phase::kRemoved && sandbox_ == nullptr) clean_up();
+  if (to == Phase::kEnded && sandbox_ == nullptr) free_storage();
   if (to == Phase::kEnded && sandbox_ == nullptr && record_.ip) {
     around_.addresses.release(*record_.ip);
     record_.ip.reset();
@@ -90,7 +91,8 @@ bool PodActor::create_sandbox(json::Node pod) {
                               around_.pod_run_directory(record_.uid),
                               here,
                               tokens_.all(),
-                              around_.ports.clock.wall()};
+                              around_.ports.clock.wall(),
+                              around_.options.data_directory};
   if (!prepare(volumes)) return true;
   const bool on_host = pod["spec"]["hostNetwork"].boolean();
   if (!on_host && !record_.ip) record_.ip = around_.addresses.take();

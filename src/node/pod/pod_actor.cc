@@ -220,7 +220,8 @@ void PodActor::on_tokens(bool ok, std::string_view why) {
   schedule();
 }
 
-void PodActor::evict(const std::string& message) {
+void PodActor::evict(const std::string& message, Logs logs) {
+  logs_at_end_ = logs;
   record_.failed = true;
   record_.reason = "Evicted";
   record_.message = message;
@@ -260,9 +261,11 @@ void PodActor::step() {
   end_due_hooks(pod);
   for (ContainerState& state : record_.containers)
     state.pulling = images_.is_pulling(state.name);
-  track_running(pod);
+  const bool may_write = !around_.host.disk_blocks_callers();
+  if (may_write) track_running(pod);
   blocked_ = waits_for_sync();
-  const bool may_decide = !blocked_ && !spared_ && !(adopting_ && sandbox_ != nullptr);
+  const bool may_decide = (may_write || record_.shutdown_by) && !blocked_ && !spared_ &&
+                          !(adopting_ && sandbox_ != nullptr);
   if (may_decide) resize(pod);
   for (size_t round = 0; round < kRoundsMax && may_decide; ++round) {
     const Decision decision = decide(pod, record_, around_.ports.clock.now());
@@ -273,7 +276,7 @@ void PodActor::step() {
     if (decision.again_at) wake(*decision.again_at);
     break;
   }
-  track_running(pod);
+  if (may_write) track_running(pod);
   refresh_volumes(pod);
   save();
   if (pod && !record_.gone && !blocked_) write_status(pod);
@@ -302,6 +305,7 @@ bool PodActor::waits_for_sync() {
 }
 
 bool PodActor::may_start() {
+  if (around_.host.has_disk_problem()) return false;
   const StartPermit permit = around_.host.start_permit(record_);
   if (permit == StartPermit::kOffline) tokens_.allow_placeholders();
   images_.set_offline(permit == StartPermit::kOffline);
@@ -331,6 +335,10 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       start_container(action.container, pod);
       return true;
     case ActionType::kStop:
+      // A container that is to be restarted stays, as long as it could not start again.
+      if (record_.phase == Phase::kRunning && !record_.shutdown_by &&
+          around_.host.has_disk_problem())
+        return false;
       stop_container(action.container, pod);
       return true;
     case ActionType::kSignal:
@@ -381,6 +389,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
 // did.
 void PodActor::save() {
   if (record_.phase == Phase::kRemoved || record_.foreign || record_.name.empty()) return;
+  if (around_.host.disk_blocks_callers()) return;
   std::string text = record_text(record_);
   if (text == saved_) return;
   const std::string path = around_.pod_directory(record_.uid) + "/record.json";
@@ -439,7 +448,8 @@ void PodActor::refresh_volumes(json::Node pod) {
                               around_.pod_run_directory(record_.uid),
                               here,
                               tokens_.all(),
-                              around_.ports.clock.wall()};
+                              around_.ports.clock.wall(),
+                              around_.options.data_directory};
   const Result<> updated = update_volumes(context);
   volumes_dirty_ = !updated;
   volumes_not_before_ = updated ? Mono{} : now + kUpdateAgain;

@@ -57,12 +57,14 @@ class PodActor final : public StoppablePod,
   void object_changed(const api::Kind& kind,
                       std::string_view name);  // a ConfigMap or Secret of its namespace
   void images_changed();
-  void node_changed() { schedule(); }  // it has another address
+  void node_changed() { schedule(); }  // it has another address, or its disk another state
   void clock_jumped();                 // it asks for its tokens again
   bool is_renewing_tokens() const {
     return record_.phase == Phase::kRunning && pod_ && tokens_.is_renewing();
   }
-  void evict(const std::string& message);  // ends it as Failed, at once
+  enum class Logs : uint8_t { kKeep, kRemove };
+  void evict(const std::string& message, Logs logs);  // ends it as Failed, at once
+  void remove_logs();                                 // of one that has ended
   const PodRecord& record() const { return record_; }
   const api::ObjectRef& object() const { return pod_; }
   port::PodLink link() const;  // the record must have an address
@@ -144,7 +146,10 @@ class PodActor final : public StoppablePod,
 
   // --- Volumes, before there is a sandbox (pod_volumes.cc)
   bool prepare(const VolumeContext& volumes);
+  class ClaimSyncJob;
+  bool ensure_durable(const VolumeContext& volumes);
   bool ensure_room(json::Node pod);
+  void free_storage();
 
   // --- Containers (pod_containers.cc)
   void container_ready(size_t index, json::Node pod);
@@ -190,7 +195,10 @@ class PodActor final : public StoppablePod,
   Tokens tokens_;
   PodImages images_;
   VolumeOwner owner_;
-  BoundJobs counts_;           // of its volumes with a quota
+  BoundJobs counts_;  // of its volumes with a quota
+  BoundJobs syncs_;   // of the directories of new claims
+  bool are_claims_durable_ = false;
+  Logs logs_at_end_ = Logs::kKeep;
   bool has_room_ = false;      // in them, at the last one
   std::string saved_;          // the record's text on disk
   bool ending_ = false;        // the sandbox was told to end

@@ -149,10 +149,7 @@ void PodActor::on_lost(std::string_view why) {
     clean_up();
   } else if (record_.phase == Phase::kEnded) {
     around_.cgroups.remove_pod(record_.uid);
-    // Its logs stay until the pod is deleted; what its containers wrote goes at once.
-    const std::string own = around_.pod_directory(record_.uid);
-    remove_later(around_.ports.unpack, around_.ports.disk, own + "/containers");
-    remove_later(around_.ports.unpack, around_.ports.disk, own + "/volumes");
+    free_storage();
     remove_later(around_.ports.unpack, around_.ports.disk, around_.pod_run_directory(record_.uid));
     if (record_.ip) around_.addresses.release(*record_.ip);
     record_.ip.reset();
@@ -257,7 +254,12 @@ void PodActor::on_probe(size_t container, ProbeType type, bool healthy) {
   schedule();
   json::Tree tree;
   const json::Node pod = pod_->parse(tree);
-  if (type == ProbeType::kReadiness) {
+  // crun cannot run a command meanwhile, which says nothing about the container.
+  if (!healthy && around_.host.disk_blocks_callers() && !state.stopped_at &&
+      containers_of(pod)[container].node[probe_field(type)]["exec"]) {
+    stop_probes(container);
+    start_probes(container, pod);
+  } else if (type == ProbeType::kReadiness) {
     state.ready = healthy;
   } else if (!healthy) {
     const std::string_view what = type == ProbeType::kLiveness ? "liveness" : "startup";

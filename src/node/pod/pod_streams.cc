@@ -68,6 +68,8 @@ Result<std::unique_ptr<port::Command>> PodActor::run_in(size_t container,
                                                         port::CommandEvents& events) {
   if (sandbox_ == nullptr || container >= record_.containers.size())
     return fail(Code::kUnavailable, "the container is not running");
+  if (around_.host.disk_blocks_callers())  // crun would hang beyond the reach of SIGKILL
+    return fail(Code::kUnavailable, "the data disk of the node does not respond");
   port::CommandOptions options;
   options.id = record_.containers[container].id();
   options.process = TRY(joining_process(

@@ -2,6 +2,7 @@
 // What a pod's volumes need before it gets a sandbox; some of it takes a walk on the unpack lane.
 #include "base/bytes.h"
 #include "node/pod/pod_actor.h"
+#include "node/volume/claims.h"
 #include "node/volume/volume_quota.h"
 
 namespace coracle::node {
@@ -13,9 +14,65 @@ bool PodActor::prepare(const VolumeContext& volumes) {
     fail_sandbox("FailedMount", prepared.error().message);
     return false;
   }
-  if (ensure_room(volumes.pod) && owner_.ensure(volumes)) return true;
+  if (ensure_durable(volumes) && ensure_room(volumes.pod) && owner_.ensure(volumes)) return true;
   record_.retry_at = around_.ports.clock.now() + seconds(30);  // or when the walk is over
   return false;
+}
+
+class PodActor::ClaimSyncJob final : public BoundJob {
+ public:
+  ClaimSyncJob(PodActor& owner, std::vector<std::string> paths)
+      : BoundJob(owner.syncs_),
+        owner_(owner),
+        disk_(owner.around_.ports.disk),
+        paths_(std::move(paths)) {}
+
+  // Each directory, <data>/storage and <data>. A disk that fails here fails the Pod's start, too.
+  void run() override {
+    for (std::string& path : paths_) {
+      for (int level = 0; level < 3 && path.find('/') != std::string::npos; ++level) {
+        static_cast<void>(disk_.sync_directory(path));
+        path.resize(path.rfind('/'));
+      }
+    }
+  }
+
+ private:
+  void finished() override {
+    owner_.are_claims_durable_ = true;
+    owner_.record_.retry_at = owner_.around_.ports.clock.now();
+    owner_.schedule();
+    owner_.around_.host.on_claims_created();
+  }
+
+  PodActor& owner_;
+  port::Disk& disk_;
+  std::vector<std::string> paths_;
+};
+
+// Once a claim is known to have been used, a directory that a power cut took would count as lost.
+bool PodActor::ensure_durable(const VolumeContext& volumes) {
+  if (are_claims_durable_) return true;
+  if (syncs_.under_way() > 0) return false;
+  std::vector<std::string> paths = new_claim_directories(volumes);
+  if (paths.empty()) return true;
+  around_.ports.unpack.submit(std::make_unique<ClaimSyncJob>(*this, std::move(paths)));
+  return false;
+}
+
+// What its containers wrote goes at once. Its logs stay until the Pod is deleted, if there is room.
+void PodActor::free_storage() {
+  const std::string own = around_.pod_directory(record_.uid);
+  remove_later(around_.ports.unpack, around_.ports.disk, own + "/containers");
+  remove_later(around_.ports.unpack, around_.ports.disk, own + "/volumes");
+  if (logs_at_end_ == Logs::kRemove)
+    remove_later(around_.ports.unpack, around_.ports.disk, own + "/logs");
+}
+
+void PodActor::remove_logs() {
+  remove_later(around_.ports.unpack, around_.ports.disk,
+               around_.pod_directory(record_.uid) + "/logs");
+  warn("LogsRemoved", "The node was low on disk space, and removed the logs of this ended Pod.");
 }
 
 void PodActor::on_owned(const std::string& volume, const Result<>& outcome) {
@@ -29,7 +86,7 @@ void PodActor::on_owned(const std::string& volume, const Result<>& outcome) {
 
 // Without this count, each successor of an evicted pod would write some more.
 bool PodActor::ensure_room(json::Node pod) {
-  std::vector<FootprintPart> parts = quota_parts(around_.client.state(), pod);
+  std::vector<FootprintPart> parts = quota_parts(around_, pod);
   if (has_room_ || parts.empty()) return true;
   FootprintListener& listener = *this;
   if (counts_.under_way() == 0)

@@ -164,9 +164,11 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
     TRY(write_open_file(around_.ports.disk, path, {}, 0666));
     all.push_back({path, std::string(message)});
   }
-  const VolumeContext volumes{c_.pod,    around_.client.state(),          around_.ports.disk,
-                              own,       around_.pod_run_directory(uid_), c_.place,
-                              c_.tokens, around_.ports.clock.wall(),      c_.sandbox_pid};
+  const VolumeContext volumes{
+      c_.pod,        around_.client.state(),          around_.ports.disk,
+      own,           around_.pod_run_directory(uid_), c_.place,
+      c_.tokens,     around_.ports.clock.wall(),      around_.options.data_directory,
+      c_.sandbox_pid};
   for (BindMount& bind : TRY(container_volumes(volumes, container, variables))) {
     if (!bind.image.empty()) TRY(pin_image(bind));
     if (!bind.sub_path.empty()) TRY(pin_sub_path(bind));

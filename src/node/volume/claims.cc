@@ -5,6 +5,7 @@
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
 #include "node/runtime/users.h"
+#include "node/volume/volume_directory.h"
 
 namespace coracle::node {
 
@@ -68,12 +69,13 @@ bool reaches_here(const VolumeContext& context, json::Node volume) {
   return node && api::any_term_matches(required["nodeSelectorTerms"], node->parse(tree));
 }
 
-Result<> make_provisioned(const VolumeContext& context, const std::string& path) {
-  constexpr uint32_t kOpen = 0777;  // whoever the containers run as
-  TRY(context.disk.make_directories(path.substr(0, path.rfind('/')), 0711));
-  TRY(context.disk.make_directories(path, kOpen));
-  const std::unique_ptr<port::Tree> tree = TRY(context.disk.tree(path));
-  return tree->set_mode(".", kOpen);
+bool has_run_a_container(json::Node pod) {
+  for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
+    for (const json::Node status : pod["status"][list]) {
+      if (status["containerID"]) return true;
+    }
+  }
+  return false;
 }
 
 Result<> set_up(const VolumeContext& context, json::Node found) {
@@ -84,11 +86,18 @@ Result<> set_up(const VolumeContext& context, json::Node found) {
   if (!spec["local"])
     return fail(Code::kBadRequest,
                 "no volume plugin matched: only hostPath and local volumes are supported");
-  const std::string path(spec["local"]["path"].string());
-  if (context.disk.stat(path)) return {};
-  if (found["metadata"]["annotations"][api::kProvisionedBy].string() != api::kLocalPath)
+  VolumeDirectory directory(context.disk, context.node_directory, found);
+  if (directory.exists()) return {};
+  const std::string& path = directory.path();
+  if (!directory.is_provisioned())
     return fail(Code::kNotFound, join({"path \"", path, "\" does not exist"}));
-  return make_provisioned(context, path);
+  if (!directory.was_created() && !has_run_a_container(context.pod)) return directory.create();
+  static_cast<void>(directory.remember());
+  return fail(Code::kNotFound,
+              join({"the data of claim \"", spec["claimRef"]["name"].string(),
+                    "\" are gone: ", path, " does not exist on node ", context.place.node_name,
+                    ". Restore that directory. To start without the data, run `mkdir -p -m 777 ",
+                    path, "` there, or delete the claim and the Pod"}));
 }
 
 }  // namespace
@@ -104,9 +113,34 @@ Result<json::Node> claimed_volume(const api::State& state,
   return find_volume_of(state, pod, volume, User::kPresent, tree);
 }
 
-std::string claimed_path(json::Node persistent_volume) {
-  const json::Node spec = persistent_volume["spec"];
-  return std::string((spec["hostPath"] ? spec["hostPath"] : spec["local"])["path"].string());
+std::string claimed_path(const VolumeContext& context, json::Node persistent_volume) {
+  return VolumeDirectory(context.disk, context.node_directory, persistent_volume).path();
+}
+
+void remember_used_claims(const api::State& state,
+                          port::Disk& disk,
+                          const std::string& data_directory,
+                          json::Node pod) {
+  if (!has_run_a_container(pod)) return;
+  for (const json::Node volume : pod["spec"]["volumes"]) {
+    if (!is_claim(volume)) continue;
+    json::Tree tree;
+    const Result<json::Node> found = claimed_volume(state, pod, volume, tree);
+    if (found) static_cast<void>(VolumeDirectory(disk, data_directory, *found).remember());
+  }
+}
+
+std::vector<std::string> new_claim_directories(const VolumeContext& context) {
+  std::vector<std::string> paths;
+  for (const json::Node volume : context.pod["spec"]["volumes"]) {
+    if (!is_claim(volume)) continue;
+    json::Tree tree;
+    const Result<json::Node> found = claimed_volume(context.state, context.pod, volume, tree);
+    if (!found) continue;
+    const VolumeDirectory directory(context.disk, context.node_directory, *found);
+    if (directory.is_provisioned() && !directory.was_created()) paths.push_back(directory.path());
+  }
+  return paths;
 }
 
 Result<> prepare_claim(const VolumeContext& context, json::Node volume) {
@@ -139,7 +173,7 @@ std::vector<GroupVolume> group_volumes(const VolumeContext& context) {
     json::Tree tree;
     const Result<json::Node> found = claimed_volume(context.state, context.pod, volume, tree);
     if (found && (*found)["spec"]["local"])
-      volumes.push_back({std::string(volume["name"].string()), claimed_path(*found)});
+      volumes.push_back({std::string(volume["name"].string()), claimed_path(context, *found)});
   }
   return volumes;
 }

@@ -20,7 +20,15 @@ Result<json::Node> claimed_volume(const api::State& state,
                                   json::Node volume,
                                   json::Tree& tree);
 // Of such a one: the directory (or file) on this node.
-std::string claimed_path(json::Node persistent_volume);
+std::string claimed_path(const VolumeContext& context, json::Node persistent_volume);
+// For a Pod that this node has no record of, as after a reflash. If its status shows that it has
+// run, its claims have had directories. The next status will not show that any more.
+void remember_used_claims(const api::State& state,
+                          port::Disk& disk,
+                          const std::string& data_directory,
+                          json::Node pod);
+// Of local-path volumes that no Pod has used yet. prepare_claim() has made them, without a sync.
+std::vector<std::string> new_claim_directories(const VolumeContext& context);
 
 // Makes what a provisioner left to the node, and checks the rest.
 Result<> prepare_claim(const VolumeContext& context, json::Node volume);

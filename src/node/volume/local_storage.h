@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Removes the directories of local-path volumes of this node that were deleted, and then the
 // finalizer that kept the PersistentVolume; the provisioner (a controller) does the rest. Only
-// directories right beneath the node's own storage directory are ever removed.
+// directories right beneath the node's own storage directory are ever removed. It also
+// annotates each volume whose directory exists.
 #pragma once
 
 #include <memory>
@@ -28,7 +29,7 @@ class LocalStorage final : api::Caller, port::Alarm {
                const StoragePorts& ports,
                api::EventRecorder& events,
                std::string node_name,
-               std::string directory);
+               std::string data_directory);
   ~LocalStorage() { client_.forget(*this); }
   LocalStorage(const LocalStorage&) = delete;
   LocalStorage& operator=(const LocalStorage&) = delete;
@@ -39,6 +40,9 @@ class LocalStorage final : api::Caller, port::Alarm {
  private:
   class Removal;
   bool is_mine(json::Node volume) const;
+  bool is_on_this_node(json::Node volume) const;
+  void mark_created(const api::Object& volume, json::Node root);
+  void submit_patch(const api::Object& volume, json::Node patch);
   void removed(const std::string& name, const Result<>& outcome);
   void release(const std::string& name);
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
@@ -48,7 +52,7 @@ class LocalStorage final : api::Caller, port::Alarm {
   StoragePorts ports_;
   api::EventRecorder& events_;
   const std::string node_name_;
-  const std::string directory_;
+  const std::string data_directory_;
   std::unique_ptr<port::Timer> timer_;
   std::set<std::string> under_way_;  // names of volumes
   BoundJobs jobs_;

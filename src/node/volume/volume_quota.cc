@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "node/pod/spec.h"
 #include "node/volume/claims.h"
+#include "node/volume/volume_directory.h"
 
 namespace coracle::node {
 
@@ -34,15 +35,16 @@ json::Node bounding(const api::State& state, json::Node pod, json::Node volume, 
 
 }  // namespace
 
-std::vector<FootprintPart> quota_parts(const api::State& state, json::Node pod) {
+std::vector<FootprintPart> quota_parts(const Surroundings& around, json::Node pod) {
   std::vector<FootprintPart> parts;
   for (const json::Node volume : pod["spec"]["volumes"]) {
     json::Tree tree;
-    const json::Node found = bounding(state, pod, volume, tree);
+    const json::Node found = bounding(around.client.state(), pod, volume, tree);
     if (!found) continue;
-    parts.push_back({std::string(pod["metadata"]["uid"].string()),
-                     std::string(volume["name"].string()), claimed_path(found),
-                     &Footprint::claims});
+    parts.push_back(
+        {std::string(pod["metadata"]["uid"].string()), std::string(volume["name"].string()),
+         VolumeDirectory(around.ports.disk, around.options.data_directory, found).path(),
+         &Footprint::claims});
   }
   return parts;
 }

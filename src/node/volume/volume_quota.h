@@ -13,7 +13,7 @@
 namespace coracle::node {
 
 // Such volumes that a container of the pod can write to.
-std::vector<FootprintPart> quota_parts(const api::State& state, json::Node pod);
+std::vector<FootprintPart> quota_parts(const Surroundings& around, json::Node pod);
 // Which of them holds too much, as a sentence; empty: none.
 std::string quota_excess(const api::State& state, json::Node pod, const Footprint& footprint);
 

@@ -263,9 +263,10 @@ Result<VolumePath> volume_source(const VolumeContext& context,
   if (volume["image"]) return VolumePath{{}, std::string(sub_path), false};
   if (is_claim(volume)) {
     json::Tree tree;
-    return beneath(context,
-                   claimed_path(TRY(claimed_volume(context.state, context.pod, volume, tree))),
-                   sub_path);
+    return beneath(
+        context,
+        claimed_path(context, TRY(claimed_volume(context.state, context.pod, volume, tree))),
+        sub_path);
   }
   if (!is_projection(volume)) {
     const std::string& base = is_memory(volume) ? context.run_directory : context.data_directory;

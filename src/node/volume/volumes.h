@@ -41,7 +41,8 @@ struct VolumeContext {
   const Place& place;
   const std::vector<TokenText>& tokens;
   Wall now;
-  int64_t sandbox_pid = 0;  // once there is one: it sees volumes in memory
+  const std::string& node_directory;  // the data directory
+  int64_t sandbox_pid = 0;            // once there is one: it sees volumes in memory
 };
 
 std::vector<TokenWanted> tokens_wanted(json::Node pod);

@@ -58,6 +58,7 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
     options.pods_max = 4;
     options.registries.config_path = "/registries.yaml";
     options.is_confirmed = confirmed_;
+    options.runtime = runtime_;
     return options;
   }
   void settle() { run(milliseconds(100)); }
@@ -114,6 +115,7 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
   Networks pods_ = *parse_networks("10.42.3.0/24");
   int uids_ = 0;
   bool confirmed_ = true;
+  port::Runtime* runtime_ = nullptr;
   std::string log_;
   bool log_ended_ = false;
 };

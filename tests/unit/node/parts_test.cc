@@ -38,8 +38,8 @@ class PartsTest : public ::testing::Test {
     return text;
   }
   VolumeContext volumes(json::Node root) {
-    return {root,     cluster_.state(), disk_,   "/data/p",
-            "/run/p", place_,           tokens_, Wall{1'000'000'000}};
+    return {root,    cluster_.state(),    disk_,          "/data/p", "/run/p", place_,
+            tokens_, Wall{1'000'000'000}, data_directory_};
   }
   std::string config(std::string_view yaml) {
     const json::Node root = pod(yaml);
@@ -61,6 +61,7 @@ class PartsTest : public ::testing::Test {
   port_sim::World world_{3};
   port::Disk& disk_ = world_.machine().disk();
   FakeCluster cluster_{world_.machine().clock()};
+  const std::string data_directory_ = "/data";
   Place place_{"gw-1", "192.168.7.2", "10.42.3.2", 2000, int64_t{1} << 30};
   std::vector<TokenText> tokens_;
   json::Tree tree_;

@@ -143,6 +143,53 @@ TEST_F(EvictionTest, ImagesThatWillBeWantedAgainStayWhenStorageRunsShort) {
             "docker.io/library/app:2 docker.io/library/tool:1 ");
 }
 
+class FullDiskTest : public EvictionTest {
+ protected:
+  static constexpr size_t kHogBytes = 2 << 20;
+  void SetUp() override { run_web(); }
+  void add_hog(std::string_view spec = {}) {
+    cluster_.put(api::kPod,
+                 join({"metadata: {name: hog, namespace: default, uid: hog}\nspec: {", spec,
+                       "nodeName: gw-1, containers: [{name: hog, image: busybox}]}"}));
+    settle();
+  }
+  void fill_disk(const std::string& path) {
+    file(path, std::string(kHogBytes, 'x'));
+    machine_.disk().faults().capacity = machine_.disk().platter().bytes_used();
+  }
+  void expect_only_the_hog_to_pay(const std::string& path, std::string_view reason) {
+    run(minutes(1));
+    EXPECT_FALSE(machine_.disk().stat(path));
+    const json::Node hog = cluster_.state().get(api::kPod, "default", "hog")->parse(tree_);
+    EXPECT_EQ(hog["status"]["reason"].string(), reason);
+    EXPECT_TRUE(container_state()["running"]);
+  }
+};
+
+TEST_F(FullDiskTest, EvictionFreesTheLogsAndSparesANeighbourOfLowerPriority) {
+  add_hog("priority: 1000,");
+  fill_disk("/data/pods/hog/logs/hog/0.log");
+  expect_only_the_hog_to_pay("/data/pods/hog/logs/hog/0.log", "Evicted");
+}
+
+TEST_F(FullDiskTest, LogsOfAnEndedPodGoBeforeAnyRunningPod) {
+  add_hog("restartPolicy: Never,");
+  sandboxes_.exit("hog-0", 0);
+  settle();
+  fill_disk("/data/pods/hog/logs/hog/0.log");
+  expect_only_the_hog_to_pay("/data/pods/hog/logs/hog/0.log", "");
+}
+
+TEST_F(FullDiskTest, APodThatCannotStartAfterARebootIsEvicted) {
+  add_hog();
+  agent_.reset();
+  sandboxes_.shims.clear();
+  fill_disk("/data/pods/hog/containers/hog-0/upper/file");
+  machine_.disk().faults().capacity -= kHogBytes / 2;
+  start();
+  expect_only_the_hog_to_pay("/data/pods/hog/containers/hog-0/upper/file", "Evicted");
+}
+
 TEST_F(EvictionTest, AVolumeThatGrowsBeyondItsLimitEndsItsPod) {
   start();
   load_busybox();

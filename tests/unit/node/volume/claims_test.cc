@@ -228,6 +228,78 @@ TEST_F(ClaimsTest, AnEphemeralVolumeBelongsToItsPodAlone) {
   EXPECT_TRUE(phase_becomes("Running"));
 }
 
+class MovedClaimTest : public ClaimsTest {
+ protected:
+  void bind(const std::string& volume) {
+    cluster_.put(api::kPersistentVolumeClaim, kClaim);
+    cluster_.put(api::kPersistentVolume, volume);
+  }
+  void make(const std::string& path) { ASSERT_TRUE(machine_.disk().make_directories(path, 0755)); }
+  bool mounts(const std::string& path) { return config().find('"' + path) != std::string::npos; }
+  void expect_refusal() {
+    run(seconds(5));
+    EXPECT_TRUE(has_event(
+        "FailedMount: MountVolume.SetUp failed for volume \"pv-1\" : the data of claim \"data\" "
+        "are "
+        "gone: /data/storage/pv-1 does not exist on node gw-1. Restore that directory. To start "
+        "without the data, run `mkdir -p -m 777 /data/storage/pv-1` there, or delete the claim and "
+        "the Pod"));
+    EXPECT_TRUE(sandboxes_.shims.empty());
+    EXPECT_FALSE(machine_.disk().stat("/data/storage/pv-1"));
+  }
+  const std::string moved_ = replaced(kVolume, "/data/storage", "/old/storage");
+};
+
+TEST_F(MovedClaimTest, FollowsTheDataDirectoryAndIsDeletedThere) {
+  make("/data/storage/pv-1");
+  bind(moved_);
+  begin();
+  EXPECT_TRUE(mounts("/data/storage/pv-1"));
+  EXPECT_FALSE(machine_.disk().stat("/old"));
+  bind(replaced(replaced(moved_, "{phase: Bound}", "{phase: Released}"), "name: pv-1",
+                "name: pv-1\n  deletionTimestamp: '2026-01-01T00:00:00Z'"));
+  run(seconds(1));
+  EXPECT_FALSE(machine_.disk().stat("/data/storage/pv-1"));
+  EXPECT_FALSE(machine_.disk().stat("/data/claims/pv-1"));
+}
+
+TEST_F(MovedClaimTest, FollowsACopyOfTheDataDirectory) {
+  for (const char* path : {"/old/storage/pv-1", "/data/storage/pv-1", "/data/claims/pv-1"})
+    make(path);
+  bind(moved_);
+  begin();
+  EXPECT_TRUE(mounts("/data/storage/pv-1"));
+}
+
+TEST_F(MovedClaimTest, StaysWhereAnOlderReleaseKeptWriting) {
+  for (const char* path : {"/old/storage/pv-1", "/data/storage/pv-1"})
+    make(path);
+  bind(moved_);
+  begin();
+  EXPECT_TRUE(mounts("/old/storage/pv-1"));
+}
+
+TEST_F(MovedClaimTest, ANewPodOnAReflashedNodeWaitsUntilTheDirectoryIsBack) {
+  bind(kVolume);
+  begin();
+  ASSERT_TRUE(phase_becomes("Running"));
+  agent_.reset();
+  sandboxes_.shims.clear();
+  cluster_.remove(api::kPod, "default", "web", 0);
+  ASSERT_TRUE(machine_.disk().remove_tree("/data"));
+  begin();
+  expect_refusal();
+  make("/data/storage/pv-1");
+  EXPECT_TRUE(phase_becomes("Running"));
+}
+
+TEST_F(MovedClaimTest, APodThatHasRunProvesThatAVolumeWithoutAnnotationExisted) {
+  bind(kVolume);
+  begin(std::string(kClaiming) +
+        "status: {containerStatuses: [{name: web, containerID: 'crun://1'}]}\n");
+  expect_refusal();
+}
+
 TEST_F(ClaimsTest, ADeletedVolumeLosesItsDirectoryAndThenItsFinalizer) {
   begin();
   cluster_.put(api::kPersistentVolumeClaim, kClaim);

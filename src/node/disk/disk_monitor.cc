@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/disk/disk_monitor.h"
+
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "node/disk/start_reserve.h"
+
+namespace coracle::node {
+
+namespace {
+
+constexpr Duration kOpenStallsAfter = seconds(2);
+constexpr Duration kDiskHangsAfter = seconds(20);  // healthy SD cards stall for several seconds
+
+}  // namespace
+
+class DiskMonitor::ProbeJob final : public BoundJob {
+ public:
+  explicit ProbeJob(DiskMonitor& owner)
+      : BoundJob(owner.jobs_),
+        owner_(owner),
+        disk_(owner.disk_),
+        directory_(owner.directory_),
+        step_(owner.step_) {}
+
+  void run() override {
+    const Result<port::Space> space = disk_.space(directory_);
+    is_read_only_ = space && space->read_only;
+    // Like any change, this waits for a frozen file system. The open alone does not.
+    static_cast<void>(disk_.remove(directory_ + "/disk-probe.absent"));
+    const auto file = disk_.open(directory_ + "/disk-probe", port::OpenMode::kCreate);
+    if (!file) outcome_ = file.error();
+    if (!file || step_ == Step::kOpen) return;
+    outcome_ = (*file)->sync();
+    if (outcome_) fill_start_reserve(disk_, directory_);
+  }
+
+ private:
+  void finished() override { owner_.on_probed(outcome_, is_read_only_); }
+
+  DiskMonitor& owner_;
+  port::Disk& disk_;
+  const std::string directory_;
+  const Step step_;
+  Result<> outcome_;
+  bool is_read_only_ = false;
+};
+
+DiskMonitor::DiskMonitor(port::Clock& clock,
+                         port::Disk& disk,
+                         port::Workers& workers,
+                         std::string directory,
+                         DiskMonitorListener& listener)
+    : clock_(clock),
+      disk_(disk),
+      workers_(workers),
+      directory_(std::move(directory)),
+      listener_(listener),
+      timer_(clock.timer(*this)) {}
+
+void DiskMonitor::probe() {
+  if (jobs_.under_way() > 0) return;
+  if (worker_ == nullptr) worker_ = workers_.start("disk-probe");
+  is_sync_due_ = !is_sync_due_ || !problem_.message.empty();
+  submit(Step::kOpen);
+}
+
+void DiskMonitor::submit(Step step) {
+  step_ = step;
+  step_began_ = clock_.now();
+  timer_->arm(step_began_ + (step == Step::kOpen ? kOpenStallsAfter : kDiskHangsAfter));
+  worker_->lane().submit(std::make_unique<ProbeJob>(*this));
+}
+
+// A lack of space or of descriptors is no fault of the disk.
+void DiskMonitor::on_probed(const Result<>& outcome, bool is_read_only) {
+  timer_->disarm();
+  if (std::exchange(blocks_callers_, false)) listener_.on_data_disk_changed();
+  const std::string_view why = outcome ? std::string_view() : outcome.error().message;
+  if (is_read_only || why.ends_with("read-only file system"))
+    return report({"DataDiskReadOnly", join({"the data directory ", directory_, " is read-only"})});
+  if (why.ends_with("i/o error") || (!outcome && outcome.error().code == Code::kNotFound))
+    return report({"DataDiskFailed", join({"the data disk has failed: ", why})});
+  if (outcome && step_ == Step::kOpen && is_sync_due_) return submit(Step::kSync);
+  report({});
+}
+
+void DiskMonitor::on_alarm(port::Timer&) {
+  blocks_callers_ = step_ == Step::kOpen;
+  if (clock_.now() < step_began_ + kDiskHangsAfter)
+    return timer_->arm(step_began_ + kDiskHangsAfter);
+  report({"DataDiskHanging",
+          join({"the disk of the data directory ", directory_, " hangs: no response for 20 s"})});
+}
+
+void DiskMonitor::report(NodeProblem problem) {
+  if (problem.reason == problem_.reason) return;
+  problem_ = std::move(problem);
+  if (problem_.message.empty())
+    LOG(kInfo, "node: the data disk works again");
+  else
+    LOG(kError, "node: not ready; running Pods go on", kv("error", problem_.message));
+  listener_.on_data_disk_changed();
+}
+
+}  // namespace coracle::node

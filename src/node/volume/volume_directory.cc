@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/volume/volume_directory.h"
+
+#include "api/pod/claims.h"
+#include "base/bytes.h"
+
+namespace coracle::node {
+
+VolumeDirectory::VolumeDirectory(port::Disk& disk,
+                                 const std::string& data_directory,
+                                 json::Node volume)
+    : disk_(disk) {
+  const json::Node spec = volume["spec"];
+  const json::Node annotations = volume["metadata"]["annotations"];
+  const std::string_view name = volume["metadata"]["name"].string();
+  path_ = (spec["hostPath"] ? spec["hostPath"] : spec["local"])["path"].string();
+  own_path_ = join({data_directory, "/storage/", name});
+  marker_ = join({data_directory, "/claims/", name});
+  is_annotated_ = annotations[api::kDirectoryCreated].string() == "true";
+  is_provisioned_ = spec["local"] && annotations[api::kProvisionedBy].string() == api::kLocalPath;
+  if (!is_provisioned_ || !path_.ends_with(join({"/storage/", name}))) return;
+  // Both exist after a copy. Without the marker, release 0.1.0 has gone on using the old one.
+  if (!disk.stat(path_) || (disk.stat(marker_) && disk.stat(own_path_))) path_ = own_path_;
+}
+
+bool VolumeDirectory::was_created() const {
+  return is_annotated_ || disk_.stat(marker_).has_value();
+}
+
+Result<> VolumeDirectory::create() {
+  constexpr uint32_t kOpen = 0777;  // whoever the containers run as
+  TRY(disk_.make_directories(path_.substr(0, path_.rfind('/')), 0711));
+  TRY(disk_.make_directories(path_, kOpen));
+  const std::unique_ptr<port::Tree> tree = TRY(disk_.tree(path_));
+  return tree->set_mode(".", kOpen);
+}
+
+Result<> VolumeDirectory::remember() {
+  if (!is_provisioned_ || !is_in_data_directory() || disk_.stat(marker_)) return {};
+  TRY(disk_.make_directories(marker_.substr(0, marker_.rfind('/'))));
+  return disk_.write_file(marker_, {}, 0600);
+}
+
+Result<> VolumeDirectory::forget() {
+  return disk_.remove(marker_);
+}
+
+}  // namespace coracle::node
