@@ -50,6 +50,9 @@ std::string_view status_of(json::Node node, std::string_view condition) {
 
 bool deserves(json::Node node, const Taint& taint) {
   const std::string_view ready = status_of(node, "Ready");
+  // One whose data disk has failed keeps its running pods, which nothing could start there again.
+  const std::string_view reason = find_condition(node["status"], "Ready")["reason"].string();
+  if (taint.effect == "NoExecute" && reason.starts_with("DataDisk")) return false;
   // A node that nothing was heard of yet gets no pods, but keeps those that it has.
   if (taint.key == kNotReady)
     return ready == "False" || (ready.empty() && taint.effect == "NoSchedule");

@@ -111,6 +111,7 @@ Result<> AgentDaemon::know_identity() {
                       "\", remove ", path, " and start with --join and --token"}));
   if (known) {
     identity_ = std::move(*known);
+    saved_bundle_ = identity_.authority_pem;
     TRY(cluster::rejoin_if_refused(machine_, config_, identity_));
   } else {
     // What makes no sense is refused before a token is used.
@@ -119,8 +120,11 @@ Result<> AgentDaemon::know_identity() {
     LOG(kInfo, "daemon: joined", kv("node", name), kv("server", config_.join));
   }
   ++identity_.starts;
-  TRY(save_identity());
-  TRY(cluster::forget_joining_key(machine_.disk(), config_));
+  // An agent that has joined runs on a full or read-only disk, to make room or to report it.
+  Result<> saved = save_identity();
+  if (saved) saved = cluster::forget_joining_key(machine_.disk(), config_);
+  if (!saved && !known) return saved;
+  if (!saved) LOG(kWarn, "daemon: cannot record this start", kv("error", saved.error().message));
   config_.node_name = identity_.node_name;
   cluster::save_node_name(machine_.disk(), config_);
   static_cast<ClusterNetworks&>(config_) = identity_;
@@ -139,7 +143,7 @@ Result<> AgentDaemon::save_identity() {
   TRY(machine_.disk()
           .replace_file(cluster::agent_identity_path(config_.data_dir),
                         cluster::agent_identity_text(identity_), 0600)
-          .with("cannot load the keys and certificates"));
+          .with("cannot save the keys and certificates"));
   saved_bundle_ = identity_.authority_pem;
   return {};
 }

@@ -10,6 +10,7 @@
 #include "config/image_settings.h"
 #include "daemon/agent_daemon.h"
 #include "daemon/server.h"
+#include "node/disk/start_reserve.h"
 #include "port/linux/service/watchdog.h"
 
 namespace coracle::daemon {
@@ -38,8 +39,10 @@ Result<int> run(const Config& config) {
     TRY(check_image_settings(machine.disk(), config));
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) pid_file = TRY(port_linux::PidFile::take(config.pid_file));
+    node::make_room_to_start(machine.disk(), config.data_dir);
     Daemon daemon(machine, config);
     TRY(daemon.start());
+    node::fill_start_reserve(machine.disk(), config.data_dir);
     cluster::remove_daemon_status(machine.disk(), config.run_dir);
     machine.run();
     // A store that is damaged, or older than the leader knows it, is rebuilt by the next start.

@@ -76,6 +76,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
                                machine_.network(), machine_.workers()};
   node::AgentOptions chosen = TRY(options(layout, role));
   chosen.runtime = &crun_;
+  chosen.monitor_data_disk = true;
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   agent_ = std::make_unique<node::Agent>(clients.node, ports, std::move(chosen));
   proxy_->start();

@@ -68,7 +68,8 @@ if [ "${SAMPLE:-}" != all ]; then
     echo "$each"
   done > "$WORK/$CASE.trials"
 else
-  (cd "$WORK" && find h6/data -type f && find h7/data -type f \( -name 'cluster.json' -o -name current -o -name 'ca.*' \)) |
+  (cd "$WORK" && find h6/data -type f ! -path '*/reserve/*' &&
+    find h7/data -type f \( -name 'cluster.json' -o -name current -o -name 'ca.*' \)) |
     trials all > "$WORK/$CASE.trials"
 fi
 run_trials "$WORK/$CASE.trials"

@@ -85,5 +85,6 @@ trial() {  # trial FILE HOW
 }
 
 # The contents of volumes, of container file systems and of unpacked layers carry no checksums.
-(cd "$WORK" && find h6/data h7/data -type f ! -path '*/storage/*' ! -path '*/upper/*' ! -path '*/layers/*') | trials 3 > "$WORK/$CASE.trials"
+(cd "$WORK" && find h6/data h7/data -type f ! -path '*/storage/*' ! -path '*/upper/*' ! -path '*/layers/*' ! -path '*/reserve/*') |
+  trials 3 > "$WORK/$CASE.trials"
 run_trials "$WORK/$CASE.trials"
