@@ -13,6 +13,7 @@
 #include "port/linux/netlink/namespace.h"
 #include "port/linux/netlink/route.h"
 #include "port/linux/netlink/sysctl.h"
+#include "port/linux/nft/forward_drop.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -32,10 +33,11 @@ Result<> ignore_routers(std::string_view link) {
 // too, through the gateway. Were they reached directly, the answer of a Service's backend on the
 // same bridge would go past this node's connection tracking and arrive from an address the client
 // never called.
-Result<> configure_inside(const port::PodLink& pod) {
+Result<> configure_inside(const port::PodLink& pod, uint32_t mtu) {
   NetworkVisit visit = TRY(NetworkVisit::enter(pod.namespace_pid));
   Netlink inside = TRY(open_route());
   const int eth0 = TRY(link_index(inside, "eth0"));
+  TRY(set_link_mtu(inside, eth0, mtu));
   // For the same reason the pod must not learn shorter ways.
   TRY(set_sysctl("ipv4/conf/all/accept_redirects", "0"));
   TRY(set_sysctl("ipv4/conf/eth0/accept_redirects", "0"));
@@ -67,7 +69,8 @@ Result<> ensure_veth(Netlink& netlink, const port::PodLink& pod) {
     if (has_eth0(pod)) return {};
     TRY(delete_link(netlink, pod.host_name));  // of an earlier pod that was given the same name
   }
-  return add_veth(netlink, pod.host_name, pod.namespace_pid);
+  return add_veth(netlink, pod.host_name, pod.namespace_pid,
+                  mac_for(pod.addresses.front().address.address));
 }
 
 // A node that forwards ignores routers unless told not to, and may have its address and its way out
@@ -78,7 +81,7 @@ Result<> forward_ip6(Netlink& netlink, const std::string& bridge) {
   TRY(set_sysctl(own + "/disable_ipv6", "0"));
   TRY(set_sysctl(own + "/accept_dad", "0"));
   const std::string forwarding = "ipv6/conf/all/forwarding";
-  if (TRY(read_sysctl(forwarding)) == "1") return {};
+  if (TRY(read_sysctl(forwarding)) == "1") return set_sysctl(own + "/forwarding", "1");
   std::vector<LinkRow> links = TRY(list_links(netlink));
   links.push_back({0, 0, "default"});  // those to come
   for (const LinkRow& link : links) {
@@ -99,20 +102,65 @@ int link_of_default_route(const std::vector<RouteRow>& routes, bool six) {
   return best != nullptr ? best->link : 0;
 }
 
+// Ours has our hardware address, or else no port that could be the host's way to a network.
+Result<bool> belongs_to_host(Netlink& netlink, const LinkRow& link) {
+  if (link.kind != "bridge") return link.kind != "veth";
+  if (link.mac.starts_with(kMacPrefix)) return false;
+  const std::vector<LinkRow> links = TRY(list_links(netlink));
+  const std::vector<RouteRow> routes = TRY(list_routes(netlink));
+  return std::ranges::any_of(links,
+                             [&](const LinkRow& port) {
+                               return port.master == link.index && port.kind != "veth";
+                             }) ||
+         std::ranges::any_of(routes, [&](const RouteRow& route) {
+           return route.link == link.index && route.gateway && !is_our_route(route);
+         });
+}
+
+// The kernel replaces any route that has the same destination and metric, whoever made it.
+Result<> put_own_route(Netlink& netlink, const Route& route) {
+  constexpr uint32_t kDefaultMetric6 = 1024;
+  const Cidr wanted{route.destination.network(), route.destination.prefix};
+  for (const RouteRow& other : TRY(list_routes(netlink))) {
+    if (other.destination != wanted || is_our_route(other) || other.link == route.link) continue;
+    if (other.metric != (wanted.is_ip6() ? kDefaultMetric6 : 0)) continue;
+    if (route.gateway && other.gateway == route.gateway) return {};
+    return fail(Code::kConflict, join({"the host has a route of its own to ", wanted.text()}));
+  }
+  return put_route(netlink, route);
+}
+
+std::vector<Cidr> routed_networks(const std::vector<RouteRow>& routes, int link, bool six) {
+  std::vector<Cidr> networks;
+  for (const RouteRow& route : routes) {
+    if (route.link == link && route.destination.prefix > 0 && route.destination.is_ip6() == six &&
+        !is_our_route(route))
+      networks.push_back(route.destination);
+  }
+  return networks;
+}
+
 }  // namespace
 
 Result<> RouteLinks::ensure_bridge(const std::string& name, const std::vector<Cidr>& addresses) {
   Netlink netlink = TRY(open_route());
   TRY(add_bridge(netlink, name, addresses.front().address));
-  const int bridge = TRY(link_index(netlink, name));
+  const LinkRow link = TRY(find_link(netlink, name));
+  if (link.kind != "bridge" || TRY(belongs_to_host(netlink, link)))
+    return fail(Code::kConflict, join({"the host uses the interface ", name,
+                                       "; set the option bridge to another name"}));
+  const int bridge = link.index;
+  const std::string mac = mac_for(addresses.front().address);
+  if (link.mac != mac) TRY(set_link_mac(netlink, bridge, mac));
   TRY(ignore_routers(name));
-  TRY(set_link_up(netlink, bridge));
+  if ((link.flags & IFF_UP) == 0) TRY(set_link_up(netlink, bridge));
   // Either of the two would be enough for the kernel to send them, and a redirect uses up the pod's
   // share of ICMP errors: a Service without endpoints could not refuse UDP. Other links keep
   // theirs.
   TRY(set_sysctl("ipv4/conf/all/send_redirects", "0"));
   TRY(set_sysctl(join({"ipv4/conf/", name, "/send_redirects"}), "0"));
   TRY(set_sysctl("ipv4/ip_forward", "1"));
+  TRY(set_sysctl(join({"ipv4/conf/", name, "/forwarding"}), "1"));
   for (const Cidr& address : addresses) {
     if (address.is_ip6()) TRY(forward_ip6(netlink, name).with("IPv6"));
     TRY(add_address(netlink, bridge, address));
@@ -124,17 +172,20 @@ Result<> RouteLinks::connect_pod(const port::PodLink& pod) {
   if (pod.host_name.empty() || pod.host_name.size() >= IFNAMSIZ)
     return fail(Code::kBadRequest, join({"invalid interface name: ", pod.host_name}));
   Netlink netlink = TRY(open_route());
-  const int bridge = TRY(link_index(netlink, pod.bridge));
+  const LinkRow bridge = TRY(find_link(netlink, pod.bridge));
   TRY(ensure_veth(netlink, pod));
   const int host_end = TRY(link_index(netlink, pod.host_name));
-  TRY(set_master(netlink, host_end, bridge));
+  TRY(set_link_mtu(netlink, host_end, bridge.mtu));
+  TRY(set_master(netlink, host_end, bridge.index));
   TRY(set_hairpin(netlink, host_end));
   TRY(set_link_up(netlink, host_end));
-  return configure_inside(pod).with("configure the Pod's network namespace");
+  return configure_inside(pod, bridge.mtu).with("configure the Pod's network namespace");
 }
 
 Result<> RouteLinks::remove_link(const std::string& name) {
   Netlink netlink = TRY(open_route());
+  const Result<LinkRow> link = find_link(netlink, name);
+  if (link && TRY(belongs_to_host(netlink, *link))) return {};
   return delete_link(netlink, name);
 }
 
@@ -151,12 +202,12 @@ Result<std::vector<std::string>> RouteLinks::links_with_prefix(const std::string
 Result<> RouteLinks::ensure_route(const Cidr& destination, const std::string& link) {
   Netlink netlink = TRY(open_route());
   const int index = TRY(link_index(netlink, link));
-  return put_route(netlink, {destination, index, {}});
+  return put_own_route(netlink, {destination, index, {}});
 }
 
 Result<> RouteLinks::ensure_route_via(const Cidr& destination, const Ip& gateway) {
   Netlink netlink = TRY(open_route());
-  return put_route(netlink, {destination, 0, gateway});
+  return put_own_route(netlink, {destination, 0, gateway});
 }
 
 Result<std::vector<Cidr>> RouteLinks::routes_via_gateways() {
@@ -171,10 +222,10 @@ Result<std::vector<Cidr>> RouteLinks::routes_via_gateways() {
 Result<> RouteLinks::remove_route(const Cidr& destination) {
   Netlink netlink = TRY(open_route());
   const Cidr wanted{destination.network(), destination.prefix};
-  const std::vector<RouteRow> routes = TRY(list_routes(netlink));
-  const bool exists = std::ranges::any_of(
-      routes, [&](const RouteRow& route) { return route.destination == wanted; });
-  return exists ? delete_route(netlink, destination) : Result<>();
+  for (const RouteRow& route : TRY(list_routes(netlink))) {
+    if (route.destination == wanted && is_our_route(route)) return delete_route(netlink, route);
+  }
+  return {};
 }
 
 Result<std::vector<port::HostAddress>> RouteLinks::addresses() {
@@ -195,7 +246,8 @@ Result<std::vector<port::HostAddress>> RouteLinks::addresses() {
     const bool six = row.address.is_ip6();
     if (row.scope != RT_SCOPE_UNIVERSE && (six || !loopback)) continue;
     const int rank = loopback ? 2 : (row.link == uplinks[six] ? 0 : 1);
-    found.push_back({six ? rank + 3 : rank, {link->name, row.address}});
+    found.push_back({six ? rank + 3 : rank,
+                     {link->name, row.address, rank == 0, routed_networks(routes, row.link, six)}});
   }
   sort(found, [](const Ranked& a, const Ranked& b) { return a.rank < b.rank; });
   std::vector<port::HostAddress> addresses;
@@ -203,6 +255,49 @@ Result<std::vector<port::HostAddress>> RouteLinks::addresses() {
   for (Ranked& ranked : found)
     addresses.push_back(std::move(ranked.address));
   return addresses;
+}
+
+Result<port::NetworkState> RouteLinks::read_state() {
+  Netlink netlink = TRY(open_route());
+  const std::vector<LinkRow> links = TRY(list_links(netlink));
+  const std::vector<AddressRow> all_addresses = TRY(list_addresses(netlink));
+  const auto name_of = [&links](int index) {
+    const auto found = std::ranges::find(links, index, &LinkRow::index);
+    return found == links.end() ? std::string() : found->name;
+  };
+  port::NetworkState state;
+  for (const LinkRow& link : links) {
+    state.links.push_back({link.name,
+                           name_of(link.master),
+                           (link.flags & IFF_UP) != 0,
+                           (link.flags & IFF_LOOPBACK) != 0,
+                           link.has_hairpin,
+                           link.mtu,
+                           {}});
+    for (const AddressRow& row : all_addresses) {
+      if (row.link == link.index) state.links.back().addresses.push_back(row.address);
+    }
+  }
+  for (const RouteRow& route : TRY(list_routes(netlink))) {
+    state.routes.push_back(
+        {route.destination, name_of(route.link), route.gateway, route.metric, is_our_route(route)});
+  }
+  return state;
+}
+
+Result<std::string> RouteLinks::find_forward_drop(const Cidr& pods, const std::string& pod_link) {
+  Netlink netlink = TRY(Netlink::open(NETLINK_NETFILTER));
+  return find_dropping_chain(netlink, pods, pod_link);
+}
+
+Result<> RouteLinks::set_mtu(const std::string& link, uint32_t mtu) {
+  Netlink netlink = TRY(open_route());
+  return set_link_mtu(netlink, TRY(link_index(netlink, link)), mtu);
+}
+
+Result<> RouteLinks::remove_address(const std::string& link, const Cidr& address) {
+  Netlink netlink = TRY(open_route());
+  return delete_address(netlink, TRY(link_index(netlink, link)), address);
 }
 
 }  // namespace coracle::port_linux

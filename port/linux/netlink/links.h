@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include "port/host_network.h"
 #include "port/links.h"
-#include "port/linux/netlink/netlink.h"
 
 namespace coracle::port_linux {
 
-class RouteLinks : public port::Links {
+class RouteLinks : public port::Links, public port::HostNetwork {
  public:
   Result<> ensure_bridge(const std::string& name, const std::vector<Cidr>& addresses) override;
   Result<> connect_pod(const port::PodLink& pod) override;
@@ -17,6 +17,11 @@ class RouteLinks : public port::Links {
   Result<std::vector<Cidr>> routes_via_gateways() override;
   Result<> remove_route(const Cidr& destination) override;
   Result<std::vector<port::HostAddress>> addresses() override;
+
+  Result<port::NetworkState> read_state() override;
+  Result<> set_mtu(const std::string& link, uint32_t mtu) override;
+  Result<> remove_address(const std::string& link, const Cidr& address) override;
+  Result<std::string> find_forward_drop(const Cidr& pods, const std::string& pod_link) override;
 };
 
 }  // namespace coracle::port_linux

@@ -47,4 +47,10 @@ Result<> Netlink::receive(mnl_cb_t each, void* data, std::string_view what) {
   }
 }
 
+void discard_input(Netlink& netlink) {
+  char first;
+  while (::recv(mnl_socket_get_fd(netlink.get()), &first, 1, MSG_DONTWAIT) > 0 || errno == ENOBUFS)
+    errno = 0;
+}
+
 }  // namespace coracle::port_linux

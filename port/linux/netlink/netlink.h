@@ -49,4 +49,7 @@ class Netlink {
   uint32_t sequence_ = 0;
 };
 
+// Empties the socket's queue, also after it has overflowed.
+void discard_input(Netlink& netlink);
+
 }  // namespace coracle::port_linux

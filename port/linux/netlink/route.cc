@@ -27,12 +27,24 @@ struct Attributes {
     if (type < 64) static_cast<Attributes*>(self)->at[type] = attribute;
     return MNL_CB_OK;
   }
+  Attributes nested(unsigned type) const {
+    Attributes inner;
+    if (at[type] != nullptr) mnl_attr_parse_nested(at[type], take, &inner);
+    return inner;
+  }
+  std::string_view bytes(unsigned type) const {
+    if (at[type] == nullptr) return {};
+    return {static_cast<const char*>(mnl_attr_get_payload(at[type])),
+            mnl_attr_get_payload_len(at[type])};
+  }
+  std::string text(unsigned type) const {
+    return std::string(bytes(type).substr(0, bytes(type).find('\0')));
+  }
   uint32_t u32(unsigned type) const { return at[type] != nullptr ? mnl_attr_get_u32(at[type]) : 0; }
   // Absent: the one whose bytes are all zero, as in a default route.
   std::optional<Ip> ip(unsigned type, unsigned char family) const {
     if (at[type] == nullptr) return family == kIpv6.number ? kIpv6.any : kIpv4.any;
-    return Ip::of({static_cast<const char*>(mnl_attr_get_payload(at[type])),
-                   mnl_attr_get_payload_len(at[type])});
+    return Ip::of(bytes(type));
   }
 };
 
@@ -48,9 +60,13 @@ int take_link(const nlmsghdr* header, void* out) {
   const auto* info = static_cast<const ifinfomsg*>(mnl_nlmsg_get_payload(header));
   Attributes attributes;
   mnl_attr_parse(header, sizeof *info, Attributes::take, &attributes);
-  const nlattr* name = attributes.at[IFLA_IFNAME];
+  const Attributes details = attributes.nested(IFLA_LINKINFO);
+  const bool has_hairpin = details.text(IFLA_INFO_SLAVE_KIND) == "bridge" &&
+                           details.nested(IFLA_INFO_SLAVE_DATA).bytes(IFLA_BRPORT_MODE) == "\x01";
   static_cast<Rows<LinkRow>*>(out)->push_back(
-      {info->ifi_index, info->ifi_flags, name != nullptr ? mnl_attr_get_str(name) : ""});
+      {info->ifi_index, info->ifi_flags, attributes.text(IFLA_IFNAME), attributes.u32(IFLA_MTU),
+       static_cast<int>(attributes.u32(IFLA_MASTER)), details.text(IFLA_INFO_KIND),
+       std::string(attributes.bytes(IFLA_ADDRESS)), has_hairpin});
   return MNL_CB_OK;
 }
 
@@ -78,7 +94,8 @@ int take_route(const nlmsghdr* header, void* out) {
   static_cast<Rows<RouteRow>*>(out)->push_back({{*ip, info->rtm_dst_len},
                                                 static_cast<int>(attributes.u32(RTA_OIF)),
                                                 attributes.u32(RTA_PRIORITY),
-                                                info->rtm_protocol});
+                                                info->rtm_protocol,
+                                                Ip::of(attributes.bytes(RTA_GATEWAY))});
   return MNL_CB_OK;
 }
 
@@ -102,6 +119,19 @@ Result<> accept(Result<> result, Code fine) {
 // Strings in link messages are ended by a NUL.
 void put_name(Message& message, const std::string& name) {
   mnl_attr_put_strz(message.get(), IFLA_IFNAME, name.c_str());
+}
+
+Message address_message(uint16_t type, uint16_t flags, int index, const Cidr& address) {
+  Message message(type, flags);
+  ifaddrmsg& info = message.extra<ifaddrmsg>();
+  info.ifa_family = family_of(address).number;
+  info.ifa_prefixlen = address.prefix;
+  info.ifa_scope = RT_SCOPE_UNIVERSE;
+  info.ifa_flags = address.is_ip6() ? IFA_F_NODAD : 0;
+  info.ifa_index = static_cast<uint32_t>(index);
+  put_ip(message, IFA_LOCAL, address.address);
+  put_ip(message, IFA_ADDRESS, address.address);
+  return message;
 }
 
 Message change_link(int index) {
@@ -130,12 +160,20 @@ Result<std::vector<RouteRow>> list_routes(Netlink& netlink) {
   return list<RouteRow>(netlink, message, take_route, "list routes");
 }
 
-Result<int> link_index(Netlink& netlink, const std::string& name) {
+Result<LinkRow> find_link(Netlink& netlink, const std::string& name) {
   const std::vector<LinkRow> links = TRY(list_links(netlink));
   const auto found =
       std::ranges::find_if(links, [&](const LinkRow& link) { return link.name == name; });
   if (found == links.end()) return fail(Code::kNotFound, join({"no such interface: ", name}));
-  return found->index;
+  return *found;
+}
+
+Result<int> link_index(Netlink& netlink, const std::string& name) {
+  return TRY(find_link(netlink, name)).index;
+}
+
+std::string mac_for(const Ip& address) {
+  return join({kMacPrefix, address.bytes().substr(address.bytes().size() - 4)});
 }
 
 // An address of its own: without one a bridge takes the lowest of its ports, and every pod that
@@ -144,8 +182,7 @@ Result<> add_bridge(Netlink& netlink, const std::string& name, const Ip& address
   Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
   message.extra<ifinfomsg>();
   put_name(message, name);
-  std::array<uint8_t, 6> mac{0x0a, 0x58};
-  std::copy(address.mapped().end() - 4, address.mapped().end(), mac.begin() + 2);
+  const std::string mac = mac_for(address);
   mnl_attr_put(message.get(), IFLA_ADDRESS, mac.size(), mac.data());
   nlattr* info = mnl_attr_nest_start(message.get(), IFLA_LINKINFO);
   mnl_attr_put_str(message.get(), IFLA_INFO_KIND, "bridge");
@@ -153,7 +190,7 @@ Result<> add_bridge(Netlink& netlink, const std::string& name, const Ip& address
   return accept(netlink.talk(message, join({"add bridge ", name})), Code::kAlreadyExists);
 }
 
-Result<> add_veth(Netlink& netlink, const std::string& name, int64_t pid) {
+Result<> add_veth(Netlink& netlink, const std::string& name, int64_t pid, std::string_view mac) {
   Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
   message.extra<ifinfomsg>();
   put_name(message, name);
@@ -163,6 +200,7 @@ Result<> add_veth(Netlink& netlink, const std::string& name, int64_t pid) {
   nlattr* peer = mnl_attr_nest_start(message.get(), VETH_INFO_PEER);
   message.extra<ifinfomsg>();
   put_name(message, "eth0");
+  if (!mac.empty()) mnl_attr_put(message.get(), IFLA_ADDRESS, mac.size(), mac.data());
   mnl_attr_put_u32(message.get(), IFLA_NET_NS_PID, static_cast<uint32_t>(pid));
   mnl_attr_nest_end(message.get(), peer);
   mnl_attr_nest_end(message.get(), data);
@@ -187,6 +225,18 @@ Result<> set_link_up(Netlink& netlink, int index) {
   return netlink.talk(message, "set link up");
 }
 
+Result<> set_link_mtu(Netlink& netlink, int index, uint32_t mtu) {
+  Message message = change_link(index);
+  mnl_attr_put_u32(message.get(), IFLA_MTU, mtu);
+  return netlink.talk(message, "set the MTU");
+}
+
+Result<> set_link_mac(Netlink& netlink, int index, std::string_view mac) {
+  Message message = change_link(index);
+  mnl_attr_put(message.get(), IFLA_ADDRESS, mac.size(), mac.data());
+  return netlink.talk(message, "set the hardware address");
+}
+
 Result<> set_master(Netlink& netlink, int index, int bridge) {
   Message message = change_link(index);
   mnl_attr_put_u32(message.get(), IFLA_MASTER, static_cast<uint32_t>(bridge));
@@ -204,16 +254,13 @@ Result<> set_hairpin(Netlink& netlink, int index) {
   return netlink.talk(message, "set hairpin mode");
 }
 
+Result<> delete_address(Netlink& netlink, int index, const Cidr& address) {
+  Message message = address_message(RTM_DELADDR, 0, index, address);
+  return netlink.talk(message, join({"delete address ", address.text()}));
+}
+
 Result<> add_address(Netlink& netlink, int index, const Cidr& address) {
-  Message message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL);
-  ifaddrmsg& info = message.extra<ifaddrmsg>();
-  info.ifa_family = family_of(address).number;
-  info.ifa_prefixlen = address.prefix;
-  info.ifa_scope = RT_SCOPE_UNIVERSE;
-  info.ifa_flags = address.is_ip6() ? IFA_F_NODAD : 0;
-  info.ifa_index = static_cast<uint32_t>(index);
-  put_ip(message, IFA_LOCAL, address.address);
-  put_ip(message, IFA_ADDRESS, address.address);
+  Message message = address_message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, index, address);
   return accept(netlink.talk(message, join({"add address ", address.text()})),
                 Code::kAlreadyExists);
 }
@@ -224,7 +271,7 @@ Result<> put_route(Netlink& netlink, const Route& route) {
   info.rtm_family = family_of(route.destination).number;
   info.rtm_dst_len = route.destination.prefix;
   info.rtm_table = RT_TABLE_MAIN;
-  info.rtm_protocol = route.link == 0 ? kGatewayRoute : RTPROT_STATIC;
+  info.rtm_protocol = route.link == 0 ? kGatewayRoute : kLinkRoute;
   info.rtm_scope = route.gateway ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
   info.rtm_type = RTN_UNICAST;
   if (route.destination.prefix > 0) put_ip(message, RTA_DST, route.destination.network());
@@ -233,9 +280,11 @@ Result<> put_route(Netlink& netlink, const Route& route) {
   return netlink.talk(message, join({"add route ", route.destination.text()}));
 }
 
-Result<> delete_route(Netlink& netlink, const Cidr& destination) {
+Result<> delete_route(Netlink& netlink, const RouteRow& route) {
+  const Cidr& destination = route.destination;
   Message message(RTM_DELROUTE, 0);
   rtmsg& info = message.extra<rtmsg>();
+  info.rtm_protocol = route.protocol;  // the host may have another route to the same network
   info.rtm_family = family_of(destination).number;
   info.rtm_dst_len = destination.prefix;
   info.rtm_table = RT_TABLE_MAIN;

@@ -89,22 +89,6 @@ int take_message(const nlmsghdr* header, void* out) {
   return mnl_attr_parse(header, sizeof(nfgenmsg), take_list, out);
 }
 
-int take_chain_part(const nlattr* attribute, void* out) {
-  auto& parts = *static_cast<std::pair<std::string, std::string>*>(out);
-  const uint16_t type = mnl_attr_get_type(attribute);
-  if (type == NFTA_CHAIN_TABLE) parts.first = mnl_attr_get_str(attribute);
-  if (type == NFTA_CHAIN_NAME) parts.second = mnl_attr_get_str(attribute);
-  return MNL_CB_OK;
-}
-
-int take_chain(const nlmsghdr* header, void* out) {
-  std::pair<std::string, std::string> parts;
-  mnl_attr_parse(header, sizeof(nfgenmsg), take_chain_part, &parts);
-  if (parts.first == kNftTable && is_affinity_chain(parts.second))
-    static_cast<std::set<std::string>*>(out)->insert(parts.second);
-  return MNL_CB_OK;
-}
-
 Result<std::vector<std::string>> list_stale(Netlink& netlink, const port::Ruleset& ruleset) {
   Message message((NFNL_SUBSYS_NFTABLES << 8) | NFT_MSG_GETSETELEM, NLM_F_DUMP);
   message.extra<nfgenmsg>().nfgen_family = family_of(ruleset.service_cidr).number;
@@ -123,26 +107,18 @@ Result<std::vector<std::string>> list_stale(Netlink& netlink, const port::Rulese
 
 // A client that is forgotten by its timeout meanwhile makes the kernel refuse the whole batch: look
 // again then.
-Result<size_t> forget_stale_clients(Netlink& netlink, const port::Ruleset& ruleset) {
+Result<size_t> forget_stale_clients(NftSession& session, const port::Ruleset& ruleset) {
   Result<> done;
   for (int i = 0; i < kTries; i++) {
-    const std::vector<std::string> stale = TRY(list_stale(netlink, ruleset));
+    const std::vector<std::string> stale = TRY(list_stale(session.netlink(), ruleset));
     if (stale.empty()) return size_t{0};
     NftBatch batch(family_of(ruleset.service_cidr));
     for (const std::string& key : stale)
       batch.delete_element(kClientMap, key);
-    done = batch.commit(netlink);
+    done = session.commit(batch);
     if (done) return stale.size();
   }
   return done.error();
-}
-
-Result<std::set<std::string>> list_affinity_chains(Netlink& netlink, const Family& family) {
-  Message message((NFNL_SUBSYS_NFTABLES << 8) | NFT_MSG_GETCHAIN, NLM_F_DUMP);
-  message.extra<nfgenmsg>().nfgen_family = family.number;
-  std::set<std::string> chains;
-  TRY(netlink.dump(message, take_chain, &chains, "list chains"));
-  return chains;
 }
 
 }  // namespace coracle::port_linux

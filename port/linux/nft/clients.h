@@ -2,19 +2,12 @@
 // The clients that rules have remembered for services with affinity.
 #pragma once
 
-#include <set>
-#include <string>
-
-#include "port/linux/netlink/family.h"
-#include "port/linux/netlink/netlink.h"
+#include "port/linux/nft/nft_session.h"
 #include "port/packet_filter.h"
 
 namespace coracle::port_linux {
 
 // Deletes those whose backend is not one of their service any more. Returns how many.
-Result<size_t> forget_stale_clients(Netlink& netlink, const port::Ruleset& ruleset);
-
-// Names of the affinity chains that the table has.
-Result<std::set<std::string>> list_affinity_chains(Netlink& netlink, const Family& family);
+Result<size_t> forget_stale_clients(NftSession& session, const port::Ruleset& ruleset);
 
 }  // namespace coracle::port_linux

@@ -157,4 +157,13 @@ void allow_flows() {
   raise("netfilter/nf_conntrack_buckets", wanted / 4);  // as kube-proxy: short chains
 }
 
+void set_flow_timeouts() {
+  const auto change = [](const std::string& name, std::string_view from, std::string_view to) {
+    const Result<std::string> now = read_sysctl(name);
+    if (now && *now == from) (void)set_sysctl(name, to);
+  };
+  change("netfilter/nf_conntrack_tcp_timeout_established", "432000", "86400");
+  change("netfilter/nf_conntrack_tcp_timeout_close_wait", "60", "3600");
+}
+
 }  // namespace coracle::port_linux

@@ -20,4 +20,8 @@ uint64_t flows_for(uint64_t memory_bytes);
 // its limit.
 void allow_flows();
 
+// kube-proxy's timeouts for established and half-closed TCP connections, unless the host has
+// changed the kernel's defaults.
+void set_flow_timeouts();
+
 }  // namespace coracle::port_linux

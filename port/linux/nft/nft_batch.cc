@@ -2,13 +2,13 @@
 #include "port/linux/nft/nft_batch.h"
 
 #include <cerrno>
-#include <cstring>
 #include <span>
 
 #include <arpa/inet.h>
 #include <libnftnl/chain.h>
 #include <libnftnl/set.h>
 #include <libnftnl/table.h>
+#include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <sys/socket.h>
@@ -35,14 +35,17 @@ Layout layout_of(const Family& family, std::span<const Part> parts) {
     if (part == Part::kNone) break;
     const bool address = part == Part::kAddress;
     layout.type = layout.type << 6 | (address ? family.address_type : static_cast<uint32_t>(part));
-    layout.bytes += address ? family.address_bytes : 4;
+    const bool is_long = part == Part::kAddress6 || part == Part::kLinkName;
+    layout.bytes += address ? family.address_bytes : is_long ? 16 : part == Part::kMac ? 8 : 4;
   }
   return layout;
 }
 
 }  // namespace
 
-NftBatch::NftBatch(const Family& family, size_t bytes_expected) : family_(family) {
+NftBatch::NftBatch(const Family& family, size_t bytes_expected, const char* table)
+    : family_(family),
+      table_(table) {
   bytes_.reserve(bytes_expected + 4 * kSmallRoom);
   mark(NFNL_MSG_BATCH_BEGIN);
   messages_ = 0;
@@ -76,13 +79,14 @@ void NftBatch::end(const nlmsghdr* message) {
 
 void NftBatch::add_table() {
   nlmsghdr* message = begin(NFT_MSG_NEWTABLE, NLM_F_CREATE, kSmallRoom);
-  mnl_attr_put_strz(message, NFTA_TABLE_NAME, kNftTable);
+  mnl_attr_put_strz(message, NFTA_TABLE_NAME, table_);
+  mnl_attr_put_u32(message, NFTA_TABLE_FLAGS, 0);  // another program may have made it dormant
   end(message);
 }
 
 void NftBatch::delete_table() {
   nlmsghdr* message = begin(NFT_MSG_DELTABLE, 0, kSmallRoom);
-  mnl_attr_put_strz(message, NFTA_TABLE_NAME, kNftTable);
+  mnl_attr_put_strz(message, NFTA_TABLE_NAME, table_);
   end(message);
 }
 
@@ -91,13 +95,13 @@ void NftBatch::name_in_table(uint16_t type,
                              uint16_t attribute,
                              const char* name) {
   nlmsghdr* message = begin(type, 0, kSmallRoom);
-  mnl_attr_put_strz(message, table_attribute, kNftTable);
+  mnl_attr_put_strz(message, table_attribute, table_);
   if (name != nullptr) mnl_attr_put_strz(message, attribute, name);
   end(message);
 }
 
-void NftBatch::delete_rules() {
-  name_in_table(NFT_MSG_DELRULE, NFTA_RULE_TABLE, NFTA_RULE_CHAIN, nullptr);
+void NftBatch::delete_rules(const char* chain) {
+  name_in_table(NFT_MSG_DELRULE, NFTA_RULE_TABLE, NFTA_RULE_CHAIN, chain);
 }
 
 void NftBatch::delete_set(const char* set) {
@@ -110,7 +114,7 @@ void NftBatch::empty_set(const char* set) {
 
 void NftBatch::add_set(const NftSet& set) {
   nlmsghdr* message = begin(NFT_MSG_NEWSET, NLM_F_CREATE, kSmallRoom);
-  mnl_attr_put_strz(message, NFTA_SET_TABLE, kNftTable);
+  mnl_attr_put_strz(message, NFTA_SET_TABLE, table_);
   mnl_attr_put_strz(message, NFTA_SET_NAME, set.name);
   mnl_attr_put_u32(message, NFTA_SET_ID, htonl(messages_));
   const Layout key = layout_of(family_, set.key);
@@ -135,7 +139,7 @@ void NftBatch::add_set(const NftSet& set) {
 
 void NftBatch::add_chain(const NftChain& chain) {
   nlmsghdr* message = begin(NFT_MSG_NEWCHAIN, NLM_F_CREATE, kSmallRoom);
-  mnl_attr_put_strz(message, NFTA_CHAIN_TABLE, kNftTable);
+  mnl_attr_put_strz(message, NFTA_CHAIN_TABLE, table_);
   mnl_attr_put_strz(message, NFTA_CHAIN_NAME, chain.name);
   if (chain.type != nullptr) {
     nlattr* hook = mnl_attr_nest_start(message, NFTA_CHAIN_HOOK);
@@ -143,6 +147,7 @@ void NftBatch::add_chain(const NftChain& chain) {
     mnl_attr_put_u32(message, NFTA_HOOK_PRIORITY, htonl(static_cast<uint32_t>(chain.priority)));
     mnl_attr_nest_end(message, hook);
     mnl_attr_put_strz(message, NFTA_CHAIN_TYPE, chain.type);
+    mnl_attr_put_u32(message, NFTA_CHAIN_POLICY, htonl(NF_ACCEPT));
   }
   end(message);
 }
@@ -160,7 +165,7 @@ void NftBatch::add_rule(const nftnl_rule& rule) {
 // By hand: libnftnl writes only the expressions that it was built with.
 void NftBatch::add_bare_rule(const char* chain, const char* expression) {
   nlmsghdr* message = begin(NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND, kSmallRoom);
-  mnl_attr_put_strz(message, NFTA_RULE_TABLE, kNftTable);
+  mnl_attr_put_strz(message, NFTA_RULE_TABLE, table_);
   mnl_attr_put_strz(message, NFTA_RULE_CHAIN, chain);
   nlattr* list = mnl_attr_nest_start(message, NFTA_RULE_EXPRESSIONS);
   nlattr* element = mnl_attr_nest_start(message, NFTA_LIST_ELEM);
@@ -206,7 +211,7 @@ nlmsghdr* NftBatch::open_message() {
 void NftBatch::begin_elements(uint16_t type, const char* set) {
   const uint16_t flags = type == NFT_MSG_NEWSETELEM ? NLM_F_CREATE : 0;
   nlmsghdr* message = begin(type, flags, kSmallRoom);
-  mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_TABLE, kNftTable);
+  mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_TABLE, table_);
   mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, set);
   const nlattr* list = mnl_attr_nest_start(message, NFTA_SET_ELEM_LIST_ELEMENTS);
   elements_at_ = static_cast<size_t>(reinterpret_cast<const char*>(list) - bytes_.data());
@@ -217,8 +222,8 @@ void NftBatch::begin_elements(uint16_t type, const char* set) {
 
 // Lengths are written when the message is full: its memory moves as the batch grows.
 void NftBatch::end_elements() {
-  if (open_set_ == nullptr) return;
-  open_set_ = nullptr;
+  if (open_set_.empty()) return;
+  open_set_.clear();
   auto* message = reinterpret_cast<nlmsghdr*>(bytes_.data() + message_at_);
   auto* list = reinterpret_cast<nlattr*>(bytes_.data() + elements_at_);
   message->nlmsg_len = static_cast<uint32_t>(bytes_.size() - message_at_);
@@ -226,9 +231,8 @@ void NftBatch::end_elements() {
 }
 
 nlattr* NftBatch::begin_element(uint16_t type, const char* set, std::string_view key) {
-  const bool fits = open_set_ != nullptr && open_type_ == type &&
-                    std::strcmp(open_set_, set) == 0 &&
-                    bytes_.size() - elements_at_ < kElementsBytesMax;
+  const bool fits =
+      open_set_ == set && open_type_ == type && bytes_.size() - elements_at_ < kElementsBytesMax;
   if (!fits) {
     end_elements();
     begin_elements(type, set);
@@ -265,16 +269,14 @@ Result<> NftBatch::commit(Netlink& netlink) {
   alignas(nlmsghdr) char answer[8192];
   const ssize_t got = ::recv(fd, answer, sizeof answer, MSG_DONTWAIT);
   if (got < 0 && errno == EAGAIN) return {};
-  if (got < 0) return os_error(errno, "nftables batch");
-  int error = EIO;
+  int error = got < 0 ? errno : EIO;
   uint32_t which = 0;
   const auto* header = reinterpret_cast<const nlmsghdr*>(answer);
-  if (mnl_nlmsg_ok(header, static_cast<int>(got)) && header->nlmsg_type == NLMSG_ERROR) {
+  if (got > 0 && mnl_nlmsg_ok(header, static_cast<int>(got)) && header->nlmsg_type == NLMSG_ERROR) {
     error = -static_cast<const nlmsgerr*>(mnl_nlmsg_get_payload(header))->error;
     which = header->nlmsg_seq;
   }
-  while (::recv(fd, answer, sizeof answer, MSG_DONTWAIT) > 0) {
-  }
+  discard_input(netlink);
   return os_error(error, join({"nftables message ", std::to_string(which)}));
 }
 

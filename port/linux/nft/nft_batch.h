@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -21,7 +22,16 @@ using NftRule = Owned<nftnl_rule, nftnl_rule_free>;
 // What a key or its data is made of, with the numbers that the nft tool gives types, for its
 // listing only. A slot is listed as a mark: that is four bytes in the host's order too, and
 // nft 1.0.6 aborts on a plain integer here.
-enum class Part : uint8_t { kNone = 0, kAddress = 7, kProtocol = 12, kPort = 13, kSlot = 19 };
+enum class Part : uint8_t {
+  kNone = 0,
+  kAddress = 7,  // of the table's family; IPv4 in a bridge table
+  kAddress6 = 8,
+  kMac = 9,
+  kProtocol = 12,
+  kPort = 13,
+  kSlot = 19,
+  kLinkName = 41,
+};
 
 struct NftSet {
   const char* name;
@@ -41,14 +51,15 @@ struct NftChain {
 
 class NftBatch {
  public:
-  explicit NftBatch(const Family& family, size_t bytes_expected = 0);
+  explicit NftBatch(const Family& family, size_t bytes_expected = 0, const char* table = kNftTable);
   const Family& family() const { return family_; }
+  const char* table() const { return table_; }
 
   void add_table();
   void delete_table();
-  void delete_rules();               // all of the table's
-  void delete_set(const char* set);  // it must exist
-  void empty_set(const char* set);   // likewise
+  void delete_rules(const char* chain = nullptr);  // null: all of the table's
+  void delete_set(const char* set);                // it must exist
+  void empty_set(const char* set);                 // likewise
   void add_set(const NftSet& set);
   void add_chain(const NftChain& chain);
   void delete_chain(const char* chain);  // without rules; it must exist
@@ -75,10 +86,11 @@ class NftBatch {
   void name_in_table(uint16_t type, uint16_t table_attribute, uint16_t attribute, const char* name);
 
   const Family& family_;
+  const char* table_;
   std::vector<char> bytes_;
   uint32_t messages_ = 0;
-  size_t message_at_ = 0;           // start of the message being built
-  const char* open_set_ = nullptr;  // elements are being added to its message
+  size_t message_at_ = 0;  // start of the message being built
+  std::string open_set_;   // elements are being added to its message
   uint16_t open_type_ = 0;
   size_t elements_at_ = 0;  // start of the list of elements in it
 };

@@ -30,7 +30,7 @@ NftRuleText::NftRuleText(const NftBatch& batch, const char* chain)
       rule_(nftnl_rule_alloc()) {
   ASSERT(rule_ != nullptr);
   nftnl_rule_set_u32(rule_.get(), NFTNL_RULE_FAMILY, family_.number);
-  nftnl_rule_set_str(rule_.get(), NFTNL_RULE_TABLE, kNftTable);
+  nftnl_rule_set_str(rule_.get(), NFTNL_RULE_TABLE, batch.table());
   nftnl_rule_set_str(rule_.get(), NFTNL_RULE_CHAIN, chain);
 }
 
@@ -81,11 +81,15 @@ NftRuleText& NftRuleText::destination_port() {
   return payload(NFT_PAYLOAD_TRANSPORT_HEADER, kPortOffset, 2);
 }
 
-NftRuleText& NftRuleText::meta(uint32_t key) {
+NftRuleText& NftRuleText::meta(uint32_t key, uint32_t bytes) {
   nftnl_expr* e = add("meta");
   nftnl_expr_set_u32(e, NFTNL_EXPR_META_KEY, key);
-  nftnl_expr_set_u32(e, NFTNL_EXPR_META_DREG, load(4));
+  nftnl_expr_set_u32(e, NFTNL_EXPR_META_DREG, load(bytes));
   return *this;
+}
+
+NftRuleText& NftRuleText::input_link() {
+  return meta(NFT_META_IIFNAME, IFNAMSIZ);
 }
 
 NftRuleText& NftRuleText::protocol() {
@@ -130,6 +134,25 @@ nftnl_expr* NftRuleText::look_up(const char* set) {
 NftRuleText& NftRuleText::in_set(const char* set) {
   look_up(set);
   return *this;
+}
+
+NftRuleText& NftRuleText::not_in_set(const char* set) {
+  nftnl_expr_set_u32(look_up(set), NFTNL_EXPR_LOOKUP_FLAGS, NFT_LOOKUP_F_INV);
+  return *this;
+}
+
+NftRuleText& NftRuleText::equals(std::string_view start) {
+  return compare(NFT_CMP_EQ, start.data(), static_cast<uint32_t>(start.size()));
+}
+
+NftRuleText& NftRuleText::differs(std::string_view start) {
+  return compare(NFT_CMP_NEQ, start.data(), static_cast<uint32_t>(start.size()));
+}
+
+NftRuleText& NftRuleText::between(std::string_view first, std::string_view last) {
+  if (first == last) return equals(first);
+  const auto bytes = static_cast<uint32_t>(first.size());
+  return compare(NFT_CMP_GTE, first.data(), bytes).compare(NFT_CMP_LTE, last.data(), bytes);
 }
 
 NftRuleText& NftRuleText::jump_by(const char* map) {
@@ -177,9 +200,32 @@ NftRuleText& NftRuleText::compare(uint32_t how, const void* value, uint32_t byte
   return *this;
 }
 
+NftRuleText& NftRuleText::if_protocol(uint8_t number) {
+  return protocol().compare(NFT_CMP_EQ, &number, sizeof number);
+}
+
 NftRuleText& NftRuleText::if_tcp() {
-  const uint8_t tcp = IPPROTO_TCP;
-  return protocol().compare(NFT_CMP_EQ, &tcp, sizeof tcp);
+  return if_protocol(IPPROTO_TCP);
+}
+
+NftRuleText& NftRuleText::if_syn() {
+  constexpr uint32_t kFlagsOffset = 13;
+  const uint8_t syn = 0x02;
+  const uint8_t none = 0;
+  if_tcp().payload(NFT_PAYLOAD_TRANSPORT_HEADER, kFlagsOffset, 1);
+  return mask(&syn, sizeof syn).compare(NFT_CMP_NEQ, &none, sizeof none);
+}
+
+NftRuleText& NftRuleText::if_established() {
+  return if_any_of(NF_CT_STATE_BIT(IP_CT_ESTABLISHED) | NF_CT_STATE_BIT(IP_CT_RELATED),
+                   NFT_CT_STATE);
+}
+
+NftRuleText& NftRuleText::if_not_dnat() {
+  const uint32_t bits = IPS_DST_NAT;
+  const uint32_t none = 0;
+  connection(NFT_CT_STATUS, sizeof bits);
+  return mask(&bits, sizeof bits).compare(NFT_CMP_EQ, &none, sizeof none);
 }
 
 NftRuleText& NftRuleText::if_any_of(uint32_t bits, uint32_t key) {
@@ -265,6 +311,27 @@ NftRuleText& NftRuleText::masquerade() {
   return *this;
 }
 
+// The kernel takes the smaller MTU of the routes to both ends, and never raises the option.
+NftRuleText& NftRuleText::clamp_mss() {
+  constexpr uint8_t kMssOption = 2;
+  nftnl_expr* route = add("rt");
+  nftnl_expr_set_u32(route, NFTNL_EXPR_RT_KEY, NFT_RT_TCPMSS);
+  nftnl_expr_set_u32(route, NFTNL_EXPR_RT_DREG, kFirst);
+  nftnl_expr* order = add("byteorder");
+  nftnl_expr_set_u32(order, NFTNL_EXPR_BYTEORDER_SREG, kFirst);
+  nftnl_expr_set_u32(order, NFTNL_EXPR_BYTEORDER_DREG, kFirst);
+  nftnl_expr_set_u32(order, NFTNL_EXPR_BYTEORDER_OP, NFT_BYTEORDER_HTON);
+  nftnl_expr_set_u32(order, NFTNL_EXPR_BYTEORDER_LEN, 2);
+  nftnl_expr_set_u32(order, NFTNL_EXPR_BYTEORDER_SIZE, 2);
+  nftnl_expr* option = add("exthdr");
+  nftnl_expr_set_u32(option, NFTNL_EXPR_EXTHDR_OP, NFT_EXTHDR_OP_TCPOPT);
+  nftnl_expr_set_u8(option, NFTNL_EXPR_EXTHDR_TYPE, kMssOption);
+  nftnl_expr_set_u32(option, NFTNL_EXPR_EXTHDR_OFFSET, 2);
+  nftnl_expr_set_u32(option, NFTNL_EXPR_EXTHDR_LEN, 2);
+  nftnl_expr_set_u32(option, NFTNL_EXPR_EXTHDR_SREG, kFirst);
+  return *this;
+}
+
 NftRuleText& NftRuleText::reset() {
   nftnl_expr* e = add("reject");
   nftnl_expr_set_u32(e, NFTNL_EXPR_REJECT_TYPE, NFT_REJECT_TCP_RST);
@@ -285,6 +352,10 @@ NftRuleText& NftRuleText::leave_to(uint32_t verdict, const char* chain) {
   nftnl_expr_set_u32(e, NFTNL_EXPR_IMM_VERDICT, verdict);
   if (chain != nullptr) nftnl_expr_set_str(e, NFTNL_EXPR_IMM_CHAIN, chain);
   return *this;
+}
+
+NftRuleText& NftRuleText::accept() {
+  return leave_to(NF_ACCEPT, nullptr);
 }
 
 NftRuleText& NftRuleText::drop() {

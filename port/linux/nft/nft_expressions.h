@@ -22,9 +22,15 @@ class NftRuleText {
   NftRuleText& random(uint32_t modulus, uint32_t offset);
   NftRuleText& original_destination();  // of the first packet, before any translation
   NftRuleText& original_port();         // likewise
+  NftRuleText& input_link();            // meta iifname
+  NftRuleText& payload(uint32_t base, uint32_t offset, uint32_t bytes);
 
   // --- Look at what is loaded: the rule ends unless it is there.
   NftRuleText& in_set(const char* set);
+  NftRuleText& not_in_set(const char* set);
+  NftRuleText& equals(std::string_view start);  // compares only as many bytes
+  NftRuleText& differs(std::string_view start);
+  NftRuleText& between(std::string_view first, std::string_view last);  // in network order
   NftRuleText& jump_by(const char* map);  // to the chain that the map has for it
   NftRuleText& dnat_by(const char* map);  // to the address and port that the map has for it
   NftRuleText& not_in(const Cidr& network);
@@ -35,6 +41,10 @@ class NftRuleText {
 
   // --- With nothing loaded.
   NftRuleText& if_tcp();
+  NftRuleText& if_protocol(uint8_t number);
+  NftRuleText& if_syn();
+  NftRuleText& if_established();  // ct state established,related
+  NftRuleText& if_not_dnat();
   NftRuleText& if_new();       // ct state new
   NftRuleText& if_lost();      // ct state invalid
   NftRuleText& if_dnat();      // ct status dnat
@@ -47,8 +57,10 @@ class NftRuleText {
   NftRuleText& if_destination_in(const Cidr& network);
   NftRuleText& if_destination_not_in(const Cidr& network);
   NftRuleText& masquerade();
-  NftRuleText& reset();   // reject with tcp reset
-  NftRuleText& refuse();  // reject with icmp port-unreachable
+  NftRuleText& reset();      // reject with tcp reset
+  NftRuleText& refuse();     // reject with icmp port-unreachable
+  NftRuleText& clamp_mss();  // tcp option maxseg size set rt mtu
+  NftRuleText& accept();
   NftRuleText& drop();
   NftRuleText& go_to(const char* chain);
   NftRuleText& jump(const char* chain);
@@ -59,8 +71,7 @@ class NftRuleText {
   uint32_t use();                 // the first register; nothing is loaded any more
   nftnl_expr* connection(uint32_t key, uint32_t bytes);
   nftnl_expr* look_up(const char* set);
-  NftRuleText& payload(uint32_t base, uint32_t offset, uint32_t bytes);
-  NftRuleText& meta(uint32_t key);
+  NftRuleText& meta(uint32_t key, uint32_t bytes = 4);
   NftRuleText& mask(const void* mask, uint32_t bytes);
   NftRuleText& compare(uint32_t how, const void* value, uint32_t bytes);
   NftRuleText& compare_network(uint32_t how, const Cidr& network);

@@ -2,12 +2,6 @@
 #include "port/linux/nft/packet_filter.h"
 
 #include <algorithm>
-#include <cstring>
-
-#include <arpa/inet.h>
-#include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
 
 #include "base/bytes.h"
 #include "base/log.h"
@@ -34,23 +28,20 @@ void replace_slots(
   if (after.size() > kBackendsMax && before.size() <= kBackendsMax)
     LOG(kWarn, "port: the Service has too many endpoints; using a subset",
         kv("service", at.address.text()), kv("used", kBackendsMax), kv("of", after.size()));
-  const SlotMap* old_map = slot_map(before);
-  const SlotMap* new_map = slot_map(after);
-  const auto old_slots = assign_slots(before, old_map != nullptr ? old_map->slots : 0);
-  const auto new_slots = assign_slots(after, new_map != nullptr ? new_map->slots : 0);
-  const auto key = [&](const SlotMap& map, uint32_t slot) {
-    return slot_key(at, slot + (inside ? map.slots : 0));
+  const auto replace = [&](uint32_t first, const port::Backend* from, const port::Backend* to) {
+    if (from != nullptr && to != nullptr && *from == *to) return;
+    if (from != nullptr) batch.delete_element(kSlotMap, slot_key(at, first));
+    if (to != nullptr) batch.put_element(kSlotMap, slot_key(at, first), backend_value(*to));
   };
-  const auto stays = [&](uint32_t slot) {
-    return old_map == new_map && *old_slots[slot] == *new_slots[slot];
-  };
-  for (uint32_t slot = 0; slot < old_slots.size(); slot++) {
-    if (!stays(slot)) batch.delete_element(old_map->name, key(*old_map, slot));
-  }
-  for (uint32_t slot = 0; slot < new_slots.size(); slot++) {
-    if (!stays(slot))
-      batch.put_element(new_map->name, key(*new_map, slot), backend_value(*new_slots[slot]));
-  }
+  const uint32_t old_count = used_count(before);
+  const uint32_t new_count = used_count(after);
+  const bool same = old_count == new_count;
+  replace(first_slot(1, inside), old_count > 0 ? before.data() : nullptr,
+          new_count > 0 ? after.data() : nullptr);
+  for (uint32_t i = 0; !same && old_count > 1 && i < old_count; i++)
+    replace(first_slot(old_count, inside) + i, &before[i], nullptr);
+  for (uint32_t i = 0; new_count > 1 && i < new_count; i++)
+    replace(first_slot(new_count, inside) + i, same ? &before[i] : nullptr, &after[i]);
 }
 
 // One element per set that says something about the port of a service.
@@ -59,9 +50,9 @@ struct Mark {
   uint32_t seconds = 0;       // of the affinity
   friend bool operator==(const Mark&, const Mark&) = default;
 };
-using Marks = std::array<Mark, 3>;
+using Marks = std::array<Mark, 4>;
 
-Marks marks_of(const port::VirtualService& service) {
+Marks marks_of(const port::Ruleset& ruleset, const port::VirtualService& service) {
   Marks marks;
   if (service.backends.empty())
     marks[0] = {kRefusedSet};
@@ -69,6 +60,8 @@ Marks marks_of(const port::VirtualService& service) {
     marks[1] = {kMasqueradeSet};
   if (service.affinity_seconds > 0 && !service.for_inside().empty())
     marks[2] = {kAffineMap, service.affinity_seconds};
+  if (!is_node_port(service.at) && !ruleset.service_cidr.contains(service.at.address))
+    marks[3] = {kOutsideSet};
   return marks;
 }
 
@@ -77,16 +70,6 @@ void put_mark(NftBatch& batch, const port::VirtualService& service, const Mark& 
   const Registers key = Registers().put(service.at);
   if (mark.seconds == 0) return batch.put_element(mark.set, key, {});
   batch.put_jump(mark.set, key, affinity_chain(service.at, mark.seconds).c_str());
-}
-
-int take_handle(const nlmsghdr* header, void* out) {
-  const auto take = [](const nlattr* attribute, void* handle) {
-    if (mnl_attr_get_type(attribute) == NFTA_TABLE_HANDLE)
-      *static_cast<uint64_t*>(handle) = mnl_attr_get_u64(attribute);
-    return static_cast<int>(MNL_CB_OK);
-  };
-  mnl_attr_parse(header, sizeof(nfgenmsg), take, out);
-  return MNL_CB_OK;
 }
 
 // Else the kernel drops what leaves with an address of loopback, and its answers. The table, which
@@ -100,21 +83,12 @@ Result<> admit_loopback(const port::Ruleset& ruleset) {
   return set_sysctl(join({"ipv4/conf/", ruleset.pod_link, "/route_localnet"}), "1");
 }
 
-uint64_t read_table_handle(Netlink& netlink, const Family& family) {
-  Message message((NFNL_SUBSYS_NFTABLES << 8) | NFT_MSG_GETTABLE, NLM_F_ACK);
-  message.extra<nfgenmsg>().nfgen_family = family.number;
-  mnl_attr_put_strz(message.get(), NFTA_TABLE_NAME, kNftTable);
-  uint64_t handle = 0;
-  const Result<> read = netlink.dump(message, take_handle, &handle, "read table");
-  return read ? handle : 0;
-}
-
 }  // namespace
 
 // A kernel that cannot tell its own addresses serves everything but node ports, and the inside as
 // all others.
 Result<> NftTable::apply(const port::Ruleset& ruleset) {
-  if (!netlink_) netlink_ = TRY(Netlink::open(NETLINK_NETFILTER));
+  TRY(session_.open());
   if (!lacks_fib_) {
     Result<> done = apply_all(ruleset);
     if (done || !shape_of(ruleset).node_ports || knows("fib")) return done;
@@ -135,16 +109,19 @@ bool NftTable::knows(const char* expression) {
   batch.add_table();
   batch.add_chain({"refuse", nullptr});
   batch.add_bare_rule("refuse", expression);
-  const Result<> tried = batch.commit(*netlink_);
+  const Result<> tried = session_.commit(batch);
   return tried || tried.error().code != Code::kNotFound;
 }
 
 Result<> NftTable::apply_all(const port::Ruleset& ruleset) {
+  const bool is_intact = session_.is_intact(family_, kNftTable);
+  if (applied_ && !is_intact)
+    LOG(kWarn, "port: restoring the Service rules after a change by another program");
+  const Shape needed = shape_of(ruleset);
   const bool fits = applied_ && applied_->service_cidr == ruleset.service_cidr &&
-                    applied_->pod_cidr == ruleset.pod_cidr && shape_.covers(shape_of(ruleset)) &&
-                    table_stands();
+                    applied_->pod_cidr == ruleset.pod_cidr && shape_.covers(needed) && is_intact;
   Leftovers leftovers;
-  Result<> done = fits ? change(ruleset, leftovers) : rebuild(ruleset);
+  Result<> done = fits ? change(ruleset, needed, leftovers) : rebuild(ruleset);
   // A change that the kernel refuses met a table that is not what we remember.
   if (!done && fits) done = rebuild(ruleset);
   if (!done) return done;
@@ -154,17 +131,18 @@ Result<> NftTable::apply_all(const port::Ruleset& ruleset) {
     applied_ = ruleset;
     leftovers = {true, true};
     allow_flows();  // not before: only a table that asks for it loads what tracks them
+    set_flow_timeouts();
   }
   flush(ruleset, leftovers);
   return admit_loopback(ruleset).with("allow Service traffic from loopback addresses");
 }
 
 Result<> NftTable::remove() {
-  if (!netlink_) netlink_ = TRY(Netlink::open(NETLINK_NETFILTER));
+  TRY(session_.open());
   forget();
   NftBatch batch(family_);
   batch.delete_table();
-  Result<> deleted = batch.commit(*netlink_);
+  Result<> deleted = session_.commit(batch);
   return deleted || deleted.error().code == Code::kNotFound ? Result<>() : deleted;
 }
 
@@ -172,10 +150,6 @@ void NftTable::forget() {
   applied_.reset();
   backend_addresses_.clear();
   cluster_addresses_.clear();
-}
-
-bool NftTable::table_stands() {
-  return table_handle_ != 0 && read_table_handle(*netlink_, family_) == table_handle_;
 }
 
 // One transaction, so no packet ever meets a table that is half made. The chains of a table that an
@@ -193,20 +167,15 @@ Result<> NftTable::rebuild(const port::Ruleset& ruleset, Old old) {
   forget();
   shape_ = shape_of(ruleset);
   size_t slots = 0;
-  for (const port::VirtualService& service : ruleset.services) {
-    slots += 2;
-    for (const Backends backends : {Backends(service.backends), Backends(service.inside)}) {
-      const SlotMap* map = slot_map(backends);
-      if (map != nullptr) slots += map->slots;
-    }
-  }
+  for (const port::VirtualService& service : ruleset.services)
+    slots += 3 + used_count(service.backends) + used_count(service.inside);
   NftBatch batch(family_, slots * (kElementBytes + 2 * family_.address_bytes));
   batch.add_table();
   if (old == Old::kDelete) {
     batch.delete_table();
     batch.add_table();
   } else {
-    empty_frame(batch, shape_, TRY(list_affinity_chains(*netlink_, family_)));
+    empty_frame(batch, shape_, TRY(list_table(session_.netlink(), family_, kNftTable)));
   }
   add_frame(batch, ruleset, shape_);
   // All elements of one map after the other: one message carries many.
@@ -215,21 +184,22 @@ Result<> NftTable::rebuild(const port::Ruleset& ruleset, Old old) {
     replace_slots(batch, service.at, {}, service.inside, true);
   }
   for (const port::VirtualService& service : ruleset.services) {
-    for (const Mark& mark : marks_of(service))
+    for (const Mark& mark : marks_of(ruleset, service))
       put_mark(batch, service, mark);
   }
   for (const port::VirtualService& service : ruleset.services)
     count_backends(batch, service, 1);
   for (const port::VirtualService& service : ruleset.services)
     count_address(batch, ruleset, service.at.address, 1);
-  Result<> committed = batch.commit(*netlink_);
-  table_handle_ = committed ? read_table_handle(*netlink_, family_) : 0;
-  return committed;
+  return session_.commit_whole_table(batch);
 }
 
 // Both lists are sorted: one walk finds what came, went and changed.
-Result<> NftTable::change(const port::Ruleset& ruleset, Leftovers& leftovers) {
+Result<> NftTable::change(const port::Ruleset& ruleset, const Shape& needed, Leftovers& leftovers) {
   NftBatch batch(family_);
+  for (const uint32_t count : needed.counts) {
+    if (shape_.counts.insert(count).second) add_count(batch, shape_, count);
+  }
   auto before = applied_->services.begin();
   auto after = ruleset.services.begin();
   while (before != applied_->services.end() || after != ruleset.services.end()) {
@@ -246,15 +216,15 @@ Result<> NftTable::change(const port::Ruleset& ruleset, Leftovers& leftovers) {
     leftovers.flows |= new_one != nullptr && new_one->resets_connections;
     leftovers.clients |= old_one != nullptr && old_one->affinity_seconds > 0;
   }
-  return batch.empty() ? Result<>() : batch.commit(*netlink_);
+  return batch.empty() ? Result<>() : session_.commit(batch);
 }
 
 void NftTable::replace_service(NftBatch& batch,
                                const port::Ruleset& ruleset,
                                const port::VirtualService* before,
                                const port::VirtualService* after) {
-  const Marks old_marks = before != nullptr ? marks_of(*before) : Marks{};
-  const Marks new_marks = after != nullptr ? marks_of(*after) : Marks{};
+  const Marks old_marks = before != nullptr ? marks_of(ruleset, *before) : Marks{};
+  const Marks new_marks = after != nullptr ? marks_of(ruleset, *after) : Marks{};
   for (size_t i = 0; i < old_marks.size(); i++) {
     if (old_marks[i] != new_marks[i] && old_marks[i].set != nullptr)
       batch.delete_element(old_marks[i].set, Registers().put(before->at));
@@ -303,7 +273,7 @@ void NftTable::count_address(NftBatch& batch,
 // backends. A client of a backend that is gone tries in vain until it is forgotten.
 void NftTable::flush(const port::Ruleset& ruleset, Leftovers leftovers) {
   if (leftovers.clients) {
-    const Result<size_t> forgotten = forget_stale_clients(*netlink_, ruleset);
+    const Result<size_t> forgotten = forget_stale_clients(session_, ruleset);
     if (!forgotten)
       LOG(kWarn, "port: cannot delete stale session affinity entries",
           kv("error", forgotten.error().message));
@@ -319,6 +289,7 @@ Result<> NftPacketFilter::apply(const port::Ruleset& ruleset) {
 }
 
 Result<> NftPacketFilter::remove() {
+  TRY(policies_.remove());
   TRY(four_.remove());
   return six_.remove();
 }

@@ -7,6 +7,8 @@
 #include <optional>
 #include <unordered_map>
 
+#include "port/linux/nft/nft_session.h"
+#include "port/linux/nft/policy_filter.h"
 #include "port/linux/nft/table_frame.h"
 #include "port/packet_filter.h"
 
@@ -14,7 +16,7 @@ namespace coracle::port_linux {
 
 class NftTable {
  public:
-  explicit NftTable(const Family& family) : family_(family) {}
+  NftTable(NftSession& session, const Family& family) : session_(session), family_(family) {}
   Result<> apply(const port::Ruleset& ruleset);
   Result<> remove();
 
@@ -27,7 +29,7 @@ class NftTable {
     bool flows = false;    // tracked UDP flows
     bool clients = false;  // remembered for affinity
   };
-  Result<> change(const port::Ruleset& ruleset, Leftovers& leftovers);
+  Result<> change(const port::Ruleset& ruleset, const Shape& needed, Leftovers& leftovers);
   void flush(const port::Ruleset& ruleset, Leftovers leftovers);
   void replace_service(NftBatch& batch,
                        const port::Ruleset& ruleset,
@@ -36,16 +38,14 @@ class NftTable {
   void count_address(NftBatch& batch, const port::Ruleset& ruleset, const Ip& address, int step);
   void forget();
   void count_backends(NftBatch& batch, const port::VirtualService& service, int step);
-  bool table_stands();
   Result<> apply_all(const port::Ruleset& ruleset);
   bool knows(const char* expression);
 
+  NftSession& session_;
   const Family& family_;
-  std::optional<Netlink> netlink_;
   std::optional<port::Ruleset> applied_;
   Shape shape_;  // what the table can hold
   bool lacks_fib_ = false;
-  uint64_t table_handle_ = 0;  // tells our table from one that somebody else made meanwhile
   std::unordered_map<Ip, uint32_t, IpHash> backend_addresses_;  // in how many places each is used
   std::unordered_map<Ip, uint32_t, IpHash> cluster_addresses_;  // likewise, as virtual address
 };
@@ -54,10 +54,14 @@ class NftPacketFilter : public port::PacketFilter {
  public:
   Result<> apply(const port::Ruleset& ruleset) override;
   Result<> remove() override;
+  port::PolicyFilter& policies() { return policies_; }
+  NftSession& session() { return session_; }
 
  private:
-  NftTable four_{kIpv4};
-  NftTable six_{kIpv6};
+  NftSession session_;
+  NftTable four_{session_, kIpv4};
+  NftTable six_{session_, kIpv6};
+  NftPolicyFilter policies_{session_};
 };
 
 }  // namespace coracle::port_linux

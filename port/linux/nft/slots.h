@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// How services become elements. A service with backends fills all slots 0..N-1 of one map, N the
-// smallest size that holds its backends; a new connection picks a slot by chance. Which slot leads
-// where depends only on the backends, and changes little with them. Backends for the inside
-// likewise fill the slots N..2N-1.
+// How services become elements of the map "slots". Each number of backends has its own range of
+// that many slots, and one rule that picks a random slot of the range, so all backends of a service
+// get equal shares. Slot 0 always leads to the first backend and is looked up last: it serves
+// services with one backend, and a packet that passes the rules while the number changes.
 #pragma once
 
 #include <array>
@@ -15,24 +15,12 @@
 
 namespace coracle::port_linux {
 
-struct SlotMap {
-  const char* name;
-  uint32_t slots;
-};
-
-inline constexpr std::array<SlotMap, 5> kSlotMaps{{
-    {"slots_16", 16},
-    {"slots_64", 64},
-    {"slots_256", 256},
-    {"slots_1024", 1024},
-    {"slots_4096", 4096},
-}};
 inline constexpr size_t kBackendsMax = 4096;  // per service; more are not used
 
 using Backends = std::span<const port::Backend>;
-const SlotMap* slot_map(Backends backends);  // null: there are none
-// Backend of each slot, evenly spread.
-std::vector<const port::Backend*> assign_slots(Backends backends, uint32_t slots);
+uint32_t used_count(Backends backends);
+// `inside`: of the backends for clients on this node.
+uint32_t first_slot(uint32_t count, bool inside);
 
 // Parts of a key or its data as the registers of a rule hold them: each begins a new one, of four
 // bytes. Addresses and ports are in network order.

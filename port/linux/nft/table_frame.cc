@@ -16,6 +16,10 @@ constexpr NftSet kSets[] = {
     {kAddressSet, {Part::kAddress}},
     {kHairpinSet, {Part::kAddress, Part::kAddress}},
     {kMasqueradeSet, {Part::kAddress, Part::kProtocol, Part::kPort}},
+    {kOutsideSet, {Part::kAddress, Part::kProtocol, Part::kPort}},
+    {kSlotMap,
+     {Part::kAddress, Part::kProtocol, Part::kPort, Part::kSlot},
+     {Part::kAddress, Part::kPort}},
     {kAffineMap, {Part::kAddress, Part::kProtocol, Part::kPort}, {}, true},
 };
 constexpr NftSet kClients{kClientMap,
@@ -24,12 +28,6 @@ constexpr NftSet kClients{kClientMap,
                           false,
                           true,
                           kClientsMax};
-
-constexpr NftSet slot_set(const SlotMap& map) {
-  return {map.name,
-          {Part::kAddress, Part::kProtocol, Part::kPort, Part::kSlot},
-          {Part::kAddress, Part::kPort}};
-}
 
 constexpr int32_t kDestinationNat = -100;
 constexpr int32_t kFilter = 0;
@@ -46,6 +44,11 @@ constexpr NftChain kChains[] = {
     {"refuse_forward", "filter", NF_INET_FORWARD, kFilter},
     {"refuse_output", "filter", NF_INET_LOCAL_OUT, kFilter},
 };
+constexpr NftChain kSourceChains[] = {
+    {"sources_prerouting", "filter", NF_INET_PRE_ROUTING, kDestinationNat - 10},
+    {"sources_output", "filter", NF_INET_LOCAL_OUT, kDestinationNat - 10},
+};
+constexpr size_t kUnusedCountsMax = 16;  // beyond, their rules are removed
 
 constexpr std::string_view kAffinityPrefix = "affinity_";
 constexpr std::string_view kNodeAffinityPrefix = "node_affinity_";
@@ -70,21 +73,74 @@ std::string affinity_chain(Entrance entrance, uint32_t seconds) {
   return join({node ? kNodeAffinityPrefix : kAffinityPrefix, std::to_string(seconds)});
 }
 
+std::string entrance_chain(Entrance entrance, bool inside) {
+  return join({inside ? "inside_" : "", entrance == Entrance::kNode ? "node_ports" : "services"});
+}
+
+std::string spread_chain(Entrance entrance, bool inside) {
+  return entrance_chain(entrance, inside) + "_spread";
+}
+
+void add_slot_rule(NftBatch& batch, Entrance entrance, bool inside, uint32_t count) {
+  const std::string chain =
+      count > 1 ? spread_chain(entrance, inside) : entrance_chain(entrance, inside);
+  NftRuleText rule(batch, chain.c_str());
+  load_port(rule, entrance).random(count, first_slot(count, inside));
+  batch.add_rule(rule.dnat_by(kSlotMap).get());
+}
+
 // A client that is known goes where it went; another one gets a slot by chance.
-void fill_entrance(
-    NftBatch& batch, const Shape& shape, Entrance entrance, const char* chain, bool inside) {
+void fill_entrance(NftBatch& batch, const Shape& shape, Entrance entrance, bool inside) {
+  const std::string chain = entrance_chain(entrance, inside);
+  const std::string spread = spread_chain(entrance, inside);
+  batch.add_chain({chain.c_str(), nullptr});
+  batch.add_chain({spread.c_str(), nullptr});
   if (!shape.timeouts.empty()) {
-    NftRuleText known(batch, chain);
+    NftRuleText known(batch, chain.c_str());
     batch.add_rule(load_port(known.source_address(), entrance).dnat_by(kClientMap).get());
   }
-  for (const SlotMap& map : kSlotMaps) {
-    if (!shape.has(map)) continue;
-    NftRuleText rule(batch, chain);
-    batch.add_rule(load_port(rule, entrance)
-                       .random(map.slots, inside ? map.slots : 0)
-                       .dnat_by(map.name)
-                       .get());
+  batch.add_rule(NftRuleText(batch, chain.c_str()).jump(spread.c_str()).get());
+  add_slot_rule(batch, entrance, inside, 1);
+}
+
+NftRuleText& if_node_port(NftRuleText& rule, const Family& family) {
+  rule.if_destination_not_in(family.loopback).if_to_this_node();
+  return load_port(rule, Entrance::kAddress).not_in_set(kOutsideSet);
+}
+
+NftRuleText& if_was_node_port(NftRuleText& rule, const port::Ruleset& ruleset) {
+  rule.original_destination().not_in(ruleset.service_cidr);
+  return load_original_port(rule, Entrance::kAddress).not_in_set(kOutsideSet);
+}
+
+// loadBalancerSourceRanges, before the destination is translated.
+void add_source_rules(NftBatch& batch, const Shape& shape) {
+  batch.add_chain({"sources", nullptr});
+  for (const NftChain& chain : kSourceChains) {
+    batch.add_chain(chain);
+    batch.add_rule(NftRuleText(batch, chain.name).if_new().jump("sources").get());
   }
+  const auto to_port = [&batch](const port::VirtualPort& at) {
+    NftRuleText rule(batch, "sources");
+    rule.if_protocol(static_cast<uint8_t>(at.transport));
+    rule.destination_port().equals(std::string_view(Registers().put(at.port)).substr(0, 2));
+    if (is_node_port(at)) if_node_port(rule, batch.family());
+    if (!is_node_port(at)) rule.destination_address().equals(at.address.bytes());
+    return rule;
+  };
+  for (const auto& [at, sources] : shape.sources) {
+    for (const Cidr& source : sources)
+      batch.add_rule(to_port(at).if_source_in(source).accept().get());
+    batch.add_rule(to_port(at).drop().get());
+  }
+}
+
+// Links with a small MTU often lose the ICMP messages that path MTU discovery depends on.
+void add_mss_rules(NftBatch& batch, const Cidr& pods) {
+  NftRuleText from(batch, "refuse_forward");
+  batch.add_rule(from.if_syn().if_source_in(pods).clamp_mss().get());
+  NftRuleText to(batch, "refuse_forward");
+  batch.add_rule(to.if_syn().if_destination_in(pods).clamp_mss().get());
 }
 
 // Clients are remembered behind the translation, where the packet itself says which backend it got:
@@ -106,7 +162,7 @@ void add_affinity(NftBatch& batch,
   for (const char* chain : {"input", "postrouting"}) {
     NftRuleText rule(batch, chain);
     rule.if_dnat();
-    if (entrance == Entrance::kNode) rule.original_destination().not_in(ruleset.service_cidr);
+    if (entrance == Entrance::kNode) if_was_node_port(rule, ruleset);
     batch.add_rule(load_original_port(rule, entrance).jump_by(kAffineMap).get());
   }
 }
@@ -119,17 +175,13 @@ void add_entrance(NftBatch& batch,
                   Entrance entrance,
                   bool inside) {
   const bool node = entrance == Entrance::kNode;
-  const char* to = node ? "node_ports" : "services";
-  if (inside) {
-    to = node ? "inside_node_ports" : "inside_services";
-    batch.add_chain({to, nullptr});
-  }
-  fill_entrance(batch, shape, entrance, to, inside);
+  const std::string to = entrance_chain(entrance, inside);
+  fill_entrance(batch, shape, entrance, inside);
   for (const char* chain : {"prerouting", "output"}) {
     NftRuleText rule(batch, chain);
     if (inside && chain == std::string_view("prerouting")) rule.if_entering_by(ruleset.pod_link);
-    if (node) rule.if_destination_not_in(batch.family().loopback).if_to_this_node();
-    batch.add_rule(rule.jump(to).get());
+    if (node) if_node_port(rule, batch.family());
+    batch.add_rule(rule.jump(to.c_str()).get());
   }
 }
 
@@ -163,7 +215,7 @@ void add_refuse_rules(NftBatch& batch, const Shape& shape) {
   if (shape.node_ports) {
     NftRuleText node(batch, "refuse_input");
     load_port(node.if_new(), Entrance::kNode).in_set(kRefusedSet);
-    node.if_destination_not_in(loopback).if_to_this_node().go_to("refuse");
+    if_node_port(node.if_not_dnat(), batch.family()).go_to("refuse");
     batch.add_rule(node.get());
   }
   batch.add_rule(NftRuleText(batch, "refuse").if_tcp().reset().get());
@@ -195,7 +247,7 @@ void add_postrouting_rules(NftBatch& batch, const port::Ruleset& ruleset, const 
   batch.add_rule(hidden.in_set(kMasqueradeSet).masquerade().get());
   if (shape.node_ports) {
     NftRuleText node(batch, "postrouting");
-    node.if_dnat().original_destination().not_in(ruleset.service_cidr);
+    if_was_node_port(node.if_dnat(), ruleset);
     load_original_port(node, Entrance::kNode);
     batch.add_rule(node.in_set(kMasqueradeSet).masquerade().get());
   }
@@ -213,8 +265,8 @@ void add_postrouting_rules(NftBatch& batch, const port::Ruleset& ruleset, const 
 }  // namespace
 
 bool Shape::covers(const Shape& needed) const {
-  return (needed.maps & ~maps) == 0 && (node_ports || !needed.node_ports) &&
-         (inside || !needed.inside) &&
+  return counts.size() <= needed.counts.size() + kUnusedCountsMax && sources == needed.sources &&
+         (node_ports || !needed.node_ports) && (inside || !needed.inside) &&
          std::includes(timeouts.begin(), timeouts.end(), needed.timeouts.begin(),
                        needed.timeouts.end());
 }
@@ -224,11 +276,11 @@ Shape shape_of(const port::Ruleset& ruleset) {
   for (const port::VirtualService& service : ruleset.services) {
     shape.node_ports |= is_node_port(service.at) || !service.inside.empty();
     shape.inside |= !service.inside.empty();
+    if (service.sources) shape.sources[service.at] = *service.sources;
     if (service.for_inside().empty()) continue;
     if (service.affinity_seconds > 0) shape.timeouts.insert(service.affinity_seconds);
     for (const Backends backends : {Backends(service.backends), Backends(service.inside)}) {
-      if (const SlotMap* map = slot_map(backends))
-        shape.maps |= 1u << static_cast<unsigned>(map - kSlotMaps.data());
+      if (backends.size() > 1) shape.counts.insert(used_count(backends));
     }
   }
   return shape;
@@ -242,33 +294,37 @@ std::string affinity_chain(const port::VirtualPort& at, uint32_t seconds) {
   return affinity_chain(is_node_port(at) ? Entrance::kNode : Entrance::kAddress, seconds);
 }
 
-bool is_affinity_chain(std::string_view name) {
-  return name.starts_with(kAffinityPrefix) || name.starts_with(kNodeAffinityPrefix);
+// Sets and chains that another release or program has added are deleted.
+void empty_frame(NftBatch& batch, const Shape& shape, const TableContent& content) {
+  batch.delete_rules();
+  for (const std::string& set : content.sets) {
+    const auto is_it = [&set](const NftSet& ours) { return set == ours.name; };
+    if (std::ranges::any_of(kSets, is_it))
+      batch.empty_set(set.c_str());
+    else if (set != kClientMap)
+      batch.delete_set(set.c_str());
+  }
+  for (const std::string& chain : content.chains) {
+    const auto is_it = [&chain](const NftChain& ours) { return chain == ours.name; };
+    const bool stays = std::ranges::any_of(kChains, is_it) ||
+                       (!shape.sources.empty() && std::ranges::any_of(kSourceChains, is_it)) ||
+                       chain == spread_chain(Entrance::kAddress, false);
+    if (!stays) batch.delete_chain(chain.c_str());
+  }
 }
 
-// Each set is added first, so that what follows finds it. Adding one that exists changes nothing.
-void empty_frame(NftBatch& batch, const Shape& shape, const std::set<std::string>& chains) {
-  batch.delete_rules();
-  for (const NftSet& set : kSets) {
-    batch.add_set(set);
-    batch.empty_set(set.name);
+void add_count(NftBatch& batch, const Shape& shape, uint32_t count) {
+  for (const Entrance entrance : {Entrance::kAddress, Entrance::kNode}) {
+    if (entrance == Entrance::kNode && !shape.node_ports) continue;
+    if (shape.inside) add_slot_rule(batch, entrance, true, count);
+    add_slot_rule(batch, entrance, false, count);
   }
-  for (const SlotMap& map : kSlotMaps) {
-    batch.add_set(slot_set(map));
-    if (shape.has(map)) batch.empty_set(map.name);
-    if (!shape.has(map)) batch.delete_set(map.name);
-  }
-  for (const std::string& chain : chains)
-    batch.delete_chain(chain.c_str());
 }
 
 void add_frame(NftBatch& batch, const port::Ruleset& ruleset, const Shape& shape) {
   for (const NftSet& set : kSets)
     batch.add_set(set);
   if (!shape.timeouts.empty()) batch.add_set(kClients);
-  for (const SlotMap& map : kSlotMaps) {
-    if (shape.has(map)) batch.add_set(slot_set(map));
-  }
   for (const NftChain& chain : kChains)
     batch.add_chain(chain);
   for (const Entrance entrance : {Entrance::kAddress, Entrance::kNode}) {
@@ -276,7 +332,11 @@ void add_frame(NftBatch& batch, const port::Ruleset& ruleset, const Shape& shape
     if (shape.inside) add_entrance(batch, ruleset, shape, entrance, true);
     add_entrance(batch, ruleset, shape, entrance, false);
   }
+  for (const uint32_t count : shape.counts)
+    add_count(batch, shape, count);
+  if (!shape.sources.empty()) add_source_rules(batch, shape);
   add_lost_rules(batch, ruleset.pod_cidr);
+  add_mss_rules(batch, ruleset.pod_cidr);
   add_refuse_rules(batch, shape);
   add_postrouting_rules(batch, ruleset, shape);
 }

@@ -10,25 +10,53 @@ namespace {
 class LinkWatchTest : public HostTest, protected LinkEvents {
  protected:
   void on_links_changed() override { ++told_; }
-  bool is_told(int times) {
-    return port_.run_until([&] { return told_ == times; }, seconds(5));
+  void SetUp() override {
+    HostTest::SetUp();
+    if (IsSkipped()) return;
+    // IPv6 would report its link-local addresses a second later.
+    ASSERT_TRUE(run_shell("echo 1 > /proc/sys/net/ipv6/conf/default/disable_ipv6"));
+    ASSERT_TRUE(
+        run_shell("echo 0 > /proc/sys/net/ipv4/ip_forward; ip link add here up type bridge"));
+    ASSERT_TRUE(port_.machine.watch_links(*this));
+    EXPECT_TRUE(is_told()) << "of what was before";
+  }
+  bool is_told(Duration limit = seconds(20)) {
+    told_ = 0;
+    return port_.run_until([&] { return told_ > 0; }, limit);
+  }
+  void settle() {
+    while (is_told(milliseconds(700))) {
+    }
   }
 
   LinuxPort port_;
   int told_ = 0;
 };
 
-TEST_F(LinkWatchTest, TellsOnceOfManyChanges) {
-  ASSERT_TRUE(port_.machine.watch_links(*this));
-  EXPECT_TRUE(is_told(1)) << "of what was before";
-  int times = 1;
-  for (const char* change :
-       {"ip link add here type veth peer there; ip link set here up; ip link set there up",
-        "ip addr add 192.0.2.1/24 dev here", "ip route add 198.51.100.0/24 via 192.0.2.2"}) {
+TEST_F(LinkWatchTest, TellsOfEachKindOfChangeButNotOfOurOwnRules) {
+  settle();
+  for (const char* change : {"ip addr add 192.0.2.1/24 dev here",
+                             "echo 1 > /proc/sys/net/ipv4/ip_forward", "nft add table ip other"}) {
     ASSERT_TRUE(run_shell(change));
-    EXPECT_TRUE(is_told(++times)) << change;
+    EXPECT_TRUE(is_told()) << change;
   }
-  EXPECT_FALSE(port_.run_until([&] { return told_ != times; }, seconds(2))) << "nothing changed";
+  ASSERT_TRUE(port_.machine.packet_filter().apply(
+      {*parse_cidr("10.43.0.0/16"), *parse_cidr("10.42.0.0/16"), {}, "here"}));
+  EXPECT_FALSE(is_told(milliseconds(700)));
+}
+
+TEST_F(LinkWatchTest, GoesOnAfterItsSocketsOverflowed) {
+  ASSERT_TRUE(
+      run_shell("seq 0 2999 | awk '{print \"route add 10.9.\" int($1 / 250) \".\" $1 % 250 \" dev "
+                "here\"}' | ip -batch -"));
+  ASSERT_TRUE(
+      run_shell("(echo add table ip big; seq 9000 | sed 's/^/add chain ip big c/') | nft -f -"));
+  EXPECT_TRUE(is_told());
+  settle();
+  for (const char* change : {"ip addr add 192.0.2.1/24 dev here", "nft add table ip other"}) {
+    ASSERT_TRUE(run_shell(change));
+    EXPECT_TRUE(is_told()) << change;
+  }
 }
 
 }  // namespace

@@ -105,5 +105,21 @@ TEST_P(LinksTest, RoutesLeadByWayOfNeighbours) {
   EXPECT_TRUE(links_.routes_via_gateways()->empty());
 }
 
+TEST_P(LinksTest, RoutesAndLinksOfTheHostAreLeftAlone) {
+  ASSERT_TRUE(ensure_bridge());
+  ASSERT_TRUE(
+      run("ip link add lan up type bridge && ip addr add 192.0.2.1/24 dev lan && "
+          "ip route add 10.43.0.0/16 via 192.0.2.9 && ip route add 10.42.7.0/24 via 192.0.2.9"));
+  EXPECT_EQ(links_.ensure_route(cidr("10.43.0.0/16"), "cni-test").error().code, Code::kConflict);
+  EXPECT_EQ(links_.ensure_route_via(cidr("10.42.7.0/24"), ip("192.0.2.7")).error().code,
+            Code::kConflict);
+  EXPECT_EQ(links_.ensure_bridge("lan", {cidr("10.42.0.1/24")}).error().code, Code::kConflict);
+  for (const char* network : {"10.43.0.0/16", "10.42.7.0/24", "192.0.2.0/24"})
+    EXPECT_TRUE(links_.remove_route(cidr(network)));
+  EXPECT_TRUE(links_.remove_link("lan"));
+  EXPECT_TRUE(
+      run("test $(ip route show dev lan | grep -c -e 'via 192.0.2.9' -e '^192.0.2.0/24') = 3"));
+}
+
 }  // namespace
 }  // namespace coracle::port_linux

@@ -317,7 +317,7 @@ TEST_P(PacketFilterTest, UdpFlowsFollowANodePortThatComesAndGoes) {
   EXPECT_EQ(send(), -1) << "nor do they stay when it is gone";
 }
 
-TEST_P(PacketFilterTest, ManyBackendsUseLargerMaps) {
+TEST_P(PacketFilterTest, ManyBackendsShareTheConnections) {
   VirtualService many = service("10.43.0.1", {1, 2});
   for (uint16_t i = 0; i < 30; i++)  // the same two pods under many ports that lead nowhere else
     many.backends.push_back({addresses_[1], static_cast<uint16_t>(9000 + i)});
@@ -338,7 +338,7 @@ TEST_P(PacketFilterTest, ThousandBackendsAreAllUsed) {
     many.backends.push_back({addresses_[1], static_cast<uint16_t>(9000 + i)});
   apply({many});
   EXPECT_TRUE(
-      run("test $(nft list map ip coracle slots_1024 | grep -o '10.42.0.3 . [0-9]*' "
+      run("test $(nft list map ip coracle slots | grep -o '10.42.0.3 . [0-9]*' "
           "| sort -u | wc -l) = 1000"));
   apply({service("10.43.0.1", {1})});
   EXPECT_EQ(reach(0, "10.43.0.1", 80), 1);
@@ -456,22 +456,111 @@ TEST_P(PacketFilterTest, ThousandServicesLoadAndChange) {
   EXPECT_EQ(reach(0, "10.43.4.231", 80), -EHOSTUNREACH);
 }
 
-TEST(Slots, AreSharedEvenlyAndMoveLittle) {
-  std::vector<Backend> list;
-  for (uint32_t i = 0; i < 5; i++)
-    list.push_back({Ip4{0x0a2a0005 + i}, 8080});
-  const auto five = assign_slots(list, 64);
-  std::map<const Backend*, int> shares;
-  for (const Backend* backend : five)
-    shares[backend]++;
-  EXPECT_EQ(shares.size(), 5u);
-  for (const auto& [backend, share] : shares)
-    EXPECT_TRUE(share == 12 || share == 13) << share;
-  const auto four = assign_slots(std::span(list).first(4), 64);
-  int moved = 0;
-  for (size_t slot = 0; slot < 64; slot++)
-    moved += *five[slot] != *four[slot];
-  EXPECT_LT(moved, 40);
+// Nine and 17 are the worst numbers for a table of fixed size. The bounds are six standard
+// deviations wide; a share of two to one lies beyond them.
+TEST_P(PacketFilterTest, EachNumberOfBackendsGetsEqualShares) {
+  std::vector<Fd> sinks;
+  VirtualService many = service("10.43.0.1", {}, Transport::kUdp);
+  for (const size_t count : {size_t{9}, size_t{17}, size_t{3}}) {
+    many.backends.clear();
+    for (uint16_t i = 0; i < count; i++) {
+      many.backends.push_back({addresses_[1], static_cast<uint16_t>(9000 + i)});
+      if (i < sinks.size()) continue;
+      Peer at(addresses_[1], many.backends.back().port);
+      sinks.push_back(socket_in(1, SOCK_DGRAM));
+      ASSERT_EQ(::bind(sinks.back().get(), at.get(), at.size), 0);
+    }
+    many.at.port = static_cast<uint16_t>(count);  // no flow is known from the round before
+    apply({many});
+    ASSERT_EQ(reach(0, "10.42.0.3", 8080), 1) << "neighbours are resolved";
+    std::vector<int> shares(count);
+    for (uint16_t flow = 0; flow < 400 * count; flow++) {
+      const Fd client = socket_in(0, SOCK_DGRAM);
+      Peer from(addresses_[0], static_cast<uint16_t>(10'000 + flow));
+      ASSERT_EQ(::bind(client.get(), from.get(), from.size), 0);
+      ASSERT_EQ(connect(client, "10.43.0.1", many.at.port), 0);
+      ASSERT_EQ(::send(client.get(), "x", 1, 0), 1);
+      for (size_t i = 0; flow % 50 == 49 && i < count; i++) {
+        for (char byte; ::recv(sinks[i].get(), &byte, 1, 0) == 1;)
+          shares[i]++;
+      }
+    }
+    for (const int share : shares)
+      EXPECT_NEAR(share, 400, 120) << "of " << count;
+  }
+}
+
+TEST_P(PacketFilterTest, SourceRangesHoldAtEveryAddressOfTheNode) {
+  for (const char* net : {"172.30.0", "172.31.0"})
+    add_machine_outside(net);
+  const auto is_dropped = [&](int client, const char* address) {
+    return connect(socket_in(client, SOCK_STREAM), address, 80, 100) == ETIMEDOUT;
+  };
+  VirtualService everywhere = service("0.0.0.0", {1});
+  everywhere.masquerade = true;
+  apply({everywhere});
+  EXPECT_EQ(reach(3, "172.30.0.1", 80), 1);
+  EXPECT_EQ(reach(4, "172.31.0.1", 80), 1);
+  everywhere.sources = {cidr("172.30.0.0/24"), cidr("192.0.2.0/24")};
+  apply({everywhere, service("10.43.0.1", {2})});
+  ASSERT_TRUE(run("nft list table ip coracle > /dev/null"));
+  EXPECT_EQ(reach(3, "172.30.0.1", 80), 1);
+  EXPECT_TRUE(is_dropped(4, "172.31.0.1"));
+  EXPECT_TRUE(is_dropped(0, "172.30.0.1")) << "a Pod";
+  EXPECT_TRUE(is_dropped(-1, "172.31.0.1")) << "the node itself";
+  EXPECT_EQ(reach(0, "10.43.0.1", 80), 2) << "the same port of a cluster IP";
+  VirtualService exact = service("172.30.0.1", {1});
+  exact.sources.emplace();
+  apply({everywhere, exact, service("172.31.0.1", {2})});
+  EXPECT_TRUE(is_dropped(3, "172.30.0.1")) << "no range of this family";
+  ASSERT_TRUE(run(inside(pods_[4], "ip route add 10.42.0.0/24 via 172.31.0.1")));
+  const Fd client = socket_in(4, SOCK_STREAM);
+  ASSERT_EQ(connect(client, "172.31.0.1", 80), 0) << "another service has this address";
+  Ip from;
+  EXPECT_EQ(accepted(&from), 2);
+  EXPECT_EQ(from, ip("172.31.0.9")) << "and is not masqueraded";
+}
+
+TEST_P(PacketFilterTest, AnyChangeByAnotherProgramIsUndone) {
+  const std::string listing = "nft list table ip coracle | sort";
+  apply({service("10.43.0.1", {1, 2}), service("10.43.0.2", {})});
+  const std::string saved = "/tmp/coracle-table-" + std::to_string(::getpid());
+  ASSERT_TRUE(run(listing + " > " + saved));
+  for (const char* damage :
+       {"flush ruleset", "flush table ip coracle", "flush map ip coracle slots",
+        "flush chain ip coracle prerouting", "delete element ip coracle cluster_ips { 10.43.0.1 }",
+        "add rule ip coracle refuse_forward tcp dport { 80, 8080 } drop",
+        "add chain ip coracle refuse_forward { policy drop; }",
+        "add table ip coracle { flags dormant; }",
+        "add chain ip coracle other { type filter hook forward priority 1; policy drop; }"}) {
+    ASSERT_TRUE(run(join({"nft '", damage, "'"}))) << damage;
+    apply(ruleset_.services);
+    EXPECT_GT(reach(0, "10.43.0.1", 80), 0) << damage;
+    EXPECT_TRUE(run(listing + " | diff " + saved + " - >&2")) << damage;
+  }
+  ASSERT_TRUE(run("nft -a list table ip coracle > " + saved + " && nft add table inet other"));
+  apply(ruleset_.services);
+  EXPECT_TRUE(run("nft -a list table ip coracle | diff " + saved + " -")) << "another table";
+  ::unlink(saved.c_str());
+}
+
+TEST_P(PacketFilterTest, AFirewallThatDropsForwardedPacketsIsFound) {
+  const std::string head = "table inet fw { chain pass { type filter hook forward priority 0; ";
+  const std::string source = six() ? "ip6 saddr " : "ip saddr ";
+  for (const std::string& rules : std::vector<std::string>{
+           "policy drop;", "policy accept;", "counter reject;", "tcp dport 22 drop;",
+           "policy drop; iifname docker0 accept;", "policy drop; counter accept;",
+           "policy drop; iifname cni-test accept;", "policy drop; iifname \"cni*\" accept;",
+           "policy drop; iifname { eth0, cni-test } accept;",
+           "policy drop; " + source + "10.42.0.0/16 accept;",
+           "policy drop; " + source + "{ 10.0.0.0/8, 192.0.2.0/24 } accept;",
+           "policy drop; " + source + "10.44.0.0/16 accept;"}) {
+    ASSERT_TRUE(run("nft 'flush ruleset; " + head + rules + " }; }'")) << rules;
+    const std::string found = *links_.find_forward_drop(ruleset_.pod_cidr, "cni-test");
+    const int error =
+        connect(socket_in(0, SOCK_STREAM), "10.42.0.3", 8080, found.empty() ? 10'000 : 100);
+    EXPECT_EQ(found, error == 0 ? "" : "inet fw pass") << rules;
+  }
 }
 
 }  // namespace

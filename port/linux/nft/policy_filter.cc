@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "port/linux/nft/policy_filter.h"
+
+#include <netinet/in.h>
+// After netinet/in.h, whose types it would otherwise define again.
+#include <linux/netfilter.h>
+
+#include "base/bytes.h"
+#include "port/linux/netlink/route.h"
+#include "port/linux/nft/nft_expressions.h"
+#include "port/linux/nft/slots.h"
+
+namespace coracle::port_linux {
+namespace {
+
+// An accept ends only its own chain, so a packet that may leave its source is still checked for its
+// destination.
+constexpr NftChain kPolicyHooks[] = {
+    {"egress_forward", "filter", NF_INET_FORWARD, -2},
+    {"egress_input", "filter", NF_INET_LOCAL_IN, -2},
+    {"ingress_forward", "filter", NF_INET_FORWARD, -1},
+};
+// NF_BR_PRE_ROUTING, before the bridge learns the source and before br_netfilter.
+constexpr NftChain kSourceHook{"pod_sources", "filter", 0, -300};
+
+constexpr std::string_view kSolicitation = "\x87";  // ICMPv6 types 135 and 136
+constexpr std::string_view kAdvertisement = "\x88";
+
+NftRuleText& if_icmp6(NftRuleText& rule, std::string_view first, std::string_view last) {
+  return rule.if_protocol(IPPROTO_ICMPV6)
+      .payload(NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1)
+      .between(first, last);
+}
+
+void add_policy_hook_rules(NftBatch& batch, const PolicyContent&) {
+  for (const NftChain& hook : kPolicyHooks) {
+    batch.add_rule(NftRuleText(batch, hook.name).if_established().accept().get());
+    NftRuleText self(batch, hook.name);
+    batch.add_rule(self.source_address().destination_address().in_set("self").accept().get());
+  }
+  if (batch.family().number == kIpv6.number) {
+    NftRuleText neighbours(batch, "egress_input");
+    batch.add_rule(if_icmp6(neighbours, kSolicitation, kAdvertisement).accept().get());
+  }
+  for (const char* chain : {"egress_forward", "egress_input"})
+    batch.add_rule(NftRuleText(batch, chain).source_address().jump_by("egress").get());
+  batch.add_rule(
+      NftRuleText(batch, "ingress_forward").destination_address().jump_by("ingress").get());
+}
+
+// Frames between two ports would bypass the IP hooks, so only ARP and neighbour discovery may go to
+// anybody but the gateway. Hardware addresses are checked if they have our prefix: Pods of an
+// earlier release have random ones.
+void add_frame_source_rules(NftBatch& batch, const PolicyContent& content) {
+  constexpr uint32_t kLink = NFT_PAYLOAD_LL_HEADER;
+  constexpr uint32_t kNetwork = NFT_PAYLOAD_NETWORK_HEADER;
+  constexpr uint32_t kArpSenderOffset = 14;
+  constexpr uint32_t kTargetOffset = 8;  // in a neighbour advertisement
+  constexpr std::string_view kTypeIp4("\x08\x00", 2);
+  constexpr std::string_view kTypeArp = "\x08\x06";
+  constexpr std::string_view kTypeIp6 = "\x86\xdd";
+  const std::string gateway = mac_for(content.gateway);
+  const auto rule = [&batch](std::string_view type) {
+    NftRuleText text(batch, kSourceHook.name);
+    if (!type.empty()) text.payload(kLink, 12, 2).equals(type);
+    return text;
+  };
+  const auto add = [&batch](const NftRuleText& text) { batch.add_rule(text.get()); };
+  const auto from_own6 = [](NftRuleText& text) -> NftRuleText& {
+    return text.input_link().payload(kNetwork, kIpv6.source_offset, 16).in_set("sources6");
+  };
+  add(rule({}).input_link().differs(content.link_prefix).accept());
+  add(rule({})
+          .payload(kLink, 6, 2)
+          .equals(kMacPrefix)
+          .input_link()
+          .payload(kLink, 6, 6)
+          .not_in_set("macs")
+          .drop());
+  add(rule(kTypeIp4)
+          .payload(kLink, 0, 6)
+          .equals(gateway)
+          .input_link()
+          .payload(kNetwork, kIpv4.source_offset, 4)
+          .in_set("sources")
+          .accept());
+  add(rule(kTypeArp)
+          .input_link()
+          .payload(kNetwork, kArpSenderOffset, 4)
+          .in_set("sources")
+          .accept());
+  NftRuleText advertisement = rule(kTypeIp6);
+  if_icmp6(advertisement, kAdvertisement, kAdvertisement).input_link();
+  add(advertisement.payload(NFT_PAYLOAD_TRANSPORT_HEADER, kTargetOffset, 16)
+          .not_in_set("sources6")
+          .drop());
+  add(from_own6(rule(kTypeIp6).payload(kLink, 0, 6).equals(gateway)).accept());
+  NftRuleText solicitation = rule(kTypeIp6);
+  add(from_own6(if_icmp6(solicitation, kSolicitation, kSolicitation)).accept());
+  NftRuleText link_local = rule(kTypeIp6);
+  if_icmp6(link_local, kSolicitation, kAdvertisement);
+  add(link_local.payload(kNetwork, kIpv6.source_offset, 2).equals("\xfe\x80").accept());
+  add(rule({}).drop());
+}
+
+}  // namespace
+
+Result<> NftPolicyFilter::apply(const port::PolicyRuleset& ruleset, bool is_ip6) {
+  if (ruleset.ingress.empty() && ruleset.egress.empty()) return tables_[is_ip6].remove();
+  std::map<std::string, std::string> earlier = std::exchange(names_[is_ip6], {});
+  const auto name_of = [&](std::string_view kind, const std::string& name) {
+    const auto [known, is_new] = names_[is_ip6].try_emplace(join({kind, name}));
+    if (is_new) known->second = std::move(earlier[known->first]);
+    if (known->second.empty()) known->second = join({kind, std::to_string(++last_name_)});
+    return known->second;
+  };
+  PolicyContent content;
+  content.hooks.assign(std::begin(kPolicyHooks), std::end(kPolicyHooks));
+  content.add_fixed_rules = add_policy_hook_rules;
+  PolicyContent::Set& self = content.sets["self"] = {{nullptr, {Part::kAddress, Part::kAddress}}};
+  for (const auto& [name, pods] :
+       {std::pair{"ingress", &ruleset.ingress}, {"egress", &ruleset.egress}}) {
+    PolicyContent::Set& map = content.sets[name] = {{nullptr, {Part::kAddress}, {}, true}};
+    for (const auto& [address, chain] : *pods) {
+      map.elements.emplace(address.bytes(), name_of("rules_", chain));
+      self.elements.emplace(join({address.bytes(), address.bytes()}), "");
+    }
+  }
+  for (const auto& [name, addresses] : ruleset.address_sets) {
+    PolicyContent::Set& set = content.sets[name_of("pods_", name)] = {{nullptr, {Part::kAddress}}};
+    for (const Ip& address : addresses)
+      set.elements.emplace(address.bytes(), "");
+  }
+  for (const auto& [name, ports] : ruleset.port_sets) {
+    PolicyContent::Set& set = content.sets[name_of("ports_", name)];
+    set.type = {nullptr, {Part::kAddress, Part::kProtocol, Part::kPort}};
+    for (const port::VirtualPort& port : ports)
+      set.elements.emplace(std::string_view(Registers().put(port)), "");
+  }
+  for (const auto& [name, rules] : ruleset.chains) {
+    for (port::PolicyRule& rule : content.chains[name_of("rules_", name)] = rules) {
+      const bool of_ports = rule.match == port::PolicyRule::Match::kPortSet;
+      if (!rule.set.empty()) rule.set = name_of(of_ports ? "ports_" : "pods_", rule.set);
+      if (!rule.chain.empty()) rule.chain = name_of("rules_", rule.chain);
+    }
+  }
+  return tables_[is_ip6].apply(std::move(content));
+}
+
+Result<> NftPolicyFilter::apply(const port::PodSources& sources) {
+  PolicyContent content;
+  content.hooks = {kSourceHook};
+  content.add_fixed_rules = add_frame_source_rules;
+  content.link_prefix = sources.link_prefix;
+  content.gateway = sources.gateway;
+  content.sets["macs"] = {{nullptr, {Part::kLinkName, Part::kMac}}};
+  content.sets["sources"] = {{nullptr, {Part::kLinkName, Part::kAddress}}};
+  content.sets["sources6"] = {{nullptr, {Part::kLinkName, Part::kAddress6}}};
+  for (const auto& [link, addresses] : sources.addresses) {
+    std::string name = link;
+    name.resize(16);  // IFNAMSIZ
+    const auto add = [&](const char* set, std::string_view value) {
+      content.sets[set].elements.emplace(std::string_view(Registers().put(name).put(value)), "");
+    };
+    for (const Ip& address : addresses) {
+      add(address.is_ip6() ? "sources6" : "sources", address.bytes());
+      if (!address.is_ip6()) add("macs", mac_for(address));
+    }
+  }
+  return bridge_.apply(std::move(content));
+}
+
+bool NftPolicyFilter::is_intact() {
+  return tables_[0].is_intact() && tables_[1].is_intact() && bridge_.is_intact();
+}
+
+Result<> NftPolicyFilter::remove() {
+  for (PolicyTable& table : tables_)
+    TRY(table.remove());
+  return bridge_.remove();
+}
+
+}  // namespace coracle::port_linux

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// One table "coracle_policy": keeps the kernel's copy equal to a description of its content.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "port/linux/nft/nft_session.h"
+#include "port/policy_filter.h"
+
+namespace coracle::port_linux {
+
+inline constexpr const char* kPolicyTable = "coracle_policy";
+
+// All names are those in the kernel.
+struct PolicyContent {
+  struct Set {
+    NftSet type;                                       // without its name
+    std::map<std::string, std::string> elements = {};  // by key; in a map, the chain to jump to
+  };
+  std::map<std::string, Set> sets;
+  std::map<std::string, std::vector<port::PolicyRule>> chains;
+  // The chains with a hook, and the rules that never change.
+  std::vector<NftChain> hooks;
+  void (*add_fixed_rules)(NftBatch& batch, const PolicyContent& content) = nullptr;
+  std::string link_prefix;  // for add_fixed_rules
+  Ip gateway;
+};
+
+class PolicyTable {
+ public:
+  PolicyTable(NftSession& session, const Family& family) : session_(session), family_(family) {}
+  Result<> apply(PolicyContent content);
+  bool is_intact();
+  Result<> remove();
+
+ private:
+  Result<> change(const PolicyContent& content);
+  Result<> rebuild(const PolicyContent& content, bool keeps_hooks);
+
+  NftSession& session_;
+  const Family& family_;
+  std::optional<PolicyContent> applied_;
+  bool is_absent_ = false;  // known to be
+};
+
+}  // namespace coracle::port_linux
