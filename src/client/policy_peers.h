@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// All Pods and Namespaces of the cluster in their api::network_view(), which an agent needs to
+// resolve the selectors of NetworkPolicies. They are watched, over the agent's one connection, only
+// while a policy exists, and are saved for a start without a server.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "client/cache.h"
+#include "client/reflector.h"
+#include "port/disk.h"
+
+namespace coracle::client {
+
+class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm {
+ public:
+  struct Context {
+    api::Client& client;  // has the NetworkPolicies, and takes the writes
+    port::Clock& clock;
+    port::Disk& disk;
+    port::Lane& lane;
+  };
+
+  PolicyPeers(const Context& context, std::string path);
+  ~PolicyPeers();
+  PolicyPeers(const PolicyPeers&) = delete;
+  PolicyPeers& operator=(const PolicyPeers&) = delete;
+
+  void use_channel(http::Channel* channel);  // null: the connection is down
+
+  const api::State& state() const override { return cache_; }
+  void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
+  void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
+  void submit(api::Call call, api::Caller& caller, uint64_t token) override {
+    context_.client.submit(std::move(call), caller, token);
+  }
+  void forget(api::Caller& caller) override { context_.client.forget(caller); }
+
+ private:
+  void on_change(const api::Change& change) override;
+  void on_list_begins(Reflector& from) override;
+  void on_object(Reflector& from, api::ObjectRef object) override;
+  void on_gone(Reflector& from, const api::Object& last) override;
+  void on_list_complete(Reflector& from, uint64_t version) override;
+  void on_stopped(Reflector& from) override;
+  void on_alarm(port::Timer& timer) override;
+  void run();
+  void stop_watching();
+  void remove_unseen(const api::Kind& kind);
+  void publish(const std::optional<api::Change>& change);
+  void save_within(Duration delay);
+
+  Context context_;
+  const std::string path_;
+  Cache cache_;
+  std::vector<api::Feed*> feeds_;
+  std::vector<std::unique_ptr<Reflector>> reflectors_;  // empty while no policy exists
+  std::set<api::Key> seen_;                             // in the lists under way
+  http::Channel* channel_ = nullptr;
+  size_t policies_ = 0;
+  Mono save_at_;
+  std::unique_ptr<port::Timer> run_;
+  std::unique_ptr<port::Timer> save_;
+};
+
+}  // namespace coracle::client

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "proxy/policy/policy_enforcer.h"
+
+#include "api/skim.h"
+#include "base/bytes.h"
+#include "base/log.h"
+
+namespace coracle::proxy {
+namespace {
+
+constexpr Duration kEnforceAgain = seconds(5);
+
+NamespacedName namespaced_name(const api::Object& object) {
+  return {std::string(object.ns()), std::string(object.name())};
+}
+
+// False if the map stays as it was.
+template <class Key, class Value>
+bool assign_or_erase(std::map<Key, Value>& map, const Key& key, Value value, bool erases) {
+  if (erases) return map.erase(key) > 0;
+  const auto [at, is_new] = map.try_emplace(key);
+  if (!is_new && at->second == value) return false;
+  at->second = std::move(value);
+  return true;
+}
+
+}  // namespace
+
+PolicyEnforcer::PolicyEnforcer(const Context& context, EnforcerOptions options)
+    : context_(context),
+      options_(std::move(options)),
+      retry_(context.clock.timer(*this)) {
+  context_.client.subscribe(*this);
+  if (&context_.peers != &context_.client) context_.peers.subscribe(*this);
+  api::for_each(context_.client.state(), api::kNetworkPolicy, {},
+                [this](const api::ObjectRef& each) {
+                  policies_[namespaced_name(*each)] = parse_policy(*each);
+                });
+  context_.clock.at_turn_end(*this);  // also with none: an earlier daemon may have left tables
+}
+
+PolicyEnforcer::~PolicyEnforcer() {
+  context_.client.unsubscribe(*this);
+  if (&context_.peers != &context_.client) context_.peers.unsubscribe(*this);
+  context_.clock.cancel_turn_end(*this);
+}
+
+void PolicyEnforcer::on_change(const api::Change& change) {
+  const api::Object& object = *change.after;
+  const bool is_gone = change.type == api::ChangeType::kDeleted;
+  if (&object.kind() == &api::kNetworkPolicy) {
+    policies_.erase(namespaced_name(object));
+    if (!is_gone) policies_[namespaced_name(object)] = parse_policy(object);
+    return context_.clock.at_turn_end(*this);
+  }
+  if (!has_peers_) return;
+  const bool is_relabelled = &object.kind() == &api::kPod && change.before &&
+                             api::node_of(object.text()) == options_.node_name &&
+                             labels_text(*change.before) != labels_text(object);
+  if (take_peer(object, is_gone) || is_relabelled) context_.clock.at_turn_end(*this);
+}
+
+// True if it makes a difference.
+bool PolicyEnforcer::take_peer(const api::Object& object, bool is_gone) {
+  if (&object.kind() == &api::kNamespace)
+    return assign_or_erase(namespaces_, std::string(object.name()), labels_text(object), is_gone);
+  if (&object.kind() != &api::kPod || api::node_of(object.text()) == options_.node_name)
+    return false;
+  PolicyPod pod = parse_policy_pod(object);
+  const bool erases = is_gone || pod.addresses.empty();
+  return assign_or_erase(remote_pods_, namespaced_name(object), std::move(pod), erases);
+}
+
+void PolicyEnforcer::load_peers() {
+  if (std::exchange(has_peers_, true)) return;
+  for (const api::Kind* kind : {&api::kNamespace, &api::kPod}) {
+    api::for_each(context_.peers.state(), *kind, {},
+                  [this](const api::ObjectRef& each) { take_peer(*each, false); });
+  }
+}
+
+// A Pod that ends here is noticed by the removal of its link.
+void PolicyEnforcer::repair() {
+  if (policies_.empty()) return;
+  if (!context_.filter.is_intact() || context_.local.local_pods().size() != local_count_)
+    context_.clock.at_turn_end(*this);
+}
+
+Result<> PolicyEnforcer::sync() {
+  context_.clock.cancel_turn_end(*this);
+  retry_->disarm();
+  std::string problem;
+  Result<> applied = apply(problem).with("cannot apply the NetworkPolicies");
+  if (!applied) {
+    problem = applied.error().message;
+    retry_->arm(context_.clock.now() + kEnforceAgain);
+  }
+  if (problem != problem_ && !problem.empty())
+    LOG(kError, "proxy: NetworkPolicies are not fully in force", kv("error", problem));
+  problem_ = std::move(problem);
+  return policies_.empty() ? Result<>() : applied;
+}
+
+Result<> PolicyEnforcer::apply(std::string& warning) {
+  if (policies_.empty()) {
+    has_peers_ = false;
+    remote_pods_.clear();
+    namespaces_.clear();
+    return context_.filter.remove();
+  }
+  load_peers();
+  std::vector<PolicyPod> pods;
+  port::PodSources sources{options_.link_prefix, options_.dns.real.address, {}};
+  for (LocalPod& each : context_.local.local_pods()) {
+    pods.push_back(each.object ? parse_policy_pod(*each.object) : PolicyPod{each.ns, std::nullopt});
+    pods.back().addresses = each.addresses;
+    sources.addresses[each.link] = std::move(each.addresses);
+  }
+  local_count_ = pods.size();
+  const PolicyInput input{policies_, pods, remote_pods_, namespaces_, options_.dns};
+  Result<> applied = context_.filter.apply(compile_policies(input, false), false);
+  if (options_.has_ip6) {
+    Result<> applied6 = context_.filter.apply(compile_policies(input, true), true).with("IPv6");
+    if (applied) applied = std::move(applied6);
+  }
+  // A kernel without the bridge family still enforces the policies for Pods that do not cheat.
+  const Result<> checked = context_.filter.apply(sources);
+  if (!checked) {
+    warning =
+        join({"Pods can forge addresses and bypass NetworkPolicies; the kernel needs "
+              "CONFIG_NF_TABLES_BRIDGE: ",
+              checked.error().message});
+  }
+  return applied;
+}
+
+}  // namespace coracle::proxy

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Keeps the kernel's NetworkPolicy rules as the API wants them. While the cluster has no policy it
+// holds no Pods, no tables and no timer.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "api/client.h"
+#include "port/clock.h"
+#include "proxy/policy/policy_compiler.h"
+
+namespace coracle::proxy {
+
+// From the node agent, which knows a Pod's addresses before the API does.
+struct LocalPod {
+  std::string ns;
+  api::ObjectRef object;  // may be null
+  std::string link;
+  std::vector<Ip> addresses;
+};
+
+class LocalPods {
+ public:
+  virtual std::vector<LocalPod> local_pods() const = 0;
+
+ protected:
+  ~LocalPods() = default;
+};
+
+struct EnforcerOptions {
+  std::string node_name;
+  std::string link_prefix;
+  ClusterDns dns;  // its real address is the Pods' gateway
+  bool has_ip6 = false;
+};
+
+class PolicyEnforcer final : api::Feed, port::TurnEnd, port::Alarm {
+ public:
+  struct Context {
+    api::Client& client;  // has the NetworkPolicies and this node's Pods
+    api::Client& peers;   // has all Pods and Namespaces while a policy exists; may be `client`
+    const LocalPods& local;
+    port::Clock& clock;
+    port::PolicyFilter& filter;
+  };
+
+  // Reads the policies, and applies them at the end of the turn.
+  PolicyEnforcer(const Context& context, EnforcerOptions options);
+  ~PolicyEnforcer();
+  PolicyEnforcer(const PolicyEnforcer&) = delete;
+  PolicyEnforcer& operator=(const PolicyEnforcer&) = delete;
+
+  // Applies everything now, as before a Pod is connected. An error: policies are not in force.
+  Result<> sync();
+  void repair();                                           // links or nftables have changed
+  const std::string& problem() const { return problem_; }  // empty: none
+
+ private:
+  void on_change(const api::Change& change) override;
+  void on_turn_end() override { static_cast<void>(sync()); }
+  void on_alarm(port::Timer&) override { static_cast<void>(sync()); }
+  void load_peers();
+  bool take_peer(const api::Object& object, bool is_gone);
+  Result<> apply(std::string& warning);
+
+  Context context_;
+  const EnforcerOptions options_;
+  std::map<NamespacedName, NetworkPolicy> policies_;
+  std::map<NamespacedName, PolicyPod> remote_pods_;
+  std::map<std::string, std::string> namespaces_;
+  bool has_peers_ = false;  // the two above are loaded
+  size_t local_count_ = 0;  // as applied
+  std::string problem_;
+  std::unique_ptr<port::Timer> retry_;
+};
+
+}  // namespace coracle::proxy

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Six Pods on a server and an agent, in both families. SEED and SEEDS choose the random policies.
+server=${SERVERS##* } agent=${AGENTS##* }
+ks 1 create namespace "$NS-b"
+for n in $server $agent; do
+  host "$n" "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h$n/data"
+  read -r four six <<< "$(ks 1 get node "h$n" -o 'jsonpath={.spec.podCIDRs[*]}')"
+  ip route replace "$four" via "$(address "$n")" proto 99
+  ip route replace "$six" via "fd30::$n" proto 99
+  eventually_equal 15 "fd30::$n" ks 1 get node "h$n" -o 'jsonpath={.status.addresses[1].address}'
+done
+trap 'ip route flush proto 99; ip -6 route flush proto 99; ks 1 delete networkpolicies -A --all; ks 1 delete pods -A -l matrix --wait=false' EXIT
+pod() {  # pod NAME NAMESPACE NODE PORT_NAMED_WEB [SCRIPT]
+  cat << YAML
+---
+{apiVersion: v1, kind: Pod, metadata: {name: $1, namespace: $2, labels: {matrix: $1}}, spec: {nodeName: h$3, terminationGracePeriodSeconds: 0,
+  containers: [{name: main, image: "coracle.local/demo:1", command: [sh, -c, "${5:-exec sleep 9999}"],
+                ports: [{name: web, containerPort: $4}, {name: log, containerPort: 90, protocol: UDP}]}]}}
+YAML
+}
+for each in "s1 $NS $server 80" "s2 $NS $server 81" "s3 $NS-b $server 90" "a1 $NS $agent 81" "a2 $NS-b $agent 80" "a3 $NS-b $agent 80"; do
+  read -r name namespace node port <<< "$each"
+  pod "$name" "$namespace" "$node" "$port"
+  cat << YAML
+---
+{apiVersion: v1, kind: Service, metadata: {name: $name, namespace: $namespace, labels: {matrix: $name}},
+ spec: {selector: {matrix: $name}, ipFamilyPolicy: RequireDualStack, ports: [{name: a, port: 80}, {name: b, port: 81}, {name: c, port: 90},
+        {name: d, port: 80, protocol: UDP}, {name: e, port: 90, protocol: UDP}]}}
+YAML
+done | ks 1 create -f -
+ks 1 wait --for=condition=Ready pod -A -l matrix --timeout=60s
+(
+  ulimit -n 4096
+  python3 "$TOP/tests/cluster/$CASE/matrix.py" "${SEED:-1}" "${SEEDS:-6}" "$KUBECTL" --server "https://$(address 1):6443"
+)
+for n in $server $agent; do host "$n" nft list ruleset > /dev/null; done
+
+# A Pod's first packet meets the policy: at its creation, after a flush, and after a reboot without any server.
+ks 1 -n "$NS" delete networkpolicies --all
+ks 1 -n "$NS" create -f - << YAML
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: only-dns}
+spec:
+  podSelector: {matchLabels: {matrix: first}}
+  policyTypes: [Egress]
+  egress:
+  - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}, podSelector: {matchLabels: {k8s-app: kube-dns}}}]
+    ports: [{protocol: UDP, port: 53}]
+YAML
+pod first "$NS" "$agent" 80 \
+  'ping -c 1 -W 1 172.30.0.254 || echo dropped; nslookup -type=a kubernetes.default.svc.cluster.local | grep -q 10.43.0.1$ && echo resolved; exec sleep 9999' |
+  ks 1 create -f -
+uid=$(ks 1 -n "$NS" get pod first -o 'jsonpath={.metadata.uid}')
+outcomes() { cat "$WORK/h$agent/data/pods/$uid"/logs/main/*.log | grep -oE '(100% packet loss|resolved)' | paste -sd,; }
+eventually_equal 10 "100% packet loss,resolved" outcomes
+has_rules() { host "$agent" nft list table ip coracle_policy | grep -q 'udp dport 10053 accept'; }
+host "$agent" nft flush ruleset
+eventually 2 has_rules
+eventually 10 grep -q '"name":"first"' "$WORK/h$agent/data/memory"
+eventually 10 grep -q kube-system "$WORK/h$agent/data/policy-peers"
+crash "$agent"
+boot "$agent"
+# shellcheck disable=SC2086
+cut_off "$agent" $SERVERS
+start_agent "$agent"
+eventually_equal 20 "100% packet loss,resolved,100% packet loss,resolved" outcomes
+mend "$agent"
+
+# Without policies no table is left.
+ks 1 delete networkpolicies -A --all
+has_no_table() { ! host "$1" nft list tables | grep -q coracle_policy; }
+for n in $server $agent; do eventually 20 has_no_table "$n"; done
