@@ -19,4 +19,10 @@ inline bool is_balanced_by_nodes(json::Node service) {
          (wanted.empty() || wanted == "coracle.io/nodes");
 }
 
+// It has a healthCheckNodePort.
+inline bool has_health_check(json::Node spec) {
+  return spec["type"].string() == "LoadBalancer" &&
+         spec["externalTrafficPolicy"].string() == "Local";
+}
+
 }  // namespace coracle::api

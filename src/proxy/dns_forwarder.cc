@@ -8,7 +8,6 @@
 namespace coracle::proxy {
 namespace {
 
-constexpr const char* kResolverFile = "/etc/resolv.conf";
 constexpr uint16_t kPort = 53;
 constexpr size_t kServersMax = 3;
 constexpr size_t kFlightsMax = 128;  // beyond: SERVFAIL at once
@@ -36,6 +35,19 @@ std::string key_of(const DnsQuery& query) {
 
 size_t place_of(std::string_view key) {
   return crc32c(key) % kEntries;
+}
+
+std::vector<std::string> search_domains_in(std::string text) {
+  std::ranges::replace(text, '\t', ' ');
+  std::vector<std::string> domains;
+  for (const std::string_view line : split(text, '\n')) {
+    if (!line.starts_with("search ") && !line.starts_with("domain ")) continue;
+    domains.clear();
+    for (const std::string_view word : split(trim(line.substr(7)), ' ')) {
+      if (word.size() > 1) domains.push_back(wire_name(word));
+    }
+  }
+  return domains;
 }
 
 }  // namespace
@@ -119,20 +131,31 @@ class DnsForwarder::Flight final : public port::DatagramEvents, public port::Str
 };
 
 DnsForwarder::DnsForwarder(const DnsPorts& ports,
+                           std::string resolv_conf,
                            std::vector<std::string> own,
                            DnsForwarderEvents& events)
     : ports_(ports),
+      resolv_conf_(std::move(resolv_conf)),
       own_(std::move(own)),
       events_(events),
       timer_(ports.clock.timer(*this)) {}
+
+DnsForwarder::DnsForwarder(const DnsPorts& ports,
+                           const std::vector<port::Endpoint>& servers,
+                           DnsForwarderEvents& events)
+    : DnsForwarder(ports, {}, {}, events) {
+  for (const port::Endpoint& server : servers)
+    servers_.push_back({server, false, {}});
+}
 
 DnsForwarder::~DnsForwarder() = default;
 
 void DnsForwarder::read_servers() {
   const Mono now = ports_.clock.now();
-  if (servers_read_ && now < *servers_read_ + kServersAge) return;
+  if (resolv_conf_.empty() || (servers_read_ && now < *servers_read_ + kServersAge)) return;
   servers_read_ = now;
-  const Result<std::string> text = ports_.disk.read_file(kResolverFile);
+  const Result<std::string> text = ports_.disk.read_file(resolv_conf_);
+  search_domains_ = search_domains_in(text ? *text : std::string());
   std::vector<Upstream> servers;
   for (const std::string& host : name_servers_in(text ? *text : std::string())) {
     if (std::ranges::find(own_, host) != own_.end()) continue;

@@ -38,7 +38,14 @@ class DnsForwarderEvents {
 class DnsForwarder final : port::Alarm {
  public:
   // `own`: addresses that would lead back to ourselves.
-  DnsForwarder(const DnsPorts& ports, std::vector<std::string> own, DnsForwarderEvents& events);
+  DnsForwarder(const DnsPorts& ports,
+               std::string resolv_conf,
+               std::vector<std::string> own,
+               DnsForwarderEvents& events);
+  // Of a stub domain.
+  DnsForwarder(const DnsPorts& ports,
+               const std::vector<port::Endpoint>& servers,
+               DnsForwarderEvents& events);
   ~DnsForwarder();
   DnsForwarder(const DnsForwarder&) = delete;
   DnsForwarder& operator=(const DnsForwarder&) = delete;
@@ -47,6 +54,8 @@ class DnsForwarder final : port::Alarm {
   std::optional<std::string> remembered(const DnsQuery& query, size_t bytes_max) const;
   // False: nobody can be asked now. `stream`: over TCP, for answers of any length.
   bool ask(uint64_t token, const DnsQuery& query, bool stream);
+  // Of the file, as last read for a question; in wire form.
+  const std::vector<std::string>& search_domains() const { return search_domains_; }
   size_t under_way() const { return flights_.size(); }
 
  private:
@@ -74,7 +83,9 @@ class DnsForwarder final : port::Alarm {
   void arm();
 
   DnsPorts ports_;
+  std::string resolv_conf_;  // empty: the servers are fixed
   std::vector<std::string> own_;
+  std::vector<std::string> search_domains_;
   DnsForwarderEvents& events_;
   std::vector<Upstream> servers_;
   std::optional<Mono> servers_read_;

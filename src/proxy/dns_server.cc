@@ -41,9 +41,16 @@ DnsServer::DnsServer(api::Client& client,
     : ports_(ports),
       options_(std::move(options)),
       zone_(client, slices, options_.zone),
-      forwarder_(ports, {options_.zone.dns_address.text(), options_.gateway.text()}, *this),
+      forwarder_(ports,
+                 options_.resolv_conf,
+                 {options_.zone.dns_address.text(), options_.gateway.text()},
+                 *this),
       retry_(ports.clock.timer(*this)),
-      idle_(ports.clock.timer(*this)) {}
+      idle_(ports.clock.timer(*this)) {
+  DnsForwarderEvents& events = *this;
+  for (const DnsStub& stub : options_.stubs)
+    stub_forwarders_.push_back(std::make_unique<DnsForwarder>(ports, stub.servers, events));
+}
 
 DnsServer::~DnsServer() = default;
 
@@ -140,7 +147,8 @@ void DnsServer::take(const Asker& asker, std::string_view bytes) {
   const uint16_t type = query.question.type;
   const bool leads_outside = !own->answers.empty() &&
                              own->answers.back().type == dns_type::kCname &&
-                             (type == dns_type::kA || type == dns_type::kAaaa);
+                             (type == dns_type::kA || type == dns_type::kAaaa) &&
+                             !zone_.is_local(labels_of(own->answers.back().data));
   if (leads_outside) return forward(asker, query, std::move(own->answers));
   reply(asker, encode_answer(query, *own, room));
 }
@@ -150,10 +158,12 @@ void DnsServer::forward(const Asker& asker, const DnsQuery& query, std::vector<D
   Waiting waiting{asker, query, std::move(aliases)};
   DnsQuery question = query;
   if (!waiting.aliases.empty()) question.question.name = waiting.aliases.back().data;
-  if (const auto known = forwarder_.remembered(question, kStreamBytesMax))
+  const std::optional<size_t> stub = find_stub(options_.stubs, labels_of(question.question.name));
+  DnsForwarder& forwarder = stub ? *stub_forwarders_[*stub] : forwarder_;
+  if (const auto known = forwarder.remembered(question, kStreamBytesMax))
     return answer_forwarded(waiting, *known);
   const uint64_t token = next_++;
-  if (!forwarder_.ask(token, question, asker.connection != 0)) return give_up(asker, query);
+  if (!forwarder.ask(token, question, asker.connection != 0)) return give_up(asker, query);
   waiting_.emplace(token, std::move(waiting));
 }
 
@@ -162,7 +172,11 @@ void DnsServer::on_forwarded(uint64_t token, std::string_view message) {
   if (found == waiting_.end()) return;
   const Waiting waiting = std::move(found->second);
   waiting_.erase(found);
-  if (message.empty()) return give_up(waiting.asker, waiting.query);
+  const auto rcode =
+      message.empty() ? Rcode::kServerFailure : static_cast<Rcode>(rcode_of(message));
+  const bool has_failed = rcode == Rcode::kServerFailure || rcode == Rcode::kRefused;
+  if (message.empty() || (has_failed && is_search_for_known_name(waiting.query)))
+    return give_up(waiting.asker, waiting.query);
   answer_forwarded(waiting, message);
 }
 
@@ -179,8 +193,24 @@ void DnsServer::answer_forwarded(const Waiting& waiting, std::string_view messag
   reply(waiting.asker, encode_answer(waiting.query, answer, room));
 }
 
+// A name that needs none of the node's name servers, with one of the node's search domains behind
+// it.
+bool DnsServer::is_search_for_known_name(const DnsQuery& query) const {
+  const DnsLabels asked = labels_of(query.question.name);
+  return std::ranges::any_of(forwarder_.search_domains(), [&](const std::string& wire) {
+    const DnsLabels domain = labels_of(wire);
+    if (domain.empty() || domain.size() >= asked.size() ||
+        !std::equal(domain.rbegin(), domain.rend(), asked.rbegin()))
+      return false;
+    const DnsLabels name(asked.begin(), asked.end() - static_cast<std::ptrdiff_t>(domain.size()));
+    return zone_.is_local(name) || find_stub(options_.stubs, name);
+  });
+}
+
+// After a server failure musl would not go on to the name itself.
 void DnsServer::give_up(const Asker& asker, const DnsQuery& query) {
-  const DnsAnswer failure{Rcode::kServerFailure, false, {}, {}, {}};
+  const Rcode rcode = is_search_for_known_name(query) ? Rcode::kNoSuchName : Rcode::kServerFailure;
+  const DnsAnswer failure{rcode, false, {}, {}, {}};
   reply(asker, encode_answer(query, failure, room_for(asker, query)));
 }
 

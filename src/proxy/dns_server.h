@@ -21,6 +21,8 @@ inline constexpr uint16_t kDnsListenPort = 10053;
 struct DnsServerOptions {
   Ip4 gateway;  // of this node's pods
   DnsZoneOptions zone;
+  std::string resolv_conf = "/etc/resolv.conf";
+  std::vector<DnsStub> stubs = {};
 };
 
 class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm, DnsForwarderEvents {
@@ -58,6 +60,7 @@ class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm, DnsFo
   void forward(const Asker& asker, const DnsQuery& query, std::vector<DnsRecord> aliases);
   void answer_forwarded(const Waiting& waiting, std::string_view message);
   void give_up(const Asker& asker, const DnsQuery& query);
+  bool is_search_for_known_name(const DnsQuery& query) const;
   void reply(const Asker& asker, const std::string& bytes);
   size_t room_for(const Asker& asker, const DnsQuery& query) const;
   void heard(uint64_t connection, std::string_view bytes);
@@ -67,6 +70,7 @@ class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm, DnsFo
   DnsServerOptions options_;
   DnsZone zone_;
   DnsForwarder forwarder_;
+  std::vector<std::unique_ptr<DnsForwarder>> stub_forwarders_;  // as options_.stubs
   std::unique_ptr<port::Datagrams> datagrams_;
   std::unique_ptr<port::Listener> listener_;
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;

@@ -85,9 +85,11 @@ void for_each_ready(const api::State& state,
     json::Tree tree;
     const json::Node root = slice->parse(tree);
     for (const json::Node endpoint : root["endpoints"]) {
-      const auto address = parse_ip(endpoint["addresses"].at(0).string());
-      if (address && endpoint["conditions"]["ready"].boolean(true))
-        use(root, endpoint_name(endpoint, *address), *address);
+      if (!endpoint["conditions"]["ready"].boolean(true)) continue;
+      for (const json::Node text : endpoint["addresses"]) {
+        if (const auto address = parse_ip(text.string()))
+          use(root, endpoint_name(endpoint, *address), *address);
+      }
     }
   }
 }
@@ -129,11 +131,9 @@ DnsZone::DnsZone(api::Client& client, const SliceIndex& slices, DnsZoneOptions o
 
 std::optional<DnsAnswer> DnsZone::answer(const DnsQuestion& question) {
   const Labels labels = labels_of(question.name);
-  if (!domain_.empty() && ends_with(labels, domain_)) {
-    const Labels inside = without_last(labels, domain_.size());
-    const bool service = !inside.empty() && inside.back() == "svc";
-    Found found = service ? find_service(without_last(inside, 1), question.type) : find(inside);
-    DnsAnswer answer = choose(std::move(found), question, origin_);
+  if (std::optional<Found> found = find_name(labels, question.type)) {
+    DnsAnswer answer =
+        choose(std::move(*found), question, ends_with(labels, domain_) ? origin_ : question.name);
     if (follow(answer, question.type)) return answer;
     return DnsAnswer{Rcode::kServerFailure, true, {}, {}, {}};
   }
@@ -143,8 +143,34 @@ std::optional<DnsAnswer> DnsZone::answer(const DnsQuestion& question) {
     const std::optional<Cidr> cidr = networks.around(*address);
     if (!cidr) continue;
     const size_t zone = size_t{2} + cidr->prefix / (cidr->is_ip6() ? 4 : 8);
-    return choose(find_reverse(*address), question, suffix_of(question.name, zone));
+    return choose(find_reverse(*address, false), question, suffix_of(question.name, zone));
   }
+  Found found = find_reverse(*address, true);
+  if (!found.exists) return std::nullopt;
+  return choose(std::move(found), question, question.name);
+}
+
+bool DnsZone::is_local(const DnsLabels& name) const {
+  return (!domain_.empty() && ends_with(name, domain_)) ||
+         !local_addresses(options_.hosts, client_.state(), name).empty();
+}
+
+std::optional<DnsZone::Found> DnsZone::find_name(const Labels& labels, uint16_t type) {
+  if (!domain_.empty() && ends_with(labels, domain_)) {
+    const Labels inside = without_last(labels, domain_.size());
+    const bool service = !inside.empty() && inside.back() == "svc";
+    return service ? find_service(without_last(inside, 1), type) : find(inside);
+  }
+  Found found;
+  for (const Ip& address : local_addresses(options_.hosts, client_.state(), labels))
+    found.add(address);
+  if (found.exists) return found;
+  // A full name of the cluster with one of the node's search domains behind it. No other server has
+  // it, and musl gives up on the whole search if that server does not answer.
+  const auto domain = std::ranges::search(labels, domain_);
+  if (domain.empty() || domain.begin() == labels.begin()) return std::nullopt;
+  const std::string& zone = *std::prev(domain.begin());
+  if (zone == "svc" || zone == "pod") return found;
   return std::nullopt;
 }
 
@@ -173,12 +199,9 @@ bool DnsZone::follow(DnsAnswer& answer, uint16_t type) {
   for (int i = 0; i < kAliasesMax; ++i) {
     if (answer.answers.empty() || answer.answers.back().type != dns_type::kCname) return true;
     const std::string target = answer.answers.back().data;
-    const Labels labels = labels_of(target);
-    if (!ends_with(labels, domain_)) return true;
-    const Labels inside = without_last(labels, domain_.size());
-    const bool service = !inside.empty() && inside.back() == "svc";
-    Found found = service ? find_service(without_last(inside, 1), type) : find(inside);
-    DnsAnswer next = choose(std::move(found), {target, type, 1}, origin_);
+    std::optional<Found> found = find_name(labels_of(target), type);
+    if (!found) return true;
+    DnsAnswer next = choose(std::move(*found), {target, type, 1}, origin_);
     for (DnsRecord& record : next.answers) {
       record.owner = target;
       answer.answers.push_back(std::move(record));
@@ -223,12 +246,15 @@ DnsZone::Found DnsZone::find_pod(const Labels& labels) const {
   if (labels.empty()) found.exists = true;
   if (labels.size() == 1) found.exists = has_namespace(labels[0]);
   if (labels.size() != 2) return found;
+  // An agent follows no Namespaces; every cluster has this one.
+  const bool knows_namespaces =
+      static_cast<bool>(client_.state().get(api::kNamespace, {}, "default"));
   // As CoreDNS with `pods insecure`, the usual setting: whether the Pod exists is not looked up.
   for (const char separator : {'.', ':'}) {
     std::string text = labels[0];
     std::replace(text.begin(), text.end(), '-', separator);
     const std::optional<Ip> address = parse_ip(text);
-    if (address && has_namespace(labels[1])) found.add(*address);
+    if (address && (!knows_namespaces || has_namespace(labels[1]))) found.add(*address);
   }
   return found;
 }
@@ -332,20 +358,27 @@ void DnsZone::add_endpoints(const ServiceName& service,
                  });
 }
 
-DnsZone::Found DnsZone::find_reverse(const Ip& address) {
+DnsZone::Found DnsZone::find_reverse(const Ip& address, bool is_outside) {
   Found found;
-  for (const std::string& name : reverse_.names_of(address)) {
+  // Outside the cluster's networks the site's own names count, except for headless Services.
+  for (const std::string& name : reverse_.names_of(address, is_outside)) {
     std::string wire = wire_name(join({name, ".", options_.domain}));
     if (!wire.empty()) found.add(dns_type::kPtr, std::move(wire));
+  }
+  for (const DnsHost& host : options_.hosts) {
+    if (host.address != address) continue;
+    std::string name;
+    for (const std::string& label : host.name)
+      name += join({name.empty() ? "" : ".", label});
+    found.add(dns_type::kPtr, wire_name(name));
   }
   return found;
 }
 
+// An agent follows no Namespaces. It must not claim that any exists: musl ends its search at a name
+// that exists, and would never try the node's search domains.
 bool DnsZone::has_namespace(const std::string& name) const {
-  const api::State& state = client_.state();
-  if (state.get(api::kNamespace, {}, name)) return true;
-  // An agent follows no Namespaces; every cluster has this one.
-  return !state.get(api::kNamespace, {}, "default");
+  return client_.state().get(api::kNamespace, {}, name) || slices_.has_namespace(name);
 }
 
 }  // namespace coracle::proxy

@@ -10,6 +10,7 @@
 #include "api/client.h"
 #include "base/ip.h"
 #include "json/tree.h"
+#include "proxy/dns_local.h"
 #include "proxy/dns_message.h"
 #include "proxy/reverse_names.h"
 #include "proxy/slice_index.h"
@@ -21,6 +22,7 @@ struct DnsZoneOptions {
   Ip4 dns_address;
   Networks service_cidr;
   Networks pod_cidr;
+  std::vector<DnsHost> hosts = {};
 };
 
 class DnsZone {
@@ -30,17 +32,19 @@ class DnsZone {
   // nullopt: the name is not of the cluster. An answer that ends with an alias to a name outside
   // has that name as the data of its last record.
   std::optional<DnsAnswer> answer(const DnsQuestion& question);
+  bool is_local(const DnsLabels& name) const;  // of the cluster, a host entry or a Node
   // The zone's own answer to any question that nothing else answers.
   const std::string& origin() const { return origin_; }
 
  private:
   struct Found;
   using Labels = std::vector<std::string>;
-  Found find(const Labels& labels);                         // without the domain
-  Found find_service(const Labels& labels, uint16_t type);  // without "svc"
-  Found find_pod(const Labels& labels) const;               // without "pod"
+  std::optional<Found> find_name(const Labels& labels, uint16_t type);  // nullopt: not local
+  Found find(const Labels& labels);                                     // without the domain
+  Found find_service(const Labels& labels, uint16_t type);              // without "svc"
+  Found find_pod(const Labels& labels) const;                           // without "pod"
   Found find_ports(const ServiceName& service, std::string_view port, std::string_view protocol);
-  Found find_reverse(const Ip& address);
+  Found find_reverse(const Ip& address, bool is_outside);
   void add_endpoints(const ServiceName& service, std::string_view hostname, Found& found) const;
   void add_service_ports(const ServiceName& service,
                          std::string_view port,

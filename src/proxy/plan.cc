@@ -3,8 +3,10 @@
 
 #include <algorithm>
 
+#include "api/load_balancer.h"
 #include "api/pod/host_ports.h"
 #include "api/pod/pod_phase.h"
+#include "base/bytes.h"
 #include "base/sort.h"
 
 namespace coracle::proxy {
@@ -117,27 +119,55 @@ Ip any_like(const Ip& address) {
   return Cidr{address, 0}.network();
 }
 
-// Of the family of `inner`.
-std::vector<Ip> outside_addresses(json::Node service, const Ip& inner) {
-  std::vector<Ip> addresses;
-  const auto add = [&](json::Node text) {
-    const auto address = parse_ip(text.string());
-    if (address && !address->is_any() && address->is_ip6() == inner.is_ip6())
-      addresses.push_back(*address);
-  };
-  for (const json::Node ip : service["spec"]["externalIPs"])
-    add(ip);
-  if (service["spec"]["type"].string() != "LoadBalancer") return addresses;
-  for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
-    // A proxy that ends connections itself must be reached, not stood in for (KEP-1860).
-    if (ingress["ipMode"].string("VIP") == "VIP") add(ingress["ip"]);
+// loadBalancerSourceRanges of one family. Ranges of only the other family admit nobody.
+std::optional<std::vector<Cidr>> source_ranges(json::Node service, bool six) {
+  std::vector<std::string_view> texts;
+  for (const json::Node range : service["spec"]["loadBalancerSourceRanges"])
+    texts.push_back(range.string());
+  const std::string_view annotated =
+      trim(service["metadata"]["annotations"][api::kSourceRangesAnnotation].string());
+  if (texts.empty() && !annotated.empty()) texts = split(annotated, ',');
+  if (texts.empty()) return std::nullopt;
+  std::vector<Cidr> ranges;
+  for (const std::string_view text : texts) {
+    const std::optional<Cidr> range = parse_cidr(trim(text));
+    if (!range || range->is_ip6() != six) continue;
+    if (range->prefix == 0) return std::nullopt;
+    ranges.emplace_back(range->network(), range->prefix);
   }
-  return addresses;
+  return ranges;
 }
 
-port::Transport transport_of(std::string_view protocol) {
-  if (protocol == "SCTP") return port::Transport::kSctp;
-  return protocol == "UDP" ? port::Transport::kUdp : port::Transport::kTcp;
+struct OutsideAddress {
+  Ip address;
+  std::optional<std::vector<Cidr>> sources;
+};
+
+// Of the family of `inner`. Of two equal ones the first counts, so the restricted ones come first.
+std::vector<OutsideAddress> outside_addresses(json::Node service,
+                                              const Ip& inner,
+                                              const Place& here) {
+  std::vector<OutsideAddress> addresses;
+  const auto add = [&](json::Node text, const std::optional<std::vector<Cidr>>& sources) {
+    const auto address = parse_ip(text.string());
+    if (address && !address->is_any() && address->is_ip6() == inner.is_ip6())
+      addresses.push_back({*address, sources});
+  };
+  if (service["spec"]["type"].string() == "LoadBalancer") {
+    const std::optional<std::vector<Cidr>> sources = source_ranges(service, inner.is_ip6());
+    for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
+      // A proxy that ends connections itself must be reached, not stood in for (KEP-1860).
+      if (ingress["ipMode"].string("VIP") == "VIP") add(ingress["ip"], sources);
+    }
+    const bool lists_this_node = std::ranges::any_of(addresses, [&](const OutsideAddress& each) {
+      return std::ranges::count(here.addresses, each.address) > 0;
+    });
+    if (lists_this_node && api::is_balanced_by_nodes(service))
+      addresses.push_back({any_like(inner), sources});
+  }
+  for (const json::Node ip : service["spec"]["externalIPs"])
+    add(ip, std::nullopt);
+  return addresses;
 }
 
 bool is_at_nodes(json::Node spec) {
@@ -157,7 +187,7 @@ void plan_family(const Ip& address,
                  const Place& here,
                  std::vector<port::VirtualService>& planned) {
   const json::Node spec = service["spec"];
-  const std::vector<Ip> outside = outside_addresses(service, address);
+  const std::vector<OutsideAddress> outside = outside_addresses(service, address, here);
   const bool inside_local = spec["internalTrafficPolicy"].string() == "Local";
   const bool outside_local = spec["externalTrafficPolicy"].string() == "Local";
   const Choice local{Wanted::kReady, here.node};
@@ -182,9 +212,11 @@ void plan_family(const Ip& address,
     // Of those who are inside already, no policy of the outside is asked.
     if (outside_local) outer.inside = backends_of(port, slices, any);
     if (outer.inside == outer.backends) outer.inside.clear();
-    for (const Ip& each : outside) {
-      outer.at.address = each;
-      planned.push_back(outer);
+    for (const OutsideAddress& each : outside) {
+      port::VirtualService& added = planned.emplace_back(outer);
+      added.at.address = each.address;
+      added.sources = each.sources;
+      added.is_fallback = each.address.is_any();  // node ports and host ports were there first
     }
     if (node_port < 1 || node_port > 65535) continue;
     outer.at.address = any_like(address);
@@ -194,6 +226,11 @@ void plan_family(const Ip& address,
 }
 
 }  // namespace
+
+port::Transport transport_of(std::string_view protocol) {
+  if (protocol == "SCTP") return port::Transport::kSctp;
+  return protocol == "UDP" ? port::Transport::kUdp : port::Transport::kTcp;
+}
 
 std::vector<Ip> cluster_ips(json::Node spec) {
   std::vector<Ip> addresses;

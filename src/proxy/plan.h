@@ -3,6 +3,7 @@
 // objects in, plain data out.
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "json/tree.h"
@@ -10,6 +11,7 @@
 
 namespace coracle::proxy {
 
+port::Transport transport_of(std::string_view protocol);
 std::vector<Ip> cluster_ips(json::Node service_spec);  // one a family; none: it is headless
 
 // `slices` are the EndpointSlices that carry the label kubernetes.io/service-name of this Service.
@@ -19,9 +21,11 @@ std::vector<Ip> cluster_ips(json::Node service_spec);  // one a family; none: it
 // without endpoints gives a service without backends. Traffic policies that say Local leave out
 // what runs on other nodes than `here`, that of the outside not for clients that are `here`; else
 // the endpoints' hints count, if all that are ready have them and any of them means `here`.
+// A LoadBalancer whose status lists this node is also served at all other addresses of the node.
 struct Place {
   std::string_view node;
-  std::string_view zone;  // topology.kubernetes.io/zone of the node; empty: unknown
+  std::string_view zone;               // topology.kubernetes.io/zone of the node; empty: unknown
+  std::span<const Ip> addresses = {};  // the node's InternalIPs
 };
 std::vector<port::VirtualService> plan_service(json::Node service,
                                                const std::vector<json::Node>& slices,

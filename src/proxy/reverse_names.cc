@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/service_name.h"
+#include "api/skim.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "json/tree.h"
@@ -19,8 +20,9 @@ std::vector<Ip> addresses_of(const api::Object& object) {
   const json::Node root = object.parse(tree);
   std::vector<Ip> addresses = cluster_ips(root["spec"]);  // of an EndpointSlice: none
   for (const json::Node endpoint : root["endpoints"]) {
-    const auto address = parse_ip(endpoint["addresses"].at(0).string());
-    if (address) addresses.push_back(*address);
+    for (const json::Node text : endpoint["addresses"]) {
+      if (const auto address = parse_ip(text.string())) addresses.push_back(*address);
+    }
   }
   sort(addresses);
   addresses.erase(std::unique(addresses.begin(), addresses.end()), addresses.end());
@@ -40,9 +42,19 @@ void add_endpoint_names(const api::Object& slice,
   if (service.empty()) return;
   for (const json::Node endpoint : root["endpoints"]) {
     if (!endpoint["conditions"]["ready"].boolean(true)) continue;
-    if (parse_ip(endpoint["addresses"].at(0).string()) != wanted) continue;
-    names.push_back(join({endpoint_name(endpoint, wanted), ".", service, ".", slice.ns(), ".svc"}));
+    for (const json::Node text : endpoint["addresses"]) {
+      if (parse_ip(text.string()) != wanted) continue;
+      names.push_back(
+          join({endpoint_name(endpoint, wanted), ".", service, ".", slice.ns(), ".svc"}));
+    }
   }
+}
+
+bool is_of_headless(const api::State& state, const api::Object& slice) {
+  const std::string_view name = api::skim(slice.text(), {"metadata", "labels", api::kServiceName});
+  const api::ObjectRef service = state.get(api::kService, slice.ns(), name);
+  json::Tree tree;
+  return service && cluster_ips(service->parse(tree)["spec"]).empty();
 }
 
 }  // namespace
@@ -89,7 +101,7 @@ void ReverseNames::on_change(const api::Change& change) {
 }
 
 // As CoreDNS does: a Service's own address names the Service, any other its endpoints.
-std::vector<std::string> ReverseNames::names_of(const Ip& address) {
+std::vector<std::string> ReverseNames::names_of(const Ip& address, bool only_headless) {
   if (!built_) build();
   std::vector<std::string> services;
   std::vector<std::string> endpoints;
@@ -100,7 +112,7 @@ std::vector<std::string> ReverseNames::names_of(const Ip& address) {
     if (!object) continue;
     if (key.kind == &api::kService)
       services.push_back(join({key.name, ".", key.ns, ".svc"}));
-    else
+    else if (!only_headless || is_of_headless(client_.state(), *object))
       add_endpoint_names(*object, address, endpoints);
     if (services.size() + endpoints.size() >= kNamesMax) break;
   }

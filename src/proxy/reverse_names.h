@@ -20,7 +20,7 @@ class ReverseNames final : api::Feed {
   ReverseNames& operator=(const ReverseNames&) = delete;
 
   // "web.default.svc", or "web-0.web.default.svc" of endpoints; at most a few dozen.
-  std::vector<std::string> names_of(const Ip& address);
+  std::vector<std::string> names_of(const Ip& address, bool only_headless);
 
  private:
   void on_change(const api::Change& change) override;

@@ -16,7 +16,7 @@ namespace coracle::proxy {
 namespace {
 
 constexpr Duration kRetryAfter = seconds(5);
-// A firewall that loads its rules anew flushes those of others, and nobody else would notice.
+// The kernel sends no notification when route_localnet is reset.
 constexpr Duration kLookAfter = seconds(30);
 constexpr char kPodMark = '/';  // begins no name of a Service
 
@@ -45,9 +45,23 @@ void ServiceProxy::start() {
   started_ = true;
   client_.subscribe(*this);
   slices_.load(client_.state());
-  learn_zone();
+  learn_node();
   mark_all();
   clock_.at_turn_end(*this);  // also with no Service at all: the table must exist
+}
+
+void ServiceProxy::repair(std::vector<Ip> host_addresses) {
+  std::erase_if(host_addresses,
+                [this](const Ip& each) { return !options_.service_cidr.around(each); });
+  host_addresses_ = std::move(host_addresses);
+  clock_.at_turn_end(*this);
+}
+
+std::string ServiceProxy::problem() const {
+  for (const Family& family : families_) {
+    if (!family.error.empty()) return join({"cannot apply the Service rules: ", family.error});
+  }
+  return {};
 }
 
 void ServiceProxy::mark_all() {
@@ -63,21 +77,27 @@ void ServiceProxy::mark_pod(const api::Object& pod) {
   if (planned_.contains(name) || api::may_have_host_ports(pod)) mark(std::move(name));
 }
 
-// True if it is another one than before.
-bool ServiceProxy::learn_zone() {
+// True if its zone or its addresses changed.
+bool ServiceProxy::learn_node() {
   const api::ObjectRef node = client_.state().get(api::kNode, {}, options_.node_name);
   if (!node) return false;
   json::Tree tree;
-  const std::string_view zone =
-      node->parse(tree)["metadata"]["labels"]["topology.kubernetes.io/zone"].string();
-  if (zone == zone_) return false;
+  const json::Node root = node->parse(tree);
+  const std::string_view zone = root["metadata"]["labels"]["topology.kubernetes.io/zone"].string();
+  std::vector<Ip> addresses;
+  for (const json::Node each : root["status"]["addresses"]) {
+    const std::optional<Ip> address = parse_ip(each["address"].string());
+    if (address && each["type"].string() == "InternalIP") addresses.push_back(*address);
+  }
+  if (zone == zone_ && addresses == addresses_) return false;
   zone_ = zone;
+  addresses_ = std::move(addresses);
   return true;
 }
 
 void ServiceProxy::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
-  if (&object.kind() == &api::kNode && object.name() == options_.node_name && learn_zone())
+  if (&object.kind() == &api::kNode && object.name() == options_.node_name && learn_node())
     mark_all();
   if (&object.kind() == &api::kService) {
     mark({std::string(object.ns()), std::string(object.name())});
@@ -97,12 +117,12 @@ void ServiceProxy::mark(ServiceName service) {
 
 void ServiceProxy::on_turn_end() {
   plan_dirty();
-  for (const Family& family : families_)
+  for (Family& family : families_)
     apply(family);
 }
 
 void ServiceProxy::on_alarm(port::Timer& timer) {
-  for (const Family& family : families_)
+  for (Family& family : families_)
     if (family.again.get() == &timer) apply(family);
 }
 
@@ -137,24 +157,25 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
       if (slice) slices.push_back(slice->parse(trees.emplace_back()));
     }
   }
-  return plan_service(node, slices, {options_.node_name, zone_});
+  return plan_service(node, slices, {options_.node_name, zone_, addresses_});
 }
 
-void ServiceProxy::apply(const Family& family) {
+void ServiceProxy::apply(Family& family) {
   port::Ruleset ruleset;
   ruleset.service_cidr = family.service_cidr;
   ruleset.pod_cidr = family.pod_cidr;
   ruleset.pod_link = options_.pod_link;
-  const auto add = [&ruleset](const std::vector<port::VirtualService>& services) {
+  const auto add = [&](const std::vector<port::VirtualService>& services) {
     for (const port::VirtualService& each : services)
-      if (each.at.address.is_ip6() == ruleset.service_cidr.is_ip6())
+      if (each.at.address.is_ip6() == ruleset.service_cidr.is_ip6() &&
+          std::ranges::count(host_addresses_, each.at.address) == 0)
         ruleset.services.push_back(each);
   };
   add(options_.own);  // the first of an address and port wins
   for (const auto& [name, services] : planned_)
     add(services);
   const auto by_address = [](const port::VirtualService& a, const port::VirtualService& b) {
-    return a.at < b.at;
+    return a.at != b.at ? a.at < b.at : a.is_fallback < b.is_fallback;
   };
   const auto same_address = [](const port::VirtualService& a, const port::VirtualService& b) {
     return a.at == b.at;
@@ -165,6 +186,7 @@ void ServiceProxy::apply(const Family& family) {
       ruleset.services.end());
   const Result<> applied = filter_.apply(ruleset);
   family.again->arm(clock_.now() + (applied ? kLookAfter : kRetryAfter));
+  family.error = applied ? std::string() : applied.error().message;
   if (applied) return;
   LOG(kError, "proxy: cannot apply the Service rules", kv("cidr", family.service_cidr.text()),
       kv("error", applied.error().message));

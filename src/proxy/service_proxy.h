@@ -35,6 +35,9 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
 
   // Reads all Services once and programs them; follows changes from then on.
   void start();
+  // The host's network or nftables changed. No cluster IP takes the place of `host_addresses`.
+  void repair(std::vector<Ip> host_addresses);
+  std::string problem() const;  // why the kernel lacks the current rules; empty: it has them
   const SliceIndex& slices() const { return slices_; }
 
  private:
@@ -43,6 +46,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
     Cidr service_cidr;
     Cidr pod_cidr;
     std::unique_ptr<port::Timer> again;
+    std::string error = {};
   };
 
   void on_change(const api::Change& change) override;
@@ -52,9 +56,9 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   void mark_pod(const api::Object& pod);
   std::vector<port::VirtualService> plan(const ServiceName& name, const api::Object& object) const;
   void mark_all();
-  bool learn_zone();
+  bool learn_node();
   void plan_dirty();
-  void apply(const Family& family);
+  void apply(Family& family);
 
   api::Client& client_;
   port::Clock& clock_;
@@ -63,7 +67,9 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   std::set<ServiceName> dirty_;
   std::map<ServiceName, std::vector<port::VirtualService>> planned_;  // Pods: see mark_pod
   SliceIndex slices_;
-  std::string zone_;  // of this node
+  std::string zone_;                // of this node
+  std::vector<Ip> addresses_;       // likewise
+  std::vector<Ip> host_addresses_;  // those inside the Service networks
   std::vector<Family> families_;
   bool started_ = false;
 };

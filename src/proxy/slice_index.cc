@@ -44,4 +44,9 @@ const std::set<std::string>* SliceIndex::slices_of(const ServiceName& service) c
   return found == slices_.end() ? nullptr : &found->second;
 }
 
+bool SliceIndex::has_namespace(const std::string& ns) const {
+  const auto first = slices_.lower_bound({ns, {}});
+  return first != slices_.end() && first->first.ns == ns;
+}
+
 }  // namespace coracle::proxy

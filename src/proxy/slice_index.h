@@ -28,6 +28,7 @@ class SliceIndex {
   Touched take(const api::Change& change);
   // Null: none.
   const std::set<std::string>* slices_of(const ServiceName& service) const;
+  bool has_namespace(const std::string& ns) const;  // some Service in it has a slice
 
  private:
   void drop(const ServiceName& service, std::string_view slice);

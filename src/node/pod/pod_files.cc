@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/ip.h"
 
 namespace coracle::node {
 
@@ -37,9 +38,11 @@ Resolver parse_resolver(std::string_view text) {
     const std::string key = parts.front();
     parts.erase(parts.begin());
     if (key == "nameserver") resolver.servers.push_back(parts.front());
-    if (key == "search") resolver.searches = parts;
-    if (key == "options") resolver.options = parts;
+    if (key == "search" || key == "domain") resolver.searches = parts;
+    if (key == "options")
+      resolver.options.insert(resolver.options.end(), parts.begin(), parts.end());
   }
+  std::erase(resolver.searches, ".");  // systemd-resolved's word for none; musl stops at it
   return resolver;
 }
 
@@ -73,6 +76,18 @@ Resolver of_cluster(json::Node pod, const Resolver& node, const ClusterNames& na
     add_new(resolver.searches, search);
   resolver.options = {"ndots:5"};
   return resolver;
+}
+
+// In a Pod, loopback is the Pod itself. The cluster DNS runs on the node and forwards to whatever
+// the node uses, also if the node learns its name servers later.
+void replace_unreachable(std::vector<std::string>& servers, const ClusterNames& names) {
+  const size_t removed = std::erase_if(servers, [](const std::string& server) {
+    const std::optional<Ip> address = parse_ip(server.substr(0, server.find('%')));
+    return address && (is_loopback(*address) || address->is_any() ||
+                       (address->is_ip6() && is_link_local(*address)));
+  });
+  if ((removed > 0 || servers.empty()) && !names.dns_ip.empty())
+    servers.insert(servers.begin(), names.dns_ip);
 }
 
 void add_line(std::string& text,
@@ -138,6 +153,8 @@ std::string resolv_file(json::Node pod, std::string_view node_resolv, const Clus
     resolver = {};
   else if (wants_cluster && !names.dns_ip.empty())
     resolver = of_cluster(pod, resolver, names);
+  else if (!on_host)
+    replace_unreachable(resolver.servers, names);
   add_dns_config(resolver, pod["spec"]["dnsConfig"]);
   std::string text;
   add_line(text, "search", resolver.searches, kSearches);

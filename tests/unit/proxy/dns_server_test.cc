@@ -89,7 +89,9 @@ class DnsServerTest : public ::testing::Test {
       {node_.clock(), node_.disk(), node_.random(), node_.network(), node_.datagrams()},
       {*parse_ip4(node_.address()),
        {"cluster.local", *parse_ip4("10.43.0.10"), *parse_networks("10.43.0.0/16"),
-        *parse_networks("10.0.0.0/16")}}};
+        *parse_networks("10.0.0.0/16"), *parse_dns_hosts({"PLC.example.=192.0.2.7"})},
+       "/etc/resolv.conf",
+       *parse_dns_stubs({"plant.example=" + far_.address() + ":5353"})}};
   Duration took_;
 };
 
@@ -238,6 +240,43 @@ TEST_F(DnsServerTest, NothingIsAwakeWhenNobodyAsks) {
   EXPECT_EQ(ask("example.net"), "0 A 192.0.2.80");
   world_.run_for(seconds(30));
   EXPECT_TRUE(world_.idle());
+}
+
+// musl ends its search at the first failure, so each step of it needs a definite answer.
+TEST_F(DnsServerTest, LocalNamesNeedNoServerOutside) {
+  outside_.silent = true;
+  client_.put(api::kNode, R"({"metadata":{"name":"gw2"},"status":{"addresses":[
+    {"type":"InternalIP","address":"192.0.2.2"},{"type":"Hostname","address":"gw2"}]}})");
+  client_.put(api::kService, R"({"metadata":{"name":"alias","namespace":"shop"},"spec":{
+    "type":"ExternalName","externalName":"web.shop.svc.cluster.local"}})");
+  EXPECT_EQ(ask("web.shop.svc.cluster.local.lan"), "3");
+  EXPECT_EQ(ask("alias.shop.svc.cluster.local", kAaaa), "0 CNAME web.shop.svc.cluster.local.");
+  EXPECT_EQ(ask("gw2"), "0 A 192.0.2.2");
+  EXPECT_EQ(ask("plc.example"), "0 A 192.0.2.7");
+  EXPECT_EQ(ask("plc.example", kAaaa), "0");
+  EXPECT_EQ(outside_.asked, 0);
+  for (const char* name : {"plc.example.lan", "gw2.lan", "a.plant.example.lan"})
+    EXPECT_EQ(ask(name), "3") << name;
+  EXPECT_EQ(ask("printer.lan"), "2");
+}
+
+TEST_F(DnsServerTest, StubDomainsHaveTheirOwnServers) {
+  Outside plant;
+  plant.socket = taken(far_.datagrams().bind({far_.address(), 5353}, plant));
+  EXPECT_EQ(ask("press.Plant.example"), "0 A 192.0.2.80");
+  EXPECT_EQ(std::pair(plant.asked, outside_.asked), std::pair(1, 0));
+  EXPECT_EQ(ask("eggplant.example"), "0 A 192.0.2.80");
+  EXPECT_EQ(std::pair(plant.asked, outside_.asked), std::pair(1, 1));
+}
+
+TEST(DnsOptions, MalformedEntriesAreRefused) {
+  for (const char* wrong :
+       {"", "a", "a=", "=192.0.2.1", "a b=192.0.2.1", "a=b", "a=192.0.2.1,", "a=192.0.2.1:0"}) {
+    EXPECT_FALSE(parse_dns_hosts({wrong})) << wrong;
+    EXPECT_FALSE(parse_dns_stubs({wrong})) << wrong;
+  }
+  EXPECT_FALSE(parse_dns_stubs({"a=192.0.2.1", "A=192.0.2.2"}));
+  EXPECT_EQ(parse_dns_stubs({"a=[fd00::1]:54, fd00::2"})->front().servers.front().port, 54);
 }
 
 }  // namespace

@@ -214,5 +214,21 @@ TEST_F(DnsZoneOfTwoFamiliesTest, AddressesInsideTheClusterHaveNames) {
             "0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.3.4.d.f.ip6.arpa.");
 }
 
+TEST_F(DnsZoneTest, WithoutNamespacesOnlyThoseWithServicesExist) {
+  for (const char* name : {"default", "shop"})
+    client_.remove(api::kNamespace, "", name);
+  EXPECT_EQ(ask("plc1.svc.cluster.local"), "3: / SOA");
+  EXPECT_EQ(ask("shop.svc.cluster.local"), "0: / SOA");
+  EXPECT_EQ(ask("10-42-0-9.any.pod.cluster.local"), "0: A 10.42.0.9");
+}
+
+TEST_F(DnsZoneTest, OnlyHeadlessEndpointsOutsideTheClusterHaveReverseNames) {
+  slice("db-2", "db", R"([{"addresses":["192.0.2.7","192.0.2.8"],"hostname":"plc"}])");
+  slice("web-2", "web", R"([{"addresses":["192.0.2.9"]}])");
+  EXPECT_EQ(ask("8.2.0.192.in-addr.arpa", kPtr), "0: PTR plc.db.shop.svc.cluster.local.");
+  EXPECT_EQ(ask("9.2.0.192.in-addr.arpa", kPtr), "not ours");
+  EXPECT_EQ(zone_.answer({wire_name("plc.db.shop.svc.cluster.local"), kA, 1})->answers.size(), 2u);
+}
+
 }  // namespace
 }  // namespace coracle::proxy

@@ -93,8 +93,8 @@ TEST(PlanService, ServesNodePortsAndOutsideAddresses) {
                             {kTwoNodes});
   ASSERT_EQ(planned.size(), 4u);
   EXPECT_FALSE(planned[0].masquerade);
-  EXPECT_EQ(planned[1].at.address.text(), "192.0.2.1");
-  EXPECT_EQ(planned[2].at.address.text(), "192.0.2.2");
+  EXPECT_EQ(planned[1].at.address.text(), "192.0.2.2");
+  EXPECT_EQ(planned[2].at.address.text(), "192.0.2.1");
   EXPECT_EQ(planned[3].at.address.text(), "0.0.0.0");
   EXPECT_EQ(planned[3].at.port, 30080);
   for (size_t i = 1; i < 4; ++i) {
@@ -121,8 +121,8 @@ TEST(PlanService, ServesEachFamilyByItsOwnEndpoints) {
     text += "\n";
   }
   EXPECT_EQ(text,
-            "fd43::7 fd42:0:0:1::9\n2001:db8::1\n2001:db8::2\n::\n"
-            "10.43.0.7 10.42.0.9 10.42.1.9\n192.0.2.1 10.42.0.9\n192.0.2.2 10.42.0.9\n"
+            "fd43::7 fd42:0:0:1::9\n2001:db8::2\n2001:db8::1\n::\n"
+            "10.43.0.7 10.42.0.9 10.42.1.9\n192.0.2.2 10.42.0.9\n192.0.2.1 10.42.0.9\n"
             "0.0.0.0 10.42.0.9\n");
   EXPECT_EQ(planned[3].at.port, 30080);
 }
@@ -231,6 +231,49 @@ TEST(PlanHostPorts, LeadToThePodInItsFamilies) {
   EXPECT_EQ(text,
             "0.0.0.0 80 10.42.0.9\n127.0.0.1 80 10.42.0.9\n"
             ":: 80 fd42::9\n2001:db8::1 81 fd42::9\n:: 82 fd42::9\n");
+}
+
+// "address sources" of all but the cluster IPs, with this node at 192.0.2.1.
+std::string balanced(std::string_view metadata, std::string_view spec, std::string_view address) {
+  json::Tree tree;
+  const json::Node service = *tree.parse(join(
+      {R"({"metadata":{)", metadata, R"(},"spec":{"type":"LoadBalancer","ports":[{"port":80}],)",
+       spec, R"("clusterIPs":["10.43.0.7"]},"status":{"loadBalancer":{"ingress":[{"ip":")", address,
+       R"("}]}}})"}));
+  const Ip own[] = {*parse_ip("192.0.2.1")};
+  std::string text;
+  for (const port::VirtualService& each : plan_service(service, {}, {"here", "", own})) {
+    if (each.at.address.text() == "10.43.0.7" && !each.sources) continue;
+    text += each.at.address.text() + (each.sources ? " from" : "");
+    for (const Cidr& source : each.sources.value_or(std::vector<Cidr>()))
+      text += " " + source.text();
+    text += ";";
+  }
+  return text;
+}
+
+TEST(PlanService, ALoadBalancerThatListsThisNodeIsAtAllItsAddresses) {
+  EXPECT_EQ(balanced("", "", "192.0.2.1"), "192.0.2.1;0.0.0.0;");
+  EXPECT_EQ(balanced("", "", "192.0.2.2"), "192.0.2.2;");
+  EXPECT_EQ(balanced("", R"("loadBalancerClass":"other/lb",)", "192.0.2.1"), "192.0.2.1;");
+}
+
+TEST(PlanService, SourceRangesRestrictOnlyTheLoadBalancer) {
+  EXPECT_EQ(
+      balanced(
+          "",
+          R"("loadBalancerSourceRanges":[" 10.1.2.3/16","fd00::/8"],"externalIPs":["192.0.2.8"],)",
+          "192.0.2.1"),
+      "192.0.2.1 from 10.1.0.0/16;0.0.0.0 from 10.1.0.0/16;192.0.2.8;");
+  EXPECT_EQ(balanced("", R"("loadBalancerSourceRanges":["fd00::/8"],)", "192.0.2.2"),
+            "192.0.2.2 from;");
+  EXPECT_EQ(balanced("", R"("loadBalancerSourceRanges":["10.0.0.0/8","0.0.0.0/0"],)", "192.0.2.2"),
+            "192.0.2.2;");
+  EXPECT_EQ(
+      balanced(
+          R"("annotations":{"service.beta.kubernetes.io/load-balancer-source-ranges":"10.0.0.0/8, 11.0.0.0/8"})",
+          "", "192.0.2.2"),
+      "192.0.2.2 from 10.0.0.0/8 11.0.0.0/8;");
 }
 
 }  // namespace

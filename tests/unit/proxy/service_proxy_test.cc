@@ -88,5 +88,14 @@ TEST_F(ServiceProxyTest, TablesThatSomebodyFlushedComeBack) {
   EXPECT_EQ(kernel_.taken(), Texts{"10.43.0.0/16: 10.43.0.10"});
 }
 
+TEST_F(ServiceProxyTest, NoClusterIpTakesThePlaceOfTheHostsRouter) {
+  start(false);
+  put_service(R"("10.43.0.1")");
+  kernel_.taken();
+  proxy_->repair({*parse_ip("10.43.0.1")});
+  world_.run_for(milliseconds(1));
+  EXPECT_EQ(kernel_.taken(), Texts{"10.43.0.0/16: 10.43.0.10"});
+}
+
 }  // namespace
 }  // namespace coracle::proxy
