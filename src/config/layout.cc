@@ -6,7 +6,6 @@
 #include "api/pod_cidrs.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
-#include "base/log.h"
 #include "base/sort.h"
 #include "node/eviction/pressure.h"
 #include "node/network/overlap.h"
@@ -192,23 +191,6 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
   layout.local_url = join({"https://", people.text(), ":", port});
   name_server(config, layout);
   return layout;
-}
-
-bool has_moved(const Config& config, port::Links& links, const Layout& layout) {
-  const auto all = links.addresses();
-  if (!all || !config.node_ip.empty()) return false;
-  bool has_another = false;
-  for (const port::HostAddress& each : *all) {
-    const Ip& address = each.address.address;
-    if (address.is_ip6() || is_loopback(address) || each.link == config.bridge || each.link == "lo")
-      continue;
-    if (address == layout.node_ip) return false;
-    has_another = true;
-  }
-  if (has_another)
-    LOG(kInfo, "daemon: the node IP address changed; restarting",
-        kv("from", layout.node_ip.text()));
-  return has_another;
 }
 
 Result<> check_new_ranges(const Config& config,

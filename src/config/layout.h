@@ -39,8 +39,6 @@ struct Layout {
 };
 
 Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links);
-// Whether this machine has another address than `layout` gave it, and no longer that one.
-bool has_moved(const Config& config, port::Links& links, const Layout& layout);
 // Before a new cluster is created: its ranges cannot be changed later, so they must not hold an
 // address or router of this host.
 Result<> check_new_ranges(const Config& config,

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/pod_cidrs.h"
+#include "base/bytes.h"
 #include "base/log.h"
 
 namespace coracle::node {
@@ -78,9 +79,21 @@ void PeerRoutes::on_change(const api::Change& change) {
   clock_.at_turn_end(*this);
 }
 
+bool PeerRoutes::is_of_host(const Cidr& part) const {
+  return std::ranges::any_of(host_addresses_, [&](const Ip& each) { return part.contains(each); });
+}
+
+std::string PeerRoutes::problem() const {
+  for (const auto& [part, error] : failures_) {
+    if (!part.is_ip6()) return error;
+  }
+  return {};
+}
+
 void PeerRoutes::remove_stale() {
+  std::erase_if(failures_, [this](const auto& each) { return !wanted_.contains(each.first); });
   for (auto at = routes_.begin(); at != routes_.end();) {
-    if (wanted_.contains(at->first)) {
+    if (wanted_.contains(at->first) && !is_of_host(at->first)) {
       ++at;
       continue;
     }
@@ -91,7 +104,8 @@ void PeerRoutes::remove_stale() {
 }
 
 // The kernel drops routes with a link that goes down, and does not bring them back with it.
-void PeerRoutes::look() {
+void PeerRoutes::look(std::vector<Ip> host_addresses) {
+  host_addresses_ = std::move(host_addresses);
   if (const Result<std::vector<Cidr>> present = links_.routes_via_gateways()) {
     std::erase_if(routes_, [&](const auto& route) {
       return std::find(present->begin(), present->end(), route.first) == present->end();
@@ -105,13 +119,16 @@ void PeerRoutes::on_turn_end() {
   for (const auto& [part, gateway] : wanted_) {
     const auto present = routes_.find(part);
     if (present != routes_.end() && present->second == gateway) continue;
-    const Result<> made = links_.ensure_route_via(part, gateway);
+    const Result<> made = is_of_host(part) ? fail(Code::kConflict, "the host uses that network")
+                                           : links_.ensure_route_via(part, gateway);
     if (made) {
       routes_[part] = gateway;
-      told_.erase(part);
+      failures_.erase(part);
       continue;
     }
-    if (told_.insert(part).second) {
+    const std::string error = join({"cannot route the Pod range ", part.text(), " to the node at ",
+                                    gateway.text(), ": ", made.error().message});
+    if (failures_.insert_or_assign(part, error).second) {
       LOG(kWarn, "node: cannot add the route to another node's Pod CIDR", kv("pods", part.text()),
           kv("via", gateway.text()), kv("error", made.error().message));
     }

@@ -4,8 +4,8 @@
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
+#include <vector>
 
 #include "api/client.h"
 #include "port/clock.h"
@@ -26,12 +26,16 @@ class PeerRoutes final : api::Feed, port::TurnEnd {
   PeerRoutes& operator=(const PeerRoutes&) = delete;
 
   void start();  // once client.state() is complete
-  void look();   // links, addresses or routes have changed: makes those routes that are missing
+  // Links, addresses or routes have changed: makes those routes that are missing. A Pod range that
+  // holds one of `host_addresses` gets none.
+  void look(std::vector<Ip> host_addresses = {});
+  std::string problem() const;  // with a route of IPv4; empty: there is none
 
  private:
   void on_change(const api::Change& change) override;
   void on_turn_end() override;
   void remove_stale();
+  bool is_of_host(const Cidr& part) const;
 
   api::Client& client_;
   port::Clock& clock_;
@@ -39,8 +43,9 @@ class PeerRoutes final : api::Feed, port::TurnEnd {
   const std::string own_name_;
   const Networks pods_;
   std::map<Cidr, Ip> wanted_;
-  std::map<Cidr, Ip> routes_;  // as they are
-  std::set<Cidr> told_;        // that they cannot be made: a node may have no IPv6 address for long
+  std::map<Cidr, Ip> routes_;             // as they are
+  std::map<Cidr, std::string> failures_;  // logged once: a node may have no IPv6 address for long
+  std::vector<Ip> host_addresses_;
   bool started_ = false;
 };
 

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemon/node_network.h"
+
+#include "base/bytes.h"
+#include "node/runtime/links.h"
+
+namespace coracle::daemon {
+
+namespace {
+
+// The cluster's DNS address leads to the server of this node.
+proxy::ProxyOptions proxy_options(const Config& config, const Layout& layout) {
+  proxy::ProxyOptions options{
+      layout.service_cidr, layout.cluster_cidr, config.bridge, layout.node_name, {}};
+  for (const port::Transport transport : {port::Transport::kTcp, port::Transport::kUdp}) {
+    options.own.push_back({{layout.cluster_dns, transport, proxy::kDnsPort},
+                           {{layout.gateway(), proxy::kDnsListenPort}}});
+  }
+  return options;
+}
+
+Result<proxy::DnsServerOptions> dns_options(const Config& config, const Layout& layout) {
+  proxy::DnsServerOptions options{
+      layout.gateway(),
+      {config.cluster_domain, layout.cluster_dns, layout.service_cidr, layout.cluster_cidr}};
+  options.resolv_conf = config.resolv_conf;
+  options.zone.hosts = TRY(proxy::parse_dns_hosts(config.dns_host));
+  options.stubs = TRY(proxy::parse_dns_stubs(config.dns_stub));
+  return options;
+}
+
+}  // namespace
+
+Result<> check_network_options(const Config& config) {
+  if (config.pod_mtu != 0 && config.pod_mtu < 576)
+    return fail(Code::kBadRequest, "pod-mtu: must be at least 576, or 0 to follow the uplink");
+  if (!config.resolv_conf.starts_with('/'))
+    return fail(Code::kBadRequest, "resolv-conf: must be an absolute path");
+  TRY(dns_options(config, {}));
+  return {};
+}
+
+NodeNetwork::NodeNetwork(port_linux::Machine& machine, const Config& config, const Layout& layout)
+    : machine_(machine),
+      config_(config),
+      layout_(layout),
+      reconciler_({machine.clock(), machine.links(), machine.host_network()},
+                  {config.bridge, layout.node_ip, layout.node_cidr, layout.cluster_cidr,
+                   layout.service_cidr, static_cast<uint32_t>(config.pod_mtu)},
+                  *this) {}
+
+Result<> NodeNetwork::start(api::Client& node_client,
+                            api::Client& proxy_client,
+                            api::Client& policy_peers,
+                            node::NetworkedPods& pods) {
+  proxy::DnsServerOptions names = TRY(dns_options(config_, layout_));
+  port::Clock& clock = machine_.clock();
+  proxy_ = std::make_unique<proxy::ServiceProxy>(proxy_client, clock, machine_.packet_filter(),
+                                                 proxy_options(config_, layout_));
+  const proxy::DnsPorts ports{clock, machine_.disk(), machine_.random(), machine_.network(),
+                              machine_.datagrams()};
+  dns_ =
+      std::make_unique<proxy::DnsServer>(proxy_client, proxy_->slices(), ports, std::move(names));
+  routes_ = std::make_unique<node::PeerRoutes>(node_client, clock, machine_.links(),
+                                               layout_.node_name, layout_.cluster_cidr);
+  policies_ = std::make_unique<proxy::PolicyEnforcer>(
+      proxy::PolicyEnforcer::Context{proxy_client, policy_peers, *this, clock,
+                                     machine_.policy_filter()},
+      proxy::EnforcerOptions{layout_.node_name,
+                             node::pod_link_prefix(config_.bridge),
+                             {layout_.cluster_dns, {layout_.gateway(), proxy::kDnsListenPort}},
+                             layout_.node_cidr.six.has_value()});
+  pods_ = &pods;
+  reconciler_.use_pods(pods);
+  proxy_->start();
+  dns_->start();
+  health_ = std::make_unique<proxy::HealthServer>(
+      proxy::HealthServer::Context{proxy_client, *proxy_, clock, machine_.network()},
+      proxy::HealthOptions{
+          layout_.node_name,
+          {config_.bind_address, static_cast<uint16_t>(config_.proxy_health_port)}});
+  routes_->start();
+  on_reconciled();
+  return {};
+}
+
+void NodeNetwork::on_host_changed() {
+  static_cast<void>(reconciler_.reconcile());  // a failure is in the status
+}
+
+void NodeNetwork::on_reconciled() {
+  if (pods_ == nullptr) return;
+  proxy_->repair(reconciler_.host_addresses());
+  routes_->look(reconciler_.host_addresses());
+  policies_->repair();
+  pods_->on_network_status();
+}
+
+std::vector<proxy::LocalPod> NodeNetwork::local_pods() const {
+  std::vector<proxy::LocalPod> all;
+  for (const node::NetworkedPod& pod : pods_->networked_pods()) {
+    all.push_back({pod.ns, pod.object, pod.link.host_name, {}});
+    for (const port::PodAddress& each : pod.link.addresses)
+      all.back().addresses.push_back(each.address.address);
+  }
+  return all;
+}
+
+Result<> NodeNetwork::prepare_for_pod() {
+  const std::string& failure = reconciler_.status().failure;
+  if (!failure.empty()) return fail(Code::kUnavailable, failure);
+  return policies_->sync();
+}
+
+node::NetworkStatus NodeNetwork::status() const {
+  node::NetworkStatus status = reconciler_.status();
+  if (pods_ == nullptr) return status;
+  if (const std::string problem = proxy_->problem(); !problem.empty())
+    node::add_warning(status, "ServiceRulesFailed", problem);
+  if (!policies_->problem().empty())
+    node::add_warning(status, "PolicyRulesFailed", policies_->problem());
+  if (const std::string problem = routes_->problem(); !problem.empty())
+    node::add_warning(status, "NoRouteToNode", problem);
+  return status;
+}
+
+}  // namespace coracle::daemon

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Wires the network components of a node: the reconciler of the bridge, the routes to other nodes,
+// the Service proxy, the DNS server and NetworkPolicy. What they set up stays when this is
+// destroyed.
+#pragma once
+
+#include <memory>
+
+#include "api/client.h"
+#include "config/config.h"
+#include "config/layout.h"
+#include "node/network/network_reconciler.h"
+#include "node/peer_routes.h"
+#include "port/linux/machine.h"
+#include "proxy/dns_server.h"
+#include "proxy/health_server.h"
+#include "proxy/policy/policy_enforcer.h"
+#include "proxy/service_proxy.h"
+
+namespace coracle::daemon {
+
+// Refuses malformed options before anything is created or joined.
+Result<> check_network_options(const Config& config);
+
+class NodeNetwork final : public node::PodNetwork,
+                          node::NetworkReconciler::Listener,
+                          proxy::LocalPods {
+ public:
+  NodeNetwork(port_linux::Machine& machine, const Config& config, const Layout& layout);
+
+  Result<> set_up_bridge() { return reconciler_.reconcile(); }
+  // Once the clients' state is complete. `pods` must stay until this is destroyed or no turn
+  // follows.
+  Result<> start(api::Client& node_client,
+                 api::Client& proxy_client,
+                 api::Client& policy_peers,
+                 node::NetworkedPods& pods);
+  void on_host_changed();
+
+  Result<> prepare_for_pod() override;
+  node::NetworkStatus status() const override;
+
+ private:
+  void on_reconciled() override;
+  std::vector<proxy::LocalPod> local_pods() const override;
+
+  port_linux::Machine& machine_;
+  const Config& config_;
+  const Layout layout_;
+  node::NetworkReconciler reconciler_;
+  node::NetworkedPods* pods_ = nullptr;
+  std::unique_ptr<proxy::ServiceProxy> proxy_;
+  std::unique_ptr<proxy::DnsServer> dns_;
+  std::unique_ptr<proxy::HealthServer> health_;
+  std::unique_ptr<node::PeerRoutes> routes_;
+  std::unique_ptr<proxy::PolicyEnforcer> policies_;
+};
+
+}  // namespace coracle::daemon

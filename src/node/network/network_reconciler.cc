@@ -1,0 +1,185 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/network/network_reconciler.h"
+
+#include <algorithm>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "node/network/overlap.h"
+#include "node/runtime/addresses.h"
+
+namespace coracle::node {
+
+namespace {
+
+constexpr Duration kRepairAgain = seconds(5);
+constexpr Duration kSandboxAgain = seconds(1);
+constexpr uint32_t kMtuMin4 = 576;
+constexpr uint32_t kMtuMin6 = 1280;  // below it, the kernel turns IPv6 off on a link
+constexpr uint32_t kMtuMax = 65'535;
+
+const port::LinkState* link_named(const port::NetworkState& state, std::string_view name) {
+  const auto found = std::ranges::find(state.links, name, &port::LinkState::name);
+  return found == state.links.end() ? nullptr : &*found;
+}
+
+bool has_route(const port::NetworkState& state, const Cidr& to, std::string_view link) {
+  return std::ranges::any_of(state.routes, [&](const port::RouteState& route) {
+    return route.destination == to && route.link == link && !route.gateway;
+  });
+}
+
+}  // namespace
+
+uint32_t uplink_mtu(const port::NetworkState& state, Ip4 node_ip) {
+  const port::RouteState* way_out = nullptr;
+  for (const port::RouteState& route : state.routes) {
+    const bool is_default = route.destination.prefix == 0 && !route.destination.is_ip6();
+    if (is_default && (way_out == nullptr || route.metric < way_out->metric)) way_out = &route;
+  }
+  uint32_t mtu = 0;
+  for (const port::LinkState& link : state.links) {
+    const bool is_uplink = (way_out != nullptr && way_out->link == link.name) ||
+                           std::ranges::count(link.addresses, Ip(node_ip), &Cidr::address) > 0;
+    if (is_uplink && !link.is_loopback && (mtu == 0 || link.mtu < mtu)) mtu = link.mtu;
+  }
+  return mtu;
+}
+
+std::string forward_drop_remedy(const std::string& bridge) {
+  return join({"accept forwarded packets from and to the interface ", bridge, " in that chain"});
+}
+
+void add_warning(NetworkStatus& status, std::string_view reason, std::string_view message) {
+  if (status.reason.empty()) status.reason = reason;
+  if (status.message.find(message) != std::string::npos) return;
+  status.message += join({status.message.empty() ? "" : ". ", message});
+}
+
+NetworkReconciler::NetworkReconciler(const NetworkPorts& ports,
+                                     NetworkOptions options,
+                                     Listener& listener)
+    : ports_(ports),
+      options_(std::move(options)),
+      listener_(listener),
+      retry_(ports.clock.timer(*this)) {}
+
+Result<> NetworkReconciler::reconcile() {
+  retry_->disarm();
+  NetworkStatus status;
+  Result<> repaired = repair(status);
+  if (!repaired) {
+    status.failure = repaired.error().message;
+    retry_->arm(ports_.clock.now() + kRepairAgain);
+  }
+  if (status.failure != status_.failure && !status.failure.empty())
+    LOG(kError, "node: the Pod network is down", kv("error", status.failure));
+  if (status.message != status_.message && !status.message.empty())
+    LOG(kWarn, "node: the Pod network is degraded", kv("error", status.message));
+  status_ = std::move(status);
+  listener_.on_reconciled();
+  return repaired;
+}
+
+Result<> NetworkReconciler::repair(NetworkStatus& status) {
+  const port::NetworkState before = TRY(ports_.host.read_state());
+  host_addresses_ = node::host_addresses(before, options_.bridge);
+  check_host(before, status);
+  for (const Cidr& part : ranges_of(options_.node_cidr)) {
+    const std::optional<Overlap> overlap = find_overlap(before, options_.bridge, part);
+    if (!overlap || !overlap->cuts_host_off) continue;
+    status.failure = join({"this node's Pod range ", part.text(), " overlaps ", overlap->text,
+                           "; renumber that network, or use another cluster-cidr"});
+    return withdraw(before);
+  }
+  TRY(repair_bridge(before).with("cannot set up the bridge"));
+  const port::NetworkState state = TRY(ports_.host.read_state());
+  repair_pods(state, status);
+  return repair_routes(state, status);
+}
+
+// The host's network came after ours: it wins.
+Result<> NetworkReconciler::withdraw(const port::NetworkState& state) {
+  for (const Cidr& range : ranges_of(options_.service_cidr))
+    TRY(ports_.links.remove_route(range));
+  for (const Cidr& range : ranges_of(options_.node_cidr))
+    TRY(ports_.links.remove_route(range));
+  const port::LinkState* bridge = link_named(state, options_.bridge);
+  for (const Cidr& address : bridge_addresses(options_.node_cidr)) {
+    if (bridge != nullptr && std::ranges::count(bridge->addresses, address) > 0)
+      TRY(ports_.host.remove_address(options_.bridge, address));
+  }
+  return {};
+}
+
+// The MTU is set even after an error, which an MTU that is too small for IPv6 may have caused.
+Result<> NetworkReconciler::repair_bridge(const port::NetworkState& state) {
+  Result<> made = ports_.links.ensure_bridge(options_.bridge, bridge_addresses(options_.node_cidr));
+  const port::LinkState* bridge = link_named(state, options_.bridge);
+  if (!made && (bridge == nullptr || made.error().code == Code::kConflict)) return made;
+  uint32_t mtu = options_.mtu != 0 ? options_.mtu : uplink_mtu(state, options_.node_ip);
+  if (mtu == 0 && bridge == nullptr) return made;
+  if (mtu == 0) mtu = bridge->mtu;
+  mtu = std::clamp(mtu, options_.node_cidr.six ? kMtuMin6 : kMtuMin4, kMtuMax);
+  if (bridge == nullptr || bridge->mtu != mtu) TRY(ports_.host.set_mtu(options_.bridge, mtu));
+  return made;
+}
+
+// Without a route, a node that has no default route could not reach Service addresses.
+Result<> NetworkReconciler::repair_routes(const port::NetworkState& state, NetworkStatus& status) {
+  for (const Networks* networks : {&options_.node_cidr, &options_.service_cidr}) {
+    for (const Cidr& range : ranges_of(*networks)) {
+      const std::optional<Overlap> overlap = find_overlap(state, options_.bridge, range);
+      if (overlap && overlap->cuts_host_off) {
+        TRY(ports_.links.remove_route(range));
+        continue;
+      }
+      if (has_route(state, range, options_.bridge)) continue;
+      Result<> made = ports_.links.ensure_route(range, options_.bridge);
+      if (!made && made.error().code != Code::kConflict) return made;
+      if (!made) add_warning(status, "RangeOverlap", made.error().message);
+    }
+  }
+  return {};
+}
+
+void NetworkReconciler::repair_pods(const port::NetworkState& state, NetworkStatus& status) {
+  const port::LinkState* bridge = link_named(state, options_.bridge);
+  if (pods_ == nullptr || bridge == nullptr) return;
+  for (const NetworkedPod& pod : pods_->networked_pods()) {
+    const port::LinkState* link = link_named(state, pod.link.host_name);
+    const bool is_right = link != nullptr && link->is_up && link->master == bridge->name &&
+                          link->has_hairpin && link->mtu == bridge->mtu;
+    if (!pod.is_running || is_right) continue;
+    if (pod.link.namespace_pid <= 0) {  // it is being adopted, or is ending
+      retry_->arm(ports_.clock.now() + kSandboxAgain);
+      continue;
+    }
+    const Result<> connected = ports_.links.connect_pod(pod.link);
+    if (connected) continue;
+    add_warning(status, "PodLinkDown",
+                join({"cannot reconnect a Pod: ", connected.error().message}));
+    retry_->arm(ports_.clock.now() + kRepairAgain);
+  }
+}
+
+void NetworkReconciler::check_host(const port::NetworkState& state, NetworkStatus& status) {
+  for (const Cidr& pods : ranges_of(options_.cluster_cidr)) {
+    const Result<std::string> chain = ports_.host.find_forward_drop(pods, options_.bridge);
+    if (!chain) retry_->arm(ports_.clock.now() + kRepairAgain);
+    if (!chain || chain->empty()) continue;
+    add_warning(status, "ForwardingBlocked",
+                join({"the firewall's chain \"", *chain, "\" drops the traffic of Pods; ",
+                      forward_drop_remedy(options_.bridge)}));
+  }
+  for (const auto& [option, networks] : {std::pair{"cluster-cidr ", &options_.cluster_cidr},
+                                         std::pair{"service-cidr ", &options_.service_cidr}}) {
+    for (const Cidr& range : ranges_of(*networks)) {
+      if (const std::optional<Overlap> overlap = find_overlap(state, options_.bridge, range))
+        add_warning(status, "RangeOverlap",
+                    join({option, range.text(), " overlaps ", overlap->text}));
+    }
+  }
+}
+
+}  // namespace coracle::node

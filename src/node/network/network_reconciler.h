@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Compares the node's bridge, its routes and the Pods' links with what they should be, and repairs
+// the difference. A pass that finds no difference changes nothing, so it causes no further
+// notification. It has a timer only after a failure.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/network/pod_network.h"
+#include "port/clock.h"
+#include "port/host_network.h"
+#include "port/links.h"
+
+namespace coracle::node {
+
+struct NetworkPorts {
+  port::Clock& clock;
+  port::Links& links;
+  port::HostNetwork& host;
+};
+
+struct NetworkOptions {
+  std::string bridge;
+  Ip4 node_ip;
+  Networks node_cidr;
+  Networks cluster_cidr;
+  Networks service_cidr;
+  uint32_t mtu = 0;  // 0: that of the uplinks
+};
+
+// The smaller MTU of the links that hold the node's address and the default route. 0: neither
+// exists.
+uint32_t uplink_mtu(const port::NetworkState& state, Ip4 node_ip);
+
+// What an operator is told about a chain that HostNetwork::find_forward_drop() named.
+std::string forward_drop_remedy(const std::string& bridge);
+
+class NetworkReconciler final : port::Alarm {
+ public:
+  class Listener {
+   public:
+    virtual void on_reconciled() = 0;
+
+   protected:
+    ~Listener() = default;
+  };
+
+  NetworkReconciler(const NetworkPorts& ports, NetworkOptions options, Listener& listener);
+
+  void use_pods(const NetworkedPods& pods) { pods_ = &pods; }
+  // An error is also in status(). An overlap with the host's networks is only there.
+  Result<> reconcile();
+  const NetworkStatus& status() const { return status_; }
+  const std::vector<Ip>& host_addresses() const { return host_addresses_; }  // see overlap.h
+
+ private:
+  void on_alarm(port::Timer&) override { static_cast<void>(reconcile()); }
+  Result<> repair(NetworkStatus& status);
+  Result<> withdraw(const port::NetworkState& state);
+  Result<> repair_bridge(const port::NetworkState& state);
+  Result<> repair_routes(const port::NetworkState& state, NetworkStatus& status);
+  void repair_pods(const port::NetworkState& state, NetworkStatus& status);
+  void check_host(const port::NetworkState& state, NetworkStatus& status);
+
+  NetworkPorts ports_;
+  const NetworkOptions options_;
+  Listener& listener_;
+  const NetworkedPods* pods_ = nullptr;
+  NetworkStatus status_;
+  std::vector<Ip> host_addresses_;
+  std::unique_ptr<port::Timer> retry_;
+};
+
+// Keeps the first reason, and joins the messages.
+void add_warning(NetworkStatus& status, std::string_view reason, std::string_view message);
+
+}  // namespace coracle::node
