@@ -79,7 +79,13 @@ port::Processes& Machine::processes() {
 port::PacketFilter& Machine::packet_filter() {
   return parts_->packet_filter;
 }
+port::PolicyFilter& Machine::policy_filter() {
+  return parts_->packet_filter.policies();
+}
 port::Links& Machine::links() {
+  return parts_->links;
+}
+port::HostNetwork& Machine::host_network() {
   return parts_->links;
 }
 port::Sandboxes& Machine::sandboxes() {
@@ -112,7 +118,8 @@ void Machine::watch_signals(SignalEvents& events) {
 }
 
 Result<> Machine::watch_links(LinkEvents& events) {
-  parts_->link_watch = TRY(LinkWatch::open(parts_->loop, parts_->clock, events));
+  parts_->link_watch =
+      TRY(LinkWatch::open(parts_->loop, parts_->clock, parts_->packet_filter.session(), events));
   return {};
 }
 

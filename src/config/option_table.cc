@@ -107,8 +107,12 @@ constexpr Option kOptions[] = {
         .help("name of this node"),
     OptionRow("node-ip", "IPV4[,IPV6]", &Config::node_ip)
         .of(kDaemons | kKubeconfig)
-        .computed_default("the address of the interface with the default route")
+        .computed_default(
+            "the address that reaches the other nodes, else that of the default route")
         .help("IP address of this node, or one of each family"),
+    OptionRow("node-interface", "NAME", &Config::node_interface)
+        .of(kDaemons | kKubeconfig)
+        .help("network interface whose address is the node's; instead of node-ip"),
     OptionRow("bind-address", "IPV4", &Config::bind_address)
         .of(kDaemons)
         .default_value("0.0.0.0")
@@ -131,7 +135,7 @@ constexpr Option kOptions[] = {
         .of(kServer)
         .help("additional DNS name or IP address for the server certificate"),
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
-        .of(kServer)
+        .of(kServer | kCheck)
         .default_value("10.42.0.0/16")
         .help("Pod network; for dual stack, 10.42.0.0/16,fd42::/48"),
     OptionRow("node-cidr", "CIDR[,CIDR]", &Config::node_cidr)
@@ -139,7 +143,7 @@ constexpr Option kOptions[] = {
         .computed_default("the first /24 of cluster-cidr")
         .help("Pod network of the first server, inside cluster-cidr"),
     OptionRow("service-cidr", "CIDR[,CIDR]", &Config::service_cidr)
-        .of(kServer | kStop)
+        .of(kServer | kStop | kCheck)
         .default_value("10.43.0.0/16")
         .help("Service network; for dual stack, 10.43.0.0/16,fd43::/112"),
     OptionRow("cluster-dns", "IPV4", &Config::cluster_dns)
@@ -151,9 +155,29 @@ constexpr Option kOptions[] = {
         .default_value("cluster.local")
         .help("DNS domain of the cluster"),
     OptionRow("bridge", "NAME", &Config::bridge)
-        .of(kDaemons | kStop)
+        .of(kDaemons | kStop | kCheck)
         .default_value("coracle0")
         .help("network bridge that Pods are attached to"),
+    OptionRow("pod-mtu", "BYTES", &Config::pod_mtu)
+        .of(kDaemons)
+        .default_value("0")
+        .range(0, 65535)
+        .help("MTU of the Pods' interfaces; 0 follows the node's uplink"),
+    OptionRow("resolv-conf", "FILE", &Config::resolv_conf)
+        .of(kDaemons)
+        .default_value("/etc/resolv.conf")
+        .help("name servers and search domains for Pods and the cluster DNS"),
+    OptionRow("dns-stub", "DOMAIN=ADDRESS,...", &Config::dns_stub)
+        .of(kDaemons)
+        .help("name servers that this node's Pods use for a domain"),
+    OptionRow("dns-host", "NAME=ADDRESS,...", &Config::dns_host)
+        .of(kDaemons)
+        .help("host entry that this node's Pods can resolve"),
+    OptionRow("proxy-health-port", "PORT", &Config::proxy_health_port)
+        .of(kDaemons)
+        .default_value("10256")
+        .range(0, 65535)
+        .help("TCP port of /healthz for external load balancers; 0 turns it off"),
     OptionRow("cgroup-parent", "NAME", &Config::cgroup_parent)
         .of(kDaemons | kStop)
         .default_value("coracle")

@@ -53,6 +53,7 @@ AgentDaemon::~AgentDaemon() {
 }
 
 Result<> AgentDaemon::start() {
+  TRY(check_network_options(config_));
   TRY(check_data_directory(config_.data_dir, machine_.disk()));
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
   if (TRY(cluster::read_data_format(machine_.disk(), config_.data_dir)) !=
@@ -74,6 +75,9 @@ Result<> AgentDaemon::start() {
   remembered_ = static_cast<bool>(memory);
   if (!memory && memory.error().code != Code::kNotFound)
     LOG(kWarn, "daemon: cannot read the offline cache", kv("error", memory.error().message));
+  policy_peers_ = std::make_unique<client::PolicyPeers>(
+      client::PolicyPeers::Context{*client_, machine_.clock(), machine_.disk(), *unpack_lane_},
+      config_.data_dir + "/policy-peers");
   node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
   cluster::RenewalListener& renewals = *this;
   renewal_ = std::make_unique<cluster::CertificateRenewal>(machine_.clock(), machine_.network(),
@@ -88,6 +92,10 @@ Result<> AgentDaemon::start() {
   client_->start(*this);
   warnings_ = cluster::warn_about_skipped_keys(*client_, machine_.clock(), config_);
   patience_->arm(machine_.clock().now() + kPatience);
+  address_watch_ = std::make_unique<AddressWatch>(
+      AddressWatch::Context{config_, machine_.clock(), machine_.disk(), machine_.links(),
+                            client_->state(), *this},
+      layout_.node_name, layout_.chosen_address);
   TRY(machine_.watch_links(*this));
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
@@ -210,6 +218,7 @@ void AgentDaemon::on_servers(const std::vector<port::Endpoint>& servers) {
 // --- The node
 
 void AgentDaemon::on_change(const api::Change& change) {
+  if (address_watch_) address_watch_->observe(change);
   const bool own =
       &change.after->kind() == &api::kNode && change.after->name() == layout_.node_name;
   if (own && !started_) clock_end();
@@ -217,12 +226,16 @@ void AgentDaemon::on_change(const api::Change& change) {
 
 void AgentDaemon::on_links_changed() {
   node_->on_links_changed();
-  if (!has_moved(config_, machine_.links(), layout_)) return;
+  address_watch_->check();
+}
+
+void AgentDaemon::on_address_changed() {
   moved_ = true;
   machine_.stop();
 }
 
 void AgentDaemon::on_connection(bool up) {
+  policy_peers_->use_channel(client_->channel());
   connected_ = up;
   beacon_.reset();
   look_->disarm();
@@ -299,7 +312,7 @@ void AgentDaemon::on_answer(uint64_t, Result<api::ObjectRef> answer) {
 Result<> AgentDaemon::start_node(const Networks& pods) {
   layout_.node_cidr = pods;
   TRY(node_->set_up_links(layout_));
-  TRY(node_->start(layout_, {*client_, *client_}, {false, client_->complete()}));
+  TRY(node_->start(layout_, {*client_, *client_, *policy_peers_}, {false, client_->complete()}));
   if (client_->complete()) node_->agent()->confirm();
   images_.open(node_->agent()->images());
   log_site_->open(*node_->agent(), *node_->agent(), *node_->agent());

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "client/policy_peers.h"
 #include "client/remote_client.h"
 #include "cluster/agent_identity.h"
 #include "cluster/agent_rotation.h"
@@ -28,6 +29,7 @@ namespace coracle::daemon {
 
 class AgentDaemon final : port_linux::SignalEvents,
                           port_linux::LinkEvents,
+                          AddressWatch::Listener,
                           control::ControlSite,
                           cluster::TimeStepListener,
                           client::RemoteListener,
@@ -67,6 +69,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   void on_time_step(Duration) override { renewal_->check_now(); }
   void on_signal(int signal) override;
   void on_links_changed() override;
+  void on_address_changed() override;
   void on_command(uint64_t token, const std::vector<std::string>& words) override;
   void on_complete() override { clock_end(); }
   void on_connection(bool up) override;
@@ -102,12 +105,14 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<cluster::ClusterTime> time_;
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<client::RemoteClient> client_;
+  std::unique_ptr<client::PolicyPeers> policy_peers_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   std::unique_ptr<cluster::AgentRotation> rotation_;
   std::unique_ptr<NodeSide> node_;
   std::unique_ptr<nodeapi::LogSite> log_site_;
   std::unique_ptr<http::Server> log_server_;
+  std::unique_ptr<AddressWatch> address_watch_;
   control::ControlServer control_;
   control::ImageControl images_;
   control::StopControl stops_{control_, config_.shutdown_grace_period};

@@ -46,17 +46,8 @@ Layout NodeSide::as_served(const Layout& layout) const {
 }
 
 Result<> NodeSide::set_up_links(const Layout& whole) {
-  const Layout layout = as_served(whole);
-  port::Links& links = machine_.links();
-  TRY(links.ensure_bridge(config_.bridge, node::bridge_addresses(layout.node_cidr))
-          .with("cannot set up the bridge"));
-  // A node without a default route could not reach Service addresses (nor could its pods be
-  // refused).
-  TRY(links.ensure_route(layout.service_cidr.four, config_.bridge)
-          .with("cannot add the route to the Service network"));
-  if (!layout.service_cidr.six) return {};
-  return links.ensure_route(*layout.service_cidr.six, config_.bridge)
-      .with("cannot add the route to the Service network");
+  network_ = std::make_unique<NodeNetwork>(machine_, config_, as_served(whole));
+  return network_->set_up_bridge();
 }
 
 Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role) {
@@ -68,9 +59,6 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
         "daemon: the IP families of this node's Pod CIDRs differ from cluster-cidr, which changed "
         "after the node registered",
         kv("pods", layout.node_cidr.text()), kv("cluster-cidr", layout.cluster_cidr.text()));
-  make_proxy(layout, clients.proxy);
-  routes_ = std::make_unique<node::PeerRoutes>(clients.node, machine_.clock(), machine_.links(),
-                                               layout.node_name, layout.cluster_cidr);
   const node::AgentPorts ports{machine_.clock(),   machine_.disk(),      machine_.random(),
                                machine_.links(),   machine_.sandboxes(), unpack_lane_,
                                machine_.network(), machine_.workers()};
@@ -79,32 +67,12 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   chosen.monitor_data_disk = true;
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   agent_ = std::make_unique<node::Agent>(clients.node, ports, std::move(chosen));
-  proxy_->start();
-  dns_->start();
-  routes_->start();
+  TRY(network_->start(clients.node, clients.proxy, clients.policy_peers, *agent_));
   return agent_->start().with("cannot start the node agent");
 }
 
 void NodeSide::on_links_changed() {
-  if (routes_ != nullptr) routes_->look();
-}
-
-// The cluster's DNS address leads to the server of this node.
-void NodeSide::make_proxy(const Layout& layout, api::Client& client) {
-  proxy::ProxyOptions options{
-      layout.service_cidr, layout.cluster_cidr, config_.bridge, layout.node_name, {}};
-  for (const port::Transport transport : {port::Transport::kTcp, port::Transport::kUdp}) {
-    options.own.push_back({{layout.cluster_dns, transport, proxy::kDnsPort},
-                           {{layout.gateway(), proxy::kDnsListenPort}}});
-  }
-  proxy_ = std::make_unique<proxy::ServiceProxy>(client, machine_.clock(), machine_.packet_filter(),
-                                                 std::move(options));
-  const proxy::DnsPorts ports{machine_.clock(), machine_.disk(), machine_.random(),
-                              machine_.network(), machine_.datagrams()};
-  const proxy::DnsZoneOptions zone{config_.cluster_domain, layout.cluster_dns, layout.service_cidr,
-                                   layout.cluster_cidr};
-  dns_ = std::make_unique<proxy::DnsServer>(client, proxy_->slices(), ports,
-                                            proxy::DnsServerOptions{layout.gateway(), zone});
+  if (network_ != nullptr) network_->on_host_changed();
 }
 
 Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role) const {
@@ -118,6 +86,8 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   options.pods_max = config_.max_pods;
   options.cluster_dns = layout.cluster_dns.text();
   options.cluster_domain = config_.cluster_domain;
+  options.resolv_conf = config_.resolv_conf;
+  options.network = network_.get();
   options.node_ip = layout.node_ip.text();
   if (layout.node_ip6) options.node_ip += "," + layout.node_ip6->text();
   options.runtime_version = runtime_version_;

@@ -10,18 +10,17 @@
 #include "base/result.h"
 #include "config/config.h"
 #include "config/layout.h"
+#include "daemon/node_network.h"
 #include "node/agent.h"
-#include "node/peer_routes.h"
 #include "port/linux/machine.h"
 #include "port/linux/sandbox/crun.h"
-#include "proxy/dns_server.h"
-#include "proxy/service_proxy.h"
 
 namespace coracle::daemon {
 
 struct NodeClients {
-  api::Client& node;   // acts as system:node:<name>
-  api::Client& proxy;  // reads Services
+  api::Client& node;          // acts as system:node:<name>
+  api::Client& proxy;         // reads Services and NetworkPolicies
+  api::Client& policy_peers;  // reads all Pods and Namespaces
 };
 
 struct NodeRole {
@@ -43,7 +42,6 @@ class NodeSide final {
 
  private:
   Layout as_served(const Layout& layout) const;
-  void make_proxy(const Layout& layout, api::Client& client);
   Result<node::AgentOptions> options(const Layout& layout, NodeRole role) const;
 
   port_linux::Machine& machine_;
@@ -51,9 +49,7 @@ class NodeSide final {
   port::Lane& unpack_lane_;
   const std::string runtime_version_;
   port_linux::Crun crun_{config_.crun};
-  std::unique_ptr<proxy::ServiceProxy> proxy_;
-  std::unique_ptr<proxy::DnsServer> dns_;
-  std::unique_ptr<node::PeerRoutes> routes_;
+  std::unique_ptr<NodeNetwork> network_;
   std::unique_ptr<node::Agent> agent_;
 };
 

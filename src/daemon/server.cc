@@ -89,6 +89,7 @@ Result<> Server::read_options() {
 
 Result<> Server::start() {
   TRY(read_options());
+  TRY(check_network_options(config_));
   TRY(check_data_directory(config_.data_dir, machine_.disk()));
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
   const cluster::DataFormat format =
@@ -102,6 +103,7 @@ Result<> Server::start() {
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
   // Without an agent there is no bridge to listen on.
   if (config_.disable_agent) layout_.listen_addresses = {layout_.bind_address};
+  TRY(check_new_ranges(config_, layout_, machine_.disk(), machine_.host_network()));
   TRY(load_identity());
   bool is_new = joining.has_value();
   TRY(open_store(std::move(joining), is_new));
@@ -121,6 +123,10 @@ Result<> Server::start() {
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
   time_->listen(*this);
+  address_watch_ = std::make_unique<AddressWatch>(
+      AddressWatch::Context{config_, machine_.clock(), machine_.disk(), machine_.links(), *store_,
+                            *this},
+      layout_.node_name, layout_.chosen_address);
   TRY(machine_.watch_links(*this));
   LOG(kInfo, "daemon: started", kv("node", layout_.node_name), kv("api", layout_.local_url));
   port_linux::notify_supervisor("READY=1");
@@ -422,7 +428,7 @@ Result<> Server::start_node() {
       *api_, LocalUser{join({"system:node:", layout_.node_name}), {"system:nodes"}});
   confirmation_ = std::make_unique<StateConfirmation>(*store_, machine_.clock());
   const bool is_confirmed = confirmation_->ask();
-  TRY(node_->start(layout_, {*node_client_, *proxy_client_}, {true, is_confirmed}));
+  TRY(node_->start(layout_, {*node_client_, *proxy_client_, *proxy_client_}, {true, is_confirmed}));
   confirmation_->tell(*node_->agent());
   logs_->use_local(node_->agent());
   usages_->use_local(node_->agent());
@@ -433,6 +439,7 @@ Result<> Server::start_node() {
 }
 
 void Server::on_change(const api::Change& change) {
+  if (address_watch_) address_watch_->observe(change);
   const bool own =
       &change.after->kind() == &api::kNode && change.after->name() == layout_.node_name;
   if (own && !node_started_) machine_.clock().at_turn_end(*this);
@@ -497,7 +504,10 @@ void Server::on_alarm(port::Timer& timer) {
 // pods go on.
 void Server::on_links_changed() {
   if (node_) node_->on_links_changed();
-  if (!has_moved(config_, machine_.links(), layout_)) return;
+  address_watch_->check();
+}
+
+void Server::on_address_changed() {
   moved_ = true;
   stop();
 }

@@ -47,6 +47,7 @@ namespace coracle::daemon {
 
 class Server final : port_linux::SignalEvents,
                      port_linux::LinkEvents,
+                     AddressWatch::Listener,
                      control::ControlSite,
                      cluster::TimeStepListener,
                      cluster::CredentialUser,
@@ -92,6 +93,7 @@ class Server final : port_linux::SignalEvents,
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void on_links_changed() override;
+  void on_address_changed() override;
   void on_membership(Result<> outcome) override;
   bool hand_over();
   void stop();
@@ -137,6 +139,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<nodeapi::LogSite> log_site_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<http::Server> log_server_;
+  std::unique_ptr<AddressWatch> address_watch_;
   control::ControlServer control_;
   control::ImageControl images_;
   control::StopControl stops_{control_, config_.shutdown_grace_period};

@@ -4,8 +4,12 @@
 // endpoints are) and the proxy of every node serves the Service's ports there (as k3s' ServiceLB
 // does with a pod a node and Service). A port of the nodes belongs to one Service: the one that is
 // served there, else the first by namespace and name; never to one that would cut off this cluster.
+// A condition records the addresses that we wrote. A status with any other is another controller's.
+#include "api/load_balancer.h"
+
 #include <algorithm>
 
+#include "api/conditions.h"
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/search.h"
@@ -19,18 +23,32 @@ namespace coracle::controllers {
 
 namespace {
 
-constexpr std::string_view kClass = "coracle.io/nodes";  // beside none at all
+constexpr std::string_view kAssigned = "coracle.io/NodeAddresses";
 constexpr size_t kAddressesMax = 64;
 // What the daemon itself listens on, and the way in for who mends a device.
 constexpr int64_t kOwnPorts[] = {22, api::kApiPort, api::kMemberPort, api::kAgentPort};
 
-bool is_ours(json::Node service) {
-  const std::string_view wanted = service["spec"]["loadBalancerClass"].string();
-  return service["spec"]["type"].string() == "LoadBalancer" && (wanted.empty() || wanted == kClass);
+bool may_be_ours(const api::Object& object) {
+  return contains(object.text(), "\"type\":\"LoadBalancer\"") || contains(object.text(), kAssigned);
 }
 
-bool may_be_ours(const api::Object& object) {
-  return contains(object.text(), "\"type\":\"LoadBalancer\"");
+bool has_foreign_status(const Now& now, json::Node service) {
+  const std::string_view written =
+      api::find_condition(service["status"], kAssigned)["message"].string();
+  for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
+    const std::optional<Ip> address = parse_ip(ingress["ip"].string());
+    if (!address) return true;
+    if (has_word(written, ' ', ingress["ip"].string())) continue;
+    if (std::ranges::none_of(now.census.nodes(), [&](const auto& node) {
+          return *address == Ip(node.second.address) || address == node.second.address6;
+        }))
+      return true;
+  }
+  return false;
+}
+
+bool is_ours(const Now& now, json::Node service) {
+  return api::is_balanced_by_nodes(service) && !has_foreign_status(now, service);
 }
 
 bool is_served(json::Node service) {
@@ -63,7 +81,7 @@ std::string taken_by(const Now& now, const Parsed& service) {
     const json::Node other = object->parse(tree);
     const bool goes_first =
         is_served(other) == is_served(service.node) ? is_earlier : is_served(other);
-    if (goes_first && is_ours(other) && share_a_port(service.node, other))
+    if (goes_first && is_ours(now, other) && share_a_port(service.node, other))
       owner = join({"a port that Service ", object->ns(), "/", object->name(), " already uses"});
   });
   return owner;
@@ -103,12 +121,31 @@ std::string addresses_for(const Now& now, const api::Key& key, json::Node servic
   return addresses;
 }
 
+// Removes our condition from a Service that is no longer ours.
+api::Plan release(const Parsed& service) {
+  api::Plan plan;
+  const json::Node status = service.node["status"];
+  if (const json::Node condition = api::find_condition(status, kAssigned)) {
+    status["conditions"].remove_child(condition);
+    if (status["conditions"].size() == 0) status.remove("conditions");
+    plan.calls.push_back(update_call(service, api::Subresource::kStatus));
+  }
+  if (api::is_balanced_by_nodes(service.node))
+    plan.notes.push_back({service.ref,
+                          false,
+                          "ManagedElsewhere",
+                          "Another controller has set status.loadBalancer, so the nodes' addresses "
+                          "are not assigned; clear that status to get them",
+                          {}});
+  return plan;
+}
+
 Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
   api::Plan plan;
   const api::ObjectRef object = now.state.get(api::kService, key.ns, key.name);
   if (!now.balances || !object || object->deleting() || !may_be_ours(*object)) return plan;
   const Parsed service = parse(object);
-  if (!is_ours(service.node)) return plan;
+  if (!is_ours(now, service.node)) return release(service);
   const std::string taken = taken_by(now, service);
   const std::string addresses =
       taken.empty() ? addresses_for(now, key, service.node) : std::string();
@@ -121,7 +158,19 @@ Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
                           "SyncLoadBalancerFailed",
                           join({"Error syncing load balancer: the Service requests ", taken}),
                           {}});
-  if (addresses == before) return plan;
+  const json::Node condition = api::find_condition(service.node["status"], kAssigned);
+  if (addresses == before && condition["message"].string() == trim(addresses)) return plan;
+  if (!service.node["spec"]["loadBalancerIP"].string().empty())
+    plan.notes.push_back(
+        {object,
+         true,
+         "LoadBalancerIPIgnored",
+         "spec.loadBalancerIP has no effect: the Service is served at the nodes' addresses",
+         {}});
+  api::set_condition(service.node.object("status"),
+                     {kAssigned, addresses.empty() ? "False" : "True",
+                      addresses.empty() ? "Pending" : "Assigned", std::string(trim(addresses))},
+                     now.wall);
   const json::Node balancer = service.node.object("status").object("loadBalancer");
   balancer.clear();
   for (const std::string_view address : split(addresses, ' ')) {

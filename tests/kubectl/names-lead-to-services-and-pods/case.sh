@@ -77,7 +77,7 @@ has_said() { kn logs "$1" | grep -q .; }  # a Pod is Ready before its command ha
 for name in on-host own; do eventually 5 has_said $name; done
 contains "resolv.conf on the host's network" "$(kn logs on-host)" "nameserver 10.43.0.10"
 equal "resolv.conf of one's own" "$(kn logs own | tr '\n' ' ')" "search a.test nameserver 192.0.2.53 options ndots:2 "
-lacks "resolv.conf as the node's" "$(kn logs plain)" 10.43.0.10
+lacks "resolv.conf as the node's" "$(kn logs plain)" "$NS.svc"
 
 # Asks from inside the network of a pod, with its own resolv.conf, or from the node itself.
 pid_of() { pgrep -n -f "$1"; }
