@@ -27,7 +27,16 @@ std::vector<json::Node> lasting_containers(json::Node spec) {
   return all;
 }
 
-// One resource metric over the pods of one target. Amounts are thousandths of a unit.
+double millis_of(json::Node quantity) {
+  return static_cast<double>(api::quantity_millis(quantity.string()).value_or(0));
+}
+
+int64_t bounded(double value, int64_t most) {
+  return value >= static_cast<double>(most) ? most : static_cast<int64_t>(std::max(value, 0.0));
+}
+
+// One resource metric over the pods of one target. Amounts are thousandths of a unit, in doubles:
+// sums of what users may request do not fit 64 bits.
 class ResourceMetric {
  public:
   ResourceMetric(const Now& now, json::Node spec, json::Node source, int64_t current)
@@ -47,17 +56,15 @@ class ResourceMetric {
   const std::string& problem() const { return problem_; }
 
  private:
-  using ByPod = std::map<std::string_view, int64_t>;
+  using ByPod = std::map<std::string_view, double>;
 
   bool read_request(const Parsed& pod);
-  std::optional<int64_t> usage_of(const PodUsage& usage) const;
+  std::optional<double> usage_of(const PodUsage& usage) const;
   bool is_unready(const Parsed& pod, const PodUsage& usage) const;
   double ratio_of(const ByPod& usage) const;
   bool is_tolerated(double ratio) const;
   void assume(ByPod& usage, double first_ratio) const;
-  int64_t target_average() const {
-    return api::quantity_millis(source_["target"]["averageValue"].string()).value_or(0);
-  }
+  double target_average() const { return millis_of(source_["target"]["averageValue"]); }
 
   const Now& now_;
   json::Node spec_;
@@ -87,7 +94,7 @@ bool ResourceMetric::read(const std::vector<Parsed>& pods) {
       unready_.push_back(pod.ref->name());
       continue;
     }
-    const std::optional<int64_t> used = known == nullptr ? std::nullopt : usage_of(*known);
+    const std::optional<double> used = known == nullptr ? std::nullopt : usage_of(*known);
     if (!used)
       missing_.push_back(pod.ref->name());
     else if (resource_ == "cpu" && is_unready(pod, *known))
@@ -107,7 +114,7 @@ bool ResourceMetric::read(const std::vector<Parsed>& pods) {
 }
 
 bool ResourceMetric::read_request(const Parsed& pod) {
-  int64_t sum = 0;
+  double sum = 0;
   for (const json::Node container : lasting_containers(pod.node["spec"])) {
     const std::string_view name = container["name"].string();
     if (!container_.empty() && name != container_) continue;
@@ -117,17 +124,18 @@ bool ResourceMetric::read_request(const Parsed& pod) {
           {"missing request for ", resource_, " in container ", name, " of Pod ", pod.ref->name()});
       return false;
     }
-    sum += api::quantity_millis(request.string()).value_or(0);
+    sum += millis_of(request);
   }
   requests_[pod.ref->name()] = sum;
   return true;
 }
 
-std::optional<int64_t> ResourceMetric::usage_of(const PodUsage& usage) const {
-  std::optional<int64_t> sum;
+std::optional<double> ResourceMetric::usage_of(const PodUsage& usage) const {
+  std::optional<double> sum;
   for (const PodUsage::Container& each : usage.containers) {
     if (!container_.empty() && each.name != container_) continue;
-    sum = sum.value_or(0) + (resource_ == "cpu" ? each.cpu_millis : each.memory_bytes * 1000);
+    sum = sum.value_or(0) + (resource_ == "cpu" ? static_cast<double>(each.cpu_millis)
+                                                : static_cast<double>(each.memory_bytes) * 1000);
   }
   return sum;
 }
@@ -147,8 +155,8 @@ bool ResourceMetric::is_unready(const Parsed& pod, const PodUsage& usage) const 
 }
 
 double ResourceMetric::ratio_of(const ByPod& usage) const {
-  int64_t used = 0;
-  int64_t wanted = 0;
+  double used = 0;
+  double wanted = 0;
   for (const auto& [pod, amount] : usage) {
     used += amount;
     const auto request = requests_.find(pod);
@@ -156,7 +164,7 @@ double ResourceMetric::ratio_of(const ByPod& usage) const {
         is_utilization() ? (request == requests_.end() ? 0 : request->second) : target_average();
   }
   if (wanted <= 0) return 1;
-  const double share = static_cast<double>(used) / static_cast<double>(wanted);
+  const double share = used / wanted;
   if (!is_utilization()) return share;
   return std::floor(share * 100) / source_["target"]["averageUtilization"].number(1);
 }
@@ -176,9 +184,8 @@ void ResourceMetric::assume(ByPod& usage, double first_ratio) const {
     if (first_ratio > 1) {
       usage[pod] = 0;
     } else if (first_ratio < 1 && is_utilization()) {
-      const int64_t percent =
-          std::max<int64_t>(100, source_["target"]["averageUtilization"].integer());
-      usage[pod] = requests_.find(pod)->second * percent / 100;
+      const double percent = std::max(100.0, source_["target"]["averageUtilization"].number(0));
+      usage[pod] = std::floor(requests_.find(pod)->second * percent / 100);
     } else if (first_ratio < 1) {
       usage[pod] = target_average();
     }
@@ -192,7 +199,7 @@ int64_t ResourceMetric::replicas() const {
   const double first = ratio();
   const bool plain = missing_.empty() && (unready_.empty() || first <= 1);
   const auto times = [](double ratio, size_t pods) {
-    return static_cast<int64_t>(std::ceil(ratio * static_cast<double>(pods)));
+    return bounded(std::ceil(ratio * static_cast<double>(pods)), INT32_MAX);
   };
   if (plain) return is_tolerated(first) ? current_ : times(first, usage_.size());
   ByPod usage = usage_;
@@ -205,17 +212,17 @@ int64_t ResourceMetric::replicas() const {
 }
 
 void ResourceMetric::write_status(json::Node current) const {
-  int64_t used = 0;
-  int64_t wanted = 0;
+  double used = 0;
+  double wanted = 0;
   for (const auto& [pod, amount] : usage_) {
     used += amount;
     if (is_utilization()) wanted += requests_.find(pod)->second;
   }
-  const int64_t average = used / static_cast<int64_t>(usage_.size());
+  const int64_t average = bounded(used / static_cast<double>(usage_.size()), INT64_MAX);
   const std::string text =
       resource_ == "memory" ? std::to_string(average / 1000) : api::millis_quantity(average);
   current.set("averageValue", std::string_view(text));
-  if (wanted > 0) current.set("averageUtilization", used * 100 / wanted);
+  if (wanted > 0) current.set("averageUtilization", bounded(used * 100 / wanted, INT32_MAX));
 }
 
 Proposal refused(std::string_view reason, std::string_view what, std::string_view why) {

@@ -9,6 +9,9 @@ namespace coracle::controllers {
 
 namespace {
 
+// Keeps the products of CPUs and endpoints within 64 bits.
+constexpr int64_t kNodeCpuMillisMax = 100'000'000;
+
 struct Zone {
   std::string_view name;
   int64_t cpu = 0;      // of its nodes
@@ -28,10 +31,10 @@ Zone* find_zone(Zones& zones, std::string_view name) {
 bool find_zones(const Census& census, Zones& zones) {
   for (const auto& [name, node] : census.nodes()) {
     if (!node.ready || node.reserved) continue;
-    if (node.zone_name().empty() || node.cpu_millis == 0) return false;
+    if (node.zone_name().empty() || node.cpu_millis <= 0) return false;
     Zone* zone = find_zone(zones, node.zone_name());
     if (zone == nullptr) zone = &zones.emplace_back(Zone{node.zone_name()});
-    zone->cpu += node.cpu_millis;
+    zone->cpu += std::min(node.cpu_millis, kNodeCpuMillisMax);
   }
   return true;
 }
