@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "cel/evaluation.h"
+#include "cel/library.h"
 
 namespace coracle::cel {
 namespace {
@@ -56,6 +57,20 @@ Value of_doubles(Op op, double a, double b) {
   return op == Op::kDivide ? real(a / b) : error(kNoOverload);
 }
 
+bool is_same_item(Evaluation& evaluation, json::Node schema, const Value& a, const Value& b) {
+  evaluation.charge(1);
+  const json::Node keys = schema["x-kubernetes-list-map-keys"];
+  if (!keys || a.type != Type::kMap || b.type != Type::kMap) return equal(evaluation, a, b);
+  for (const json::Node key : keys) {
+    Value x;
+    Value y;
+    const bool there = find(evaluation, a, text(key.string()), x);
+    if (there != find(evaluation, b, text(key.string()), y)) return false;
+    if (there && !equal(evaluation, x, y)) return false;
+  }
+  return true;
+}
+
 Value joined(Evaluation& evaluation, const Value& a, const Value& b) {
   if (a.type != Type::kList) {
     std::string both(a.text());
@@ -70,14 +85,24 @@ Value joined(Evaluation& evaluation, const Value& a, const Value& b) {
   size_t at = 0;
   while (left.next())
     items[at++] = left.value;
-  while (right.next())
-    items[at++] = right.value;
-  return list(items, size);
+  // A list that its schema calls a set or a map takes each item once; the later one counts.
+  const json::Node schema = a.in_document ? a.branch->schema : json::Node();
+  const std::string_view type = schema["x-kubernetes-list-type"].string();
+  const bool merges = type == "set" || type == "map";
+  while (right.next() && !evaluation.exhausted()) {
+    size_t place = merges ? 0 : at;
+    while (place < at && !is_same_item(evaluation, schema, items[place], right.value))
+      ++place;
+    items[place] = right.value;
+    if (place == at) ++at;
+  }
+  return list(items, at);
 }
 
 }  // namespace
 
 Value arithmetic(Evaluation& evaluation, Op op, const Value& a, const Value& b) {
+  if (a.type == Type::kTime || b.type == Type::kTime) return time_arithmetic(op, a, b);
   const bool sum = op == Op::kAdd;
   const bool times = sum || op == Op::kSubtract;
   if (a.type == b.type) {
@@ -90,9 +115,6 @@ Value arithmetic(Evaluation& evaluation, Op op, const Value& a, const Value& b) 
         return of_doubles(op, a.number, b.number);
       case Type::kDuration:
         return times ? of_integers(op, a.integer, b.integer, a.type) : error(kNoOverload);
-      case Type::kTime:
-        if (op == Op::kSubtract) return of_integers(op, a.integer, b.integer, Type::kDuration);
-        return error(kNoOverload);
       case Type::kString:
       case Type::kBytes:
       case Type::kList:
@@ -101,9 +123,7 @@ Value arithmetic(Evaluation& evaluation, Op op, const Value& a, const Value& b) 
         return error(kNoOverload);
     }
   }
-  const bool shifts = (a.type == Type::kTime && b.type == Type::kDuration && times) ||
-                      (a.type == Type::kDuration && b.type == Type::kTime && sum);
-  return shifts ? of_integers(op, a.integer, b.integer, Type::kTime) : error(kNoOverload);
+  return error(kNoOverload);
 }
 
 }  // namespace coracle::cel

@@ -14,7 +14,7 @@ inline constexpr int64_t kCallCostMax = 1'000'000;     // one expression: it fai
 inline constexpr int64_t kObjectCostMax = 10'000'000;  // all rules for one object: it is refused
 inline constexpr size_t kMemoryBytesMax = 4 * 1024 * 1024;  // of one evaluation: it fails
 
-inline constexpr size_t kPatternCodeMax = 8192;          // steps of a compiled pattern: refused
+inline constexpr size_t kPatternCodeMax = 32768;         // steps of a compiled pattern: refused
 inline constexpr int kRepeatMax = 1000;                  // x{1000}: refused beyond, as RE2 does
 inline constexpr int64_t kPatternStepsMax = 20'000'000;  // of one search: it fails
 

@@ -2,6 +2,7 @@
 #include "cel/checker.h"
 
 #include <algorithm>
+#include <cmath>
 #include <new>
 
 #include "base/bytes.h"
@@ -48,7 +49,52 @@ bool operands_fit(Op op, Type a, Type b) {
   return sum && same && (a == Type::kString || a == Type::kBytes || a == Type::kList);
 }
 
+// apiserver pkg/cel/common/schemas.go
+double serialized_size_min(json::Node schema) {
+  const Type type = declared_type(schema);
+  if (is_number(type) || type == Type::kAny) return 1;
+  if (type == Type::kBool) return 4;
+  if (type == Type::kDuration) return 3;
+  if (type == Type::kTime) return schema["format"].string() == "date" ? 12 : 21;
+  double size = 2;
+  for (const json::Node property : schema["properties"]) {
+    if (property["default"]) continue;
+    for (const json::Node name : schema["required"]) {
+      if (name.string() != property.key()) continue;
+      size += static_cast<double>(property.key().size()) + 4 + serialized_size_min(property);
+      break;
+    }
+  }
+  return size;
+}
+
+// What a term costs beside its arguments, at least (cel-go checker/cost.go). Operations on text,
+// lists and maps cost by their size, which may be nothing.
+double own_cost(const Term& term, const Declared* const* given) {
+  const Type first = term.count == 0 ? Type::kNull : given[0]->type;
+  switch (term.op) {
+    case Op::kHas:
+    case Op::kAnd:
+    case Op::kOr:
+    case Op::kChoice:
+      return 0;
+    case Op::kMember:
+      return first == Type::kMap ? 1 : 0;
+    case Op::kIndex:
+    case Op::kNot:
+    case Op::kList:
+    case Op::kMap:
+      return 1;
+    default:
+      return is_number(first) || first == Type::kBool ? 1 : 0;
+  }
+}
+
 }  // namespace
+
+double occurrences_max(json::Node schema) {
+  return std::floor(kRequestBytes / (serialized_size_min(schema) + 1));
+}
 
 Declared declared(json::Node schema) {
   Declared out;
@@ -57,11 +103,11 @@ Declared declared(json::Node schema) {
   out.resource = schema["x-kubernetes-embedded-resource"].boolean();
   const bool list = out.type == Type::kList;
   if (!list && out.type != Type::kMap) return out;
-  const json::Node most = schema[list ? "maxItems" : "maxProperties"];
-  // The shortest JSON of an item, with its comma and its key.
-  const Type inner = declared_type(schema[list ? "items" : "additionalProperties"]);
-  const double least = is_number(inner) || inner == Type::kAny ? 2 : inner == Type::kBool ? 5 : 3;
-  out.most = most.number(kRequestBytes / (list ? least : least + 3));
+  const json::Node inner = schema[list ? "items" : "additionalProperties"];
+  if (!list && !inner.is_object()) return out;
+  const double least = serialized_size_min(inner) + (list ? 1 : 6);  // with its comma and its key
+  out.most =
+      schema[list ? "maxItems" : "maxProperties"].number(std::floor((kRequestBytes - 2) / least));
   return out;
 }
 
@@ -111,19 +157,28 @@ Checker::Known Checker::plain(Type type, Known of) {
 Checker::Known Checker::judge(const Term& term) {
   if (failed_) return &kAnything;
   if (term.op == Op::kConstant) return plain(term.value.type);
-  cost_ += 1;
-  if (term.op == Op::kName) return name(term);
+  if (term.op == Op::kName) return cost_ += 1, name(term);
   if (term.op >= Op::kAll) return macro(term, judge(*term.first));
   // Pointers are what is kept here. NOLINTNEXTLINE(bugprone-sizeof-expression)
   auto* given = static_cast<Known*>(arena_.allocate((term.count + 1) * sizeof(Known)));
   size_t count = 0;
   bool alike = true;
+  double last_cost = 0;
   for (const Term* each = term.first; each != nullptr; each = each->next) {
+    const double before = cost_;
     given[count] = judge(*each);
+    if (each->if_present && !can_be(given[count], Type::kOptional))
+      complain(*each, {"expected type 'optional_type' but found '", name_of(*given[count]), "'"});
+    if (each->if_present) given[count] = element(given[count]);
+    const double cost = cost_ - before;
+    if (term.op == Op::kChoice && count == 2)
+      cost_ -= std::min(cost, last_cost);  // one branch runs
+    last_cost = cost;
     alike = alike && given[count]->type == given[0]->type;
     ++count;
   }
   if (failed_) return &kAnything;
+  cost_ += own_cost(term, given);
   switch (term.op) {
     case Op::kMember:
     case Op::kHas:
@@ -179,7 +234,8 @@ Checker::Known Checker::member(const Term& term, Known from) {
 
 // What a loop meets, and what is inside of an optional value.
 Checker::Known Checker::element(Known range) {
-  if (range->type == Type::kMap) return plain(Type::kString);
+  const bool has_names = range->schema || range->message != nullptr;
+  if (range->type == Type::kMap) return has_names ? plain(Type::kString) : &kAnything;
   if (range->of != nullptr) return range->of;
   if (range->message != nullptr) {
     Declared item;
@@ -205,7 +261,7 @@ Checker::Known Checker::macro(const Term& term, Known range) {
   Known last = &kAnything;
   for (const Term* body = term.first->next; body != nullptr; body = body->next) {
     last = judge(*body);
-    const bool condition = !maps_optional && (body->next != nullptr || term.op != Op::kMapTo);
+    const bool condition = body->next != nullptr || term.op < Op::kMapTo || term.op == Op::kFilter;
     if (condition && !can_be(last, Type::kBool))
       complain(*body, {"expected type 'bool' but found '", name_of(*last), "'"});
   }
@@ -214,9 +270,10 @@ Checker::Known Checker::macro(const Term& term, Known range) {
   if (term.op == Op::kOptMap) return plain(Type::kOptional, last);
   if (term.op == Op::kOptFlatMap) return last;
   if (term.op < Op::kMapTo) return plain(Type::kBool);
+  if (term.op == Op::kTransformMap || term.op == Op::kTransformMapEntry) return plain(Type::kMap);
   Declared out;
   out.type = Type::kList;
-  out.of = term.op == Op::kFilter ? each : last;
+  out.of = term.op == Op::kFilter || term.op == Op::kSortBy ? each : last;
   out.most = range->most;
   return keep(out);
 }

@@ -33,6 +33,8 @@ using FindMember = bool (*)(const Declared& of, std::string_view name, Declared&
 
 // Of values that a schema describes; a null Node: anything.
 Declared declared(json::Node schema);
+// How many values of a schema fit into one request.
+double occurrences_max(json::Node schema);
 
 class Checker {
  public:

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // int(), string(), timestamp() and their kin; optional values.
+#include <cmath>
+#include <cstdio>
 #include <cstdlib>
 
 #include "base/bytes.h"
@@ -13,8 +15,8 @@ namespace {
 constexpr double kTwoTo63 = 9223372036854775808.0;
 
 Value cast(Type to, const Value& value) {
-  if (value.type == Type::kTime && to == Type::kInt)
-    return integer((value.integer - (value.integer < 0 ? 999'999'999 : 0)) / 1'000'000'000);
+  if ((value.type == Type::kTime || value.type == Type::kDuration) && to == Type::kInt)
+    return integer(value.integer);
   if (!value.is_number()) return error(kNoOverload);
   if (to == Type::kDouble) return real(as_double(value));
   bool fits = value.integer >= 0;  // the same bits mean the same
@@ -32,6 +34,7 @@ Value cast(Type to, const Value& value) {
 Value parse(Type to, std::string_view written) {
   Value out;
   if (to == Type::kInt) {
+    if (written.starts_with('+') && !written.starts_with("+-")) written.remove_prefix(1);
     if (const auto number = parse_signed(written)) out = integer(*number);
   } else if (to == Type::kUint) {
     if (const auto number = parse_unsigned(written)) out = natural(*number);
@@ -45,14 +48,27 @@ Value parse(Type to, std::string_view written) {
         letter_of(" true=y 1=y t=y True=y TRUE=y T=y false=n 0=n f=n False=n FALSE=n F=n", written);
     if (says != '\0') out = boolean(says == 'y');
   } else if (to == Type::kTime) {
-    std::optional<Wall> at = parse_rfc3339(written);
-    if (!at) at = parse_rfc3339(join({written, "T00:00:00Z"}));  // format: date
-    if (at) out = integer(at->ns, to);
+    out = parse_time(written);
+    if (out.type != to) out = parse_time(join({written, "T00:00:00Z"}));  // format: date
   } else if (to == Type::kDuration) {
     int64_t ns = 0;
     if (parse_duration(written, ns)) out = integer(ns, to);
   }
   return out;
+}
+
+// Go's %g: the fewest digits that read back the same, with an exponent from 1e+06 on.
+std::string double_text(double value) {
+  if (!std::isfinite(value)) return std::isnan(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf";
+  std::string out;
+  const double size = std::fabs(value);
+  if (size == 0 || (size >= 1e-4 && size < 1e6)) return json::write_number(out, value), out;
+  char text[32];
+  for (int digits = 0; digits < 17; ++digits) {
+    static_cast<void>(std::snprintf(text, sizeof text, "%.*e", digits, value));
+    if (std::strtod(text, nullptr) == value) break;
+  }
+  return text;
 }
 
 bool is_scalar(Type type) {
@@ -74,15 +90,11 @@ std::string to_text(Evaluation& evaluation, const Value& value) {
     case Type::kUint:
       return std::to_string(value.natural);
     case Type::kDouble:
-      json::write_number(out, value.number);
-      return out;
+      return double_text(value.number);
     case Type::kDuration:
       return duration_text(value.integer);
     case Type::kTime:
-      out = rfc3339_nano(Wall{value.integer});
-      out.erase(out.find_last_not_of("0Z") + 1);
-      if (out.ends_with('.')) out.pop_back();
-      return out += 'Z';
+      return time_text(value);
     case Type::kIp:
     case Type::kCidr:
       return address_text(value);
@@ -100,7 +112,8 @@ std::string to_text(Evaluation& evaluation, const Value& value) {
     case Type::kOptional:
       return value.items == nullptr ? "optional.none()" : to_text(evaluation, *value.items);
     default:  // those of rooms above may be anything
-      if (std::string_view("syTUQF!").find(static_cast<char>(value.type)) == std::string_view::npos)
+      if (std::string_view("syTUQVF!").find(static_cast<char>(value.type)) ==
+          std::string_view::npos)
         return "object";
       return std::string(value.text());
   }
@@ -122,6 +135,8 @@ void write_json(Evaluation& evaluation, const Value& value, std::string& out) {
       write_json(evaluation, elements.value, out);
     }
     out += map ? '}' : ']';
+  } else if (value.type == Type::kDouble) {
+    json::write_number(out, value.number);
   } else if (value.is_number() || value.type == Type::kBool || value.type == Type::kNull) {
     out += to_text(evaluation, value);
   } else if (value.type == Type::kOptional) {
@@ -143,11 +158,7 @@ Value convert(Evaluation& evaluation, Type to, const Value& value) {
     if (parsed.type == to) return parsed;
     return evaluation.fail({"type conversion error from 'string' to '", type_name(to), "'"});
   }
-  if (to == Type::kTime && value.type == Type::kInt) {
-    Value out = arithmetic(evaluation, Op::kMultiply, value, integer(1'000'000'000));
-    if (!out.failed()) out.type = to;
-    return out;
-  }
+  if (to == Type::kTime && value.type == Type::kInt) return make_time(value.integer, 0);
   const bool number = to == Type::kInt || to == Type::kUint || to == Type::kDouble;
   return number ? cast(to, value) : error(kNoOverload);
 }

@@ -84,6 +84,9 @@ Value Evaluation::evaluate(const Term& term) {
       return judge(term);
     case Op::kMapTo:
     case Op::kFilter:
+    case Op::kSortBy:
+    case Op::kTransformMap:
+    case Op::kTransformMapEntry:
       return collect(term);
     case Op::kOptMap:
     case Op::kOptFlatMap:
@@ -163,9 +166,17 @@ Value Evaluation::literal(const Term& term) {
   for (const Term* each = term.first; each != nullptr; each = each->next) {
     const Value value = evaluate(*each);
     if (value.failed()) return value;
-    *to++ = value;
+    if (!each->if_present) {
+      *to++ = value;
+    } else if (value.type != Type::kOptional) {
+      return error(kNoOverload);
+    } else if (value.items != nullptr) {
+      *to++ = *value.items;
+    } else if (term.op == Op::kMap) {
+      --to;  // its key
+    }
   }
-  Value made = list(items, term.count);
+  Value made = list(items, static_cast<size_t>(to - items));
   if (term.op == Op::kMap) made.type = Type::kMap;
   return made;
 }
@@ -207,7 +218,7 @@ Value Evaluation::junction(const Term& term) {
 }
 
 Value Evaluation::operate(const Term& term) {
-  const Value a = evaluate(*term.first);
+  Value a = evaluate(*term.first);
   if (a.failed()) return a;
   if (term.op == Op::kChoice) {
     if (a.type != Type::kBool) return error(kNoOverload);
@@ -221,8 +232,10 @@ Value Evaluation::operate(const Term& term) {
       return arithmetic(*this, Op::kSubtract, integer(0, a.type), a);
     return error(kNoOverload);
   }
-  const Value b = evaluate(*term.first->next);
+  Value b = evaluate(*term.first->next);
   if (b.failed()) return b;
+  type_empty_sum(a, b.type);
+  type_empty_sum(b, a.type);
   if (term.op == Op::kEqual || term.op == Op::kNotEqual)
     return boolean(equal(*this, a, b) == (term.op == Op::kEqual));
   if (term.op == Op::kIn) {
@@ -274,21 +287,31 @@ Value Evaluation::collect(const Term& term) {
   const bool filters = term.op == Op::kFilter || first.next != nullptr;
   const Term* makes = term.op == Op::kFilter ? nullptr : filters ? first.next : &first;
   Elements elements(*this, range);
-  Value* items = make(elements.size());
+  // Pairs: a key of the map or of the order, then its value.
+  const bool pairs = term.op == Op::kSortBy || term.op == Op::kTransformMap;
+  Value* items = make(elements.size() * (pairs ? 2 : 1));
   if (items == nullptr) return error(kCostExceeded);
   size_t count = 0;
   while (!exhausted() && elements.next()) {
-    const Value& element = range.type == Type::kMap ? elements.key : elements.value;
+    const bool by_key = !term.second.empty() || range.type == Type::kMap;
+    const Value& element = by_key ? elements.key : elements.value;
     bind(term.text, element);
+    if (!term.second.empty()) bind(term.second, elements.value);
     const Value taken = filters ? evaluate(first) : boolean(true);
     const Value value = makes != nullptr && taken.is_true() ? evaluate(*makes) : element;
     variables_.resize(depth);
     if (taken.failed()) return taken;
     if (taken.type != Type::kBool) return error(kNoOverload);
     if (value.failed()) return value;
-    if (taken.is_true()) items[count++] = value;
+    if (!taken.is_true()) continue;
+    if (term.op == Op::kTransformMap) items[count++] = element;
+    items[count++] = value;
+    if (term.op == Op::kSortBy) items[count++] = element;
   }
-  return list(items, count);
+  if (term.op == Op::kSortBy) return sort_by_keys(*this, items, count / 2);
+  Value made = list(items, count);
+  if (term.op == Op::kTransformMap) made.type = Type::kMap;
+  return term.op == Op::kTransformMapEntry ? unite_maps(*this, made) : made;
 }
 
 Value Evaluation::opt_map(const Term& term) {

@@ -46,13 +46,17 @@ enum class Op : uint8_t {
   kExistsOne,
   kMapTo,  // with three arguments the first of the two conditions filters
   kFilter,
+  kSortBy,
+  kTransformMap,  // transformList is kMapTo with two variables
+  kTransformMapEntry,
   kOptMap,
   kOptFlatMap,
 };
 
 struct Term {
   Op op = Op::kConstant;
-  bool optional = false;  // kMember, kIndex with '?'
+  bool optional = false;    // kMember, kIndex with '?'
+  bool if_present = false;  // [?a], {?k: a}: an optional value, left out if it is none
   uint8_t depth = 1;
   uint32_t at = 0;          // where in the source
   uint32_t count = 0;       // of arguments

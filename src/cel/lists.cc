@@ -1,18 +1,101 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Lists as Kubernetes extends them, and sets.
 #include <algorithm>
+#include <span>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "cel/library.h"
 
 namespace coracle::cel {
+
+namespace {
+
+constexpr uint32_t kEmptySumMark = 1;  // in `size`, which an int does not use
+
+Value empty_sum() {
+  Value zero = integer(0);
+  zero.size = kEmptySumMark;
+  return zero;
+}
+
+}  // namespace
+
+void type_empty_sum(Value& value, Type other) {
+  const bool adds = other == Type::kDouble || other == Type::kUint || other == Type::kDuration;
+  if (adds && value.type == Type::kInt && value.size == kEmptySumMark) value = integer(0, other);
+}
+
+Value end_of_list(Evaluation& evaluation, const Value* arguments, char which) {
+  Elements elements(evaluation, arguments[0]);
+  if (!elements.next()) return optional(nullptr);
+  while (which == 'l' && elements.next()) {
+  }
+  return evaluation.some(elements.value);
+}
+
+Value unwrap_list(Evaluation& evaluation, const Value* arguments, char) {
+  Elements elements(evaluation, arguments[0]);
+  Value* const items = evaluation.make(elements.size());
+  if (items == nullptr) return error(kCostExceeded);
+  size_t count = 0;
+  while (elements.next()) {
+    if (elements.value.type != Type::kOptional) return error(kNoOverload);
+    if (elements.value.items != nullptr) items[count++] = *elements.value.items;
+  }
+  return list(items, count);
+}
+
+Value sort_by_keys(Evaluation& evaluation, Value* pairs, size_t count) {
+  std::vector<const Value*> order;
+  for (size_t at = 0; at < count; ++at) {
+    int unused = 0;
+    const Value& key = pairs[2 * at];
+    if (key.type != pairs[0].type || !compare(key, key, unused)) return error(kNoOverload);
+    order.push_back(&key);
+  }
+  sort(order, [](const Value* a, const Value* b) {
+    int sign = 0;
+    return compare(*a, *b, sign) && sign < 0;
+  });
+  evaluation.charge(count);
+  Value* const items = evaluation.make(count);
+  if (items == nullptr) return error(kCostExceeded);
+  for (size_t at = 0; at < count; ++at)
+    items[at] = order[at][1];
+  return list(items, count);
+}
+
+Value unite_maps(Evaluation& evaluation, const Value& maps) {
+  size_t size = 0;
+  for (const Value& each : std::span(maps.items, maps.size)) {
+    if (each.type != Type::kMap) return error(kNoOverload);
+    size += size_of(each);
+  }
+  Value* const items = evaluation.make(2 * size);
+  if (items == nullptr) return error(kCostExceeded);
+  Value united = list(items, 0);
+  united.type = Type::kMap;
+  for (const Value& each : std::span(maps.items, maps.size)) {
+    for (Elements entries(evaluation, each); entries.next() && !evaluation.exhausted();) {
+      evaluation.charge(united.size / 20);
+      if (contains(evaluation, united, entries.key)) {
+        return evaluation.fail(
+            {"insert failed: key ", to_text(evaluation, entries.key), " already exists"});
+      }
+      items[united.size++] = entries.key;
+      items[united.size++] = entries.value;
+    }
+  }
+  return united;
+}
 
 // o: whether it is sorted, +: the sum, <: the least, >: the greatest item
 Value fold_list(Evaluation& evaluation, const Value* arguments, char which) {
   Elements elements(evaluation, arguments[0]);
   if (!elements.next()) {
     if (which == 'o') return boolean(true);
-    if (which == '+') return integer(0);
+    if (which == '+') return empty_sum();
     return error(which == '<' ? "min called on empty list" : "max called on empty list");
   }
   Value so_far = elements.value;
@@ -105,7 +188,8 @@ Value flatten_list(Evaluation& evaluation, const Value* arguments, char) {
 }
 
 Value make_range(Evaluation& evaluation, const Value* arguments, char) {
-  const auto size = static_cast<size_t>(std::max<int64_t>(arguments[0].integer, 0));
+  const auto size =
+      static_cast<size_t>(std::clamp<int64_t>(arguments[0].integer, 0, kMemoryBytesMax));
   Value* const items = evaluation.make(size);
   if (items == nullptr) return error(kCostExceeded);
   for (size_t at = 0; at < size; ++at)

@@ -10,13 +10,13 @@ namespace coracle::cel {
 namespace {
 
 bool parse_address(std::string_view text, std::string& bytes) {
-  const std::optional<Ip> ip = parse_ip(text);
+  const std::optional<Ip> ip = parse_ip(without_dotted_tail(text));
   if (ip) bytes = ip->bytes();
   return ip.has_value();
 }
 
 bool parse_range(std::string_view text, std::string& bytes) {
-  const std::optional<Cidr> range = parse_cidr(text);
+  const std::optional<Cidr> range = parse_cidr(without_dotted_tail(text));
   if (range)
     bytes = join({range->address.bytes(), {reinterpret_cast<const char*>(&range->prefix), 1}});
   return range.has_value();
@@ -28,6 +28,16 @@ Cidr range_of(std::string_view bytes) {
 }
 
 }  // namespace
+
+std::string without_dotted_tail(std::string_view text) {
+  const size_t begin = text.rfind(':') + 1;
+  const std::string_view tail = text.substr(begin, text.find('/', begin) - begin);
+  const std::optional<Ip> four = begin == 0 ? std::nullopt : parse_ip(tail);
+  if (!four) return std::string(text);
+  const std::string digits = hex(four->bytes());
+  return join({text.substr(0, begin), digits.substr(0, 4), ":", digits.substr(4),
+               text.substr(begin + tail.size())});
+}
 
 std::string address_text(const Value& address) {
   const std::string_view bytes = address.text();

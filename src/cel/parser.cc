@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "cel/bounds.h"
+#include "cel/library.h"
 #include "cel/words.h"
 
 namespace coracle::cel {
@@ -20,21 +21,38 @@ constexpr Operator kOperators[] = {{"+", 1},  {"-", 1}, {"*", 2},  {"/", 2}, {"%
                                    {"!=", 0}, {"<", 0}, {"<=", 0}, {">", 0}, {">=", 0}, {"in", 0}};
 
 struct Macro {
-  char name[11];
+  char name[18];
   Op op;
   uint8_t least;  // arguments
   uint8_t most;
+  bool pair;  // of variables
 };
 constexpr Macro kMacros[] = {
-    {"all", Op::kAll, 2, 3},
-    {"exists", Op::kExists, 2, 3},
-    {"exists_one", Op::kExistsOne, 2, 2},
-    {"existsOne", Op::kExistsOne, 2, 3},
-    {"map", Op::kMapTo, 2, 3},
-    {"filter", Op::kFilter, 2, 2},
-    {"optMap", Op::kOptMap, 2, 2},
-    {"optFlatMap", Op::kOptFlatMap, 2, 2},
+    {"all", Op::kAll, 2, 2, false},
+    {"all", Op::kAll, 3, 3, true},
+    {"exists", Op::kExists, 2, 2, false},
+    {"exists", Op::kExists, 3, 3, true},
+    {"exists_one", Op::kExistsOne, 2, 2, false},
+    {"exists_one", Op::kExistsOne, 3, 3, true},
+    {"existsOne", Op::kExistsOne, 2, 2, false},
+    {"existsOne", Op::kExistsOne, 3, 3, true},
+    {"map", Op::kMapTo, 2, 3, false},
+    {"filter", Op::kFilter, 2, 2, false},
+    {"sortBy", Op::kSortBy, 2, 2, false},
+    {"transformList", Op::kMapTo, 3, 4, true},
+    {"transformMap", Op::kTransformMap, 3, 4, true},
+    {"transformMapEntry", Op::kTransformMapEntry, 3, 4, true},
+    {"optMap", Op::kOptMap, 2, 2, false},
+    {"optFlatMap", Op::kOptFlatMap, 2, 2, false},
 };
+
+// "net.IP" for the selection of IP from the name net; empty if it is no chain of names.
+std::string qualified_name(const Term& term) {
+  if (term.op == Op::kName) return std::string(term.text);
+  if (term.op != Op::kMember || term.depth > 3) return {};
+  const std::string outer = qualified_name(*term.first);
+  return outer.empty() ? outer : join({outer, ".", term.text});
+}
 
 constexpr std::string_view kReserved =
     " as=! break=! const=! continue=! else=! for=! function=! if=! import=! let=! loop=! package=!"
@@ -204,6 +222,8 @@ Term* Parser::select(Term* from, uint32_t at) {
   Term* term = make(Op::kMember, at, {from});
   term->text = name.text;
   term->optional = optional;
+  if (const std::string type = qualified_name(*term); is_type_name(type))
+    return constant(at, cel::text(arena_.copy(type), Type::kType));
   return term;
 }
 
@@ -271,6 +291,7 @@ Term* Parser::arguments(std::string_view end, bool fields) {
   Term* first = nullptr;
   Term** last = &first;
   while (!failed_ && !accept(end)) {
+    const bool if_present = end != ")" && accept("?");
     if (fields) {
       const Token name = token_;
       if (name.word != Word::kName) complain_of_token("IDENTIFIER");
@@ -279,12 +300,13 @@ Term* Parser::arguments(std::string_view end, bool fields) {
     } else {
       *last = expression();
     }
-    last = &(*last)->next;
     if (end == "}") {
+      last = &(*last)->next;
       expect(":");
       *last = expression();
-      last = &(*last)->next;
     }
+    (*last)->if_present = if_present;
+    last = &(*last)->next;
     if (!token_.is(end)) expect(",");
   }
   return first;
@@ -324,7 +346,7 @@ Term* Parser::macro(Term* from, Term* given, const Token& name) {
   Term* body = given->next;
   Term* term = make(found->op, name.at);
   term->text = given->text;
-  const bool pair = count == 3 && found->op != Op::kMapTo;
+  const bool pair = found->pair;
   if (given->op != Op::kName || (pair && body->op != Op::kName))
     complain(given->at, "argument must be a simple name");
   if (pair) {

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "cel/lexer.h"
+#include "cel/unicode.h"
 
 namespace coracle::cel {
 namespace {
@@ -41,14 +42,20 @@ bool Regex::holds(Op op, std::string_view text, size_t at) {
 bool Regex::takes(uint32_t place, uint32_t character) const {
   const Regex& code = *this;
   const Step& step = code[place];
-  const auto inside = [character](const Step& range) {
-    return static_cast<uint32_t>(range.x) <= character &&
-           character <= static_cast<uint32_t>(range.y);
-  };
-  if (step.op == Op::kRange) return inside(step);
+  if (step.op == Op::kRange)
+    return static_cast<uint32_t>(step.x) <= character && character <= static_cast<uint32_t>(step.y);
+  if (step.op == Op::kCategory)
+    return (category_bit(character) & static_cast<uint32_t>(step.x)) != 0;
+  const uint32_t last = place + static_cast<uint32_t>(step.x);
   bool in = false;
-  for (int32_t i = 1; i <= step.x && !in; ++i)
-    in = inside(code[place + static_cast<uint32_t>(i)]);
+  uint32_t variant = character;
+  do {
+    for (uint32_t at = place + 1; at <= last && !in; ++at) {
+      in = takes(at, variant);
+      if (code[at].op >= Op::kClass) at += static_cast<uint32_t>(code[at].x);
+    }
+    if (step.y != 0 && !in) variant = next_fold(variant);
+  } while (!in && variant != character);
   return in == (step.op == Op::kClass);
 }
 

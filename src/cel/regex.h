@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Regular expressions as RE2 and Go read them, without back references: every search takes time
-// linear in the text (Thompson's construction, run as Pike does). Classes of Unicode (\p{...}) are
-// refused; (?i) folds ASCII letters.
+// linear in the text (Thompson's construction, run as Pike does). Of the Unicode classes (\p{...}),
+// scripts are refused.
 #pragma once
 
 #include <cstdint>
@@ -33,12 +33,13 @@ class Regex {
   friend class RegexParser;
   enum class Op : uint8_t {
     kMatch,
-    kRange,    // a character of x..y
-    kClass,    // one of the x ranges that follow
-    kOutside,  // none of them
-    kSplit,    // goes on at +x and, if that fails, at +y
-    kJump,     // +x
-    kBegin,    // of the text
+    kRange,     // a character of x..y
+    kCategory,  // of the set x (unicode.h); only inside a class
+    kClass,     // one of the ranges, categories and classes in the next x steps; y: in any case
+    kOutside,   // none of them
+    kSplit,     // goes on at +x and, if that fails, at +y
+    kJump,      // +x
+    kBegin,     // of the text
     kEnd,
     kLineBegin,
     kLineEnd,

@@ -2,10 +2,12 @@
 #include "cel/regex_parser.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/bytes.h"
 #include "cel/bounds.h"
 #include "cel/lexer.h"
+#include "cel/unicode.h"
 
 namespace coracle::cel {
 namespace {
@@ -15,22 +17,19 @@ constexpr int kGroupsMax = 64;  // inside each other
 
 // Names, then pairs of first and last characters.
 struct Named {
-  char name[12];
-  char ranges[9];
+  std::string_view name;
+  std::string_view ranges;
 };
 constexpr Named kNamed[] = {
-    {"d", "09"},
-    {"w", "09AZ__az"},
-    {"s", "\t\n\f\r  "},
-    {"[:alnum:]", "09AZaz"},
-    {"[:alpha:]", "AZaz"},
-    {"[:digit:]", "09"},
-    {"[:lower:]", "az"},
-    {"[:upper:]", "AZ"},
-    {"[:space:]", "\t\r  "},
-    {"[:word:]", "09AZ__az"},
-    {"[:xdigit:]", "09AFaf"},
-    {"[:punct:]", "!/:@[`{~"},
+    {"\\d", "09"},         {"\\w", "09AZ__az"},
+    {"\\s", "\t\n\f\r  "}, {"alnum", "09AZaz"},
+    {"alpha", "AZaz"},     {"ascii", {"\0\x7f", 2}},
+    {"blank", "\t\t  "},   {"cntrl", {"\0\x1f\x7f\x7f", 4}},
+    {"digit", "09"},       {"graph", "!~"},
+    {"lower", "az"},       {"print", " ~"},
+    {"punct", "!/:@[`{~"}, {"space", "\t\r  "},
+    {"upper", "AZ"},       {"word", "09AZ__az"},
+    {"xdigit", "09AFaf"},
 };
 
 }  // namespace
@@ -98,11 +97,17 @@ void RegexParser::alternatives() {
 }
 
 void RegexParser::sequence() {
+  constexpr size_t kNoAtom = SIZE_MAX;
+  size_t from = kNoAtom;
   while (!rest_.empty() && rest_.front() != '|' && rest_.front() != ')') {
-    const size_t from = end();
-    atom();
+    // What is no atom, as (?i) and \Q\E, leaves the one before it to be repeated.
+    const size_t before = std::exchange(from, end());
+    const bool quotes = accept("\\Q");
+    const bool is_atom = quotes ? quoted(from) : atom();
+    if (!is_atom) from = before;
     Repeat times;
     if (!quantifier(times)) continue;
+    if (from == kNoAtom) return complain("missing argument to repetition operator");
     const bool lazy = accept("?") != flags_.lazy;
     repeat(from, times, lazy);
     if (quantifier(times)) complain("invalid nested repetition operator");
@@ -111,6 +116,7 @@ void RegexParser::sequence() {
 
 int RegexParser::number() {
   int value = -1;
+  if (rest_.size() > 1 && rest_[0] == '0' && is_digit(rest_[1])) return value;
   while (!rest_.empty() && is_digit(rest_.front())) {
     value = std::min(std::max(value, 0) * 10 + (rest_.front() - '0'), kRepeatMax + 1);
     rest_.remove_prefix(1);
@@ -156,36 +162,55 @@ void RegexParser::repeat(size_t from, Repeat times, bool lazy) {
   if (any) add(Op::kJump, -(size + 1));
 }
 
-void RegexParser::atom() {
-  if (rest_.front() == '*' || rest_.front() == '+' || rest_.front() == '?')
-    return complain("missing argument to repetition operator");
-  if (accept("(")) return group();
-  if (accept("[")) return bracket();
-  if (accept("\\")) return escape();
-  if (accept("^")) return add(flags_.lines ? Op::kLineBegin : Op::kBegin);
-  if (accept("$")) return add(flags_.lines ? Op::kLineEnd : Op::kEnd);
-  if (!accept(".")) return add_character(take());
+bool RegexParser::atom() {
   const size_t first = end();
-  if (!flags_.dot_all) add_range('\n', '\n');
-  end_class(first, true);
+  if (Repeat times; quantifier(times)) {
+    complain("missing argument to repetition operator");
+  } else if (accept("(")) {
+    return group();
+  } else if (accept("[")) {
+    bracket();
+  } else if (accept("\\")) {
+    escape();
+  } else if (accept("^")) {
+    add(flags_.lines ? Op::kLineBegin : Op::kBegin);
+  } else if (accept("$")) {
+    add(flags_.lines ? Op::kLineEnd : Op::kEnd);
+  } else if (accept(".")) {
+    if (!flags_.dot_all) add_range('\n', '\n');
+    end_class(first, true);
+  } else {
+    add_character(take());
+  }
+  return true;
 }
 
-void RegexParser::group() {
+bool RegexParser::quoted(size_t& last) {
+  const size_t first = end();
+  while (!rest_.empty() && !accept("\\E")) {
+    last = end();
+    add_character(take());
+  }
+  return end() > first;
+}
+
+bool RegexParser::group() {
   const Flags before = flags_;
   bool captures = group_names_ != nullptr;
   std::string_view name;
   if (accept("?")) {
     if (accept("P<") || accept("<")) {
       const size_t end = rest_.find('>');
-      if (end == std::string_view::npos || end == 0) return complain("invalid named capture");
       name = rest_.substr(0, end);
+      if (end == std::string_view::npos || end == 0 || !std::ranges::all_of(name, is_name_char))
+        return complain("invalid named capture"), true;
       rest_.remove_prefix(end + 1);
     } else {
       captures = false;
       bool on = true;
       for (uint32_t flag = take(); flag != ':'; flag = take()) {
-        if (flag == ')') return;  // for the rest of the group around it
-        if (flag == '-')
+        if (flag == ')') return false;  // for the rest of the group around it
+        if (flag == '-' && on && !rest_.starts_with(':') && !rest_.starts_with(')'))
           on = false;
         else if (flag == 'i')
           flags_.fold = on;
@@ -196,7 +221,7 @@ void RegexParser::group() {
         else if (flag == 'U')
           flags_.lazy = on;
         else
-          return complain("invalid or unsupported Perl syntax");
+          return complain("invalid or unsupported Perl syntax"), true;
       }
     }
   }
@@ -209,31 +234,52 @@ void RegexParser::group() {
   if (captures) add(Op::kSave, slot + 1);
   if (!accept(")")) complain("missing closing )");
   flags_ = before;
+  return true;
 }
 
-bool RegexParser::named_class(std::string_view name) {
-  for (const Named& each : kNamed) {
-    const bool negated = name.size() == 1 && (name[0] & 0x20) == 0;
-    const char lower = name.empty() ? '\0' : static_cast<char>(name[0] | 0x20);
-    if (each.name != (negated ? std::string_view(&lower, 1) : name)) continue;
-    uint32_t from = 0;
-    for (const char* at = each.ranges; *at != '\0'; at += 2) {
-      const auto first = uint32_t{static_cast<unsigned char>(at[0])};
-      const auto last = uint32_t{static_cast<unsigned char>(at[1])};
-      if (!negated) add_range(first, last);
-      if (negated && first > from) add_range(from, first - 1);
-      from = last + 1;
-    }
-    if (negated) add_range(from, kLast);
-    rest_.remove_prefix(name.size());
-    return true;
-  }
-  return false;
+bool RegexParser::named_class(std::string_view name, bool negated) {
+  const Named* const found = std::ranges::find(kNamed, name, &Named::name);
+  if (found == std::end(kNamed)) return false;
+  const size_t first = end();
+  for (std::string_view ranges = found->ranges; !ranges.empty(); ranges.remove_prefix(2))
+    add_range(static_cast<unsigned char>(ranges[0]), static_cast<unsigned char>(ranges[1]));
+  end_class(first, negated);
+  return true;
+}
+
+bool RegexParser::escaped_class() {
+  const char letter = rest_.empty() ? '\0' : rest_.front();
+  const char lower[] = {'\\', static_cast<char>(letter | 0x20)};
+  bool negated = letter != lower[1];
+  if (named_class({lower, 2}, negated)) return take(), true;
+  if (!accept("p") && !accept("P")) return false;
+  const bool braces = accept("{");
+  if (braces && accept("^")) negated = !negated;
+  const std::string_view name = rest_.substr(0, braces ? rest_.find('}') : 1);
+  rest_.remove_prefix(name.size());
+  const uint32_t categories = named_categories(name);
+  if (categories == 0 || (braces && !accept("}")))
+    complain("invalid character class range, or a Unicode script, which is not supported");
+  const size_t first = end();
+  add(Op::kCategory, static_cast<int32_t>(categories));
+  end_class(first, negated);
+  return true;
+}
+
+bool RegexParser::posix_class() {
+  const size_t close = rest_.starts_with("[:") ? rest_.find(":]", 2) : std::string_view::npos;
+  if (close == std::string_view::npos) return false;
+  std::string_view name = rest_.substr(2, close - 2);
+  rest_.remove_prefix(close + 2);
+  const bool negated = name.starts_with('^');
+  if (negated) name.remove_prefix(1);
+  if (name.starts_with('\\') || !named_class(name, negated))
+    complain("invalid character class range");
+  return true;
 }
 
 void RegexParser::escape() {
-  const size_t first = end();
-  if (named_class(rest_.substr(0, 1))) return end_class(first, false);
+  if (escaped_class()) return;
   if (accept("A")) return add(Op::kBegin);
   if (accept("z")) return add(Op::kEnd);
   if (accept("b")) return add(Op::kBoundary);
@@ -249,18 +295,30 @@ uint32_t RegexParser::hexadecimal() {
     value = value << 4 | static_cast<uint32_t>(digit_value(rest_.front()));
     rest_.remove_prefix(1);
   }
-  if (braces ? !accept("}") || count == 0 : count != 2) complain("invalid escape sequence");
+  if (value > kLast || (braces ? !accept("}") || count == 0 : count != 2))
+    complain("invalid escape sequence");
+  return value;
+}
+
+// Up to three digits. A single one other than 0 would be a back reference.
+uint32_t RegexParser::octal() {
+  uint32_t value = 0;
+  size_t count = 0;
+  for (; count < 3 && !rest_.empty() && digit_value(rest_.front()) < 8; ++count)
+    value = value * 8 + (take() - '0');
+  if (count == 1 && value != 0) complain("invalid escape sequence");
   return value;
 }
 
 // Behind a backslash.
 uint32_t RegexParser::character() {
+  if (!rest_.empty() && digit_value(rest_.front()) < 8) return octal();
   if (accept("x")) return hexadecimal();
   const uint32_t next = take();
   constexpr std::string_view kNames = "aftnrv";
   const size_t at = next < 0x80 ? kNames.find(static_cast<char>(next)) : std::string_view::npos;
   if (at != std::string_view::npos) return static_cast<uint32_t>("\a\f\t\n\r\v"[at]);
-  if (next >= 0x80 || is_name_char(static_cast<char>(next)))
+  if (next >= 0x80 || (next != '_' && is_name_char(static_cast<char>(next))))
     complain("invalid or unsupported escape sequence");
   return next;
 }
@@ -277,9 +335,9 @@ void RegexParser::bracket() {
 }
 
 void RegexParser::class_item() {
-  if (rest_.starts_with("[:") && named_class(rest_.substr(0, rest_.find(":]") + 2))) return;
+  if (posix_class()) return;
   if (accept("\\")) {
-    if (named_class(rest_.substr(0, 1))) return;
+    if (escaped_class()) return;
     return class_range(character());
   }
   class_range(take());
@@ -297,25 +355,19 @@ void RegexParser::class_range(uint32_t from) {
   add_range(from, to);
 }
 
-// With the other case of ASCII letters, if that is asked for.
 void RegexParser::add_range(uint32_t from, uint32_t to) {
   add(Op::kRange, static_cast<int32_t>(from), static_cast<int32_t>(to));
-  if (!flags_.fold) return;
-  for (const uint32_t first : {uint32_t{'a'}, uint32_t{'A'}}) {
-    const auto low = static_cast<int32_t>(std::max(from, first));
-    const auto high = static_cast<int32_t>(std::min(to, first + 25));
-    if (low <= high) add(Op::kRange, low ^ 0x20, high ^ 0x20);
-  }
 }
 
 void RegexParser::end_class(size_t first, bool negated) {
-  insert(first, negated ? Op::kOutside : Op::kClass, static_cast<int32_t>(end() - first), 0);
+  insert(first, negated ? Op::kOutside : Op::kClass, static_cast<int32_t>(end() - first),
+         flags_.fold ? 1 : 0);
 }
 
 void RegexParser::add_character(uint32_t character) {
   const size_t first = end();
   add_range(character, character);
-  if (end() > first + 1) end_class(first, false);
+  if (flags_.fold) end_class(first, false);
 }
 
 }  // namespace coracle::cel

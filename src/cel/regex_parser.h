@@ -36,8 +36,8 @@ class RegexParser {
 
   void alternatives();
   void sequence();
-  void atom();
-  void group();
+  bool atom();   // false: only flags were set
+  bool group();  // likewise
   void escape();
   void bracket();
   void class_item();
@@ -47,7 +47,12 @@ class RegexParser {
   int number();
   uint32_t character();  // possibly escaped
   uint32_t hexadecimal();
-  bool named_class(std::string_view name);  // "d", "D", "[:alpha:]"; takes it off if it is one
+  uint32_t octal();
+  // Each adds a class and takes its text off, if there is one.
+  bool escaped_class();  // d, D, p{L}: behind a backslash
+  bool posix_class();    // [:alpha:], [:^alpha:]
+  bool named_class(std::string_view name, bool negated);
+  bool quoted(size_t& last);  // behind \Q; where its last character begins, if it has one
 
   void add(Op op, int32_t x = 0, int32_t y = 0) { insert(end(), op, x, y); }
   void add_character(uint32_t character);

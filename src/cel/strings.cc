@@ -5,6 +5,8 @@
 #include "base/bytes.h"
 #include "cel/library.h"
 #include "cel/regex.h"
+#include "cel/regex_parser.h"
+#include "cel/unicode.h"
 
 namespace coracle::cel {
 namespace {
@@ -95,12 +97,36 @@ Value cut_text(Evaluation& evaluation, const Value* arguments, char which) {
   return text(whole.substr(from, to - from));
 }
 
+namespace {
+
+// Go's strings.TrimSpace
+std::string_view trim_unicode_space(std::string_view text) {
+  const uint32_t separators = named_categories("Z");
+  std::string_view kept = text.substr(text.size());
+  while (!text.empty()) {
+    const char* const begin = text.data();
+    const uint32_t c = take_character(text);
+    if ((c >= '\t' && c <= '\r') || c == 0x85 || (category_bit(c) & separators) != 0) continue;
+    kept = {kept.empty() ? begin : kept.data(), text.data()};
+  }
+  return kept;
+}
+
+}  // namespace
+
 Value change_text(Evaluation& evaluation, const Value* arguments, char which) {
   const std::string_view whole = arguments[0].text();
-  if (which == 't') return text(trim(whole));
+  if (which == 't') return text(trim_unicode_space(whole));
   std::string out;
   if (which == 'q') {
-    json::write_string(out, whole);
+    constexpr std::string_view kEscaped = "\a\b\f\n\r\t\v\\\"";
+    out = '"';
+    for (const char c : whole) {
+      const size_t at = kEscaped.find(c);
+      if (at != std::string_view::npos) out += '\\';
+      out += at == std::string_view::npos ? c : "abfnrtv\\\""[at];
+    }
+    out += '"';
   } else if (which == 'r') {
     for (size_t end = whole.size(), at = end; at-- > 0;) {
       if (!begins_character(whole[at])) continue;

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // "%s has %d".format([a, b])
+#include <cmath>
 #include <cstdio>
+#include <vector>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "cel/lexer.h"
 #include "cel/library.h"
 
@@ -11,11 +14,38 @@ namespace {
 
 constexpr size_t kPrecisionMax = 20;
 
+// Inside a list or map, %s writes values as literals, and entries in the order of their keys.
+std::string literal_text(Evaluation& evaluation, const Value& value) {
+  const bool map = value.type == Type::kMap;
+  std::string out;
+  if (map || value.type == Type::kList) {
+    std::vector<std::pair<std::string, std::string>> parts;
+    for (Elements each(evaluation, value); each.next() && !evaluation.exhausted();) {
+      parts.emplace_back(map ? literal_text(evaluation, each.key) : "",
+                         literal_text(evaluation, each.value));
+      evaluation.charge(parts.back().second.size() / 10);
+    }
+    if (map) sort(parts, [](const auto& a, const auto& b) { return a.first < b.first; });
+    for (const auto& [key, item] : parts)
+      out += join({out.empty() ? "" : ", ", key, map ? ":" : "", item});
+    return join({map ? "{" : "[", out, map ? "}" : "]"});
+  }
+  if (value.type == Type::kDouble && std::isfinite(value.number))
+    return std::to_string(value.number);
+  out = to_text(evaluation, value);
+  if (value.type == Type::kTime) return join({"timestamp(\"", out, "\")"});
+  if (value.type == Type::kDuration) return join({"duration(\"", out, "\")"});
+  if (value.type != Type::kString && value.type != Type::kBytes) return out;
+  const Value quoted = change_text(evaluation, &value, 'q');
+  return join({value.type == Type::kBytes ? "b" : "", quoted.text()});
+}
+
 // False: the value does not suit the verb.
 bool write(Evaluation& evaluation, const Value& value, char verb, int precision, std::string& out) {
   const bool whole = value.type == Type::kInt || value.type == Type::kUint;
   if (verb == 's' || (verb == 'd' && whole)) {
-    out += to_text(evaluation, value);
+    const bool nests = value.type == Type::kList || value.type == Type::kMap;
+    out += nests ? literal_text(evaluation, value) : to_text(evaluation, value);
     return true;
   }
   char text[400];

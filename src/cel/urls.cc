@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // URLs as Go's ParseRequestURI takes them: with a scheme, or a path from the root.
+#include <algorithm>
+
 #include "base/bytes.h"
 #include "cel/lexer.h"
 #include "cel/library.h"
@@ -30,9 +32,16 @@ struct Url {
   }
 };
 
+bool has_valid_escapes(std::string_view text) {
+  for (size_t at = text.find('%'); at != kNone; at = text.find('%', at + 1)) {
+    if (at + 2 >= text.size() || !from_hex(text.substr(at + 1, 2))) return false;
+  }
+  return true;
+}
+
 bool parse(std::string_view text, Url& url) {
   for (const char c : text) {
-    if (static_cast<unsigned char>(c) <= ' ' || c == 0x7F) return false;
+    if (static_cast<unsigned char>(c) < ' ' || c == 0x7F) return false;
   }
   if (!text.starts_with('/')) {
     const size_t colon = text.find(':');
@@ -50,15 +59,16 @@ bool parse(std::string_view text, Url& url) {
     }
   }
   const size_t question = text.find('?');
-  url.path = text.substr(0, question);
+  if (text.starts_with('/')) url.path = text.substr(0, question);  // else it is opaque
   if (question != kNone) url.query = text.substr(question + 1);
   for (const char c : url.port()) {
     if (!is_digit(c)) return false;
   }
-  return url.host.find_first_of("<>\"") == kNone;
+  return url.host.find_first_of(" #\\^`{|}") == kNone && has_valid_escapes(url.host) &&
+         has_valid_escapes(url.path);
 }
 
-std::string decoded(std::string_view text) {
+std::string decoded(std::string_view text, char plus = ' ') {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     const auto byte = text[i] == '%' ? from_hex(text.substr(i + 1, 2)) : std::nullopt;
@@ -66,8 +76,27 @@ std::string decoded(std::string_view text) {
       out += *byte;
       i += 2;
     } else {
-      out += text[i] == '+' ? ' ' : text[i];
+      out += text[i] == '+' ? plus : text[i];
     }
+  }
+  return out;
+}
+
+// Go's URL.EscapedPath: as it was written if that is a valid encoding, else encoded anew.
+std::string escaped_path(std::string_view path) {
+  const auto is_plain = [](char c, std::string_view more) {
+    return is_name_char(c) || more.find(c) != kNone;
+  };
+  if (std::ranges::all_of(path, [&](char c) { return is_plain(c, "-.~$&+,/:;=@!'()*[]%"); }))
+    return std::string(path);
+  std::string out;
+  for (const char c : decoded(path, '+')) {
+    const auto byte = static_cast<unsigned char>(c);
+    constexpr std::string_view kDigits = "0123456789ABCDEF";
+    if (is_plain(c, "-.~$&+,/:;=@"))
+      out += c;
+    else
+      out += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
   }
   return out;
 }
@@ -111,10 +140,11 @@ Value make_url(Evaluation& evaluation, const Value* arguments, char which) {
 
 Value url_part(Evaluation& evaluation, const Value* arguments, char which) {
   Url url;
-  parse(arguments[0].text(), url);
+  const std::string_view whole = arguments[0].text();
+  parse(whole.substr(0, whole.find('#')), url);
   switch (which) {
     case 's':
-      return text(url.scheme);
+      return evaluation.keep(lower_case(url.scheme));
     case 'h':
       return text(url.host);
     case 'n':
@@ -122,7 +152,7 @@ Value url_part(Evaluation& evaluation, const Value* arguments, char which) {
     case 'p':
       return text(url.port());
     case 'e':
-      return text(url.path);
+      return evaluation.keep(escaped_path(url.path));
     default:
       return query_map(evaluation, url.query);
   }

@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kNames =
     " null_type=n bool=b int=i uint=u double=d string=s bytes=y list=l map=m type=T dyn=*"
     " google.protobuf.Timestamp=t google.protobuf.Duration=r optional_type=o"
-    " kubernetes.URL=U net.IP=I net.CIDR=C kubernetes.Quantity=Q";
+    " kubernetes.URL=U net.IP=I net.CIDR=C kubernetes.Quantity=Q kubernetes.Semver=V";
 
 // Lists that a schema calls a set or a map have no order.
 bool is_unordered(const Value& value) {
@@ -80,6 +80,8 @@ Value Evaluation::read(json::Node node, json::Node schema) {
       const std::optional<std::string> bytes = from_base64(plain.text());
       return bytes ? keep(*bytes, type) : plain;
     }
+    if (int64_t ns = 0; type == Type::kDuration && parse_schema_duration(plain.text(), ns))
+      return integer(ns, type);
     const Value made = convert(*this, type, plain);
     return made.failed() ? plain : made;
   }
@@ -157,9 +159,10 @@ bool equal(Evaluation& evaluation, const Value& a, const Value& b) {
     case Type::kNull:
       return true;
     case Type::kBool:
-    case Type::kTime:
     case Type::kDuration:
       return a.integer == b.integer;
+    case Type::kTime:
+      return a.integer == b.integer && a.size == b.size;
     case Type::kList:
       return equal_lists(evaluation, a, b);
     case Type::kMap:
@@ -194,6 +197,7 @@ bool compare(const Value& a, const Value& b, int& order) {
     return true;
   }
   of(a.integer, b.integer);
+  if (a.type == Type::kTime && order == 0) of(a.size, b.size);
   return a.type == Type::kBool || a.type == Type::kTime || a.type == Type::kDuration;
 }
 

@@ -42,9 +42,10 @@ struct Branch {
 struct Value {
   Type type = Type::kNull;
   bool in_document = false;  // kList, kMap: `branch`, not `items`
-  uint32_t size = 0;         // bytes of text; items of a list; keys and values of a map
+  int16_t east_minutes = 0;  // kTime: the offset that it was written with
+  uint32_t size = 0;  // bytes of text; items of a list; keys and values of a map; nanos of kTime
   union {
-    int64_t integer = 0;  // kBool, kInt; nanoseconds of kTime and kDuration
+    int64_t integer = 0;  // kBool, kInt; nanoseconds of kDuration; Unix seconds of kTime
     uint64_t natural;
     double number;
     const char* bytes;

@@ -14,6 +14,7 @@ namespace coracle::api {
 namespace {
 
 constexpr double kRuleCostMax = 10'000'000;
+constexpr double kUnbounded = -1;  // a list or map around it declares no maximum
 constexpr std::string_view kReasons =
     "FieldValueDuplicate|FieldValueForbidden|FieldValueInvalid|FieldValueRequired";
 
@@ -21,8 +22,8 @@ class RuleCheck {
  public:
   RuleCheck(Errors& errors, std::string_view root) : errors_(errors), root_(root) {}
 
-  // `times`: how often values of this schema may occur in one object. `loose`: the path of a list
-  // around it whose items cannot be told apart.
+  // `times`: how often values of this schema may occur in one object, or kUnbounded. `loose`: the
+  // path of a list around it whose items cannot be told apart.
   void schema(json::Node schema, const std::string& path, double times, std::string_view loose) {
     cel::Declared self = cel::declared(schema);
     self.resource = self.resource || path == root_;
@@ -37,7 +38,10 @@ class RuleCheck {
     if (!schema[inner].is_object()) return;
     const bool keyed = self.type == cel::Type::kMap ||
                        schema["x-kubernetes-list-type"].string() == "map" || !loose.empty();
-    this->schema(schema[inner], field(path, inner), times * std::max(1.0, self.most),
+    const json::Node most = schema[self.type == cel::Type::kList ? "maxItems" : "maxProperties"];
+    const bool bounded = times >= 0 && most.is_number();
+    this->schema(schema[inner], field(path, inner),
+                 bounded ? times * std::max(0.0, most.number()) : kUnbounded,
                  keyed ? loose : std::string_view(path));
   }
 
@@ -79,6 +83,7 @@ class RuleCheck {
       return cel::Type::kError;
     }
     transition = expression->names("oldSelf");
+    if (times < 0) times = cel::occurrences_max(self.schema);
     const double factor = checker.cost() * times / kRuleCostMax;
     if (factor > 1) too_dear(at, factor);
     return *type;
@@ -127,7 +132,7 @@ class RuleCheck {
     if (!transition && rule["optionalOldSelf"].boolean())
       refuse("optionalOldSelf", "may not be set if oldSelf is not used in rule");
     if (made.string().empty()) return;
-    const cel::Type says = check(rule, "messageExpression", self, path, transition, times);
+    const cel::Type says = check(rule, "messageExpression", self, path, transition, 1);
     if (says != cel::Type::kError && says != cel::Type::kString && says != cel::Type::kAny)
       refuse("messageExpression", "messageExpression must evaluate to a string");
   }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Functions of expressions that need what this room knows: quantities, names; and the formats of
-// schemas, which are expressions themselves.
+// Functions of expressions that need what this room knows: quantities, names, the authorizer.
 #include <algorithm>
+#include <cstdlib>
 
 #include "api/crd/admission_expressions.h"
 #include "api/crd/rules.h"
+#include "api/crd/semver.h"
 #include "api/kinds/checks.h"
 #include "api/quantity.h"
 #include "api/schema/processing.h"
@@ -17,12 +18,31 @@ namespace {
 using cel::Evaluation;
 using cel::Value;
 
-// A quantity is text: a whole number where it is one, so that equal amounts are equal.
+// A quantity is text: a whole number, or digits with a negative exponent ("25e-2"), so that equal
+// amounts are equal.
 constexpr auto kQuantity = static_cast<cel::Type>('Q');
 
-std::string normal(std::string_view text) {
-  const std::string whole = std::to_string(quantity_value(text).value_or(0));
-  return compare_quantities(text, whole) == 0 ? whole : canonical_quantity(text).value_or("0");
+struct Decimal {
+  int64_t digits = 0;
+  int64_t places = 0;  // behind the point
+};
+
+Decimal decimal_of(std::string_view text) {
+  const int64_t whole = quantity_value(text).value_or(0);
+  if (compare_quantities(text, std::to_string(whole)) == 0) return {whole, 0};
+  const std::string canonical = canonical_quantity(text).value_or("0");
+  const size_t suffix = std::min(canonical.find_first_of("mune"), canonical.size());
+  const std::string_view unit = std::string_view(canonical).substr(suffix);
+  const int64_t places = unit == "m" || unit == "e-3" ? 3 : unit == "u" || unit == "e-6" ? 6 : 9;
+  const std::optional<int64_t> digits = parse_signed(canonical.substr(0, suffix));
+  return digits ? Decimal{*digits, places} : Decimal{whole, 0};
+}
+
+std::string decimal_text(Decimal value) {
+  for (; value.places > 0 && value.digits % 10 == 0; --value.places)
+    value.digits /= 10;
+  const std::string digits = std::to_string(value.digits);
+  return value.places == 0 ? digits : join({digits, "e-", std::to_string(value.places)});
 }
 
 Value make_quantity(Evaluation& evaluation, const Value* arguments, char which) {
@@ -33,18 +53,19 @@ Value make_quantity(Evaluation& evaluation, const Value* arguments, char which) 
     return cel::error(
         "quantities must match the regular expression "
         "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'");
-  return evaluation.keep(normal(text), kQuantity);
+  return evaluation.keep(decimal_text(decimal_of(text)), kQuantity);
 }
 
 Value add_quantities(Evaluation& evaluation, std::string_view a, std::string_view b, bool plus) {
-  const int64_t x = quantity_millis(a).value_or(0);
-  const int64_t y = quantity_millis(b).value_or(0);
-  int64_t sum = 0;
-  const bool over = plus ? __builtin_add_overflow(x, y, &sum) : __builtin_sub_overflow(x, y, &sum);
-  if (over || compare_quantities(a, millis_quantity(x)) != 0 ||
-      compare_quantities(b, millis_quantity(y)) != 0)
-    return cel::error("quantity is too large or too precise to add");
-  return evaluation.keep(normal(millis_quantity(sum)), kQuantity);
+  Decimal x = decimal_of(a);
+  Decimal y = decimal_of(b);
+  bool over = false;
+  for (Decimal& coarse = x.places < y.places ? x : y; x.places != y.places; ++coarse.places)
+    over = __builtin_mul_overflow(coarse.digits, 10, &coarse.digits) || over;
+  over = over || (plus ? __builtin_add_overflow(x.digits, y.digits, &x.digits)
+                       : __builtin_sub_overflow(x.digits, y.digits, &x.digits));
+  if (over) return cel::error("quantity is too large or too precise to add");
+  return evaluation.keep(decimal_text(x), kQuantity);
 }
 
 Value ask_quantity(Evaluation& evaluation, const Value* arguments, char which) {
@@ -61,7 +82,7 @@ Value ask_quantity(Evaluation& evaluation, const Value* arguments, char which) {
     case 'I':
       return whole ? cel::integer(*whole) : cel::error("cannot convert value to integer");
     case 'f':
-      return cel::real(static_cast<double>(quantity_millis(text).value_or(0)) / 1000);
+      return cel::real(std::strtod(std::string(text).c_str(), nullptr));
     case '<':
       return cel::boolean(order < 0);
     case '>':
@@ -73,29 +94,6 @@ Value ask_quantity(Evaluation& evaluation, const Value* arguments, char which) {
   }
 }
 
-// What schemas mean by `format`, in the language of their rules.
-struct Format {
-  std::string_view name;
-  std::string_view rule;
-};
-constexpr Format kFormats[] = {
-    {"date-time", "self.matches('^....-..-..[Tt]') && timestamp(self) != null"},
-    {"datetime", "self.matches('^....-..-..[Tt]') && timestamp(self) != null"},
-    {"date", "self.size() == 10 && timestamp(self) != null"},
-    {"duration", "duration(self) != null"},
-    {"ipv4", "ip(self).family() == 4"},
-    {"ipv6", "ip(self).family() == 6"},
-    {"cidr", "isCIDR(self)"},
-    {"uri", "isURL(self)"},
-    {"byte", "self.matches('^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$')"},
-    {"uuid", "self.matches('(?i)^[0-9a-f]{8}-?([0-9a-f]{4}-?){3}[0-9a-f]{12}$')"},
-    {"mac", "self.matches('(?i)^([0-9a-f]{2}[:-]){5,7}[0-9a-f]{2}$')"},
-    {"email", "self.matches(r'^[^@\\s]+@[^@\\s]+$')"},
-    {"hostname",
-     "self.size() < 256 && self.matches(r'^([a-zA-Z0-9_]([a-zA-Z0-9_-]*[a-zA-Z0-9_])?\\.?)+$')"},
-};
-constexpr std::string_view kSilentFormats = "int32|int64|float|double|password|binary";
-
 // format.dns1123Label() and its kin; the value is their letter.
 constexpr auto kNamedFormat = static_cast<cel::Type>('F');
 
@@ -104,10 +102,19 @@ struct NamedFormat {
   std::string_view name;
   std::string (*problem)(std::string_view text);  // null: a format of schemas
 };
+// A prefix of a name may end in a dash (apimachinery maskTrailingDash).
+template <std::string (*Problem)(std::string_view)>
+std::string as_prefix(std::string_view text) {
+  if (text.size() < 2 || !text.ends_with('-')) return Problem(text);
+  return Problem(join({text.substr(0, text.size() - 2), "a"}));
+}
 constexpr NamedFormat kNamedFormats[] = {
     {'l', "dns1123Label", dns1123_label_problem},
     {'d', "dns1123Subdomain", dns1123_subdomain_problem},
     {'5', "dns1035Label", dns1035_label_problem},
+    {'L', "dns1123LabelPrefix", as_prefix<dns1123_label_problem>},
+    {'S', "dns1123SubdomainPrefix", as_prefix<dns1123_subdomain_problem>},
+    {'%', "dns1035LabelPrefix", as_prefix<dns1035_label_problem>},
     {'q', "qualifiedName", label_key_problem},
     {'v', "labelValue", label_value_problem},
     {'u', "uri", nullptr},
@@ -190,6 +197,11 @@ Value narrow_check(Evaluation& evaluation, const Value* arguments, char which) {
   return check_value(evaluation, question);
 }
 
+// RBAC does not look at selectors, so what is allowed without one is allowed with it.
+Value keep_check(Evaluation&, const Value* arguments, char) {
+  return arguments[0];
+}
+
 Value for_account(Evaluation& evaluation, const Value* arguments, char) {
   const std::string user =
       join({"system:serviceaccount:", arguments[1].text(), ":", arguments[2].text()});
@@ -234,6 +246,8 @@ constexpr cel::Function kRows[] = {
     {"namespace G4 .Gs", narrow_check},
     {"name G5 .Gs", narrow_check},
     {"path G6 .ms", narrow_check},
+    {"labelSelector G- .Gs", keep_check},
+    {"fieldSelector G- .Gs", keep_check},
     {"serviceAccount m- .mss", for_account},
     {"check D- .Gs", ask_judge},
     {"allowed b0 .D", read_decision},
@@ -245,15 +259,26 @@ constexpr cel::Function kRows[] = {
     {"isInteger bi .Q", ask_quantity},
     {"asInteger iI .Q", ask_quantity},
     {"asApproximateFloat df .Q", ask_quantity},
-    {"sign ic .Q", ask_quantity},
+    {"sign ic .Q Q", ask_quantity},
     {"compareTo ic .QQ", ask_quantity},
+    {"compareTo ic .VV", ask_semver},
     {"isLessThan b< .QQ", ask_quantity},
+    {"isLessThan b< .VV", ask_semver},
     {"isGreaterThan b> .QQ", ask_quantity},
+    {"isGreaterThan b> .VV", ask_semver},
+    {"semver V- s sb", make_semver},
+    {"isSemver b? s sb", make_semver},
+    {"major i0 .V", ask_semver},
+    {"minor i1 .V", ask_semver},
+    {"patch i2 .V", ask_semver},
     {"add Q+ .QQ .Qi", ask_quantity},
     {"sub Q- .QQ .Qi", ask_quantity},
     {"format.dns1123Label Fl -", named_format},
     {"format.dns1123Subdomain Fd -", named_format},
     {"format.dns1035Label F5 -", named_format},
+    {"format.dns1123LabelPrefix FL -", named_format},
+    {"format.dns1123SubdomainPrefix FS -", named_format},
+    {"format.dns1035LabelPrefix F% -", named_format},
     {"format.qualifiedName Fq -", named_format},
     {"format.labelValue Fv -", named_format},
     {"format.uri Fu -", named_format},
@@ -266,13 +291,6 @@ constexpr cel::Function kRows[] = {
     {"jsonpatch.escapeKey s- s", escape_key},
     {nullptr, nullptr},
 };
-
-const Format* find(std::string_view name) {
-  for (const Format& each : kFormats) {
-    if (each.name == name) return &each;
-  }
-  return nullptr;
-}
 
 }  // namespace
 
@@ -288,19 +306,6 @@ Value authorizer_value(Evaluation& evaluation, const Question& request) {
   Value out = cel::list(items, 4);
   out.type = cel::Type::kMap;
   return out;
-}
-
-bool is_known_format(std::string_view format) {
-  return find(format) != nullptr || is_one_of(format, kSilentFormats);
-}
-
-bool has_format(std::string_view text, std::string_view format) {
-  const Format* const known = find(format);
-  if (known == nullptr) return true;
-  const Result<cel::Expression> rule = cel::Expression::parse(known->rule);
-  Evaluation evaluation;
-  evaluation.bind("self", cel::text(text));
-  return rule && evaluation.run(*rule).is_true();
 }
 
 }  // namespace coracle::api
