@@ -45,6 +45,7 @@ Result<std::vector<uint16_t>> read_ports(std::string_view query) {
 class AgentSessions::Open final : SessionOwner {
  public:
   Open(AgentSessions& all, http::Response& response) : all_(all), response_(response) {}
+  ~Open() { all_.detached_.adopt(std::move(session_)); }
   SessionOwner& owner() { return *this; }
   void keep(std::unique_ptr<Session> session) { session_ = std::move(session); }
   void on_drained() { session_->on_drained(); }

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "streams/detached_sessions.h"
 #include "streams/session.h"
 
 namespace coracle::streams {
@@ -36,6 +37,7 @@ class AgentSessions {
  private:
   class Open;
   port::Clock& clock_;
+  DetachedSessions detached_;
   std::map<http::Response*, std::unique_ptr<Open>> open_;
 };
 

@@ -13,6 +13,9 @@ namespace coracle::streams {
 namespace {
 
 constexpr Duration kAnswerWithin = seconds(15);
+// Closing at once would reset the connection if output is unread, and input on its way be lost.
+constexpr Duration kLinger = seconds(2);
+constexpr Duration kDeliverWithin = seconds(60);
 constexpr size_t kAnswerBytesMax = 32 * 1024;
 // What a client says about the way it wants to go on.
 constexpr std::string_view kForwarded[] = {"connection",
@@ -56,13 +59,16 @@ class Relay final : public Session, http::Upgraded, http::SecureEvents, port::Tu
   void on_drained() override {
     if (!over_) agent_.pause(false);
   }
+  bool detach(SessionOwner& owner) override;
 
  private:
   void on_open() override { agent_.write(head_); }
   void on_plain(std::string_view bytes) override;
   void on_turn() override {}
   void on_sent() override {
-    if (upgraded_ && !over_) place_.response.pause(false);
+    if (!upgraded_ || over_) return;
+    if (keeper_ == nullptr) return place_.response.pause(false);
+    timer_->arm(place_.clock.now() + (agent_.unsent() > 0 ? kDeliverWithin : kLinger));
   }
   void on_ended(std::string_view why) override {
     if (upgraded_) return end();
@@ -88,13 +94,15 @@ class Relay final : public Session, http::Upgraded, http::SecureEvents, port::Tu
   std::unique_ptr<port::Timer> timer_;
   std::string answer_;
   std::optional<Error> failure_;
+  Mono last_input_;
+  SessionOwner* keeper_ = nullptr;  // once detached
   bool upgraded_ = false;
   bool over_ = false;
   http::SecureStream agent_;
 };
 
 void Relay::on_plain(std::string_view bytes) {
-  if (over_) return;
+  if (over_ || keeper_ != nullptr) return;
   if (upgraded_) {
     place_.response.write(bytes);
     if (place_.response.backlog() >= limits::kSendBufferBytesMax) agent_.pause(true);
@@ -142,11 +150,22 @@ void Relay::take_answer() {
 void Relay::on_bytes(std::string_view bytes) {
   if (over_) return;
   agent_.write(bytes);
+  last_input_ = place_.clock.now();
   if (agent_.unsent() >= limits::kSendBufferBytesMax) place_.response.pause(true);
+}
+
+bool Relay::detach(SessionOwner& owner) {
+  const bool delivers = agent_.unsent() > 0 || place_.clock.now() - last_input_ < kLinger;
+  if (!upgraded_ || over_ || !delivers) return false;
+  keeper_ = &owner;
+  agent_.pause(false);
+  on_sent();
+  return true;
 }
 
 void Relay::on_turn_end() {
   if (!over_) return;
+  if (keeper_ != nullptr) return keeper_->on_session_over();
   if (failure_) return place_.owner.on_session_failed(*std::exchange(failure_, std::nullopt));
   place_.response.finish();
   place_.owner.on_session_over();

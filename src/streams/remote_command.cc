@@ -21,6 +21,8 @@ constexpr std::array<std::string_view, 5> kSpdyProtocols = {
 constexpr Duration kChannelsWithin = seconds(30);  // upstream DefaultStreamCreationTimeout
 constexpr size_t kInputBytesMax = 64 * 1024;       // then the client waits
 constexpr size_t kResizeBytesMax = 256;
+// Of output that no client reads. Then the command is killed: `yes` would keep the daemon busy.
+constexpr size_t kDiscardedBytesMax = size_t{64} << 20;
 
 bool has_status_objects(std::string_view protocol) {
   return protocol.starts_with("v4.") || protocol.starts_with("v5.");
@@ -40,6 +42,7 @@ class CommandSession final : public Session,
   ~CommandSession() override { place_.clock.cancel_turn_end(*this); }
   Result<> open();
   void on_drained() override;
+  bool detach(SessionOwner& owner) override;
 
  private:
   void on_channel(Channel channel, std::string_view bytes) override;
@@ -56,6 +59,8 @@ class CommandSession final : public Session,
   void take_input(std::string_view bytes);
   void take_size(std::string_view bytes);
   void end();
+  // As under containerd. A terminal hangs up instead, and an attached container runs on anyway.
+  bool outlives_client() const { return !command_.terminal && !command_.words.empty() && !ended_; }
 
   // `request` is only valid while open() runs.
   const Place place_;
@@ -71,7 +76,10 @@ class CommandSession final : public Session,
   bool input_over_ = false;
   bool input_paused_ = false;
   bool output_paused_ = false;
-  bool over_ = false;
+  bool over_ = false;               // for the client
+  bool ended_ = false;              // the command
+  SessionOwner* keeper_ = nullptr;  // once detached
+  size_t discarded_ = 0;
 };
 
 ChannelSet CommandSession::wanted_channels(std::string_view protocol) const {
@@ -167,6 +175,8 @@ void CommandSession::on_channel_end(Channel channel) {
 }
 
 void CommandSession::on_output(bool is_error, std::string_view bytes) {
+  if (keeper_ != nullptr && (discarded_ += bytes.size()) > kDiscardedBytesMax)
+    place_.clock.at_turn_end(*this);
   if (over_ || !(is_error ? command_.error : command_.output)) return;
   channels_->send(is_error ? Channel::kError : Channel::kOutput, bytes);
   if (place_.response.backlog() < limits::kSendBufferBytesMax || output_paused_) return;
@@ -180,6 +190,8 @@ void CommandSession::on_drained() {
 }
 
 void CommandSession::on_command_over(const port::CommandEnd& how) {
+  ended_ = true;
+  if (keeper_ != nullptr) place_.clock.at_turn_end(*this);
   if (over_) return;
   channels_->send(Channel::kStatus, command_status(how, command_.words, status_as_json_));
   channels_->finish();
@@ -199,11 +211,22 @@ void CommandSession::end() {
 
 // Neither the command nor the session may go from inside an event.
 void CommandSession::on_turn_end() {
-  if (ready_ && running_ == nullptr && !over_) start();
+  if (keeper_ != nullptr) return keeper_->on_session_over();
+  if (ready_ && running_ == nullptr && (!over_ || outlives_client())) start();
   if (!over_) return;
-  running_.reset();
+  if (!outlives_client()) running_.reset();
   place_.response.finish();
   place_.owner.on_session_over();
+}
+
+bool CommandSession::detach(SessionOwner& owner) {
+  if (running_ == nullptr || !outlives_client()) return false;
+  over_ = true;
+  keeper_ = &owner;
+  place_.clock.cancel_turn_end(*this);
+  if (!std::exchange(input_over_, true)) running_->close_input();
+  if (std::exchange(output_paused_, false)) running_->pause_output(false);
+  return true;
 }
 
 }  // namespace

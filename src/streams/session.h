@@ -14,10 +14,14 @@
 
 namespace coracle::streams {
 
+class SessionOwner;
+
 class Session {
  public:
   virtual ~Session() = default;
   virtual void on_drained() = 0;  // http::Site::on_drained
+  // The Response is gone or finished. True: work is left, whose end `owner` will hear of.
+  virtual bool detach(SessionOwner& /*owner*/) { return false; }
 };
 
 class SessionOwner {
