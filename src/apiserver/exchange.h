@@ -26,7 +26,8 @@ class Usages;
 
 namespace coracle::streams {
 class Agents;
-}
+class DetachedSessions;
+}  // namespace coracle::streams
 
 namespace coracle::apiserver {
 
@@ -67,6 +68,7 @@ struct Parts {
   Aggregation& aggregation;
   Meter& meter;
   const CustomResources& custom_resources;
+  streams::DetachedSessions& detached;
   api::PodStreams* streams = nullptr;  // of this node
   streams::Agents* agents = nullptr;   // of the others
   api::Usages* usages = nullptr;       // what nodes use

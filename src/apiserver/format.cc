@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/format.h"
 
+#include <utility>
 #include <vector>
 
 #include "api/crd/custom_kinds.h"
@@ -79,8 +80,7 @@ Error refuse() {
 
 // Nothing that a custom resource says has a number.
 bool has_protobuf(const Request& request) {
-  return request.kind == nullptr ||
-         (!request.kind->is_custom && request.kind != &api::kCustomResourceDefinition);
+  return request.kind == nullptr || !request.kind->is_custom;
 }
 
 bool read_shape(const Clause& clause, Format& format) {
@@ -113,6 +113,7 @@ Result<Format> negotiate(const Request& request) {
   for (const Clause& clause : read_accept(request.http.header("accept"))) {
     Format format;
     if (!is_json(clause.type) || !read_shape(clause, format)) continue;
+    format.managers = request.user.node().empty();
     if (format.shape != Shape::kTable) return format;
     const std::string& include = request.options.include_object;
     if (include == "Object") {
@@ -195,6 +196,17 @@ void append_text(std::string& out, std::string_view text, uint64_t version) {
   } else {
     api::splice_version(out, text, version);
   }
+}
+
+// Empty if it has none.
+std::string without_managers(std::string_view text) {
+  constexpr std::string_view kKey = ",\"managedFields\":";
+  api::Skimmer skimmer(text);
+  if (!skimmer.enter("metadata") || !skimmer.enter("managedFields")) return {};
+  const std::string_view value = skimmer.take_value();
+  const auto begin = static_cast<size_t>(value.data() - text.data());
+  if (value.empty() || !text.substr(0, begin).ends_with(kKey)) return {};
+  return join({text.substr(0, begin - kKey.size()), text.substr(begin + value.size())});
 }
 
 void append_twin(std::string& out, const View& view) {
@@ -289,6 +301,11 @@ std::string_view meta_version(bool beta) {
 }
 
 void append_formatted(std::string& out, const View& view, Format format, Wall now, bool columns) {
+  if (!std::exchange(format.managers, true)) {
+    const std::string text = without_managers(view.text);
+    const View bare{view.kind, text, view.version, view.completion};
+    return append_formatted(out, text.empty() ? view : bare, format, now, columns);
+  }
   switch (format.shape) {
     case Shape::kObject:
       return append_object(out, view);

@@ -21,13 +21,14 @@ enum class Include : uint8_t { kMetadata, kObject, kNone };  // of a Table row
 struct Format {
   Shape shape = Shape::kObject;
   Include include = Include::kMetadata;
-  bool beta = false;  // meta.k8s.io/v1beta1 was asked for
-
+  bool beta = false;     // meta.k8s.io/v1beta1 was asked for
+  bool managers = true;  // metadata.managedFields; nodes, whose uplink may be metered, get none
   friend bool operator==(Format, Format) = default;
   uint32_t number() const {  // small and distinct, for caches
-    return static_cast<uint32_t>(shape) * 6 + static_cast<uint32_t>(include) * 2 + (beta ? 1u : 0u);
+    return static_cast<uint32_t>(shape) * 6 + static_cast<uint32_t>(include) * 2 +
+           (beta ? 1u : 0u) + (managers ? 0u : 24u);
   }
-  static constexpr uint32_t kNumbers = 24;
+  static constexpr uint32_t kNumbers = 48;
 };
 
 // By the Accept header: 406 if nothing that it takes is served. Who takes JSON gets it; who takes

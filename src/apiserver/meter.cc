@@ -36,12 +36,18 @@ std::string in_seconds(int64_t value, int64_t unit) {
 
 void Meter::count(const Request& request, int code) {
   Row row{request.verb, request.kind, request.subresource, code, 1};
-  if (rows_.size() >= kRowsMax) row.kind = nullptr;
-  if (row.kind == nullptr) row.subresource = api::Subresource::kNone;
-  const auto found = std::ranges::find_if(rows_, [&row](const Row& each) {
-    return each.verb == row.verb && each.kind == row.kind && each.subresource == row.subresource &&
-           each.code == row.code;
-  });
+  const auto find = [this, &row] {
+    if (row.kind == nullptr) row.subresource = api::Subresource::kNone;
+    return std::ranges::find_if(rows_, [&row](const Row& each) {
+      return each.verb == row.verb && each.kind == row.kind &&
+             each.subresource == row.subresource && each.code == row.code;
+    });
+  };
+  auto found = find();
+  if (found == rows_.end() && rows_.size() >= kRowsMax) {
+    row.kind = nullptr;
+    found = find();
+  }
   if (found != rows_.end()) {
     ++found->count;
   } else if (rows_.size() < 2 * kRowsMax) {

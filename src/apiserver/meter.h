@@ -25,7 +25,7 @@ class Meter {
   std::string text(size_t watches) const;
 
  private:
-  static constexpr size_t kRowsMax = 256;
+  static constexpr size_t kRowsMax = 1024;
   static constexpr size_t kVerbs = 8;
   // Some of upstream's buckets, in milliseconds.
   static constexpr std::array<int64_t, 8> kBounds = {5, 25, 100, 400, 1000, 3000, 10000, 30000};

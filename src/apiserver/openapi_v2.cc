@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/openapi_v2.h"
 
+#include "api/crd/custom_kinds.h"
 #include "api/kind.h"
 #include "api/protobuf/wire.h"
 #include "base/bytes.h"
@@ -159,17 +160,40 @@ std::string definition(std::string_view text) {
   return parsed ? field(kDocumentDefinitions, map(*parsed)) : std::string();
 }
 
+// Each gets the path of its PATCH. From it kubectl learns whether there are dry runs and
+// validation.
+std::vector<const api::Kind*> patched_kinds() {
+  std::vector<const api::Kind*> kinds(api::twin_kinds().begin(), api::twin_kinds().end());
+  for (const api::Kind* kind : api::all_kinds()) {
+    if (!kind->is_custom) kinds.push_back(kind);
+  }
+  for (const api::CustomKind* kind : api::custom_kinds()) {
+    if (kind->served) kinds.push_back(kind);
+  }
+  return kinds;
+}
+
+std::string json_head() {
+  std::string text =
+      R"({"swagger":"2.0","info":{"title":"Kubernetes","version":"v1.36.2"},"paths":{)";
+  for (const api::Kind* kind : patched_kinds()) {
+    text += join({text.ends_with('{') ? "\"" : ",\"", path_of(*kind),
+                  R"(":{"patch":{"parameters":[{"name":"dryRun","in":"query","type":"string"},)"
+                  R"({"name":"fieldValidation","in":"query","type":"string"}],)"
+                  R"("responses":{"200":{"description":"OK"}},)"
+                  R"("x-kubernetes-group-version-kind":{"group":")",
+                  kind->group, R"(","kind":")", kind->name, R"(","version":")", kind->version,
+                  "\"}}}"});
+  }
+  return text + R"(},"definitions":{)";
+}
+
 std::string head() {
   std::string paths;
-  const auto add = [&paths](const api::Kind& kind) {
-    const std::string item = field(kPathItemPatch, patch_of(kind));
-    paths += field(kPathsPath, field(kNamedName, path_of(kind)) + field(kNamedValue, item));
-  };
-  for (const api::Kind* kind : api::all_kinds()) {
-    if (!kind->is_custom) add(*kind);
+  for (const api::Kind* kind : patched_kinds()) {
+    const std::string item = field(kPathItemPatch, patch_of(*kind));
+    paths += field(kPathsPath, field(kNamedName, path_of(*kind)) + field(kNamedValue, item));
   }
-  for (const api::Kind* kind : api::twin_kinds())
-    add(*kind);
   const std::string info = field(kInfoTitle, "Kubernetes") + field(kInfoVersion, "v1.36.2");
   return field(kDocumentSwagger, "2.0") + field(kDocumentInfo, info) + field(kDocumentPaths, paths);
 }
@@ -187,10 +211,7 @@ OpenapiV2Stream::OpenapiV2Stream(Exchange& exchange, bool protobuf)
 void OpenapiV2Stream::run(std::vector<http::Header> headers) {
   headers.push_back({"content-type", std::string(protobuf_ ? kOpenapiV2Type : "application/json")});
   exchange_.response()->start(200, headers);
-  exchange_.response()->write(
-      protobuf_ ? head()
-                : R"({"swagger":"2.0","info":{"title":"Kubernetes","version":"v1.36.2"},)"
-                  R"("paths":{},"definitions":{)");
+  exchange_.response()->write(protobuf_ ? head() : json_head());
   on_drained();
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/options.h"
 
+#include "api/kinds/checks.h"
 #include "api/schema/errors.h"
 #include "base/bytes.h"
 
@@ -115,6 +116,24 @@ Result<> read_list_option(Options& options, std::string_view name, const std::st
   return {};
 }
 
+// Go's time.ParseDuration: "0", or numbers with units.
+bool is_go_duration(std::string_view text) {
+  if (text.starts_with('-') || text.starts_with('+')) text.remove_prefix(1);
+  if (text == "0") return true;
+  const auto take = [&text](size_t size) {
+    const std::string_view part = text.substr(0, size);
+    text.remove_prefix(part.size());
+    return part;
+  };
+  do {
+    const std::string_view number = take(text.find_first_not_of("0123456789."));
+    const std::string_view unit = take(text.find_first_of("0123456789."));
+    if (number.empty() || number == "." || number.find('.') != number.rfind('.')) return false;
+    if (!api::is_one_of(unit, "ns|us|\u00b5s|\u03bcs|ms|s|m|h")) return false;
+  } while (!text.empty());
+  return true;
+}
+
 bool known_propagation(std::string_view policy) {
   return policy == "Background" || policy == "Foreground" || policy == "Orphan";
 }
@@ -182,6 +201,20 @@ Result<> read_options(Request& request) {
     TRY(read_list_option(request.options, name, value));
   }
   return check_delete_options(request.deletion);
+}
+
+// apiserver pkg/endpoints/filters/request_deadline.go, which passes over long-running requests.
+Result<> check_timeout(const Request& request) {
+  const bool lasts = request.verb == Verb::kWatch || request.connects() ||
+                     request.subresource == api::Subresource::kLog;
+  if (lasts || request.http.query.find("timeout=") == std::string::npos) return {};
+  for (const auto& [name, value] : http::parse_query(request.http.query)) {
+    if (name != "timeout" || value.empty() || is_go_duration(value)) continue;
+    return fail(Code::kBadRequest,
+                join({"invalid timeout specified in the request URL - time: invalid duration \"",
+                      value, "\""}));
+  }
+  return {};
 }
 
 // apimachinery pkg/apis/meta/internalversion/validation ValidateListOptions

@@ -12,6 +12,7 @@ namespace coracle::apiserver {
 // Fills request.options (and request.deletion for deletes). 400 for malformed values, 422 for ones
 // that do not fit.
 Result<> read_options(Request& request);
+Result<> check_timeout(const Request& request);  // after the route is known
 Result<> check_list_options(const Request& request);
 
 // A DELETE's body; what it says replaces the query.

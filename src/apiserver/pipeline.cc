@@ -8,6 +8,7 @@
 #include "api/metadata.h"
 #include "api/schema/errors.h"
 #include "api/schema/processing.h"
+#include "api/schema/zero_values.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/admission_policies.h"
 #include "apiserver/admission/admission_variables.h"
@@ -84,6 +85,7 @@ Result<Next> check_stage(Parts&, Exchange& exchange) {
   }
   TRY(check_method(request));
   if (request.bad_options) return std::move(*request.bad_options);
+  TRY(check_timeout(request));
   return Next::kGoOn;
 }
 
@@ -220,6 +222,17 @@ Result<Next> default_stage(Parts&, Exchange& exchange) {
   return Next::kGoOn;
 }
 
+// Coracle's components copy stored templates, which must stay as they are, and compare what they
+// wrote with what is stored.
+Result<Next> track_stage(Parts& parts, Exchange& exchange) {
+  Request& request = exchange.request;
+  if (!writes_object(request)) return Next::kGoOn;
+  if (!request.http.path.empty() && request.user.node().empty())
+    api::settle_zero_values(*request.kind->message, request.object, request.old);
+  track_update(parts, request);
+  return Next::kGoOn;
+}
+
 bool is_judged(const Request& request) {
   return request.target == Target::kObjects && request.verb != Verb::kDeleteCollection;
 }
@@ -242,9 +255,10 @@ Result<Next> repeat_stage(Parts& parts, Exchange& exchange) {
   return parts.webhooks.repeat(parts, exchange);
 }
 
-Result<Next> prepare_stage(Parts&, Exchange& exchange) {
+Result<Next> prepare_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (!writes_object(request)) return Next::kGoOn;
+  if (request.creating()) identify_created(parts, request);
   if (request.kind->prepare != nullptr && !request.writes_status()) {
     request.kind->prepare(request.object, request.old);
   }
@@ -353,8 +367,9 @@ constexpr Stage kStages[] = {
     {"read", read_stage},
     {"owners", translate_owners},
     {"decode", decode_stage},
-    {"admit", admit_stage},
     {"default", default_stage},
+    {"track", track_stage},
+    {"admit", admit_stage},
     {"mutate", mutate_stage},
     {"repeat", repeat_stage},
     {"prepare", prepare_stage},

@@ -97,6 +97,13 @@ struct TranslatedEntry {
   api::FieldSet fields = {};  // as the request's version calls them
 };
 
+// A webhook's denial. Its Status reaches the client as it is, which an Error cannot express.
+struct Denial {
+  std::string message;  // of the Error that stands for it
+  std::string status;
+  int code = 0;
+};
+
 // What the last stage proposes.
 struct Effect {
   enum class What : uint8_t { kNothing, kPut, kDelete };
@@ -163,6 +170,7 @@ struct Request {
   int success_code = 200;
 
   std::optional<About> about;
+  std::optional<Denial> denial;
 
   bool creating() const { return !old; }
   // Nothing but the status is written.

@@ -34,6 +34,7 @@
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "streams/detached_sessions.h"
 #include "streams/relay.h"
 
 namespace coracle::apiserver {
@@ -54,6 +55,13 @@ bool is_for_people(const http::Request& request) {
   if (asked != std::string::npos) return request.query.find_first_of("1tT", asked + 7) == asked + 7;
   const std::string_view agent = request.header("user-agent");
   return agent.starts_with("curl") || agent.starts_with("Wget") || agent.starts_with("Mozilla/5.0");
+}
+
+// With Retry-After, client-go repeats a request ten times before it reports the error. Whoever
+// evicts a Pod must hear at once that its budget is used up.
+bool passes_soon(const Error& error) {
+  if (!error.causes.empty() && error.causes.front().reason == "DisruptionBudget") return false;
+  return error.code == Code::kTooManyRequests || error.code == Code::kUnavailable;
 }
 
 std::string quoted_warning(std::string_view text) {
@@ -113,6 +121,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd {
   Webhooks webhooks;
   Aggregation aggregation;
   Meter meter;
+  streams::DetachedSessions detached;
   Hall reads;
   Hall writes;
   Parts parts;
@@ -228,12 +237,13 @@ void ApiServer::State::HttpExchange::reply(Reply reply) {
 void ApiServer::State::HttpExchange::fail(const Error& why, std::string_view continue_token) {
   if (gone) return state_.end(*this);
   Error error = why;
-  const bool passing = error.code == Code::kTooManyRequests || error.code == Code::kUnavailable;
-  if (passing && error.retry_after_s == 0) error.retry_after_s = 1;
+  const bool denied = request.denial && request.denial->message == why.message;
+  if (!denied && error.retry_after_s == 0 && passes_soon(error)) error.retry_after_s = 1;
   std::vector<http::Header> headers;
   if (error.retry_after_s > 0) {
     headers.push_back({"retry-after", std::to_string(error.retry_after_s)});
   }
+  if (denied) return send(request.denial->code, kJson, request.denial->status + "\n", headers);
   const std::string body = failure_status(request, error, continue_token) + "\n";
   send(http_code(error.code), kJson, body, std::move(headers));
 }
@@ -260,9 +270,9 @@ ApiServer::State::State(port::Clock& clock,
       aggregation(store),
       reads(clock, meter.reads, limits::kReadsInFlightMax),
       writes(clock, meter.writes, limits::kWritesInFlightMax),
-      parts{clock,      drawn,     store,       logs,  options,         tokens, authenticator,
-            authorizer, addresses, watches,     pages, pipeline,        quotas, policies,
-            outbound,   webhooks,  aggregation, meter, custom_resources},
+      parts{clock,      drawn,     store,       logs,  options,          tokens,  authenticator,
+            authorizer, addresses, watches,     pages, pipeline,         quotas,  policies,
+            outbound,   webhooks,  aggregation, meter, custom_resources, detached},
       pipeline(parts) {
   store.subscribe(*this);
 }

@@ -14,6 +14,10 @@
 
 namespace coracle::json {
 
+// In the type of a string that was read with a NUL. It is written as it came; a NUL that code puts
+// into a string, as from a container's output, is written as U+FFFD.
+inline constexpr int kHoldsNul = 1 << 12;
+
 struct Item : cJSON {
   uint32_t key_size;
   uint32_t text_size;

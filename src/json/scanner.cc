@@ -7,6 +7,7 @@
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
+#include <utility>
 
 #include "base/bytes.h"
 #include "json/lookup.h"
@@ -158,6 +159,7 @@ Item* Scanner::member(Item* object) {
   char* name = nullptr;
   uint32_t size = 0;
   if (!text(name, size)) return nullptr;
+  if (saw_nul_) return refuse("NUL in a key");
   skip_space();
   if (*at_ != ':') return refuse("expected ':'");
   at_++;
@@ -249,7 +251,9 @@ Item* Scanner::long_integer(const char* begin) {
 
 Item* Scanner::string_value() {
   Item* item = new_item(arena_, cJSON_String);
-  return text(item->valuestring, item->text_size) ? item : nullptr;
+  if (!text(item->valuestring, item->text_size)) return nullptr;
+  if (std::exchange(saw_nul_, false)) item->type |= kHoldsNul;
+  return item;
 }
 
 // At the opening quote; afterwards behind the closing one, which has become the string's NUL.
@@ -299,7 +303,7 @@ bool Scanner::escape(char*& to) {
   uint32_t code = 0;
   if (*at_ != 'u') return refuse("unknown escape in a string") != nullptr;
   if (!code_unit(code)) return false;
-  if (code == 0) return refuse("NUL in a string") != nullptr;
+  if (code == 0) saw_nul_ = true;
   if (code >= 0xD800 && code <= 0xDFFF) {
     char* const behind = at_;
     uint32_t low = 0;

@@ -73,6 +73,7 @@ class Scanner {
   char* at_;
   const char* end_;
   size_t nodes_ = 0;
+  bool saw_nul_ = false;  // in the string that was read last
   const char* why_ = nullptr;
   Trail trail_;
 };

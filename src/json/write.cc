@@ -72,7 +72,7 @@ class Pieces {
   char held_[256];
 };
 
-void write_ascii_escape(Pieces& out, char c) {
+void write_ascii_escape(Pieces& out, char c, bool keeps_nul) {
   switch (c) {
     case '"':
       out += "\\\"";
@@ -96,7 +96,7 @@ void write_ascii_escape(Pieces& out, char c) {
       out += "\\t";
       return;
     case '\0':
-      out += "\\ufffd";
+      out += keeps_nul ? "\\u0000" : "\\ufffd";
       return;
     default:
       break;
@@ -172,7 +172,7 @@ void put_number(Pieces& out, double value) {
   }
 }
 
-void put_string(Pieces& out, std::string_view text) {
+void put_string(Pieces& out, std::string_view text, bool keeps_nul = false) {
   const char* at = text.data();
   const char* const end = at + text.size();
   // Nearly all are short and need no escape: copied while they are looked at.
@@ -193,7 +193,7 @@ void put_string(Pieces& out, std::string_view text) {
     if (at != run) out += std::string_view(run, at);
     if (at == end) break;
     if (static_cast<unsigned char>(*at) < 0x80) {
-      write_ascii_escape(out, *at++);
+      write_ascii_escape(out, *at++, keeps_nul);
     } else {
       at += write_wide(out, {at, end});
     }
@@ -217,7 +217,7 @@ void write_scalar(Pieces& out, const Item* item) {
       }
       return;
     case cJSON_String:
-      put_string(out, item->text());
+      put_string(out, item->text(), (item->type & kHoldsNul) != 0);
       return;
     default:
       out += "null";

@@ -175,7 +175,10 @@ bool Builder::scalar(const yaml_event_t& event) {
   }
   Item* value = scalar_value(event);
   if (value == nullptr) return false;
-  if (value->text().find('\0') != std::string_view::npos) return refuse("NUL in a string");
+  if (value->text().find('\0') != std::string_view::npos) {
+    if (as_text_) return refuse("NUL in a string");
+    value->type |= kHoldsNul;
+  }
   if (scalar.anchor != nullptr) anchors_[std::string(view(scalar.anchor))] = value;
   if (!expects_key()) return attach(value);
   return as_text_ && value->is(cJSON_NULL) ? name_next(view(event)) : key(value);

@@ -114,6 +114,7 @@ class Emitter {
 };
 
 void Emitter::value(const Item* item) {
+  if ((item->type & kHoldsNul) != 0) return scalar(item->text(), YAML_DOUBLE_QUOTED_SCALAR_STYLE);
   if (item->is(cJSON_String)) return string(item->text());
   if (!item->is_container()) {
     std::string text;

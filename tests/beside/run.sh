@@ -12,7 +12,7 @@ if [ ! -x "$PROGRAMS/kube-scheduler" ]; then
   micromamba create -q -y -p "$TOP/build/control-plane" -c conda-forge kubernetes-server=1.34 etcd
 fi
 if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
-  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh
+  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers
   require_root beside $(($# - 1))
   status=0
   basename -s .sh "${@:2}" | xargs -n 1 -P 4 "$0" "$1" | tee "$TOP/build/beside.log" || status=$?
@@ -39,6 +39,10 @@ upstream kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.
   --service-account-key-file "$pki/server.key" --service-account-signing-key-file "$pki/server.key" --service-account-issuer https://here \
   --service-cluster-ip-range 10.43.0.0/16 "$gates"
 eventually 30 k --kubeconfig "$WORK/upstream.kubeconfig" get --raw /readyz
+if [ "$NS" = field-managers ]; then  # needs no controllers
+  python3 -B "$TOP/tests/beside/field_managers.py"
+  exit
+fi
 both=("$gates" --kubeconfig "$WORK/upstream.kubeconfig" --leader-elect=false --secure-port 0 --kube-api-qps 500 --kube-api-burst 500)
 upstream kube-scheduler "${both[@]}"
 upstream kube-controller-manager "${both[@]}" --root-ca-file "$pki/ca.crt" --service-account-private-key-file "$pki/server.key" \

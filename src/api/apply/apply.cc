@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "api/apply/field_type.h"
+#include "api/schema/zero_values.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 
@@ -29,63 +30,59 @@ std::string keyless(const FieldType& list) {
                list.key_behind({}), "\" (and doesn't have default value)"});
 }
 
-// Collects what a value sets, but passes over what is the same in another one. With `changes` that
-// is the one before: what it has with other values counts, too, but not that it is there.
+FieldSet without_unowned(Arena& arena, const FieldSet& metadata) {
+  FieldSteps steps(arena, metadata.count);
+  for (const FieldStep& step : metadata.steps()) {
+    if (!is_unowned(step.element.substr(2))) steps.add(step.element, step.below);
+  }
+  return steps.set();
+}
+
+// Collects what a value sets: structured-merge-diff's ToFieldSet.
 class Collector {
  public:
-  Collector(Arena& arena, bool changes) : arena_(arena), changes_(changes) {}
+  explicit Collector(Arena& arena) : arena_(arena) {}
 
-  FieldSet object(const FieldType& type, json::Node object, json::Node old) {
+  FieldSet object(const FieldType& type, json::Node object) {
     FieldSteps steps(arena_, object.size());
     for (const json::Node child : object) {
       const std::string_view name = child.key();
-      const json::Node before = old[name];
-      if (name == "kind" || name == "apiVersion" || (before && json::equal(child, before)))
-        continue;
-      FieldSet below = value(type.member(name), child, before);
-      if (is_hollow(child) && !changes_) below.member = true;
-      steps.add_member(name, name == "metadata" ? owned(below) : below);
+      if (name == "kind" || name == "apiVersion") continue;
+      FieldSet below = value(type.member(name), child);
+      if (is_hollow(child)) below.member = true;
+      steps.add_member(name, name == "metadata" ? without_unowned(arena_, below) : below);
     }
     return steps.set();
   }
-
   // The first one of the object itself and where, as upstream tells it to who applies it.
   const std::string& problem() const { return problem_; }
 
  private:
-  FieldSet value(const FieldType& type,
-                 json::Node value,
-                 json::Node old,
-                 std::string_view element = {}) {
+  FieldSet value(const FieldType& type, json::Node value, std::string_view element = {}) {
     const Nature nature = type.nature(value);
     if (nature == Nature::kWhole) return {.member = true};
     const bool fine = problem_.empty();
     const FieldSet set = nature == Nature::kKeyed || nature == Nature::kSet
-                             ? items(type, value, old)
-                             : members(type, value, old, nature == Nature::kMap);
+                             ? items(type, value)
+                             : members(type, value, nature == Nature::kMap);
     if (fine && !problem_.empty())
       problem_.insert(0, element.empty() ? join({".", value.key()}) : path_step(element));
     return set;
   }
 
-  FieldSet members(const FieldType& type, json::Node value, json::Node old, bool map) {
-    Children others(arena_, type, old.is_object() ? old : json::Node());
+  FieldSet members(const FieldType& type, json::Node value, bool map) {
     FieldSteps steps(arena_, value.size());
     for (const json::Node child : value) {
-      const json::Node before = others.find(child.key());
-      if (before && json::equal(child, before)) continue;
-      FieldSet below = this->value(type.member(child.key()), child, before);
-      const bool counts = map || child.is_null() || is_hollow(child);
-      if (counts && (!changes_ || !before)) below.member = true;
+      FieldSet below = this->value(type.member(child.key()), child);
+      if (map || child.is_null() || is_hollow(child)) below.member = true;
       steps.add_member(child.key(), below);
     }
     return steps.set();
   }
 
   // Several items may have the same keys: what a list sets is only known from all of it.
-  FieldSet items(const FieldType& type, json::Node value, json::Node old) {
+  FieldSet items(const FieldType& type, json::Node value) {
     const FieldType item = type.item();
-    Children others(arena_, type, changes_ && old.is_array() ? old : json::Node());
     FieldSteps steps(arena_, value.size());
     std::string element;
     for (const json::Node child : value) {
@@ -93,30 +90,90 @@ class Collector {
         if (problem_.empty()) problem_ = keyless(type);
         continue;
       }
-      const json::Node before = others.find(element);
-      if (before && json::equal(child, before)) continue;
       FieldSet below;
-      if (type.list_type() == ListType::kMap) below = this->value(item, child, before, element);
-      if (!before) below.member = true;
+      if (type.list_type() == ListType::kMap) below = this->value(item, child, element);
+      below.member = true;
       steps.add(arena_.copy(element), below);
     }
-    const FieldSet set = steps.set(!changes_ && !value.first());
+    const FieldSet set = steps.set(!value.first());
     if (problem_.empty() && !steps.repeated().empty())
       problem_ = join({": duplicate entries for key ", path_step(steps.repeated())});
     return set;
   }
 
-  FieldSet owned(const FieldSet& metadata) const {
-    FieldSteps steps(arena_, metadata.count);
-    for (const FieldStep& step : metadata.steps()) {
-      if (!is_unowned(step.element.substr(2))) steps.add(step.element, step.below);
+  Arena& arena_;
+  std::string problem_;
+};
+
+// Go writes a struct that it holds by value, and a required list as null, also when they are empty.
+bool is_always_written(const FieldType& type) {
+  if (type.field == nullptr || type.parent == nullptr) return false;
+  if (type.field->shape != Shape::kOne) return type.field->is_required || type.field->is_listed;
+  return is_struct_by_value(*type.parent, *type.field);
+}
+
+// Collects what a value has and another one lacks, containers included, and with `modified` also
+// what has another value there: structured-merge-diff's Compare.
+class Comparison {
+ public:
+  Comparison(Arena& arena, bool modified) : arena_(arena), modified_(modified) {}
+
+  FieldSet object(const FieldType& type, json::Node object, json::Node other) {
+    FieldSteps steps(arena_, object.size());
+    for (const json::Node child : object) {
+      const std::string_view name = child.key();
+      if (name == "kind" || name == "apiVersion") continue;
+      const FieldType member = type.member(name);
+      steps.add_member(name, name == "metadata" ? members(member, child, other[name], true, true)
+                                                : value(member, child, other[name], true));
+    }
+    return steps.set();
+  }
+
+ private:
+  // `has_parent`: the other side has the struct around it, and so all that Go holds by value.
+  FieldSet value(const FieldType& type, json::Node value, json::Node other, bool has_parent) {
+    if (other && json::equal(value, other)) return {};
+    const Nature nature = type.nature(value);
+    if (nature == Nature::kWhole) return {.member = !other || modified_};
+    const bool there = other || (has_parent && is_always_written(type));
+    FieldSet set = nature == Nature::kKeyed || nature == Nature::kSet
+                       ? items(type, value, other)
+                       : members(type, value, other, there, false);
+    set.member = !there;
+    return set;
+  }
+
+  FieldSet members(
+      const FieldType& type, json::Node value, json::Node other, bool there, bool top) {
+    Children others(arena_, type, other.is_object() ? other : json::Node());
+    FieldSteps steps(arena_, value.size());
+    for (const json::Node child : value) {
+      const std::string_view name = child.key();
+      if (top && is_unowned(name)) continue;
+      steps.add_member(name, this->value(type.member(name), child, others.find(name), there));
+    }
+    return steps.set();
+  }
+
+  FieldSet items(const FieldType& type, json::Node value, json::Node other) {
+    const FieldType item = type.item();
+    Children others(arena_, type, other.is_array() ? other : json::Node());
+    FieldSteps steps(arena_, value.size());
+    std::string element;
+    for (const json::Node child : value) {
+      if (!type.element_of(child, element)) continue;
+      const json::Node before = others.find(element);
+      const FieldSet below = type.list_type() == ListType::kMap
+                                 ? this->value(item, child, before, false)
+                                 : FieldSet{.member = !before};
+      if (!below.empty()) steps.add(arena_.copy(element), below);
     }
     return steps.set();
   }
 
   Arena& arena_;
-  const bool changes_;
-  std::string problem_;
+  const bool modified_;
 };
 
 bool has_null(json::Node value) {
@@ -168,12 +225,37 @@ class Merger {
     const FieldType item = type.item();
     Children lives(arena_, type, live);
     std::string element;
+    std::vector<json::Node> shared;  // items that both have, in the applied order
+    std::vector<json::Node> merged;  // all applied items
+    size_t lives_left = live.size();
     for (const json::Node child : applied) {
       type.element_of(child, element);
       const json::Node before = lives.find(element);
       const json::Node target = before ? before : live.append(child);
       if (type.list_type() == ListType::kMap) value(item, target, child);
+      if (before) shared.push_back(before);
+      merged.push_back(target);
     }
+    // structured-merge-diff typed/merge.go: applied items take the applied order, and the others
+    // stay behind the shared item that they followed.
+    Children applieds(arena_, type, applied);
+    json::Tree tree;
+    const json::Node ordered = tree.detached_array();
+    size_t next = 0;
+    auto awaited = shared.begin();
+    for (json::Node each = live.first(); lives_left > 0; each = each.next(), --lives_left) {
+      if (!type.element_of(each, element) || !applieds.find(element)) {
+        ordered.append(each);
+      } else if (awaited != shared.end() && each == *awaited) {
+        do {
+          ordered.append(merged[next]);
+        } while (!(merged[next++] == each));
+        ++awaited;
+      }
+    }
+    for (; next < merged.size(); ++next)
+      ordered.append(merged[next]);
+    live.replace_with(ordered);
   }
 
   Arena arena_;
@@ -222,30 +304,42 @@ void prune(Arena& arena,
   }
 }
 
-FieldSet conflicts(Arena& arena,
-                   const FieldType& type,
-                   const FieldSet& wanted,
-                   const FieldSet& owned,
-                   json::Node live,
-                   json::Node merged) {
-  if (live && merged && json::equal(live, merged)) return {};
-  Children befores(arena, type, live);
-  Children afters(arena, type, merged);
-  FieldSteps steps(arena, wanted.count);
-  for (const FieldStep& step : wanted.steps()) {
-    const FieldSet* theirs = owned.find(step.element);
-    if (theirs == nullptr) continue;
-    const json::Node before = befores.at(step.element);
-    const json::Node after = afters.at(step.element);
-    if (step.below.member && theirs->member && step.below.count == 0) {
-      const bool same = before && after ? json::equal(before, after) : !before && !after;
-      steps.add(step.element, {.member = !same});
-    } else {
-      steps.add(step.element,
-                conflicts(arena, type_of(type, step.element), step.below, *theirs, before, after));
+// Whether the step leads to a declared field of a struct, not to a key of a map or an item.
+bool is_named_field(const FieldType& type, std::string_view element) {
+  if (!element.starts_with("f:")) return false;
+  if (type.field != nullptr && !type.element) return false;
+  const std::string_view name = element.substr(2);
+  return (type.message != nullptr && type.message->find(name) != nullptr) ||
+         type.schema["properties"][name];
+}
+
+// A path that the applier has given up goes, with all below it, unless somebody holds it. A
+// declared field is held with anything below it (structured-merge-diff merge/update.go prune).
+void prune_given_up(Arena& arena,
+                    const FieldType& type,
+                    json::Node value,
+                    const FieldSet& last,
+                    const FieldSet& keep) {
+  if (keep.has(last)) return;
+  Children children(arena, type, value);
+  for (const FieldStep& step : last.steps()) {
+    const json::Node child = children.at(step.element);
+    if (!child) continue;
+    const FieldSet* kept = keep.find(step.element);
+    const bool named = is_named_field(type, step.element);
+    const bool is_metadata =
+        type.field == nullptr && type.message != nullptr && step.element == "f:metadata";
+    const bool held = is_metadata || (kept != nullptr && (kept->member || named));
+    if (!held && (step.below.member || named)) {
+      value.remove_child(child);
+      continue;
     }
+    prune_given_up(arena, type_of(type, step.element), child, step.below,
+                   kept == nullptr ? FieldSet() : *kept);
+    const Field* field = type_of(type, step.element).field;
+    const bool omitted_if_empty = named && field != nullptr && field->shape != Shape::kOne;
+    if (omitted_if_empty && !child.first()) value.remove_child(child);
   }
-  return steps.set();
 }
 
 void set_fields(json::Node out, const ManagedEntry& entry) {
@@ -269,23 +363,22 @@ void append_paths(const FieldSet& set, std::string_view path, std::vector<std::s
 }  // namespace
 
 FieldSet fields_of(Arena& arena, const FieldType& type, json::Node object) {
-  return Collector(arena, false).object(type, object, {});
+  return Collector(arena).object(type, object);
 }
 
 Result<FieldSet> fields_applied(Arena& arena, const FieldType& type, json::Node applied) {
-  Collector collector(arena, false);
-  const FieldSet set = collector.object(type, applied, {});
+  Collector collector(arena);
+  const FieldSet set = collector.object(type, applied);
   if (!collector.problem().empty()) return fail(Code::kInvalid, collector.problem());
   return set;
 }
 
 FieldSet fields_changed(Arena& arena, const FieldType& type, json::Node object, json::Node old) {
-  return Collector(arena, true).object(type, object, old);
+  return Comparison(arena, true).object(type, object, old);
 }
 
 FieldSet fields_removed(Arena& arena, const FieldType& type, json::Node object, json::Node old) {
-  Collector differing(arena, false);
-  return subtract(arena, differing.object(type, old, object), differing.object(type, object, old));
+  return Comparison(arena, false).object(type, old, object);
 }
 
 void merge_applied(const FieldType& type, json::Node live, json::Node applied) {
@@ -306,13 +399,12 @@ void prune_fields(const FieldType& type,
   prune(arena, type, object, last, &keep);
 }
 
-FieldSet fields_in_conflict(Arena& arena,
-                            const FieldType& type,
-                            const FieldSet& wanted,
-                            const FieldSet& owned,
-                            json::Node live,
-                            json::Node merged) {
-  return conflicts(arena, type, wanted, owned, live, merged);
+void prune_applied(const FieldType& type,
+                   json::Node object,
+                   const FieldSet& last,
+                   const FieldSet& keep) {
+  Arena arena;
+  prune_given_up(arena, type, object, last, keep);
 }
 
 void list_paths(const FieldSet& set, std::vector<std::string>& paths) {

@@ -19,9 +19,9 @@ FieldSet fields_of(Arena& arena, const FieldType& type, json::Node object);
 // Likewise of an applied configuration. Its own problems, such as list items without their keys or
 // with those of others, are told as text.
 Result<FieldSet> fields_applied(Arena& arena, const FieldType& type, json::Node applied);
-// Of these, the ones that `old` does not have or has with another value.
+// The paths, also of containers, that `old` does not have or has with another value.
 FieldSet fields_changed(Arena& arena, const FieldType& type, json::Node object, json::Node old);
-// The fields that `old` sets and `object` does not.
+// The paths that `old` has and `object` does not.
 FieldSet fields_removed(Arena& arena, const FieldType& type, json::Node object, json::Node old);
 
 // Lays `applied`, which has no problems of its own, over `live` in place.
@@ -36,13 +36,11 @@ void prune_fields(const FieldType& type,
                   const FieldSet& last,
                   const FieldSet& keep);
 
-// Paths that both sets hold and whose values differ between the two objects.
-FieldSet fields_in_conflict(Arena& arena,
-                            const FieldType& type,
-                            const FieldSet& wanted,
-                            const FieldSet& owned,
-                            json::Node live,
-                            json::Node merged);
+// The same for an apply, as upstream does it: with a struct or an item goes all that is in it.
+void prune_applied(const FieldType& type,
+                   json::Node object,
+                   const FieldSet& last,
+                   const FieldSet& keep);
 void list_paths(const FieldSet& set, std::vector<std::string>& paths);
 
 // metadata.managedFields of one object.

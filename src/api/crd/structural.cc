@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/crd/rules.h"
+#include "api/crd/schema_checks.h"
 #include "api/schema/place.h"
 #include "base/bytes.h"
 #include "cel/regex.h"
@@ -20,30 +21,46 @@ bool takes_anything(json::Node schema) {
   return schema["additionalProperties"].is_boolean() && schema["additionalProperties"].boolean();
 }
 
+// Such a null counts as absent: Go writes a nil list so, and YAML an empty key.
+bool is_forbidden_null(json::Node schema, json::Node value) {
+  return value.is_null() && !schema["nullable"].boolean();
+}
+
+json::Node default_of(json::Node schema) {
+  const json::Node value = schema["default"];
+  return value.is_null() ? json::Node() : value;
+}
+
 class Pruning {
  public:
   explicit Pruning(std::vector<std::string>& unknown) : unknown_(unknown) {}
 
-  void value(json::Node schema, json::Node value, const Place* place, bool resource) {
+  // `keeps`: it is an item of a list that preserves unknown fields.
+  void value(
+      json::Node schema, json::Node value, const Place* place, bool resource, bool keeps = false) {
+    keeps = keeps || schema[kPreserve].boolean();
     if (value.is_array()) {
       size_t index = 0;
       for (const json::Node child : value) {
         const Place here = Place::item(place, index++);
-        if (schema["items"].is_object()) this->value(schema["items"], child, &here, false);
+        if (schema["items"].is_object()) this->value(schema["items"], child, &here, false, keeps);
       }
     } else if (value.is_object()) {
-      members(schema, value, place, resource || schema[kEmbedded].boolean());
+      members(schema, value, place, resource || schema[kEmbedded].boolean(),
+              keeps || takes_anything(schema));
     }
   }
 
  private:
-  void members(json::Node schema, json::Node object, const Place* place, bool resource) {
-    const bool keeps = schema[kPreserve].boolean() || takes_anything(schema);
+  void members(
+      json::Node schema, json::Node object, const Place* place, bool resource, bool keeps) {
     for (const json::Node child : object) {
       if (resource && is_frame(child.key())) continue;
       const Place here = Place::field(place, child.key());
       const json::Node below = cel::member_schema(schema, child.key());
-      if (below) {
+      if (below && is_forbidden_null(below, child) && !default_of(below)) {
+        object.remove_child(child);
+      } else if (below) {
         value(below, child, &here, false);
       } else if (!keeps) {
         if (unknown_.size() < 100)
@@ -56,7 +73,9 @@ class Pruning {
   std::vector<std::string>& unknown_;
 };
 
-void fill(json::Node schema, json::Node value) {
+void fill(json::Node schema, json::Node value, bool root = false) {
+  if (!schema) return;
+  if (is_forbidden_null(schema, value)) value.replace_with(default_of(schema));
   if (value.is_array()) {
     for (const json::Node child : value)
       fill(schema["items"], child);
@@ -64,17 +83,15 @@ void fill(json::Node schema, json::Node value) {
   }
   if (!value.is_object()) return;
   for (const json::Node property : schema["properties"]) {
-    const json::Node given = value[property.key()];
-    const json::Node otherwise = property["default"];
-    // A null that may not be null counts as absent.
-    const bool absent = !given || (given.is_null() && !property["nullable"].boolean());
-    if (absent && otherwise && !otherwise.is_null()) value.set(property.key(), otherwise);
-    if (const json::Node now = value[property.key()]; now) fill(property, now);
+    if (root && is_frame(property.key())) continue;
+    json::Node given = value[property.key()];
+    if (!given && default_of(property)) given = value.set(property.key(), default_of(property));
+    if (given) fill(property, given);
   }
   const json::Node more = schema["additionalProperties"];
   if (!more.is_object()) return;
   for (const json::Node child : value) {
-    if (!schema["properties"][child.key()]) fill(more, child);
+    if (!schema["properties"][child.key()] && !(root && is_frame(child.key()))) fill(more, child);
   }
 }
 
@@ -109,7 +126,7 @@ void check_schema(json::Node schema, std::string_view path, bool root, Errors& e
     errors.forbidden(field(path, "uniqueItems"),
                      "uniqueItems cannot be set to true since the runtime complexity becomes "
                      "quadratic");
-  if (schema["properties"] && schema["additionalProperties"])
+  if (schema["properties"].first() && schema["additionalProperties"] && !takes_anything(schema))
     errors.forbidden(field(path, "additionalProperties"),
                      "additionalProperties and properties are mutual exclusive");
   const std::string properties = field(path, "properties");
@@ -176,13 +193,15 @@ void prune_custom(json::Node schema, json::Node object, std::vector<std::string>
   Pruning(unknown).value(schema, object, nullptr, true);
 }
 
+bool has_unknown_fields(json::Node schema, json::Node value) {
+  json::Tree tree;
+  std::vector<std::string> unknown;
+  Pruning(unknown).value(schema, tree.make_root(value), nullptr, false);
+  return !unknown.empty();
+}
+
 void default_custom(json::Node schema, json::Node object) {
-  for (const json::Node property : schema["properties"]) {
-    if (is_frame(property.key())) continue;
-    if (!object[property.key()] && property["default"])
-      object.set(property.key(), property["default"]);
-    if (const json::Node now = object[property.key()]; now) fill(property, now);
-  }
+  fill(schema, object, true);
 }
 
 json::Node schema_at(json::Node schema, std::string_view path) {

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "api/crd/rules.h"
+#include "api/crd/schema_checks.h"
 #include "api/crd/structural.h"
 #include "base/bytes.h"
 #include "cel/bounds.h"
@@ -252,6 +253,10 @@ bool has_rules(json::Node schema) {
 }
 
 }  // namespace
+
+void validate_value(json::Node schema, json::Node value, std::string_view path, Errors& errors) {
+  Validation(errors).value(schema, value, {}, path);
+}
 
 void validate_custom(json::Node schema, json::Node object, json::Node old, Errors& errors) {
   Validation validation(errors);

@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <map>
 
+#include "api/crd/custom_kinds.h"
 #include "api/discovery/document_hash.h"
 #include "api/discovery/openapi.h"
 #include "api/discovery/resources.h"
 #include "base/bytes.h"
 #include "json/writer.h"
+#include "pki/digest.h"
 
 namespace coracle::api {
 namespace {
@@ -138,6 +140,14 @@ std::string one_group(std::string_view group, const Foreign& foreign) {
   return text;
 }
 
+// apiserver pkg/endpoints/discovery StorageVersionHash
+std::string storage_version_hash(const Kind& served) {
+  const CustomKind* own = custom(served);
+  const Kind& kind =
+      own != nullptr && own->storage != nullptr ? *own->storage : stored_kind(served);
+  return base64(pki::sha256(join({kind.group, "/", kind.version, "/", kind.name})).substr(0, 8));
+}
+
 void write_resource(json::Writer& out, const ServedResource& resource) {
   out.begin_object();
   out.member("name", resource.name);
@@ -151,6 +161,8 @@ void write_resource(json::Writer& out, const ServedResource& resource) {
   write_strings(out, "verbs", resource.verbs);
   write_strings(out, "shortNames", resource.short_names);
   write_strings(out, "categories", resource.categories);
+  if (resource.kind != nullptr && !resource.is_subresource())
+    out.member("storageVersionHash", std::string_view(storage_version_hash(*resource.kind)));
   out.end_object();
 }
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Protobuf bodies to JSON trees, driven by the field numbers of the kind table. What comes out is
-// what Go would have written as JSON: no empty strings, times and quantities as text, embedded
-// structs flat.
+// what Go would have written as JSON: empty strings only of pointers, times and quantities as text,
+// embedded structs flat.
 #include <cstring>
 
+#include "api/protobuf/crd_schema.h"
 #include "api/protobuf/wire.h"
 #include "api/schema/processing.h"
+#include "api/schema/zero_values.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/timestamp.h"
@@ -116,6 +118,9 @@ class ProtobufWalk {
       const Field* field = find_number(message, wire.number, embedded_in);
       if (field != nullptr && field->number != 0) {
         TRY(value(*field, wire, into, entries));
+        if (field->shape == Shape::kOne && wire.wire == Wire::kBytes && wire.bytes.empty() &&
+            keeps_empty_string(message, *field))
+          into.set(field->name, "");
       } else if (const uint32_t inner = embedded_in * 16u + wire.number;
                  is_embedded(message, inner)) {
         if (wire.wire != Wire::kBytes) return malformed("wrong wire type");
@@ -145,6 +150,13 @@ class ProtobufWalk {
     if (field.type == Type::kObject) {
       if (wire.wire != Wire::kBytes) return malformed("wrong wire type");
       return message(*field.message, wire.bytes, into.object(field.name), 0);
+    }
+    if (const Message* typed = wire_message(field); typed != nullptr) {
+      if (wire.wire != Wire::kBytes) return malformed("wrong wire type");
+      into.remove(field.name);
+      TRY(message(*typed, wire.bytes, into.object(field.name), 0));
+      unwrap_schema(into[field.name]);
+      return {};
     }
     return scalar(field, wire, {into, field.name, true, field.zero_is_absent});
   }
@@ -196,7 +208,7 @@ class ProtobufWalk {
     if (wire.wire != Wire::kBytes) return malformed("wrong wire type");
     switch (field.type) {
       case Type::kString:
-        if (!is_text(wire.bytes)) return malformed("string is not UTF-8 or has a NUL");
+        if (!is_text(wire.bytes)) return text_with_nul(wire.bytes, slot);
         slot.text(wire.bytes);
         return {};
       case Type::kBytes:
@@ -217,6 +229,21 @@ class ProtobufWalk {
       default:
         return {};
     }
+  }
+
+  // Only a parser makes a string whose NUL is written as such. check_fields says where one may be.
+  static Result<> text_with_nul(std::string_view bytes, const Slot& slot) {
+    std::string literal;
+    for (const std::string_view part : split(bytes, '\0')) {
+      if (!is_text(part)) return malformed("string is not UTF-8");
+      std::string quoted;
+      json::write_string(quoted, part);
+      if (!literal.empty()) quoted.replace(0, 1, "\\u0000");
+      literal.append(quoted, 0, quoted.size() - 1);
+    }
+    json::Tree tree;
+    slot.node(TRY(tree.parse(literal += '"')));
+    return {};
   }
 
   static Result<> number(const Field& field, const WireField& wire, const Slot& slot) {
@@ -308,8 +335,9 @@ class ProtobufWalk {
       if (part.number == 1 && part.wire == Wire::kBytes) text = part.bytes;
     }
     if (reader.failed()) return malformed("bad raw value");
-    if (text.empty()) return {};
-    nodes_ += text.size() / 2;  // no JSON text has more values
+    if (text.empty() && slot.parent.is_object()) return {};
+    if (text.empty()) text = "null";  // in an enum
+    nodes_ += text.size() / 2;        // no JSON text has more values
     if (nodes_ > limits::kJsonNodesMax) return malformed("too many values");
     json::Tree tree;
     slot.node(TRY(tree.parse(text)));

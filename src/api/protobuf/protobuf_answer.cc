@@ -5,6 +5,7 @@
 
 #include "api/kind.h"
 #include "api/meta.h"
+#include "api/protobuf/crd_schema.h"
 #include "api/protobuf/wire.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -48,7 +49,13 @@ std::string bytes_of(const Field& field, json::Node value) {
       return int_or_string(value);
     case Type::kRaw:
     case Type::kExtension:
-      put_bytes(out, 1, json::write(value));
+      if (const Message* typed = wire_message(field); typed != nullptr) {
+        json::Tree tree;
+        wrap_schema(tree.make_root(value));
+        encode_protobuf(*typed, tree.root(), out);
+      } else {
+        put_bytes(out, 1, json::write(value));
+      }
       return out;
     case Type::kStrings:
       for (const json::Node each : value)
@@ -108,9 +115,7 @@ const Message* message_of(std::string_view version, std::string_view kind) {
   if (kind == "PartialObjectMetadata") return &kPartial;
   if (const Message* body = find_body_message(version, kind); body != nullptr) return body;
   const Kind* found = find_kind_by_name(version, kind);
-  const bool json_only =
-      found == nullptr || found->is_custom || found == &kCustomResourceDefinition;
-  return json_only ? nullptr : found->message;
+  return found == nullptr || found->is_custom ? nullptr : found->message;
 }
 
 Error no_message(std::string_view kind) {

@@ -149,6 +149,11 @@ class FieldWalk {
   std::vector<std::string> unknown_fields() && { return std::move(unknown_); }
 
  private:
+  // Payload may hold a NUL. Other strings become names, paths and arguments, which it would cut.
+  static bool takes_nul(const Field& field) {
+    return field.shape == Shape::kMap &&
+           (field.name == "data" || field.name == "stringData" || field.name == "annotations");
+  }
   // Go's omitempty: whoever takes the last label away leaves no "labels": {}.
   static bool leaves_out(const Field& field, json::Node value) {
     return field.shape != Shape::kOne && value.size() == 0 && !field.is_required &&
@@ -193,6 +198,8 @@ class FieldWalk {
   Result<> one(const Message& message, const Field& field, json::Node value, const Place& place) {
     if (!fits(field, value)) return mismatch(message, value, place, go_type(field));
     if (field.type == Type::kObject) return object(*field.message, value, &place);
+    if (value.string().find('\0') != std::string_view::npos && !takes_nul(field))
+      return fail(Code::kBadRequest, join({place.json_path(), ": NUL in a string"}));
     if (field.type == Type::kBytes) return base64(value, place);
     if (field.type == Type::kTime || field.type == Type::kMicroTime) return time(value, place);
     return {};

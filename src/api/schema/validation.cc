@@ -2,6 +2,7 @@
 // validate_*: everything that the schema declares and the hooks of the kind, all errors at once.
 
 #include "api/crd/custom_kinds.h"
+#include "api/crd/schema_checks.h"
 #include "api/crd/structural.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/cidr.h"
@@ -154,18 +155,26 @@ class SchemaRules {
   bool formats_only_ = false;
 };
 
-size_t count_nodes(json::Node node) {
-  size_t count = 1;
+struct Extent {
+  size_t nodes = 0;
+  size_t depth = 0;
+};
+
+void measure_extent(json::Node node, size_t depth, Extent& extent) {
+  ++extent.nodes;
+  if (depth > extent.depth && (node.is_object() || node.is_array())) extent.depth = depth;
   for (json::Node child = node.first(); child; child = child.next())
-    count += count_nodes(child);
-  return count;
+    measure_extent(child, depth + 1, extent);
 }
 
-// Stored text must always parse again, with room for what the server adds.
+// Stored text must always parse again, with room for what the server adds. Defaults, and JSON
+// inside of protobuf, can nest an object deeper than its body was.
 void check_size(json::Node object, Errors& errors) {
   constexpr size_t kMost = limits::kJsonNodesMax - 4096;
-  const size_t count = count_nodes(object);
-  if (count > kMost) errors.too_many("", count, kMost);
+  Extent extent;
+  measure_extent(object, 1, extent);
+  if (extent.nodes > kMost) errors.too_many("", extent.nodes, kMost);
+  if (extent.depth > limits::kJsonDepthMax) errors.forbidden("", "the object is nested too deeply");
 }
 
 Result<> outcome(const Kind& kind, json::Node object, const Errors& errors) {
@@ -197,6 +206,8 @@ void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) 
   check_ranges_of(kind, object, old, errors);
   check_host_sysctls(kind, object, old, errors);
   if (&kind == &kPod) check_mirror_annotation(object, old, errors);
+  if (&kind == &kCustomResourceDefinition && errors.empty())
+    check_changed_schemas(object, old, errors);
 }
 
 }  // namespace

@@ -65,6 +65,25 @@ Result<> protect_storage(Parts&, Request& request) {
   return {};
 }
 
+// plugin/pkg/admission/network/defaultingressclass: of several defaults the newest, then by name.
+Result<> admit_ingress_class(Parts& parts, Request& request) {
+  const json::Node ingress = request.object;
+  if (ingress["spec"]["ingressClassName"] ||
+      ingress["metadata"]["annotations"]["kubernetes.io/ingress.class"])
+    return {};
+  std::string newest;
+  api::for_each(parts.store, api::kIngressClass, {}, [&](const api::ObjectRef& each) {
+    json::Tree tree;
+    const json::Node metadata = each->parse(tree)["metadata"];
+    const std::string_view created = metadata["creationTimestamp"].string();
+    const json::Node mark = metadata["annotations"]["ingressclass.kubernetes.io/is-default-class"];
+    if (mark.string() != "true" || created <= newest) return;
+    newest = created;
+    ingress.object("spec").set("ingressClassName", each->name());
+  });
+  return {};
+}
+
 // apis/core/validation ValidatePodCreate
 Result<> refuse_ephemeral(Parts&, Request& request) {
   if (request.object["spec"]["ephemeralContainers"].size() == 0) return {};
@@ -119,6 +138,7 @@ constexpr AdmissionRule kRules[] = {
     {"Priority", &api::kPod, true, true, admit_priority},
     {"RuntimeClass", &api::kPod, true, false, admit_runtime_class},
     {"PodTopologyLabels", &api::kPod, true, false, admit_topology},
+    {"DefaultIngressClass", &api::kIngress, true, false, admit_ingress_class},
     {"NodeRestriction", nullptr, true, true, admit_node_write},
     {"CustomResource", nullptr, true, true, admit_custom},
     {"CustomResourceDefinition", &api::kCustomResourceDefinition, true, true, admit_definition},
@@ -191,6 +211,10 @@ Result<> take_patched(Request& request, json::Node patched, const api::Kind& as)
   if (!unknown) return internal_error(unknown.error().message);
   if (as.to_stored != nullptr) as.to_stored(patched, request.old);
   const json::Node metadata = patched.object("metadata");
+  if (request.verb == Verb::kCreate && request.creating()) {  // no URL names it yet
+    request.object["metadata"].set("name", metadata["name"]);
+    request.name = metadata["name"].string();
+  }
   for (const std::string_view name : kKept)
     metadata.set(name, request.object["metadata"][name]);
   if (request.writes_status()) {
@@ -218,8 +242,10 @@ void outdate(Request& request) {
 
 Error forbidden(const Request& request, std::string_view why) {
   const std::string resource = qualified_resource(request.group, request.resource);
-  if (request.name.empty()) return fail(Code::kForbidden, join({resource, " is forbidden: ", why}));
-  return fail(Code::kForbidden, join({resource, " \"", request.name, "\" is forbidden: ", why}));
+  std::string_view name = request.name;
+  if (name.empty()) name = request.object["metadata"]["generateName"].string();
+  if (name.empty()) return fail(Code::kForbidden, join({resource, " is forbidden: ", why}));
+  return fail(Code::kForbidden, join({resource, " \"", name, "\" is forbidden: ", why}));
 }
 
 Result<> admit(Parts& parts, Request& request) {

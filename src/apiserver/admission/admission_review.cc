@@ -4,10 +4,12 @@
 #include <algorithm>
 
 #include "api/discovery/resources.h"
+#include "api/schema/processing.h"
 #include "apiserver/format.h"
 #include "apiserver/resources/scale.h"
 #include "base/bytes.h"
 #include "client/answer.h"
+#include "http/message.h"
 #include "json/writer.h"
 
 namespace coracle::apiserver {
@@ -68,7 +70,7 @@ void write_user(json::Writer& out, const User& user) {
   out.begin_object();
   out.member("username", std::string_view(user.name));
   if (!user.uid.empty()) out.member("uid", std::string_view(user.uid));
-  write_words(out, "groups", user.groups);
+  if (!user.groups.empty()) write_words(out, "groups", user.groups);
   if (!user.extra.empty()) {
     out.key("extra");
     out.begin_object();
@@ -90,12 +92,18 @@ void write_options(json::Writer& out, const Request& request, const Inquiry& inq
   out.begin_object();
   out.member("kind", deletes(inquiry)                ? "DeleteOptions"
                      : inquiry.operation == "CREATE" ? "CreateOptions"
-                     : request.verb == Verb::kPatch  ? "PatchOptions"
                                                      : "UpdateOptions");
   out.member("apiVersion", "meta.k8s.io/v1");
   if (request.options.dry_run) write_words(out, "dryRun", {"All"});
   if (!request.options.field_manager.empty())
     out.member("fieldManager", std::string_view(request.options.field_manager));
+  for (const auto& [name, value] : http::parse_query(request.http.query)) {
+    if (name != "fieldValidation" || value.empty() || deletes(inquiry)) continue;
+    out.member(name, std::string_view(value));
+    break;
+  }
+  if (deletes(inquiry) && request.deletion.orphan_dependents)
+    out.member("orphanDependents", *request.deletion.orphan_dependents);
   if (deletes(inquiry) && request.deletion.grace_seconds)
     out.member("gracePeriodSeconds", *request.deletion.grace_seconds);
   if (deletes(inquiry) && !request.deletion.propagation.empty())
@@ -148,6 +156,20 @@ Result<std::string> object_of(Parts& parts, const Request& request, const Inquir
   return out;
 }
 
+void write_attributes(json::Writer& out, const Request& request, const Inquiry& inquiry) {
+  out.member("uid", std::string_view(inquiry.uid));
+  write_coordinates(out, request, *inquiry.as);
+  if (!request.name.empty()) out.member("name", std::string_view(request.name));
+  // Upstream tells the name of a Namespace twice.
+  const bool is_namespace = request.kind == &api::kNamespace;
+  const std::string& ns = is_namespace ? request.name : request.ns;
+  if (!ns.empty()) out.member("namespace", std::string_view(ns));
+  out.member("operation", inquiry.operation);
+  write_user(out, request.user);
+  out.member("dryRun", request.options.dry_run);
+  write_options(out, request, inquiry);
+}
+
 std::string write_review(Parts& parts,
                          const Request& request,
                          const Inquiry& inquiry,
@@ -159,22 +181,12 @@ std::string write_review(Parts& parts,
   out.member("apiVersion", "admission.k8s.io/v1");
   out.key("request");
   out.begin_object();
-  out.member("uid", std::string_view(inquiry.uid));
-  write_coordinates(out, request, *inquiry.as);
-  if (!request.name.empty()) out.member("name", std::string_view(request.name));
-  // Upstream tells the name of a Namespace twice.
-  const bool is_namespace = request.kind == &api::kNamespace;
-  const std::string& ns = is_namespace ? request.name : request.ns;
-  if (!ns.empty()) out.member("namespace", std::string_view(ns));
-  out.member("operation", inquiry.operation);
-  write_user(out, request.user);
+  write_attributes(out, request, inquiry);
   const std::string old = old_object(parts, request, inquiry);
   out.key("object");
   out.raw(object.empty() ? "null" : object);
   out.key("oldObject");
   out.raw(old.empty() ? "null" : std::string_view(old));
-  out.member("dryRun", request.options.dry_run);
-  write_options(out, request, inquiry);
   out.end_object();
   out.end_object();
   return text;
@@ -210,13 +222,25 @@ Result<Verdict> read_verdict(json::Tree& tree, const Heard& heard, std::string_v
 }
 
 // apiserver pkg/admission/plugin/webhook/errors ToStatusErr
-Error denial(std::string_view webhook, json::Node status) {
-  const int64_t code = std::clamp<int64_t>(status["code"].integer(), 400, 599);
-  Error error = client::read_error(static_cast<int>(code), status ? json::write(status) : "{}");
+Error denial(Request& request, std::string_view webhook, json::Node status) {
+  const auto code = static_cast<int>(std::clamp<int64_t>(status["code"].integer(), 400, 599));
+  Error error = client::read_error(code, status ? json::write(status) : "{}");
   std::string_view why = status["message"].string();
   if (why.empty()) why = status["reason"].string();
   error.message = join({"admission webhook \"", webhook, "\" denied the request",
                         why.empty() ? " without explanation" : ": ", why});
+  json::Tree tree;
+  const json::Node passed = tree.make_object();
+  passed.set("kind", "Status");
+  passed.set("apiVersion", "v1");
+  passed.object("metadata");
+  passed.set("status", "Failure");
+  passed.set("message", std::string_view(error.message));
+  for (const char* name : {"reason", "details"})
+    passed.set(name, status[name]);
+  passed.set("code", code);
+  if (api::check_fields(*api::find_body_message("v1", "Status"), passed))
+    request.denial = Denial{error.message, json::write(passed), code};
   return error;
 }
 

@@ -7,6 +7,7 @@
 
 #include "apiserver/exchange.h"
 #include "apiserver/extension/outbound.h"
+#include "json/writer.h"
 
 namespace coracle::apiserver {
 
@@ -23,6 +24,8 @@ std::string_view operation_of(const Request& request);
 
 // The object to be written, as the webhook sees it; empty for a deletion.
 Result<std::string> object_of(Parts& parts, const Request& request, const Inquiry& inquiry);
+// The members of an AdmissionRequest but for its objects. Policies see the same as `request`.
+void write_attributes(json::Writer& out, const Request& request, const Inquiry& inquiry);
 std::string write_review(Parts& parts,
                          const Request& request,
                          const Inquiry& inquiry,
@@ -35,6 +38,6 @@ struct Verdict {
 // An error is a malformed answer, worded as upstream's VerifyAdmissionResponse.
 Result<Verdict> read_verdict(json::Tree& tree, const Heard& heard, std::string_view uid);
 // `admission webhook "x" denied the request: why`
-Error denial(std::string_view webhook, json::Node status);
+Error denial(Request& request, std::string_view webhook, json::Node status);
 
 }  // namespace coracle::apiserver

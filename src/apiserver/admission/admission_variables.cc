@@ -2,22 +2,12 @@
 #include "apiserver/admission/admission_variables.h"
 
 #include "api/crd/rules.h"
+#include "apiserver/admission/admission_review.h"
 #include "apiserver/auth/authorizer.h"
+#include "apiserver/resources/scale.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
-namespace {
-
-void set_type(json::Node out, std::string_view name, const api::Kind& kind) {
-  const json::Node type = out.object(name);
-  const bool by_kind = name.ends_with("ind");
-  type.set("group", kind.group);
-  type.set("version", kind.version);
-  type.set(by_kind ? "kind" : "resource", by_kind ? kind.name : kind.plural);
-}
-
-}  // namespace
-
 json::Node stream_options(Request& request) {
   using Name = api::Subresource;
   const std::string_view kind = request.target == Target::kProxy       ? "ProxyOptions"
@@ -44,8 +34,7 @@ json::Node stream_options(Request& request) {
 
 std::string_view operation_judged(const Request& request) {
   if (request.connects()) return "CONNECT";
-  if (request.verb == Verb::kDelete || request.evicting) return "DELETE";
-  return request.creating() ? "CREATE" : "UPDATE";
+  return operation_of(request);
 }
 
 AdmissionVariables::AdmissionVariables(Parts& parts,
@@ -56,8 +45,21 @@ AdmissionVariables::AdmissionVariables(Parts& parts,
       request_(request),
       object_(request.object),
       old_(request.old) {
-  describe(operation, seen == nullptr ? request.spoken() : *seen->kind, tree_.make_object());
-  if (operation == "CONNECT") object_ = request.body;
+  const Inquiry inquiry{{}, operation, seen == nullptr ? &request.spoken() : seen->kind};
+  std::string text;
+  json::Writer out(text);
+  out.begin_object();
+  write_attributes(out, request, inquiry);
+  out.end_object();
+  static_cast<void>(tree_.parse(text));
+  if (request.subresource == api::Subresource::kScale) {
+    const Result<std::string> scale = object_of(parts, request, inquiry);
+    if (scale && object_tree_.parse(*scale)) object_ = object_tree_.root();
+    if (old_tree_.parse(show_scale(parts, request, request.stored).text)) old_ = old_tree_.root();
+  } else if (!carries_object(request)) {  // options of a stream, an Eviction, a Binding
+    object_ = request.body;
+    old_ = {};
+  }
   if (operation == "DELETE") {
     object_ = {};
     if (request.stored) old_ = request.stored->parse(old_tree_);
@@ -70,32 +72,6 @@ AdmissionVariables::AdmissionVariables(Parts& parts,
   if (itself || request.ns.empty()) return;
   if (const api::ObjectRef ns = parts.store.get(api::kNamespace, {}, request.ns); ns)
     ns->parse(namespace_tree_);
-}
-
-// admission.k8s.io/v1 AdmissionRequest
-void AdmissionVariables::describe(std::string_view operation,
-                                  const api::Kind& as,
-                                  json::Node out) const {
-  const Request& request = request_;
-  for (const char* name : {"kind", "resource"})
-    set_type(out, name, as);
-  for (const char* name : {"requestKind", "requestResource"})
-    set_type(out, name, request.spoken());
-  out.set("subResource", std::string_view(request.subresource_text));
-  out.set("requestSubResource", std::string_view(request.subresource_text));
-  out.set("name", std::string_view(request.name));
-  out.set("namespace", std::string_view(request.ns));
-  out.set("operation", operation);
-  out.set("dryRun", request.options.dry_run);
-  const json::Node user = out.object("userInfo");
-  user.set("username", std::string_view(request.user.name));
-  user.set("uid", std::string_view(request.user.uid));
-  const json::Node groups = user.array("groups");
-  for (const std::string& group : request.user.groups)
-    groups.append(std::string_view(group));
-  const json::Node extra = user.object("extra");
-  for (const auto& [key, value] : request.user.extra)
-    extra.array(key).append(std::string_view(value));
 }
 
 void AdmissionVariables::bind(cel::Evaluation& evaluation, json::Node params) const {

@@ -45,11 +45,11 @@ class AdmissionVariables final : public api::AccessJudge {
 
  private:
   bool allows(const Question& question, std::string& reason) override;
-  void describe(std::string_view operation, const api::Kind& as, json::Node out) const;
 
   Parts& parts_;
   const Request& request_;
   json::Tree tree_;  // the request
+  json::Tree object_tree_;
   json::Tree old_tree_;
   json::Tree namespace_tree_;
   json::Node object_;

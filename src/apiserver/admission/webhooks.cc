@@ -211,7 +211,7 @@ Result<> Webhooks::Round::take(const Verdict& verdict) {
   for (const json::Node warning : verdict.response["warnings"])
     request.warnings.emplace_back(warning.string());
   if (!verdict.response["allowed"].boolean())
-    return denial(hook_["name"].string(), verdict.response["status"]);
+    return denial(request, hook_["name"].string(), verdict.response["status"]);
   if (!verdict.patch.empty()) {
     if (sent_.empty() || !carries_object(request))
       return internal_error("only whole objects can be patched by webhooks");

@@ -4,14 +4,13 @@
 #include <algorithm>
 
 #include "api/conditions.h"
+#include "api/discovery/resources.h"
 #include "api/schema/processing.h"
 #include "apiserver/pages.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
 namespace {
-
-constexpr std::string_view kFinalizer = "customresourcecleanup.apiextensions.k8s.io";
 
 std::string joined(json::Node list) {
   std::string text;
@@ -72,6 +71,30 @@ void read_version(json::Node spec, json::Node version, api::CustomKind& kind) {
     kind.selectable_text.append(field["jsonPath"].string()).append("|");
   read_columns(version, kind.own_columns);
   read_subresources(version, kind);
+}
+
+// The default warning names the best version that is served and not deprecated, if that is a later
+// one (apiextensions-apiserver customresource_handler.go).
+void read_deprecations(json::Node spec) {
+  const std::string_view group = spec["group"].string();
+  std::string better;
+  for (const api::GroupVersion& served : api::served_group_versions()) {  // the best one first
+    if (served.group != group) continue;
+    for (const json::Node version : spec["versions"]) {
+      if (version["name"].string() != served.version || !version["served"].boolean()) continue;
+      api::CustomKind* kind =
+          api::find_custom_kind(group, spec["names"]["plural"].string(), served.version);
+      if (kind == nullptr) continue;
+      const std::string name = join({api::group_version(*kind), " ", kind->name});
+      kind->deprecation.clear();
+      if (version["deprecated"].boolean()) {
+        kind->deprecation = version["deprecationWarning"].string();
+        if (kind->deprecation.empty()) kind->deprecation = join({name, " is deprecated", better});
+      } else if (better.empty()) {
+        better = join({"; use ", name});
+      }
+    }
+  }
 }
 
 void note_stored_version(json::Node spec, json::Node status) {
@@ -141,17 +164,11 @@ void CustomResources::take(json::Node definition, const api::Object& object) {
     kind->terminating = object.deleting();
     kind->converter = converter;
     if (version["storage"].boolean()) storage = kind;
-    kind->deprecation.clear();
-    if (version["deprecated"].boolean()) {
-      const std::string_view given = version["deprecationWarning"].string();
-      kind->deprecation = given.empty()
-                              ? join({api::group_version(*kind), " ", kind->name, " is deprecated"})
-                              : std::string(given);
-    }
   }
   for (api::CustomKind* kind : api::custom_kinds()) {
     if (kind->group == group && kind->plural == plural) kind->storage = storage;
   }
+  read_deprecations(spec);
 }
 
 std::string CustomResources::taken_name(json::Node definition) const {
@@ -191,8 +208,8 @@ Result<> admit_definition(Parts& parts, Request& request) {
     const json::Node finalizers = object["metadata"].array("finalizers");
     bool there = false;
     for (const json::Node each : finalizers)
-      there = there || each.string() == kFinalizer;
-    if (!there) finalizers.append(kFinalizer);
+      there = there || each.string() == kDefinitionFinalizer;
+    if (!there) finalizers.append(kDefinitionFinalizer);
   }
   api::apply_defaults(*request.kind, object);
   const Wall now = parts.clock.wall();

@@ -13,6 +13,10 @@
 
 namespace coracle::apiserver {
 
+// Holds a definition until its objects are deleted.
+inline constexpr std::string_view kDefinitionFinalizer =
+    "customresourcecleanup.apiextensions.k8s.io";
+
 class CustomResources final : api::Feed {
  public:
   CustomResources(store::Store& store, Pages& pages) : store_(store), pages_(pages) {}

@@ -7,6 +7,7 @@
 #include "apiserver/rest/decode.h"
 #include "base/bytes.h"
 #include "streams/agent_sessions.h"
+#include "streams/detached_sessions.h"
 #include "streams/relay.h"
 
 namespace coracle::apiserver {
@@ -14,7 +15,8 @@ namespace {
 
 class PodSession final : public Stream, streams::SessionOwner {
  public:
-  explicit PodSession(Exchange& exchange) : exchange_(exchange) {}
+  PodSession(Parts& parts, Exchange& exchange) : detached_(parts.detached), exchange_(exchange) {}
+  ~PodSession() override { detached_.adopt(std::move(session_)); }
   streams::SessionOwner& owner() { return *this; }
   void keep(std::unique_ptr<streams::Session> session) { session_ = std::move(session); }
   void on_drained() override { session_->on_drained(); }
@@ -23,6 +25,7 @@ class PodSession final : public Stream, streams::SessionOwner {
   void on_session_over() override { exchange_.close(); }
   void on_session_failed(const Error& why) override { exchange_.fail(why); }
 
+  streams::DetachedSessions& detached_;
   Exchange& exchange_;
   std::unique_ptr<streams::Session> session_;
 };
@@ -72,7 +75,7 @@ Result<std::optional<streams::Agent>> remote_agent(Parts& parts, const Request& 
 }  // namespace
 
 Result<Next> relay(Parts& parts, Exchange& exchange, const Relayed& to) {
-  auto stream = std::make_unique<PodSession>(exchange);
+  auto stream = std::make_unique<PodSession>(parts, exchange);
   const streams::RelayPlace place{parts.clock,           parts.agents->network(),
                                   exchange.request.http, *exchange.response(),
                                   stream->owner(),       &to.headers};
@@ -94,7 +97,7 @@ Result<Next> stream_pod(Parts& parts, Exchange& exchange) {
   api::PodCommand command;
   if (!forwards) command = TRY(checked_command(request));
   const std::vector<uint16_t> ports = TRY(streams::read_ports(request.http.query));
-  auto stream = std::make_unique<PodSession>(exchange);
+  auto stream = std::make_unique<PodSession>(parts, exchange);
   if (const auto agent = TRY(remote_agent(parts, request))) {
     const streams::RelayPlace place{parts.clock, parts.agents->network(), request.http,
                                     *exchange.response(), stream->owner()};

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/resources/scale.h"
 
+#include <utility>
+
+#include "api/kinds/cells.h"
 #include "api/schema/errors.h"
 #include "api/schema/processing.h"
 #include "api/selector.h"
@@ -14,6 +17,18 @@ namespace coracle::apiserver {
 namespace {
 
 constexpr int64_t kReplicasMax = 0x7fffffff;
+
+constexpr api::Column kScaleColumns[] = {
+    {.name = "Desired", .cell = api::number_at<"spec.replicas">, .type = "integer"},
+    {.name = "Available", .cell = api::number_at<"status.replicas">, .type = "integer"},
+    api::kAgeColumn,
+};
+constexpr api::Kind kScaleTable{.group = "autoscaling",
+                                .version = "v1",
+                                .name = "Scale",
+                                .plural = {},
+                                .singular = {},
+                                .columns = kScaleColumns};
 
 json::Node at_path(json::Node object, std::string_view path) {
   for (const std::string_view step : split(path, '.'))
@@ -85,9 +100,16 @@ Result<> check_version(Request& request, json::Node scale) {
 
 Result<Next> read_scale(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
-  TRY(accept_json(request));
+  const Result<Format> format = negotiate(request);
+  const bool as_table = format && format->shape == Shape::kTable;
+  if (!as_table) TRY(accept_json(request));
   TRY(load_stored(parts, request));
-  exchange.reply(show_scale(parts, request, request.stored));
+  Reply reply = show_scale(parts, request, request.stored);
+  if (as_table) {
+    const std::string scale = std::exchange(reply.text, {});
+    append_formatted(reply.text, {&kScaleTable, scale}, *format, parts.clock.wall());
+  }
+  exchange.reply(std::move(reply));
   return Next::kDone;
 }
 

@@ -59,11 +59,17 @@ Error wrong_kind(const Expected& expected, std::string_view api_version, std::st
                     expected.api_version, "\" here"}));
 }
 
+// kubectl drain sent policy/v1beta1 until 1.21, and upstream still takes it.
+bool is_version_taken(const Expected& expected, std::string_view version) {
+  return version.empty() || version == expected.api_version ||
+         (expected.kind == "Eviction" && version == "policy/v1beta1");
+}
+
 Result<> check_kind(json::Node object, const Expected& expected) {
   const std::string_view kind = object["kind"].string();
   const std::string_view version = object["apiVersion"].string();
   const bool kind_fits = kind.empty() || kind == expected.kind;
-  if (!kind_fits || (!version.empty() && version != expected.api_version)) {
+  if (!kind_fits || !is_version_taken(expected, version)) {
     return wrong_kind(expected, version, kind);
   }
   return {};
@@ -74,8 +80,7 @@ Result<json::Node> parse_protobuf(json::Tree& tree,
                                   const Expected& expected) {
   const api::ProtobufEnvelope envelope = TRY(api::open_protobuf(body));
   const bool kind_fits = envelope.kind.empty() || envelope.kind == expected.kind;
-  if (!kind_fits ||
-      (!envelope.api_version.empty() && envelope.api_version != expected.api_version)) {
+  if (!kind_fits || !is_version_taken(expected, envelope.api_version)) {
     return wrong_kind(expected, envelope.api_version, envelope.kind);
   }
   const json::Node object = tree.make_object();
@@ -89,9 +94,8 @@ Result<json::Node> parse_body(Request& request,
                               json::ParseNotes& notes) {
   const Coding coding = TRY(coding_of(request));
   const std::string& body = request.http.body;
-  const bool json_only =
-      request.kind != nullptr &&
-      (request.kind->is_custom || request.kind == &api::kCustomResourceDefinition);
+  const bool json_only = request.kind != nullptr && request.kind->is_custom &&
+                         expected.message == request.kind->message;
   if (coding == Coding::kProtobuf && json_only) {
     return fail(Code::kUnsupportedMediaType,
                 "the body of the request was in an unknown format - accepted media types include: "
@@ -120,20 +124,18 @@ std::string list_problems(const std::vector<std::string>& problems) {
 }
 
 Error cannot_be_handled(const Request& request, Error why) {
-  if (request.verb == Verb::kPatch) return why;
+  if (request.verb == Verb::kPatch) {  // 422: kubectl edit then returns to the editor
+    api::Errors errors;
+    errors.invalid("patch", request.http.body.substr(0, 256), why.message);
+    return errors.to_error("", "");
+  }
   const std::string_view kind = request.kind->name;
   return std::move(why).with(join({kind, " in version \"", api::group_version(request.spoken()),
                                    "\" cannot be handled as a ", kind}));
 }
 
 Error strict_error(const Request& request, const std::vector<std::string>& problems) {
-  const std::string list = list_problems(problems);
-  if (request.verb == Verb::kPatch) {
-    api::Errors errors;
-    errors.invalid("patch", request.http.body.substr(0, 256), list);
-    return errors.to_error("", "");
-  }
-  return cannot_be_handled(request, fail(Code::kBadRequest, list));
+  return cannot_be_handled(request, fail(Code::kBadRequest, list_problems(problems)));
 }
 
 // Unknown and duplicate fields: refused, warned about or ignored (fieldValidation).
@@ -368,7 +370,7 @@ Result<> decode_object(Parts& parts, Request& request) {
   }
   if (request.verb != Verb::kPatch) take_twin(request, request.object);
   if (!request.applied) note_managed(request);
-  return request.creating() ? settle_create(parts, request) : settle_update(request);
+  return request.creating() ? settle_create(request) : settle_update(request);
 }
 
 Result<> decode_body(Request& request, BodyKind expected) {

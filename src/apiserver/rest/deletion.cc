@@ -3,6 +3,7 @@
 
 #include "api/conditions.h"
 #include "api/pod/pod_phase.h"
+#include "apiserver/extension/custom_resources.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
@@ -157,6 +158,9 @@ Result<> plan_delete(Parts& parts, Request& request) {
         parts.clock.wall());
   }
   const json::Node metadata = request.object["metadata"];
+  // It was set at creation, but an update may have left it out.
+  if (request.kind == &api::kCustomResourceDefinition && !request.stored->deleting())
+    set_finalizer(metadata, kDefinitionFinalizer, true);
   const Grace grace = apply_grace(parts, request, metadata);
   if (grace == Grace::kPending) {
     // Zero was asked for before and something still holds the object: finalizers.

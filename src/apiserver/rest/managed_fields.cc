@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <span>
+#include <utility>
 
 #include "api/schema/errors.h"
 #include "api/schema/processing.h"
@@ -11,6 +12,7 @@
 #include "apiserver/rest/decode.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "json/writer.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -28,7 +30,12 @@ std::string manager_of(const Request& request) {
   if (!request.options.field_manager.empty()) return request.options.field_manager;
   std::string_view agent = request.http.header("user-agent");
   agent = agent.substr(0, std::min(agent.find('/'), kManagerBytesMax));
-  return agent.empty() ? request.user.name : std::string(agent);
+  if (!agent.empty()) return std::string(agent);
+  if (!request.user.node().empty()) return "kubelet";
+  if (!request.http.path.empty()) return "unknown";
+  const std::string_view component = request.user.name;  // in process: system:kube-scheduler
+  if (component == "system:apiserver") return "kube-apiserver";
+  return std::string(component.substr(component.find(':') + 1));
 }
 
 // The entry of who asks, still without fields.
@@ -89,13 +96,48 @@ Error missing_manager() {
   return errors.to_error("PatchOptions.meta.k8s.io", "");
 }
 
-// What kubectl applied by itself before does not stand in the way of its server-side apply.
+// What kubectl applied by itself before does not stand in the way of its server-side apply, as far
+// as nobody has changed it since (managedfields/internal/lastappliedmanager.go).
 api::FieldSet last_applied(Request& request) {
   if (manager_of(request) != kKubectl || !request.old) return {};
   const std::string_view text = request.old["metadata"]["annotations"][kLastApplied].string();
   json::Tree tree;
   if (text.empty() || !tree.parse(text)) return {};
-  return api::fields_of(request.owners, request.owned, tree.root());
+  Arena& arena = request.owners;
+  return api::subtract(arena, api::fields_of(arena, request.owned, tree.root()),
+                       api::fields_changed(arena, request.owned, tree.root(), request.old));
+}
+
+void write_sorted(json::Writer& out, json::Node value) {
+  if (!value.is_object() && !value.is_array()) return out.raw(json::write(value));
+  std::vector<json::Node> children;
+  for (const json::Node child : value)
+    children.push_back(child);
+  sort(children, [](json::Node a, json::Node b) { return a.key() < b.key(); });
+  value.is_object() ? out.begin_object() : out.begin_array();
+  for (const json::Node child : children) {
+    if (value.is_object()) out.key(child.key());
+    write_sorted(out, child);
+  }
+  value.is_object() ? out.end_object() : out.end_array();
+}
+
+// So that a later client-side apply starts from this one (lastappliedupdater.go).
+void update_last_applied(const Request& request) {
+  constexpr size_t kAnnotationBytesMax = size_t{256} * 1024;
+  const json::Node annotations = request.object["metadata"]["annotations"];
+  if (manager_of(request) != kKubectl || annotations[kLastApplied].string().empty()) return;
+  json::Tree tree;
+  const json::Node applied = tree.make_root(request.body);
+  applied["metadata"]["annotations"].remove(kLastApplied);
+  std::string text;
+  json::Writer out(text);
+  write_sorted(out, applied);
+  annotations.set(kLastApplied, std::string_view(text += '\n'));
+  size_t bytes = 0;
+  for (const json::Node each : annotations)
+    bytes += each.key().size() + each.string().size();
+  if (bytes > kAnnotationBytesMax) annotations.remove(kLastApplied);
 }
 
 // The entries of the stored object, with fields as the request's version calls them.
@@ -137,8 +179,9 @@ json::Node applied_by_client(const Request& request, std::string_view text, json
   return tree.root();
 }
 
-// The entries before this apply. kubectl takes over what belonged to its other way of applying and
-// removes what the manifest lacks: that must not be what others set (a scale, an address, a label).
+// The entries before this apply, also of an object that has none. kubectl takes over what belonged
+// to its other way of applying and removes what the manifest lacks: that must not be what others
+// set (a scale, an address, a label).
 Entries entries_before(Request& request) {
   Entries entries = stored_entries(request);
   if (!entries.empty() || !request.old) return entries;
@@ -156,7 +199,7 @@ Entries entries_before(Request& request) {
                        std::string(rest["metadata"]["creationTimestamp"].string()),
                        fields});
   };
-  api::FieldSet others = api::fields_of(request.owners, request.owned, rest);
+  api::FieldSet others = api::fields_changed(request.owners, request.owned, rest, {});
   if (const json::Node text = rest["metadata"]["annotations"][kLastApplied]) {
     json::Tree applied;
     const api::FieldSet all = others;
@@ -186,9 +229,10 @@ Result<> parse_applied(Request& request) {
   json::ParseNotes notes;
   const std::string& body = request.http.body;
   const size_t begin = body.find_first_not_of(" \t\r\n");
-  const bool is_json = begin != std::string::npos && body[begin] == '{';
-  request.body = is_json ? TRY(request.body_tree.parse(body, &notes))
-                         : TRY(request.body_tree.parse_yaml(body, &notes));
+  const bool is_json = begin != std::string::npos && body[begin] == '{' &&
+                       request.body_tree.parse(body, &notes);  // else YAML in flow style
+  request.body =
+      is_json ? request.body_tree.root() : TRY(request.body_tree.parse_yaml(body, &notes));
   const json::Node applied = request.body;
   if (!applied.is_object())
     return fail(Code::kBadRequest, "error decoding YAML: the configuration is not an object");
@@ -225,18 +269,20 @@ Result<> start_object(Parts& parts, Request& request) {
   return {};
 }
 
-Result<> settle_conflicts(Request& request,
-                          const api::ManagedEntry& own,
-                          const api::FieldSet& wanted,
-                          Entries& entries) {
+// `others` lose what the apply changes or removes.
+Result<> settle_conflicts(Request& request, Entries& others) {
+  if (others.empty()) return {};
+  Arena& arena = request.owners;
+  const api::FieldSet changed =
+      api::fields_changed(arena, request.owned, request.object, request.old);
+  const api::FieldSet removed =
+      api::fields_removed(arena, request.owned, request.object, request.old);
   std::vector<Conflict> conflicts;
-  for (api::ManagedEntry& entry : entries) {
-    if (is_same_owner(entry, own)) continue;
-    api::FieldSet contested = api::fields_in_conflict(request.owners, request.owned, wanted,
-                                                      entry.fields, request.old, request.object);
-    if (contested.empty()) continue;
-    entry.own(api::subtract(request.owners, entry.fields, contested));
-    contested = api::subtract(request.owners, contested, last_applied(request));
+  for (api::ManagedEntry& entry : others) {
+    const api::FieldSet left = api::subtract(arena, entry.fields, changed);
+    api::FieldSet contested = api::subtract(arena, entry.fields, left);
+    entry.own(api::subtract(arena, left, removed));
+    if (!contested.empty()) contested = api::subtract(arena, contested, last_applied(request));
     if (contested.empty()) continue;
     Conflict conflict{manager_text(entry), {}};
     api::list_paths(contested, conflict.paths);
@@ -297,15 +343,16 @@ Result<> decode_applied(Parts& parts, Request& request) {
   Entries entries = entries_before(request);
   api::merge_applied(type, request.object, applied);
   api::ManagedEntry own = own_entry(request, "Apply");
-  TRY(settle_conflicts(request, own, wanted, entries));
   take_own(entries, own);
   const bool same = own.fields == wanted;
   if (!same && !wanted.has(own.fields)) {
     api::FieldSet keep = wanted;
     for (const api::ManagedEntry& entry : entries)
       keep = api::unite(arena, keep, entry.fields);
-    api::prune_fields(type, request.object, own.fields, keep);
+    api::prune_applied(type, request.object, own.fields, keep);
   }
+  TRY(settle_conflicts(request, entries));
+  update_last_applied(request);
   if (!same) own.own(wanted);
   if (!same || own.time.empty()) own.time = rfc3339(parts.clock.wall());
   entries.push_back(std::move(own));
@@ -320,7 +367,17 @@ void note_managed(Request& request) {
   request.managed.clear();
   request.resets_managed = false;
   const json::Node given = request.object["metadata"]["managedFields"];
-  if (!given || json::equal(given, request.old["metadata"]["managedFields"])) return;
+  if (!given || request.subresource != api::Subresource::kNone ||
+      json::equal(given, request.old["metadata"]["managedFields"]))
+    return;
+  const bool resets = given.size() == 1 && !given.first().first();  // [{}]
+  for (const json::Node entry : given) {  // what cannot be read is ignored
+    const std::string_view operation = entry["operation"].string();
+    const bool valid = (operation == "Apply" || operation == "Update") &&
+                       entry["fieldsType"].string() == "FieldsV1" &&
+                       !entry["apiVersion"].string().empty();
+    if (!valid && !resets) return;
+  }
   request.resets_managed = true;
   request.managed = api::read_managed(request.owners, request.object["metadata"]);
   forget_hollow(request.managed);
@@ -352,42 +409,69 @@ bool is_as_before(const Request& request) {
          is_same_without(request.old, request.object, kMetadata);
 }
 
-// The time of an apply that changed nothing stays, so that nothing is written. Only the object in
-// normal form tells: 1000m is applied again and again where 1 is stored.
-void settle_applied(Parts& parts, Request& request) {
-  const bool same = request.old && is_as_before(request);
-  const api::ManagedEntry own = own_entry(request, "Apply");
-  for (api::ManagedEntry& entry : request.managed) {
-    if (!same && is_same_owner(entry, own)) entry.time = rfc3339(parts.clock.wall());
-  }
-  write_entries(request, request.managed);
+bool differs_but_for_times(const Entries& entries, Request& request) {
+  const Entries stored = stored_entries(request);
+  const auto is_stored = [&stored](const api::ManagedEntry& entry) {
+    return std::ranges::any_of(stored, [&entry](const api::ManagedEntry& each) {
+      return is_same_owner(each, entry) && each.fields == entry.fields;
+    });
+  };
+  return entries.size() != stored.size() || !std::ranges::all_of(entries, is_stored);
+}
+
+// The status of a new Node is not its creator's.
+api::FieldSet without_status(Arena& arena, const api::FieldSet& fields) {
+  const api::FieldSet* status = fields.find("f:status");
+  if (status == nullptr) return fields;
+  const api::FieldStep step{"f:status", *status};
+  return api::subtract(arena, fields, {&step, 1});
 }
 
 }  // namespace
 
-void settle_managed(Parts& parts, Request& request) {
-  const json::Node metadata = request.object["metadata"];
-  if (request.applied) return settle_applied(parts, request);
-  if (!request.old) return metadata.remove("managedFields");
-  Entries entries = request.resets_managed ? request.managed : stored_entries(request);
-  if (entries.empty()) return metadata.remove("managedFields");
+void track_update(Parts& parts, Request& request) {
+  if (request.applied) return;
+  if (request.subresource != api::Subresource::kNone) request.resets_managed = false;
+  Entries& entries = request.managed;
+  if (!request.resets_managed) entries = stored_entries(request);
+  const bool starts = request.creating() && request.kind->write_class != api::WriteClass::kLazy;
+  if ((entries.empty() && !starts) || request.subresource == api::Subresource::kBinding) return;
   request.owned = api::object_type(*request.kind, request.schema);
-  const api::FieldType& type = request.owned;
   Arena& arena = request.owners;
-  const api::FieldSet changed = api::fields_changed(arena, type, request.object, request.old);
-  const api::FieldSet removed = api::fields_removed(arena, type, request.object, request.old);
-  if (changed.empty() && removed.empty()) return write_entries(request, std::move(entries));
+  api::FieldSet changed = api::fields_changed(arena, request.owned, request.object, request.old);
+  if (request.creating() && request.kind->has_status) changed = without_status(arena, changed);
+  const api::FieldSet removed =
+      api::fields_removed(arena, request.owned, request.object, request.old);
+  if (changed.empty() && removed.empty()) return;
   api::ManagedEntry own = own_entry(request, "Update");
   take_own(entries, own);
   const api::FieldSet lost = api::unite(arena, changed, removed);
   for (api::ManagedEntry& entry : entries)
     entry.own(api::subtract(arena, entry.fields, lost));
-  own.own(api::subtract(arena, api::unite(arena, own.fields, changed), removed));
-  own.time = rfc3339(parts.clock.wall());
+  own.own(api::unite(arena, api::subtract(arena, own.fields, removed), changed));
+  if (!changed.empty()) own.time = rfc3339(parts.clock.wall());
   entries.push_back(std::move(own));
   forget_hollow(entries);
   cap_updaters(arena, entries);
-  write_entries(request, std::move(entries));
+}
+
+// A write that would change only times changes nothing. Only the object in normal form tells:
+// 1000m is applied again and again where 1 is stored.
+void settle_managed(Parts& parts, Request& request) {
+  const json::Node metadata = request.object["metadata"];
+  if (request.managed.empty()) return metadata.remove("managedFields");
+  const bool same = request.old && is_as_before(request);
+  if (same && !request.resets_managed && !differs_but_for_times(request.managed, request)) {
+    metadata.set("managedFields", request.old["metadata"]["managedFields"]);
+    return;
+  }
+  if (request.applied && !same) {
+    const api::ManagedEntry own = own_entry(request, "Apply");
+    for (api::ManagedEntry& entry : request.managed) {
+      if (is_same_owner(entry, own)) entry.time = rfc3339(parts.clock.wall());
+    }
+  }
+  write_entries(request, std::exchange(request.managed, {}));
 }
 
 }  // namespace coracle::apiserver

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Who manages which fields (metadata.managedFields), and server-side apply.
 //
-// Ownership is tracked from the first apply on: an object that was never applied carries none, so
-// that what controllers and people without server-side apply write stays half as large at rest.
-// At the first apply, what kubectl applied by itself before belongs to "kubectl-client-side-apply",
-// all else that is there to "before-first-apply".
+// Ownership is tracked from an object's creation on. Events and Leases, which are written all the
+// time, have none until their first apply, and neither has what release 0.1.0 stored. Then what
+// kubectl applied by itself before belongs to "kubectl-client-side-apply", the rest to
+// "before-first-apply".
 #pragma once
 
 #include "apiserver/exchange.h"
@@ -15,6 +15,9 @@ namespace coracle::apiserver {
 Result<> decode_applied(Parts& parts, Request& request);
 // Keeps what a client says about managedFields in a PUT or PATCH, before it is wiped.
 void note_managed(Request& request);
+// Gives the sender what a create, update or patch changes. After defaults and before admission,
+// whose additions belong to nobody.
+void track_update(Parts& parts, Request& request);
 // Writes metadata.managedFields of the object that is about to be stored.
 void settle_managed(Parts& parts, Request& request);
 

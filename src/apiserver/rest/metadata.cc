@@ -73,17 +73,8 @@ std::string generated_suffix(port::Random& random) {
   return suffix;
 }
 
-Result<> settle_create(Parts& parts, Request& request) {
-  const json::Node object = request.object;
-  const json::Node metadata = object["metadata"];
-  if (const std::string_view version = metadata["resourceVersion"].string();
-      !version.empty() && version != "0" && request.verb == Verb::kCreate) {
-    return fail(Code::kBadRequest, "resourceVersion should not be set on objects to be created");
-  }
-  for (const char* gone : {"deletionTimestamp", "deletionGracePeriodSeconds", "managedFields",
-                           "selfLink", "resourceVersion", "generation"}) {
-    metadata.remove(gone);
-  }
+void identify_created(Parts& parts, Request& request) {
+  const json::Node metadata = request.object["metadata"];
   const std::string_view base = metadata["generateName"].string();
   request.generated_name = metadata["name"].string().empty() && !base.empty();
   if (request.generated_name) {
@@ -93,6 +84,21 @@ Result<> settle_create(Parts& parts, Request& request) {
   metadata.set("uid", make_uuid(parts.random));
   metadata.set("creationTimestamp", rfc3339(parts.clock.wall()));
   if (request.kind->bumps_generation) metadata.set("generation", 1);
+}
+
+Result<> settle_create(Request& request) {
+  const json::Node object = request.object;
+  const json::Node metadata = object["metadata"];
+  if (const std::string_view version = metadata["resourceVersion"].string();
+      !version.empty() && version != "0" && request.verb == Verb::kCreate) {
+    return fail(Code::kBadRequest, "resourceVersion should not be set on objects to be created");
+  }
+  for (const char* gone :
+       {"deletionTimestamp", "deletionGracePeriodSeconds", "managedFields", "selfLink",
+        "resourceVersion", "generation", "uid", "creationTimestamp"}) {
+    metadata.remove(gone);
+  }
+  request.name = std::string(metadata["name"].string());
   // A kubelet registers its Node with status in one write (registry/core/node/strategy.go); nothing
   // else does.
   if (request.kind->has_status && request.kind != &api::kNode) object.remove("status");

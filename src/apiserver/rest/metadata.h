@@ -11,8 +11,11 @@
 
 namespace coracle::apiserver {
 
-// New uid, creationTimestamp, name from generateName; status wiped.
-Result<> settle_create(Parts& parts, Request& request);
+// System fields and status wiped.
+Result<> settle_create(Request& request);
+// New uid, creationTimestamp, name from generateName. After mutating admission, which tells a new
+// object by their absence.
+void identify_created(Parts& parts, Request& request);
 // System fields from the stored object, version and uid checked; status or everything but status
 // carried over.
 Result<> settle_update(Request& request);

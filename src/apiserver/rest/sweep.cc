@@ -4,6 +4,7 @@
 // the store's history so that memory does not grow with it; a Status if that forgot it.
 #include <algorithm>
 
+#include "apiserver/extension/shown_rows.h"
 #include "apiserver/options.h"
 #include "apiserver/pipeline.h"
 #include "apiserver/rest/list.h"
@@ -17,7 +18,7 @@ namespace {
 
 constexpr size_t kInFlightMax = 32;
 
-class Sweep final : public Stream, port::TurnEnd {
+class Sweep final : public Stream {
  public:
   Sweep(Parts& parts, Exchange& exchange, Selection selection)
       : parts_(parts),
@@ -26,7 +27,7 @@ class Sweep final : public Stream, port::TurnEnd {
   ~Sweep() override;
 
   void go();
-  void on_drained() override {}
+  void on_drained() override { settle(fill()); }  // rows_ has more
 
  private:
   class One;
@@ -36,18 +37,13 @@ class Sweep final : public Stream, port::TurnEnd {
   void done(const One& one, const Error* why);
   void settle(Result<> result);
   void answer();
-  void on_turn_end() override {
-    slice_bytes_ = 0;
-    settle(fill());
-  }
 
   Parts& parts_;
   Exchange& exchange_;
   const Selection selection_;
-  std::unique_ptr<store::Rows> rows_;
-  uint64_t version_ = 0;  // before the first was deleted
+  std::unique_ptr<ShownRows> rows_;  // a field selector speaks of the version that was asked for
+  uint64_t version_ = 0;             // before the first was deleted
   std::vector<std::unique_ptr<One>> in_flight_;
-  size_t slice_bytes_ = 0;
   bool filling_ = false;
   std::optional<Error> error_;
 };
@@ -64,7 +60,6 @@ class Sweep::One final : public Exchange {
 };
 
 Sweep::~Sweep() {
-  parts_.clock.cancel_turn_end(*this);
   for (const std::unique_ptr<One>& one : in_flight_) {
     if (one->waiting) parts_.store.forget(*one);
   }
@@ -78,7 +73,8 @@ Result<> Sweep::begin() {
   const Request& request = exchange_.request;
   std::string prefix = api::storage_prefix(*request.kind);
   if (!request.ns.empty()) prefix += request.ns + "/";
-  rows_ = TRY(parts_.store.rows(prefix, {}, 0));
+  std::unique_ptr<store::Rows> stored = TRY(parts_.store.rows(prefix, {}, 0));
+  rows_ = std::make_unique<ShownRows>(parts_, *request.kind, std::move(stored), *this);
   version_ = rows_->version();
   return fill();
 }
@@ -88,16 +84,12 @@ Result<> Sweep::fill() {
   store::Rows::Row row;
   Result<> result;
   while (rows_ && !error_ && in_flight_.size() < kInFlightMax) {
-    if (slice_bytes_ >= limits::kSliceBytes) {
-      parts_.clock.at_turn_end(*this);
-      break;
-    }
-    const Result<bool> more = rows_->next(row);
-    if (more && *more) slice_bytes_ += row.text.size();
-    if (!more) {
-      result = more.error();
+    const Result<ShownRows::Read> read = rows_->next(row);
+    if (read && *read == ShownRows::Read::kWait) break;
+    if (!read) {
+      result = read.error();
       rows_.reset();
-    } else if (!*more) {
+    } else if (*read == ShownRows::Read::kEnd) {
       rows_.reset();
     } else if (selection_.matches(row.text)) {
       remove(row.key);

@@ -60,6 +60,40 @@ Result<Next> answer_without_entry(Parts& parts, Exchange& exchange) {
   return Next::kDone;
 }
 
+// The order of members does not count. Texts that differ only in that have the same bytes.
+bool is_same_content(std::string_view a, std::string_view b) {
+  if (a.size() != b.size()) return false;
+  if (a == b) return true;
+  const auto sum = [](std::string_view text) {
+    uint32_t total = 0;
+    for (const char c : text)
+      total += uint32_t{static_cast<uint8_t>(c)} * static_cast<uint8_t>(c);
+    return total;
+  };
+  json::Tree one;
+  json::Tree other;
+  return sum(a) == sum(b) && one.parse(a) && other.parse(b) &&
+         json::equal(one.root(), other.root());
+}
+
+// False if it is nested deeper than `depth`, or has more than `nodes`.
+bool is_within(json::Node value, size_t depth, size_t& nodes) {
+  if (nodes-- == 0 || (depth == 0 && (value.is_object() || value.is_array()))) return false;
+  for (json::Node child = value.first(); child; child = child.next()) {
+    if (!is_within(child, depth - 1, nodes)) return false;
+  }
+  return true;
+}
+
+// Validation has seen the object without managedFields, which have as many nodes again and lie
+// deeper. Lists and watch events nest it further.
+bool is_storable(std::string_view text, json::Node object) {
+  constexpr size_t kDepthMax = limits::kJsonDepthMax - 8;
+  size_t nodes = limits::kJsonNodesMax - 4096;
+  if (text.size() < 6 * kDepthMax) return true;  // each level takes `"f:":{}`
+  return text.size() <= limits::kObjectBytesMax && is_within(object, kDepthMax, nodes);
+}
+
 void warn_if_nearly_full(Parts& parts, Request& request) {
   const store::Store::Figures figures = parts.store.figures();
   if (!figures.nearly_full()) return;
@@ -112,11 +146,17 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
   }
   request.effect.what = Effect::What::kPut;
   request.effect.text = api::normal_text(*request.kind, request.object);
+  // As upstream: an object that is too large with its managers is stored without them.
+  if (request.object["metadata"]["managedFields"] &&
+      !is_storable(request.effect.text, request.object)) {
+    request.object["metadata"].remove("managedFields");
+    request.effect.text = api::normal_text(*request.kind, request.object);
+  }
   if (request.effect.text.size() > limits::kObjectBytesMax) {
     return fail(Code::kTooLarge, join({"Request entity too large: limit is ",
                                        std::to_string(limits::kObjectBytesMax)}));
   }
-  if (request.stored && request.effect.text == request.stored->text()) {
+  if (request.stored && is_same_content(request.effect.text, request.stored->text())) {
     request.effect.what = Effect::What::kNothing;
   }
   return Next::kGoOn;

@@ -112,14 +112,5 @@ TEST(ProtobufAnswers, OfLongListsAreSentAsTheClientReads) {
   EXPECT_EQ(rest.size(), 2u + static_cast<uint8_t>(rest[1]));
 }
 
-TEST(ProtobufAnswers, DoNotExistForCustomResources) {
-  Bench bench;
-  EXPECT_EQ(bench
-                .call({.path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
-                       .accept = kAccept})
-                ->status,
-            406);
-}
-
 }  // namespace
 }  // namespace coracle::apiserver

@@ -49,6 +49,13 @@ TEST(Parse, ReplacesWhatIsNotUnicodeAsGoDoes) {
             "[\"\uFFFD\",\"\uFFFD\uFFFD\",\"\uFFFD\uFFFD\uFFFD\",\"\uFFFD\uFFFD\"]");
 }
 
+TEST(Parse, KeepsANulThatWasRead) {
+  Tree tree, copy;
+  EXPECT_EQ(write(copy.make_root(*tree.parse(R"(["a\u0000b","c"])"))), R"(["a\u0000b","c"])");
+  EXPECT_EQ(write(*tree.parse_yaml(write_yaml(copy.root()))), R"(["a\u0000b","c"])");
+  EXPECT_FALSE(tree.parse_yaml_as_text(R"(path: "a\0b")"));
+}
+
 TEST(Parse, Numbers) {
   EXPECT_EQ(again("[-0,1.0,1e3,1.5,0.1,-2.5e-3,100,1E+2]"), "[0,1,1000,1.5,0.1,-0.0025,100,100]");
   EXPECT_EQ(again("[9007199254740992,-9007199254740992]"), "[9007199254740992,-9007199254740992]");
@@ -113,7 +120,7 @@ TEST(Parse, RefusesWhatIsNotStrictJson) {
                            "\"\\x\"",
                            "\"\\u12\"",
                            "\"\\u000",
-                           "\"\\u0000\"",
+                           "{\"\\u0000\":1}",
                            "\"\n\"",
                            "\"\x01\"",
                            "1 2",

@@ -157,7 +157,7 @@ TEST(ReadYaml, RefusesWhatJsonCannotHold) {
   for (const char* text :
        {"a: *x\n",   "a: &x [*x]\n", "a: !!int x\n",  "a: !!binary '*'\n", "--- 1\n--- 2\n",
         "[a]: 1\n",  "{a: 1}: 2\n",  "~: 1\n",        "<<: 1\n",           "<<: [[]]\n",
-        "a: .inf\n", "a: -.Inf\n",   "a: .nan\n",     "a: \"\\0\"\n",      "a: [1\n",
+        "a: .inf\n", "a: -.Inf\n",   "a: .nan\n",     "\"\\0\": a\n",      "a: [1\n",
         "a: }\n",    "\ta: 1\n",     "a: 1\n b: 2\n", "a: \"\\xZZ\"\n",    "\xff",
         "a: \x01\n"}) {
     EXPECT_EQ(read(text).substr(0, 20), "invalid YAML at line") << text;

@@ -40,7 +40,7 @@ constexpr SelectableField kSelectable[] = {
 };
 
 // stringData is write-only: it ends up in data, and wins over it.
-void prepare(json::Node object, json::Node) {
+void fill_defaults(json::Node object) {
   for (json::Node plain : object["stringData"])
     object.object("data").set(plain.key(), base64(plain.string()));
   object.remove("stringData");
@@ -115,7 +115,7 @@ constinit const Kind kSecret{.group = "",
                              .message = &kSecretMessage,
                              .columns = kColumns,
                              .selectable = kSelectable,
-                             .prepare = prepare,
+                             .fill_defaults = fill_defaults,
                              .validate = validate,
                              .validate_update = validate_update};
 

@@ -83,8 +83,10 @@ TEST(Discovery, ListsResourcesAsUpstream) {
       const std::string_view name = resource["name"].string();
       if (!is_served(gv, name)) continue;
       expected++;
-      resource.remove("storageVersionHash");
       const json::Node mine = find(resources, "name", name);
+      // Upstream stores a few kinds in a beta version, so only the presence of the hash must agree.
+      if (mine["storageVersionHash"] && resource["storageVersionHash"])
+        resource.set("storageVersionHash", mine["storageVersionHash"]);
       EXPECT_TRUE(json::equal(mine, resource)) << json::write(mine) << "\n"
                                                << json::write(resource);
     }

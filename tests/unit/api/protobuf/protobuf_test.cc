@@ -177,11 +177,11 @@ TEST(Protobuf, KeepsTheLastOfEqualMapKeys) {
 TEST(Protobuf, RefusesWhatJsonCannotSay) {
   const std::string prefix = "unable to decode protobuf body: ";
   EXPECT_EQ(decoded(std::string_view("\x22\x06\x0a\x01k\x12\x01\xff", 8)),
-            prefix + "string is not UTF-8 or has a NUL");
+            prefix + "string is not UTF-8");
   EXPECT_EQ(decoded(std::string_view("\x22\x06\x0a\x01\0\x12\x01v", 8)),
             prefix + "map key is not UTF-8");
   EXPECT_EQ(decoded(std::string_view("\x22\x08\x0a\x01k\x12\x03\xed\xa0\x80", 10)),
-            prefix + "string is not UTF-8 or has a NUL");
+            prefix + "string is not UTF-8");
   EXPECT_EQ(decoded(std::string_view("\x2a\x05\x0a", 3)), prefix + "unexpected end or bad tag");
   EXPECT_EQ(decoded(std::string_view("\x0b", 1)), prefix + "unexpected end or bad tag");
   EXPECT_EQ(decoded(std::string_view("\x28\x01", 2)), prefix + "wrong wire type");

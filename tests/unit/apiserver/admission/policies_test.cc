@@ -124,5 +124,26 @@ TEST(MutatingPolicies, ThatFailRefuseOrAreIgnored) {
   EXPECT_EQ(json::write(made->json()["data"]), R"({"v":"1"})") << made->body;
 }
 
+TEST(ValidatingPolicies, SeeTheRequestAsWebhooksDo) {
+  Bench bench;
+  const std::string root = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic";
+  auto made = bench.create(
+      root + "ies",
+      R"x({"metadata":{"name":"p"},"spec":{"matchConstraints":{"resourceRules":[{"apiGroups":[""],)x"
+      R"x("apiVersions":["v1"],"operations":["CREATE"],"resources":["configmaps","pods/eviction"]}]},)x"
+      R"x("validations":[{"expression":"false","messageExpression":"request.options.kind + ' ' + )x"
+      R"x(object.kind + ' ' + string(has(request.subResource) || has(request.userInfo.uid))"}]}})x");
+  ASSERT_EQ(made->status, 201) << made->body;
+  bench.create(
+      root + "ybindings",
+      R"({"metadata":{"name":"p"},"spec":{"policyName":"p","validationActions":["Deny"]}})");
+  bench.create(kPods, pod("a"));
+  bench.settle();
+  auto map = bench.create(kMaps, config_map("a"));
+  EXPECT_TRUE(map->message().ends_with("CreateOptions ConfigMap false")) << map->body;
+  auto evicted = bench.create(join({kPods, "/a/eviction"}), R"({"kind":"Eviction"})");
+  EXPECT_TRUE(evicted->message().ends_with("CreateOptions Eviction true")) << evicted->body;
+}
+
 }  // namespace
 }  // namespace coracle::apiserver

@@ -17,14 +17,18 @@ TEST(Webhooks, ChangeWhatIsWrittenInOrderOfTheirNames) {
   other.answers = {
       {"/a", patch_answer(R"([{"op":"add","path":"/data/v","value":"a"}])")},
       {"/b", patch_answer(R"([{"op":"replace","path":"/data/v","value":"b"},)"
-                          R"({"op":"replace","path":"/metadata/name","value":"stolen"}])")}};
+                          R"({"op":"replace","path":"/metadata/name","value":"renamed"}])")}};
   EXPECT_EQ(other.configure("mutatingwebhookconfigurations", "b", "/b"), 201);
   EXPECT_EQ(other.configure("mutatingwebhookconfigurations", "a", "/a"), 201);
   auto made = bench.create(kMaps, config_map("one"));
   ASSERT_EQ(made->status, 201) << made->body;
   EXPECT_EQ(made->json()["data"]["v"].string(), "b");
-  EXPECT_EQ(made->json()["metadata"]["name"].string(), "one");
+  EXPECT_EQ(made->json()["metadata"]["name"].string(), "renamed");
   EXPECT_EQ(other.asked, (std::vector<std::string>{"/a", "/b"}));
+  other.answers = {{"/b", patch_answer(R"([{"op":"add","path":"/metadata/name","value":"b"}])")}};
+  auto updated = bench.merge(join({kMaps, "/renamed"}), R"({"data":{"w":"1"}})");
+  EXPECT_EQ(updated->json()["metadata"]["name"].string(), "renamed");  // the URL names it
+  EXPECT_NE(other.last.find(R"("kind":"UpdateOptions")"), std::string::npos);
 }
 
 TEST(Webhooks, AreAskedAgainIfOthersChangedTheObject) {
@@ -53,6 +57,39 @@ TEST(Webhooks, HearOfWhatTheSecondRoundChanged) {
   auto made = bench.create(kMaps, R"({"metadata":{"name":"one","finalizers":["x/0"]}})");
   EXPECT_EQ(made->status, 201) << made->body;
   EXPECT_EQ(other.asked, (std::vector<std::string>{"/a", "/b", "/a", "/b"}));
+}
+
+TEST(Webhooks, ThatMutateSeeANewObjectWithoutItsIdentity) {
+  Bench bench;
+  Other other(bench);
+  other.configure("mutatingwebhookconfigurations", "a", "/a");
+  const auto seen = [&] {
+    EXPECT_EQ(bench.create(kMaps, R"({"metadata":{"generateName":"m-"}})")->status, 201);
+    json::Tree tree;
+    const json::Node metadata = (*tree.parse(other.last))["request"]["object"]["metadata"];
+    return std::ranges::count_if(std::array{"name", "uid", "creationTimestamp"},
+                                 [&](std::string_view name) { return !!metadata[name]; });
+  };
+  EXPECT_EQ(seen(), 0);
+  other.configure("validatingwebhookconfigurations", "b", "/b");
+  EXPECT_EQ(seen(), 3);
+}
+
+TEST(Webhooks, HaveTheirStatusPassedOn) {
+  Bench bench;
+  Other other(bench);
+  other.configure("validatingwebhookconfigurations", "no", "/no");
+  constexpr std::string_view kDetails =
+      R"({"causes":[{"message":"too high","field":"spec.rate"}]})";
+  for (const int code : {412, 422, 429}) {
+    other.answers = {{"/no", join({R"("allowed":false,"status":{"reason":"Own","code":)",
+                                   std::to_string(code), R"(,"details":)", kDetails, "}"})}};
+    auto refused = bench.create(kMaps, config_map("one"));
+    EXPECT_EQ(refused->status, code);
+    EXPECT_EQ(refused->reason(), "Own");
+    EXPECT_EQ(json::write(refused->json()["details"]), kDetails);
+    EXPECT_EQ(refused->header("retry-after"), "");
+  }
 }
 
 TEST(Webhooks, RefuseAndWarn) {

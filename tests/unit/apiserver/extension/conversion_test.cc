@@ -81,6 +81,25 @@ TEST(Conversion, IsDoneOnceForAllWhoWatch) {
   }
 }
 
+TEST(Conversion, ComesBeforeTheFieldSelectorOfADeleteCollection) {
+  Bench bench;
+  Other other(bench);
+  define(bench, other);
+  bench.call(
+      {.method = "PATCH",
+       .path = join({kDefinitions, "/boats.sea.example.com"}),
+       .body =
+           R"([{"op":"test","path":"/spec/versions/1/name","value":"v1beta1"},{"op":"add",)"
+           R"("path":"/spec/versions/1/selectableFields","value":[{"jsonPath":".spec.benches"}]}])",
+       .type = "application/json-patch+json"});
+  bench.create(kNew, boat("a", R"({"seats":1})"));
+  bench.create(kNew, boat("b", R"({"seats":2})"));
+  auto swept = bench.remove(join({kOld, "?fieldSelector=spec.benches%3D2"}));
+  EXPECT_EQ(swept->status, 200) << swept->body;
+  EXPECT_EQ(bench.get(join({kNew, "/a"}))->status, 200);
+  EXPECT_EQ(bench.get(join({kNew, "/b"}))->status, 404);
+}
+
 TEST(Conversion, ThatFailsIsToldAsUpstreamDoes) {
   Bench bench;
   Other other(bench);

@@ -82,12 +82,12 @@ TEST(Custom, ANameBelongsToOneDefinitionOfAGroup) {
   EXPECT_EQ(accepted("bots", "land.example.com", "Bot"), "NoConflicts");
 
   const std::string bats = join({kDefinitions, "/bats.air.example.com"});
+  ASSERT_EQ(bench.call({.method = "DELETE", .path = bats})->status, 200);
   const auto released = bench.call({.method = "PATCH",
                                     .path = bats,
                                     .body = R"({"metadata":{"finalizers":null}})",
                                     .type = "application/merge-patch+json"});
   EXPECT_EQ(released->json()["status"]["conditions"].first()["reason"].string(), "NoConflicts");
-  ASSERT_EQ(bench.call({.method = "DELETE", .path = bats})->status, 200);
   EXPECT_EQ(accepted("bits", "air.example.com", "Bit"), "NoConflicts");
 }
 

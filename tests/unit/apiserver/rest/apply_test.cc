@@ -128,6 +128,9 @@ TEST(Apply, TracksWhoUpdatesWhatWasApplied) {
 TEST(Apply, TakesOverWhatWasThereBefore) {
   Bench bench;
   bench.create(kMaps, config_map("a"));
+  bench.merge(path(kMaps, "a"), R"({"metadata":{"managedFields":[{}]}})");  // as 0.1.0 stored it
+  EXPECT_FALSE(
+      bench.merge(path(kMaps, "a"), R"({"data":{"w":"1"}})")->json()["metadata"]["managedFields"]);
   auto clash = apply(bench, path(kMaps, "a"), "ann", map_of(R"({"v":"2"})"));
   EXPECT_EQ(clash->status, 409);
   EXPECT_NE(clash->message().find("\"before-first-apply\" using v1"), std::string_view::npos);
@@ -141,6 +144,73 @@ TEST(Apply, TakesOverWhatWasThereBefore) {
   };
   EXPECT_EQ(kubectl(R"({"w":"2"})")->status, 409);
   EXPECT_EQ(kubectl(R"({"v":"2"})")->status, 200);
+}
+
+TEST(Apply, ByKubectlStopsAtWhatChangedSinceItsClientSideApply) {
+  for (const bool tracked : {true, false}) {
+    Bench bench;
+    bench.create(kMaps, R"({"metadata":{"name":"a","annotations":{)"
+                        R"("kubectl.kubernetes.io/last-applied-configuration":)"
+                        R"("{\"data\":{\"v\":\"1\",\"w\":\"1\"}}"}},"data":{"v":"1","w":"1"}})");
+    if (!tracked) bench.merge(path(kMaps, "a"), R"({"metadata":{"managedFields":[{}]}})");
+    bench.merge(path(kMaps, "a"), R"({"data":{"v":"hotfix"}})");
+    auto clash = apply(bench, path(kMaps, "a"), "kubectl", map_of(R"({"v":"1","w":"2"})"));
+    EXPECT_TRUE(clash->message().starts_with("Apply failed with 1 conflict")) << clash->body;
+    auto done = apply(bench, path(kMaps, "a"), "kubectl", map_of(R"({"w":"2"})"));
+    EXPECT_EQ(done->json()["metadata"]["annotations"].first().string(),
+              R"({"apiVersion":"v1","data":{"w":"2"},"kind":"ConfigMap","metadata":{"name":"a",)"
+              "\"namespace\":\"default\"}}\n");
+  }
+}
+
+TEST(Apply, FindsManagersFromTheFirstWriteOnButNotForWhatAdmissionAdds) {
+  Bench bench;
+  auto made = bench.create(join({kPods, "?fieldManager=ann"}), pod("a"));
+  ASSERT_TRUE(made->json()["spec"]["tolerations"]);
+  const json::Node spec = entry_of(*made, "ann")["fieldsV1"]["f:spec"];
+  EXPECT_TRUE(spec["f:dnsPolicy"] && !spec["f:tolerations"] && !spec["."]) << made->body;
+  EXPECT_NE(bench.get("/api/v1/namespaces/kube-system")->body.find(R"("manager":"kube-apiserver")"),
+            std::string::npos);
+  auto lease = bench.create("/apis/coordination.k8s.io/v1/namespaces/default/leases",
+                            R"({"metadata":{"name":"l"},"spec":{"holderIdentity":"a"}})");
+  EXPECT_EQ(lease->body.find("managedFields"), std::string::npos);
+}
+
+TEST(Apply, OrdersItemsAndRemovesOneThatAnotherHasUpdated) {
+  Bench bench;
+  constexpr std::string_view kTemplate = "/api/v1/namespaces/default/podtemplates/t";
+  const auto names = [&](std::string_view order) {
+    std::string containers;
+    for (const char name : order)
+      containers += join({"{name: ", {&name, 1}, ", image: i},"});
+    auto done = apply(bench, kTemplate, "ann",
+                      join({"{kind: PodTemplate, apiVersion: v1, template: {spec: {containers: [",
+                            containers, "]}}}"}));
+    std::string out(done->message());
+    for (const json::Node each : done->json()["template"]["spec"]["containers"])
+      out += each["name"].string();
+    return out;
+  };
+  EXPECT_EQ(names("abc"), "abc");
+  EXPECT_EQ(names("cdab"), "cdab");
+  bench.call(
+      {.method = "PATCH",
+       .path = kTemplate,
+       .body = R"([{"op":"replace","path":"/template/spec/containers/0/image","value":"j"}])",
+       .type = "application/json-patch+json"});
+  EXPECT_EQ(names("ab"), "ab");
+}
+
+TEST(Apply, StoresWithoutManagersWhatTheyWouldNestTooDeeply) {
+  std::string nested = "1";
+  for (int level = 0; level < 254; ++level)
+    nested = join({R"({"a":)", nested, "}"});
+  Bench bench;
+  constexpr std::string_view kRevisions = "/apis/apps/v1/namespaces/default/controllerrevisions";
+  auto made = bench.create(kRevisions,
+                           join({R"({"metadata":{"name":"r"},"revision":1,"data":)", nested, "}"}));
+  EXPECT_EQ(made->status, 201) << made->message();
+  EXPECT_EQ(bench.remove(path(kRevisions, "r"))->status, 200);
 }
 
 constexpr std::string_view kWeb =

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The schema of a CustomResourceDefinition is stored as free JSON, but is a message in protobuf
+// (JSONSchemaProps). Keywords that take several JSON types are wrapped in messages of their own.
+#pragma once
+
+#include "api/schema/schema.h"
+#include "json/tree.h"
+
+namespace coracle::api {
+
+// The message that a free field has on the wire; null if it travels as JSON text.
+const Message* wire_message(const Field& field);
+// Between the JSON form and the tree of that message, in place.
+void unwrap_schema(json::Node schema);
+void wrap_schema(json::Node schema);
+
+}  // namespace coracle::api
