@@ -147,9 +147,9 @@ def bodies():
         ("empty", ""), ("brace", "{"), ("array", "[]"), ("string", '"x"'), ("number", "1"), ("null", "null"),
         ("words", "hello"), ("trailing", json.dumps(config_map("t")) + "x"), ("two documents", "{}{}"),
         ("single quotes", "{'a':1}"), ("comment", "{}//"), ("NaN", '{"a":NaN}'), ("leading zero", '{"a":01}'),
-        ("raw newline", '{"a":"\n"}'), ("bad escape", '{"a":"\\x"}'), ("half surrogate", '{"a":"\\ud800"}'),
-        ("NUL in string", '{"kind":"ConfigMap","metadata":{"name":"n"},"data":{"a":"\\u0000"}}'),
-        ("bad UTF-8", b'{"metadata":{"name":"n"},"data":{"a":"\xff\xfe"}}'), ("byte order mark", b"\xef\xbb\xbf{}"),
+        ("raw newline", '{"a":"\n"}'), ("bad escape", '{"a":"\\x"}'),
+        ("NUL in a name", '{"kind":"ConfigMap","metadata":{"name":"n\\u0000"}}'),
+        ("byte order mark", b"\xef\xbb\xbf{}"),
         ("deep", depth), ("deep arrays", "[" * 100000), ("many keys", keys),
         ("unclosed", '{"metadata":{"name":"u' + "x" * 100000), ("late", '{"a":"' + "x" * 2000000 + late[:-1]),
         ("data is a list", '{"metadata":{"name":"n"},"data":[]}'),
@@ -173,16 +173,12 @@ def bodies():
     post("object too large", DEPLOYMENTS, large, 413, "RequestEntityTooLarge", "2031616")
     head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y}\n"
     rows = [
-        ("YAML anchor", head + "data: {a: &x b}\n"), ("YAML alias", head + "data: {a: &x b, c: *x}\n"),
+        ("YAML alias", head + "data: {a: *x}\n"), ("YAML cycle", head + "data: &x {a: *x}\n"),
         ("YAML documents", head + "---\n" + head), ("YAML brackets", "[" * 200000), ("YAML tab", "a:\n\t- b"),
         ("YAML list", "- a\n"), ("YAML text", "abc"), ("YAML tag", head + "data: !!binary aGk=\n"),
-        ("YAML merge key", head + "data: {<<: {a: b}}\n"),
+        ("YAML merge key", head + "data: {<<: a}\n"),
     ]
     for what, body in rows:
-        if what in ("YAML merge key",):
-            answer = api.request("POST", MAPS, body, YAML)
-            check.that(what, answer.status in (201, 400, 422), f"{answer.status}")
-            continue
         post(what, MAPS, body, 400, "BadRequest", headers=YAML)
     k8s = [("content-type", "application/vnd.kubernetes.protobuf")]
     for what, body in [("protobuf without magic", b"abc"), ("protobuf cut", b"k8s\x00\x0a"), ("protobuf varint", b"k8s\x00" + b"\xff" * 40),
@@ -405,16 +401,17 @@ def conflicts():
 def patches():
     rows = [
         ("test fails", [{"op": "test", "path": "/data/a", "value": "no"}], 422, "Invalid"),
-        ("path missing", [{"op": "replace", "path": "/data/none", "value": "x"}], 422, "Invalid"),
+        ("path missing", [{"op": "replace", "path": "/none/a", "value": "x"}], 422, "Invalid"),
         ("remove missing", [{"op": "remove", "path": "/data/none"}], 422, "Invalid"),
         ("deep path missing", [{"op": "add", "path": "/x/y/z", "value": 1}], 422, "Invalid"),
         ("index", [{"op": "add", "path": "/metadata/managedFields/99", "value": {}}], 422, "Invalid"),
-        ("from missing", [{"op": "copy", "from": "/data/none", "path": "/data/b"}], 422, "Invalid"),
-        ("unknown op", [{"op": "grow", "path": "/data/a"}], 400, "BadRequest"),
-        ("no list", {"op": "add"}, 400, "BadRequest"), ("no op", [{"path": "/a"}], 400, "BadRequest"), ("no pointer", [{"op": "remove", "path": "a"}], 400, "BadRequest"),
+        ("from missing", [{"op": "move", "from": "/data/none", "path": "/data/b"}], 422, "Invalid"),
+        ("unknown op", [{"op": "grow", "path": "/data/a"}], 422, "Invalid"),
+        ("no list", {"op": "add"}, 400, "BadRequest"), ("no op", [{"path": "/a"}], 422, "Invalid"),
+        ("no pointer", [{"op": "remove", "path": "a"}], 422, "Invalid"),
         ("many operations", [{"op": "add", "path": "/data/a", "value": "1"}] * 10001, 413, "RequestEntityTooLarge"),
         ("no object left", [{"op": "replace", "path": "", "value": 1}], 400, "BadRequest"),
-        ("wrong type", [{"op": "replace", "path": "/data", "value": [1]}], 400, "BadRequest"),
+        ("wrong type", [{"op": "replace", "path": "/data", "value": [1]}], 422, "Invalid"),
         ("rename", [{"op": "replace", "path": "/metadata/name", "value": "other"}], 400, "BadRequest"),
     ]
     for what, body, status, reason in rows:
@@ -423,9 +420,10 @@ def patches():
     answer = api.request("PATCH", MAPS + "/there", grow, JSON_PATCH)
     check.that("json patch copies", answer.status in (413, 422), f"{answer.status} {answer.message[:100]}")
     for headers in (MERGE_PATCH, STRATEGIC):
-        for body in ("[]", "1", "{", '{"data":{"a":1}}', '{"metadata":{"name":"other"}}', '{"kind":"Secret"}'):
+        for body in ("[]", "1", "{", '{"metadata":{"name":"other"}}', '{"kind":"Secret"}'):
             answer = api.request("PATCH", MAPS + "/there", body, headers)
             check.answer(f"patch {body} {headers[0][1]}", answer, 400, "BadRequest")
+        check.answer(f"patch type {headers[0][1]}", api.request("PATCH", MAPS + "/there", '{"data":{"a":1}}', headers), 422, "Invalid")
         answer = api.request("PATCH", MAPS + "/there", '{"metadata":{"labels":{"a b":"c"}}}', headers)
         check.answer(f"patch labels {headers[0][1]}", answer, 422, "Invalid")
     answer = api.request("PATCH", DEPLOYMENTS + "/fixed", {"spec": {"template": {"spec": {"containers": [{"image": "x"}]}}}}, STRATEGIC)

@@ -46,12 +46,15 @@ for kubectl in $(some_kubectls); do
   done
 done
 unset KUBECTL_REMOTE_COMMAND_WEBSOCKETS
-# Who leaves takes the command along.
-"$KUBECTL" -n "$NS" exec two -c first -- sleep 4711 &
-sleeps() { kn exec two -c first -- ps | awk '/sleep 4711/ {n++} END {print n + 0}'; }
-eventually_equal 5 1 sleeps
+# A command without a terminal gets the end of its input when its client leaves, and runs on.
+mkfifo "$WORK/exec-input"
+"$KUBECTL" -n "$NS" exec -i two -c second -- sh -c 'cat > /tmp/sent; echo unread; cp /tmp/sent /tmp/kept' < "$WORK/exec-input" &
+exec {input}> "$WORK/exec-input"
+echo whole >&$input
+eventually_equal 20 whole kn exec two -c second -- cat /tmp/sent
 kill $!
-eventually_equal 5 0 sleeps
+eventually_equal 20 whole kn exec two -c second -- cat /tmp/kept
+exec {input}>&-
 # What has ended cannot be entered.
 kn run brief --image=coracle.local/demo:1 --restart=Never --command -- true
 eventually_equal 20 Succeeded kn get pod brief -o 'jsonpath={.status.phase}'

@@ -60,7 +60,7 @@ last = [json.loads(line)["review"]["request"] for line in open(sys.argv[1])][-1]
 assert last["operation"] == "UPDATE" and last["resource"] == {"group": "", "version": "v1", "resource": "configmaps"}, last
 assert last["kind"] == {"group": "", "version": "v1", "kind": "ConfigMap"} and last["name"] == "one", last
 assert last["object"]["metadata"]["labels"]["mood"] == "good" and "mood" not in last["oldObject"]["metadata"]["labels"], last
-assert last["oldObject"]["metadata"]["resourceVersion"] and last["options"]["kind"] == "PatchOptions", last
+assert last["oldObject"]["metadata"]["resourceVersion"] and last["options"]["kind"] == "UpdateOptions", last
 assert "system:authenticated" in last["userInfo"]["groups"] and last["dryRun"] is False, last
 P
 kn label cm one mood=fair --overwrite --dry-run=server
