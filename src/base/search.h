@@ -10,6 +10,9 @@ namespace coracle {
 
 // Null: it is not there.
 inline const char* find(std::string_view text, std::string_view part) {
+  // An empty view may have no address, which memmem does not accept.
+  if (part.empty()) return text.data();
+  if (text.empty()) return nullptr;
   return static_cast<const char*>(memmem(text.data(), text.size(), part.data(), part.size()));
 }
 
