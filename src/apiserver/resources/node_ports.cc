@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/load_balancer.h"
 #include "api/schema/errors.h"
 #include "base/bytes.h"
 
@@ -41,7 +42,7 @@ bool has_node_port(json::Node service, int64_t node_port) {
   for (const json::Node port : service["spec"]["ports"]) {
     if (port["nodePort"].integer() == node_port) return true;
   }
-  return false;
+  return service["spec"]["healthCheckNodePort"].integer() == node_port;
 }
 
 }  // namespace
@@ -57,7 +58,27 @@ Result<std::vector<int64_t>> NodePorts::fill(json::Node service,
     if (port != 0 && !has_node_port(old, port) && std::ranges::find(taken, port) == taken.end())
       taken.push_back(port);
   }
+  if (api::has_health_check(service["spec"])) {
+    const int64_t port = TRY(fill_health_port(service, old, owner));
+    if (!has_node_port(old, port)) taken.push_back(port);
+  }
   return taken;
+}
+
+Result<int64_t> NodePorts::fill_health_port(json::Node service,
+                                            json::Node old,
+                                            const std::string& owner) {
+  const std::string path = "spec.healthCheckNodePort";
+  const json::Node spec = service["spec"];
+  int64_t port = spec["healthCheckNodePort"].integer();
+  if (port == 0) port = TRY(find_free(service, path, owner));
+  TRY(check_given(service, old, path, port, owner));
+  for (const json::Node each : spec["ports"]) {
+    if (each["nodePort"].integer() == port)
+      return refuse(service, path, port, "provided port is already allocated");
+  }
+  spec.set("healthCheckNodePort", port);
+  return port;
 }
 
 Result<> NodePorts::fill_port(json::Node service,
@@ -74,6 +95,14 @@ Result<> NodePorts::fill_port(json::Node service,
     port.set("nodePort", shared != 0 ? shared : TRY(find_free(service, path, owner)));
     return {};
   }
+  return check_given(service, old, path, wanted, owner);
+}
+
+Result<> NodePorts::check_given(json::Node service,
+                                json::Node old,
+                                const std::string& path,
+                                int64_t wanted,
+                                const std::string& owner) const {
   if (wanted < kNodePortFirst || wanted > kNodePortLast)
     return refuse(service, path, wanted,
                   "provided port is not in the valid range. The range of valid ports is "
@@ -102,6 +131,10 @@ Result<int64_t> NodePorts::find_free(json::Node service,
 void NodePorts::update(const std::string& owner, json::Node before, json::Node after) {
   for (const json::Node port : before["spec"]["ports"])
     allocations_.remove(static_cast<uint64_t>(port["nodePort"].integer()), owner);
+  allocations_.remove(static_cast<uint64_t>(before["spec"]["healthCheckNodePort"].integer()),
+                      owner);
+  if (const int64_t taken = after["spec"]["healthCheckNodePort"].integer(); taken != 0)
+    allocations_.add(static_cast<uint64_t>(taken), owner);
   for (const json::Node port : after["spec"]["ports"]) {
     if (const int64_t taken = port["nodePort"].integer(); taken != 0)
       allocations_.add(static_cast<uint64_t>(taken), owner);

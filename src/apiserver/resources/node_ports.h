@@ -30,6 +30,12 @@ class NodePorts {
 
  private:
   Result<> fill_port(json::Node service, json::Node old, size_t index, const std::string& owner);
+  Result<int64_t> fill_health_port(json::Node service, json::Node old, const std::string& owner);
+  Result<> check_given(json::Node service,
+                       json::Node old,
+                       const std::string& path,
+                       int64_t wanted,
+                       const std::string& owner) const;
   Result<int64_t> find_free(json::Node service, const std::string& path, const std::string& owner);
 
   port::Random& random_;

@@ -43,11 +43,11 @@ apiVersion: resource.k8s.io/v1
 kind: DeviceClass
 metadata: {name: f}
 Y
-refuses 'spec.loadBalancerSourceRanges: Forbidden: not supported' kn apply -f - <<'Y'
+refuses 'must be a valid CIDR value' kn apply -f - <<'Y'
 apiVersion: v1
 kind: Service
 metadata: {name: outside}
-spec: {type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.0/24], ports: [{port: 80}]}
+spec: {type: LoadBalancer, loadBalancerSourceRanges: [192.0.2.7], ports: [{port: 80}]}
 Y
 bad='apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/service_validation.h"
+#include "api/load_balancer.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 
@@ -85,14 +86,16 @@ constexpr Field kServiceSpecFields[] = {
         .about("ClientIP keeps a client with one endpoint; None spreads connections."),
     text("loadBalancerIP", 8).about("Request to the load balancer implementation."),
     list_of("loadBalancerSourceRanges", 9, Type::kString)
-        .must(not_yet)
-        .about("Not supported by Coracle yet."),
+        .about("If set, the load balancer accepts only clients in these CIDRs."),
     text("externalName", 10).about("For ExternalName: the DNS name that the Service stands for."),
     text("externalTrafficPolicy", 11)
         .one_of("Cluster|Local")
         .about("Cluster sends external traffic to all endpoints and masquerades its source; Local "
                "only to those on the receiving node."),
-    int32("healthCheckNodePort", 12).or_zero().about("Not supported by Coracle yet."),
+    int32("healthCheckNodePort", 12)
+        .or_zero()
+        .about("Of a LoadBalancer with the Local policy: the port at which each node says whether "
+               "it has an endpoint."),
     boolean("publishNotReadyAddresses", 13)
         .or_zero()
         .about("If true, endpoints count as ready from the start."),
@@ -309,9 +312,13 @@ void drop_what_the_type_had(json::Node service, json::Node old) {
     if (spec[name] && json::equal(spec[name], before[name])) spec.remove(name);
   };
   if (is_external(before) && !is_external(spec)) drop_same("externalTrafficPolicy");
+  if (has_health_check(before) && !has_health_check(spec)) drop_same("healthCheckNodePort");
+  if (has_health_check(spec) && spec["healthCheckNodePort"].integer() == 0)
+    spec.set("healthCheckNodePort", before["healthCheckNodePort"]);
   if (before["type"].string() != "LoadBalancer" || spec["type"].string() == "LoadBalancer") return;
   drop_same("allocateLoadBalancerNodePorts");
   drop_same("loadBalancerClass");
+  drop_same("loadBalancerSourceRanges");
   if (service["status"]["loadBalancer"]) service["status"].object("loadBalancer").clear();
 }
 

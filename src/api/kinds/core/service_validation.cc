@@ -4,6 +4,7 @@
 #include <set>
 
 #include "api/kinds/checks.h"
+#include "api/load_balancer.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -27,10 +28,7 @@ void check_type(json::Node spec, Errors& errors) {
   if (type != "LoadBalancer" && spec["allocateLoadBalancerNodePorts"])
     errors.forbidden("spec.allocateLoadBalancerNodePorts",
                      "may only be used when `type` is 'LoadBalancer'");
-  const bool checked = type == "LoadBalancer" && spec["externalTrafficPolicy"].string() == "Local";
-  if (spec["healthCheckNodePort"].integer() != 0 && checked)
-    refuse("spec.healthCheckNodePort", errors);
-  if (spec["healthCheckNodePort"].integer() != 0 && !checked)
+  if (spec["healthCheckNodePort"].integer() != 0 && !has_health_check(spec))
     errors.invalid("spec.healthCheckNodePort", spec["healthCheckNodePort"],
                    "may only be set when `type` is 'LoadBalancer' and `externalTrafficPolicy` is "
                    "'Local'");
@@ -73,6 +71,31 @@ void check_external_ips(json::Node spec, Errors& errors) {
   size_t index = 0;
   for (json::Node each : spec["externalIPs"])
     check_common_ip(each, item("spec.externalIPs", index++), errors);
+}
+
+// As upstream, which allows white space around each range.
+void check_source_ranges(json::Node service, Errors& errors) {
+  constexpr std::string_view kNotCidr =
+      "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)";
+  constexpr std::string_view kPath = "spec.LoadBalancerSourceRanges";
+  const json::Node ranges = service["spec"]["loadBalancerSourceRanges"];
+  const json::Node annotation = service["metadata"]["annotations"][kSourceRangesAnnotation];
+  const std::string path = ranges.size() > 0
+                               ? std::string(kPath)
+                               : join({"metadata.annotations[", kSourceRangesAnnotation, "]"});
+  const bool is_balanced = service["spec"]["type"].string() == "LoadBalancer";
+  if (ranges.size() > 0 && !is_balanced)
+    errors.forbidden(path, "may only be used when `type` is 'LoadBalancer'");
+  size_t index = 0;
+  for (const json::Node range : ranges) {
+    if (!parse_cidr(trim(range.string())))
+      errors.invalid(item(path, index), trim(range.string()), kNotCidr);
+    ++index;
+  }
+  if (ranges.size() > 0 || !is_balanced || trim(annotation.string()).empty()) return;
+  for (const std::string_view range : split(annotation.string(), ',')) {
+    if (!parse_cidr(trim(range))) errors.invalid(path, trim(range), kNotCidr);
+  }
 }
 
 void check_ports(json::Node spec, Errors& errors) {
@@ -171,6 +194,7 @@ void validate_service(json::Node service, Errors& errors) {
   check_ports(spec, errors);
   check_node_ports(spec, errors);
   check_external_ips(spec, errors);
+  check_source_ranges(service, errors);
   if (spec["type"].string() == "ExternalName") {
     check_external_name(spec, errors);
   } else {
@@ -187,6 +211,10 @@ void validate_service_update(json::Node service, json::Node old, Errors& errors)
   const json::Node spec = service["spec"];
   const json::Node before = old["spec"];
   if (spec["type"].string() == "ExternalName" || before["type"].string() == "ExternalName") return;
+  const int64_t health_port = before["healthCheckNodePort"].integer();
+  if (has_health_check(spec) && health_port != 0 &&
+      spec["healthCheckNodePort"].integer() != health_port)
+    errors.forbidden("spec.healthCheckNodePort", "field is immutable");
   const json::Node ips = spec["clusterIPs"];
   json::Node now = ips.first();
   size_t index = 0;

@@ -63,9 +63,9 @@ constexpr Field kNetworkPolicyFields[] = {
     kMetadataField,
     object("spec", 2, kNetworkPolicySpec).about("Which Pods, and what may reach them."),
 };
-constexpr Message kNetworkPolicyMessage{
-    "io.k8s.api.networking.v1.NetworkPolicy", kNetworkPolicyFields,
-    "NetworkPolicy restricts the traffic of Pods. It is stored, but not enforced by Coracle yet."};
+constexpr Message kNetworkPolicyMessage{"io.k8s.api.networking.v1.NetworkPolicy",
+                                        kNetworkPolicyFields,
+                                        "NetworkPolicy restricts the traffic of Pods."};
 
 void selector_cell(json::Node policy, Wall, json::Writer& out) {
   const json::Node selector = policy["spec"]["podSelector"];
@@ -152,11 +152,6 @@ void validate(json::Node policy, Errors& errors) {
   }
 }
 
-// The proxy does not look at policies: whoever writes one is told so each time.
-void warn(json::Node, std::string& out) {
-  out += "NetworkPolicy is stored but not enforced by Coracle yet: all traffic is allowed\n";
-}
-
 }  // namespace
 
 constinit const Kind kNetworkPolicy{.group = "networking.k8s.io",
@@ -169,7 +164,6 @@ constinit const Kind kNetworkPolicy{.group = "networking.k8s.io",
                                     .columns = kColumns,
                                     .bumps_generation = true,
                                     .fill_defaults = fill_defaults,
-                                    .validate = validate,
-                                    .warn = warn};
+                                    .validate = validate};
 
 }  // namespace coracle::api

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// metrics.k8s.io, with agents that answer when the test says so. And RuntimeClass, NetworkPolicy.
+// metrics.k8s.io, with agents that answer when the test says so. And RuntimeClass.
 #include "api/usage.h"
 
 #include <gtest/gtest.h>
@@ -158,14 +158,6 @@ TEST(RuntimeClass, NamesARuntimeAndWhatItCosts) {
           ->message(),
       "pods \"b\" is forbidden: conflict: runtimeClass.scheduling.nodeSelector[fast] = yes; "
       "pod.spec.nodeSelector[fast] = no");
-}
-
-TEST(NetworkPolicy, IsStoredButSaysThatItIsNotEnforced) {
-  Bench bench;
-  auto made = bench.create("/apis/networking.k8s.io/v1/namespaces/default/networkpolicies",
-                           R"({"metadata":{"name":"p"},"spec":{"podSelector":{}}})");
-  ASSERT_EQ(made->status, 201) << made->body;
-  EXPECT_NE(made->header("warning").find("not enforced"), std::string_view::npos);
 }
 
 }  // namespace
