@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/data_disk_report.h"
 #include "cli/json_output.h"
 #include "cli/status_device.h"
 #include "cli/status_json.h"
@@ -147,6 +148,7 @@ Result<int> show_without_daemon(port_linux::Machine& machine, const Config& conf
 }  // namespace
 
 Result<int> run_status(const Arguments& arguments) {
+  TRY(report_data_disk(arguments.config));
   port_linux::Machine machine;
   const Config& config = arguments.config;
   const std::string control = control::control_path(config.run_dir);
