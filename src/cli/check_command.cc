@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
+#include "cli/network_findings.h"
 #include "cli/trial_container.h"
 #include "control/runtime_version.h"
 #include "json/tree.h"
@@ -106,6 +107,7 @@ std::vector<Finding> check_machine(const Config& config) {
   const std::string crun = config.crun.empty() && found ? *found : config.crun;
   if (sizeof(void*) < sizeof(int64_t)) findings.push_back(port_linux::check_time_width({crun}));
   check_runtime(config, crun, findings);
+  check_host_network(config, findings);
   check_container(config, directory, findings);
   return findings;
 }
