@@ -32,9 +32,10 @@ Watchdog::Watchdog(port::Clock& clock)
   if (interval_.ns > 0) timer_->arm(clock_.now());
 }
 
-// The second line keeps systemd from ending a daemon that still waits for the servers to join.
+// Until the daemon is ready, this extends the start timeout, since it may wait for servers to join.
+// WATCHDOG=1 would arm systemd's watchdog, whose timeout is too short for opening a large store.
 void Watchdog::on_alarm(port::Timer&) {
-  notify_supervisor("WATCHDOG=1\nEXTEND_TIMEOUT_USEC=90000000");
+  notify_supervisor(is_ready_ ? "WATCHDOG=1" : "EXTEND_TIMEOUT_USEC=300000000");
   timer_->arm(clock_.now() + interval_);
 }
 

@@ -12,6 +12,7 @@ namespace coracle::port_linux {
 class Watchdog final : port::Alarm {
  public:
   explicit Watchdog(port::Clock& clock);
+  void set_ready() { is_ready_ = true; }  // READY=1 was sent
 
  private:
   void on_alarm(port::Timer& timer) override;
@@ -19,6 +20,7 @@ class Watchdog final : port::Alarm {
   port::Clock& clock_;
   const Duration interval_;
   std::unique_ptr<port::Timer> timer_;
+  bool is_ready_ = false;
 };
 
 }  // namespace coracle::port_linux
