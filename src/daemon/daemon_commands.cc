@@ -36,12 +36,14 @@ Result<int> run(const Config& config) {
   for (;;) {
     port_linux::Machine machine({config.shim, config.crun});
     port_linux::Watchdog watchdog(machine.clock());
+    if (pid_file != nullptr) watchdog.set_ready();  // in an earlier round
     TRY(check_image_settings(machine.disk(), config));
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) pid_file = TRY(port_linux::PidFile::take(config.pid_file));
     node::make_room_to_start(machine.disk(), config.data_dir);
     Daemon daemon(machine, config);
     TRY(daemon.start());
+    watchdog.set_ready();
     node::fill_start_reserve(machine.disk(), config.data_dir);
     cluster::remove_daemon_status(machine.disk(), config.run_dir);
     machine.run();
