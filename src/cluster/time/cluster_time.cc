@@ -22,6 +22,7 @@ constexpr Duration kFirstSaveAfter = minutes(10);
 constexpr Duration kSaveInterval = minutes(6 * 60);
 constexpr Duration kConfirmAfter = minutes(14 * 24 * 60);
 constexpr Duration kLongJump = minutes(30 * 24 * 60);
+constexpr Duration kOffTimeMax = minutes(9 * 365 * 24 * 60);  // more comes from a wrong clock
 constexpr int64_t kSlewDivisor = 16;  // a floor that is ahead of the clock runs slower by this part
 constexpr size_t kExpiriesMax = 32;   // the latest are left to the regular saves
 
@@ -37,6 +38,8 @@ SavedTime read_saved_time(const std::string& path, port::Disk& disk, Wall build_
   const Result<std::string> text = disk.read_file(path);
   SavedTime saved = text ? SavedTime::parse(*text) : SavedTime{};
   saved.minimum = std::max(saved.minimum, build_date);
+  if (saved.floor > saved.minimum + kOffTimeMax) saved.floor.reset();
+  if (saved.estimate > saved.minimum + kOffTimeMax) saved.estimate = saved.floor;
   if (saved.estimate) saved.estimate = std::max(*saved.estimate, build_date);
   return saved;
 }

@@ -130,6 +130,13 @@ TEST_F(DeviceTime, TheFileOfTheReleaseCountsOnlyWithoutAClock) {
   EXPECT_EQ(minutes_ahead(), 0);
 }
 
+TEST_F(DeviceTime, ASavedTimeDecadesAheadGivesWayToTheFloor) {
+  boot(right());
+  set_clock(right() + days(50 * 365));
+  boot({});
+  EXPECT_EQ(minutes_ahead(), 0);
+}
+
 TEST_F(DeviceTime, ADamagedFileIsIgnored) {
   boot(right());
   time.reset();
