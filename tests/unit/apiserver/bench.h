@@ -3,6 +3,7 @@
 // read.
 #pragma once
 
+#include <list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -44,8 +45,9 @@ class Answer final : public http::Response {
     }
     return {};
   }
+  // Nodes and views of earlier calls stay valid.
   json::Node json() {
-    auto parsed = tree.parse(body);
+    auto parsed = trees.emplace_back().parse(body);
     return parsed ? *parsed : json::Node();
   }
   std::string_view reason() { return json()["reason"].string(); }
@@ -58,7 +60,7 @@ class Answer final : public http::Response {
   size_t most_unsent = 0;
   bool stuck = false;  // the client does not read
   bool finished = false;
-  json::Tree tree;
+  std::list<json::Tree> trees;
 };
 
 struct Ask {

@@ -33,7 +33,7 @@ std::string path(std::string_view collection, std::string_view name) {
 }
 
 const json::Node entry_of(const Answer& answer, std::string_view manager) {
-  for (const json::Node entry : answer.tree.root()["metadata"]["managedFields"]) {
+  for (const json::Node entry : answer.trees.back().root()["metadata"]["managedFields"]) {
     if (entry["manager"].string() == manager) return entry;
   }
   return {};
