@@ -32,7 +32,7 @@ CASES = {
     "image rm v": "",
     "backup v": "v1.tar verify volumes",
     "backup verify v": "v1.tar volumes",
-    "help st": "status stop",
+    "help st": "start status stop",
     "help --format ma": "man markdown",
     "completion ": "bash fish zsh",
 }
