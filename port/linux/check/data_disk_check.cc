@@ -51,7 +51,7 @@ Outcome probe_without_writing(const std::string& directory, const char*) {
   if (::statvfs(directory.c_str(), &found) != 0)
     return errno == ENOENT || errno == EACCES ? works() : write_failure(directory, errno);
   if ((found.f_flag & ST_RDONLY) != 0) return write_failure(directory, EROFS);
-  if (found.f_bavail == 0 || (found.f_files > 0 && found.f_ffree == 0))
+  if ((found.f_blocks > 0 && found.f_bavail == 0) || (found.f_files > 0 && found.f_ffree == 0))
     return write_failure(directory, ENOSPC);
   const std::string path = directory + "/disk-probe";
   if (::access(path.c_str(), F_OK) != 0) return works();

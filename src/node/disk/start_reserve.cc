@@ -17,7 +17,7 @@ constexpr uint64_t kReserveFileBytes = uint64_t{16} * 1024;
 // Whether the disk could hold the reserve that many times.
 bool has_room_for_reserves(port::Disk& disk, const std::string& directory, uint64_t times) {
   const Result<port::Space> space = disk.space(directory);
-  if (!space) return true;
+  if (!space || space->total == 0) return true;  // ramfs has no size
   const bool has_inodes = space->inodes == 0 || space->inodes_free >= kReserveFiles * times;
   return has_inodes && space->available >= kReserveFiles * kReserveFileBytes * times;
 }
