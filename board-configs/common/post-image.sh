@@ -8,6 +8,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
 [ ! -d "$board/boot" ] || cp -R "$board/boot/." "$1"
+cp "$common/coracle.yaml.example" "$1"
 mkdir "$scratch/empty"
-genimage --config "$board/genimage.cfg" --includepath "$common" --inputpath "$1" --outputpath "$1" \
+genimage --includepath "$board:$common" --config genimage.cfg --inputpath "$1" --outputpath "$1" \
 	--rootpath "$scratch/empty" --tmppath "$scratch/genimage"
