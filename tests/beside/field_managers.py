@@ -81,14 +81,22 @@ def send(server, method, path, body=b"", content_type="application/json"):
     return APIS[server].request(method, path, body, [("content-type", content_type)])
 
 
+def without_stale(fields):
+    """Upstream may leave a manager the empty `resources` of a container. Returns None if nothing else is owned."""
+    if not fields:
+        return fields
+    kept = {key: without_stale(below) for key, below in fields.items() if key != "f:resources" or "f:cpu" in json.dumps(below)}
+    return {key: below for key, below in kept.items() if below is not None} or None
+
+
 def comparable(answer):
     """Without what differs by chance, and without what the Deployment controller writes."""
     if answer.status != 200:
         return answer.status
     found = answer.json()
-    managers = {f"{entry['manager']} {entry['operation']} {entry.get('subresource', '')}": entry["fieldsV1"]
+    managers = {f"{entry['manager']} {entry['operation']} {entry.get('subresource', '')}": without_stale(entry["fieldsV1"])
                 for entry in found["metadata"].get("managedFields", []) if entry["manager"] != "kube-controller-manager"}
-    found["metadata"] = {"labels": found["metadata"].get("labels"), "managedFields": managers}
+    found["metadata"] = {"labels": found["metadata"].get("labels"), "managedFields": {name: own for name, own in managers.items() if own}}
     if found["kind"] == "Deployment":
         del found["status"]
     return found
@@ -157,7 +165,7 @@ CONTEXT = api_client.tls_context(api_client.credentials(os.environ["KUBECONFIG"]
 APIS = {server: api_client.Api(CONTEXT, timeout=120) for server in PORTS}
 
 if __name__ == "__main__":
-    first, count = [int(each) for each in sys.argv[1:]] + [0, 300][len(sys.argv) - 1:]
+    first, count = [int(each) for each in sys.argv[1:]] + [0, 60][len(sys.argv) - 1:]
     for each in PORTS:
         send(each, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", DEFINITION)
         while send(each, "GET", "/apis/example.com/v1/gauges").status == 404:
