@@ -99,6 +99,8 @@ TEST(KernelFragment, HoldsTheSymbolsOfTheTable) {
   // Used by all of Coracle, or only there so that others can be chosen.
   std::set<std::string, std::less<>> untried{"NAMESPACES", "UNIX",         "EPOLL",
                                              "INET",       "INOTIFY_USER", "NETFILTER"};
+  untried.insert({"NET", "NETDEVICES", "NET_CORE"});
+  untried.emplace("NF_TABLES_BRIDGE");  // a condition of the Node reports its absence
   std::set<std::string, std::less<>> tried;
   for (const Probe& probe : kernel_probes()) {
     for (const std::string_view symbol : split(probe.symbol, ' ')) {
