@@ -33,7 +33,7 @@ eventually 20 ks 7 create configmap without-the-first
 eventually_equal 20 "$(address 7)" api_endpoints 8
 eventually_equal 20 7 leader_by 7
 
-host 8 sh -ec 'kill "$(cat /run/coracle/coracle.pid)"; while [ -e /run/coracle/coracle.pid ]; do sleep 0.05; done'
+host 8 setpriv --reuid nobody --regid nogroup --clear-groups /run/program stop --data-dir /run/data
 host 8 cp -r /run/data/. "$WORK/h8/data"
 start_server 8
 on 8 health --wait --timeout 2m
