@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # The first of three servers forgets its cluster in several ways and never runs a second one. Then it is retired, and
 # returns as an agent.
 own_hosts 6 7 8

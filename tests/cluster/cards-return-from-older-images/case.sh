@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # First the only server and then its agent get their cards back from older images.
 own_hosts 6 7
 export KUBECONFIG=$WORK/h6/kubeconfig

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # Three devices with one host name run `coracle start`, the first server last. Only their provisioning differs.
 own_hosts 6 7 8
 token=fleet1.0123456789abcdef

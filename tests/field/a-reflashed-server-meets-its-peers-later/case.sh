@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # The first server gets a blank card while the whole site is off, and is switched on first.
 own_hosts 6 7 8
 token=later1.0123456789abcdef
