@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # Six Pods on a server and an agent, in both families. SEED and SEEDS choose the random policies.
 server=${SERVERS##* } agent=${AGENTS##* }
 ks 1 create namespace "$NS-b"

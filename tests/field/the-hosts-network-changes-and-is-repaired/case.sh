@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # A server that boots without an address and an agent with two uplinks, while their hosts' networks change.
 # needs: curl
 own_hosts 6 7

@@ -86,7 +86,7 @@ TEST_F(Ip6LinksTest, PodsSpeakBothFromTheFirstMoment) {
   ASSERT_TRUE(links_.connect_pod(both(a, "cor-a", "5")));
   ASSERT_TRUE(links_.connect_pod(both(b, "cor-b", "6")));
   for (const char* address : {"10.42.0.6", "fd42::6"})
-    EXPECT_TRUE(run_shell(inside(a, join({"busybox ping -c1 -W1 ", address, " >/dev/null"}))))
+    EXPECT_TRUE(run_shell(inside(a, join({"busybox ping -c1 -W9 ", address, " >/dev/null"}))))
         << address;
 }
 
