@@ -18,6 +18,7 @@
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/auth/impersonation.h"
 #include "apiserver/auth/reviews.h"
+#include "apiserver/auth/token_request.h"
 #include "apiserver/extension/aggregation.h"
 #include "apiserver/extension/conversion.h"
 #include "apiserver/extension/proxy.h"
@@ -259,6 +260,7 @@ Result<Next> prepare_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (!writes_object(request)) return Next::kGoOn;
   if (request.creating()) identify_created(parts, request);
+  if (request.kind == &api::kSecret) TRY(admit_account_secret(parts, request));  // needs the uid
   if (request.kind->prepare != nullptr && !request.writes_status()) {
     request.kind->prepare(request.object, request.old);
   }

@@ -133,7 +133,6 @@ constexpr AdmissionRule kRules[] = {
     {"StorageObjectInUseProtection", &api::kPersistentVolumeClaim, true, false, protect_storage},
     {"StorageObjectInUseProtection", &api::kPersistentVolume, true, false, protect_storage},
     {"ServiceAccount", &api::kPod, true, false, admit_service_account},
-    {"ServiceAccount", &api::kSecret, true, true, admit_account_secret},
     {"DefaultTolerationSeconds", &api::kPod, true, true, admit_tolerations},
     {"Priority", &api::kPod, true, true, admit_priority},
     {"RuntimeClass", &api::kPod, true, false, admit_runtime_class},
