@@ -13,7 +13,6 @@
 #include "apiserver/admission/quotas.h"
 #include "apiserver/admission/rbac_admission.h"
 #include "apiserver/admission/record_protection.h"
-#include "apiserver/auth/token_request.h"
 #include "apiserver/extension/custom_resources.h"
 #include "apiserver/resources/network_claims.h"
 #include "base/bytes.h"
