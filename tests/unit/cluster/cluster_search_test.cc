@@ -47,7 +47,7 @@ struct ClusterSearchTest : ::testing::Test, port::DatagramEvents {
   }
   void on_datagram(std::string_view received, const port::Endpoint& sender) override {
     const std::string bytes(received);  // the simulated network frees both at the first send()
-    const port::Endpoint from = sender;
+    const port::Endpoint from{sender.host, sender.port};
     for (const raft::NodeId member : answering) {
       membership.now.self = member;
       const std::string answer = responder.respond(bytes, from);
