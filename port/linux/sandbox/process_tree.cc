@@ -61,11 +61,28 @@ bool has_member_parent(const std::vector<ProcessEntry>& all, const ProcessEntry&
   return parent != all.end() && parent->is_member;
 }
 
+// crun starts a session for each command, in a process that it then forks and ends. 0: none.
+int64_t session_of_command(const std::vector<ProcessEntry>& all, int64_t command) {
+  const auto found = std::ranges::find(all, command, &ProcessEntry::pid);
+  return found == all.end() || found->session == ::getsid(0) ? 0 : found->session;
+}
+
+bool descends_from(const std::vector<ProcessEntry>& all, int64_t pid, int64_t ancestor) {
+  for (size_t depth = 0; pid != ancestor && depth < all.size(); ++depth) {
+    const auto found = std::ranges::find(all, pid, &ProcessEntry::pid);
+    if (found == all.end()) return false;
+    pid = found->parent;
+  }
+  return pid == ancestor;
+}
+
 void mark_members(std::vector<ProcessEntry>& all, const CommandProcesses& of) {
-  for (ProcessEntry& each : all)
-    each.is_member =
-        each.pid != of.runtime &&
-        (each.pid == of.command || each.session == of.command || writes_to(each.pid, of.pipes));
+  const int64_t session = session_of_command(all, of.command);
+  for (ProcessEntry& each : all) {
+    const bool is_in_session = session != 0 && each.session == session;
+    each.is_member = each.pid != of.runtime &&
+                     (each.pid == of.command || is_in_session || writes_to(each.pid, of.pipes));
+  }
   for (bool has_grown = true; has_grown;) {
     has_grown = false;
     for (ProcessEntry& each : all) {
@@ -107,8 +124,11 @@ bool ProcessTreeKill::kill_round(bool is_last) {
   for (const ProcessEntry& each : all) {
     if (!each.is_member || each.is_zombie) continue;
     is_any_left = true;
-    if (!only_leaves || std::ranges::find(all, each.pid, &ProcessEntry::parent) == all.end())
-      victims.push_back(static_cast<pid_t>(each.pid));
+    // An orphan cannot wait: it is found by its session only while the command lives.
+    const bool waits_for_children =
+        only_leaves && descends_from(all, each.pid, processes_.command) &&
+        std::ranges::find(all, each.pid, &ProcessEntry::parent) != all.end();
+    if (!waits_for_children) victims.push_back(static_cast<pid_t>(each.pid));
   }
   // Stopped first, so that no script goes on when its child dies.
   for (const int signal : {SIGSTOP, SIGKILL}) {
