@@ -135,7 +135,8 @@ Result<> RealDisk::remove_directory(const std::string& path) {
 
 Result<> RealDisk::sync_directory(const std::string& path) {
   Fd fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  // EINVAL: the file system has nothing to sync, like a root of squashfs or EROFS above the data directory.
+  // EINVAL: the file system has nothing to sync, like a root of squashfs or EROFS above the data
+  // directory.
   if (!fd.valid() || (::fsync(fd.get()) != 0 && errno != EINVAL)) return os_error(errno, path);
   return {};
 }

@@ -167,9 +167,9 @@ std::optional<DnsZone::Found> DnsZone::find_name(const Labels& labels, uint16_t 
   if (found.exists) return found;
   // A full name of the cluster with one of the node's search domains behind it. No other server has
   // it, and musl gives up on the whole search if that server does not answer.
-  const auto domain = std::ranges::search(labels, domain_);
-  if (domain.empty() || domain.begin() == labels.begin()) return std::nullopt;
-  const std::string& zone = *std::prev(domain.begin());
+  const auto domain = std::search(labels.begin(), labels.end(), domain_.begin(), domain_.end());
+  if (domain == labels.end() || domain == labels.begin()) return std::nullopt;
+  const std::string& zone = *std::prev(domain);
   if (zone == "svc" || zone == "pod") return found;
   return std::nullopt;
 }

@@ -18,9 +18,6 @@ namespace coracle::api {
 
 namespace {
 
-using cel::is_digit;
-using cel::is_name_char;
-
 bool matches_pattern(std::string_view text, std::string_view pattern) {
   const Result<cel::Regex> regex = cel::Regex::compile(pattern);
   int64_t steps = cel::kPatternStepsMax;
@@ -56,8 +53,8 @@ std::string without_leading_zeros(std::string_view text) {
   const bool dotted = text.find('.') != std::string_view::npos;
   const size_t tail = text.rfind(':') + 1;
   for (size_t at = 0; at < text.size(); ++at) {
-    const bool leads = out.empty() || !is_digit(out.back());
-    const bool more = at + 1 < text.size() && is_digit(text[at + 1]);
+    const bool leads = out.empty() || !cel::is_digit(out.back());
+    const bool more = at + 1 < text.size() && cel::is_digit(text[at + 1]);
     if (!(dotted && at >= tail && text[at] == '0' && leads && more)) out += text[at];
   }
   return out;
@@ -90,7 +87,7 @@ bool is_base64_format(std::string_view text) {
   const size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
   return !text.empty() && text.size() % 4 == 0 &&
          std::ranges::all_of(text.substr(0, text.size() - padding), [](char c) {
-           return c == '+' || c == '/' || (is_name_char(c) && c != '_');
+           return c == '+' || c == '/' || (cel::is_name_char(c) && c != '_');
          });
 }
 
@@ -128,7 +125,7 @@ bool is_isbn13(std::string_view text) {
 // A known issuer's number, and Luhn's check digit.
 bool is_credit_card(std::string_view text) {
   std::string digits(text);
-  std::erase_if(digits, [](char c) { return !is_digit(c); });
+  std::erase_if(digits, [](char c) { return !cel::is_digit(c); });
   if (!matches_pattern(digits, R"(^(4\d{12}(\d{3})?|5[1-5]\d{14}|6(011|5\d\d)\d{12}|3[47]\d{13}|)"
                                R"(3(0[0-5]|[68]\d)\d{11}|(2131|1800|35\d{3})\d{11})$)"))
     return false;

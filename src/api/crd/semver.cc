@@ -12,20 +12,17 @@ namespace coracle::api {
 
 namespace {
 
-using cel::is_digit;
-using cel::is_name_char;
-
 // The value is the text without build metadata, so that versions of equal precedence are equal.
 constexpr auto kSemver = static_cast<cel::Type>('V');
 constexpr size_t kCoreParts = 3;
 
 bool is_numeric(std::string_view part) {
-  return !part.empty() && std::ranges::all_of(part, is_digit);
+  return !part.empty() && std::ranges::all_of(part, cel::is_digit);
 }
 
 bool is_identifier(std::string_view part) {
   return !part.empty() && std::ranges::all_of(part, [](char c) {
-    return c == '-' || (is_name_char(c) && c != '_');
+    return c == '-' || (cel::is_name_char(c) && c != '_');
   });
 }
 
@@ -100,7 +97,7 @@ cel::Value make_semver(cel::Evaluation& evaluation, const cel::Value* arguments,
 }
 
 cel::Value ask_semver(cel::Evaluation&, const cel::Value* arguments, char which) {
-  if (is_digit(which)) {
+  if (cel::is_digit(which)) {
     size_t core = 0;
     const std::string_view part =
         semver_parts(arguments[0].text(), core)[static_cast<size_t>(which - '0')];

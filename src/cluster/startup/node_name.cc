@@ -44,13 +44,14 @@ std::string saved_node_name(port::Disk& disk, const std::string& data_dir) {
 // For a server of a release without node.json, or one that has lost it. The API server's
 // certificate has "localhost" first and then the name that it was issued under.
 std::string certified_node_name(port::Disk& disk, const std::string& data_dir) {
-  const std::string host = host_name(disk);
+  std::string host = host_name(disk);
   const Result<std::string> pem = disk.read_file(data_dir + "/pki/server.crt");
   if (!pem) return host;
   const Result<pki::CertificateFacts> facts = pki::read_certificate(*pem);
   if (!facts || facts->names.size() < 2 || facts->names[0] != "localhost") return host;
   const bool has_host = std::ranges::find(facts->names, host) != facts->names.end();
-  return has_host && host != "localhost" ? host : facts->names[1];
+  if (has_host && host != "localhost") return host;
+  return facts->names[1];
 }
 
 // Empty on a new device. A saved name alone does not count: the card of a device that never joined
