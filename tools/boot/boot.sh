@@ -34,8 +34,9 @@ status=0
 if $board run "$device" 'until [ -e /run/services-started ]; do [ -e /run/partitions-mounted ] || exit; sleep 1; done
     coracle health --wait --timeout 5m || { tail -n 10 /run/coracle/coracle.log; exit 1; }'; then
   if kubeconfig=$($board run "$device" 'cat /var/lib/coracle/admin.kubeconfig'); then
-    (umask 077 && echo "${kubeconfig/server: https:\/\/*:6443/"server: https://127.0.0.1:$(cat "$device/port")"}" > "$device/kubeconfig")
+    (umask 077 && echo "$kubeconfig" > "$device/kubeconfig")
     kubectl=$(tools/kubectl.sh | tail -n 1)
+    "$kubectl" --kubeconfig "$device/kubeconfig" config set-cluster coracle --server "https://127.0.0.1:$(cat "$device/port")" > /dev/null
     cat << END
 
 The device is up. To use it:
