@@ -5,6 +5,7 @@
 
 #include "api/credential_records.h"
 #include "base/log.h"
+#include "cluster/node_identity.h"
 #include "json/tree.h"
 
 namespace coracle::cluster {
@@ -46,14 +47,9 @@ void ServerNode::on_alarm(port::Timer&) {
   const api::ObjectRef node = client_.state().get(api::kNode, {}, name_);
   if (node && !has_agent_) remove_if_empty(*node);
   if (node || !has_agent_) return;
-  json::Tree tree;
-  const json::Node body = tree.make_object();
-  body.set("kind", "Node");
-  body.set("apiVersion", "v1");
-  body.object("metadata").set("name", std::string_view(name_));
   api::Call call;
   call.key = {&api::kNode, {}, name_};
-  call.body = json::write(body);
+  call.body = new_node_body(name_, {}, {});
   client_.submit(std::move(call), *this, 0);
 }
 
