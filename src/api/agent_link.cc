@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "api/agent_link.h"
+
+#include <algorithm>
+
+#include "api/object.h"
+#include "base/bytes.h"
+#include "pki/digest.h"
+
+namespace coracle::api {
+namespace {
+
+constexpr Duration kNodeGrace = seconds(40);  // --node-monitor-grace-period
+constexpr uint64_t kHeartbeatSecondsMax = 600;
+constexpr std::string_view kSeenAddress = "coracle.io/instance-address";
+
+}  // namespace
+
+std::string heartbeat_patch(std::string_view node) {
+  json::Tree tree;
+  const json::Node patch = tree.make_object();
+  patch.object("spec").set("holderIdentity", node);
+  return json::write(patch);
+}
+
+Duration heartbeat_grace(json::Node node) {
+  const uint64_t interval =
+      parse_unsigned(node["metadata"]["annotations"][kHeartbeatAnnotation].string()).value_or(0);
+  return std::max(kNodeGrace,
+                  seconds(static_cast<int64_t>(std::min(interval, kHeartbeatSecondsMax) * 5 / 2)));
+}
+
+std::string object_digest(std::string_view normal_text, uint64_t version) {
+  std::string prefix;
+  put_u64(prefix, version);
+  pki::Sha256 hash;
+  hash.add(prefix);
+  hash.add(normal_text);
+  return hash.finish().substr(0, kDigestBytes);
+}
+
+std::string node_view(std::string_view text) {
+  json::Tree whole;
+  const Result<json::Node> parsed = whole.parse(text);
+  const json::Node from = parsed ? *parsed : json::Node();
+  json::Tree tree;
+  const json::Node view = tree.make_object();
+  const json::Node metadata = view.object("metadata");
+  metadata.set("name", from["metadata"]["name"]);
+  metadata.set("uid", from["metadata"]["uid"]);
+  if (is_behind_nat(from))
+    metadata.object("annotations").set(kSeenAddress, from["metadata"]["annotations"][kSeenAddress]);
+  view.object("spec").set("podCIDR", from["spec"]["podCIDR"]);
+  const json::Node parts = from["spec"]["podCIDRs"];
+  if (parts.size() > 1) view.object("spec").set("podCIDRs", parts);
+  view.object("status").set("addresses", from["status"]["addresses"]);
+  return normal_text(kNode, view);
+}
+
+bool is_behind_nat(json::Node node) {
+  const std::string_view seen = node["metadata"]["annotations"][kSeenAddress].string();
+  for (const json::Node each : node["status"]["addresses"]) {
+    if (each["address"].string() == seen) return false;
+  }
+  return !seen.empty();
+}
+
+}  // namespace coracle::api
