@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "api/agent_link.h"
+#include "api/network/agent_link.h"
 
 #include <algorithm>
 

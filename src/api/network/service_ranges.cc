@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "api/service_ranges.h"
+#include "api/network/service_ranges.h"
 
 #include <set>
 
