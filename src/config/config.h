@@ -43,6 +43,7 @@ struct Config : ClusterNetworks {
   std::vector<std::string> node_label;
   std::vector<std::string> node_taint;
   int64_t max_pods = 0;
+  bool metered = false;
   std::string eviction_hard;
   std::string crun;
   std::string shim;

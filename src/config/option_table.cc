@@ -343,6 +343,10 @@ constexpr Option kOptions[] = {
         .of(kServer | kCheck)
         .persistent()
         .help("run no Pods and register no Node; such a server needs no root, crun or nftables"),
+    OptionRow("metered", &Config::metered)
+        .of(kAgent)
+        .persistent()
+        .help("save traffic on a metered uplink; a dead agent turns NotReady after 5 minutes"),
     OptionRow("new-ca", &Config::new_ca)
         .of(kServer)
         .help("create missing CAs and keys although cluster state exists; every agent must then "
