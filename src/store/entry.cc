@@ -63,7 +63,7 @@ std::optional<Mutation> Mutation::decode(std::string_view payload) {
 }
 
 std::string Forwarded::encode() const {
-  std::string out{kForwardedNumber, static_cast<char>(contended)};
+  std::string out{kForwardedNumber, static_cast<char>((contended ? 1 : 0) | (background ? 2 : 0))};
   put_u32(out, static_cast<uint32_t>(claims.size()));
   for (const Claim& claim : claims) {
     put_u64(out, static_cast<uint64_t>(claim.amount));
@@ -80,6 +80,7 @@ std::optional<Forwarded> Forwarded::decode(std::string_view payload) {
   if (payload.size() < kForwardedBytes || payload[0] != kForwardedNumber) return std::nullopt;
   Forwarded forwarded;
   forwarded.contended = (payload[1] & 1) != 0;
+  forwarded.background = (payload[1] & 2) != 0;
   uint32_t count = get_u32(&payload[2]);
   for (payload.remove_prefix(kForwardedBytes); count > 0; --count) {
     if (payload.size() < kClaimBytes) return std::nullopt;

@@ -35,6 +35,7 @@ struct Forwarded {
   std::vector<Claim> claims;
   bool contended = false;
   std::string_view mutation;  // encoded
+  bool background = false;
 
   std::string encode() const;
   static std::optional<Forwarded> decode(std::string_view payload);

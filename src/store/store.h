@@ -52,6 +52,7 @@ struct Proposal {
   raft::Term leader_term = 0;
   bool contended = false;  // it has lost several races: the leader lets its next attempt go first
   std::optional<Mono> deadline = {};  // the client waits no longer
+  bool background = false;  // an Event of Coracle's own components, which do not wait for it
 };
 
 // Outlives the proposal or calls Store::forget first.

@@ -127,6 +127,8 @@ Result<Next> propose(Parts& parts, Exchange& exchange) {
   if (consistency.reached == Freshness::kLeader) proposal.leader_term = consistency.leader_term;
   proposal.contended = request.attempts >= kContendedAfter;
   proposal.deadline = consistency.deadline;
+  proposal.background =
+      request.kind == &api::kEvent && (request.http.path.empty() || !request.user.node().empty());
   exchange.waiting = true;
   forget_trees(request);
   parts.store.propose(std::move(proposal), exchange);

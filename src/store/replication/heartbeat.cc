@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "api/skim.h"
+
 namespace coracle::store {
 namespace {
 
@@ -24,9 +26,22 @@ bool only_heartbeats_differ(std::string_view a, std::string_view b) {
 
 }  // namespace
 
+bool has_heartbeats(const api::Kind& kind) {
+  return &kind == &api::kNode || &kind == &api::kLease;
+}
+
+bool is_heartbeat(const api::Object& before, std::string_view text) {
+  if (&before.kind() == &api::kNode) return only_heartbeats_differ(before.text(), text);
+  if (&before.kind() != &api::kLease || text.empty()) return false;
+  const auto is_unchanged = [&](std::string_view part, std::string_view field) {
+    return api::skim_value(text, {part, field}) == api::skim_value(before.text(), {part, field});
+  };
+  return !before.deleting() && is_unchanged("metadata", "deletionTimestamp") &&
+         is_unchanged("spec", "holderIdentity") && is_unchanged("spec", "acquireTime");
+}
+
 bool may_wait(const api::Kind& kind, const api::ObjectRef& before, std::string_view text) {
-  if (kind.write_class == api::WriteClass::kLazy) return true;
-  return &kind == &api::kNode && before && only_heartbeats_differ(before->text(), text);
+  return kind.write_class == api::WriteClass::kLazy || (before && is_heartbeat(*before, text));
 }
 
 }  // namespace coracle::store

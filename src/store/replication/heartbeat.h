@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Writes that say little more than "still here": Leases, Events, and an object that differs from
-// the one before only in the times of its heartbeats. Nobody misses them for a moment, so they may
-// wait for company on their way to the disk.
+// Writes that may wait: for other writes to share their sync, and in the log before the database
+// takes them over.
 #pragma once
 
 #include <string_view>
@@ -10,7 +9,13 @@
 
 namespace coracle::store {
 
-// `text` in normal form; `before` may be null.
+bool has_heartbeats(const api::Kind& kind);
+
+// Whether `text`, in normal form, renews a Lease for its holder or changes only a Node's heartbeat
+// times. Such a write waits for a shared sync. `text` is empty for a deletion.
+bool is_heartbeat(const api::Object& before, std::string_view text);
+
+// Whether the row may stay out of the database for hours. `before` may be null.
 bool may_wait(const api::Kind& kind, const api::ObjectRef& before, std::string_view text);
 
 }  // namespace coracle::store

@@ -54,7 +54,8 @@ Result<> Proposer::propose(Proposal proposal, Waiter& waiter) {
     error.retry_after_s = 1;
     return error;
   }
-  const bool lazy = is_lazy(*proposal.kind, proposal.ns, proposal.name, proposal.text);
+  const bool lazy =
+      proposal.background || is_lazy(*proposal.kind, proposal.ns, proposal.name, proposal.text);
   queue_.push({std::move(proposal), {}, &waiter, parts_.clock.now(), lazy});
   return {};
 }
@@ -64,16 +65,16 @@ void Proposer::take_foreign(raft::Payload payload) {
   if (std::optional<Forwarded> forwarded = Forwarded::decode(payload.view())) {
     conditions.claims = std::move(forwarded->claims);
     conditions.contended = forwarded->contended;
+    conditions.background = forwarded->background;
     payload = raft::Payload(forwarded->mutation);
   }
   const std::optional<Mutation> mutation = Mutation::decode(payload.view());
   if (!mutation || queue_.full()) return;  // its proposer will wait in vain, but not for ever
   const api::StoredName name = api::parse_storage_key(mutation->key);
   if (name.kind == nullptr) return;
-  // The text says something about Nodes alone, and it may be packed.
-  std::string text(name.kind == &api::kNode ? mutation->text : "");
+  std::string text(has_heartbeats(*name.kind) ? mutation->text : "");  // it may be packed
   if (!parts_.state.vault().open(mutation->key, text)) return;
-  const bool lazy = is_lazy(*name.kind, name.ns, name.name, text);
+  const bool lazy = conditions.background || is_lazy(*name.kind, name.ns, name.name, text);
   queue_.push({std::move(conditions), std::move(payload), nullptr, parts_.clock.now(), lazy});
 }
 
@@ -81,9 +82,9 @@ bool Proposer::is_lazy(const api::Kind& kind,
                        std::string_view ns,
                        std::string_view name,
                        std::string_view text) const {
-  const Result<api::ObjectRef> before =
-      &kind == &api::kNode ? parts_.state.find(kind, ns, name) : api::ObjectRef();
-  return may_wait(kind, before ? *before : api::ObjectRef(), text);
+  if (!has_heartbeats(kind)) return false;
+  const Result<api::ObjectRef> before = parts_.state.find(kind, ns, name);
+  return before && *before && is_heartbeat(**before, text);
 }
 
 void Proposer::forget(Waiter& waiter) {
@@ -267,9 +268,11 @@ Result<Proposer::Admitted> Proposer::admit(Proposal& proposal, Stance stance, ra
   Admitted admitted;
   if (stance == Stance::kLeading) TRY(order(mutation, proposal, index));
   std::string encoded = mutation.encode();
-  const bool conditional = !proposal.claims.empty() || proposal.contended;
+  const bool conditional = !proposal.claims.empty() || proposal.contended || proposal.background;
   if (stance == Stance::kFollowing && conditional && may_forward_claims_)
-    encoded = Forwarded{std::move(proposal.claims), proposal.contended, encoded}.encode();
+    encoded =
+        Forwarded{std::move(proposal.claims), proposal.contended, encoded, proposal.background}
+            .encode();
   admitted.payload = raft::Payload(encoded);
   if (proposal.operation == Operation::kDelete) return admitted;
   // Of a follower the index is not known yet: then the object only proves that it can be made.

@@ -124,21 +124,36 @@ TEST_F(StoreTest, StateSurvivesAPowerCut) {
   EXPECT_GT(bench.put("a", "4", version), version);
 }
 
-TEST_F(StoreTest, LazyKindsWaitForCompanyButNotForLong) {
-  Outcome outcome;
-  const Mono start = bench.world.now();
-  bench.store->propose({Operation::kPut, &api::kLease, "n", "l", lease("l", "me"), 0}, outcome);
-  bench.settle(outcome);
-  ASSERT_TRUE(outcome.ok());
-  EXPECT_GE(bench.world.now() - start, limits::kLazyWriteDelayMax);
-  EXPECT_LT(bench.world.now() - start, limits::kLazyWriteDelayMax + milliseconds(50));
+TEST_F(StoreTest, OnlyTheRenewalOfALeaseWaitsForASharedSync) {
+  uint64_t version = 0;
+  const auto duration_of = [&](Operation operation, std::string text) {
+    Outcome outcome;
+    const Mono start = bench.world.now();
+    bench.store->propose({operation, &api::kLease, "n", "l", std::move(text), version}, outcome);
+    bench.settle(outcome);
+    EXPECT_TRUE(outcome.ok());
+    version = outcome.ok() ? outcome.change->version : 0;
+    return bench.world.now() - start;
+  };
+  EXPECT_LT(duration_of(Operation::kPut, lease("l", "me")), milliseconds(50)) << "create";
+  const Duration renewal = duration_of(Operation::kPut, lease("l", "me"));
+  EXPECT_GE(renewal, limits::kLazyWriteDelayMax);
+  EXPECT_LT(renewal, limits::kLazyWriteDelayMax + milliseconds(50));
+  EXPECT_LT(duration_of(Operation::kPut, lease("l", "you")), milliseconds(50)) << "take over";
+  EXPECT_LT(duration_of(Operation::kPut, lease("l", "")), milliseconds(50)) << "release";
+  EXPECT_LT(duration_of(Operation::kDelete, ""), milliseconds(50)) << "delete";
+}
 
-  Outcome lazy;
+TEST_F(StoreTest, ABackgroundWriteSharesTheSyncOfTheNextOne) {
+  Outcome outcome;
   const uint64_t appends = bench.store->figures().appends;
-  bench.store->propose(
-      {Operation::kPut, &api::kLease, "n", "l", lease("l", "you"), outcome.change->version}, lazy);
+  Proposal proposal{Operation::kPut, &api::kLease, "n", "l", lease("l", "me"), 0};
+  proposal.background = true;
+  bench.store->propose(std::move(proposal), outcome);
+  bench.world.run_for(milliseconds(500));
+  EXPECT_EQ(outcome.count, 0);
   bench.put("a", "1");
-  EXPECT_TRUE(lazy.ok()) << "a write that cannot wait takes it along";
+  EXPECT_TRUE(outcome.ok());
   EXPECT_EQ(bench.store->figures().appends, appends + 1);
 }
 
