@@ -92,7 +92,7 @@ std::optional<std::string> decode64(std::string_view text, const char* alphabet)
 
 }  // namespace
 
-uint32_t crc32c(std::string_view bytes, uint32_t seed) {
+[[gnu::flatten]] uint32_t crc32c(std::string_view bytes, uint32_t seed) {
   static const CrcTables kTables = make_crc_tables();  // 8 KiB that no flash needs to hold
   uint32_t crc = ~seed;
   const char* at = bytes.data();
@@ -154,13 +154,14 @@ std::optional<std::string> from_base64url(std::string_view text) {
 }
 
 void put_u32(std::string& out, uint32_t value) {
-  for (int shift = 0; shift < 32; shift += 8)
-    out += static_cast<char>(value >> shift & 0xFF);
+  const char bytes[] = {static_cast<char>(value), static_cast<char>(value >> 8),
+                        static_cast<char>(value >> 16), static_cast<char>(value >> 24)};
+  out.append(bytes, sizeof(bytes));
 }
 
 void put_u64(std::string& out, uint64_t value) {
-  for (int shift = 0; shift < 64; shift += 8)
-    out += static_cast<char>(value >> shift & 0xFF);
+  put_u32(out, static_cast<uint32_t>(value));
+  put_u32(out, static_cast<uint32_t>(value >> 32));
 }
 
 // Written out, compilers make one load of it: every stored object is summed whenever it is read.

@@ -2,6 +2,7 @@
 #include "store/recent.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace coracle::store {
 
@@ -27,6 +28,13 @@ void Recent::keep(std::string key, Objects objects) {
     return;
   }
   answers_[oldest_++ % kAnswersMax] = {std::move(key), std::move(objects)};
+}
+
+bool Recent::is_repeated(std::string_view key) {
+  if (key == last_key_) return std::exchange(repeated_, true);
+  last_key_ = key;
+  repeated_ = false;
+  return false;
 }
 
 void Recent::forget(std::string_view key) {

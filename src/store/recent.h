@@ -22,6 +22,8 @@ class Recent {
   void keep(std::string key, Objects objects);  // does nothing if that would be much
   void forget(std::string_view key);            // the object with this key is written
   void clear() { answers_.clear(); }
+  // Counts a read. True from the third in a row of one key, as when clients poll an object.
+  bool is_repeated(std::string_view key);
 
  private:
   struct Answer {
@@ -30,6 +32,8 @@ class Recent {
   };
   std::vector<Answer> answers_;  // in no order
   size_t oldest_ = 0;
+  std::string last_key_;
+  bool repeated_ = false;
 };
 
 }  // namespace coracle::store

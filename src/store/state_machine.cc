@@ -237,7 +237,8 @@ Result<api::ObjectRef> StateMachine::find(const api::Kind& kind,
                                           std::string_view name) const {
   slices_.count_read();
   std::string key = api::storage_key(kind, ns, name);
-  const bool often = std::ranges::find(kAskedOften, &kind) != std::end(kAskedOften);
+  const bool often =
+      std::ranges::find(kAskedOften, &kind) != std::end(kAskedOften) || recent_.is_repeated(key);
   if (const Recent::Objects* known = often ? recent_.find(key) : nullptr) return known->front();
   Result<std::optional<Stored>> stored = view_.find(key);
   if (!stored) {

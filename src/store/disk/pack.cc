@@ -23,6 +23,7 @@ constexpr size_t kBytesMin = 192;
 constexpr size_t kBytesMax = 32 * 1024;  // more would hold up the loop for longer than it saves
 constexpr size_t kMatchBytesMin = 4;
 constexpr size_t kMatchBytesGood = 8;  // no need to look for a longer one
+constexpr size_t kIndexedBytesMax = 16;
 constexpr uint32_t kHashBits = 12;
 constexpr uint32_t kCodeBitsMax = 10;
 constexpr uint32_t kOtherByte = 95;  // symbols: phrases.h
@@ -311,7 +312,8 @@ std::string pack(std::string_view text) {
     writer.put_number(alphabet, kFirstLength, match.bytes - kMatchBytesMin);
     writer.put_number(kDistances, 0, match.distance - 1);
     const size_t end = at + match.bytes;
-    for (; at < end; at += 2)
+    // What lies deep in a long match can be found where it was copied from.
+    for (const size_t indexed = std::min(end, at + kIndexedBytesMax); at < indexed; at += 2)
       matches.pass(at);
     at = end;
     match = matches.find(at);
