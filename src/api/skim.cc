@@ -1,11 +1,30 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/skim.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstring>
 
 #include "base/search.h"
 
 namespace coracle::api {
+namespace {
+
+// The end of the array whose content begins at `at`, if two searches can prove it; else null. The
+// first `]` ends it if no `[` comes before, and if the last quote before cannot open a string.
+const char* find_flat_array_end(const char* at, const char* end) {
+  const std::string_view rest(at, end);
+  const std::string_view content = rest.substr(0, rest.find(']'));
+  if (content.size() == rest.size() || content.find('[') != std::string_view::npos) return nullptr;
+  const size_t quote = content.rfind('"');
+  constexpr std::string_view kBeforeOpeningOrEscaped = ":,{\\";
+  const bool is_outside =
+      quote == std::string_view::npos ||
+      (quote > 0 && kBeforeOpeningOrEscaped.find(content[quote - 1]) == std::string_view::npos);
+  return is_outside ? at + content.size() : nullptr;
+}
+
+}  // namespace
 
 bool Skimmer::take(std::string_view literal) {
   if (!rest().starts_with(literal)) return false;
@@ -33,29 +52,45 @@ bool Skimmer::take_string(std::string_view& content) {
   return false;
 }
 
+// Most strings are short: memchr takes over only for the long ones.
 bool Skimmer::skip_value() {
-  size_t depth = 0;
+  constexpr std::ptrdiff_t kShortStringMax = 32;
+  if (at_ >= text_.size()) return false;
   std::string_view ignored;
-  do {
-    if (at_ >= text_.size()) return false;
-    const char c = text_[at_];
+  const char first = text_[at_];
+  if (first == '"') return take_string(ignored);
+  if (first == '}' || first == ']') return false;
+  if (first != '{' && first != '[') {
+    skip_literal();
+    return true;
+  }
+  const char* const end = text_.data() + text_.size();
+  size_t depth = 0;
+  for (const char* at = text_.data() + at_; at < end;) {
+    const char c = *at++;
     if (c == '"') {
+      const char* const quote = at - 1;
+      const char* const stop = at + std::min(kShortStringMax, end - at - 1);
+      while (at < stop && *at != '"')
+        at += *at == '\\' ? 2 : 1;
+      if (at < stop) {
+        ++at;
+        continue;
+      }
+      at_ = static_cast<size_t>(quote - text_.data());
       if (!take_string(ignored)) return false;
-    } else if (c == '{' || c == '[') {
-      depth++;
-      at_++;
-    } else if (c == '}' || c == ']') {
-      if (depth == 0) return false;
-      depth--;
-      at_++;
-    } else if (depth == 0) {
-      skip_literal();
+      at = text_.data() + at_;
+    } else if (c == '{') {
+      ++depth;
+    } else if (c == '[') {
+      ++depth;
+      if (const char* last = find_flat_array_end(at, end)) at = last;
+    } else if ((c == '}' || c == ']') && --depth == 0) {
+      at_ = static_cast<size_t>(at - text_.data());
       return true;
-    } else {
-      at_++;
     }
-  } while (depth > 0);
-  return true;
+  }
+  return false;
 }
 
 bool Skimmer::enter(std::string_view member) {

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/apply/unmanaged.h"
 #include "api/crd/custom_kinds.h"
 #include "api/crd/structural.h"
 #include "api/pod/network_view.h"
@@ -198,17 +199,6 @@ void append_text(std::string& out, std::string_view text, uint64_t version) {
   }
 }
 
-// Empty if it has none.
-std::string without_managers(std::string_view text) {
-  constexpr std::string_view kKey = ",\"managedFields\":";
-  api::Skimmer skimmer(text);
-  if (!skimmer.enter("metadata") || !skimmer.enter("managedFields")) return {};
-  const std::string_view value = skimmer.take_value();
-  const auto begin = static_cast<size_t>(value.data() - text.data());
-  if (value.empty() || !text.substr(0, begin).ends_with(kKey)) return {};
-  return join({text.substr(0, begin - kKey.size()), text.substr(begin + value.size())});
-}
-
 void append_twin(std::string& out, const View& view) {
   json::Tree tree;
   const Result<json::Node> object = tree.parse(view.text);
@@ -302,7 +292,7 @@ std::string_view meta_version(bool beta) {
 
 void append_formatted(std::string& out, const View& view, Format format, Wall now, bool columns) {
   if (!std::exchange(format.managers, true)) {
-    const std::string text = without_managers(view.text);
+    const std::string text = api::without_managers(view.text);
     const View bare{view.kind, text, view.version, view.completion};
     return append_formatted(out, text.empty() ? view : bare, format, now, columns);
   }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/apply/unmanaged.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
@@ -39,9 +40,8 @@ std::string_view readiness(std::string_view status) {
 
 json::Node parse_head(const api::Object& object, json::Tree& tree) {
   const std::string_view metadata = part(object, {"metadata"});
-  const auto parsed =
-      tree.parse(join({R"({"metadata":)", metadata.empty() ? "{}" : metadata, "}"}));
-  return parsed ? *parsed : json::Node();
+  return api::parse_unmanaged(join({R"({"metadata":)", metadata.empty() ? "{}" : metadata, "}"}),
+                              tree);
 }
 
 bool has_same_owners(const api::Object& before, const api::Object& after) {

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <cstdlib>
 
+#include "json/append.h"
 #include "json/item.h"
 #include "json/lookup.h"
 #include "json/scanner.h"
@@ -203,6 +204,13 @@ Node Node::object(std::string_view name) const {
   Item item{};
   item.type = cJSON_Object;
   return fill(*this, name, &item);
+}
+
+Node append_object_member(Node object, std::string_view name) {
+  if (!object.is_object()) return {};
+  Item* made = new_item(arena_of(object), cJSON_Object);
+  name_item(arena_of(object), made, name);
+  return push(object, made);
 }
 
 Node Node::array(std::string_view name) const {

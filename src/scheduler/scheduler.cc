@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/apply/unmanaged.h"
 #include "api/pod/allocated.h"
 #include "api/pod/pod_phase.h"
 #include "api/skim.h"
@@ -215,7 +216,7 @@ void Scheduler::forget(const PodName& name) {
 void Scheduler::see_pod(const api::Object& object) {
   const PodName name = name_of(object);
   json::Tree tree;
-  const json::Node pod = object.parse(tree);
+  const json::Node pod = api::parse_unmanaged(object.text(), tree);
   if (api::has_ended(pod)) return forget(name);
   if (!pod["spec"]["nodeName"].string().empty()) return see_placed(name, object, pod);
   if (object.deleting()) return forget(name);  // it cannot be bound any more

@@ -343,15 +343,10 @@ void prune_given_up(Arena& arena,
 }
 
 void set_fields(json::Node out, const ManagedEntry& entry) {
-  if (entry.noted) {
+  if (entry.noted)
     out.set("fieldsV1", entry.noted);
-    return;
-  }
-  std::string text;
-  json::Writer writer(text);
-  write_fields(writer, entry.fields);
-  json::Tree tree;
-  if (const Result<json::Node> fields = tree.parse(text)) out.set("fieldsV1", *fields);
+  else
+    write_fields(out.object("fieldsV1"), entry.fields);
 }
 
 void append_paths(const FieldSet& set, std::string_view path, std::vector<std::string>& paths) {

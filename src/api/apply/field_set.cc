@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/sort.h"
+#include "json/append.h"
 
 namespace coracle::api {
 namespace {
@@ -126,17 +127,10 @@ FieldSet read_fields(Arena& arena, json::Node fields) {
   return set;
 }
 
-void write_fields(json::Writer& out, const FieldSet& set) {
-  out.begin_object();
-  if (set.member && set.count > 0) {
-    out.key(kSelf);
-    out.raw("{}");
-  }
-  for (const FieldStep& step : set.steps()) {
-    out.key(step.element);
-    write_fields(out, step.below);
-  }
-  out.end_object();
+void write_fields(json::Node out, const FieldSet& set) {
+  if (set.member && set.count > 0) json::append_object_member(out, kSelf);
+  for (const FieldStep& step : set.steps())
+    write_fields(json::append_object_member(out, step.element), step.below);
 }
 
 FieldSteps::FieldSteps(Arena& arena, size_t most)

@@ -48,8 +48,8 @@ inline std::span<const FieldStep> FieldSet::steps() const {
 FieldSet unite(Arena& arena, const FieldSet& a, const FieldSet& b);
 FieldSet subtract(Arena& arena, const FieldSet& from, const FieldSet& what);
 
-FieldSet read_fields(Arena& arena, json::Node fields);  // unknown elements are kept as they are
-void write_fields(json::Writer& out, const FieldSet& set);
+FieldSet read_fields(Arena& arena, json::Node fields);   // unknown elements are kept as they are
+void write_fields(json::Node out, const FieldSet& set);  // into an empty object
 
 // Takes the steps of a new set in any order.
 class FieldSteps {

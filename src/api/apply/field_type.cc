@@ -12,7 +12,7 @@
 namespace coracle::api {
 namespace {
 
-// x-kubernetes-map-type: atomic in upstream's document. Sorted.
+// x-kubernetes-map-type: atomic in upstream's document.
 constexpr std::string_view kAtomicMessages[] = {
     "admissionregistration.v1.MatchResources",
     "admissionregistration.v1.NamedRuleWithOperations",
@@ -43,16 +43,13 @@ constexpr std::string_view kAtomicMessages[] = {
     "rbac.v1.Subject",
 };
 
-// The table has what stands behind the third dot from the end.
+// The table has the ends of definitions. Two of their letters rule out nearly all.
 bool is_atomic(const Message& message) {
   const std::string_view definition = message.definition;
-  size_t dot = definition.size();
-  for (int dots = 0; dots < 3; ++dots) {
-    if (dot == 0 || dot == std::string_view::npos) return false;
-    dot = definition.rfind('.', dot - 1);
-  }
-  return std::binary_search(std::begin(kAtomicMessages), std::end(kAtomicMessages),
-                            definition.substr(dot + 1));
+  return std::ranges::any_of(kAtomicMessages, [definition](std::string_view end) {
+    return definition.size() > end.size() && definition.back() == end.back() &&
+           definition[definition.size() - end.size() - 1] == '.' && definition.ends_with(end);
+  });
 }
 
 bool is_atomic_map(const Message* parent, const Field& field) {

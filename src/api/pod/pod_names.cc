@@ -12,22 +12,32 @@ std::string line_of(const Object& pod) {
 
 }  // namespace
 
-size_t PodNames::find(std::string_view line) const {
-  size_t at = lines_.find(line);
-  while (at != std::string::npos && at > 0 && lines_[at - 1] != '\n')
-    at = lines_.find(line, at + 1);
-  return at;
+// A binary search over bytes: each probe goes back to the start of its line.
+size_t PodNames::lower_bound(std::string_view line) const {
+  const std::string_view all = lines_;
+  size_t low = 0;
+  for (size_t high = all.size(); low < high;) {
+    const size_t middle = low + (high - low) / 2;
+    const size_t begin = all.substr(0, middle).rfind('\n') + 1;
+    const size_t end = all.find('\n', middle) + 1;
+    if (all.substr(begin, end - begin) < line)
+      low = end;
+    else
+      high = begin;
+  }
+  return low;
 }
 
 void PodNames::add(const Object& pod) {
   const std::string line = line_of(pod);
-  if (find(line) == std::string::npos) lines_ += line;
+  const size_t at = lower_bound(line);
+  if (lines_.compare(at, line.size(), line) != 0) lines_.insert(at, line);
 }
 
 void PodNames::remove(const Object& pod) {
   const std::string line = line_of(pod);
-  const size_t at = find(line);
-  if (at != std::string::npos) lines_.erase(at, line.size());
+  const size_t at = lower_bound(line);
+  if (lines_.compare(at, line.size(), line) == 0) lines_.erase(at, line.size());
 }
 
 std::vector<PodNames::Name> PodNames::list() const {

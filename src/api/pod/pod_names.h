@@ -20,10 +20,10 @@ class PodNames {
   bool empty() const { return lines_.empty(); }
   void add(const Object& pod);  // once
   void remove(const Object& pod);
-  std::vector<Name> list() const;  // as they came; valid until one comes or goes
+  std::vector<Name> list() const;  // sorted; valid until one comes or goes
 
  private:
-  size_t find(std::string_view line) const;
+  size_t lower_bound(std::string_view line) const;
 
   std::string lines_;  // "ns/name\n" of each
 };

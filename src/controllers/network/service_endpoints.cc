@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "controllers/network/service_endpoints.h"
 
+#include "api/skim.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "controllers/census.h"
@@ -52,7 +53,8 @@ std::vector<OfferedPort> offered_ports(json::Node service, json::Node pod) {
 
 void wake_selecting(const api::Object& pod, const News& news, const api::State& state, Keys& keys) {
   json::Tree tree;
-  const json::Node labels = parse_head(pod, tree)["metadata"]["labels"];
+  if (!tree.parse(api::skim_value(pod.text(), {"metadata", "labels"}))) return;  // it has none
+  const json::Node labels = tree.root();
   for (const api::ObjectRef& service : news.census.services_for(state, pod.ns(), labels)) {
     json::Tree service_tree;
     const json::Node node = service->parse(service_tree);

@@ -48,10 +48,9 @@ Paths paths_of(const FieldSet& set) {
 }
 
 std::string text_of(const FieldSet& set) {
-  std::string text;
-  json::Writer out(text);
-  write_fields(out, set);
-  return text;
+  json::Tree tree;
+  write_fields(tree.make_object(), set);
+  return json::write(tree.root());
 }
 
 TEST(FieldSet, IsASetOfPaths) {
