@@ -249,7 +249,7 @@ for run in $(seq 1 "$RUNS"); do
   apart store bench_store.sh
   apart leader bench_leader.sh
   apart ha bench_ha.sh
-  PEER=released. apart released bench_ha.sh
+  apart release bench_release.sh
   apart images bench_images.sh
 done
 "$TOP/tools/bench_report.py" "$RESULTS" "$WORK" --idle "$BENCH_IDLE" --runs "$RUNS" --scale "$SCALE" \

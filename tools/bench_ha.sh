@@ -3,7 +3,6 @@
 # The part of bench.sh with three servers, each on a test host of its own (tests/cluster/hosts.sh), and then three members
 # of etcd on the same hosts: all share this machine's cores and its one device. Reads are linearizable with both.
 # Usage, inside namespaces of its own: bench_ha.sh BUILD, with RESULTS, SCALE and RUN (which one this is) set.
-# With PEER=released. it measures only writes and reads, of the binary $RELEASED. With ONLY_WRITES=1 likewise, of ours.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
@@ -15,22 +14,8 @@ export TOP BUILD_DIR
 enter_world bench-ha
 . "$TOP/tools/bench_measure.sh"
 ip link del lan0
-if [ "${PEER:-}" = released. ]; then CORACLE=$RELEASED ONLY_WRITES=1; fi
 export SERVERS="1 2 3" AGENTS=""
 stop_server() { for n in $SERVERS; do crash "$n"; done; }  # at the end, called by the world
-
-# process_of N NAME: as this namespace counts
-process_of() {
-  local pid host_space; host_space=$(readlink "/proc/$(cat "$WORK/h$1/init")/ns/pid")
-  for pid in $(pgrep -x "$2"); do
-    [ "$(readlink "/proc/$pid/ns/pid")" != "$host_space" ] || echo "$pid"
-  done
-}
-# aim N PORT PROCESS_NAME: what measure loads from now on
-aim() {
-  TARGET=$WORK/target.kubeconfig TARGET_PID=$(process_of "$1" "$3")
-  sed "s#server: .*#server: https://$(address "$1"):$2#" "$KUBECONFIG" > "$TARGET"
-}
 
 bench_idle() {
   local n pid seconds=60
@@ -117,10 +102,6 @@ bench_etcd() {
 make_switch
 bring_up
 settle
-if [ -n "${ONLY_WRITES:-}" ]; then
-  bench_writes
-  exit
-fi
 [ "$RUN" -gt 1 ] || bench_idle  # three servers are three samples of one minute
 bench_writes
 bench_failover

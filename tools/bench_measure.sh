@@ -34,6 +34,20 @@ measure() {
 }
 note() { printf '{"name":"%s","value":%s,"unit":"%s"}\n' "$1" "$2" "$3" >> "$RESULTS"; }  # note NAME VALUE UNIT
 
+# For test hosts (tests/cluster/hosts.sh).
+# process_of N NAME: as this namespace counts
+process_of() {
+  local pid host_space; host_space=$(readlink "/proc/$(cat "$WORK/h$1/init")/ns/pid")
+  for pid in $(pgrep -x "$2"); do
+    [ "$(readlink "/proc/$pid/ns/pid")" != "$host_space" ] || echo "$pid"
+  done
+}
+# aim N PORT PROCESS_NAME: what measure loads from now on
+aim() {
+  TARGET=$WORK/target.kubeconfig TARGET_PID=$(process_of "$1" "$3")
+  sed "s#server: .*#server: https://$(address "$1"):$2#" "$KUBECONFIG" > "$TARGET"
+}
+
 # Milliseconds from exec until the server says that it has started; where its data is there already, a warm start.
 boot_ms() {
   local begin

@@ -86,8 +86,6 @@ ROWS = [
     *by_clients("etcd.ha.get", "peer: 3 members of etcd, linearizable gets/s of 1 KiB"),
     *((name, name, "value", f"3 servers: creates/s through a follower, {n} at once", "-")
       for n in (1, 64) for name in [f"write.follower.c{n}"]),
-    *((f"released.{name}", f"released.{name}", "value", f"peer: the last release; {name} must reach 0.9x of it", "-")
-      for name in [f"{row}.c{n}" for row in ("write.ha", "read.ha") for n in CLIENTS] + ["write.follower.c1", "write.follower.c64"]),
     ("flood.p99", "flood.p99", "worst", "p99 ms of another client during floods of bad requests", "<= 500 ms"),
     ("ha.failover", "ha.failover", "value", "3 servers: ms without an acknowledged write when the leader is killed", "<= 300 ms"),
     ("ha.failover.worst", "ha.failover", "worst", "the longest of them", "<= 300 ms"),
@@ -125,6 +123,19 @@ def beside_upstream(measured):
         if ours and theirs:
             times = ours / theirs if more else theirs / ours
             yield f"| {name} | {text_of(ours)} | {text_of(theirs)} | {times:.1f}x | {f'>= {bar}x' if bar else '-'} |"
+
+
+# What is measured with the last release as well -> the target for our figure over its figure.
+BESIDE_RELEASE = {
+    **{f"{row}.c{n}": ">= 0.9" for row in ("write.ha", "read.ha") for n in CLIENTS},
+    "write.follower.c1": ">= 0.9", "write.follower.c64": ">= 0.9", "pods.create.c1": ">= 0.8", "pods.create.c64": ">= 0.8",
+    "pods.stored": "<= 1.3", "lease.flash": "<= 1.0"}
+
+
+def beside_release(measured: dict[str, dict[str, float]]) -> list[str]:
+    pairs = [(name, *(measured.get(prefix + name, {}).get("value") for prefix in ("current.", "released."))) for name in BESIDE_RELEASE]
+    return [f"| {name} | {text_of(ours)} | {text_of(theirs)} | {ours / theirs:.2f} | {BESIDE_RELEASE[name]} |"
+            for name, ours, theirs in pairs if ours and theirs]
 
 
 def ratios(measured, ours, theirs):
@@ -191,6 +202,9 @@ def main():
     if rows_beside := list(beside_upstream(measured)):
         text += ["", "The same requests to kube-apiserver with etcd (/s; list.10k: ms; list.mem: KiB):", "",
                  "| name | Coracle | upstream | better by | target |", "|---|---|---|---|---|", *rows_beside]
+    if rows_beside := beside_release(measured):
+        text += ["", "Beside the last release (/s; pods.stored: database bytes for a Pod; lease.flash: MB a day for one Lease):", "",
+                 "| name | this build | release | ratio | target |", "|---|---|---|---|---|", *rows_beside]
     for sentence, ours, theirs in (
             ("1 KiB creates through the whole API beside puts into etcd alone", "write.configmap", "etcd.put"),
             ("The same with three servers beside three members of etcd (CPU of the leaders)", "write.ha", "etcd.ha.put"),
