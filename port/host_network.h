@@ -18,7 +18,9 @@ struct LinkState {
   bool is_loopback = false;
   bool has_hairpin = false;
   uint32_t mtu = 0;
-  std::vector<Cidr> addresses;
+  std::vector<Cidr> addresses;  // none for the link of port::Tunnel, which repeats the bridge's
+  bool has_carrier = false;
+  bool has_neighbours = false;  // Ethernet with ARP, unlike WireGuard, TUN or PPP
 };
 
 // A unicast route of the main table.
@@ -33,6 +35,25 @@ struct RouteState {
 struct NetworkState {
   std::vector<LinkState> links;
   std::vector<RouteState> routes;
+
+  // The link on which ARP or neighbour discovery would find `address`, by the link's networks or a
+  // route of the host without a gateway. One with a carrier is preferred. Null: there is none.
+  const LinkState* link_beside(const Ip& address) const {
+    const LinkState* found = nullptr;
+    for (const LinkState& link : links) {
+      bool is_beside = false;
+      for (const Cidr& network : link.addresses)
+        is_beside = is_beside || network.contains(address);
+      for (const RouteState& route : routes) {
+        is_beside =
+            is_beside || (!route.gateway && !route.is_ours && route.destination.prefix > 0 &&
+                          route.link == link.name && route.destination.contains(address));
+      }
+      if (is_beside && link.has_neighbours && (found == nullptr || !found->has_carrier))
+        found = &link;
+    }
+    return found;
+  }
 };
 
 class HostNetwork {

@@ -62,6 +62,21 @@ struct Ruleset {
   // What leads to the pods. If a service is at an address of 127.0.0.0/8, it takes packets from
   // there: none of the pods gets at anything else that listens there.
   std::string pod_link;
+  std::vector<Cidr> added_cidrs = {};  // of ServiceCIDR objects; they count as service_cidr
+
+  bool is_cluster_address(const Ip& address) const {
+    bool is_inside = service_cidr.contains(address);
+    for (const Cidr& added : added_cidrs)
+      is_inside = is_inside || added.contains(address);
+    return is_inside;
+  }
+};
+
+// A difference from the ruleset that was applied last, in one family.
+struct ServiceChanges {
+  bool is_ip6 = false;
+  std::vector<VirtualPort> removed = {};
+  std::vector<VirtualService> added = {};  // after the removals, so a port may be in both
 };
 
 class PacketFilter {
@@ -73,6 +88,9 @@ class PacketFilter {
   // services with resets_connections, to backends that are gone.
   // Restores the table if another program has changed it.
   virtual Result<> apply(const Ruleset& ruleset) = 0;
+  // As apply(), at a cost that does not depend on the other services. False: nothing was done, and
+  // it takes apply(); for example because a port that is added exists already.
+  virtual bool update(const ServiceChanges& changes) = 0;
   virtual Result<> remove() = 0;  // deletes the tables; absent is fine
 };
 

@@ -12,10 +12,12 @@
 #include "port/linux/clock.h"
 #include "port/linux/datagrams.h"
 #include "port/linux/disk.h"
+#include "port/linux/frames.h"
 #include "port/linux/lane.h"
 #include "port/linux/net.h"
 #include "port/linux/netlink/link_watch.h"
 #include "port/linux/netlink/links.h"
+#include "port/linux/netlink/tunnel.h"
 #include "port/linux/nft/packet_filter.h"
 #include "port/linux/process.h"
 #include "port/linux/random.h"
@@ -39,6 +41,8 @@ struct Machine::Parts {
   ThreadWorkers workers{loop};
   RouteLinks links;
   NftPacketFilter packet_filter;
+  VxlanTunnel tunnel{loop, packet_filter.tunnel_filter()};
+  LoopFrameNetwork frames{loop};
   std::array<UvHandle<uv_signal_t>, 3> signals;
   std::unique_ptr<LinkWatch> link_watch;
 };
@@ -82,6 +86,15 @@ port::PacketFilter& Machine::packet_filter() {
 port::PolicyFilter& Machine::policy_filter() {
   return parts_->packet_filter.policies();
 }
+port::Tunnel& Machine::tunnel() {
+  return parts_->tunnel;
+}
+port::FrameNetwork& Machine::frames() {
+  return parts_->frames;
+}
+port::Redirect& Machine::redirect() {
+  return parts_->packet_filter.redirect();
+}
 port::Links& Machine::links() {
   return parts_->links;
 }
@@ -120,6 +133,7 @@ void Machine::watch_signals(SignalEvents& events) {
 Result<> Machine::watch_links(LinkEvents& events) {
   parts_->link_watch =
       TRY(LinkWatch::open(parts_->loop, parts_->clock, parts_->packet_filter.session(), events));
+  parts_->tunnel.listen(parts_->link_watch.get());
   return {};
 }
 

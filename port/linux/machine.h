@@ -20,8 +20,11 @@
 #include "port/worker.h"
 
 namespace coracle::port {
+class FrameNetwork;
 class HostNetwork;
 class PolicyFilter;
+class Redirect;
+class Tunnel;
 }  // namespace coracle::port
 
 namespace coracle::port_linux {
@@ -65,6 +68,9 @@ class Machine {
   port::HostNetwork& host_network();
   port::PacketFilter& packet_filter();
   port::PolicyFilter& policy_filter();
+  port::Tunnel& tunnel();
+  port::FrameNetwork& frames();
+  port::Redirect& redirect();
   port::Sandboxes& sandboxes();
   port::Workers& workers();
   std::unique_ptr<port::Lane> lane(const std::string& name);  // its thread's name, <= 15 characters

@@ -12,11 +12,20 @@ namespace coracle::api {
 inline constexpr std::string_view kSourceRangesAnnotation =
     "service.beta.kubernetes.io/load-balancer-source-ranges";
 
+// A label of Nodes.
+inline constexpr std::string_view kExcludedFromBalancers =
+    "node.kubernetes.io/exclude-from-external-load-balancers";
+
 // No other implementation is named by loadBalancerClass.
 inline bool is_balanced_by_nodes(json::Node service) {
   const std::string_view wanted = service["spec"]["loadBalancerClass"].string();
   return service["spec"]["type"].string() == "LoadBalancer" &&
          (wanted.empty() || wanted == "coracle.io/nodes");
+}
+
+// The class coracle.io/nodes asks for the nodes' addresses even where there is a pool.
+inline bool may_use_pool(json::Node service) {
+  return is_balanced_by_nodes(service) && service["spec"]["loadBalancerClass"].string().empty();
 }
 
 // It has a healthCheckNodePort.

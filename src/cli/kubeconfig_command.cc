@@ -19,6 +19,10 @@ constexpr Duration kLongestLife = seconds(int64_t{30} * 365 * 86'400);
 
 Result<std::string> server_url(const Config& config, port_linux::Machine& machine) {
   if (!config.server.empty()) return config.server;
+  if (!config.api_vip.empty()) return api_vip_url(config);
+  Result<std::string> vip =
+      control::ask_daemon(machine, control::control_path(config.run_dir), {"api-vip"});
+  if (vip && !vip->empty()) return vip;
   // What the running server wrote knows best.
   const auto written = machine.disk().read_file(config.kubeconfig);
   if (written && config.node_ip.empty()) {

@@ -13,6 +13,7 @@
 #include "cli/cli.h"
 #include "cli/supervisor_command.h"
 #include "control/stop_control.h"
+#include "node/network/peer_tunnel.h"
 #include "node/pod/detached_pod.h"
 #include "node/runtime/links.h"
 #include "port/linux/machine.h"
@@ -133,6 +134,7 @@ void remove_cgroups(port::Disk& disk, const std::string& parent) {
 }
 
 Result<> clean_kernel(port_linux::Machine& machine, const Config& config) {
+  TRY(machine.links().remove_link(node::tunnel_link_name(config.bridge)));  // before its filter
   TRY(machine.packet_filter().remove().with("nftables"));
   if (const auto services = parse_networks(config.service_cidr)) {
     TRY(machine.links().remove_route(services->four));

@@ -35,6 +35,7 @@ struct Config : ClusterNetworks {
   std::string bridge;
   std::string node_interface;
   int64_t pod_mtu = 0;
+  int64_t vxlan_port = 0;
   std::string resolv_conf;
   std::vector<std::string> dns_stub;
   std::vector<std::string> dns_host;
@@ -65,6 +66,8 @@ struct Config : ClusterNetworks {
   std::string max_store_size;
   int64_t audit_log_maxsize = 0;
   std::string load_balancer;
+  std::vector<std::string> load_balancer_pool;
+  std::string api_vip;
   std::vector<std::string> scheduler_profile;
   std::string private_registry;
   std::string firmware_dir;

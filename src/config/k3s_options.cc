@@ -50,7 +50,7 @@ constexpr K3sAnswer kK3sAnswers[] = {
      "remove it; the store is built in, and `timing` and `max-store-size` tune it"},
     {"secrets-encryption*", "remove it; Secrets are always encrypted, see `coracle secrets`"},
     {"flannel-* vpn-auth*",
-     "remove it; Pod traffic is routed directly, as with host-gw, so nodes must share a network"},
+     "remove it; Pod traffic is routed directly on a link, and uses VXLAN beyond it"},
     {"egress-selector-mode", "remove it; servers connect directly to port 10250 of the nodes"},
     {"lb-server-port disable-apiserver-lb", "remove it; agents fail over between all servers"},
     {"service-node-port-range", "the range is always 30000-32767"},

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/address_pool.h"
 #include "api/pod_cidrs.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -114,6 +115,19 @@ Result<> check_networks(const Layout& layout) {
   return check_ip6(layout);
 }
 
+Result<> check_api_vip(const Layout& layout) {
+  if (!layout.api_vip) return {};
+  if (is_loopback(layout.bind_address))
+    return fail(Code::kBadRequest, "api-vip: not possible with a bind-address on loopback");
+  if (layout.api_vip == layout.node_ip || layout.cluster_cidr.around(*layout.api_vip) ||
+      layout.service_cidr.around(*layout.api_vip))
+    return fail(Code::kBadRequest,
+                join({"api-vip: ", layout.api_vip->text(),
+                      " is this node's address or in the cluster's ranges; use a free address of "
+                      "the servers' LAN"}));
+  return {};
+}
+
 // The first part of the cluster's networks.
 Networks first_part(const Networks& cluster) {
   Networks part{{cluster.four.address, api::node_prefix(cluster.four)}, {}};
@@ -132,6 +146,7 @@ void name_server(const Config& config, Layout& layout) {
                                  {Ip4{0x7F000001}, layout.node_ip, layout.gateway(),
                                   Ip4{layout.service_cidr.four.address.value + 1}});
   if (layout.bind_address.value != 0) layout.server_addresses.push_back(layout.bind_address);
+  if (layout.api_vip) layout.server_addresses.push_back(*layout.api_vip);
   for (const std::string& extra : config.tls_san) {
     for (const std::string_view each : split(extra, ',')) {
       if (const auto ip = parse_ip4(each))
@@ -160,6 +175,19 @@ Result<std::string> find_node_name(const Config& config, port::Disk& disk) {
   return name;
 }
 
+Result<std::optional<Ip4>> parse_api_vip(const Config& config) {
+  if (config.api_vip.empty()) return std::optional<Ip4>();
+  const Ip4 vip = TRY(address("api-vip", config.api_vip));
+  if (api::can_be_announced(vip)) return std::optional(vip);
+  return fail(Code::kBadRequest,
+              join({"api-vip: ", vip.text(), " is not a unicast address of a LAN"}));
+}
+
+Result<std::string> api_vip_url(const Config& config) {
+  const std::optional<Ip4> vip = TRY(parse_api_vip(config));
+  return vip ? join({"https://", vip->text(), ":", std::to_string(config.port)}) : std::string();
+}
+
 Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links) {
   Layout layout;
   layout.node_name = TRY(find_node_name(config, disk));
@@ -174,6 +202,8 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
   layout.service_cidr = TRY(networks("service-cidr", config.service_cidr));
   layout.cluster_dns = TRY(address("cluster-dns", config.cluster_dns));
   TRY(check_networks(layout));
+  layout.api_vip = TRY(parse_api_vip(config));
+  TRY(check_api_vip(layout));
   layout.listen_addresses = {layout.bind_address};
   Ip4 reached_at = layout.node_ip;
   if (is_loopback(layout.bind_address)) {

@@ -33,6 +33,7 @@ struct Layout {
   Ip4 cluster_dns;
   std::string advertised;  // "host:port" that pods and nodes reach the API at
   std::string local_url;   // https URL for people on this machine
+  std::optional<Ip4> api_vip;
   std::vector<Ip4> listen_addresses;
   std::vector<std::string> server_names;  // DNS names in the server certificate
   std::vector<Ip4> server_addresses;      // addresses in it
@@ -45,6 +46,9 @@ Result<> check_new_ranges(const Config& config,
                           const Layout& layout,
                           port::Disk& disk,
                           port::HostNetwork& host);
+
+Result<std::optional<Ip4>> parse_api_vip(const Config& config);
+Result<std::string> api_vip_url(const Config& config);  // empty without the option
 
 // Of the configuration, else the host's.
 Result<std::string> find_node_name(const Config& config, port::Disk& disk);

@@ -134,6 +134,10 @@ constexpr Option kOptions[] = {
     OptionRow("tls-san", "NAME", &Config::tls_san)
         .of(kServer)
         .help("additional DNS name or IP address for the server certificate"),
+    OptionRow("api-vip", "IPV4", &Config::api_vip)
+        .of(kServer | kKubeconfig)
+        .help("free address of the servers' LAN at which a healthy server serves the API; the same "
+              "on all servers"),
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
         .of(kServer | kCheck)
         .default_value("10.42.0.0/16")
@@ -163,6 +167,12 @@ constexpr Option kOptions[] = {
         .default_value("0")
         .range(0, 65535)
         .help("MTU of the Pods' interfaces; 0 follows the node's uplink"),
+    OptionRow("vxlan-port", "PORT", &Config::vxlan_port)
+        .of(kDaemons)
+        .default_value("8472")
+        .range(0, 65535)
+        .help("UDP port of the tunnel to nodes in other subnets, the same on all nodes; 0 turns it "
+              "off"),
     OptionRow("resolv-conf", "FILE", &Config::resolv_conf)
         .of(kDaemons)
         .default_value("/etc/resolv.conf")
@@ -326,6 +336,10 @@ constexpr Option kOptions[] = {
         .default_value("nodes")
         .help("how Services of type LoadBalancer are exposed: on the addresses of the nodes, or "
               "not by Coracle"),
+    OptionRow("load-balancer-pool", "RANGE", &Config::load_balancer_pool)
+        .of(kServer)
+        .help("addresses for Services of type LoadBalancer, as an address, a CIDR or FIRST-LAST; "
+              "the same on all servers"),
     OptionRow("timing", "flash|fast", &Config::timing)
         .of(kServer)
         .default_value("flash")

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/load_balancer.h"
 #include "api/pod_cidrs.h"
 #include "api/quantity.h"
 #include "api/skim.h"
@@ -15,8 +16,6 @@
 namespace coracle::controllers {
 
 namespace {
-
-constexpr std::string_view kExcluded = "node.kubernetes.io/exclude-from-external-load-balancers";
 
 constexpr const api::Kind* kAdopted[] = {&api::kPod, &api::kReplicaSet, &api::kControllerRevision,
                                          &api::kEndpointSlice};
@@ -127,7 +126,8 @@ Census::Node Census::read(const api::Object& stored) {
       node.address = *ip->ip4();
   }
   const bool reachable = node.address.value != 0 && !is_loopback(node.address);
-  node.balances = node.ready && reachable && !object["metadata"]["labels"][kExcluded];
+  node.balances =
+      node.ready && reachable && !object["metadata"]["labels"][api::kExcludedFromBalancers];
   for (const json::Node taint : object["spec"]["taints"]) {
     const std::string_view key = taint["key"].string();
     node.reserved = node.reserved || key.starts_with("node-role.kubernetes.io/");

@@ -18,6 +18,10 @@
 #include "controllers/news.h"
 #include "pki/certificate.h"
 
+namespace coracle::api {
+class AddressPool;
+}
+
 namespace coracle::controllers {
 
 class TimeZone;
@@ -133,9 +137,10 @@ struct Now {
   Mono mono = {};                    // for windows: wall clocks jump
   Metrics* metrics = nullptr;        // null: nobody measures
   Memories* memories = nullptr;
-  Signer* signer = nullptr;  // null: nobody signs
-  bool balances = true;      // Services of type LoadBalancer get the nodes' addresses
-  Wall cluster_time = wall;  // for credentials
+  Signer* signer = nullptr;                // null: nobody signs
+  bool balances = true;                    // Services of type LoadBalancer get the nodes' addresses
+  Wall cluster_time = wall;                // for credentials
+  const api::AddressPool* pool = nullptr;  // null: there is no load-balancer-pool
 };
 
 using Keys = std::set<api::Key>;

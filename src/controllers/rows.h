@@ -38,5 +38,6 @@ extern const Controller kLocalPathController;
 extern const Controller kEphemeralVolumeController;
 extern const Controller kCertificateController;
 extern const Controller kLoadBalancerController;
+extern const Controller kLoadBalancerPoolController;
 
 }  // namespace coracle::controllers

@@ -185,7 +185,8 @@ void Runner::run(Task task) {
                 this,
                 signer_,
                 balances_,
-                clock_.trusted()};
+                clock_.trusted(),
+                pool_};
   Result<api::Plan> plan = task.controller->plan(now, task.key);
   if (!plan) {
     LOG(kWarn, "controllers: reconciliation failed", kv("controller", task.controller->name),

@@ -42,6 +42,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void sign_with(Signer& signer) { signer_ = &signer; }
   // Somebody else sees to Services of type LoadBalancer.
   void leave_load_balancers() { balances_ = false; }
+  void allocate_from(const api::AddressPool& pool) { pool_ = &pool; }
   void start();
   void stop();
   void heard_of(std::string_view node);  // it lives, though its Lease was not written
@@ -120,6 +121,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   uint64_t overdue_below_ = 0;  // their tokens are
   bool started_ = false;
   bool balances_ = true;
+  const api::AddressPool* pool_ = nullptr;
 };
 
 }  // namespace coracle::controllers

@@ -41,6 +41,7 @@ constexpr const Controller* kControllers[] = {
     &kEphemeralVolumeController,
     &kCertificateController,
     &kLoadBalancerController,
+    &kLoadBalancerPoolController,
 };
 
 }  // namespace

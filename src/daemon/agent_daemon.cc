@@ -312,7 +312,8 @@ void AgentDaemon::on_answer(uint64_t, Result<api::ObjectRef> answer) {
 Result<> AgentDaemon::start_node(const Networks& pods) {
   layout_.node_cidr = pods;
   TRY(node_->set_up_links(layout_));
-  TRY(node_->start(layout_, {*client_, *client_, *policy_peers_}, {false, client_->complete()}));
+  TRY(node_->start(layout_, {*client_, *client_, *policy_peers_, *this},
+                   {false, client_->complete()}));
   if (client_->complete()) node_->agent()->confirm();
   images_.open(node_->agent()->images());
   log_site_->open(*node_->agent(), *node_->agent(), *node_->agent());

@@ -38,6 +38,7 @@ class AgentDaemon final : port_linux::SignalEvents,
                           api::Feed,
                           cluster::BeaconListener,
                           api::Caller,
+                          proxy::ClusterHealth,
                           port::Alarm,
                           port::TurnEnd {
  public:
@@ -73,6 +74,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   void on_command(uint64_t token, const std::vector<std::string>& words) override;
   void on_complete() override { clock_end(); }
   void on_connection(bool up) override;
+  bool is_healthy() override { return connected_; }
   void on_servers(const std::vector<port::Endpoint>& servers) override;
   Result<> on_renewed(std::string_view answer) override;
   std::string saved_ca_bundle() const override { return saved_bundle_; }

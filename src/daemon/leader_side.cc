@@ -91,6 +91,7 @@ LeaderSide::LeaderSide(cluster::Host machine,
   controllers_.read_metrics_from(metrics_);
   controllers_.sign_with(*this);
   if (!options_.balances) controllers_.leave_load_balancers();
+  if (!options_.pool.empty()) controllers_.allocate_from(options_.pool);
   for (const scheduler::Profile& profile : options_.profiles)
     scheduler_.add_profile(profile);
 }

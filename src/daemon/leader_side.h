@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "api/network/address_pool.h"
 #include "apiserver/local_client.h"
 #include "cluster/host.h"
 #include "cluster/server_readiness.h"
@@ -25,6 +26,7 @@ struct LeaderOptions {
   std::vector<scheduler::Profile> profiles = {};
   bool balances = true;       // nodes stand in for load balancers
   bool is_agentless = false;  // it hands leadership to a server that has an agent
+  api::AddressPool pool = {};
 };
 
 class LeaderSide final : store::StandingListener,

@@ -8,6 +8,9 @@ namespace coracle::daemon {
 
 namespace {
 
+// Moving an address breaks its connections, which trouble of the servers alone need not.
+constexpr Duration kPoolDoubt = seconds(30);
+
 // The cluster's DNS address leads to the server of this node.
 proxy::ProxyOptions proxy_options(const Config& config, const Layout& layout) {
   proxy::ProxyOptions options{
@@ -47,11 +50,18 @@ NodeNetwork::NodeNetwork(port_linux::Machine& machine, const Config& config, con
       reconciler_({machine.clock(), machine.links(), machine.host_network()},
                   {config.bridge, layout.node_ip, layout.node_cidr, layout.cluster_cidr,
                    layout.service_cidr, static_cast<uint32_t>(config.pod_mtu)},
-                  *this) {}
+                  *this),
+      tunnel_(machine.host_network(),
+              machine.tunnel(),
+              {config.bridge,
+               static_cast<uint16_t>(config.vxlan_port),
+               static_cast<uint32_t>(config.pod_mtu),
+               {layout.node_ip, layout.node_cidr}}) {}
 
 Result<> NodeNetwork::start(api::Client& node_client,
                             api::Client& proxy_client,
                             api::Client& policy_peers,
+                            proxy::ClusterHealth& health,
                             node::NetworkedPods& pods) {
   proxy::DnsServerOptions names = TRY(dns_options(config_, layout_));
   port::Clock& clock = machine_.clock();
@@ -62,7 +72,7 @@ Result<> NodeNetwork::start(api::Client& node_client,
   dns_ =
       std::make_unique<proxy::DnsServer>(proxy_client, proxy_->slices(), ports, std::move(names));
   routes_ = std::make_unique<node::PeerRoutes>(node_client, clock, machine_.links(),
-                                               layout_.node_name, layout_.cluster_cidr);
+                                               layout_.node_name, layout_.cluster_cidr, &tunnel_);
   policies_ = std::make_unique<proxy::PolicyEnforcer>(
       proxy::PolicyEnforcer::Context{proxy_client, policy_peers, *this, clock,
                                      machine_.policy_filter()},
@@ -79,6 +89,11 @@ Result<> NodeNetwork::start(api::Client& node_client,
       proxy::HealthOptions{
           layout_.node_name,
           {config_.bind_address, static_cast<uint16_t>(config_.proxy_health_port)}});
+  pool_ = std::make_unique<proxy::PoolAnnouncer>(
+      proxy_client, proxy_->slices(),
+      proxy::VipAnnouncer::Context{clock, machine_.frames(), machine_.host_network(), health,
+                                   kPoolDoubt},
+      layout_.node_name);
   routes_->start();
   on_reconciled();
   return {};
@@ -93,6 +108,7 @@ void NodeNetwork::on_reconciled() {
   proxy_->repair(reconciler_.host_addresses());
   routes_->look(reconciler_.host_addresses());
   policies_->repair();
+  pool_->on_host_changed();
   pods_->on_network_status();
 }
 
@@ -121,6 +137,7 @@ node::NetworkStatus NodeNetwork::status() const {
     node::add_warning(status, "PolicyRulesFailed", policies_->problem());
   if (const std::string problem = routes_->problem(); !problem.empty())
     node::add_warning(status, "NoRouteToNode", problem);
+  if (!pool_->problem().empty()) node::add_warning(status, "AddressNotAnnounced", pool_->problem());
   return status;
 }
 

@@ -16,6 +16,7 @@
 #include "proxy/health_server.h"
 #include "proxy/policy/policy_enforcer.h"
 #include "proxy/service_proxy.h"
+#include "proxy/vip/pool_announcer.h"
 
 namespace coracle::daemon {
 
@@ -34,6 +35,7 @@ class NodeNetwork final : public node::PodNetwork,
   Result<> start(api::Client& node_client,
                  api::Client& proxy_client,
                  api::Client& policy_peers,
+                 proxy::ClusterHealth& health,
                  node::NetworkedPods& pods);
   void on_host_changed();
 
@@ -52,6 +54,8 @@ class NodeNetwork final : public node::PodNetwork,
   std::unique_ptr<proxy::ServiceProxy> proxy_;
   std::unique_ptr<proxy::DnsServer> dns_;
   std::unique_ptr<proxy::HealthServer> health_;
+  std::unique_ptr<proxy::PoolAnnouncer> pool_;
+  node::PeerTunnel tunnel_;
   std::unique_ptr<node::PeerRoutes> routes_;
   std::unique_ptr<proxy::PolicyEnforcer> policies_;
 };

@@ -67,7 +67,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   chosen.monitor_data_disk = true;
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   agent_ = std::make_unique<node::Agent>(clients.node, ports, std::move(chosen));
-  TRY(network_->start(clients.node, clients.proxy, clients.policy_peers, *agent_));
+  TRY(network_->start(clients.node, clients.proxy, clients.policy_peers, clients.health, *agent_));
   return agent_->start().with("cannot start the node agent");
 }
 

@@ -21,6 +21,7 @@ struct NodeClients {
   api::Client& node;          // acts as system:node:<name>
   api::Client& proxy;         // reads Services and NetworkPolicies
   api::Client& policy_peers;  // reads all Pods and Namespaces
+  proxy::ClusterHealth& health;
 };
 
 struct NodeRole {

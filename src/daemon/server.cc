@@ -90,6 +90,7 @@ Result<> Server::read_options() {
 Result<> Server::start() {
   TRY(read_options());
   TRY(check_network_options(config_));
+  TRY(read_address_pool(config_, nullptr));
   TRY(check_data_directory(config_.data_dir, machine_.disk()));
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
   const cluster::DataFormat format =
@@ -101,6 +102,7 @@ Result<> Server::start() {
   const bool is_first_start = !cluster::has_server_state(machine_.disk(), config_.data_dir);
   std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
+  pool_ = TRY(read_address_pool(config_, &layout_));
   // Without an agent there is no bridge to listen on.
   if (config_.disable_agent) layout_.listen_addresses = {layout_.bind_address};
   TRY(check_new_ranges(config_, layout_, machine_.disk(), machine_.host_network()));
@@ -127,6 +129,7 @@ Result<> Server::start() {
       AddressWatch::Context{config_, machine_.clock(), machine_.disk(), machine_.links(), *store_,
                             *this},
       layout_.node_name, layout_.chosen_address);
+  api_vip_ = ApiVip::start(machine_, layout_, member_health_);
   TRY(machine_.watch_links(*this));
   LOG(kInfo, "daemon: started", kv("node", layout_.node_name), kv("api", layout_.local_url));
   port_linux::notify_supervisor("READY=1");
@@ -370,7 +373,8 @@ void Server::make_leader_side() {
                                                        layout_.cluster_cidr.text(),
                                                        profiles_,
                                                        config_.load_balancer == "nodes",
-                                                       config_.disable_agent});
+                                                       config_.disable_agent,
+                                                       pool_});
 }
 
 void Server::renew_pod_tokens() {
@@ -428,7 +432,8 @@ Result<> Server::start_node() {
       *api_, LocalUser{join({"system:node:", layout_.node_name}), {"system:nodes"}});
   confirmation_ = std::make_unique<StateConfirmation>(*store_, machine_.clock());
   const bool is_confirmed = confirmation_->ask();
-  TRY(node_->start(layout_, {*node_client_, *proxy_client_, *proxy_client_}, {true, is_confirmed}));
+  TRY(node_->start(layout_, {*node_client_, *proxy_client_, *proxy_client_, member_health_},
+                   {true, is_confirmed}));
   confirmation_->tell(*node_->agent());
   logs_->use_local(node_->agent());
   usages_->use_local(node_->agent());
@@ -504,6 +509,7 @@ void Server::on_alarm(port::Timer& timer) {
 // pods go on.
 void Server::on_links_changed() {
   if (node_) node_->on_links_changed();
+  if (api_vip_) api_vip_->on_host_changed();
   address_watch_->check();
 }
 
@@ -514,6 +520,7 @@ void Server::on_address_changed() {
 
 void Server::stop() {
   if (farewell_) farewell_->disarm();
+  api_vip_.reset();
   http_->stop_accepting();
   api_->stop();
   leader_->stop();
@@ -543,6 +550,8 @@ void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
                      backups_.take(token, words) || credentials_->take(token, words) ||
                      reboots_->take(token, words);
   if (taken) return;
+  if (words.size() == 1 && words[0] == "api-vip")
+    return control_.answer(token, api_vip_url(config_));
   if (words.size() == 1 && words[0] == "clock")
     return control_.answer(
         token, cluster::clock_status_text(machine_.clock().trusted(), time_->problem()));

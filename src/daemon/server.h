@@ -30,6 +30,7 @@
 #include "control/member_desk.h"
 #include "control/reboot_handler.h"
 #include "control/stop_control.h"
+#include "daemon/api_vip.h"
 #include "daemon/audit_log.h"
 #include "daemon/leader_side.h"
 #include "daemon/node_side.h"
@@ -103,6 +104,7 @@ class Server final : port_linux::SignalEvents,
   Duration certificate_life_;
   std::vector<scheduler::Profile> profiles_;
   Layout layout_;
+  api::AddressPool pool_;
   cluster::IdentityOptions identity_options_;
   cluster::Identity identity_;
   std::string leader_bundle_;  // the CAs that leader_ was made with
@@ -120,6 +122,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<PeerSide> peers_;        // the store's transport
   store::Vault vault_;
   std::unique_ptr<store::Store> store_;
+  MemberHealth member_health_{store_};
   std::unique_ptr<AuditLog> audit_;
   std::unique_ptr<apiserver::ApiServer> api_;
   std::unique_ptr<apiserver::LocalClient> proxy_client_;
@@ -139,6 +142,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<nodeapi::LogSite> log_site_;
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<http::Server> log_server_;
+  std::unique_ptr<ApiVip> api_vip_;
   std::unique_ptr<AddressWatch> address_watch_;
   control::ControlServer control_;
   control::ImageControl images_;

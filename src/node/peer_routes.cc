@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/agent_link.h"
 #include "api/pod_cidrs.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -11,26 +12,7 @@ namespace coracle::node {
 
 namespace {
 
-// A node tells itself where its pods are: one that lies may not draw other traffic to it.
-std::map<Cidr, Ip> routes_to(const api::Object& object, const Networks& pods) {
-  std::map<Cidr, Ip> routes;
-  json::Tree tree;
-  const json::Node node = object.parse(tree);
-  const std::optional<Networks> part = api::pod_cidrs(node);
-  if (!part) return routes;
-  for (const json::Node address : node["status"]["addresses"]) {
-    if (address["type"].string() != "InternalIP") continue;
-    const std::optional<Ip> gateway = parse_ip(address["address"].string());
-    if (!gateway || is_loopback(*gateway)) continue;
-    if (!gateway->is_ip6()) {
-      if (Cidr(pods.four).contains(Cidr(part->four))) routes.emplace(part->four, *gateway);
-    } else if (pods.six && part->six && pods.six->contains(*part->six) &&
-               !is_link_local(*gateway)) {
-      routes.emplace(*part->six, *gateway);  // of several addresses the first one
-    }
-  }
-  return routes;
-}
+constexpr Duration kTunnelAgain = seconds(5);
 
 }  // namespace
 
@@ -38,12 +20,15 @@ PeerRoutes::PeerRoutes(api::Client& client,
                        port::Clock& clock,
                        port::Links& links,
                        std::string own_name,
-                       const Networks& pods)
+                       const Networks& pods,
+                       PeerTunnel* tunnel)
     : client_(client),
       clock_(clock),
       links_(links),
       own_name_(std::move(own_name)),
-      pods_(pods) {}
+      pods_(pods),
+      tunnel_(tunnel),
+      retry_(clock.timer(*this)) {}
 
 PeerRoutes::~PeerRoutes() {
   if (started_) client_.unsubscribe(*this);
@@ -62,21 +47,41 @@ void PeerRoutes::start() {
   clock_.at_turn_end(*this);
 }
 
+// A node tells itself where its pods are: one that lies may not draw other traffic to it.
+PeerRoutes::Peer PeerRoutes::read_peer(const api::Object& object) const {
+  Peer peer;
+  json::Tree tree;
+  const json::Node node = object.parse(tree);
+  peer.is_behind_nat = api::is_behind_nat(node);
+  const std::optional<Networks> part = api::pod_cidrs(node);
+  if (!part) return peer;
+  if (Cidr(pods_.four).contains(Cidr(part->four)))
+    peer.pods4 = Cidr4{part->four.network(), part->four.prefix};
+  if (pods_.six && part->six && pods_.six->contains(*part->six))
+    peer.pods6 = Cidr(part->six->network(), part->six->prefix);
+  for (const json::Node each : node["status"]["addresses"]) {
+    const std::optional<Ip> address = parse_ip(each["address"].string());
+    if (each["type"].string() != "InternalIP" || !address || is_loopback(*address)) continue;
+    if (!peer.address4) peer.address4 = address->ip4();  // of several addresses the first one
+    if (!peer.address6 && address->is_ip6() && !is_link_local(*address)) peer.address6 = address;
+  }
+  return peer;
+}
+
 // Most changes of a Node are none of its addresses.
 void PeerRoutes::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
-  if (&object.kind() != &api::kNode || object.name() == own_name_) return;
-  const bool gone = change.type == api::ChangeType::kDeleted;
-  std::map<Cidr, Ip> before;
-  std::map<Cidr, Ip> after;
-  if (change.before) before = routes_to(*change.before, pods_);
-  if (!gone) after = routes_to(object, pods_);
-  if (before == after) return;
-  for (const auto& [part, gateway] : before)
-    wanted_.erase(part);
-  for (const auto& [part, gateway] : after)
-    wanted_[part] = gateway;
-  clock_.at_turn_end(*this);
+  if (&object.kind() != &api::kNode) return;
+  const Peer peer = change.type == api::ChangeType::kDeleted ? Peer() : read_peer(object);
+  if (object.name() == own_name_) {
+    if (std::exchange(is_behind_nat_, peer.is_behind_nat) != peer.is_behind_nat)
+      clock_.at_turn_end(*this);
+    return;
+  }
+  const auto known = peers_.try_emplace(std::string(object.name())).first;
+  if (known->second != peer) clock_.at_turn_end(*this);
+  known->second = peer;
+  if (peer == Peer()) peers_.erase(known);
 }
 
 bool PeerRoutes::is_of_host(const Cidr& part) const {
@@ -84,23 +89,11 @@ bool PeerRoutes::is_of_host(const Cidr& part) const {
 }
 
 std::string PeerRoutes::problem() const {
+  if (!tunnel_failure_.empty()) return tunnel_failure_;
   for (const auto& [part, error] : failures_) {
     if (!part.is_ip6()) return error;
   }
   return {};
-}
-
-void PeerRoutes::remove_stale() {
-  std::erase_if(failures_, [this](const auto& each) { return !wanted_.contains(each.first); });
-  for (auto at = routes_.begin(); at != routes_.end();) {
-    if (wanted_.contains(at->first) && !is_of_host(at->first)) {
-      ++at;
-      continue;
-    }
-    if (const Result<> removed = links_.remove_route(at->first); !removed)
-      LOG(kWarn, "node: cannot remove a route", kv("error", removed.error().message));
-    at = routes_.erase(at);
-  }
 }
 
 // The kernel drops routes with a link that goes down, and does not bring them back with it.
@@ -114,9 +107,70 @@ void PeerRoutes::look(std::vector<Ip> host_addresses) {
   clock_.at_turn_end(*this);
 }
 
+// The address of a node behind NAT is no way to it, and may be a stranger's.
+std::vector<port::TunnelPeer> PeerRoutes::tunnel_candidates() const {
+  std::vector<port::TunnelPeer> candidates;
+  for (const auto& [name, peer] : peers_) {
+    if (is_behind_nat_ || peer.is_behind_nat || !peer.pods4 || !peer.address4) continue;
+    if (is_of_host(*peer.pods4) || pods_.four.contains(*peer.address4)) continue;
+    const bool has_six = peer.pods6 && !is_of_host(*peer.pods6);
+    candidates.push_back({*peer.address4, {*peer.pods4, has_six ? peer.pods6 : std::nullopt}});
+  }
+  return candidates;
+}
+
+std::map<Cidr, PeerRoutes::Direct> PeerRoutes::direct_routes(
+    const std::vector<port::TunnelPeer>& in_tunnel) const {
+  std::map<Cidr, Direct> routes;
+  for (const auto& [name, peer] : peers_) {
+    const bool crosses_nat = is_behind_nat_ || peer.is_behind_nat;
+    if (peer.pods4 && peer.address4) routes[*peer.pods4] = {*peer.address4, crosses_nat};
+    if (peer.pods6 && peer.address6) routes[*peer.pods6] = {*peer.address6, crosses_nat};
+  }
+  for (const port::TunnelPeer& peer : in_tunnel) {
+    routes.erase(peer.pods.four);
+    if (peer.pods.six) routes.erase(*peer.pods.six);
+  }
+  return routes;
+}
+
+// A range leaves its old way before it gets the new one.
 void PeerRoutes::on_turn_end() {
-  remove_stale();
-  for (const auto& [part, gateway] : wanted_) {
+  const Result<port::TunnelPlan> plan =
+      tunnel_ != nullptr ? tunnel_->plan(tunnel_candidates()) : port::TunnelPlan();
+  if (!plan) return note_tunnel(plan.error());
+  const std::map<Cidr, Direct> wanted = direct_routes(plan->peers);
+  remove_stale(wanted);
+  if (tunnel_ != nullptr) note_tunnel(tunnel_->apply(*plan));
+  add_missing(wanted);
+}
+
+void PeerRoutes::note_tunnel(const Result<>& outcome) {
+  retry_->disarm();
+  if (outcome) return tunnel_failure_.clear();
+  retry_->arm(clock_.now() + kTunnelAgain);
+  std::string failure = join({"cannot set up the VXLAN tunnel: ", outcome.error().message});
+  if (failure != tunnel_failure_)
+    LOG(kWarn, "node: cannot set up the VXLAN tunnel", kv("error", outcome.error().message));
+  tunnel_failure_ = std::move(failure);
+}
+
+void PeerRoutes::remove_stale(const std::map<Cidr, Direct>& wanted) {
+  std::erase_if(failures_, [&](const auto& each) { return !wanted.contains(each.first); });
+  for (auto at = routes_.begin(); at != routes_.end();) {
+    if (wanted.contains(at->first) && !is_of_host(at->first)) {
+      ++at;
+      continue;
+    }
+    if (const Result<> removed = links_.remove_route(at->first); !removed)
+      LOG(kWarn, "node: cannot remove a route", kv("error", removed.error().message));
+    at = routes_.erase(at);
+  }
+}
+
+void PeerRoutes::add_missing(const std::map<Cidr, Direct>& wanted) {
+  for (const auto& [part, direct] : wanted) {
+    const Ip& gateway = direct.gateway;
     const auto present = routes_.find(part);
     if (present != routes_.end() && present->second == gateway) continue;
     const Result<> made = is_of_host(part) ? fail(Code::kConflict, "the host uses that network")
@@ -126,8 +180,9 @@ void PeerRoutes::on_turn_end() {
       failures_.erase(part);
       continue;
     }
-    const std::string error = join({"cannot route the Pod range ", part.text(), " to the node at ",
-                                    gateway.text(), ": ", made.error().message});
+    const std::string error =
+        join({"cannot route the Pod range ", part.text(), " to the node at ", gateway.text(), ": ",
+              made.error().message, direct.crosses_nat ? "; VXLAN does not cross NAT" : ""});
     if (failures_.insert_or_assign(part, error).second) {
       LOG(kWarn, "node: cannot add the route to another node's Pod CIDR", kv("pods", part.text()),
           kv("via", gateway.text()), kv("error", made.error().message));

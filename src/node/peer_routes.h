@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Routes to the pods of the other nodes: spec.podCIDRs of each by way of its InternalIPs. They stay
-// when the agent ends, as pods do; the next one takes away what no Node stands for any more.
+// Routes to the pods of the other nodes: spec.podCIDRs of each by way of its InternalIPs, directly
+// or through the tunnel. They stay when the agent ends, as pods do; the next one takes away what no
+// Node stands for any more.
 #pragma once
 
 #include <map>
@@ -8,19 +9,21 @@
 #include <vector>
 
 #include "api/client.h"
+#include "node/network/peer_tunnel.h"
 #include "port/clock.h"
 #include "port/links.h"
 
 namespace coracle::node {
 
-class PeerRoutes final : api::Feed, port::TurnEnd {
+class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
  public:
-  // `pods`: of the whole cluster.
+  // `pods`: of the whole cluster. Without a tunnel, only neighbours are reached.
   PeerRoutes(api::Client& client,
              port::Clock& clock,
              port::Links& links,
              std::string own_name,
-             const Networks& pods);
+             const Networks& pods,
+             PeerTunnel* tunnel = nullptr);
   ~PeerRoutes();
   PeerRoutes(const PeerRoutes&) = delete;
   PeerRoutes& operator=(const PeerRoutes&) = delete;
@@ -29,12 +32,31 @@ class PeerRoutes final : api::Feed, port::TurnEnd {
   // Links, addresses or routes have changed: makes those routes that are missing. A Pod range that
   // holds one of `host_addresses` gets none.
   void look(std::vector<Ip> host_addresses = {});
-  std::string problem() const;  // with a route of IPv4; empty: there is none
+  std::string problem() const;  // with the tunnel or a route of IPv4; empty: there is none
 
  private:
+  struct Peer {
+    std::optional<Cidr4> pods4;
+    std::optional<Cidr> pods6;
+    std::optional<Ip4> address4;
+    std::optional<Ip> address6;
+    bool is_behind_nat = false;
+    friend bool operator==(const Peer&, const Peer&) = default;
+  };
+  struct Direct {
+    Ip gateway;
+    bool crosses_nat = false;
+  };
+
   void on_change(const api::Change& change) override;
   void on_turn_end() override;
-  void remove_stale();
+  void on_alarm(port::Timer&) override { on_turn_end(); }
+  Peer read_peer(const api::Object& object) const;
+  std::vector<port::TunnelPeer> tunnel_candidates() const;
+  std::map<Cidr, Direct> direct_routes(const std::vector<port::TunnelPeer>& in_tunnel) const;
+  void note_tunnel(const Result<>& outcome);
+  void remove_stale(const std::map<Cidr, Direct>& wanted);
+  void add_missing(const std::map<Cidr, Direct>& wanted);
   bool is_of_host(const Cidr& part) const;
 
   api::Client& client_;
@@ -42,9 +64,13 @@ class PeerRoutes final : api::Feed, port::TurnEnd {
   port::Links& links_;
   const std::string own_name_;
   const Networks pods_;
-  std::map<Cidr, Ip> wanted_;
-  std::map<Cidr, Ip> routes_;             // as they are
+  PeerTunnel* const tunnel_;
+  std::map<std::string, Peer> peers_;
+  bool is_behind_nat_ = false;
+  std::map<Cidr, Ip> routes_;             // the direct ones, as they are
   std::map<Cidr, std::string> failures_;  // logged once: a node may have no IPv6 address for long
+  std::string tunnel_failure_;
+  std::unique_ptr<port::Timer> retry_;
   std::vector<Ip> host_addresses_;
   bool started_ = false;
 };

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "api/network/service_ranges.h"
 #include "base/bytes.h"
 #include "proxy/plan.h"
 
@@ -139,9 +140,13 @@ std::optional<DnsAnswer> DnsZone::answer(const DnsQuestion& question) {
   }
   const std::optional<Ip> address = reverse_address(labels);
   if (!address) return std::nullopt;
-  for (const Networks& networks : {options_.service_cidr, options_.pod_cidr}) {
-    const std::optional<Cidr> cidr = networks.around(*address);
-    if (!cidr) continue;
+  std::optional<Cidr> cidr = options_.service_cidr.around(*address);
+  if (!cidr) cidr = options_.pod_cidr.around(*address);
+  for (const Cidr& added :
+       cidr ? std::vector<Cidr>() : api::added_service_ranges(client_.state())) {
+    if (added.contains(*address)) cidr = added;
+  }
+  if (cidr) {
     const size_t zone = size_t{2} + cidr->prefix / (cidr->is_ip6() ? 4 : 8);
     return choose(find_reverse(*address, false), question, suffix_of(question.name, zone));
   }

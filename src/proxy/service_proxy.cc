@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <list>
 
+#include "api/network/service_ranges.h"
 #include "api/pod/host_ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -18,7 +19,8 @@ namespace {
 constexpr Duration kRetryAfter = seconds(5);
 // The kernel sends no notification when route_localnet is reset.
 constexpr Duration kLookAfter = seconds(30);
-constexpr char kPodMark = '/';  // begins no name of a Service
+constexpr size_t kChangesMax = 64;  // Services in one turn; more are applied as a whole
+constexpr char kPodMark = '/';      // begins no name of a Service
 
 }  // namespace
 
@@ -45,15 +47,15 @@ void ServiceProxy::start() {
   started_ = true;
   client_.subscribe(*this);
   slices_.load(client_.state());
+  added_cidrs_ = api::added_service_ranges(client_.state());
   learn_node();
   mark_all();
   clock_.at_turn_end(*this);  // also with no Service at all: the table must exist
 }
 
 void ServiceProxy::repair(std::vector<Ip> host_addresses) {
-  std::erase_if(host_addresses,
-                [this](const Ip& each) { return !options_.service_cidr.around(each); });
   host_addresses_ = std::move(host_addresses);
+  applies_all_ = true;
   clock_.at_turn_end(*this);
 }
 
@@ -103,6 +105,10 @@ void ServiceProxy::on_change(const api::Change& change) {
     mark({std::string(object.ns()), std::string(object.name())});
     return;
   }
+  if (&object.kind() == &api::kServiceCIDR) {
+    added_cidrs_ = api::added_service_ranges(client_.state());
+    return repair(host_addresses_);
+  }
   if (&object.kind() == &api::kPod) return mark_pod(object);
   if (&object.kind() != &api::kEndpointSlice) return;
   SliceIndex::Touched touched = slices_.take(change);
@@ -116,9 +122,26 @@ void ServiceProxy::mark(ServiceName service) {
 }
 
 void ServiceProxy::on_turn_end() {
-  plan_dirty();
-  for (Family& family : families_)
-    apply(family);
+  applies_all_ = applies_all_ || dirty_.size() > kChangesMax;
+  const std::vector<port::ServiceChanges> changes = plan_dirty();
+  for (size_t i = 0; i < families_.size(); i++) {
+    if (applies_all_ || !update(families_[i], changes[i])) apply(families_[i]);
+  }
+  applies_all_ = false;
+}
+
+// A contested port may pass to another Service, which only apply() finds.
+bool ServiceProxy::update(Family& family, const port::ServiceChanges& changes) {
+  const auto is_contested = [&](const auto& at) { return family.contested.contains(at); };
+  if (!family.error.empty() || std::ranges::any_of(changes.removed, is_contested)) return false;
+  return (changes.removed.empty() && changes.added.empty()) || filter_.update(changes);
+}
+
+bool ServiceProxy::is_served(const Family& family, const port::VirtualPort& at) const {
+  if (at.address.is_ip6() != family.service_cidr.is_ip6()) return false;
+  if (std::ranges::count(host_addresses_, at.address) == 0) return true;
+  const auto has_it = [&at](const Cidr& range) { return range.contains(at.address); };
+  return !has_it(family.service_cidr) && std::ranges::none_of(added_cidrs_, has_it);
 }
 
 void ServiceProxy::on_alarm(port::Timer& timer) {
@@ -126,19 +149,26 @@ void ServiceProxy::on_alarm(port::Timer& timer) {
     if (family.again.get() == &timer) apply(family);
 }
 
-void ServiceProxy::plan_dirty() {
+std::vector<port::ServiceChanges> ServiceProxy::plan_dirty() {
+  std::vector<port::ServiceChanges> changes = {{false}, {true}};
   for (const ServiceName& name : dirty_) {
     const bool is_pod = name.name.front() == kPodMark;
     const api::ObjectRef object =
         client_.state().get(is_pod ? api::kPod : api::kService, name.ns, name.name.substr(is_pod));
     std::vector<port::VirtualService> services;
     if (object) services = plan(name, *object);
-    if (services.empty())
-      planned_.erase(name);
-    else
-      planned_[name] = std::move(services);
+    const auto planned = planned_.try_emplace(name).first;
+    for (size_t i = 0; i < families_.size() && !applies_all_ && planned->second != services; i++) {
+      for (const port::VirtualService& each : planned->second)
+        if (is_served(families_[i], each.at)) changes[i].removed.push_back(each.at);
+      for (const port::VirtualService& each : services)
+        if (is_served(families_[i], each.at)) changes[i].added.push_back(each);
+    }
+    planned->second = std::move(services);
+    if (planned->second.empty()) planned_.erase(planned);
   }
   dirty_.clear();
+  return changes;
 }
 
 std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
@@ -165,25 +195,28 @@ void ServiceProxy::apply(Family& family) {
   ruleset.service_cidr = family.service_cidr;
   ruleset.pod_cidr = family.pod_cidr;
   ruleset.pod_link = options_.pod_link;
+  for (const Cidr& added : added_cidrs_) {
+    if (added.is_ip6() == family.service_cidr.is_ip6()) ruleset.added_cidrs.push_back(added);
+  }
+  std::vector<const port::VirtualService*> wanted;
   const auto add = [&](const std::vector<port::VirtualService>& services) {
     for (const port::VirtualService& each : services)
-      if (each.at.address.is_ip6() == ruleset.service_cidr.is_ip6() &&
-          std::ranges::count(host_addresses_, each.at.address) == 0)
-        ruleset.services.push_back(each);
+      if (is_served(family, each.at)) wanted.push_back(&each);
   };
   add(options_.own);  // the first of an address and port wins
   for (const auto& [name, services] : planned_)
     add(services);
-  const auto by_address = [](const port::VirtualService& a, const port::VirtualService& b) {
-    return a.at != b.at ? a.at < b.at : a.is_fallback < b.is_fallback;
-  };
-  const auto same_address = [](const port::VirtualService& a, const port::VirtualService& b) {
-    return a.at == b.at;
-  };
-  sort(ruleset.services, by_address);
-  ruleset.services.erase(
-      std::unique(ruleset.services.begin(), ruleset.services.end(), same_address),
-      ruleset.services.end());
+  sort(wanted, [](const port::VirtualService* a, const port::VirtualService* b) {
+    return a->at != b->at ? a->at < b->at : a->is_fallback < b->is_fallback;
+  });
+  family.contested.clear();
+  ruleset.services.reserve(wanted.size());
+  for (const port::VirtualService* each : wanted) {
+    if (!ruleset.services.empty() && ruleset.services.back().at == each->at)
+      family.contested.insert(each->at);
+    else
+      ruleset.services.push_back(*each);
+  }
   const Result<> applied = filter_.apply(ruleset);
   family.again->arm(clock_.now() + (applied ? kLookAfter : kRetryAfter));
   family.error = applied ? std::string() : applied.error().message;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The reactor that keeps the kernel's Service table as the API wants it: Change -> dirty Services
-// -> at the end of the turn one Ruleset, one transaction. Owned by the daemon, one per node.
+// -> at the end of the turn one transaction. Owned by the daemon, one per node.
 #pragma once
 
 #include <map>
@@ -47,6 +47,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
     Cidr pod_cidr;
     std::unique_ptr<port::Timer> again;
     std::string error = {};
+    std::set<port::VirtualPort> contested = {};  // wanted more than once, as of the last apply()
   };
 
   void on_change(const api::Change& change) override;
@@ -57,7 +58,9 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   std::vector<port::VirtualService> plan(const ServiceName& name, const api::Object& object) const;
   void mark_all();
   bool learn_node();
-  void plan_dirty();
+  std::vector<port::ServiceChanges> plan_dirty();  // one for each family
+  bool is_served(const Family& family, const port::VirtualPort& at) const;
+  bool update(Family& family, const port::ServiceChanges& changes);
   void apply(Family& family);
 
   api::Client& client_;
@@ -67,11 +70,13 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   std::set<ServiceName> dirty_;
   std::map<ServiceName, std::vector<port::VirtualService>> planned_;  // Pods: see mark_pod
   SliceIndex slices_;
-  std::string zone_;                // of this node
-  std::vector<Ip> addresses_;       // likewise
-  std::vector<Ip> host_addresses_;  // those inside the Service networks
+  std::string zone_;           // of this node
+  std::vector<Ip> addresses_;  // likewise
+  std::vector<Ip> host_addresses_;
+  std::vector<Cidr> added_cidrs_;
   std::vector<Family> families_;
   bool started_ = false;
+  bool applies_all_ = true;  // at the end of this turn, not only what has changed
 };
 
 }  // namespace coracle::proxy

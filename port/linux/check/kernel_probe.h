@@ -48,6 +48,8 @@ Outcome probe_openat2(const std::string& scratch, const char*);
 // --- Network (network_probe.cc), in a network namespace of their own.
 Outcome probe_bridge(const std::string& scratch, const char*);
 Outcome probe_veth(const std::string& scratch, const char*);
+Outcome probe_vxlan(const std::string& scratch, const char*);
+Outcome probe_packet_socket(const std::string& scratch, const char*);
 Outcome probe_nft_chain(const std::string& scratch, const char* type);       // "filter", "nat"
 Outcome probe_nft_expression(const std::string& scratch, const char* name);  // as nf_tables has it
 Outcome probe_packet_filter(const std::string& scratch, const char*);        // the whole table

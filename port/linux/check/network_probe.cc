@@ -10,6 +10,7 @@
 #include "port/linux/check/kernel_probe.h"
 #include "port/linux/netlink/links.h"
 #include "port/linux/netlink/route.h"
+#include "port/linux/netlink/tunnel.h"
 #include "port/linux/nft/conntrack.h"
 #include "port/linux/nft/packet_filter.h"
 
@@ -58,6 +59,20 @@ Result<> try_veth() {
     TRY(set_hairpin(netlink, end));
   }
   return set_link_up(netlink, end);
+}
+
+Result<> try_vxlan() {
+  TRY(own_network());
+  Netlink netlink = TRY(Netlink::open(NETLINK_ROUTE));
+  constexpr uint16_t kAnyPort = 8472;
+  return add_vxlan(netlink, {"probe1", kBridge, kAnyPort, 0, {kGateway, {{kGateway, 24}, {}}}});
+}
+
+Result<> try_packet_socket() {
+  TRY(own_network());
+  if (!Fd(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0)).valid())
+    return os_error(errno, "packet socket");
+  return {};
 }
 
 Result<> try_chain(const char* type) {
@@ -132,6 +147,14 @@ Outcome probe_bridge(const std::string&, const char*) {
 
 Outcome probe_veth(const std::string&, const char*) {
   return told(try_veth());
+}
+
+Outcome probe_vxlan(const std::string&, const char*) {
+  return told(try_vxlan());
+}
+
+Outcome probe_packet_socket(const std::string&, const char*) {
+  return told(try_packet_socket());
 }
 
 Outcome probe_nft_chain(const std::string&, const char* type) {

@@ -20,6 +20,7 @@ class LinkWatch final : port::Alarm, NftSession::Listener {
                                                  NftSession& nftables,
                                                  LinkEvents& events);
   ~LinkWatch() { nftables_.listen(nullptr); }
+  void report_soon();
 
  private:
   LinkWatch(Netlink netlink, port::Clock& clock, NftSession& nftables, LinkEvents& events);
@@ -27,7 +28,6 @@ class LinkWatch final : port::Alarm, NftSession::Listener {
   static void on_readable(uv_poll_t* poll, int status, int events) noexcept;
   void on_foreign_change() override { report_soon(); }
   void on_alarm(port::Timer&) override { events_.on_links_changed(); }
-  void report_soon();
 
   Netlink netlink_;
   port::Clock& clock_;

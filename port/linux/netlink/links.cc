@@ -104,7 +104,7 @@ int link_of_default_route(const std::vector<RouteRow>& routes, bool six) {
 
 // Ours has our hardware address, or else no port that could be the host's way to a network.
 Result<bool> belongs_to_host(Netlink& netlink, const LinkRow& link) {
-  if (link.kind != "bridge") return link.kind != "veth";
+  if (link.kind != "bridge") return link.kind != "veth" && !is_our_tunnel(link);
   if (link.mac.starts_with(kMacPrefix)) return false;
   const std::vector<LinkRow> links = TRY(list_links(netlink));
   const std::vector<RouteRow> routes = TRY(list_routes(netlink));
@@ -241,7 +241,7 @@ Result<std::vector<port::HostAddress>> RouteLinks::addresses() {
   for (const AddressRow& row : TRY(list_addresses(netlink))) {
     const auto link =
         std::ranges::find_if(links, [&](const LinkRow& l) { return l.index == row.link; });
-    if (link == links.end() || (link->flags & IFF_UP) == 0) continue;
+    if (link == links.end() || (link->flags & IFF_UP) == 0 || is_our_tunnel(*link)) continue;
     const bool loopback = (link->flags & IFF_LOOPBACK) != 0;
     const bool six = row.address.is_ip6();
     if (row.scope != RT_SCOPE_UNIVERSE && (six || !loopback)) continue;
@@ -273,7 +273,10 @@ Result<port::NetworkState> RouteLinks::read_state() {
                            (link.flags & IFF_LOOPBACK) != 0,
                            link.has_hairpin,
                            link.mtu,
-                           {}});
+                           {},
+                           (link.flags & IFF_RUNNING) != 0,
+                           link.is_ethernet && (link.flags & IFF_NOARP) == 0});
+    if (is_our_tunnel(link)) continue;
     for (const AddressRow& row : all_addresses) {
       if (row.link == link.index) state.links.back().addresses.push_back(row.address);
     }

@@ -2,15 +2,15 @@
 #include "port/linux/netlink/route.h"
 
 #include <algorithm>
-#include <array>
 
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
 #include <linux/veth.h>
 #include <net/if.h>
+#include <net/if_arp.h>
 
 #include "base/bytes.h"
-#include "port/linux/netlink/family.h"
+#include "port/linux/netlink/attributes.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -20,40 +20,8 @@ constexpr int kListTriesMax = 100;
 template <class Row>
 using Rows = std::vector<Row>;
 
-struct Attributes {
-  std::array<const nlattr*, 64> at{};
-  static int take(const nlattr* attribute, void* self) {
-    const uint16_t type = mnl_attr_get_type(attribute);
-    if (type < 64) static_cast<Attributes*>(self)->at[type] = attribute;
-    return MNL_CB_OK;
-  }
-  Attributes nested(unsigned type) const {
-    Attributes inner;
-    if (at[type] != nullptr) mnl_attr_parse_nested(at[type], take, &inner);
-    return inner;
-  }
-  std::string_view bytes(unsigned type) const {
-    if (at[type] == nullptr) return {};
-    return {static_cast<const char*>(mnl_attr_get_payload(at[type])),
-            mnl_attr_get_payload_len(at[type])};
-  }
-  std::string text(unsigned type) const {
-    return std::string(bytes(type).substr(0, bytes(type).find('\0')));
-  }
-  uint32_t u32(unsigned type) const { return at[type] != nullptr ? mnl_attr_get_u32(at[type]) : 0; }
-  // Absent: the one whose bytes are all zero, as in a default route.
-  std::optional<Ip> ip(unsigned type, unsigned char family) const {
-    if (at[type] == nullptr) return family == kIpv6.number ? kIpv6.any : kIpv4.any;
-    return Ip::of(bytes(type));
-  }
-};
-
 bool is_ours(unsigned char family) {
   return family == kIpv4.number || family == kIpv6.number;
-}
-
-void put_ip(Message& message, uint16_t type, const Ip& ip) {
-  mnl_attr_put(message.get(), type, ip.bytes().size(), ip.bytes().data());
 }
 
 int take_link(const nlmsghdr* header, void* out) {
@@ -66,7 +34,8 @@ int take_link(const nlmsghdr* header, void* out) {
   static_cast<Rows<LinkRow>*>(out)->push_back(
       {info->ifi_index, info->ifi_flags, attributes.text(IFLA_IFNAME), attributes.u32(IFLA_MTU),
        static_cast<int>(attributes.u32(IFLA_MASTER)), details.text(IFLA_INFO_KIND),
-       std::string(attributes.bytes(IFLA_ADDRESS)), has_hairpin});
+       std::string(attributes.bytes(IFLA_ADDRESS)), has_hairpin, info->ifi_type == ARPHRD_ETHER,
+       std::string(details.bytes(IFLA_INFO_DATA))});
   return MNL_CB_OK;
 }
 
@@ -274,6 +243,7 @@ Result<> put_route(Netlink& netlink, const Route& route) {
   info.rtm_protocol = route.link == 0 ? kGatewayRoute : kLinkRoute;
   info.rtm_scope = route.gateway ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK;
   info.rtm_type = RTN_UNICAST;
+  info.rtm_flags = route.is_on_link ? RTNH_F_ONLINK : 0;
   if (route.destination.prefix > 0) put_ip(message, RTA_DST, route.destination.network());
   if (route.gateway) put_ip(message, RTA_GATEWAY, *route.gateway);
   if (route.link != 0) mnl_attr_put_u32(message.get(), RTA_OIF, static_cast<uint32_t>(route.link));

@@ -19,6 +19,8 @@ struct LinkRow {
   std::string kind = {};  // "bridge", "veth"; empty for hardware
   std::string mac = {};
   bool has_hairpin = false;
+  bool is_ethernet = false;
+  std::string settings = {};  // the attributes that are specific to its kind
 };
 
 // Of IPv6, only those that are good for new connections.
@@ -48,10 +50,15 @@ inline bool is_our_route(const RouteRow& route) {
 inline constexpr std::string_view kMacPrefix = "\x0a\x58";
 std::string mac_for(const Ip& address);
 
+inline bool is_our_tunnel(const LinkRow& link) {
+  return link.kind == "vxlan" && link.mac.starts_with(kMacPrefix);
+}
+
 struct Route {
   Cidr destination;
   int link = 0;               // 0: the one that leads to the gateway
   std::optional<Ip> gateway;  // none: scope link
+  bool is_on_link = false;  // the gateway is a neighbour, although no network of the link holds it
 };
 
 Result<std::vector<LinkRow>> list_links(Netlink& netlink);

@@ -91,7 +91,7 @@ bool is_stale(const port::Ruleset& ruleset, const Flow& flow) {
   if (flow.protocol != IPPROTO_UDP)
     return target != nullptr && target->resets_connections && !leads_there(*target);
   if (target != nullptr) return !leads_there(*target);
-  if (ruleset.service_cidr.contains(flow.to.address)) return true;
+  if (ruleset.is_cluster_address(flow.to.address)) return true;
   const Ip& end = flow.answers.address;
   if (flow.led && (end == flow.to.address || !ruleset.pod_cidr.contains(end))) return false;
   const port::VirtualPort node_port{family_of(ruleset.pod_cidr).any, flow.to.transport,

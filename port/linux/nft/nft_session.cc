@@ -42,6 +42,14 @@ Result<> NftSession::commit(NftBatch& batch, bool is_whole) {
   return committed;
 }
 
+// It looks first, because a transaction that fails is slow.
+Result<> NftSession::delete_table(const Family& family, const char* table) {
+  if (TRY(dump_objects(netlink(), NFT_MSG_GETTABLE, family.number, table)).empty()) return {};
+  NftBatch batch(family, 0, table);
+  batch.delete_table();
+  return commit(batch);
+}
+
 bool NftSession::is_intact(const Family& family, const char* table) {
   read_events();
   return intact_.contains({family.number, table});

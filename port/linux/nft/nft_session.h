@@ -28,6 +28,7 @@ class NftSession {
   Result<> commit(NftBatch& batch);
   // The batch replaces all that its table holds, so the table is intact afterwards.
   Result<> commit_whole_table(NftBatch& batch);
+  Result<> delete_table(const Family& family, const char* table);  // absent is fine
   bool is_intact(const Family& family, const char* table);
 
   void listen(Listener* listener) { listener_ = listener; }

@@ -60,7 +60,7 @@ Marks marks_of(const port::Ruleset& ruleset, const port::VirtualService& service
     marks[1] = {kMasqueradeSet};
   if (service.affinity_seconds > 0 && !service.for_inside().empty())
     marks[2] = {kAffineMap, service.affinity_seconds};
-  if (!is_node_port(service.at) && !ruleset.service_cidr.contains(service.at.address))
+  if (!is_node_port(service.at) && !ruleset.is_cluster_address(service.at.address))
     marks[3] = {kOutsideSet};
   return marks;
 }
@@ -91,7 +91,7 @@ Result<> NftTable::apply(const port::Ruleset& ruleset) {
   TRY(session_.open());
   if (!lacks_fib_) {
     Result<> done = apply_all(ruleset);
-    if (done || !shape_of(ruleset).node_ports || knows("fib")) return done;
+    if (done || !shape_of(ruleset.services).node_ports || knows("fib")) return done;
     lacks_fib_ = true;
     LOG(kError, "port: cannot serve node ports", kv("kernel_lacks", family_.fib));
   }
@@ -117,8 +117,9 @@ Result<> NftTable::apply_all(const port::Ruleset& ruleset) {
   const bool is_intact = session_.is_intact(family_, kNftTable);
   if (applied_ && !is_intact)
     LOG(kWarn, "port: restoring the Service rules after a change by another program");
-  const Shape needed = shape_of(ruleset);
+  const Shape needed = shape_of(ruleset.services);
   const bool fits = applied_ && applied_->service_cidr == ruleset.service_cidr &&
+                    applied_->added_cidrs == ruleset.added_cidrs &&
                     applied_->pod_cidr == ruleset.pod_cidr && shape_.covers(needed) && is_intact;
   Leftovers leftovers;
   Result<> done = fits ? change(ruleset, needed, leftovers) : rebuild(ruleset);
@@ -165,7 +166,7 @@ Result<> NftTable::rebuild(const port::Ruleset& ruleset) {
 
 Result<> NftTable::rebuild(const port::Ruleset& ruleset, Old old) {
   forget();
-  shape_ = shape_of(ruleset);
+  shape_ = shape_of(ruleset.services);
   size_t slots = 0;
   for (const port::VirtualService& service : ruleset.services)
     slots += 3 + used_count(service.backends) + used_count(service.inside);
@@ -211,12 +212,78 @@ Result<> NftTable::change(const port::Ruleset& ruleset, const Shape& needed, Lef
     const port::VirtualService* new_one = only_before ? nullptr : &*after++;
     if (old_one != nullptr && new_one != nullptr && *old_one == *new_one) continue;
     replace_service(batch, ruleset, old_one, new_one);
-    leftovers.flows |=
-        (new_one != nullptr ? new_one : old_one)->at.transport == port::Transport::kUdp;
-    leftovers.flows |= new_one != nullptr && new_one->resets_connections;
-    leftovers.clients |= old_one != nullptr && old_one->affinity_seconds > 0;
+    leftovers.add(old_one, new_one);
   }
   return batch.empty() ? Result<>() : session_.commit(batch);
+}
+
+void NftTable::Leftovers::add(const port::VirtualService* before,
+                              const port::VirtualService* after) {
+  flows |= (after != nullptr ? after : before)->at.transport == port::Transport::kUdp;
+  flows |= after != nullptr && after->resets_connections;
+  clients |= before != nullptr && before->affinity_seconds > 0;
+}
+
+std::vector<port::VirtualService>::iterator NftTable::place_of(const port::VirtualPort& at) {
+  return std::ranges::lower_bound(applied_->services, at, {}, &port::VirtualService::at);
+}
+
+const port::VirtualService* NftTable::applied_at(const port::VirtualPort& at) {
+  const auto place = place_of(at);
+  return place != applied_->services.end() && place->at == at ? &*place : nullptr;
+}
+
+// Whether elements and rules for further numbers of backends are all that it takes.
+bool NftTable::can_hold(const port::ServiceChanges& changes, const Shape& needed) {
+  std::map<port::VirtualPort, std::vector<Cidr>> sources;
+  for (const port::VirtualPort& at : changes.removed) {
+    const port::VirtualService* before = applied_at(at);
+    if (before == nullptr) return false;
+    if (before->sources) sources[at] = *before->sources;
+  }
+  std::set<port::VirtualPort> added;
+  for (const port::VirtualService& service : changes.added) {
+    const bool is_free =
+        applied_at(service.at) == nullptr || std::ranges::count(changes.removed, service.at) > 0;
+    if (!is_free || !added.insert(service.at).second || is_loopback(service.at.address))
+      return false;
+  }
+  return sources == needed.sources && shape_.has_chains_for(needed);
+}
+
+bool NftTable::update(const port::ServiceChanges& changes) {
+  if (!applied_ || lacks_fib_ || !session_.is_intact(family_, kNftTable)) return false;
+  const Shape needed = shape_of(changes.added);
+  if (!can_hold(changes, needed)) return false;
+  NftBatch batch(family_);
+  for (const uint32_t count : needed.counts) {
+    if (shape_.counts.insert(count).second) add_count(batch, shape_, count);
+  }
+  Leftovers leftovers;
+  const auto replace = [&](const port::VirtualService* before, const port::VirtualService* after) {
+    if (before != nullptr && after != nullptr && *before == *after) return;
+    replace_service(batch, *applied_, before, after);
+    leftovers.add(before, after);
+  };
+  for (const port::VirtualService& service : changes.added) {
+    const port::VirtualService* before = applied_at(service.at);
+    replace(before, &service);
+    if (before != nullptr) *place_of(service.at) = service;
+    if (before == nullptr) applied_->services.insert(place_of(service.at), service);
+  }
+  for (const port::VirtualPort& at : changes.removed) {
+    const port::VirtualService* before = applied_at(at);
+    if (before == nullptr || std::ranges::count(changes.added, at, &port::VirtualService::at) > 0)
+      continue;
+    replace(before, nullptr);
+    applied_->services.erase(place_of(at));
+  }
+  if (!batch.empty() && !session_.commit(batch)) {
+    forget();
+    return false;
+  }
+  flush(*applied_, leftovers);
+  return true;
 }
 
 void NftTable::replace_service(NftBatch& batch,
@@ -260,7 +327,7 @@ void NftTable::count_address(NftBatch& batch,
                              const port::Ruleset& ruleset,
                              const Ip& address,
                              int step) {
-  if (!ruleset.service_cidr.contains(address)) return;
+  if (!ruleset.is_cluster_address(address)) return;
   uint32_t& uses = cluster_addresses_[address];
   if (step > 0 && uses++ == 0) batch.put_element(kAddressSet, address.bytes(), {});
   if (step < 0 && --uses == 0) {
@@ -288,7 +355,13 @@ Result<> NftPacketFilter::apply(const port::Ruleset& ruleset) {
   return ruleset.service_cidr.is_ip6() ? six_.apply(ruleset).with("IPv6") : four_.apply(ruleset);
 }
 
+bool NftPacketFilter::update(const port::ServiceChanges& changes) {
+  return (changes.is_ip6 ? six_ : four_).update(changes);
+}
+
 Result<> NftPacketFilter::remove() {
+  TRY(tunnel_filter_.remove());
+  TRY(redirect_.remove());
   TRY(policies_.remove());
   TRY(four_.remove());
   return six_.remove();

@@ -9,7 +9,9 @@
 
 #include "port/linux/nft/nft_session.h"
 #include "port/linux/nft/policy_filter.h"
+#include "port/linux/nft/redirect.h"
 #include "port/linux/nft/table_frame.h"
+#include "port/linux/nft/tunnel_filter.h"
 #include "port/packet_filter.h"
 
 namespace coracle::port_linux {
@@ -18,6 +20,7 @@ class NftTable {
  public:
   NftTable(NftSession& session, const Family& family) : session_(session), family_(family) {}
   Result<> apply(const port::Ruleset& ruleset);
+  bool update(const port::ServiceChanges& changes);
   Result<> remove();
 
  private:
@@ -28,8 +31,12 @@ class NftTable {
   struct Leftovers {
     bool flows = false;    // tracked UDP flows
     bool clients = false;  // remembered for affinity
+    void add(const port::VirtualService* before, const port::VirtualService* after);
   };
   Result<> change(const port::Ruleset& ruleset, const Shape& needed, Leftovers& leftovers);
+  std::vector<port::VirtualService>::iterator place_of(const port::VirtualPort& at);
+  const port::VirtualService* applied_at(const port::VirtualPort& at);
+  bool can_hold(const port::ServiceChanges& changes, const Shape& needed);
   void flush(const port::Ruleset& ruleset, Leftovers leftovers);
   void replace_service(NftBatch& batch,
                        const port::Ruleset& ruleset,
@@ -53,8 +60,11 @@ class NftTable {
 class NftPacketFilter : public port::PacketFilter {
  public:
   Result<> apply(const port::Ruleset& ruleset) override;
+  bool update(const port::ServiceChanges& changes) override;
   Result<> remove() override;
   port::PolicyFilter& policies() { return policies_; }
+  TunnelFilter& tunnel_filter() { return tunnel_filter_; }
+  port::Redirect& redirect() { return redirect_; }
   NftSession& session() { return session_; }
 
  private:
@@ -62,6 +72,8 @@ class NftPacketFilter : public port::PacketFilter {
   NftTable four_{session_, kIpv4};
   NftTable six_{session_, kIpv6};
   NftPolicyFilter policies_{session_};
+  TunnelFilter tunnel_filter_{session_};
+  NftRedirect redirect_{session_};
 };
 
 }  // namespace coracle::port_linux

@@ -148,17 +148,11 @@ Result<> PolicyTable::rebuild(const PolicyContent& content, bool keeps_hooks) {
   return session_.commit_whole_table(batch);
 }
 
-// It looks first, because a transaction that fails is slow.
 Result<> PolicyTable::remove() {
   if (is_absent_) return {};
   TRY(session_.open());
   applied_.reset();
-  if (!TRY(dump_objects(session_.netlink(), NFT_MSG_GETTABLE, family_.number, kPolicyTable))
-           .empty()) {
-    NftBatch batch(family_, 0, kPolicyTable);
-    batch.delete_table();
-    TRY(session_.commit(batch));
-  }
+  TRY(session_.delete_table(family_, kPolicyTable));
   is_absent_ = true;
   return {};
 }

@@ -108,8 +108,14 @@ NftRuleText& if_node_port(NftRuleText& rule, const Family& family) {
   return load_port(rule, Entrance::kAddress).not_in_set(kOutsideSet);
 }
 
+NftRuleText& if_was_not_to_cluster_address(NftRuleText& rule, const port::Ruleset& ruleset) {
+  for (const Cidr& added : ruleset.added_cidrs)
+    rule.original_destination().not_in(added);
+  return rule.original_destination().not_in(ruleset.service_cidr);
+}
+
 NftRuleText& if_was_node_port(NftRuleText& rule, const port::Ruleset& ruleset) {
-  rule.original_destination().not_in(ruleset.service_cidr);
+  if_was_not_to_cluster_address(rule, ruleset);
   return load_original_port(rule, Entrance::kAddress).not_in_set(kOutsideSet);
 }
 
@@ -254,11 +260,13 @@ void add_postrouting_rules(NftBatch& batch, const port::Ruleset& ruleset, const 
   if (shape.inside) {
     // The node chose its address for the way to the service, not for that to a backend elsewhere.
     NftRuleText own(batch, "postrouting");
-    own.if_dnat().if_leaving().original_destination().not_in(ruleset.service_cidr);
+    if_was_not_to_cluster_address(own.if_dnat().if_leaving(), ruleset);
     batch.add_rule(own.if_from_this_node().masquerade().get());
   }
   NftRuleText leaving(batch, "postrouting");
   leaving.if_source_in(ruleset.pod_cidr).if_destination_not_in(ruleset.pod_cidr);
+  for (const Cidr& added : ruleset.added_cidrs)
+    leaving.if_destination_not_in(added);
   batch.add_rule(leaving.if_destination_not_in(ruleset.service_cidr).masquerade().get());
 }
 
@@ -266,14 +274,18 @@ void add_postrouting_rules(NftBatch& batch, const port::Ruleset& ruleset, const 
 
 bool Shape::covers(const Shape& needed) const {
   return counts.size() <= needed.counts.size() + kUnusedCountsMax && sources == needed.sources &&
-         (node_ports || !needed.node_ports) && (inside || !needed.inside) &&
+         has_chains_for(needed);
+}
+
+bool Shape::has_chains_for(const Shape& needed) const {
+  return (node_ports || !needed.node_ports) && (inside || !needed.inside) &&
          std::includes(timeouts.begin(), timeouts.end(), needed.timeouts.begin(),
                        needed.timeouts.end());
 }
 
-Shape shape_of(const port::Ruleset& ruleset) {
+Shape shape_of(std::span<const port::VirtualService> services) {
   Shape shape;
-  for (const port::VirtualService& service : ruleset.services) {
+  for (const port::VirtualService& service : services) {
     shape.node_ports |= is_node_port(service.at) || !service.inside.empty();
     shape.inside |= !service.inside.empty();
     if (service.sources) shape.sources[service.at] = *service.sources;

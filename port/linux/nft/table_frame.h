@@ -35,9 +35,10 @@ struct Shape {
 
   // Counts that are missing can be added with add_count().
   bool covers(const Shape& needed) const;
+  bool has_chains_for(const Shape& needed) const;  // whatever its counts and sources
 };
 
-Shape shape_of(const port::Ruleset& ruleset);
+Shape shape_of(std::span<const port::VirtualService> services);
 bool is_node_port(const port::VirtualPort& at);
 // Where the clients of new connections to this port are remembered.
 std::string affinity_chain(const port::VirtualPort& at, uint32_t seconds);

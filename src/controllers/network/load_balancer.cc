@@ -4,7 +4,7 @@
 // endpoints are) and the proxy of every node serves the Service's ports there (as k3s' ServiceLB
 // does with a pod a node and Service). A port of the nodes belongs to one Service: the one that is
 // served there, else the first by namespace and name; never to one that would cut off this cluster.
-// A condition records the addresses that we wrote. A status with any other is another controller's.
+// Services that use load-balancer-pool are left to load_balancer_pool.cc.
 #include "api/load_balancer.h"
 
 #include <algorithm>
@@ -12,9 +12,9 @@
 #include "api/conditions.h"
 #include "api/ports.h"
 #include "base/bytes.h"
-#include "base/search.h"
 #include "controllers/census.h"
 #include "controllers/controller.h"
+#include "controllers/network/load_balancer_status.h"
 #include "controllers/network/service_endpoints.h"
 #include "controllers/owners.h"
 #include "controllers/rows.h"
@@ -23,32 +23,13 @@ namespace coracle::controllers {
 
 namespace {
 
-constexpr std::string_view kAssigned = "coracle.io/NodeAddresses";
 constexpr size_t kAddressesMax = 64;
 // What the daemon itself listens on, and the way in for who mends a device.
 constexpr int64_t kOwnPorts[] = {22, api::kApiPort, api::kMemberPort, api::kAgentPort};
 
-bool may_be_ours(const api::Object& object) {
-  return contains(object.text(), "\"type\":\"LoadBalancer\"") || contains(object.text(), kAssigned);
-}
-
-bool has_foreign_status(const Now& now, json::Node service) {
-  const std::string_view written =
-      api::find_condition(service["status"], kAssigned)["message"].string();
-  for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
-    const std::optional<Ip> address = parse_ip(ingress["ip"].string());
-    if (!address) return true;
-    if (has_word(written, ' ', ingress["ip"].string())) continue;
-    if (std::ranges::none_of(now.census.nodes(), [&](const auto& node) {
-          return *address == Ip(node.second.address) || address == node.second.address6;
-        }))
-      return true;
-  }
-  return false;
-}
-
 bool is_ours(const Now& now, json::Node service) {
-  return api::is_balanced_by_nodes(service) && !has_foreign_status(now, service);
+  return api::is_balanced_by_nodes(service) && !has_foreign_status(now, service) &&
+         !uses_pool(now, service);
 }
 
 bool is_served(json::Node service) {
@@ -76,7 +57,7 @@ std::string taken_by(const Now& now, const Parsed& service) {
   bool is_earlier = true;
   api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& object) {
     is_earlier = is_earlier && object->uid() != service.ref->uid();
-    if (!owner.empty() || !may_be_ours(*object) || object->deleting()) return;
+    if (!owner.empty() || !may_be_load_balancer(*object) || object->deleting()) return;
     json::Tree tree;
     const json::Node other = object->parse(tree);
     const bool goes_first =
@@ -124,12 +105,8 @@ std::string addresses_for(const Now& now, const api::Key& key, json::Node servic
 // Removes our condition from a Service that is no longer ours.
 api::Plan release(const Parsed& service) {
   api::Plan plan;
-  const json::Node status = service.node["status"];
-  if (const json::Node condition = api::find_condition(status, kAssigned)) {
-    status["conditions"].remove_child(condition);
-    if (status["conditions"].size() == 0) status.remove("conditions");
+  if (remove_service_condition(service.node, kNodesCondition))
     plan.calls.push_back(update_call(service, api::Subresource::kStatus));
-  }
   if (api::is_balanced_by_nodes(service.node))
     plan.notes.push_back({service.ref,
                           false,
@@ -143,42 +120,35 @@ api::Plan release(const Parsed& service) {
 Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
   api::Plan plan;
   const api::ObjectRef object = now.state.get(api::kService, key.ns, key.name);
-  if (!now.balances || !object || object->deleting() || !may_be_ours(*object)) return plan;
+  if (!now.balances || !object || object->deleting() || !may_be_load_balancer(*object)) return plan;
   const Parsed service = parse(object);
+  if (uses_pool(now, service.node)) return plan;
   if (!is_ours(now, service.node)) return release(service);
   const std::string taken = taken_by(now, service);
   const std::string addresses =
       taken.empty() ? addresses_for(now, key, service.node) : std::string();
-  std::string before;
-  for (const json::Node ingress : service.node["status"]["loadBalancer"]["ingress"])
-    before += join({" ", ingress["ip"].string()});
+  const std::string before = ingress_addresses(service.node);
   if (!taken.empty())
     plan.notes.push_back({object,
                           true,
                           "SyncLoadBalancerFailed",
                           join({"Error syncing load balancer: the Service requests ", taken}),
                           {}});
-  const json::Node condition = api::find_condition(service.node["status"], kAssigned);
+  const json::Node condition = api::find_condition(service.node["status"], kNodesCondition);
   if (addresses == before && condition["message"].string() == trim(addresses)) return plan;
   if (!service.node["spec"]["loadBalancerIP"].string().empty())
-    plan.notes.push_back(
-        {object,
-         true,
-         "LoadBalancerIPIgnored",
-         "spec.loadBalancerIP has no effect: the Service is served at the nodes' addresses",
-         {}});
+    plan.notes.push_back({object,
+                          true,
+                          "LoadBalancerIPIgnored",
+                          "spec.loadBalancerIP has no effect: the Service is served at the nodes' "
+                          "addresses, not from "
+                          "a load-balancer-pool",
+                          {}});
   api::set_condition(service.node.object("status"),
-                     {kAssigned, addresses.empty() ? "False" : "True",
+                     {kNodesCondition, addresses.empty() ? "False" : "True",
                       addresses.empty() ? "Pending" : "Assigned", std::string(trim(addresses))},
                      now.wall);
-  const json::Node balancer = service.node.object("status").object("loadBalancer");
-  balancer.clear();
-  for (const std::string_view address : split(addresses, ' ')) {
-    if (address.empty()) continue;
-    const json::Node ingress = balancer.array("ingress").append_object();
-    ingress.set("ip", address);
-    ingress.set("ipMode", "VIP");
-  }
+  set_ingress_addresses(service.node, addresses);
   plan.add(update_call(service, api::Subresource::kStatus),
            {object,
             false,
@@ -190,16 +160,16 @@ Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
 
 void wake_all(const api::State& state, Keys& keys) {
   api::for_each(state, api::kService, {}, [&](const api::ObjectRef& object) {
-    if (may_be_ours(*object))
+    if (may_be_load_balancer(*object))
       keys.insert({&api::kService, std::string(object->ns()), std::string(object->name())});
   });
 }
 
 // What one lets go of is free for the others.
 void wake_for_service(const News& change, const api::State& state, Keys& keys) {
-  if (change.before && may_be_ours(*change.before))
+  if (change.before && may_be_load_balancer(*change.before))
     wake_all(state, keys);
-  else if (may_be_ours(*change.after))
+  else if (may_be_load_balancer(*change.after))
     wake_itself(change, state, keys);
 }
 

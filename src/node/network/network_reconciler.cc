@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/network/overlap.h"
+#include "node/network/peer_tunnel.h"
 #include "node/runtime/addresses.h"
 
 namespace coracle::node {
@@ -44,6 +45,10 @@ uint32_t uplink_mtu(const port::NetworkState& state, Ip4 node_ip) {
     if (is_uplink && !link.is_loopback && (mtu == 0 || link.mtu < mtu)) mtu = link.mtu;
   }
   return mtu;
+}
+
+uint32_t smallest_mtu(const Networks& pods) {
+  return pods.six ? kMtuMin6 : kMtuMin4;
 }
 
 std::string forward_drop_remedy(const std::string& bridge) {
@@ -120,7 +125,9 @@ Result<> NetworkReconciler::repair_bridge(const port::NetworkState& state) {
   uint32_t mtu = options_.mtu != 0 ? options_.mtu : uplink_mtu(state, options_.node_ip);
   if (mtu == 0 && bridge == nullptr) return made;
   if (mtu == 0) mtu = bridge->mtu;
-  mtu = std::clamp(mtu, options_.node_cidr.six ? kMtuMin6 : kMtuMin4, kMtuMax);
+  const port::LinkState* tunnel = link_named(state, tunnel_link_name(options_.bridge));
+  if (tunnel != nullptr && options_.mtu == 0) mtu = std::min(mtu, tunnel->mtu);
+  mtu = std::clamp(mtu, smallest_mtu(options_.node_cidr), kMtuMax);
   if (bridge == nullptr || bridge->mtu != mtu) TRY(ports_.host.set_mtu(options_.bridge, mtu));
   return made;
 }

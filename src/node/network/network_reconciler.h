@@ -33,6 +33,7 @@ struct NetworkOptions {
 // The smaller MTU of the links that hold the node's address and the default route. 0: neither
 // exists.
 uint32_t uplink_mtu(const port::NetworkState& state, Ip4 node_ip);
+uint32_t smallest_mtu(const Networks& pods);
 
 // What an operator is told about a chain that HostNetwork::find_forward_drop() named.
 std::string forward_drop_remedy(const std::string& bridge);

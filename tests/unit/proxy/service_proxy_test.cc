@@ -21,11 +21,22 @@ class Kernel final : public port::PacketFilter {
     if (ruleset.service_cidr.is_ip6() && refuses_ip6) return fail(Code::kUnavailable, "no");
     return {};
   }
+  bool update(const port::ServiceChanges& changes) override {
+    if (!takes_updates) return false;
+    std::string text = "update:";
+    for (const port::VirtualPort& at : changes.removed)
+      text += " -" + at.address.text();
+    for (const port::VirtualService& each : changes.added)
+      text += " +" + each.at.address.text();
+    applied.push_back(std::move(text));
+    return true;
+  }
   Result<> remove() override { return {}; }
 
   std::vector<std::string> taken() { return std::exchange(applied, {}); }
   std::vector<std::string> applied;
   bool refuses_ip6 = false;
+  bool takes_updates = false;
 };
 
 using Texts = std::vector<std::string>;
@@ -68,6 +79,27 @@ TEST_F(ServiceProxyTest, EachFamilyHasARulesetOfItsOwn) {
   kernel_.taken();
   put_service(R"("fd43::7","10.43.0.7")");
   EXPECT_EQ(kernel_.taken(), (Texts{"10.43.0.0/16: 10.43.0.7 10.43.0.10", "fd43::/112: fd43::7"}));
+}
+
+TEST_F(ServiceProxyTest, AChangeIsSentAloneAndOnlyToItsFamily) {
+  kernel_.takes_updates = true;
+  start(true);
+  kernel_.taken();
+  put_service(R"("10.43.0.7")");
+  put_service(R"("10.43.0.7")");
+  put_service(R"("10.43.0.8")");
+  EXPECT_EQ(kernel_.taken(), (Texts{"update: +10.43.0.7", "update: -10.43.0.7 +10.43.0.8"}));
+}
+
+TEST_F(ServiceProxyTest, APortThatTwoServicesWantPassesToTheOther) {
+  kernel_.takes_updates = true;
+  put_service(R"("10.43.0.7")");
+  client_.put(api::kService, R"({"metadata":{"name":"zoo","namespace":"shop"},"spec":{
+      "clusterIPs":["10.43.0.7"],"ports":[{"port":80}]}})");
+  start(false);
+  kernel_.taken();
+  put_service(R"("10.43.0.8")");
+  EXPECT_EQ(kernel_.taken(), Texts{"10.43.0.0/16: 10.43.0.7 10.43.0.8 10.43.0.10"});
 }
 
 TEST_F(ServiceProxyTest, AFamilyThatFailsIsTriedAgainAlone) {

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "port/linux/nft/tunnel_filter.h"
+
+#include <netinet/in.h>
+// After netinet/in.h, whose types it would otherwise define again.
+#include <linux/netfilter.h>
+
+#include "port/linux/nft/nft_expressions.h"
+#include "port/linux/nft/slots.h"
+
+namespace coracle::port_linux {
+namespace {
+
+constexpr const char* kTunnelTable = "coracle_tunnel";
+constexpr NftSet kTunnelPeers{"peers", {Part::kAddress}};
+constexpr NftChain kTunnelInput{"input", "filter", NF_INET_LOCAL_IN, -3};
+constexpr NftChain kTunnelForward{"forward", "filter", NF_INET_FORWARD, -3};
+
+NftRuleText tunnel_rule(const NftBatch& batch, const NftChain& chain, uint16_t port) {
+  constexpr uint32_t kVniOffset = 12;  // from the start of the UDP header
+  constexpr char kVni[] = {0, static_cast<char>(kTunnelVni >> 8), static_cast<char>(kTunnelVni)};
+  NftRuleText rule(batch, chain.name);
+  rule.if_protocol(IPPROTO_UDP).destination_port();
+  rule.equals(std::string_view(Registers().put(port)).substr(0, 2));
+  rule.payload(NFT_PAYLOAD_TRANSPORT_HEADER, kVniOffset, sizeof kVni).equals({kVni, sizeof kVni});
+  return rule;
+}
+
+// What this node forwards for a Pod or a Service is masqueraded, and a peer would take it for ours.
+void add_tunnel_rules(NftBatch& batch, const port::TunnelPlan& plan) {
+  const auto input = [&] { return tunnel_rule(batch, kTunnelInput, plan.port); };
+  const auto forward = [&] { return tunnel_rule(batch, kTunnelForward, plan.port); };
+  batch.add_rule(input().source_address().not_in_set(kTunnelPeers.name).drop().get());
+  batch.add_rule(input().if_entering_by(plan.pod_link).drop().get());
+  batch.add_rule(forward().if_entering_by(plan.pod_link).drop().get());
+  batch.add_rule(forward().if_entering_by(plan.link).drop().get());
+  batch.add_rule(forward().if_dnat().drop().get());
+}
+
+}  // namespace
+
+Result<> TunnelFilter::apply(const port::TunnelPlan& plan) {
+  TRY(session_.open());
+  if (applied_ && applied_->peers == plan.peers && applied_->port == plan.port &&
+      session_.is_intact(kIpv4, kTunnelTable))
+    return {};
+  applied_.reset();
+  NftBatch batch(kIpv4, 0, kTunnelTable);
+  batch.add_table();
+  batch.delete_table();
+  batch.add_table();
+  batch.add_set(kTunnelPeers);
+  batch.add_chain(kTunnelInput);
+  batch.add_chain(kTunnelForward);
+  add_tunnel_rules(batch, plan);
+  for (const port::TunnelPeer& peer : plan.peers)
+    batch.put_element(kTunnelPeers.name, Ip(peer.address).bytes(), {});
+  TRY(session_.commit_whole_table(batch));
+  applied_ = plan;
+  return {};
+}
+
+Result<> TunnelFilter::remove() {
+  TRY(session_.open());
+  applied_.reset();
+  return session_.delete_table(kIpv4, kTunnelTable);
+}
+
+}  // namespace coracle::port_linux

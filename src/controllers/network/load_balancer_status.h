@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the two controllers of LoadBalancer Services share. A condition records the addresses that
+// each has written; a status with any other address is another controller's.
+#pragma once
+
+#include "controllers/controller.h"
+
+namespace coracle::controllers {
+
+inline constexpr std::string_view kNodesCondition = "coracle.io/NodeAddresses";
+
+bool may_be_load_balancer(const api::Object& service);  // or was one of ours; without parsing
+bool has_foreign_status(const Now& now, json::Node service);
+// A Service keeps its pool addresses under a leader that has no pool.
+bool uses_pool(const Now& now, json::Node service);
+
+std::string ingress_addresses(json::Node service);  // " 192.0.2.1 2001:db8::1"
+void set_ingress_addresses(json::Node service, std::string_view addresses);
+bool remove_service_condition(json::Node service, std::string_view type);  // false: it had none
+
+}  // namespace coracle::controllers
