@@ -46,6 +46,8 @@ struct Config : ClusterNetworks {
   int64_t max_pods = 0;
   bool metered = false;
   std::string eviction_hard;
+  std::string system_reserved;
+  std::string allowed_unsafe_sysctls;
   std::string crun;
   std::string shim;
   std::string pid_file;

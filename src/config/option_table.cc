@@ -208,6 +208,13 @@ constexpr Option kOptions[] = {
         .computed_default("memory.available<100Mi or 5%, nodefs.available<1Gi or 10% (the smaller "
                           "of each), nodefs.inodesFree<5%, pid.available<2%")
         .help("thresholds at which Pods are evicted; a limit of 0 disables a signal"),
+    OptionRow("system-reserved", "RESOURCE=AMOUNT,...", &Config::system_reserved)
+        .of(kDaemons)
+        .computed_default("memory=16Mi and 5% of the RAM, at most 256Mi; cpu=0")
+        .help("CPU and memory that Pods cannot have"),
+    OptionRow("allowed-unsafe-sysctls", "NAME,...", &Config::allowed_unsafe_sysctls)
+        .of(kDaemons)
+        .help("further sysctls that Pods may set; a name may end with *"),
     OptionRow("private-registry", "FILE", &Config::private_registry)
         .of(kDaemons | kImage)
         .default_value(kDefaultRegistriesFile)

@@ -1,14 +1,35 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include <sys/resource.h>
 
 #include "cli/cli.h"
 #include "daemon/daemon_commands.h"
 
 extern "C" char** environ;  // NOLINT: the name is POSIX's
 
+namespace {
+
+// Containers inherit the daemon's limits, and init systems give it 1024 open files. The soft limit
+// stays moderate, because some programs close every descriptor up to it.
+void raise_open_files_limit() {
+  constexpr rlim_t kSoft = 65'536;
+  constexpr rlim_t kHard = 1'048'576;
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  for (const rlim_t hard : {std::max(kHard, limit.rlim_max), limit.rlim_max}) {
+    const rlimit raised{std::max(limit.rlim_cur, std::min(kSoft, hard)), hard};
+    if (setrlimit(RLIMIT_NOFILE, &raised) == 0) return;
+  }
+}
+
+}  // namespace
+
 int main(int count, char** values) {
+  raise_open_files_limit();
   const std::vector<std::string> arguments(values + 1, values + count);
   std::vector<std::pair<std::string, std::string>> environment;
   for (char** entry = environ; *entry != nullptr; ++entry) {

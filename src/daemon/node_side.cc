@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "config/image_settings.h"
 #include "config/node_taints.h"
+#include "config/pod_settings.h"
 #include "control/runtime_version.h"
 
 namespace coracle::daemon {
@@ -79,6 +80,7 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   node::AgentOptions options;
   options.node_name = layout.node_name;
   TRY(apply_image_settings(config_, options));
+  TRY(apply_pod_settings(config_, machine_.disk(), options));
   options.run_directory = config_.run_dir;
   options.pod_cidr = layout.node_cidr;
   options.bridge = config_.bridge;

@@ -41,6 +41,7 @@ struct AgentOptions {
   std::string kubelet_version = "v1.36.2+coracle";
   int64_t reserved_memory_bytes = 0;  // allocatable = capacity - reserved
   int64_t reserved_cpu_millis = 0;
+  std::vector<std::string> allowed_unsafe_sysctls;  // names, and patterns such as "net.*"
   std::string storage_directory() const { return data_directory + "/storage"; }
   bool monitor_data_disk = false;
   Thresholds eviction = default_thresholds();

@@ -96,8 +96,19 @@ int hold_processes(const Words& words) {
   }
 }
 
+// Enters the new namespaces and makes the mounts of type "peer" from word `first` on. Each call
+// holds one clone across the change of the namespace.
+bool own_namespaces_with_peers(const Words& words, long first, Writer& message) {
+  while (first + 3 < words.count && !same(words.word(first), "peer"))
+    first += 4;
+  if (first + 3 >= words.count) return own_namespaces(words, message);
+  const long clone = clone_mount(words.word(first + 1));
+  return own_namespaces_with_peers(words, first + 4, message) &&
+         attach_mount(clone, words.word(first + 2), message);
+}
+
 bool set_up(const Words& words, Writer& message) {
-  if (!own_namespaces(words, message)) return false;
+  if (!own_namespaces_with_peers(words, 8, message)) return false;
   if (same(words.word(7), "pod")) place.first_pid = hold_processes(words);
   if (place.first_pid < 0) {
     message.put("cannot fork the init process of the PID namespace").cause(place.first_pid);
@@ -107,6 +118,7 @@ bool set_up(const Words& words, Writer& message) {
   sys_mkdir("c", 0700);
   sys_mkdir("crun", 0700);
   for (long i = 8; i + 3 < words.count; i += 4) {
+    if (same(words.word(i), "peer")) continue;
     // Words of a command line follow each other in memory, each ended by a NUL: they are a record.
     const char* start = words.word(i);
     const char* end = words.word(i + 3) + length(words.word(i + 3)) + 1;

@@ -30,6 +30,7 @@ constexpr Option kOptions[] = {
     {"strictatime", MS_STRICTATIME, 0},
     {"bind", MS_BIND, 0},
     {"rbind", MS_BIND | MS_REC, 0},
+    {"rshared", MS_SHARED, 0},
     {"rprivate", 0, 0},
     {"private", 0, 0},
     {"defaults", 0, 0},
@@ -73,6 +74,10 @@ long bind_beneath(const char* root, const char* path, const char* target) {
   return error;
 }
 
+long share(const char* target) {
+  return sys_mount(nullptr, target, nullptr, MS_SHARED | MS_REC, nullptr);
+}
+
 long mount_one(const char* type, const char* source, const char* target, const char* options) {
   if (same(type, "subpath")) return bind_beneath(source, options, target);
   Text<4096> data;  // the kernel takes one page
@@ -82,6 +87,7 @@ long mount_one(const char* type, const char* source, const char* target, const c
   const unsigned long wanted = flags & ~static_cast<unsigned long>(MS_BIND | MS_REC);
   const long error = sys_mount(source, target, nullptr, MS_BIND | MS_REC, nullptr);
   if (error != 0 || wanted == 0) return error;
+  if (wanted == MS_SHARED) return share(target);
   return sys_mount(nullptr, target, nullptr, MS_REMOUNT | MS_BIND | wanted, nullptr);
 }
 
@@ -115,6 +121,22 @@ void undo_mounts(Record mounts, unsigned made) {
     walk.field();
     sys_unmount(walk.field(), kDetach | kNoFollow);
   }
+}
+
+long clone_mount(const char* source) {
+  constexpr long kCloneTree = 1 | 0x8000 | O_CLOEXEC;  // OPEN_TREE_CLONE, AT_RECURSIVE
+  return sys(__NR_open_tree, static_cast<long>(AT_FDCWD), source, kCloneTree);
+}
+
+bool attach_mount(long clone, const char* target, Writer& message) {
+  constexpr long kFromDescriptor = 4;  // MOVE_MOUNT_F_EMPTY_PATH
+  long error = clone < 0 ? clone
+                         : sys(__NR_move_mount, clone, "", static_cast<long>(AT_FDCWD), target,
+                               kFromDescriptor);
+  if (clone >= 0) sys_close(static_cast<int>(clone));
+  if (error == 0) error = share(target);
+  if (error != 0) message.put("mount peer on ").put(target).cause(error);
+  return error == 0;
 }
 
 bool own_mounts(Writer& message) {

@@ -11,9 +11,10 @@
 #include "node/pod/detached_pod.h"
 #include "node/pod/pod_actor.h"
 #include "node/pod/pod_files.h"
-#include "node/runtime/bundle.h"
 #include "node/runtime/container_start.h"
 #include "node/runtime/links.h"
+#include "node/runtime/sysctls.h"
+#include "node/volume/propagation.h"
 #include "node/volume/volumes.h"
 
 namespace coracle::node {
@@ -61,7 +62,7 @@ void PodActor::clean_up() {
 // --- The sandbox
 
 bool PodActor::create_sandbox(json::Node pod) {
-  const std::string sysctl = forbidden_sysctl(pod);
+  const std::string sysctl = forbidden_sysctl(pod, around_.options.allowed_unsafe_sysctls);
   if (!sysctl.empty()) {
     record_.failed = true;
     record_.reason = "SysctlForbidden";
@@ -103,7 +104,12 @@ bool PodActor::create_sandbox(json::Node pod) {
     return true;
   }
   record_.ip6 = record_.ip ? around_.addresses.ip6_of(*record_.ip) : std::nullopt;
-  return ask_for_sandbox(pod, memory_volumes(volumes));
+  for (const std::string& problem : propagation_problems(volumes))
+    warn("MountPropagation", problem);
+  std::vector<port::SandboxMount> mounts = memory_volumes(volumes);
+  for (port::SandboxMount& mount : bidirectional_volumes(volumes))
+    mounts.push_back(std::move(mount));
+  return ask_for_sandbox(pod, std::move(mounts));
 }
 
 bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> mounts) {

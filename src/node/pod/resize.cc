@@ -84,7 +84,9 @@ void PodActor::resize(json::Node pod) {
     else  // on its way to another start
       record_.resize = {kInProgress, {}, {}};
   }
-  if (!record_.resize.type.empty()) wake(around_.ports.clock.now() + kAgainAfter);
+  if (!record_.resize.type.empty()) return wake(around_.ports.clock.now() + kAgainAfter);
+  around_.cgroups.configure_pod(
+      record_.uid, pod, around_.machine.memory_bytes - around_.options.reserved_memory_bytes);
 }
 
 void PodActor::resize_container(ContainerState& state,
@@ -98,6 +100,7 @@ void PodActor::resize_container(ContainerState& state,
     return schedule();
   }
   const std::string path = around_.cgroups.container_path(record_.uid, state.id());
+  around_.cgroups.lift_pod_limits(record_.uid);
   const Result<> done = around_.cgroups.limit(path, container["resources"]);
   if (!done) {
     record_.resize = {kInProgress, "Error", done.error().message};

@@ -10,82 +10,21 @@
 #include "base/limits.h"
 #include "json/writer.h"
 #include "node/pod/spec.h"
+#include "node/runtime/capabilities.h"
 #include "node/runtime/seccomp.h"
+#include "node/runtime/sysctls.h"
 
 namespace coracle::node {
 
 namespace {
 
-constexpr int64_t kPeriod = 100'000;  // us, of the CPU quota
-
-// linux/capability.h, by number.
-constexpr std::array<std::string_view, 41> kCapabilities = {"CHOWN",
-                                                            "DAC_OVERRIDE",
-                                                            "DAC_READ_SEARCH",
-                                                            "FOWNER",
-                                                            "FSETID",
-                                                            "KILL",
-                                                            "SETGID",
-                                                            "SETUID",
-                                                            "SETPCAP",
-                                                            "LINUX_IMMUTABLE",
-                                                            "NET_BIND_SERVICE",
-                                                            "NET_BROADCAST",
-                                                            "NET_ADMIN",
-                                                            "NET_RAW",
-                                                            "IPC_LOCK",
-                                                            "IPC_OWNER",
-                                                            "SYS_MODULE",
-                                                            "SYS_RAWIO",
-                                                            "SYS_CHROOT",
-                                                            "SYS_PTRACE",
-                                                            "SYS_PACCT",
-                                                            "SYS_ADMIN",
-                                                            "SYS_BOOT",
-                                                            "SYS_NICE",
-                                                            "SYS_RESOURCE",
-                                                            "SYS_TIME",
-                                                            "SYS_TTY_CONFIG",
-                                                            "MKNOD",
-                                                            "LEASE",
-                                                            "AUDIT_WRITE",
-                                                            "AUDIT_CONTROL",
-                                                            "SETFCAP",
-                                                            "MAC_OVERRIDE",
-                                                            "MAC_ADMIN",
-                                                            "SYSLOG",
-                                                            "WAKE_ALARM",
-                                                            "BLOCK_SUSPEND",
-                                                            "AUDIT_READ",
-                                                            "PERFMON",
-                                                            "BPF",
-                                                            "CHECKPOINT_RESTORE"};
-
-constexpr std::array<std::string_view, 14> kDefaultCapabilities = {
-    "CHOWN",   "DAC_OVERRIDE", "FSETID",           "FOWNER",
-    "MKNOD",   "NET_RAW",      "SETGID",           "SETUID",
-    "SETFCAP", "SETPCAP",      "NET_BIND_SERVICE", "SYS_CHROOT",
-    "KILL",    "AUDIT_WRITE"};
-
-constexpr std::array<std::string_view, 10> kMaskedPaths = {
-    "/proc/acpi",          "/proc/asound",     "/proc/kcore",       "/proc/keys",
-    "/proc/latency_stats", "/proc/timer_list", "/proc/timer_stats", "/proc/sched_debug",
-    "/proc/scsi",          "/sys/firmware"};
+constexpr std::array<std::string_view, 12> kMaskedPaths = {
+    "/proc/acpi",       "/proc/asound",      "/proc/interrupts",
+    "/proc/kcore",      "/proc/keys",        "/proc/latency_stats",
+    "/proc/timer_list", "/proc/timer_stats", "/proc/sched_debug",
+    "/proc/scsi",       "/sys/firmware",     "/sys/devices/virtual/powercap"};
 constexpr std::array<std::string_view, 5> kReadOnlyPaths = {"/proc/bus", "/proc/fs", "/proc/irq",
                                                             "/proc/sys", "/proc/sysrq-trigger"};
-
-constexpr std::array<std::string_view, 12> kSafeSysctls = {"kernel.shm_rmid_forced",
-                                                           "net.ipv4.ip_local_port_range",
-                                                           "net.ipv4.tcp_syncookies",
-                                                           "net.ipv4.ping_group_range",
-                                                           "net.ipv4.ip_unprivileged_port_start",
-                                                           "net.ipv4.ip_local_reserved_ports",
-                                                           "net.ipv4.tcp_keepalive_time",
-                                                           "net.ipv4.tcp_fin_timeout",
-                                                           "net.ipv4.tcp_keepalive_intvl",
-                                                           "net.ipv4.tcp_keepalive_probes",
-                                                           "net.ipv4.tcp_rmem",
-                                                           "net.ipv4.tcp_wmem"};
 
 struct BaseMount {
   std::string_view target;
@@ -103,21 +42,13 @@ constexpr std::array<BaseMount, 6> kBaseMounts = {{
 
 using Strings = std::vector<std::string>;
 
-bool contains(json::Node list, std::string_view name) {
-  for (const json::Node item : list) {
-    std::string_view text = item.string();
-    if (text.starts_with("CAP_")) text.remove_prefix(4);
-    if (text == name) return true;
-  }
-  return false;
-}
-
 class Config {
  public:
   explicit Config(const Bundle& bundle)
       : b_(bundle),
         out_(text_),
-        security_(bundle.container["securityContext"]) {}
+        security_(bundle.container["securityContext"]),
+        capabilities_(container_capabilities(bundle.container, bundle.capabilities)) {}
   std::string write();
 
  private:
@@ -130,6 +61,7 @@ class Config {
              std::string_view source,
              const Strings& options);
   void linux_part();
+  void root_propagation();
   void devices();
   void namespaces();
   void resources();
@@ -137,13 +69,13 @@ class Config {
   void seccomp();
   void list(std::string_view name, const Strings& items);
   bool privileged() const { return security_["privileged"].boolean(); }
-  bool has_capability(size_t index) const;
   json::Node pod_security() const { return b_.pod["spec"]["securityContext"]; }
 
   const Bundle& b_;
   std::string text_;
   json::Writer out_;
   json::Node security_;
+  std::vector<std::string_view> capabilities_;
 };
 
 std::string Config::write() {
@@ -179,8 +111,10 @@ void Config::process() {
   out_.member("gid", int64_t{b_.user.gid});
   out_.key("additionalGids");
   out_.begin_array();
-  for (const uint32_t group : b_.user.groups)
-    out_.value(int64_t{group});
+  out_.value(int64_t{b_.user.gid});  // or a set-group-ID program would drop it
+  for (const uint32_t group : b_.user.groups) {
+    if (group != b_.user.gid) out_.value(int64_t{group});
+  }
   out_.end_array();
   out_.end_object();
   list("args", b_.arguments);
@@ -206,22 +140,10 @@ void Config::selinux_label() {
   out_.member("selinuxLabel", std::string_view(label));
 }
 
-bool Config::has_capability(size_t index) const {
-  if ((b_.capabilities >> index & 1) == 0) return false;
-  if (privileged()) return true;
-  const std::string_view name = kCapabilities[index];
-  const json::Node change = security_["capabilities"];
-  if (contains(change["add"], name) || contains(change["add"], "ALL"))
-    return !contains(change["drop"], name);
-  if (contains(change["drop"], name) || contains(change["drop"], "ALL")) return false;
-  return std::ranges::find(kDefaultCapabilities, name) != kDefaultCapabilities.end();
-}
-
 void Config::capabilities() {
   Strings held;
-  for (size_t i = 0; i < kCapabilities.size(); ++i) {
-    if (has_capability(i)) held.push_back(join({"CAP_", kCapabilities[i]}));
-  }
+  for (const std::string_view name : capabilities_)
+    held.push_back(join({"CAP_", name}));
   out_.key("capabilities");
   out_.begin_object();
   for (const std::string_view set : {"bounding", "effective", "permitted"})
@@ -262,6 +184,7 @@ void Config::linux_part() {
   out_.key("linux");
   out_.begin_object();
   out_.member("cgroupsPath", std::string_view(b_.cgroup_path));
+  root_propagation();
   devices();
   namespaces();
   resources();
@@ -272,6 +195,16 @@ void Config::linux_part() {
   }
   seccomp();
   out_.end_object();
+}
+
+// A private root would cut off every mount of the container from its source.
+void Config::root_propagation() {
+  for (const std::string_view propagation : {"rshared", "rslave"}) {
+    const auto has = [propagation](const BindMount& bind) {
+      return bind.propagation == propagation;
+    };
+    if (std::ranges::any_of(b_.binds, has)) return out_.member("rootfsPropagation", propagation);
+  }
 }
 
 void Config::devices() {
@@ -297,7 +230,8 @@ void Config::devices() {
 void Config::namespaces() {
   out_.key("namespaces");
   out_.begin_array();
-  for (const std::string_view type : {"mount", "pid"}) {
+  for (const std::string_view type : {"mount", "pid", "cgroup"}) {
+    if (type == "cgroup" && (!b_.cgroup_features.unified || privileged())) continue;
     if (type == "pid" && b_.pod["spec"]["hostPID"].boolean()) continue;
     out_.begin_object();
     out_.member("type", type);
@@ -319,11 +253,7 @@ void Config::namespaces() {
 }
 
 void Config::resources() {
-  const json::Node limits = b_.container["resources"]["limits"];
-  const json::Node requests = b_.container["resources"]["requests"];
-  const int64_t memory = api::quantity_value(limits["memory"].string()).value_or(0);
-  const int64_t cpu = api::quantity_millis(limits["cpu"].string()).value_or(0);
-  const int64_t asked = api::quantity_millis(requests["cpu"].string()).value_or(cpu);
+  const CgroupLimits wanted = container_limits(b_.container["resources"]);
   out_.key("resources");
   out_.begin_object();
   out_.key("devices");
@@ -333,20 +263,30 @@ void Config::resources() {
   out_.member("access", "rwm");
   out_.end_object();
   out_.end_array();
-  if (memory > 0) {
+  if (wanted.memory_bytes > 0) {
     out_.key("memory");
     out_.begin_object();
-    out_.member("limit", memory);
+    out_.member("limit", wanted.memory_bytes);
+    if (b_.cgroup_features.swap) out_.member("swap", wanted.memory_bytes);  // memory and swap
     out_.end_object();
   }
   out_.key("cpu");
   out_.begin_object();
-  out_.member("shares", std::clamp<int64_t>(asked * 1024 / 1000, 2, 262'144));
-  if (cpu > 0) {
-    out_.member("quota", std::max<int64_t>(cpu * kPeriod / 1000, 1000));
-    out_.member("period", kPeriod);
+  out_.member("shares", cpu_shares(wanted.cpu_request_millis));
+  if (wanted.cpu_limit_millis > 0) {
+    out_.member("quota", cpu_quota(wanted.cpu_limit_millis));
+    out_.member("period", kCpuPeriod);
   }
   out_.end_object();
+  if (b_.cgroup_features.unified) {
+    out_.key("unified");
+    out_.begin_object();
+    // Versions of crun convert shares differently, and a resize must agree with the start.
+    out_.member("cpu.weight",
+                std::string_view(std::to_string(cpu_weight(wanted.cpu_request_millis))));
+    out_.member("memory.oom.group", "1");
+    out_.end_object();
+  }
   out_.key("pids");
   out_.begin_object();
   out_.member("limit", static_cast<int64_t>(limits::kPidsPerPodMax));
@@ -360,14 +300,14 @@ void Config::sysctls() {
   out_.key("sysctl");
   out_.begin_object();
   for (const json::Node sysctl : list)
-    out_.member(sysctl["name"].string(), sysctl["value"].string());
+    out_.member(dotted_sysctl(sysctl["name"].string()), sysctl["value"].string());
   out_.end_object();
 }
 
 void Config::seccomp() {
   if (!has_seccomp_filter(b_.pod, b_.container)) return;
   out_.key("seccomp");
-  out_.raw(default_seccomp());
+  out_.raw(b_.seccomp.empty() ? default_seccomp(capabilities_) : b_.seccomp);
 }
 
 }  // namespace
@@ -377,10 +317,7 @@ std::string oci_config(const Bundle& bundle) {
 }
 
 bool has_seccomp_filter(json::Node pod, json::Node container) {
-  if (container["securityContext"]["privileged"].boolean()) return false;
-  const json::Node own = container["securityContext"]["seccompProfile"];
-  const json::Node profile = own ? own : pod["spec"]["securityContext"]["seccompProfile"];
-  return profile["type"].string() == "RuntimeDefault";
+  return static_cast<bool>(seccomp_profile(pod, container));
 }
 
 int64_t oom_score_adjust(json::Node pod,
@@ -389,8 +326,10 @@ int64_t oom_score_adjust(json::Node pod,
                          int64_t own) {
   const Qos qos = qos_of(pod);
   int64_t score = 1000;
-  if (qos == Qos::kGuaranteed) score = -997;
-  if (qos == Qos::kBurstable) {  // upstream pkg/kubelet/qos/policy.go
+  if (qos == Qos::kGuaranteed ||
+      pod["spec"]["priorityClassName"].string() == "system-node-critical") {
+    score = -997;
+  } else if (qos == Qos::kBurstable) {  // upstream pkg/kubelet/qos/policy.go
     const json::Node resources = container["resources"];
     const std::string_view asked =
         resources["requests"]["memory"].string(resources["limits"]["memory"].string());
@@ -400,17 +339,6 @@ int64_t oom_score_adjust(json::Node pod,
     score = std::clamp<int64_t>(1000 - static_cast<int64_t>(1000 * share), 3, 999);
   }
   return std::max(score, own);
-}
-
-std::string forbidden_sysctl(json::Node pod) {
-  for (const json::Node sysctl : pod["spec"]["securityContext"]["sysctls"]) {
-    const std::string_view name = sysctl["name"].string();
-    const bool is_safe = std::ranges::find(kSafeSysctls, name) != kSafeSysctls.end();
-    const bool is_hosts =
-        pod["spec"][name.starts_with("net.") ? "hostNetwork" : "hostIPC"].boolean();
-    if (!is_safe || is_hosts) return join({"forbidden sysctl: \"", name, "\" not allowlisted"});
-  }
-  return {};
 }
 
 }  // namespace coracle::node

@@ -10,6 +10,7 @@
 
 #include "json/tree.h"
 #include "node/image/image.h"
+#include "node/runtime/cgroup_limits.h"
 #include "node/runtime/devices.h"
 #include "node/runtime/users.h"
 #include "node/volume/volumes.h"
@@ -31,6 +32,8 @@ struct Bundle {
   int64_t oom_score_adjust = 0;
   uint64_t capabilities = ~uint64_t{0};  // what the daemon may hand on, a bit each
   bool selinux = false;                  // the kernel has it
+  CgroupFeatures cgroup_features = {};
+  std::string seccomp = {};  // of a Localhost profile
 };
 
 std::string oci_config(const Bundle& bundle);
@@ -44,8 +47,5 @@ int64_t oom_score_adjust(json::Node pod,
                          json::Node container,
                          int64_t memory_capacity,
                          int64_t own);
-
-// Empty if the pod's sysctls are all safe ones; else the message of SysctlForbidden.
-std::string forbidden_sysctl(json::Node pod);
 
 }  // namespace coracle::node

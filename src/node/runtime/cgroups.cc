@@ -6,10 +6,16 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "node/pod/spec.h"
 
 namespace coracle::node {
 
 namespace {
+
+constexpr std::string_view kBurstable = "/burstable";
+constexpr std::string_view kBestEffort = "/besteffort";
+// Release 0.1.0 put every Pod directly below the parent, where it stays until it ends.
+constexpr std::string_view kQosGroups[] = {"", kBurstable, kBestEffort};
 
 // The number behind `key` in a file of "key value" lines.
 uint64_t counter(std::string_view text, std::string_view key) {
@@ -29,8 +35,120 @@ Cgroups::Cgroups(port::Disk& disk, std::string mount, std::string parent)
   unified_ = disk_.stat(mount_ + "/cgroup.controllers").has_value();
 }
 
+std::string Cgroups::file(std::string_view controller,
+                          std::string_view path,
+                          std::string_view name) const {
+  return join({mount_, unified_ ? "" : "/", unified_ ? "" : controller, path, "/", name});
+}
+
+Result<> Cgroups::write(std::string_view controller,
+                        std::string_view path,
+                        std::string_view name,
+                        const std::string& text) const {
+  return disk_.write_file(file(controller, path, name), text, 0644);
+}
+
+// A failure here also fails the runtime, which reports it with the container.
+void Cgroups::create(const std::string& path) {
+  for (const std::string_view controller : {"cpu", "memory"}) {
+    if (!disk_.stat(file(controller, {}, {}))) continue;
+    static_cast<void>(disk_.make_directories(file(controller, path, {}), 0755));
+    for (size_t end = 0; unified_ && end != std::string::npos; end = path.find('/', end + 1))
+      static_cast<void>(
+          write({}, path.substr(0, end), "cgroup.subtree_control", join({"+", controller})));
+  }
+}
+
+Result<> Cgroups::set_cpu(const std::string& path, const CgroupLimits& limits) const {
+  const int64_t request = limits.cpu_request_millis;
+  TRY(write("cpu", path, unified_ ? "cpu.weight" : "cpu.shares",
+            std::to_string(unified_ ? cpu_weight(request) : cpu_shares(request))));
+  const std::string quota = limits.cpu_limit_millis > 0
+                                ? std::to_string(cpu_quota(limits.cpu_limit_millis))
+                            : unified_ ? "max"
+                                       : "-1";
+  if (!unified_) return write("cpu", path, "cpu.cfs_quota_us", quota);
+  return write("cpu", path, "cpu.max", join({quota, " ", std::to_string(kCpuPeriod)}));
+}
+
+// A limit below the usage would kill at once.
+Result<> Cgroups::set_memory(const std::string& path, int64_t bytes) const {
+  const uint64_t used = usage(path).memory_bytes;
+  if (bytes > 0 && used > static_cast<uint64_t>(bytes))
+    return fail(Code::kUnavailable,
+                join({"attempting to set pod memory limit (", std::to_string(bytes),
+                      ") below current usage (", std::to_string(used), ")"}));
+  return write("memory", path, unified_ ? "memory.max" : "memory.limit_in_bytes",
+               bytes > 0  ? std::to_string(bytes)
+               : unified_ ? "max"
+                          : "-1");
+}
+
+void Cgroups::configure_pod(std::string_view uid, json::Node pod, int64_t all_pods_bytes) {
+  const CgroupLimits limits = pod_limits(pod);
+  const std::string parent = "/" + parent_;
+  const auto [at, is_new] = pods_.try_emplace(std::string(uid));
+  PodGroup& group = at->second;
+  if (is_new) {
+    const Qos qos = qos_of(pod);
+    const std::string_view name = qos == Qos::kGuaranteed  ? ""
+                                  : qos == Qos::kBurstable ? kBurstable
+                                                           : kBestEffort;
+    group.path = existing_pod_path(uid);
+    if (group.path.empty()) group.path = join({parent, name, "/pod", uid});
+    create(group.path);
+    if (qos == Qos::kBestEffort) static_cast<void>(set_cpu(join({parent, kBestEffort}), {}));
+  } else if (group.limits == limits && all_pods_bytes_ == all_pods_bytes) {
+    return;
+  }
+  if (all_pods_bytes_ != all_pods_bytes && set_memory(parent, all_pods_bytes))
+    all_pods_bytes_ = all_pods_bytes;
+  group.limits = limits;
+  // The containers' own limits hold if these fail.
+  static_cast<void>(set_cpu(group.path, limits));
+  static_cast<void>(set_memory(group.path, limits.memory_bytes));
+  update_burstable();
+}
+
+// Version 1 refuses a CPU quota above the parent's.
+void Cgroups::lift_pod_limits(std::string_view uid) {
+  const auto at = pods_.find(uid);
+  if (at == pods_.end()) return;
+  PodGroup& group = at->second;
+  group.limits = {.cpu_request_millis = group.limits.cpu_request_millis};
+  static_cast<void>(set_cpu(group.path, group.limits));
+  static_cast<void>(set_memory(group.path, 0));
+}
+
+// Its Pods together compete with each Guaranteed Pod.
+void Cgroups::update_burstable() {
+  const std::string path = join({"/", parent_, kBurstable});
+  CgroupLimits sum;
+  for (const auto& [uid, group] : pods_) {
+    if (group.path.starts_with(path))
+      sum.cpu_request_millis =
+          api::capped_sum(sum.cpu_request_millis, group.limits.cpu_request_millis);
+  }
+  static_cast<void>(set_cpu(path, sum));
+}
+
+CgroupFeatures Cgroups::features() const {
+  const std::string_view swap = unified_ ? "memory.swap.max" : "memory.memsw.limit_in_bytes";
+  return {unified_, disk_.stat(file("memory", "/" + parent_, swap)).has_value()};
+}
+
+std::string Cgroups::existing_pod_path(std::string_view uid) const {
+  for (const std::string_view group : kQosGroups) {
+    std::string path = join({"/", parent_, group, "/pod", uid});
+    if (disk_.stat(file("cpu", path, {}))) return path;
+  }
+  return {};
+}
+
 std::string Cgroups::pod_path(std::string_view uid) const {
-  return join({"/", parent_, "/pod", uid});
+  if (const auto known = pods_.find(uid); known != pods_.end()) return known->second.path;
+  const std::string found = existing_pod_path(uid);
+  return found.empty() ? join({"/", parent_, "/pod", uid}) : found;
 }
 
 std::string Cgroups::container_path(std::string_view uid, std::string_view container) const {
@@ -70,36 +188,23 @@ api::Usage Cgroups::usage(const std::string& path) const {
   return usage;
 }
 
-// What the runtime writes when it starts a container (node/runtime/bundle.cc), with -1 or "max" for
-// none.
+// What the runtime writes when it starts a container. In version 1 the limit for memory and swap
+// together may never be below that for memory.
 Result<> Cgroups::limit(const std::string& path, json::Node resources) const {
-  constexpr int64_t kPeriod = 100'000;
-  const json::Node limits = resources["limits"];
-  const int64_t memory = api::quantity_value(limits["memory"].string()).value_or(0);
-  const int64_t cpu = api::quantity_millis(limits["cpu"].string()).value_or(0);
-  const int64_t asked = api::quantity_millis(resources["requests"]["cpu"].string()).value_or(cpu);
-  const int64_t shares = std::clamp<int64_t>(asked * 1024 / 1000, 2, 262'144);
-  const std::string_view none = unified_ ? "max" : "-1";
-  const std::string quota =
-      cpu == 0 ? std::string(none) : std::to_string(std::max<int64_t>(cpu * kPeriod / 1000, 1000));
-  const uint64_t used = usage(path).memory_charge;
-  if (memory > 0 && used > static_cast<uint64_t>(memory))
-    return fail(Code::kUnavailable,
-                join({"attempting to set pod memory limit (", std::to_string(memory),
-                      ") below current usage (", std::to_string(used), ")"}));
-  const auto write = [&](std::string_view controller, std::string_view file,
-                         const std::string& text) {
-    return disk_.write_file(join({mount_, unified_ ? "" : controller, path, "/", file}), text,
-                            0644);
-  };
-  TRY(write("/memory", unified_ ? "memory.max" : "memory.limit_in_bytes",
-            memory == 0 ? std::string(none) : std::to_string(memory)));
-  if (unified_) {
-    TRY(write({}, "cpu.max", join({quota, " ", std::to_string(kPeriod)})));
-    return write({}, "cpu.weight", std::to_string(1 + (shares - 2) * 9999 / 262'142));
+  const CgroupLimits limits = container_limits(resources);
+  const bool has_swap = features().swap;
+  constexpr std::string_view kBoth = "memory.memsw.limit_in_bytes";
+  if (has_swap && !unified_) TRY(write("memory", path, kBoth, "-1"));
+  const Result<> changed = set_memory(path, limits.memory_bytes);
+  if (has_swap && !unified_) {
+    const std::string in_force =
+        TRY(disk_.read_file(file("memory", path, "memory.limit_in_bytes"), 64));
+    TRY(write("memory", path, kBoth, in_force));
   }
-  TRY(write("/cpu", "cpu.cfs_quota_us", quota));
-  return write("/cpu", "cpu.shares", std::to_string(shares));
+  if (!changed) return changed;
+  if (has_swap && unified_)
+    TRY(write("memory", path, "memory.swap.max", limits.memory_bytes > 0 ? "0" : "max"));
+  return set_cpu(path, limits);
 }
 
 std::vector<std::string> Cgroups::roots() const {
@@ -113,8 +218,10 @@ std::vector<std::string> Cgroups::roots() const {
 }
 
 void Cgroups::remove_pod(std::string_view uid) {
+  const std::string group = pod_path(uid);
+  if (pods_.erase(std::string(uid)) > 0) update_burstable();
   for (const std::string& root : roots()) {
-    const std::string pod = root + pod_path(uid);
+    const std::string pod = root + group;
     const Result<std::vector<std::string>> inside = disk_.list(pod);
     if (!inside) continue;
     for (const std::string& name : *inside) {
@@ -128,17 +235,22 @@ void Cgroups::remove_pod(std::string_view uid) {
 }
 
 void Cgroups::remove_parent() {
-  for (const std::string& root : roots())
-    static_cast<void>(disk_.remove_directory(join({root, "/", parent_})));
+  all_pods_bytes_ = 0;
+  for (const std::string& root : roots()) {
+    for (const std::string_view group : {kBurstable, kBestEffort, std::string_view()})
+      static_cast<void>(disk_.remove_directory(join({root, "/", parent_, group})));
+  }
 }
 
 std::vector<std::string> Cgroups::pods() const {
   std::vector<std::string> uids;
   for (const std::string& root : roots()) {
-    const Result<std::vector<std::string>> names = disk_.list(join({root, "/", parent_}));
-    if (!names) continue;
-    for (const std::string& name : *names) {
-      if (name.starts_with("pod")) uids.push_back(name.substr(3));
+    for (const std::string_view group : kQosGroups) {
+      const Result<std::vector<std::string>> names = disk_.list(join({root, "/", parent_, group}));
+      if (!names) continue;
+      for (const std::string& name : *names) {
+        if (name.starts_with("pod")) uids.push_back(name.substr(3));
+      }
     }
   }
   sort(uids);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The control groups of pods, v1, hybrid or v2: read and removed here, made and limited by the
-// container runtime.
+// The control groups of Pods, v1, hybrid or v2, in the kubelet's hierarchy: below the parent are
+// the Guaranteed Pods and the groups `burstable` and `besteffort`. The runtime creates containers'
+// groups.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +12,7 @@
 #include "api/usage.h"
 #include "base/result.h"
 #include "json/tree.h"
+#include "node/runtime/cgroup_limits.h"
 #include "port/disk.h"
 
 namespace coracle::node {
@@ -17,7 +20,13 @@ namespace coracle::node {
 class Cgroups {
  public:
   Cgroups(port::Disk& disk, std::string mount, std::string parent);
-  std::string pod_path(std::string_view uid) const;  // "/coracle/pod<uid>"
+  // Creates the Pod's group, or takes over the one that it has, and sets its limits.
+  // `all_pods_bytes` limits the memory of all Pods together. A repeated call with the same values
+  // costs nothing.
+  void configure_pod(std::string_view uid, json::Node pod, int64_t all_pods_bytes);
+  void lift_pod_limits(std::string_view uid);        // before those of a container change
+  CgroupFeatures features() const;                   // after configure_pod()
+  std::string pod_path(std::string_view uid) const;  // "/coracle/burstable/pod<uid>"
   std::string container_path(std::string_view uid, std::string_view container) const;
   bool had_oom_kill(const std::string& path) const;
   uint64_t processes(const std::string& path) const;  // and their threads
@@ -29,11 +38,27 @@ class Cgroups {
   std::vector<std::string> pods() const;  // uids that still have a group
 
  private:
+  struct PodGroup {
+    std::string path;
+    CgroupLimits limits;
+  };
+  std::string file(std::string_view controller, std::string_view path, std::string_view name) const;
+  Result<> write(std::string_view controller,
+                 std::string_view path,
+                 std::string_view name,
+                 const std::string& text) const;
+  void create(const std::string& path);
+  Result<> set_cpu(const std::string& path, const CgroupLimits& limits) const;
+  Result<> set_memory(const std::string& path, int64_t bytes) const;
+  void update_burstable();
+  std::string existing_pod_path(std::string_view uid) const;
   std::vector<std::string> roots() const;  // one per hierarchy
   port::Disk& disk_;
   std::string mount_;
   std::string parent_;
   bool unified_ = false;
+  std::map<std::string, PodGroup, std::less<>> pods_;
+  int64_t all_pods_bytes_ = 0;  // in force
 };
 
 }  // namespace coracle::node

@@ -11,6 +11,7 @@
 #include "node/pod/pod_files.h"
 #include "node/runtime/bundle.h"
 #include "node/runtime/isolation.h"
+#include "node/runtime/seccomp.h"
 #include "node/runtime/users.h"
 
 namespace coracle::node {
@@ -271,6 +272,12 @@ Result<> Starter::write_bundle(const std::string& directory,
   add_default("HOSTNAME", hostname_of(around_, c_.pod));
   add_default("HOME", user.home);
   if (container["tty"].boolean()) add_default("TERM", "xterm");
+  const json::Node profile = seccomp_profile(c_.pod, container);
+  std::string seccomp;
+  if (profile["type"].string() == "Localhost")
+    seccomp = TRY(localhost_seccomp(around_.ports.disk, around_.options.data_directory,
+                                    profile["localhostProfile"].string()));
+  around_.cgroups.configure_pod(uid_, c_.pod, c_.place.memory_bytes);
   const Bundle bundle{
       .pod = c_.pod,
       .container = container,
@@ -288,7 +295,9 @@ Result<> Starter::write_bundle(const std::string& directory,
       .oom_score_adjust = oom_score_adjust(c_.pod, container, around_.machine.memory_bytes,
                                            around_.machine.own_oom_score),
       .capabilities = around_.machine.capabilities,
-      .selinux = around_.machine.selinux};
+      .selinux = around_.machine.selinux,
+      .cgroup_features = around_.cgroups.features(),
+      .seccomp = std::move(seccomp)};
   return around_.ports.disk.write_file(directory + "/config.json", oci_config(bundle), 0600);
 }
 

@@ -8,9 +8,11 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "node/pod/spec.h"
+#include "node/runtime/cgroup_limits.h"
 #include "node/runtime/users.h"
 #include "node/volume/claims.h"
 #include "node/volume/projection.h"
+#include "node/volume/propagation.h"
 
 namespace coracle::node {
 
@@ -199,12 +201,27 @@ std::vector<port::SandboxMount> memory_volumes(const VolumeContext& context) {
     if (!is_memory(volume)) continue;
     std::string options = group ? join({"mode=2777,gid=", std::to_string(*group)}) : "mode=0777";
     const std::string_view limit = volume["emptyDir"]["sizeLimit"].string();
-    const int64_t bytes = api::quantity_value(limit).value_or(0);
+    int64_t bytes = context.place.memory_bytes;
+    for (const int64_t bound :
+         {api::quantity_value(limit).value_or(0), pod_limits(context.pod).memory_bytes}) {
+      if (bound > 0 && (bytes <= 0 || bound < bytes)) bytes = bound;
+    }
     if (bytes > 0) options += join({",size=", std::to_string(bytes)});
     mounts.push_back(
         {"tmpfs", "tmpfs", volume_path(context.run_directory, volume), std::move(options)});
   }
   return mounts;
+}
+
+Result<std::string> volume_root(const VolumeContext& context, json::Node volume) {
+  if (volume["hostPath"]) return std::string(volume["hostPath"]["path"].string());
+  if (volume["image"]) return std::string();
+  if (is_claim(volume)) {
+    json::Tree tree;
+    return claimed_path(context, TRY(claimed_volume(context.state, context.pod, volume, tree)));
+  }
+  const bool in_memory = is_memory(volume) || is_projection(volume);
+  return volume_path(in_memory ? context.run_directory : context.data_directory, volume);
 }
 
 // --- Mounts of a container
@@ -218,32 +235,47 @@ struct VolumePath {
   bool is_file = false;  // what sub_path names
 };
 
-// The directory or file beneath `root` that subPath names. Symlinks are refused, so that no volume
-// leads elsewhere; what is missing is made as a directory that is as open as the volume (upstream's
+// The directory or file beneath `root` that subPath names. Symlinks are followed while they stay in
+// the volume; what is missing is made as a directory that is as open as the volume (upstream's
 // SafeMakeDir). A container may change the path after this: the sandbox binds it without ever
 // leaving `root`.
 Result<VolumePath> safe_sub_path(const VolumeContext& context,
                                  const std::string& root,
                                  std::string_view sub_path) {
+  constexpr int kLinksMax = 40;
+  if (join({"/", sub_path, "/"}).find("/../") != std::string::npos)
+    return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must not contain '..'"}));
   const std::unique_ptr<port::Tree> tree = TRY(context.disk.tree(root));
   const uint32_t mode = TRY(tree->stat(".")).mode;
+  const auto refused = [sub_path](std::string_view why) {
+    return fail(Code::kForbidden, join({"subPath \"", sub_path, "\" leads through ", why}));
+  };
   VolumePath at{root, {}, false};
-  for (const std::string_view part : split(sub_path, '/')) {
+  std::string rest = join({sub_path, "/"});
+  for (int links = 0; !rest.empty();) {
+    const std::string part = rest.substr(0, rest.find('/'));
+    rest.erase(0, part.size() + 1);
     if (part.empty() || part == ".") continue;
-    if (part == "..")
-      return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must not contain '..'"}));
-    at.sub_path = at.sub_path.empty() ? std::string(part) : join({at.sub_path, "/", part});
-    const Result<port::FileStat> found = tree->stat(at.sub_path);
-    at.is_file = found && found->type != port::FileType::kDirectory;
-    if (!found && found.error().code == Code::kNotFound) {
-      TRY(tree->make_directory(at.sub_path, mode));
-      TRY(tree->set_mode(at.sub_path, mode));  // whatever the umask is
-    } else if (!found) {
-      return found.error();
-    } else if (found->type == port::FileType::kSymlink) {
-      return fail(Code::kForbidden,
-                  join({"subPath \"", sub_path, "\" leads through a symbolic link"}));
+    if (part == "..") {
+      if (at.sub_path.empty()) return refused("a symbolic link that leaves the volume");
+      const size_t slash = at.sub_path.rfind('/');
+      at.sub_path.resize(slash == std::string::npos ? 0 : slash);
+      continue;
     }
+    const std::string next = at.sub_path.empty() ? part : join({at.sub_path, "/", part});
+    const Result<port::FileStat> found = tree->stat(next);
+    if (found && found->type == port::FileType::kSymlink) {
+      const std::string target = TRY(tree->read_link(next));
+      if (target.starts_with('/')) return refused("a symbolic link that leaves the volume");
+      if (++links > kLinksMax) return refused("too many symbolic links");
+      rest.insert(0, target + "/");
+      continue;
+    }
+    if (!found && found.error().code != Code::kNotFound) return found.error();
+    if (!found) TRY(tree->make_directory(next, mode));
+    if (!found) TRY(tree->set_mode(next, mode));  // whatever the umask is
+    at.sub_path = next;
+    at.is_file = found && found->type != port::FileType::kDirectory;
   }
   return at;
 }
@@ -255,22 +287,28 @@ Result<VolumePath> beneath(const VolumeContext& context,
   return safe_sub_path(context, root, sub_path);
 }
 
+bool has_optional_source(json::Node volume) {
+  if (volume["configMap"]["optional"].boolean() || volume["secret"]["optional"].boolean())
+    return true;
+  for (const json::Node source : volume["projected"]["sources"]) {
+    if (has_optional_source(source)) return true;
+  }
+  return false;
+}
+
 Result<VolumePath> volume_source(const VolumeContext& context,
                                  json::Node volume,
                                  std::string_view sub_path) {
-  if (volume["hostPath"])
-    return beneath(context, std::string(volume["hostPath"]["path"].string()), sub_path);
   if (volume["image"]) return VolumePath{{}, std::string(sub_path), false};
-  if (is_claim(volume)) {
-    json::Tree tree;
-    return beneath(
-        context,
-        claimed_path(context, TRY(claimed_volume(context.state, context.pod, volume, tree))),
-        sub_path);
+  std::string root = TRY(volume_root(context, volume));
+  if (volume["hostPath"]) {
+    VolumePath at = TRY(beneath(context, std::move(root), sub_path));
+    std::string peer = peer_mount_path(context, volume);
+    if (context.disk.stat(peer) && is_mounted_with(context.pod, volume, "Bidirectional"))
+      at.root = std::move(peer);
+    return at;
   }
   if (!is_projection(volume)) {
-    const std::string& base = is_memory(volume) ? context.run_directory : context.data_directory;
-    std::string root = volume_path(base, volume);
     if (!is_memory(volume) || sub_path.empty()) return beneath(context, std::move(root), sub_path);
     // Its tmpfs is mounted in the sandbox only.
     const std::string sandbox = join({"/proc/", std::to_string(context.sandbox_pid), "/root"});
@@ -278,16 +316,18 @@ Result<VolumePath> volume_source(const VolumeContext& context,
     at.root = std::move(root);
     return at;
   }
-  const std::string path = volume_path(context.run_directory, volume);
-  if (sub_path.empty()) return VolumePath{path, {}, false};
+  if (sub_path.empty()) return VolumePath{std::move(root), {}, false};
   // Only the agent writes here: the link is its own. As upstream, a subPath keeps the files it
-  // started with.
-  const std::unique_ptr<port::Tree> tree = TRY(context.disk.tree(path));
+  // started with, and one that an optional source lacks is an empty directory.
+  const std::unique_ptr<port::Tree> tree = TRY(context.disk.tree(root));
   const std::string current = TRY(tree->read_link("..data"));
   const std::string inside = join({current, "/", sub_path});
-  if (!tree->stat(inside))
+  if (tree->stat(inside)) return safe_sub_path(context, root, inside);
+  if (!has_optional_source(volume))
     return fail(Code::kNotFound, join({"subPath \"", sub_path, "\" is not in the volume"}));
-  return safe_sub_path(context, path, inside);
+  const std::string empty = context.run_directory + "/empty";
+  TRY(make_open_directory(context, empty));
+  return VolumePath{empty, {}, false};
 }
 
 std::string propagation_of(json::Node mount) {

@@ -57,6 +57,9 @@ Result<> update_volumes(const VolumeContext& context);
 // prepare_volumes.
 std::vector<port::SandboxMount> memory_volumes(const VolumeContext& context);
 
+// The volume's directory or file on the node. Empty for an image.
+Result<std::string> volume_root(const VolumeContext& context, json::Node volume);
+
 Result<> check_host_path(const VolumeContext& context, json::Node host_path);
 
 struct BindMount {

@@ -28,7 +28,7 @@ eventually_equal 10 0 kn get pod web -o 'jsonpath={.status.ephemeralContainerSta
 contains described "$(kn describe pod web)" 'Ephemeral Containers:'
 # More memory and cpu without a new start.
 uid=$(kn get pod web -o 'jsonpath={.metadata.uid}')
-limit_of() { cat "/sys/fs/cgroup/memory/$CGROUP_PARENT/pod$uid/$1/memory.limit_in_bytes" 2> /dev/null || cat "/sys/fs/cgroup/$CGROUP_PARENT/pod$uid/$1/memory.max"; }
+limit_of() { cat "/sys/fs/cgroup/memory/$CGROUP_PARENT/burstable/pod$uid/$1/memory.limit_in_bytes" 2> /dev/null || cat "/sys/fs/cgroup/$CGROUP_PARENT/burstable/pod$uid/$1/memory.max"; }
 main() { kn get pod web -o "jsonpath={.status.containerStatuses[?(@.name==\"$1\")].$2}"; }
 resize() { kn patch pod web --subresource=resize -p "{\"spec\":{\"containers\":[{\"name\":\"$1\",\"resources\":$2}]}}"; }
 equal before "$(limit_of main-0)" 33554432

@@ -64,4 +64,4 @@ refuses NotFound kn get pod forced
 eventually_equal 10 "" processes 'sleep 54321'
 kn delete pod expires
 # Nothing of them is left in the kernel, whatever the version of its control groups.
-eventually_equal 10 "" find /sys/fs/cgroup -path "*/$CGROUP_PARENT/pod*"
+eventually_equal 10 "" find /sys/fs/cgroup -path "*/$CGROUP_PARENT/*pod*"

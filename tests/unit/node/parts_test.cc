@@ -12,6 +12,7 @@
 #include "node/probe/probe.h"
 #include "node/runtime/addresses.h"
 #include "node/runtime/bundle.h"
+#include "node/runtime/sysctls.h"
 #include "node/runtime/users.h"
 #include "node/volume/volumes.h"
 #include "port/sim/world.h"
@@ -182,16 +183,17 @@ spec:
   EXPECT_EQ(resources["cpu"]["quota"].integer(), 50'000);
   EXPECT_EQ(resources["cpu"]["shares"].integer(), 256);
   EXPECT_EQ(resources["pids"]["limit"].integer(), 32768);
-  EXPECT_EQ(root["linux"]["seccomp"]["defaultAction"].string(), "SCMP_ACT_ALLOW");
-  const std::string refused = json::write(root["linux"]["seccomp"]["syscalls"].first());
-  EXPECT_NE(refused.find("\"clock_settime\""), std::string::npos);
-  EXPECT_NE(refused.find("\"clock_settime64\""), std::string::npos) << "what 32 bits call it";
-  bool clones_by_old_way = false;  // whose flags a filter can see
+  EXPECT_EQ(root["linux"]["seccomp"]["defaultAction"].string(), "SCMP_ACT_ERRNO");
+  std::map<std::string_view, int64_t> errors;  // 0: allowed
   for (const json::Node rule : root["linux"]["seccomp"]["syscalls"]) {
-    if (rule["names"].first().string() != "clone3") continue;
-    clones_by_old_way = rule["errnoRet"].integer() == ENOSYS;
+    for (const json::Node name : rule["names"])
+      errors[name.string()] = rule["errnoRet"].integer();
   }
-  EXPECT_TRUE(clones_by_old_way);
+  EXPECT_EQ(errors.at("read"), 0);
+  EXPECT_EQ(errors.at("clock_settime"), EPERM);
+  EXPECT_EQ(errors.at("clock_settime64"), EPERM) << "what 32 bits call it";
+  EXPECT_FALSE(errors.contains("clone3")) << "no filter can see its flags";
+  EXPECT_EQ(root["linux"]["seccomp"]["defaultErrnoRet"].integer(), ENOSYS);
   EXPECT_GT(root["linux"]["maskedPaths"].size(), 5u);
   EXPECT_EQ(json::write(root["linux"]["namespaces"]), R"([{"type":"mount"},{"type":"pid"}])")
       << "the others are the shim's";
@@ -227,6 +229,13 @@ TEST_F(PartsTest, UnsafeSysctlsAreNamed) {
   EXPECT_EQ(forbidden_sysctl(
                 pod("spec: {securityContext: {sysctls: [{name: kernel.msgmax, value: \"1\"}]}}")),
             "forbidden sysctl: \"kernel.msgmax\" not allowlisted");
+  const json::Node forwarding =
+      pod("spec: {securityContext: {sysctls: [{name: net/ipv4/ip_forward}]}}");
+  EXPECT_NE(forbidden_sysctl(forwarding, {"net.ipv6.*", "net.ipv4"}), "");
+  EXPECT_EQ(forbidden_sysctl(forwarding, {"net.ipv4.*"}), "");
+  EXPECT_TRUE(is_namespaced_sysctl("kernel.msg*"));
+  EXPECT_FALSE(is_namespaced_sysctl("kernel.*"));
+  EXPECT_FALSE(is_namespaced_sysctl("net.*.ip_forward"));
   EXPECT_NE(forbidden_sysctl(pod("spec: {hostIPC: true, securityContext: {sysctls: [{name: "
                                  "kernel.shm_rmid_forced, value: \"1\"}]}}")),
             "");
@@ -285,6 +294,12 @@ TEST_F(PartsTest, SubPathsStayInTheVolume) {
   EXPECT_TRUE(mount("out").starts_with("refused: ")) << mount("out");
   EXPECT_TRUE(mount("out/x").starts_with("refused: "));
   EXPECT_TRUE(mount("../x").starts_with("refused: "));
+  ASSERT_TRUE((*tree)->make_symlink("../f", "a/b/inside"));
+  EXPECT_EQ(mount("a/b/inside"), "/data/p/volumes/e : a/f (file)");
+  ASSERT_TRUE((*tree)->make_symlink("../../e/a", "a/around"));
+  EXPECT_TRUE(mount("a/around").starts_with("refused: "));
+  ASSERT_TRUE((*tree)->make_symlink("loop", "loop"));
+  EXPECT_TRUE(mount("loop").starts_with("refused: "));
 }
 
 TEST_F(PartsTest, HostPathsAreOfTheTypeThatIsAsked) {

@@ -98,7 +98,8 @@ TEST_F(UsageTest, CountsTheContainersThatRun) {
   file("/proc/meminfo", "MemTotal: 2000 kB\nMemFree: 1 kB\nMemAvailable:   500 kB\n");
   run_web();
   const std::string uid(cluster_.state().get(api::kPod, "default", "web")->uid());
-  file("/sys/fs/cgroup/cpuacct/coracle/pod" + uid + "/web-0/cpuacct.usage", "1000000000\n");
+  file("/sys/fs/cgroup/cpuacct/coracle/besteffort/pod" + uid + "/web-0/cpuacct.usage",
+       "1000000000\n");
   const api::NodeUsage usage = agent_->usage();
   EXPECT_EQ(usage.usage.cpu_ns, 1'510'000'000u);
   EXPECT_EQ(usage.usage.memory_bytes, 1500u * 1024);

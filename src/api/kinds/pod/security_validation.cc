@@ -2,18 +2,27 @@
 // Security contexts (kubernetes pkg/apis/core/validation, ValidateSecurityContext).
 #include "api/kinds/checks.h"
 #include "api/kinds/pod/pod_validation.h"
+#include "base/bytes.h"
 
 namespace coracle::api {
 namespace {
 
 constexpr size_t kSysctlBytesMax = 253;
 
-// Profiles in files of the node, and AppArmor as a whole, are not there yet.
+void check_localhost_profile(json::Node name, std::string_view path, Errors& errors) {
+  if (!name) return errors.required(path, "must be set when seccomp type is Localhost");
+  if (name.string().starts_with('/')) errors.invalid(path, name, "must be a relative path");
+  if (join({"/", name.string(), "/"}).find("/../") != std::string::npos)
+    errors.invalid(path, name, "must not contain '..'");
+}
+
 void check_profiles(json::Node context, std::string_view path, Errors& errors) {
   const json::Node seccomp = context["seccompProfile"];
   const std::string seccomp_path = field(path, "seccompProfile");
   const bool is_local = seccomp["type"].string() == "Localhost";
-  if (is_local) refuse(field(seccomp_path, "type"), errors);
+  if (is_local)
+    check_localhost_profile(seccomp["localhostProfile"], field(seccomp_path, "localhostProfile"),
+                            errors);
   if (!is_local && says_something(seccomp["localhostProfile"]))
     errors.invalid(field(seccomp_path, "localhostProfile"), seccomp["localhostProfile"],
                    "can only be set when seccomp type is Localhost");
