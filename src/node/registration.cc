@@ -152,6 +152,7 @@ void Registration::create_node() {
   for (const auto& [name, value] : node_labels(options_))
     meta.object("labels").set(name, std::string_view(value));
   meta.object("annotations").set(api::kStorageDirectory, options_.storage_directory());
+  meta.object("annotations").set(api::kReportsDirectories, "true");
   api::put_pod_cidrs(node.object("spec"), options_.pod_cidr);
   json::Tree taints;
   if (const Result<json::Node> parsed = taints.parse(options_.taints))
@@ -173,6 +174,8 @@ bool Registration::patch_metadata(json::Node node) {
   const std::string storage = options_.storage_directory();
   if (node["metadata"]["annotations"][api::kStorageDirectory].string() != storage)
     patch.object("metadata").object("annotations").set(api::kStorageDirectory, storage);
+  if (!node["metadata"]["annotations"][api::kReportsDirectories])
+    patch.object("metadata").object("annotations").set(api::kReportsDirectories, "true");
   if (node["spec"]["podCIDR"].string().empty())
     api::put_pod_cidrs(patch.object("spec"), options_.pod_cidr);
   if (patch.size() == 0) return false;

@@ -80,6 +80,8 @@ api::Call create_volume(const Parsed& claim, json::Node made_by, json::Node node
   const json::Node metadata = volume.object("metadata");
   metadata.set("name", std::string_view(name));
   metadata.object("annotations").set(api::kProvisionedBy, api::kLocalPath);
+  if (node["metadata"]["annotations"][api::kReportsDirectories])
+    metadata["annotations"].set(api::kDirectoryCreated, "false");
   if (const json::Node quota = made_by["parameters"]["quota"])
     metadata["annotations"].set(api::kQuota, quota);
   metadata.array("finalizers").append(kVolumeProtection);

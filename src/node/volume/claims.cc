@@ -78,6 +78,14 @@ bool has_run_a_container(json::Node pod) {
   return false;
 }
 
+// Without the annotation, only the Pod that a volume was provisioned for is known to be its first.
+bool is_first_user(json::Node pod, json::Node volume) {
+  if (has_run_a_container(pod)) return false;
+  const json::Node metadata = volume["metadata"];
+  return metadata["annotations"][api::kDirectoryCreated] ||
+         pod["metadata"]["creationTimestamp"].string() <= metadata["creationTimestamp"].string();
+}
+
 Result<> set_up(const VolumeContext& context, json::Node found) {
   const json::Node spec = found["spec"];
   if (spec["volumeMode"].string() == "Block")
@@ -91,7 +99,7 @@ Result<> set_up(const VolumeContext& context, json::Node found) {
   const std::string& path = directory.path();
   if (!directory.is_provisioned())
     return fail(Code::kNotFound, join({"path \"", path, "\" does not exist"}));
-  if (!directory.was_created() && !has_run_a_container(context.pod)) return directory.create();
+  if (!directory.was_created() && is_first_user(context.pod, found)) return directory.create();
   static_cast<void>(directory.remember());
   return fail(Code::kNotFound,
               join({"the data of claim \"", spec["claimRef"]["name"].string(),

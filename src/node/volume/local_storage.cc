@@ -105,7 +105,7 @@ void LocalStorage::mark_created(const api::Object& volume, json::Node root) {
   VolumeDirectory directory(ports_.disk, data_directory_, root);
   if (!directory.is_provisioned() || !directory.exists()) return;
   static_cast<void>(directory.remember());  // on a full disk, at the next start
-  if (root["metadata"]["annotations"][api::kDirectoryCreated]) return;
+  if (root["metadata"]["annotations"][api::kDirectoryCreated].string() == "true") return;
   json::Tree tree;
   const json::Node patch = tree.make_object();
   patch.object("metadata").object("annotations").set(api::kDirectoryCreated, "true");

@@ -36,8 +36,15 @@ eventually_equal 20 precious ks 6 exec db -- cat /d/rows
 
 ks 6 delete pod db
 rm -r "$new/storage" "$new/claims"
-create_pod
-eventually 20 event_names "mkdir -p -m 777 $new/storage/$volume"
-[ ! -e "$new/storage/$volume" ] || fail "an empty directory was made"
-ks 6 delete pod/db pvc/db
+for release in present first; do
+  # Release 0.1.0 does not annotate its volumes. The Pod must be younger than the volume.
+  [ $release = present ] || { ks 6 annotate pv "$volume" coracle.io/directory-created-; sleep 1; }
+  create_pod
+  eventually 20 event_names "mkdir -p -m 777 $new/storage/$volume"
+  [ ! -e "$new/storage/$volume" ] || fail "an empty directory was made"
+  ks 6 delete pod db
+  ks 6 delete events --field-selector reason=FailedMount
+  rm -rf "$new/claims"
+done
+ks 6 delete pvc db
 eventually_equal 20 "" ks 6 get pv -o name
