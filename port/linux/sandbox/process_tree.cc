@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <array>
 #include <csignal>
+#include <ctime>
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -56,6 +58,16 @@ bool writes_to(int64_t pid, const std::vector<std::string>& pipes) {
          std::ranges::find(pipes, proc_link(pid, "fd/2")) != pipes.end();
 }
 
+// prlimit() would need CAP_SYS_RESOURCE for a process of another user.
+bool has_mark(int64_t pid, uint64_t mark) {
+  constexpr std::string_view kRow = "Max file locks";
+  if (mark == 0) return false;
+  const auto limits = RealDisk().read_file(join({"/proc/", std::to_string(pid), "/limits"}), 4096);
+  const size_t at = limits ? limits->find(kRow) : std::string::npos;
+  return at != std::string::npos && trim(std::string_view(*limits).substr(at + kRow.size()))
+                                        .starts_with(std::to_string(mark) + " ");
+}
+
 bool has_member_parent(const std::vector<ProcessEntry>& all, const ProcessEntry& child) {
   const auto parent = std::ranges::find(all, child.parent, &ProcessEntry::pid);
   return parent != all.end() && parent->is_member;
@@ -80,8 +92,9 @@ void mark_members(std::vector<ProcessEntry>& all, const CommandProcesses& of) {
   const int64_t session = session_of_command(all, of.command);
   for (ProcessEntry& each : all) {
     const bool is_in_session = session != 0 && each.session == session;
-    each.is_member = each.pid != of.runtime &&
-                     (each.pid == of.command || is_in_session || writes_to(each.pid, of.pipes));
+    each.is_member =
+        each.pid != of.runtime && (each.pid == of.command || is_in_session ||
+                                   writes_to(each.pid, of.pipes) || has_mark(each.pid, of.mark));
   }
   for (bool has_grown = true; has_grown;) {
     has_grown = false;
@@ -94,6 +107,21 @@ void mark_members(std::vector<ProcessEntry>& all, const CommandProcesses& of) {
 }
 
 }  // namespace
+
+// The numbers start at random, because what the commands of an earlier daemon left may still run.
+ProcessMark::ProcessMark() {
+  constexpr uint32_t kFirst = uint32_t{1} << 30;  // all of them fit a 32-bit rlim_t
+  static uint32_t serial = crc32c(std::to_string(::clock()), static_cast<uint32_t>(::getpid()));
+  rlimit limit;
+  if (::getrlimit(RLIMIT_LOCKS, &limit) != 0 || limit.rlim_cur != RLIM_INFINITY) return;
+  limit.rlim_cur = kFirst + ++serial % kFirst;
+  if (::setrlimit(RLIMIT_LOCKS, &limit) == 0) value_ = limit.rlim_cur;
+}
+
+ProcessMark::~ProcessMark() {
+  const rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
+  if (value_ != 0) ::setrlimit(RLIMIT_LOCKS, &unlimited);
+}
 
 ProcessTreeKill::ProcessTreeKill(port::Clock& clock, CommandProcesses processes)
     : clock_(clock),

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cerrno>
+#include <optional>
 #include <utility>
 
 #include <fcntl.h>
@@ -14,6 +15,7 @@
 #include "base/bytes.h"
 #include "port/linux/clock.h"
 #include "port/linux/disk.h"
+#include "port/linux/sandbox/process_tree.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -51,7 +53,7 @@ RunCommand::~RunCommand() {
     const int64_t command = pid();
     if (command <= 0) kill_children_of(process_->pid());
     if (command > 0 && kills_descendants_)
-      owner_.kill_process_tree({command, process_->pid(), std::move(output_pipes_)});
+      owner_.kill_process_tree({command, process_->pid(), std::move(output_pipes_), mark_});
     else
       kill(command > 0 ? command : process_->pid());
   }
@@ -106,6 +108,8 @@ Result<> RunCommand::spawn(const port::CommandOptions& options,
   }
   const std::array<int, 4> fds = {in.read.get(), out.write.get(), err.write.get(), -1};
   port::ProcessEvents& events = *this;
+  std::optional<ProcessMark> mark;
+  if (kills_descendants_) mark_ = mark.emplace().value();
   process_ = TRY(owner_.processes().spawn_with(spawn, fds, events));
   if (in.write.valid()) TRY(open_end(in_, std::move(in.write)));
   if (out.read.valid()) TRY(open_end(out_, std::move(out.read)));

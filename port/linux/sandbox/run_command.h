@@ -51,6 +51,7 @@ class RunCommand final : public Stdio,
   std::unique_ptr<port::Timer> timer_;
   std::string said_;  // on stderr while it was not known to run: crun's words, or its own
   Fd terminal_;       // another of what out_ reads, until that ends
+  uint64_t mark_ = 0;
   uint16_t columns_ = 0;
   uint16_t rows_ = 0;
   int exit_code_ = 0;

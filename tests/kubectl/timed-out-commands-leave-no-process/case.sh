@@ -12,7 +12,8 @@ spec:
     image: coracle.local/demo:1
     command: [sleep, "999"]
     readinessProbe:
-      exec: {command: [sh, -c, 'test -e /tmp/ok && exit; echo >> /tmp/tries; (setsid sleep 1001 &); (sleep 1002 > /dev/null 2>&1 &); sleep 1003 | cat']}
+      exec: {command: [sh, -c, 'test -e /tmp/ok && exit; echo >> /tmp/tries; (setsid sleep 1001 &); (sleep 1002 > /dev/null 2>&1 &);
+        (setsid env -i sleep 1004 < /dev/null > /dev/null 2>&1 &); sleep 1003 | cat']}
       periodSeconds: 1
   - name: script
     image: coracle.local/demo:1
