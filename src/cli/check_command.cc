@@ -159,7 +159,8 @@ void append_findings(json::Node items, const std::vector<Finding>& findings) {
 Result<int> run_check(const Arguments& arguments) {
   if (::geteuid() != 0 && !arguments.config.disable_agent)
     return fail(Code::kForbidden,
-                "must be run as root, because it tests kernel features by using them");
+                "must be run as root, because it tests kernel features by using them; for a "
+                "server that runs no Pods, add --disable-agent");
   const std::vector<Finding> findings = check_machine(arguments.config);
   const auto lacks = [&](bool needed) -> int64_t {
     return std::count_if(findings.begin(), findings.end(), [needed](const Finding& finding) {

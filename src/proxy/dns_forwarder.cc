@@ -154,7 +154,8 @@ void DnsForwarder::read_servers() {
   const Mono now = ports_.clock.now();
   if (resolv_conf_.empty() || (servers_read_ && now < *servers_read_ + kServersAge)) return;
   servers_read_ = now;
-  const Result<std::string> text = ports_.disk.read_file(resolv_conf_);
+  Result<std::string> text = ports_.disk.read_file(resolv_conf_);
+  if (text && text->starts_with("\xEF\xBB\xBF")) text->erase(0, 3);  // a byte order mark
   search_domains_ = search_domains_in(text ? *text : std::string());
   std::vector<Upstream> servers;
   for (const std::string& host : name_servers_in(text ? *text : std::string())) {

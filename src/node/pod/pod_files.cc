@@ -31,6 +31,7 @@ std::vector<std::string> words(std::string_view line) {
 }
 
 Resolver parse_resolver(std::string_view text) {
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
   Resolver resolver;
   for (const std::string_view line : split(text, '\n')) {
     std::vector<std::string> parts = words(line);
