@@ -10,8 +10,8 @@ coracle=$top/$build/coracle
 mkdir -p "$run"
 options=()
 [ "$(id -u)" = 0 ] || options=(--disable-agent)
-if [ ! -w "$run" ] || { [ -e "$run/data" ] && [ ! -w "$run/data" ]; }; then
-  echo "run: build/run belongs to another user; run make as that user, or remove the directory" >&2
+if [ "$(id -u)" != 0 ] && [ -n "$(find "$run" ! -user "$(id -u)" -print -quit 2> /dev/null)" ]; then
+  echo "run: build/run has files of another user; run make as that user, or remove the directory" >&2
   exit 1
 fi
 
