@@ -111,6 +111,9 @@ start_server 8
 start_server 6
 eventually 60 status_has 'rotation: overlap'
 eventually 60 status_has 'waiting for agents: h9$'
+# --force would not wait for a server that still renews the tokens of its Pods and of Secrets.
+only_agents_wait() { local status; status=$(on 7 certificate status) && [[ $status != *"waiting for servers"* ]]; }
+eventually 60 only_agents_wait
 everywhere 200 --cert "$WORK/phone.pem"
 everywhere 200 -H "Authorization: Bearer $old_token"
 refuses "h9" on 7 certificate rotate-ca --finish
@@ -125,8 +128,9 @@ for n in 7 10; do
 done
 everywhere 200 -H "Authorization: Bearer $(ks 6 -n "$NS" get secret lasting -o 'jsonpath={.data.token}' | base64 -d)"
 curl -s --cacert "$WORK/ca.crt" "https://$(address 7):6443/livez" || fail "a client that loaded the old CA cannot verify the server"
+has_changed() { ! cmp -s "$WORK/$1" "$WORK/h7/data/pki/$1"; }
 for file in ca.crt secrets.key; do
-  ! cmp -s "$WORK/$file" "$WORK/h7/data/pki/$file" || fail "$file is unchanged"
+  eventually 20 has_changed $file
   eventually 20 cmp "$WORK/h7/data/pki/$file" "$WORK/h8/data/pki/$file"
 done
 eventually_equal 30 "$(cat "$WORK/h7/data/pki/ca.crt")" ks 7 -n "$NS" exec on-10 -- cat /var/run/secrets/kubernetes.io/serviceaccount/ca.crt
