@@ -43,6 +43,7 @@ if [ $timed ]; then report node.boot "$(boot_ms)"; else start_server; fi
 server=$(cat "$WORK/server.pid")
 report node.rss "$(settled_rss "$server")"
 if [ $timed ]; then
+  sync -f "$WORK/data"  # what the start wrote may still be in the journal's open transaction, or in the page cache
   cpu=$(ticks "$server") wakes=$(switches "$server") sectors=$(sectors)
   sleep 60
   report node.idle.cpu $((($(ticks "$server") - cpu) * 1000 / (60 * $(getconf CLK_TCK))))
