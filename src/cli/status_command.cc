@@ -105,7 +105,7 @@ std::string without_quorum(port::Disk& disk, const Config& config) {
 
 Result<> show_objects(port_linux::Machine& machine, const Config& config) {
   const auto session = TRY(cluster::ApiSession::open(machine, config.kubeconfig));
-  TRY(session->get("/version"));  // no heading above nothing
+  TRY(session->get("/api/v1/nodes", "limit=1"));  // no heading above nothing
   print("Nodes\n");
   TRY(show(*session, "/api/v1/nodes", false));
   TRY(show_node_problems(*session));
@@ -161,6 +161,11 @@ Result<int> run_status(const Arguments& arguments) {
   if (!standing && standing.error().code == Code::kNotFound)
     return show_without_daemon(machine, config);
   const bool is_agent = !standing && standing.error().code == Code::kMethodNotAllowed;
+  if (const Result<> writable = check_store_is_writable(machine.disk(), config); !writable) {
+    if (is_agent) static_cast<void>(show_agent(machine, config));
+    if (standing) static_cast<void>(show_objects(machine, config));  // the only server still reads
+    return writable.error();
+  }
   if (is_agent && !machine.disk().stat(config.kubeconfig)) return show_agent(machine, config);
   if (const std::string warning = daemon_warning(machine.disk(), config); !warning.empty())
     print(join({"warning: ", warning, "\n\n"}));

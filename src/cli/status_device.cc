@@ -42,6 +42,12 @@ std::string daemon_warning(port::Disk& disk, const Config& config) {
   return status && !status->has_failed ? status->message : std::string();
 }
 
+Result<> check_store_is_writable(port::Disk& disk, const Config& config) {
+  const std::string warning = daemon_warning(disk, config);
+  if (!warning.starts_with(cluster::kStoreIsUnwritable)) return {};
+  return fail(Code::kUnavailable, warning);
+}
+
 std::string node_problems(json::Node node) {
   std::string lines;
   for (const json::Node condition : node["status"]["conditions"]) {

@@ -26,6 +26,8 @@ AbsentDaemon find_why_absent(port_linux::Machine& machine, const Config& config)
 
 // What a daemon that runs wants its operator to know. May be empty.
 std::string daemon_warning(port::Disk& disk, const Config& config);
+// That warning as an error, if it is of a server that cannot write its store.
+Result<> check_store_is_writable(port::Disk& disk, const Config& config);
 
 // One line for each condition of a Node that is not as it should be.
 std::string node_problems(json::Node node);

@@ -168,6 +168,13 @@ Result<int> print_status_json(port_linux::Machine& machine, const Config& config
   add_clock(machine, config, report);
   const Result<> local = add_local_server(machine, config, report);
   const bool is_agent = !local && local.error().code == Code::kMethodNotAllowed;
+  if (const Result<> writable = check_store_is_writable(machine.disk(), config);
+      !writable && (local || is_agent)) {
+    if (is_agent) static_cast<void>(add_local_agent(machine, config, report));
+    if (local) static_cast<void>(add_objects(machine, config, report));
+    print_json(report);
+    return writable.error();
+  }
   // As for the text form, a kubeconfig is enough where no server runs.
   if (is_agent && !machine.disk().stat(config.kubeconfig)) {
     TRY(add_local_agent(machine, config, report));

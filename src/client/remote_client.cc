@@ -462,7 +462,7 @@ void RemoteClient::on_absent(const api::Key& key) {
 
 void RemoteClient::plan_save(const api::Change& change) {
   const api::Kind& kind = change.after->kind();
-  if (&kind == &api::kLease) return;
+  if (&kind == &api::kLease || options_.memory_path.empty()) return;
   const bool soon = &kind == &api::kPod || &kind == &api::kSecret || &kind == &api::kConfigMap ||
                     &kind == &api::kPersistentVolumeClaim || &kind == &api::kNetworkPolicy ||
                     (&kind == &api::kNode && change.after->name() == options_.node_name);

@@ -63,13 +63,14 @@ Result<> AgentDaemon::start() {
   time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(),
                                                  machine_.disk(), *unpack_lane_);
   time_->start_as_agent();
-  TRY(know_identity());
+  if (!is_server_) TRY(know_identity());
+  TRY(apply_identity());
   const client::RemotePorts ports{machine_.clock(), machine_.network(), machine_.random(),
                                   machine_.disk(), *unpack_lane_};
   client_ = std::make_unique<client::RemoteClient>(
       ports, client::RemoteOptions{layout_.node_name,
                                    identity_.servers,
-                                   config_.data_dir + "/memory",
+                                   is_server_ ? "" : config_.data_dir + "/memory",
                                    {std::string(cluster::kInstanceHeader), instance()}});
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
@@ -108,6 +109,11 @@ Result<> AgentDaemon::start() {
 
 // --- Who we are
 
+void AgentDaemon::use_identity(cluster::AgentIdentity identity) {
+  identity_ = std::move(identity);
+  is_server_ = true;
+}
+
 Result<> AgentDaemon::know_identity() {
   const std::string path = cluster::agent_identity_path(config_.data_dir);
   Result<cluster::AgentIdentity> known = cluster::read_agent_identity(machine_.disk(), path);
@@ -133,6 +139,10 @@ Result<> AgentDaemon::know_identity() {
   if (saved) saved = cluster::forget_joining_key(machine_.disk(), config_);
   if (!saved && !known) return saved;
   if (!saved) LOG(kWarn, "daemon: cannot record this start", kv("error", saved.error().message));
+  return {};
+}
+
+Result<> AgentDaemon::apply_identity() {
   config_.node_name = identity_.node_name;
   cluster::save_node_name(machine_.disk(), config_);
   static_cast<ClusterNetworks&>(config_) = identity_;
@@ -142,12 +152,14 @@ Result<> AgentDaemon::know_identity() {
 }
 
 std::string AgentDaemon::instance() {
+  if (is_server_) return {};
   char draw[8];
   machine_.random().fill(draw, sizeof draw);
   return join({std::to_string(identity_.starts), "-", hex({draw, sizeof draw})});
 }
 
 Result<> AgentDaemon::save_identity() {
+  if (is_server_) return {};
   TRY(machine_.disk()
           .replace_file(cluster::agent_identity_path(config_.data_dir),
                         cluster::agent_identity_text(identity_), 0600)

@@ -47,6 +47,8 @@ class AgentDaemon final : port_linux::SignalEvents,
   AgentDaemon(const AgentDaemon&) = delete;
   AgentDaemon& operator=(const AgentDaemon&) = delete;
 
+  // Before start(): instead of agent.json. Neither it nor the offline cache is stored.
+  void use_identity(cluster::AgentIdentity identity);
   // Returns once the way to the servers is open; the node starts when its state is known.
   Result<> start();
   Result<> failure() const { return failure_; }  // why run() ended by itself
@@ -54,6 +56,7 @@ class AgentDaemon final : port_linux::SignalEvents,
 
  private:
   Result<> know_identity();
+  Result<> apply_identity();
   Result<std::string> health();
   Result<> save_identity();
   std::string instance();
@@ -93,6 +96,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::string saved_bundle_;
   Layout layout_;
   Result<> failure_;
+  bool is_server_ = false;  // see use_identity()
   bool remembered_ = false;
   bool patience_over_ = false;  // no server answered in time
   bool asked_ = false;

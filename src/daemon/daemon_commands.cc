@@ -9,6 +9,7 @@
 #include "cluster/startup/daemon_status.h"
 #include "config/image_settings.h"
 #include "daemon/agent_daemon.h"
+#include "daemon/node_only_server.h"
 #include "daemon/server.h"
 #include "node/disk/start_reserve.h"
 #include "port/linux/service/watchdog.h"
@@ -26,9 +27,40 @@ Result<Level> log_level(const std::string& text) {
                                        "\": expected error, warn, info or debug"}));
 }
 
-// Until a signal ends it; one that moved (its address changed) begins anew in the same process.
+struct Ending {
+  Result<> failure;
+  bool restarts = false;
+};
+
+// An error: it did not start.
 template <class Daemon>
-Result<int> run(const Config& config) {
+Result<Ending> run_once(port_linux::Machine& machine,
+                        port_linux::Watchdog& watchdog,
+                        const Config& config) {
+  Daemon daemon(machine, config);
+  TRY(daemon.start());
+  watchdog.set_ready();
+  node::fill_start_reserve(machine.disk(), config.data_dir);
+  cluster::remove_daemon_status(machine.disk(), config.run_dir);
+  machine.run();
+  return Ending{daemon.failure(), daemon.moved()};
+}
+
+Result<Ending> run_role(std::string_view command,
+                        port_linux::Machine& machine,
+                        port_linux::Watchdog& watchdog,
+                        const Config& config) {
+  if (command != "server") return run_once<AgentDaemon>(machine, watchdog, config);
+  if (NodeOnlyServer::is_needed(machine.disk(), config))
+    return run_once<NodeOnlyServer>(machine, watchdog, config);
+  return run_once<Server>(machine, watchdog, config);
+}
+
+}  // namespace
+
+// Until a signal ends it. After a change of its address or its disk, it begins anew in this
+// process.
+Result<int> run_daemon(std::string_view command, const Config& config) {
   set_log_level(TRY(log_level(config.log_level)));
   TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
   std::unique_ptr<port_linux::PidFile> pid_file;
@@ -41,26 +73,14 @@ Result<int> run(const Config& config) {
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) pid_file = TRY(port_linux::PidFile::take(config.pid_file));
     node::make_room_to_start(machine.disk(), config.data_dir);
-    Daemon daemon(machine, config);
-    TRY(daemon.start());
-    watchdog.set_ready();
-    node::fill_start_reserve(machine.disk(), config.data_dir);
-    cluster::remove_daemon_status(machine.disk(), config.run_dir);
-    machine.run();
+    const auto [failure, restarts] = TRY(run_role(command, machine, watchdog, config));
     // A store that is damaged, or older than the leader knows it, is rebuilt by the next start.
-    const Result<> failure = daemon.failure();
     if (!failure && failure.error().code == Code::kCorrupt &&
         !std::exchange(has_retried_damage, true))
       continue;
-    TRY(daemon.failure());
-    if (!daemon.moved()) return 0;
+    if (!failure) return failure.error();
+    if (!restarts) return 0;
   }
-}
-
-}  // namespace
-
-Result<int> run_daemon(std::string_view command, const Config& config) {
-  return command == "server" ? run<Server>(config) : run<AgentDaemon>(config);
 }
 
 }  // namespace coracle::daemon

@@ -286,6 +286,8 @@ Result<> Server::serve_https() {
       std::make_unique<LocalClient>(*api_, LocalUser{"system:apiserver", {"system:masters"}});
   mending_ = std::make_unique<cluster::StoreMending>(cluster::StoreMending::Parts{
       machine_, *store_, *join_client_, config_.data_dir + "/store", layout_.node_name, failure_});
+  store_failure_ = std::make_unique<StoreFailureWatch>(StoreFailureWatch::Parts{
+      machine_, *unpack_lane_, store_->membership(), identity_, config_, failure_, moved_});
   cluster::JoinTerms terms;
   terms.server_names = layout_.server_names;
   terms.cluster_cidr = layout_.cluster_cidr.text();

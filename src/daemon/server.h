@@ -36,6 +36,7 @@
 #include "daemon/node_side.h"
 #include "daemon/peer_side.h"
 #include "daemon/state_confirmation.h"
+#include "daemon/store_failure_watch.h"
 #include "http/server.h"
 #include "nodeapi/log_site.h"
 #include "nodeapi/pod_log_router.h"
@@ -129,6 +130,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<apiserver::LocalClient> node_client_;
   std::unique_ptr<apiserver::LocalClient> join_client_;
   std::unique_ptr<cluster::StoreMending> mending_;
+  std::unique_ptr<StoreFailureWatch> store_failure_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
   std::unique_ptr<cluster::SearchResponder> search_responder_;
   std::unique_ptr<cluster::FormerClusterWatch> former_cluster_;

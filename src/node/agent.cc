@@ -78,6 +78,7 @@ Result<> Agent::start() {
     if (addresses && !addresses->empty())
       around_.node_ip = addresses->front().address.address.text();
   }
+  if (options_.monitor_data_disk) disk_monitor_.check_at_start();
   watch_clock();
   client_.subscribe(*this);
   started_ = true;

@@ -119,11 +119,7 @@ void StoreMending::on_standing() {
     parts_.failure = std::move(fenced);
     return parts_.machine.stop();
   }
-  if (standing.failed && !standing.damaged) {
-    parts_.failure = fail(Code::kIo, join({"a write or sync failed in ", parts_.directory,
-                                           ": the server is exiting and must be restarted"}));
-    return parts_.machine.stop();
-  }
+  if (standing.failed && !standing.damaged) return;  // daemon/store_failure_watch.h
   if (!standing.damaged) return write_member_file();
   parts_.failure =
       fail(Code::kCorrupt,

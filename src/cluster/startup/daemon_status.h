@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "port/disk.h"
 
@@ -14,6 +15,9 @@ struct DaemonStatus {
   bool has_failed = false;  // otherwise it waits
   std::string message;
 };
+
+// How the message of a running server begins whose store is out of use.
+inline constexpr std::string_view kStoreIsUnwritable = "this server cannot write its store";
 
 // A failure is ignored: the message is in the log as well.
 void write_daemon_status(port::Disk& disk, const std::string& run_dir, const DaemonStatus& status);

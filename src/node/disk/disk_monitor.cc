@@ -13,8 +13,31 @@ namespace {
 
 constexpr Duration kOpenStallsAfter = seconds(2);
 constexpr Duration kDiskHangsAfter = seconds(20);  // healthy SD cards stall for several seconds
+constexpr const char* kProbeFile = "/disk-probe";
+
+bool is_read_only_error(std::string_view message) {
+  return message.ends_with("read-only file system");
+}
+
+NodeProblem read_only_problem(const std::string& directory) {
+  return {std::string(kDataDiskReadOnly),
+          join({"the data directory ", directory, " is read-only"})};
+}
 
 }  // namespace
+
+// After an error, ext4 refuses writes without showing the flag.
+bool is_read_only(port::Disk& disk, const std::string& data_directory) {
+  const Result<port::Space> space = disk.space(data_directory);
+  if (space && space->read_only) return true;
+  const auto file = disk.open(data_directory + kProbeFile, port::OpenMode::kCreate);
+  return !file && is_read_only_error(file.error().message);
+}
+
+NodeProblem hanging_disk_problem(const std::string& data_directory) {
+  return {"DataDiskHanging", join({"the disk of the data directory ", data_directory,
+                                   " hangs: no response for 20 s"})};
+}
 
 class DiskMonitor::ProbeJob final : public BoundJob {
  public:
@@ -30,7 +53,7 @@ class DiskMonitor::ProbeJob final : public BoundJob {
     is_read_only_ = space && space->read_only;
     // Like any change, this waits for a frozen file system. The open alone does not.
     static_cast<void>(disk_.remove(directory_ + "/disk-probe.absent"));
-    const auto file = disk_.open(directory_ + "/disk-probe", port::OpenMode::kCreate);
+    const auto file = disk_.open(directory_ + kProbeFile, port::OpenMode::kCreate);
     if (!file) outcome_ = file.error();
     if (!file || step_ == Step::kOpen) return;
     outcome_ = (*file)->sync();
@@ -60,6 +83,10 @@ DiskMonitor::DiskMonitor(port::Clock& clock,
       listener_(listener),
       timer_(clock.timer(*this)) {}
 
+void DiskMonitor::check_at_start() {
+  if (is_read_only(disk_, directory_)) report(read_only_problem(directory_));
+}
+
 void DiskMonitor::probe() {
   if (jobs_.under_way() > 0) return;
   if (worker_ == nullptr) worker_ = workers_.start("disk-probe");
@@ -79,20 +106,22 @@ void DiskMonitor::on_probed(const Result<>& outcome, bool is_read_only) {
   timer_->disarm();
   if (std::exchange(blocks_callers_, false)) listener_.on_data_disk_changed();
   const std::string_view why = outcome ? std::string_view() : outcome.error().message;
-  if (is_read_only || why.ends_with("read-only file system"))
-    return report({"DataDiskReadOnly", join({"the data directory ", directory_, " is read-only"})});
-  if (why.ends_with("i/o error") || (!outcome && outcome.error().code == Code::kNotFound))
-    return report({"DataDiskFailed", join({"the data disk has failed: ", why})});
-  if (outcome && step_ == Step::kOpen && is_sync_due_) return submit(Step::kSync);
-  report({});
+  if (is_read_only || is_read_only_error(why))
+    report(read_only_problem(directory_));
+  else if (why.ends_with("i/o error") || (!outcome && outcome.error().code == Code::kNotFound))
+    report({"DataDiskFailed", join({"the data disk has failed: ", why})});
+  else if (outcome && step_ == Step::kOpen && is_sync_due_)
+    return submit(Step::kSync);
+  else
+    report({});
+  listener_.on_data_disk_probed();
 }
 
 void DiskMonitor::on_alarm(port::Timer&) {
   blocks_callers_ = step_ == Step::kOpen;
   if (clock_.now() < step_began_ + kDiskHangsAfter)
     return timer_->arm(step_began_ + kDiskHangsAfter);
-  report({"DataDiskHanging",
-          join({"the disk of the data directory ", directory_, " hangs: no response for 20 s"})});
+  report(hanging_disk_problem(directory_));
 }
 
 void DiskMonitor::report(NodeProblem problem) {

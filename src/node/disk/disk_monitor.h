@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "node/bound_job.h"
 #include "node/node_problem.h"
@@ -18,10 +19,18 @@ namespace coracle::node {
 class DiskMonitorListener {
  public:
   virtual void on_data_disk_changed() = 0;
+  virtual void on_data_disk_probed() {}  // after each probe that has ended
 
  protected:
   ~DiskMonitorListener() = default;
 };
+
+inline constexpr std::string_view kDataDiskReadOnly = "DataDiskReadOnly";
+
+// For a daemon that starts: it asks on the calling thread.
+bool is_read_only(port::Disk& disk, const std::string& data_directory);
+
+NodeProblem hanging_disk_problem(const std::string& data_directory);
 
 class DiskMonitor final : port::Alarm {
  public:
@@ -31,7 +40,8 @@ class DiskMonitor final : port::Alarm {
               std::string directory,
               DiskMonitorListener& listener);
 
-  void probe();  // does nothing while the last one is under way
+  void check_at_start();  // notices a read-only disk before it returns
+  void probe();           // does nothing while the last one is under way
   const NodeProblem& problem() const { return problem_; }
   // Even an open does not return, so the event loop must keep away from the disk.
   bool blocks_callers() const { return blocks_callers_; }

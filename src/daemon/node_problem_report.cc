@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemon/node_problem_report.h"
+
+#include <utility>
+
+#include "api/conditions.h"
+#include "cluster/node_identity.h"
+
+namespace coracle::daemon {
+
+namespace {
+
+constexpr Duration kReportProblemEvery = seconds(5);
+
+client::RemoteOptions without_cache(const cluster::AgentIdentity& identity) {
+  client::RemoteOptions options;
+  options.node_name = identity.node_name;
+  options.servers = identity.servers;
+  return options;
+}
+
+}  // namespace
+
+NodeProblemReport::NodeProblemReport(port_linux::Machine& machine,
+                                     port::Lane& lane,
+                                     const cluster::AgentIdentity& identity)
+    : machine_(machine),
+      node_name_(identity.node_name),
+      client_({machine.clock(), machine.network(), machine.random(), machine.disk(), lane},
+              without_cache(identity)),
+      timer_(machine.clock().timer(*this)) {}
+
+Result<> NodeProblemReport::start(const cluster::AgentIdentity& identity) {
+  http::TlsClientOptions tls;
+  tls.ca_pem = identity.authority_pem;
+  tls.certificate_pem = identity.own.certificate_pem;
+  tls.key_pem = identity.own.key_pem;
+  tls.server_name = "kubernetes";
+  tls.server_subject = cluster::kApiServerSubject;
+  tls.http2 = true;
+  tls.ignore_dates = true;
+  client_.use_tls(TRY(http::make_tls_client(tls, machine_.random())));
+  client_.start(*this);
+  return {};
+}
+
+bool NodeProblemReport::is_stored() const {
+  const api::ObjectRef node = client_.state().get(api::kNode, {}, node_name_);
+  if (!node) return false;
+  json::Tree tree;
+  const json::Node ready = api::find_condition(node->parse(tree)["status"], "Ready");
+  return ready["status"].string() == "False" && ready["reason"].string() == problem_.reason;
+}
+
+void NodeProblemReport::on_alarm(port::Timer&) {
+  timer_->arm(machine_.clock().now() + kReportProblemEvery);
+  const api::ObjectRef node = client_.state().get(api::kNode, {}, node_name_);
+  if (!node || pending_ > 0) return;
+  json::Tree tree;
+  const json::Node lease = tree.make_object();
+  lease.object("spec").set("holderIdentity", node_name_);
+  api::Call call;
+  call.key = {&api::kLease, "kube-node-lease", node_name_};
+  call.body = json::write(lease);
+  submit(std::move(call));
+  if (!is_stored()) patch_condition(*node);
+}
+
+void NodeProblemReport::patch_condition(const api::Object& node) {
+  json::Tree tree;
+  const json::Node status = node.parse(tree).object("status");
+  api::set_condition(status, {"Ready", "False", problem_.reason, problem_.message},
+                     machine_.clock().wall());
+  json::Tree patch;
+  patch.make_object().object("status").set("conditions", status["conditions"]);
+  api::Call call;
+  call.key = {&api::kNode, {}, node_name_};
+  call.subresource = api::Subresource::kStatus;
+  call.body = json::write(patch.root());
+  call.expected_version = node.version();
+  submit(std::move(call));
+}
+
+void NodeProblemReport::submit(api::Call call) {
+  call.verb = api::CallVerb::kMergePatch;
+  ++pending_;
+  client_.submit(std::move(call), *this, 0);
+}
+
+}  // namespace coracle::daemon

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Reports a server's Node as NotReady through another server, and sends its heartbeats there, while
+// the server's own API cannot. It does not touch the disk.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "client/remote_client.h"
+#include "cluster/agent_identity.h"
+#include "node/node_problem.h"
+#include "port/linux/machine.h"
+
+namespace coracle::daemon {
+
+class NodeProblemReport final : client::RemoteListener, api::Caller, port::Alarm {
+ public:
+  NodeProblemReport(port_linux::Machine& machine,
+                    port::Lane& lane,
+                    const cluster::AgentIdentity& identity);
+  ~NodeProblemReport() { client_.forget(*this); }
+  NodeProblemReport(const NodeProblemReport&) = delete;
+  NodeProblemReport& operator=(const NodeProblemReport&) = delete;
+
+  Result<> start(const cluster::AgentIdentity& identity);
+  void set_problem(node::NodeProblem problem) { problem_ = std::move(problem); }
+  // The Node shows the problem, so the other servers have a quorum.
+  bool is_stored() const;
+
+ private:
+  void on_complete() override { timer_->arm(machine_.clock().now()); }
+  void on_connection(bool) override {}
+  void on_servers(const std::vector<port::Endpoint>&) override {}
+  void on_answer(uint64_t, Result<api::ObjectRef>) override { --pending_; }
+  void on_alarm(port::Timer& timer) override;
+  void patch_condition(const api::Object& node);
+  void submit(api::Call call);
+
+  port_linux::Machine& machine_;
+  const std::string node_name_;
+  node::NodeProblem problem_;
+  client::RemoteClient client_;
+  std::unique_ptr<port::Timer> timer_;
+  size_t pending_ = 0;
+};
+
+}  // namespace coracle::daemon
