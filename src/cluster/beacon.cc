@@ -85,15 +85,19 @@ void Beacon::call() {
 }
 
 // The answer is broadcast, too: the asker may be new hardware, at an address for which this machine
-// still has the MAC address of the old one.
+// still has the MAC address of the old one. Beyond a router, only a member's address is answered.
 void Beacon::pass_to_responder(std::string_view bytes, const port::Endpoint& from) {
   const std::optional<Ip4> asker = parse_ip4(from.host);
   const std::string answer = asker ? responder_->respond(bytes, from) : std::string();
   if (answer.empty()) return;
+  bool is_on_link = false;
   for (const BroadcastAddress& each : broadcast_addresses(links_)) {
-    if (each.network.contains(*asker))
-      static_cast<void>(socket_->send(answer, {each.address, from.port}));
+    if (!each.network.contains(*asker)) continue;
+    is_on_link = true;
+    static_cast<void>(socket_->send(answer, {each.address, from.port}));
   }
+  if (!is_on_link && responder_->is_member_address(from.host))
+    static_cast<void>(socket_->send(answer, from));
 }
 
 void Beacon::on_datagram(std::string_view bytes, const port::Endpoint& from) {

@@ -25,6 +25,7 @@ class BeaconListener {
 class DatagramResponder {
  public:
   virtual std::string respond(std::string_view bytes, const port::Endpoint& from) = 0;  // or empty
+  virtual bool is_member_address(std::string_view host) const = 0;
 
  protected:
   ~DatagramResponder() = default;

@@ -87,6 +87,15 @@ std::string agent_node_patch(std::string_view identity) {
   return json::write(tree.root());
 }
 
+bool is_known_server(const api::State& state,
+                     const std::vector<store::Member>& members,
+                     std::string_view name) {
+  if (std::ranges::find(members, name, &store::Member::name) != members.end()) return true;
+  const api::ObjectRef node = state.get(api::kNode, {}, name);
+  json::Tree tree;
+  return node && node->parse(tree)["metadata"]["labels"][kServerLabel];
+}
+
 bool is_node_of_member(const api::Object& node, const std::vector<store::Member>& members) {
   json::Tree tree;
   const json::Node root = node.parse(tree);

@@ -38,6 +38,11 @@ std::string new_node_body(std::string_view name,
 // The merge patch with which an agent takes over a Node, which may be that of a removed server.
 std::string agent_node_patch(std::string_view identity);
 
+// Whether a server of this name is a member, or has left its Node behind.
+bool is_known_server(const api::State& state,
+                     const std::vector<store::Member>& members,
+                     std::string_view name);
+
 // Whether the Node is that of a present member. It may have another name than the member, if the
 // server was renamed.
 bool is_node_of_member(const api::Object& node, const std::vector<store::Member>& members);

@@ -27,9 +27,9 @@ const Release kRelease = {"coracle-release", CORACLE_VERSION,
                           static_cast<uint8_t>(store::Dialect::kNewest)};
 const Source kSource = {CORACLE_COMMIT, CORACLE_COMMIT_DATE};
 
-Result<> check_release(bool server, std::string_view version) {
+Result<> check_release(bool server, std::string_view version, bool returns) {
   const uint64_t newer_max = server ? 1 : 0;
-  const uint64_t older_max = server ? 0 : 3;
+  const uint64_t older_max = server ? uint64_t{returns} : 3;
   const Version theirs = read_version(version);
   const Version ours = read_version(kRelease.version);
   const std::string what = join({server ? "a server" : "an agent", " of Coracle ",

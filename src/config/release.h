@@ -26,8 +26,9 @@ struct Source {
 };
 extern const Source kSource;
 
-// Servers are upgraded one by one, so one that joins may be a minor release newer, and never older:
-// it might meet what it does not know. Agents may be up to three older, as kubelets may.
-Result<> check_release(bool server, std::string_view version);
+// Servers are upgraded one by one, so one that joins may be a minor release newer. It may be one
+// older only if it returns to its place, as after a firmware roll-back. Agents may be up to three
+// older, as kubelets may.
+Result<> check_release(bool server, std::string_view version, bool returns = false);
 
 }  // namespace coracle

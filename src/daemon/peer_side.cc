@@ -30,6 +30,7 @@ PeerSide::PeerSide(port_linux::Machine& machine, const Layout& layout, cluster::
 PeerSide::~PeerSide() = default;
 
 void PeerSide::close() {
+  former_cluster_ = nullptr;
   if (membership_ == nullptr) return;
   membership_->unlisten(*this);
   membership_->forget(*this);
@@ -68,6 +69,7 @@ Result<> PeerSide::open(store::Membership& membership,
   peers.build = kRelease.version;
   peers.newest = kRelease.dialect;
   peers.clocks = this;
+  peers.callers = this;
   const peer::Credentials own = TRY(credentials(identity, options));
   peers_ = TRY(peer::Peers::open(std::move(peers), own, machine_.clock(), machine_.network(),
                                  machine_.random())
@@ -99,6 +101,14 @@ Result<> PeerSide::renew(const cluster::Identity& identity,
   const size_t trusted = pki::split_bundle(identity.peer_bundle).size();
   if (std::exchange(authorities_, trusted) > trusted) peers_->reconnect();
   return {};
+}
+
+void PeerSide::on_refused_caller(const std::string& host) {
+  if (former_cluster_ != nullptr) former_cluster_->on_refused_caller(host);
+}
+
+void PeerSide::on_unknown_member(const std::string& host) {
+  if (former_cluster_ != nullptr) former_cluster_->on_unknown_member(host);
 }
 
 void PeerSide::on_standing() {

@@ -8,6 +8,7 @@
 
 #include "cluster/beacon.h"
 #include "cluster/identity.h"
+#include "cluster/search/former_cluster.h"
 #include "cluster/time/cluster_time.h"
 #include "config/layout.h"
 #include "daemon/peer_line.h"
@@ -19,6 +20,7 @@ namespace coracle::daemon {
 
 class PeerSide final : public cluster::ClockReportSender,
                        peer::ClockListener,
+                       peer::CallerListener,
                        store::MembershipWaiter,
                        store::StandingListener,
                        cluster::BeaconListener,
@@ -40,6 +42,7 @@ class PeerSide final : public cluster::ClockReportSender,
   void use_responder(cluster::DatagramResponder* responder) {
     if (beacon_ != nullptr) beacon_->use_responder(responder);
   }
+  void report_callers_to(cluster::FormerClusterWatch* watch) { former_cluster_ = watch; }
   void close();  // before the store goes
   void send_clock_report(std::string_view report) override {
     if (peers_ != nullptr) peers_->send_clock_report(report);
@@ -55,6 +58,8 @@ class PeerSide final : public cluster::ClockReportSender,
   void on_clock_report(raft::NodeId member, std::string_view report) override {
     time_.on_report(member, report);
   }
+  void on_refused_caller(const std::string& host) override;
+  void on_unknown_member(const std::string& host) override;
   void on_standing() override;
   void on_alarm(port::Timer& timer) override;
   void on_found(uint64_t member, const port::Endpoint& server) override;
@@ -68,6 +73,7 @@ class PeerSide final : public cluster::ClockReportSender,
   PeerLine line_;
   std::unique_ptr<peer::Peers> peers_;
   store::Membership* membership_ = nullptr;
+  cluster::FormerClusterWatch* former_cluster_ = nullptr;
   bool telling_ = false;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<cluster::Beacon> beacon_;

@@ -422,7 +422,8 @@ void Server::start_search(bool is_first_start) {
   peers_->use_responder(search_responder_.get());
   former_cluster_ = std::make_unique<cluster::FormerClusterWatch>(
       cluster::FormerClusterWatch::Parts{machine_, machine_.datagrams(), membership, *join_client_,
-                                         identity_, config_, is_first_start, moved_});
+                                         *join_site_, identity_, config_, is_first_start, moved_});
+  peers_->report_callers_to(former_cluster_.get());
 }
 
 Result<> Server::start_node() {

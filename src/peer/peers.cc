@@ -255,6 +255,8 @@ void Peers::on_open(Link& link) {
   LOG(kInfo, "peer: connected", kv("member", link.member()), kv("address", link.address().host),
       kv("version", link.hello().build));
   tell_others(link);
+  if (!other.listed() && options_.callers != nullptr)
+    options_.callers->on_unknown_member(link.address().host);
   if (options_.clocks != nullptr)
     options_.clocks->on_connected(link.member(), dialect(link.member()) >= store::Dialect::kClocks);
 }
@@ -330,6 +332,7 @@ void Peers::say_lost(Remote& from, const Link& link) {
 // Anybody may knock; the log must not fill with it.
 void Peers::say_refused(const Link& link) {
   if (link.in_peace()) return;
+  if (options_.callers != nullptr) options_.callers->on_refused_caller(link.address().host);
   if (!refusals_.is_new(link.address().host + link.why(), clock_.now())) return;
   LOG(kWarn, "peer: refused a connection", kv("address", link.address().host),
       kv("member", link.member()), kv("error", with_remedy(link.why())),

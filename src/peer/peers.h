@@ -26,6 +26,17 @@ class ClockListener {
   ~ClockListener() = default;
 };
 
+// Hears of callers that this member does not expect.
+class CallerListener {
+ public:
+  virtual void on_refused_caller(const std::string& host) = 0;
+  // It has a certificate of this cluster, and is neither a member nor known to have been removed.
+  virtual void on_unknown_member(const std::string& host) = 0;
+
+ protected:
+  ~CallerListener() = default;
+};
+
 struct PeersOptions {
   uint64_t cluster = 0;
   raft::NodeId self = raft::kNobody;
@@ -33,6 +44,7 @@ struct PeersOptions {
   std::string build;                   // version, shown to the others
   uint8_t newest = kProtocolNewest;    // dialect
   ClockListener* clocks = nullptr;
+  CallerListener* callers = nullptr;
 };
 
 // See pki/member_name.h for what the certificate must say.

@@ -225,9 +225,12 @@ Result<std::string> apply_to_rejoin(Host machine,
     if (attempt % kTellEvery == 0) {
       LOG(kWarn, "daemon: cannot rejoin the cluster yet; retrying",
           kv("server", endpoint_text(server)), kv("error", why.message));
-      write_daemon_status(machine.disk(), run_dir,
-                          {false, join({"the store must be rebuilt from the other servers: ",
-                                        why.message, "; run `coracle status` on one of them"})});
+      write_daemon_status(
+          machine.disk(), run_dir,
+          {false, join({"the store must be rebuilt from the other servers: ", why.message,
+                        "; run `coracle status` on one of them. If they have no "
+                        "quorum without this server, stop one and start it with "
+                        "`coracle server --cluster-reset`"})});
     }
     pause(machine, kRetryAfter);
   }

@@ -291,6 +291,8 @@ void JoinSite::on_request(http::Request&& request, http::Response& response) {
   if (records_ != nullptr && records_->is_token_pending() &&
       (request.path == kJoin || !request.query.empty()))
     return answer_status(response, fail(Code::kUnavailable, "the server is starting"));
+  if (!join_refusal_.empty() && (request.path == kJoin || !request.query.empty()))
+    return answer_status(response, fail(Code::kUnavailable, join_refusal_));
   if (get) return show_authority(request, response);
   if (request.path == kRenew) return renew(request, response);
   if (request.path == kKeysPath)
@@ -389,7 +391,9 @@ void JoinSite::begin_join(const http::Request& request, http::Response& response
   if (!body) return answer_status(response, body.error());
   Result<Wish> wish = read_wish(*body);
   if (!wish) return answer_status(response, wish.error());
-  const Result<> fits = check_release(wish->role == "server", (*body)["version"].string());
+  const Result<> fits = check_release(
+      wish->role == "server", (*body)["version"].string(),
+      is_known_server(context_.store, context_.store.membership().members(), wish->node));
   if (!fits) return answer_status(response, fits.error());
   if (wish->role == "server" && servers_ == nullptr)
     return answer_status(

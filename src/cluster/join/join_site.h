@@ -66,6 +66,8 @@ class JoinSite final : public http::Site {
   void admit_servers_by(ServerAdmission* servers) { servers_ = servers; }
   // While the first token is not stored yet, devices are asked to come again instead of refused.
   void await_token_of(const ServerRecords* records) { records_ = records; }
+  // Devices are told `why`, and try their next server. Empty: they are admitted again.
+  void refuse_joins(std::string why) { join_refusal_ = std::move(why); }
 
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
@@ -97,6 +99,7 @@ class JoinSite final : public http::Site {
   const JoinTerms terms_;
   ServerAdmission* servers_ = nullptr;
   const ServerRecords* records_ = nullptr;
+  std::string join_refusal_;
   TokenGate gate_;
   InstanceBook instances_;
   std::map<http::Response*, std::unique_ptr<Joining>> joining_;

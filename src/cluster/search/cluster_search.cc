@@ -55,6 +55,8 @@ void ClusterSearch::send_query() {
     if (each.link != config_.bridge)
       static_cast<void>(socket_->send(query_.encode(), {each.address, api::kMemberPort}));
   }
+  for (const std::string& host : options_.hosts)
+    static_cast<void>(socket_->send(query_.encode(), {host, api::kMemberPort}));
 }
 
 void ClusterSearch::on_alarm(port::Timer&) {

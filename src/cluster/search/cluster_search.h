@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Broadcasts a SearchQuery and judges the answers.
+// Broadcasts a SearchQuery, sends it to hosts beyond the link, and judges the answers.
 #pragma once
 
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "cluster/host.h"
 #include "cluster/search/search_message.h"
@@ -17,13 +18,15 @@ struct FoundCluster {
   port::Endpoint server;  // its API
   Relation relation = Relation::kHasToken;
   uint64_t member = 0;
-  bool is_proven = false;  // it holds this device's token, or its CA's key
+  bool is_proven = false;    // it holds this device's token, or its CA's key
+  bool is_deferred = false;  // this server is in use, and joins it only when it is told to
 };
 
 struct SearchOptions {
   uint64_t cluster = 0;  // and member and the CA's key, if this server has a store
   uint64_t member = 0;
   std::string ca_key_pem = {};
+  std::vector<std::string> hosts = {};  // asked directly
 };
 
 class ClusterSearch final : port::DatagramEvents, port::Alarm {

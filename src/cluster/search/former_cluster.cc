@@ -24,6 +24,9 @@ constexpr Duration kSearchPauseFirst = seconds(1);
 constexpr Duration kSearchPauseMax = minutes(10);
 // For so long after a first start, an answer without proof stops a server that is not in use yet.
 constexpr Duration kTrustUnproven = minutes(5);
+constexpr Duration kPeersHaveCalled = minutes(1);  // after a start, if they run
+constexpr size_t kCallersMax = 16;
+constexpr int kSearchesPerCaller = 8;  // its first calls follow each other within one search
 
 Result<> save_found(port::Disk& disk, const std::string& data_dir, const FoundCluster& found) {
   json::Tree tree;
@@ -31,6 +34,7 @@ Result<> save_found(port::Disk& disk, const std::string& data_dir, const FoundCl
   root.set("server", std::string_view(endpoint_text(found.server)));
   root.set("relation", static_cast<int64_t>(found.relation));
   root.set("proven", found.is_proven);
+  if (found.is_deferred) root.set("deferred", true);
   const std::string text = write_checked(root);
   const Result<std::string> present = disk.read_file(data_dir + kFoundClusterFile);
   if (present && *present == text) return {};
@@ -46,7 +50,7 @@ std::optional<FoundCluster> load_found(port::Disk& disk, const std::string& data
   const Result<port::Endpoint> server = parse_server((*root)["server"].string());
   if (!server) return std::nullopt;
   return FoundCluster{*server, static_cast<Relation>((*root)["relation"].integer()), 0,
-                      (*root)["proven"].boolean()};
+                      (*root)["proven"].boolean(), (*root)["deferred"].boolean()};
 }
 
 std::string describe(const FoundCluster& found, const Config& config) {
@@ -77,6 +81,7 @@ Result<> check_for_former_cluster(Host host, port::DatagramNetwork& network, Con
     TRY(disk.replace_file(data_dir + kSeparateClusterFile, "", 0600));
     return forget_found_cluster(disk, data_dir);
   }
+  if (found && found->is_deferred && (config.join.empty() || config.token.empty())) found.reset();
   if (found && !disk.stat(data_dir + kJoinedFile) && has_server_state(disk, data_dir)) {
     TRY(set_server_state_aside(disk, data_dir));
     static_cast<void>(host.links().remove_link(config.bridge));  // it has that cluster's addresses
@@ -99,7 +104,7 @@ Result<> check_for_former_cluster(Host host, port::DatagramNetwork& network, Con
 
 std::optional<port::Endpoint> found_server(port::Disk& disk, const std::string& data_dir) {
   const std::optional<FoundCluster> found = load_found(disk, data_dir);
-  return found ? std::optional(found->server) : std::nullopt;
+  return found && !found->is_deferred ? std::optional(found->server) : std::nullopt;
 }
 
 Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir) {
@@ -114,6 +119,9 @@ FormerClusterWatch::FormerClusterWatch(const Parts& parts)
       search_(parts.host, parts.network, parts.config, *this),
       warnings_(parts.client, parts.host.clock()),
       next_(parts.host.clock().timer(*this)) {
+  const std::optional<FoundCluster> saved = load_found(parts.host.disk(), parts.config.data_dir);
+  is_deferred_ = saved && saved->is_deferred;
+  if (is_deferred_) refuse_joins(*saved);
   parts_.membership.listen(*this);
   search();
 }
@@ -124,22 +132,52 @@ FormerClusterWatch::~FormerClusterWatch() {
 
 void FormerClusterWatch::search() {
   const store::Membership& membership = parts_.membership;
-  if (membership.members().size() > 1 || parts_.config.bind_address.starts_with("127.")) return;
-  search_.start({membership.cluster(), membership.standing().self, parts_.identity.ca_key_pem});
+  if (membership.members().size() > 1) return end_warning();
+  if (parts_.config.bind_address.starts_with("127.")) return;
+  SearchOptions options{membership.cluster(), membership.standing().self,
+                        parts_.identity.ca_key_pem};
+  for (const auto& [host, searches] : callers_)
+    options.hosts.push_back(host);
+  search_.start(std::move(options));
+}
+
+void FormerClusterWatch::on_refused_caller(const std::string& host) {
+  if (parts_.membership.members().size() > 1) return;
+  if (callers_.size() >= kCallersMax && !callers_.contains(host)) callers_.erase(callers_.begin());
+  int& searches = callers_[host];
+  if (searches == 0) pause_ = {};  // a search that is under way does not ask this host
+  if (searches == kSearchesPerCaller) return;
+  ++searches;
+  search();
+}
+
+// A search finds the port of its API, if the others have a leader.
+void FormerClusterWatch::on_unknown_member(const std::string& host) {
+  if (parts_.membership.members().size() > 1) return;
+  unknown_member_ = host;
+  on_refused_caller(host);
 }
 
 void FormerClusterWatch::on_search_ended(const std::optional<FoundCluster>& found) {
   pause_ = std::clamp(pause_ * 2, kSearchPauseFirst, kSearchPauseMax);
   next_->arm(parts_.host.clock().now() + pause_);
   const std::vector<store::Member>& members = parts_.membership.members();
-  if (!found || members.size() > 1) return;
-  if (found->relation == Relation::kHasGrown) return restart_with(*found);
+  const std::string unknown = std::exchange(unknown_member_, {});
+  if (members.size() > 1) return;
+  if (found && found->relation == Relation::kHasGrown) return restart_with(*found);
+  if (!unknown.empty())
+    return restart_with(
+        {{unknown, static_cast<uint16_t>(parts_.config.port)}, Relation::kHasGrown, 0, true});
+  if (!found || found->relation == Relation::kHasToken) {
+    if (parts_.host.clock().now() - started_ >= kPeersHaveCalled) end_warning();
+    return;
+  }
   // A restored or reset cluster is meant to replace the one that it finds.
   const bool is_recovered = store::first_version_of(parts_.membership.cluster()) != 0;
   const std::string& data_dir = parts_.config.data_dir;
   port::Disk& disk = parts_.host.disk();
-  if (found->relation != Relation::kHasToken && !is_recovered &&
-      !disk.stat(data_dir + kJoinedFile) && !disk.stat(data_dir + kSeparateClusterFile))
+  if (!is_recovered && !disk.stat(data_dir + kJoinedFile) &&
+      !disk.stat(data_dir + kSeparateClusterFile))
     on_expected_elsewhere(*found);
 }
 
@@ -148,14 +186,35 @@ void FormerClusterWatch::on_expected_elsewhere(const FoundCluster& found) {
   const bool is_new =
       parts_.is_first_start && parts_.host.clock().now() - started_ < kTrustUnproven;
   if ((found.is_proven || is_new) && is_unused()) return restart_with(found);
+  refuse_joins(found);
   if (std::exchange(has_warned_, true)) return;
   const std::string message =
       join({"this server runs a cluster of its own, but ", describe(found, config),
-            ". To give up this cluster and join that one, run `coracle stop`, empty ",
-            config.data_dir, " and start again; to keep both, run `coracle member remove` there"});
+            ". To give up this cluster and join that one, stop this server and run `coracle server "
+            "--join ",
+            endpoint_text(found.server),
+            " --token TOKEN`; to keep both, start it once with `coracle server --force`"});
+  FoundCluster deferred = found;
+  deferred.is_deferred = is_deferred_ = true;
+  static_cast<void>(save_found(parts_.host.disk(), config.data_dir, deferred));
   LOG(kError, "cluster: another cluster expects this server", kv("error", message));
   warnings_.add(config.node_name, "SecondCluster", message);
   write_daemon_status(parts_.host.disk(), config.run_dir, {false, message});
+}
+
+// With a common token, a new device could join either cluster.
+void FormerClusterWatch::refuse_joins(const FoundCluster& found) {
+  if (!found.is_proven) return;
+  parts_.joins.refuse_joins(join({"this server admits no device, because ",
+                                  describe(found, parts_.config), "; run `coracle status` on it"}));
+}
+
+void FormerClusterWatch::end_warning() {
+  port::Disk& disk = parts_.host.disk();
+  const std::string& data_dir = parts_.config.data_dir;
+  if (std::exchange(has_warned_, false)) remove_daemon_status(disk, parts_.config.run_dir);
+  parts_.joins.refuse_joins({});
+  if (std::exchange(is_deferred_, false)) static_cast<void>(forget_found_cluster(disk, data_dir));
 }
 
 bool FormerClusterWatch::is_unused() const {

@@ -5,11 +5,13 @@
 // What a search has found is kept in <data-dir>/found-cluster.json until this server has joined.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "cluster/identity.h"
+#include "cluster/join/join_site.h"
 #include "cluster/node_warnings.h"
 #include "cluster/search/cluster_search.h"
 #include "store/store.h"
@@ -26,7 +28,7 @@ Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir);
 
 // Searches, less and less often, while a running server is the only member: the other servers may
 // be switched on later. If they expect it, it stops the event loop to be started anew, provided
-// that nothing is lost by that. Otherwise it warns.
+// that nothing is lost by that. Otherwise it warns, and admits no device.
 class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListener, port::Alarm {
  public:
   struct Parts {
@@ -34,6 +36,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
     port::DatagramNetwork& network;
     store::Membership& membership;
     api::Client& client;
+    JoinSite& joins;
     const Identity& identity;
     const Config& config;
     bool is_first_start;
@@ -44,12 +47,19 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
   FormerClusterWatch(const FormerClusterWatch&) = delete;
   FormerClusterWatch& operator=(const FormerClusterWatch&) = delete;
 
+  // Former peers keep calling the member that they miss, also from beyond a router.
+  void on_refused_caller(const std::string& host);
+  // The only member knows all that were ever admitted, unless its card is an older image.
+  void on_unknown_member(const std::string& host);
+
  private:
   void on_search_ended(const std::optional<FoundCluster>& found) override;
   void on_standing() override { search(); }
   void on_alarm(port::Timer&) override { search(); }
   void search();
   void on_expected_elsewhere(const FoundCluster& found);
+  void refuse_joins(const FoundCluster& found);
+  void end_warning();
   bool is_unused() const;
   void restart_with(const FoundCluster& found);
 
@@ -59,7 +69,10 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
   NodeWarnings warnings_;
   std::unique_ptr<port::Timer> next_;
   Duration pause_;
+  std::map<std::string, int> callers_;  // with the searches that each has caused
+  std::string unknown_member_;          // its host
   bool has_warned_ = false;
+  bool is_deferred_ = false;  // as the file says
 };
 
 }  // namespace coracle::cluster

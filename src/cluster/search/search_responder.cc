@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/search/search_responder.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 #include "cluster/join/bootstrap_token.h"
 
@@ -20,6 +22,12 @@ std::optional<Relation> SearchResponder::relation_of_stranger(const SearchQuery&
       relation = Relation::kHasName;
   }
   return relation;
+}
+
+bool SearchResponder::is_member_address(std::string_view host) const {
+  return std::ranges::any_of(membership_.members(), [&](const store::Member& member) {
+    return member.api_address.starts_with(join({host, ":"}));
+  });
 }
 
 std::string SearchResponder::token_secret(std::string_view id) const {

@@ -27,6 +27,7 @@ class SearchResponder final : public DatagramResponder {
         api_port_(api_port) {}
 
   std::string respond(std::string_view bytes, const port::Endpoint& from) override;
+  bool is_member_address(std::string_view host) const override;
 
  private:
   std::optional<Relation> relation_of_stranger(const SearchQuery& query,

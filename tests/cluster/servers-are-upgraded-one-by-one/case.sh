@@ -48,4 +48,10 @@ refuses 'a server of Coracle 0.0.9 cannot join a cluster of Coracle 0.1.0; upgra
 make_release "$WORK/later" 0.3.0 9
 refuses 'a server of Coracle 0.3.0 cannot join a cluster of Coracle 0.1.0; upgrade the servers first' join "$WORK/later"
 equal "members" "$(on 6 member list | grep -c voter)" 3
+
+# A member that fell back to the release before returns from the others.
+stop_daemon 8
+rm -r "$WORK/h8/data/store"
+CORACLE=$previous start_server 8 --join "$(address 6)" --token "$(token_on 6 create --role server)"
+eventually 30 is_ready 8
 rm "$previous" "$WORK/later"

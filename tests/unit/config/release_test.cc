@@ -17,6 +17,7 @@ TEST(Release, AdmitsItsNeighbours) {
   EXPECT_EQ(answer(true, "0.2.0"), "welcome") << "servers are upgraded one by one";
   EXPECT_EQ(answer(true, "0.3.0"), "upgrade the servers first");
   EXPECT_EQ(answer(true, "0.0.9"), "upgrade the device first");
+  EXPECT_TRUE(check_release(true, "0.0.9", true)) << "a member that was rolled back";
   EXPECT_EQ(answer(false, "0.0.9"), "welcome");
   EXPECT_EQ(answer(false, "0.2.0"), "upgrade the servers first");
   for (const char* foreign : {"1.1.0", ""})
