@@ -105,7 +105,7 @@ Result<NodeRecord> find_node_record(const State& state, std::string_view node) {
 
 bool UserRecord::accepts(std::string_view serial, Wall now) const {
   for (const Certificate& each : certificates) {
-    if (each.serial == serial) return !each.revoked && now <= each.expires;
+    if (each.serial == serial) return !each.revoked && !each.expired && now <= each.expires;
   }
   return !unlisted_revoked;
 }
@@ -123,6 +123,10 @@ std::string UserRecord::text() const {
     row.set("issuer", each.issuer);
     row.set("expires", rfc3339(each.expires));
     row.set("revoked", each.revoked);
+    if (each.issued != Wall{}) row.set("issued", rfc3339(each.issued));
+    if (each.undated) row.set("undated", true);
+    if (each.extended) row.set("extended", true);
+    if (each.expired) row.set("expired", true);
   }
   return json::write(to);
 }
@@ -139,6 +143,10 @@ UserRecord read_user_record(json::Node record) {
     certificate.issuer = row["issuer"].string();
     certificate.expires = parse_rfc3339(row["expires"].string()).value_or(Wall{});
     certificate.revoked = row["revoked"].boolean();
+    certificate.issued = parse_rfc3339(row["issued"].string()).value_or(Wall{});
+    certificate.undated = row["undated"].boolean();
+    certificate.extended = row["extended"].boolean();
+    certificate.expired = row["expired"].boolean();
   }
   return user;
 }

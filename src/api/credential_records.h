@@ -56,6 +56,11 @@ struct UserRecord {
     std::string issuer;  // pin of the CA
     Wall expires;
     bool revoked = false;
+    // See cluster/time/kubeconfig_expiry.h.
+    Wall issued = {};
+    bool undated = false;   // issued while the cluster time was an estimate
+    bool extended = false;  // `expires` is later than the certificate's own end
+    bool expired = false;   // for good, whatever the clocks say
   };
   std::string name;
   std::vector<Certificate> certificates;

@@ -13,6 +13,7 @@
 #include "cluster/join/token_secret_renewal.h"
 #include "cluster/record_update.h"
 #include "cluster/rotation_record.h"
+#include "cluster/time/cluster_time.h"
 #include "store/disk/vault.h"
 
 namespace coracle::cluster {
@@ -34,6 +35,7 @@ struct CredentialContext : RecordContext {
   store::Vault& vault;
   const Identity& identity;  // reload_identity() changes it
   const IdentityOptions& options;
+  const ClusterTime& time;
   CredentialUser& user;
 };
 

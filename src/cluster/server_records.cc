@@ -18,13 +18,15 @@ namespace {
 constexpr Duration kRetryFirst = milliseconds(20);
 constexpr uint32_t kDoublingsMax = 8;
 constexpr size_t kCertificatesMax = 1000;  // of one user
+constexpr int64_t kExpiredKept = 32;       // likewise; the latest
 
 }  // namespace
 
 Result<std::string> add_certificate(json::Node record,
                                     std::string_view certificate_pem,
                                     const Identity& identity,
-                                    Wall now) {
+                                    const ClusterTime& time) {
+  const Wall now = time.now();
   const pki::CertificateFacts facts = TRY(pki::read_certificate(certificate_pem));
   if (!pki::check_issued_by(certificate_pem, identity.ca_bundle))
     return fail(Code::kConflict,
@@ -35,19 +37,27 @@ Result<std::string> add_certificate(json::Node record,
   api::UserRecord user = api::read_user_record(record);
   user.name = facts.common_name;
   // A revoked certificate stays listed while that alone refuses it, and an expired one while that
-  // alone accepts it: the clock may be wrong.
+  // alone accepts it: the clock may be wrong. For that reason the latest that have expired stay
+  // too.
+  using Certificate = api::UserRecord::Certificate;
+  int64_t surplus = std::ranges::count_if(user.certificates,
+                                          [&](const Certificate& each) {
+                                            return each.expired || each.expires < now;
+                                          }) -
+                    kExpiredKept;
   const bool is_full = user.certificates.size() >= kCertificatesMax;
-  std::erase_if(user.certificates, [&](const api::UserRecord::Certificate& each) {
+  std::erase_if(user.certificates, [&](const Certificate& each) {
     if (!has_word(pins, ',', each.issuer)) return true;
     if (each.revoked) return user.unlisted_revoked;
-    return each.expires < now && (is_full || !user.unlisted_revoked);
+    if (!each.expired && each.expires >= now) return false;
+    return is_full || (surplus-- > 0 && !user.unlisted_revoked);
   });
   if (user.certificates.size() >= kCertificatesMax)
     return fail(Code::kConflict,
                 join({"user \"", user.name, "\" has too many credentials; revoke the user first"}));
   user.certificates.push_back({TRY(pki::serial_number(certificate_pem)), facts.organizations,
                                std::string(by_current ? issuers.front() : issuers.back()),
-                               facts.not_after, false});
+                               facts.not_after, false, now, time.is_estimate()});
   return user.text();
 }
 
@@ -119,7 +129,7 @@ Result<std::string> ServerRecords::revise(json::Node record) {
     TRY(discard_admin_certificate(context_.options, context_.disk));
     TRY(context_.user.reload_identity());
     return add_certificate(record, context_.identity.admin.certificate_pem, context_.identity,
-                           context_.clock.trusted());
+                           context_.time);
   }
   // At a first start the API server is still creating the namespaces.
   if (!context_.store.get(api::kNamespace, {}, api::kRecordNamespace))

@@ -26,7 +26,7 @@ struct ServerRecordOptions {
 Result<std::string> add_certificate(json::Node record,
                                     std::string_view certificate_pem,
                                     const Identity& identity,
-                                    Wall now);
+                                    const ClusterTime& time);
 
 class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::Alarm {
  public:

@@ -107,7 +107,7 @@ Result<std::string> CredentialHandler::Command::revise(json::Node record) {
   if (what_ == "credential revoke") return revoke_user(api::read_user_record(record));
   if (what_ == "credential add") {
     context_.clock.note_expiry(TRY(pki::read_certificate(subject_)).not_after);
-    return cluster::add_certificate(record, subject_, context_.identity, context_.clock.trusted());
+    return cluster::add_certificate(record, subject_, context_.identity, context_.time);
   }
   if (what_.starts_with("certificate")) return rotate(cluster::read_rotation_record(record));
   text_ = as_json_ ? credentials_json() : credential_table();
@@ -183,7 +183,8 @@ std::string_view CredentialHandler::Command::state_of(
     const api::UserRecord::Certificate& certificate, std::string_view pins) const {
   if (certificate.revoked) return "revoked";
   if (!has_word(pins, ',', certificate.issuer)) return "rotated out";
-  return certificate.expires < context_.clock.trusted() ? "expired" : "valid";
+  const bool is_over = certificate.expired || certificate.expires < context_.clock.trusted();
+  return is_over ? "expired" : "valid";
 }
 
 std::string CredentialHandler::Command::credentials_json() const {

@@ -288,6 +288,9 @@ Result<> Server::serve_https() {
       machine_, *store_, *join_client_, config_.data_dir + "/store", layout_.node_name, failure_});
   store_failure_ = std::make_unique<StoreFailureWatch>(StoreFailureWatch::Parts{
       machine_, *unpack_lane_, store_->membership(), identity_, config_, failure_, moved_});
+  kubeconfigs_ = std::make_unique<cluster::KubeconfigExpiry>(
+      cluster::RecordContext{*store_, machine_.clock(), machine_.random()}, *time_, identity_,
+      certificate_life_);
   cluster::JoinTerms terms;
   terms.server_names = layout_.server_names;
   terms.cluster_cidr = layout_.cluster_cidr.text();
@@ -318,6 +321,7 @@ Result<> Server::use_certificates() {
   tls.certificate_pem = identity_.server.certificate_pem;
   tls.key_pem = identity_.server.key_pem;
   tls.client_ca_pem = identity_.ca_bundle;
+  tls.extensions = kubeconfigs_.get();
   const auto context = TRY(http::make_tls_server(tls, machine_.random()).with("tls"));
   http_->use_tls(context);
   if (log_server_ != nullptr) log_server_->use_tls(context);
@@ -345,6 +349,7 @@ void Server::renew() {
 }
 
 void Server::on_time_step(Duration step) {
+  kubeconfigs_->check();
   renew();
   if (time_->has_stepped_from_estimate())
     join_tokens_->on_date_learned(machine_.clock().trusted(), step);
@@ -400,6 +405,7 @@ Result<> Server::start_credentials() {
                                            vault_,
                                            identity_,
                                            identity_options_,
+                                           *time_,
                                            *this};
   if (!node_started_)
     own_node_ = std::make_unique<cluster::ServerNode>(*join_client_, machine_.clock(),

@@ -21,6 +21,7 @@
 #include "cluster/search/former_cluster.h"
 #include "cluster/search/search_responder.h"
 #include "cluster/time/cluster_time.h"
+#include "cluster/time/kubeconfig_expiry.h"
 #include "config/config.h"
 #include "config/layout.h"
 #include "control/backup_desk.h"
@@ -131,6 +132,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<apiserver::LocalClient> join_client_;
   std::unique_ptr<cluster::StoreMending> mending_;
   std::unique_ptr<StoreFailureWatch> store_failure_;
+  std::unique_ptr<cluster::KubeconfigExpiry> kubeconfigs_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
   std::unique_ptr<cluster::SearchResponder> search_responder_;
   std::unique_ptr<cluster::FormerClusterWatch> former_cluster_;

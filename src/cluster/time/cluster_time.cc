@@ -87,6 +87,7 @@ ClusterTime::ClusterTime(const std::string& data_dir,
   if (known_.floor) saved_ = Received{{std::nullopt, known_.estimate}, updated_at_};
   decision_ = decide();
   announced_lead_ = decision_.lead;
+  if (known_.estimate) estimate_lead_ = *known_.estimate - mono();
   clock_.use_source(this);
 }
 
@@ -154,6 +155,10 @@ Wall ClusterTime::cluster_time() const {
   return mono() + current().lead;
 }
 
+Duration ClusterTime::estimate_error() const {
+  return estimate_lead_ ? current().lead - *estimate_lead_ : Duration{};
+}
+
 Wall ClusterTime::corrected_wall() const {
   const Wall wall = clock_.wall();
   if (received_.empty()) return wall;
@@ -203,6 +208,7 @@ void ClusterTime::update() {
   const Wall time = mono() + decision_.lead;
   if (differ(decision_.lead, before.lead, kClockTolerance))
     note_step(decision_.lead - before.lead, before.from_clock);
+  if (!decision_.from_clock) estimate_lead_ = decision_.lead;
   if (decision_.has_majority) remember(time);
   if (sender_ != nullptr) report();
   if (is_save_due(time)) save();

@@ -54,6 +54,11 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   // What is wrong with this device's clock, and the remedy. Empty: nothing.
   std::string problem() const;
   bool has_stepped_from_estimate() const { return stepped_from_estimate_; }  // at its last step
+  Wall now() const { return cluster_time(); }
+  bool is_estimate() const { return !current().from_clock; }  // no clock that counts is set
+  // How far the time is ahead of the last estimate, or of the time that was saved before this run.
+  Duration estimate_error() const;
+  std::optional<Wall> floor() const { return known().floor; }
   // Advances only while a daemon runs, whatever the clocks say.
   Wall run_clock() const { return known().minimum; }
 
@@ -106,6 +111,7 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   Duration wall_lead_;  // of the machine's clock over the monotonic clock, at updated_at_
   Decision decision_;
   Duration announced_lead_;  // as the listener knows it
+  std::optional<Duration> estimate_lead_;
   Mono steady_since_;
   std::optional<Wall> jumped_from_;  // by a long way, and not confirmed yet
   bool stepped_from_estimate_ = false;

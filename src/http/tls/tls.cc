@@ -138,6 +138,7 @@ Result<std::shared_ptr<const TlsServerContext>> make_tls_server(const TlsServerO
   auto context = std::make_shared<TlsServerContext>();
   TlsSettings& settings = context->settings;
   TRY(settings.set_up(MBEDTLS_SSL_IS_SERVER, random));
+  context->extensions = options.extensions;
   settings.ignore_dates = options.ignore_dates;
   TRY(settings.use_certificate(options.certificate_pem, options.key_pem));
   if (options.require_client && options.client_ca_pem.empty()) {

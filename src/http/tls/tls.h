@@ -14,6 +14,15 @@
 
 namespace coracle::http {
 
+// Names client certificates that pass the handshake after their end. The site must judge their age.
+class LifeExtensions {
+ public:
+  virtual bool is_extended(std::string_view serial) const = 0;  // as in PeerIdentity
+
+ protected:
+  ~LifeExtensions() = default;
+};
+
 struct TlsServerOptions {
   std::string certificate_pem;  // chain, leaf first
   std::string key_pem;
@@ -22,6 +31,7 @@ struct TlsServerOptions {
   bool http2 = true;  // ALPN h2 before http/1.1
   bool require_client = false;  // no handshake without a client certificate
   bool ignore_dates = false;    // of the client's chain: for peers that hold the CA's key anyway
+  const LifeExtensions* extensions = nullptr;  // outlives the connections
 };
 
 // Shared by all connections made with it (the one use of shared ownership: connections outlive a

@@ -42,6 +42,7 @@ class TlsServerContext {
  public:
   TlsSettings settings;
   mutable TlsTickets tickets;
+  const LifeExtensions* extensions = nullptr;
 };
 
 class TlsClientContext {

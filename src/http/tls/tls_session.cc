@@ -111,6 +111,7 @@ struct TlsSession::Core {
   static int take(void* self, unsigned char* out, size_t room);
   static int verify(void* self, mbedtls_x509_crt* certificate, int depth, uint32_t* problems);
   void fail_with(std::string_view what, int code);
+  uint32_t date_problems(const mbedtls_x509_crt& certificate, int depth) const;
   void note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems);
   std::string verification_failure(uint32_t problems) const;
   void check_server(const mbedtls_x509_crt& certificate, int depth, uint32_t& problems);
@@ -164,7 +165,7 @@ int TlsSession::Core::verify(void* self,
                              uint32_t* problems) {
   Core& core = *static_cast<Core*>(self);
   core.saw_certificates = true;
-  *problems = (*problems & ~kTimeFlags) | time_problems(*certificate, core.now);
+  *problems = (*problems & ~kTimeFlags) | core.date_problems(*certificate, depth);
   core.note_time_problems(*certificate, *problems);
   if (core.client != nullptr) core.check_server(*certificate, depth, *problems);
   return 0;
@@ -206,6 +207,14 @@ void TlsSession::Core::fail_with(std::string_view what, int code) {
                                 ? std::string()  // the next attempt will tell
                                 : explain_server_alert(alert, client->offers_tls13);
   if (!cause.empty()) why = join({what, ": ", cause});
+}
+
+uint32_t TlsSession::Core::date_problems(const mbedtls_x509_crt& certificate, int depth) const {
+  const uint32_t problems = time_problems(certificate, now);
+  const bool is_extended = problems == MBEDTLS_X509_BADCERT_EXPIRED && depth == 0 &&
+                           server != nullptr && server->extensions != nullptr &&
+                           server->extensions->is_extended(hex(view(certificate.serial)));
+  return is_extended ? 0 : problems;
 }
 
 void TlsSession::Core::note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems) {
@@ -265,9 +274,9 @@ const mbedtls_x509_crt* TlsSession::Core::peer_certificate() const {
 void TlsSession::Core::check_peer() {
   const mbedtls_x509_crt* peer = peer_certificate();
   if (server == nullptr || state != State::kOpen || peer == nullptr) return;
-  const uint32_t problems = mbedtls_ssl_get_verify_result(&ssl) | time_problems(*peer, now);
+  const uint32_t problems = mbedtls_ssl_get_verify_result(&ssl) | date_problems(*peer, 0);
   if ((problems & ~kNoCertificate) == 0) return;
-  note_time_problems(*peer, time_problems(*peer, now));
+  note_time_problems(*peer, date_problems(*peer, 0));
   mbedtls_ssl_send_alert_message(&ssl, MBEDTLS_SSL_ALERT_LEVEL_FATAL,
                                  MBEDTLS_SSL_ALERT_MSG_BAD_CERT);
   fail_with("invalid client certificate", MBEDTLS_ERR_X509_CERT_VERIFY_FAILED);
