@@ -43,6 +43,7 @@
 # Measure
 #   make bench             benchmarks, compared with other systems: build/bench/report.json and report.md
 #   make bench-images      only the benchmarks that pull images
+#   make bench-traffic     what an idle agent sends and receives, by default and with --metered (TRAFFIC_SECONDS=3600)
 #   make flash             what three idle servers write to their flash; takes four minutes
 
 BUILD ?= build/release
@@ -67,7 +68,7 @@ PRODUCT = $(if $(FOREIGN),build/$(FOREIGN),$(BUILD))
 
 .DEFAULT_GOAL := all
 .PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test history-test large-store-test field-test damage-test beside golden fuzz bench flash budget image clean
-.PHONY: product install uninstall package packages package-test sanitize
+.PHONY: bench-traffic product install uninstall package packages package-test sanitize
 
 deps:
 	@tools/deps.sh $(if $(filter deps,$(MAKECMDGOALS)),--tests)
@@ -157,6 +158,10 @@ fuzz: deps
 
 bench: coracle
 	@tools/bench.sh $(BUILD)
+
+bench-traffic: coracle
+	@AGENTS= SUITE=traffic tests/cluster/run.sh $(BUILD)
+	@cat build/test-traffic/report.txt
 
 flash: coracle
 	@tools/bench_flash.sh $(BUILD)

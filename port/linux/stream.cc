@@ -11,7 +11,9 @@ namespace {
 // After our FIN we read on until the peer closes: closing with unread input would send a reset,
 // which may destroy the end of what we sent before the peer has read it.
 constexpr Duration kLingerMax = seconds(2);
-constexpr unsigned kKeepaliveSeconds = 60;
+// As kube-apiserver. Below a metered agent's heartbeat interval, the probes would double its
+// traffic.
+constexpr unsigned kKeepaliveSeconds = 180;
 
 }  // namespace
 

@@ -170,6 +170,16 @@ bool accepts_aggregated_discovery(const Request& request) {
   return false;
 }
 
+std::string without_managers(std::string_view text) {
+  constexpr std::string_view kKey = ",\"managedFields\":";
+  api::Skimmer skimmer(text);
+  if (!skimmer.enter("metadata") || !skimmer.enter("managedFields")) return {};
+  const std::string_view value = skimmer.take_value();
+  const auto begin = static_cast<size_t>(value.data() - text.data());
+  if (value.empty() || !text.substr(0, begin).ends_with(kKey)) return {};
+  return join({text.substr(0, begin - kKey.size()), text.substr(begin + value.size())});
+}
+
 std::string_view metadata_text(std::string_view text) {
   api::Skimmer skimmer(text);
   return skimmer.enter("metadata") ? skimmer.take_value() : "{}";

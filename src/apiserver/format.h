@@ -80,6 +80,7 @@ std::string_view meta_version(bool beta);     // "meta.k8s.io/v1"
 void append_formatted(
     std::string& out, const View& view, Format format, Wall now, bool columns = true);
 
+std::string without_managers(std::string_view normal_text);    // empty if it has no managedFields
 std::string_view metadata_text(std::string_view normal_text);  // {...} of metadata
 std::string_view version_in(std::string_view normal_text);     // its apiVersion
 // As another version of a custom resource that differs by its name only.

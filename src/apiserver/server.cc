@@ -26,6 +26,7 @@
 #include "apiserver/places.h"
 #include "apiserver/resources/duplicate_report.h"
 #include "apiserver/resources/event_expiry.h"
+#include "apiserver/resources/heartbeat.h"
 #include "apiserver/resources/service_addresses.h"
 #include "apiserver/rest/watch.h"
 #include "apiserver/rest/write.h"
@@ -43,8 +44,8 @@ namespace {
 constexpr size_t kWarningBytesMax =
     4096;  // of all Warning headers of an answer (upstream: the same)
 
-Networks service_ranges(const ServerOptions& options) {
-  const std::optional<Networks> ranges = parse_networks(options.service_cidr);
+Networks configured_ranges(std::string_view text) {
+  const std::optional<Networks> ranges = parse_networks(text);
   ASSERT(ranges.has_value());  // checked with the configuration
   return *ranges;
 }
@@ -222,6 +223,11 @@ void ApiServer::State::HttpExchange::reply(Reply reply) {
   if (!reply.object) {
     return send(reply.code, reply.content_type, reply.text, std::move(reply.headers));
   }
+  if (wants_minimal_answer(request)) {
+    response_.start(204, {});
+    response_.finish();
+    return state_.end(*this);
+  }
   const Result<Format> format = negotiate(request);
   if (!format) return fail(format.error(), {});
   std::string body;
@@ -238,7 +244,11 @@ void ApiServer::State::HttpExchange::fail(const Error& why, std::string_view con
   if (gone) return state_.end(*this);
   Error error = why;
   const bool denied = request.denial && request.denial->message == why.message;
-  if (!denied && error.retry_after_s == 0 && passes_soon(error)) error.retry_after_s = 1;
+  // An unreachable node or Pod must not be waited for eleven times.
+  const bool was_relayed = stream && (request.connects() || request.foreign ||
+                                      request.subresource == api::Subresource::kLog);
+  if (!denied && !was_relayed && error.retry_after_s == 0 && passes_soon(error))
+    error.retry_after_s = 1;
   std::vector<http::Header> headers;
   if (error.retry_after_s > 0) {
     headers.push_back({"retry-after", std::to_string(error.retry_after_s)});
@@ -260,7 +270,10 @@ ApiServer::State::State(port::Clock& clock,
       node_pods(store),
       rbac(store),
       authorizer(store, node_pods, rbac),
-      addresses(store, random, service_ranges(options)),
+      addresses(store,
+                random,
+                configured_ranges(options.service_cidr),
+                configured_ranges(options.pod_cidr)),
       outbound(clock, random, options.ca_pem),
       watches(clock, random, store),
       quotas(store, clock),
@@ -310,6 +323,7 @@ void ApiServer::State::HttpExchange::on_turned_away() {
 }
 
 void ApiServer::State::begin(http::Request&& request, http::Response& response) {
+  expand_heartbeat(request);
   const bool reading = request.method == "GET" || request.method == "HEAD";
   auto* exchange = new HttpExchange(*this, response, reading ? reads : writes);
   running.push_back(*exchange);

@@ -57,6 +57,7 @@ Error read_error(int status, std::string_view body) {
 
 Result<api::ObjectRef> read_answer(const api::Kind& kind, int status, std::string_view body) {
   if (status < 200 || status > 299) return read_error(status, body);
+  if (status == 204) return api::ObjectRef();
   json::Tree tree;
   const json::Node told = TRY(tree.parse(body).with("invalid response from the server"));
   if (told["kind"].string() == "Status") return api::ObjectRef();

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/agent_link.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "client/answer.h"
@@ -92,6 +93,12 @@ Result<std::string> body_of(const api::Call& call) {
   return json::write(root);
 }
 
+// The periodic report of node::Registration, whose result the watch brings anyway.
+bool only_refreshes_times(const api::Call& call) {
+  return call.key.kind == &api::kNode && call.subresource == api::Subresource::kStatus &&
+         call.verb == api::CallVerb::kStrategicMergePatch;
+}
+
 Result<http::Request> request_of(const api::Call& call) {
   http::Request request;
   request.method = std::string(method_of(call.verb));
@@ -103,7 +110,21 @@ Result<http::Request> request_of(const api::Call& call) {
   request.query = call.verb == api::CallVerb::kDelete ? "" : "fieldValidation=Ignore";
   request.headers = {{"accept", "application/json"},
                      {"content-type", std::string(type_of(call.verb))}};
+  if (only_refreshes_times(call))
+    request.headers.push_back({"prefer", std::string(api::kMinimalAnswer)});
   request.body = TRY(body_of(call));
+  return request;
+}
+
+bool is_heartbeat(const api::Call& call) {
+  return call.key.kind == &api::kLease && call.verb == api::CallVerb::kMergePatch &&
+         call.body == api::heartbeat_patch(call.key.name);
+}
+
+http::Request short_heartbeat() {
+  http::Request request;
+  request.method = "POST";
+  request.path = api::kHeartbeatPath;
   return request;
 }
 
@@ -121,7 +142,7 @@ class Calls::Running final : public http::ClientEvents {
   void on_body(std::string_view bytes) override {
     if (body_.size() + bytes.size() <= limits::kBodyBytesMax) body_ += bytes;
   }
-  void on_end() override { calls_.ended(*this, read_answer(*call.key.kind, status_, body_)); }
+  void on_end() override { calls_.answered(*this, status_, std::exchange(body_, {})); }
   void on_failed(std::string_view why) override {
     calls_.ended(*this, fail(Code::kTimeout,
                              join({"no response received, so the outcome is unknown: ", why})));
@@ -132,6 +153,7 @@ class Calls::Running final : public http::ClientEvents {
   const uint64_t token;
   Mono until;
   bool sent = false;
+  bool is_short = false;
 
  private:
   Calls& calls_;
@@ -177,12 +199,24 @@ Result<api::ObjectRef> Calls::answer_offline(const Running& running) const {
 }
 
 void Calls::begin(Running& running) {
-  Result<http::Request> request = request_of(running.call);
+  running.is_short = sends_short_heartbeats_ && is_heartbeat(running.call);
+  Result<http::Request> request = running.is_short ? short_heartbeat() : request_of(running.call);
   if (!request) return ended(running, std::move(request).error());
   running.sent = true;
   running.until =
       clock_.now() + (running.call.key.kind == &api::kLease ? kLeaseAnswerMax : kAnswerMax);
   channel_->send(std::move(*request), running);
+}
+
+// A 404 to a short heartbeat means a server of release 0.1.0, or that the Lease is gone. The long
+// form tells which.
+void Calls::answered(Running& running, int status, std::string_view body) {
+  if (running.is_short && status == 404) {
+    sends_short_heartbeats_ = false;
+    return begin(running);
+  }
+  if (running.call.key.kind == &api::kLease && status == 404) sends_short_heartbeats_ = true;
+  ended(running, read_answer(*running.call.key.kind, status, body));
 }
 
 void Calls::ended(Running& running, Result<api::ObjectRef> result) {
@@ -220,6 +254,7 @@ void Calls::forget(api::Caller& caller) {
 
 void Calls::link_up(http::Channel& channel) {
   channel_ = &channel;
+  sends_short_heartbeats_ = true;
   std::vector<Running*> waiting;
   for (const auto& each : running_) {
     if (!each->sent) waiting.push_back(each.get());

@@ -40,6 +40,7 @@ class Calls final : port::TurnEnd, port::Alarm {
   class Running;
   Result<api::ObjectRef> answer_offline(const Running& running) const;
   void begin(Running& running);
+  void answered(Running& running, int status, std::string_view body);
   void ended(Running& running, Result<api::ObjectRef> result);
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
@@ -48,6 +49,7 @@ class Calls final : port::TurnEnd, port::Alarm {
   port::Clock& clock_;
   Witness& witness_;
   http::Channel* channel_ = nullptr;
+  bool sends_short_heartbeats_ = true;
   std::vector<std::unique_ptr<Running>> running_;  // in order of submission
   std::vector<std::unique_ptr<Running>> over_;     // freed at the end of the turn
   Answers answers_{clock_};

@@ -71,6 +71,7 @@ void Link::dial() {
   http::ChannelEvents& events = *this;
   channel_ = std::make_unique<http::Channel>(clock_, network_, server_, tls_, events);
   channel_->mark(mark_);
+  if (quiet_max_) channel_->ping_after(*quiet_max_);
 }
 
 void Link::on_channel_open() {

@@ -33,6 +33,7 @@ class Link final : http::ChannelEvents, port::Alarm {
   // For connections from now on; the one that stands is not broken.
   void use_tls(std::shared_ptr<const http::TlsClientContext> tls) { tls_ = std::move(tls); }
   void use_mark(http::Header mark) { mark_ = std::move(mark); }
+  void ping_after(Duration quiet) { quiet_max_ = quiet; }
   void use_servers(std::vector<port::Endpoint> servers);
   const std::vector<port::Endpoint>& servers() const { return servers_; }
   void start();
@@ -60,6 +61,7 @@ class Link final : http::ChannelEvents, port::Alarm {
   std::shared_ptr<const http::TlsClientContext> tls_;
   std::vector<port::Endpoint> servers_;
   http::Header mark_;
+  std::optional<Duration> quiet_max_;
   size_t at_ = 0;                        // of the next one to be tried
   std::optional<port::Endpoint> found_;  // goes before it
   port::Endpoint server_;                // in use

@@ -122,6 +122,10 @@ void PolicyPeers::on_list_begins(Reflector& from) {
   std::erase_if(seen_, [&](const api::Key& key) { return key.kind == from.selection().kind; });
 }
 
+void PolicyPeers::on_unchanged(Reflector&, const api::Object& object) {
+  seen_.insert(key_of_peer(object));
+}
+
 // Most changes of a Pod leave its view as it was, and are not worth a write to flash.
 void PolicyPeers::on_object(Reflector&, api::ObjectRef object) {
   seen_.insert(key_of_peer(*object));

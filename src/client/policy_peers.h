@@ -41,7 +41,9 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
 
  private:
   void on_change(const api::Change& change) override;
+  const api::State& known() const override { return cache_; }
   void on_list_begins(Reflector& from) override;
+  void on_unchanged(Reflector& from, const api::Object& object) override;
   void on_object(Reflector& from, api::ObjectRef object) override;
   void on_gone(Reflector& from, const api::Object& last) override;
   void on_list_complete(Reflector& from, uint64_t version) override;

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "api/network/agent_link.h"
+#include "api/pod/network_view.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
@@ -23,7 +25,7 @@ constexpr size_t kLineBytesMax = limits::kBodyBytesMax + 64 * 1024;
 }  // namespace
 
 std::string Reflector::query() const {
-  std::string query = "watch=1&allowWatchBookmarks=true";
+  std::string query = "watch=1&allowWatchBookmarks=true&timeoutSeconds=86400";
   std::string fields;
   if (!selection_.name.empty()) fields = "metadata.name=" + selection_.name;
   if (!selection_.node.empty()) fields = "spec.nodeName=" + selection_.node;
@@ -54,8 +56,37 @@ void Reflector::run(http::Channel& channel) {
     request.query = query();
   }
   request.headers = {{"accept", std::string(selection_.accept)}};
+  if (!polled()) {
+    request.headers.push_back(
+        {std::string(api::kAgentWatchHeader), std::to_string(selection_.bookmarks.seconds())});
+    if (listing_) request.headers.push_back({std::string(api::kKnownHeader), offer_known()});
+  }
   if (listing_) reflected_.on_list_begins(*this);
   channel.send(std::move(request), *this);
+}
+
+std::string Reflector::offer_known() {
+  offered_.clear();
+  std::string digests;
+  api::for_each(reflected_.known(), *selection_.kind, selection_.ns,
+                [&](const api::ObjectRef& object) {
+                  if (!selection_.covers(*object) || offered_.size() >= api::kKnownMax) return;
+                  const bool is_view =
+                      selection_.accept == api::kNetworkViewType ||
+                      (selection_.kind == &api::kNode && object->name() != selection_.own_node);
+                  digests += api::object_digest(object->text(), is_view ? 0 : object->version());
+                  offered_.push_back(object);
+                });
+  return base64url(digests);
+}
+
+// A server of release 0.1.0 names none, and has sent all.
+void Reflector::take_unchanged(std::string_view text) {
+  const std::string bits = from_base64url(text).value_or("");
+  const std::vector<api::ObjectRef> offered = std::exchange(offered_, {});
+  for (size_t i = 0; i < offered.size() && i / 8 < bits.size(); ++i) {
+    if ((bits[i / 8] >> i % 8 & 1) != 0) reflected_.on_unchanged(*this, *offered[i]);
+  }
 }
 
 void Reflector::on_head(int status, const std::vector<http::Header>&) {
@@ -148,6 +179,7 @@ void Reflector::take_bookmark(json::Node object) {
     return;
   }
   if (metadata["annotations"]["k8s.io/initial-events-end"].string() != "true") return;
+  take_unchanged(metadata["annotations"][api::kUnchangedAnnotation].string());
   version_ = version;
   listing_ = false;
   complete_ = true;
@@ -174,6 +206,7 @@ void Reflector::take_error(json::Node status) {
 
 void Reflector::stop(std::string_view) {
   running_ = false;
+  offered_.clear();
   // A refusal is one Status without a line's end.
   if (const std::string rest = std::exchange(rest_, {}); status_ != 200 && !rest.empty())
     take_line(rest);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Follows one list of objects by a watch that begins with the list itself (sendInitialEvents) and
-// goes on from the last resourceVersion when it is cut off; 410 Expired begins anew.
+// goes on from the last resourceVersion when it is cut off; 410 Expired begins anew. A list names
+// what is already known by digests, and the server sends only the rest.
 #pragma once
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/client.h"
 #include "http/channel.h"
@@ -18,6 +20,8 @@ struct Selection {
   std::string node;  // spec.nodeName; empty: any
   Duration every;    // > 0: not followed but read again after so long (one named object)
   std::string_view accept = "application/json";
+  Duration bookmarks = {};  // how often; 0: never, and a watch that was cut off may have to list
+  std::string_view own_node = {};  // of Nodes: all others come as api::node_view()
   bool covers(const api::Object& object) const {
     return &object.kind() == kind && (ns.empty() || object.ns() == ns) &&
            (name.empty() || object.name() == name);
@@ -28,7 +32,9 @@ class Reflector;
 
 class Reflected {
  public:
+  virtual const api::State& known() const = 0;
   virtual void on_list_begins(Reflector& from) = 0;
+  virtual void on_unchanged(Reflector& from, const api::Object& object) = 0;  // of known()
   virtual void on_object(Reflector& from, api::ObjectRef object) = 0;
   virtual void on_gone(Reflector& from, const api::Object& last) = 0;
   // What was not told since on_list_begins and is not newer than `version` is gone.
@@ -74,6 +80,8 @@ class Reflector final : http::ClientEvents {
   void on_end() override;
   void on_failed(std::string_view why) override { stop(why); }
   bool polled() const { return selection_.every.ns > 0; }
+  std::string offer_known();
+  void take_unchanged(std::string_view text);
   void take_read();
   void take_line(std::string_view line);
   void take_event(std::string_view type, json::Node object);
@@ -85,7 +93,8 @@ class Reflector final : http::ClientEvents {
   port::Clock& clock_;
   Reflected& reflected_;
   const Selection selection_;
-  std::string rest_;  // of a line not yet whole
+  std::string rest_;                     // of a line not yet whole
+  std::vector<api::ObjectRef> offered_;  // while a list is under way
   std::string refusal_;
   uint64_t version_ = 0;
   int status_ = 0;

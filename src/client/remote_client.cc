@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/agent_link.h"
 #include "api/servers_annotation.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -14,9 +15,12 @@ namespace coracle::client {
 
 namespace {
 
-constexpr size_t kWatchesMax = 80;              // of the 100 streams that a server grants
-constexpr Duration kListedEvery = seconds(60);  // what is beyond them
-constexpr Duration kLeaseEvery = minutes(10);
+constexpr size_t kWatchesMax = 80;                  // of the 100 streams that a server grants
+constexpr Duration kListedEvery = seconds(60);      // what is beyond them
+constexpr Duration kLeaseEvery = minutes(24 * 60);  // a heartbeat notices that it is gone
+// Within the servers' history. Only the list of Pods is costly for a server, which scans all.
+constexpr Duration kPodBookmarks = minutes(4);
+constexpr Duration kPingAfterHeartbeat = seconds(3);
 constexpr Duration kSaveSoon = milliseconds(200);  // what decides about Pods
 constexpr Duration kSaveGapMin = seconds(2);
 constexpr Duration kSaveLater = seconds(60);
@@ -26,20 +30,15 @@ constexpr Duration kPatienceUntried = seconds(1);  // while another server may h
 constexpr Duration kPatienceMost = minutes(1);
 constexpr std::string_view kLeases = "kube-node-lease";
 
-// Of other nodes an agent needs to know where they and their Pods are; their status is long and
-// changes often.
+// A server of release 0.1.0 does not let nodes watch these.
+bool is_optional(const Selection& selection) {
+  return selection.kind == &api::kNetworkPolicy || selection.kind == &api::kServiceCIDR;
+}
+
+// Such a server also sends the whole Node.
 api::ObjectRef slim_node(const api::ObjectRef& node) {
-  json::Tree tree;
-  json::Tree slim_tree;
-  const json::Node from = node->parse(tree);
-  const json::Node slim = slim_tree.make_object();
-  slim.object("metadata").set("name", node->name());
-  slim.object("metadata").set("uid", node->uid());
-  slim.object("spec").set("podCIDR", from["spec"]["podCIDR"]);
-  const json::Node parts = from["spec"]["podCIDRs"];
-  if (parts.size() > 1) slim.object("spec").set("podCIDRs", parts);
-  slim.object("status").set("addresses", from["status"]["addresses"]);
-  Result<api::ObjectRef> made = api::seal(api::kNode, slim, node->version());
+  Result<api::ObjectRef> made =
+      api::make_object(api::kNode, api::node_view(node->text()), node->version());
   if (made) return std::move(*made);
   return node;
 }
@@ -61,9 +60,9 @@ bool is_same_work(const api::Change& change) {
 
 const std::vector<const api::Kind*>& kinds_kept() {
   static const std::vector<const api::Kind*> kKinds = {
-      &api::kNode,         &api::kService,          &api::kEndpointSlice,         &api::kSecret,
-      &api::kConfigMap,    &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod,
-      &api::kNetworkPolicy};
+      &api::kNode,          &api::kService,          &api::kEndpointSlice,         &api::kSecret,
+      &api::kConfigMap,     &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod,
+      &api::kNetworkPolicy, &api::kServiceCIDR};
   return kKinds;
 }
 
@@ -103,13 +102,23 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
       link_(ports.clock, ports.network, ports.random, *this) {
   link_.use_servers(options_.servers);
   link_.use_mark(options_.mark);
+  if (options_.heartbeat.ns > 0) link_.ping_after(options_.heartbeat + kPingAfterHeartbeat);
   follow({&api::kNetworkPolicy, {}, {}, {}, {}});  // first, so that they come before the Pods
-  follow({&api::kNode, {}, {}, {}, {}});
+  Selection nodes{&api::kNode, {}, {}, {}, {}};
+  nodes.own_node = options_.node_name;
+  follow(std::move(nodes));
+  follow({&api::kServiceCIDR, {}, {}, {}, {}});
   follow({&api::kService, {}, {}, {}, {}});
   follow({&api::kEndpointSlice, {}, {}, {}, {}});
   follow({&api::kPersistentVolume, {}, {}, {}, {}});
   follow({&api::kLease, std::string(kLeases), options_.node_name, {}, kLeaseEvery});
-  follow({&api::kPod, {}, {}, options_.node_name, {}});
+  Selection pods{&api::kPod, {}, {}, options_.node_name, {}};
+  if (!is_metered()) pods.bookmarks = kPodBookmarks;
+  follow(std::move(pods));
+}
+
+bool RemoteClient::is_metered() const {
+  return options_.heartbeat >= api::kMeteredHeartbeat;
 }
 
 RemoteClient::~RemoteClient() {
@@ -189,7 +198,8 @@ void RemoteClient::on_link_up(http::Channel& channel) {
   channel_ = &channel;
   useful_ = ports_.clock.now();
   alone_ = false;
-  if (link_.had_lost_all()) list_all_again();
+  // A metered agent may have slept through a whole outage.
+  if (link_.had_lost_all() || is_metered()) list_all_again();
   for (const auto& each : base_)
     each->reflector.run(channel);
   for (const auto& [key, each] : needed_)
@@ -217,7 +227,7 @@ Connection RemoteClient::connection() const {
   }
   for (const auto& each : base_) {
     const Reflector& reflector = each->reflector;
-    if (reflector.refusal().empty() || reflector.selection().kind == &api::kNetworkPolicy ||
+    if (reflector.refusal().empty() || is_optional(reflector.selection()) ||
         reflector.selection().every.ns > 0)
       continue;
     now.is_refused = reflector.unauthorized();
@@ -285,11 +295,9 @@ void RemoteClient::on_turn_end() {
   leave_if_useless();
   run_due();
   if (complete_ || listener_ == nullptr || !held_.empty()) return;
-  // A server of release 0.1.0 does not let nodes watch NetworkPolicies.
   complete_ = std::ranges::all_of(base_, [](const auto& each) {
     const Reflector& reflector = each->reflector;
-    return reflector.complete() ||
-           (reflector.selection().kind == &api::kNetworkPolicy && reflector.is_forbidden());
+    return reflector.complete() || (is_optional(reflector.selection()) && reflector.is_forbidden());
   });
   if (complete_) listener_->on_complete();
 }
@@ -306,6 +314,10 @@ RemoteClient::Followed& RemoteClient::followed_of(const Reflector& reflector) {
 
 void RemoteClient::on_list_begins(Reflector& from) {
   followed_of(from).seen.clear();
+}
+
+void RemoteClient::on_unchanged(Reflector& from, const api::Object& object) {
+  followed_of(from).seen.insert({std::string(object.ns()), std::string(object.name())});
 }
 
 void RemoteClient::on_object(Reflector& from, api::ObjectRef object) {

@@ -32,7 +32,8 @@ struct RemoteOptions {
   std::string node_name;
   std::vector<port::Endpoint> servers;
   std::string memory_path;
-  http::Header mark;  // of every request; may be empty
+  http::Header mark;        // of every request; may be empty
+  Duration heartbeat = {};  // of the node; pings are sent only if heartbeats stay away
 };
 
 struct Connection {
@@ -93,7 +94,9 @@ class RemoteClient final : public api::Client,
 
   void on_link_up(http::Channel& channel) override;
   void on_link_down() override;
+  const api::State& known() const override { return cache_; }
   void on_list_begins(Reflector& from) override;
+  void on_unchanged(Reflector& from, const api::Object& object) override;
   void on_object(Reflector& from, api::ObjectRef object) override;
   void on_gone(Reflector& from, const api::Object& last) override;
   void on_list_complete(Reflector& from, uint64_t version) override;
@@ -120,6 +123,7 @@ class RemoteClient final : public api::Client,
   void saved(bool written);
   void run_due();
   void list_all_again();
+  bool is_metered() const;
   bool knows_too_little() const;  // the server
   void leave_if_useless();
 

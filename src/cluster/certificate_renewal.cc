@@ -17,7 +17,8 @@ namespace coracle::cluster {
 
 namespace {
 
-constexpr Duration kLookEvery = minutes(60);         // the cluster time may step meanwhile
+constexpr Duration kLookEvery = minutes(60);  // the cluster time may step meanwhile
+constexpr Duration kLookSeldom = minutes(24 * 60);
 constexpr Duration kFutureIssue = minutes(24 * 60);  // by more, the cluster time was ahead
 constexpr Duration kRetryFirst = seconds(5);
 constexpr Duration kRetryMax = minutes(10);
@@ -114,7 +115,7 @@ std::optional<Wall> CertificateRenewal::cluster_time() const {
 // The alarm comes at once, to close the connection.
 void CertificateRenewal::wait(Duration time) {
   asking_ = false;
-  next_request_ = clock_.now() + std::min(time, kLookEvery);
+  next_request_ = clock_.now() + std::min(time, checks_seldom_ ? kLookSeldom : kLookEvery);
   timer_->arm(clock_.now());
 }
 

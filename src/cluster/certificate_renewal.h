@@ -38,7 +38,8 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
   void watch(const AgentIdentity& identity);
   void renew_now();  // whatever the age of the certificate
   void check_now();  // no server lets this agent in: perhaps its certificate has expired
-  std::optional<Wall> cluster_time() const;  // as a server has last told it
+  void check_seldom() { checks_seldom_ = true; }  // each check costs a TLS handshake
+  std::optional<Wall> cluster_time() const;       // as a server has last told it
   void use_servers(std::vector<port::Endpoint> servers) { servers_ = std::move(servers); }
 
  private:
@@ -63,6 +64,7 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
   Wall issued_;
   Wall due_;
   bool renewing_ = false;  // otherwise the next request asks for the time
+  bool checks_seldom_ = false;
   bool asking_ = false;
   Mono next_request_;
   std::optional<Duration> cluster_lead_;  // over the monotonic clock

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Node life cycle: a node whose Lease stands still for 40 s is Unknown; conditions become taints
-// (upstream pkg/controller/nodelifecycle/node_lifecycle_controller.go).
+// Node life cycle: a node whose Lease stands still for its grace period is Unknown; conditions
+// become taints (upstream pkg/controller/nodelifecycle/node_lifecycle_controller.go).
 #include <algorithm>
 #include <array>
 
+#include "api/network/agent_link.h"
 #include "base/bytes.h"
 #include "controllers/census.h"
 #include "controllers/controller.h"
@@ -16,7 +17,6 @@ namespace coracle::controllers {
 
 namespace {
 
-constexpr Duration kGrace = seconds(40);  // --node-monitor-grace-period
 constexpr size_t kCallsMax = 256;
 constexpr Duration kStartGrace =
     seconds(60);  // --node-startup-grace-period: nodes that never had a Lease
@@ -158,9 +158,10 @@ void mark_pods(const Now& now, std::string_view node_name, api::Plan& plan) {
 // How long nothing was heard of a node, and how long that may be.
 Duration silence_left(const Now& now, const Parsed& node) {
   const api::ObjectRef lease = now.state.get(api::kLease, kLeaseNamespace, node.ref->name());
-  if (lease) return kGrace - now.ages.since_change(*lease);
+  const Duration grace = api::heartbeat_grace(node.node);
+  if (lease) return grace - now.ages.since_change(*lease);
   const Duration age = now.ages.since(*node.ref, node.node["metadata"]["creationTimestamp"]);
-  return std::max(kStartGrace - age, kGrace - now.ages.since_change(*node.ref));
+  return std::max(kStartGrace - age, grace - now.ages.since_change(*node.ref));
 }
 
 // The Pods of a silent node leave their Services this long before it is shown as not ready.

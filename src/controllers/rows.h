@@ -27,6 +27,7 @@ extern const Controller kReplicationControllerController;
 extern const Controller kDaemonSetController;
 extern const Controller kPodGarbageCollector;
 extern const Controller kNodeIpamController;
+extern const Controller kServiceCidrController;
 extern const Controller kNodeTtlController;
 extern const Controller kClusterRoleAggregationController;
 extern const Controller kCustomResourceCleanupController;

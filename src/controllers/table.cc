@@ -22,6 +22,7 @@ constexpr const Controller* kControllers[] = {
     &kClusterRoleAggregationController,
     &kCustomResourceCleanupController,
     &kNodeIpamController,
+    &kServiceCidrController,
     &kNodeTtlController,
     &kTaintEvictionController,
     &kPodGarbageCollector,

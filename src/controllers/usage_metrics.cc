@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "controllers/usage_metrics.h"
 
+#include "api/skim.h"
 #include "base/bytes.h"
 
 namespace coracle::controllers {
@@ -14,18 +15,21 @@ constexpr uint64_t kNanoPerMilli = 1'000'000;
 }  // namespace
 
 const PodUsage* UsageMetrics::of(std::string_view ns, std::string_view pod) {
-  if (!asked_once_ || clock_.now() - asked_ >= kFresh) ask_all();
+  if (const api::ObjectRef object = state_.get(api::kPod, ns, pod))
+    ask(api::node_of(object->text()));
   const auto found = heard_.find(join({ns, "/", pod}));
   return found == heard_.end() ? nullptr : &found->second.usage;
 }
 
-void UsageMetrics::ask_all() {
-  asked_once_ = true;
-  asked_ = clock_.now();
-  std::erase_if(heard_, [this](const auto& each) { return asked_ - each.second.at >= kKept; });
-  api::for_each(state_, api::kNode, {}, [this](const api::ObjectRef& node) {
-    usages_.ask_usage(std::string(node->name()), *this, 0);
-  });
+// Nodes without an autoscaled Pod are left alone: their uplink may be metered.
+void UsageMetrics::ask(std::string_view node) {
+  const Mono now = clock_.now();
+  const auto last = asked_.find(node);
+  if (node.empty() || (last != asked_.end() && now - last->second < kFresh)) return;
+  std::erase_if(asked_, [&](const auto& each) { return now - each.second >= kFresh; });
+  std::erase_if(heard_, [&](const auto& each) { return now - each.second.at >= kKept; });
+  asked_.emplace(node, now);
+  usages_.ask_usage(std::string(node), *this, 0);
 }
 
 void UsageMetrics::on_usage(uint64_t, Result<api::NodeUsage> usage) {

@@ -22,7 +22,7 @@ class UsageMetrics final : public Metrics, api::UsageSink {
   UsageMetrics(const UsageMetrics&) = delete;
   UsageMetrics& operator=(const UsageMetrics&) = delete;
 
-  // What was heard last; asks the nodes again if that is old, for the next time.
+  // What was heard last; asks the Pod's node again if that is old, for the next time.
   const PodUsage* of(std::string_view ns, std::string_view pod) override;
 
  private:
@@ -31,14 +31,13 @@ class UsageMetrics final : public Metrics, api::UsageSink {
     Mono at;
   };
   void on_usage(uint64_t token, Result<api::NodeUsage> usage) override;
-  void ask_all();
+  void ask(std::string_view node);
 
   const api::State& state_;
   api::Usages& usages_;
   port::Clock& clock_;
   std::map<std::string, Heard, std::less<>> heard_;  // by "ns/pod"
-  Mono asked_;
-  bool asked_once_ = false;
+  std::map<std::string, Mono, std::less<>> asked_;   // the nodes that were asked lately
 };
 
 }  // namespace coracle::controllers

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/agent_link.h"
 #include "api/pod_cidrs.h"
 #include "api/ports.h"
 #include "base/bytes.h"
@@ -71,7 +72,8 @@ Result<> AgentDaemon::start() {
       ports, client::RemoteOptions{layout_.node_name,
                                    identity_.servers,
                                    is_server_ ? "" : config_.data_dir + "/memory",
-                                   {std::string(cluster::kInstanceHeader), instance()}});
+                                   {std::string(cluster::kInstanceHeader), instance()},
+                                   api::agent_heartbeat(config_.metered)});
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
   if (!memory && memory.error().code != Code::kNotFound)
@@ -79,10 +81,14 @@ Result<> AgentDaemon::start() {
   policy_peers_ = std::make_unique<client::PolicyPeers>(
       client::PolicyPeers::Context{*client_, machine_.clock(), machine_.disk(), *unpack_lane_},
       config_.data_dir + "/policy-peers");
+  tunnel_ = std::make_unique<nodeapi::AgentTunnel>(
+      nodeapi::AgentTunnel::Context{client_->state(), machine_.clock(), machine_.network()},
+      layout_.node_name, config_.bind_address);
   node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
   cluster::RenewalListener& renewals = *this;
   renewal_ = std::make_unique<cluster::CertificateRenewal>(machine_.clock(), machine_.network(),
                                                            machine_.random(), renewals);
+  if (config_.metered) renewal_->check_seldom();
   TRY(use_certificate());
   cluster::AgentRotation::Owner& owner = *this;
   rotation_ = std::make_unique<cluster::AgentRotation>(*client_, machine_.clock(),
@@ -248,6 +254,7 @@ void AgentDaemon::on_address_changed() {
 
 void AgentDaemon::on_connection(bool up) {
   policy_peers_->use_channel(client_->channel());
+  tunnel_->use_channel(client_->channel());
   connected_ = up;
   beacon_.reset();
   look_->disarm();

@@ -23,6 +23,7 @@
 #include "daemon/node_side.h"
 #include "http/server.h"
 #include "nodeapi/log_site.h"
+#include "nodeapi/tunnel/agent_tunnel.h"
 #include "port/linux/machine.h"
 
 namespace coracle::daemon {
@@ -112,6 +113,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<client::RemoteClient> client_;
   std::unique_ptr<client::PolicyPeers> policy_peers_;
+  std::unique_ptr<nodeapi::AgentTunnel> tunnel_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   std::unique_ptr<cluster::AgentRotation> rotation_;

@@ -82,6 +82,7 @@ Result<> NodeNetwork::start(api::Client& node_client,
                              layout_.node_cidr.six.has_value()});
   pods_ = &pods;
   reconciler_.use_pods(pods);
+  reconciler_.follow_service_ranges(proxy_client);
   proxy_->start();
   dns_->start();
   health_ = std::make_unique<proxy::HealthServer>(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/node_side.h"
 
+#include "api/network/agent_link.h"
 #include "api/node_labels.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -95,6 +96,7 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   options.runtime_version = runtime_version_;
   options.taints = TRY(node_taints_json(config_.node_taint));
   options.is_confirmed = role.is_confirmed;
+  if (!role.is_server) options.remote_heartbeat = api::agent_heartbeat(config_.metered);
   if (role.is_server) options.labels.emplace_back("node-role.kubernetes.io/control-plane", "true");
   for (const std::string& label : config_.node_label) {
     const size_t equals = label.find('=');  // make_layout has looked at them

@@ -299,9 +299,15 @@ Result<> Server::serve_https() {
   terms.cluster_domain = config_.cluster_domain;
   terms.own_address = layout_.advertised;
   terms.certificate_life = certificate_life_;
+  tunnels_ = std::make_unique<nodeapi::TunnelServer>(*api_, *join_client_, machine_.clock());
+  dialer_ = std::make_unique<nodeapi::NodeDialer>(
+      nodeapi::NodeDialer::Context{*store_, store_->membership(), *tunnels_, machine_.clock(),
+                                   machine_.network(), machine_.random(), identity_});
+  logs_->use_dialer(*dialer_);
   join_site_ = std::make_unique<cluster::JoinSite>(
-      *api_, *join_client_, cluster::RecordContext{*store_, machine_.clock(), machine_.random()},
-      identity_, std::move(terms));
+      *tunnels_, *join_client_,
+      cluster::RecordContext{*store_, machine_.clock(), machine_.random()}, identity_,
+      std::move(terms));
   if (peers_->transport() != nullptr) {
     admission_ = std::make_unique<cluster::MemberAdmission>(store_->membership(), machine_.clock(),
                                                             identity_, vault_);

@@ -41,6 +41,8 @@
 #include "http/server.h"
 #include "nodeapi/log_site.h"
 #include "nodeapi/pod_log_router.h"
+#include "nodeapi/tunnel/node_dialer.h"
+#include "nodeapi/tunnel/tunnel_server.h"
 #include "nodeapi/usage_router.h"
 #include "port/linux/machine.h"
 #include "store/disk/vault.h"
@@ -142,6 +144,8 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<NodeSide> node_;  // null with disable-agent
   std::unique_ptr<StateConfirmation> confirmation_;
   std::unique_ptr<cluster::MemberAdmission> admission_;
+  std::unique_ptr<nodeapi::TunnelServer> tunnels_;
+  std::unique_ptr<nodeapi::NodeDialer> dialer_;
   std::unique_ptr<cluster::JoinSite> join_site_;
   std::unique_ptr<nodeapi::LogSite> log_site_;
   std::unique_ptr<http::Server> http_;

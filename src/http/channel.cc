@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/owned.h"
+#include "http/duplex.h"
 #include "http/tls/secure_stream.h"
 
 namespace coracle::http {
@@ -31,6 +32,8 @@ struct Asked {
   std::vector<Header> headers;
   bool answered = false;  // its head has come
   bool complete = false;
+  DuplexEvents* duplex = nullptr;  // its body has no end
+  bool has_written = false;        // since the last on_drained
 };
 
 nghttp2_nv field(std::string_view name, std::string_view value) {
@@ -53,9 +56,10 @@ ssize_t read_body(nghttp2_session*,
                   void*) {
   Asked& asked = *static_cast<Asked*>(source->ptr);
   const size_t bytes = asked.body.copy(reinterpret_cast<char*>(out), room, asked.sent);
+  if (bytes == 0 && asked.duplex != nullptr) return NGHTTP2_ERR_DEFERRED;
   asked.sent += bytes;
   if (asked.sent == asked.body.size()) {
-    *flags |= NGHTTP2_DATA_FLAG_EOF;
+    if (asked.duplex == nullptr) *flags |= NGHTTP2_DATA_FLAG_EOF;
     std::string().swap(asked.body);
     asked.sent = 0;
   }
@@ -72,7 +76,10 @@ class Channel::State final : SecureEvents, port::Alarm {
         std::shared_ptr<const TlsClientContext> tls,
         ChannelEvents& events);
 
-  void send(Request request, ClientEvents& events);
+  void send(Request request, ClientEvents& events, DuplexEvents* duplex);
+  Asked* asked_by(const ClientEvents& events) const;
+  void write(Asked& asked, std::string_view bytes);
+  void ping_after(Duration quiet) { quiet_max_ = quiet; }
   void forget(ClientEvents& events);
   bool open() const { return open_ && !over_; }
   void lose(std::string_view why);
@@ -114,6 +121,7 @@ class Channel::State final : SecureEvents, port::Alarm {
   Session session_;
   std::vector<std::unique_ptr<Asked>> asked_;
   Mono quiet_since_;
+  Duration quiet_max_ = kQuietMax;
   bool echo_awaited_ = false;
   bool open_ = false;
   bool over_ = false;
@@ -160,27 +168,45 @@ void Channel::State::on_open() {
   events_.on_channel_open();
 }
 
-void Channel::State::send(Request request, ClientEvents& events) {
+void Channel::State::send(Request request, ClientEvents& events, DuplexEvents* duplex) {
   if (!open()) return;
   if (!awaits()) quiet_since_ = clock_.now();
   auto asked = std::make_unique<Asked>();
   asked->events = &events;
+  asked->duplex = duplex;
   asked->body = std::move(request.body);
   std::string path = std::move(request.path);
   if (!request.query.empty()) path += "?" + request.query;
   std::vector<nghttp2_nv> fields = {field(":method", request.method), field(":scheme", "https"),
                                     field(":authority", authority_), field(":path", path)};
+  if (duplex != nullptr)
+    fields = {field(":method", "CONNECT"), field(":authority", kDuplexAuthority)};
   for (const Header& each : request.headers)
     fields.push_back(field(each.name, each.value));
   nghttp2_data_provider body{};
   body.source.ptr = asked.get();
   body.read_callback = read_body;
+  const bool has_body = duplex != nullptr || !asked->body.empty();
   asked->id = nghttp2_submit_request(session_.get(), nullptr, fields.data(), fields.size(),
-                                     asked->body.empty() ? nullptr : &body, asked.get());
+                                     has_body ? &body : nullptr, asked.get());
   ASSERT(asked->id > 0);  // ids last for 2^30 requests; a connection does not live as long
   asked_.push_back(std::move(asked));
   stream_.wake();
   watch_over();
+}
+
+Asked* Channel::State::asked_by(const ClientEvents& events) const {
+  const auto found =
+      std::ranges::find_if(asked_, [&](const auto& each) { return each->events == &events; });
+  return found == asked_.end() || !open() ? nullptr : found->get();
+}
+
+void Channel::State::write(Asked& asked, std::string_view bytes) {
+  asked.body.erase(0, std::exchange(asked.sent, 0));
+  asked.body += bytes;
+  asked.has_written = true;
+  nghttp2_session_resume_data(session_.get(), asked.id);
+  stream_.wake();
 }
 
 void Channel::State::forget(ClientEvents& events) {
@@ -212,6 +238,11 @@ void Channel::State::on_turn() {
     if (count < 0) return lose(nghttp2_strerror(static_cast<int>(count)));
     if (count == 0) break;
     stream_.write(text(bytes, static_cast<size_t>(count)));
+  }
+  for (size_t i = 0; i < asked_.size(); ++i) {
+    Asked& asked = *asked_[i];
+    if (asked.events != nullptr && asked.body.empty() && std::exchange(asked.has_written, false))
+      asked.duplex->on_drained();
   }
   const bool wanted = nghttp2_session_want_read(session_.get()) != 0 ||
                       nghttp2_session_want_write(session_.get()) != 0;
@@ -283,7 +314,7 @@ bool Channel::State::awaits() const {
 
 void Channel::State::watch_over() {
   if (echo_awaited_) return;
-  const Mono at = quiet_since_ + (awaits() ? kQuietAsking : kQuietMax);
+  const Mono at = quiet_since_ + (awaits() ? kQuietAsking : quiet_max_);
   timer_->arm(std::max(at, clock_.now() + milliseconds(1)));
 }
 
@@ -292,7 +323,7 @@ void Channel::State::on_alarm(port::Timer&) {
   if (!open_) return lose("connection timed out");
   if (echo_awaited_) return lose("the server did not respond to the HTTP/2 ping");
   const Duration quiet = clock_.now() - quiet_since_;
-  if (quiet < (awaits() ? kQuietAsking : kQuietMax)) return watch_over();
+  if (quiet < (awaits() ? kQuietAsking : quiet_max_)) return watch_over();
   nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, nullptr);
   stream_.wake();
   echo_awaited_ = true;
@@ -322,7 +353,22 @@ Channel::Channel(port::Clock& clock,
 Channel::~Channel() = default;
 void Channel::send(Request request, ClientEvents& events) {
   if (!mark_.name.empty()) request.headers.push_back(mark_);
-  state_->send(std::move(request), events);
+  state_->send(std::move(request), events, nullptr);
+}
+void Channel::open_duplex(DuplexEvents& events) {
+  Request request;
+  if (!mark_.name.empty()) request.headers.push_back(mark_);
+  state_->send(std::move(request), events, &events);
+}
+void Channel::write(const DuplexEvents& events, std::string_view bytes) {
+  if (Asked* asked = state_->asked_by(events)) state_->write(*asked, bytes);
+}
+size_t Channel::backlog(const DuplexEvents& events) const {
+  const Asked* asked = state_->asked_by(events);
+  return asked == nullptr ? 0 : asked->body.size() - asked->sent;
+}
+void Channel::ping_after(Duration quiet) {
+  state_->ping_after(quiet);
 }
 void Channel::forget(ClientEvents& events) {
   state_->forget(events);

@@ -22,6 +22,15 @@ class ChannelEvents {
   ~ChannelEvents() = default;
 };
 
+// Of a stream that carries bytes both ways (duplex.h).
+class DuplexEvents : public ClientEvents {
+ public:
+  virtual void on_drained() = 0;  // Channel::backlog() fell to 0
+
+ protected:
+  ~DuplexEvents() = default;
+};
+
 class Channel final {
  public:
   Channel(port::Clock& clock,
@@ -36,7 +45,11 @@ class Channel final {
   void mark(Header header) { mark_ = std::move(header); }  // every request gets it
   // Only while open. Events come later, never from inside.
   void send(Request request, ClientEvents& events);
-  void forget(ClientEvents& events);  // its requests are cancelled and tell nothing more
+  void forget(ClientEvents& events);       // its requests are cancelled and tell nothing more
+  void open_duplex(DuplexEvents& events);  // like send(); forget() closes it
+  void write(const DuplexEvents& events, std::string_view bytes);
+  size_t backlog(const DuplexEvents& events) const;
+  void ping_after(Duration quiet);  // without any answer outstanding; 8 s unless set
   bool open() const;
   void close(std::string_view why);  // as if it had been lost; not from inside an event
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "http/duplex.h"
 #include "http/syntax.h"
 
 namespace coracle::http {
@@ -66,6 +67,13 @@ Refusal Exchange::check_head() {
 }
 
 void Exchange::end_head(bool no_body_follows) {
+  is_duplex_ = !refusal_ && !no_body_follows && request_.method == "CONNECT" &&
+               request_.header("host") == kDuplexAuthority && connection_.peer().verified;
+  if (is_duplex_) {
+    request_.path = "/";
+    share_.give_back();
+    return on_room();
+  }
   const Refusal refusal = check_head();
   std::string().swap(target_);
   if (refusal) return refuse(refusal.status, refusal.why);
@@ -75,6 +83,7 @@ void Exchange::end_head(bool no_body_follows) {
 }
 
 void Exchange::add_body(std::string_view bytes) {
+  if (upgraded_ != nullptr && phase_ == Phase::kAnswering) return upgraded_->on_bytes(bytes);
   if (phase_ != Phase::kReceiving) return;  // refused: the rest is not wanted
   if (request_.body.size() + bytes.size() > limits::kBodyBytesMax)
     return refuse(413, "limit is 3145728");
@@ -129,6 +138,13 @@ void Exchange::start(int status, std::span<const Header> headers) {
   connection_.stream().wake();
 }
 
+bool Exchange::upgrade(std::span<const Header> headers, Upgraded& to) {
+  if (!is_duplex_) return false;
+  upgraded_ = &to;
+  start(200, headers);
+  return true;
+}
+
 void Exchange::write(std::string_view bytes) {
   if (!has_body_ || bytes.empty()) return;
   if (moved_ > 0 && moved_ >= body_.size() / 2) {
@@ -143,6 +159,7 @@ void Exchange::write(std::string_view bytes) {
 void Exchange::finish() {
   ASSERT(phase_ == Phase::kAnswering);
   phase_ = Phase::kFinished;
+  receiving_refused_ = receiving_refused_ || is_duplex_;
   share_.give_back();
   if (has_body_) resume();
 }

@@ -36,6 +36,7 @@ class Exchange final : public Response, private BodyBudget::Listener {
   bool is_started() const override { return phase_ == Phase::kAnswering; }
   size_t backlog() const override { return body_.size() - moved_; }
   void vouch() override { connection_.vouch(); }
+  bool upgrade(std::span<const Header> headers, Upgraded& to) override;  // duplex.h
 
  private:
   enum class Phase : uint8_t { kReceiving, kWaiting, kAnswering, kFinished };
@@ -64,6 +65,8 @@ class Exchange final : public Response, private BodyBudget::Listener {
   size_t header_bytes_ = 0;
   std::string body_;  // of the answer
   size_t moved_ = 0;  // of body_
+  Upgraded* upgraded_ = nullptr;
+  bool is_duplex_ = false;
   bool has_body_ = true;
   bool head_only_ = false;
   bool deferred_ = false;

@@ -67,10 +67,7 @@ void put_conditions(json::Node status, json::Node stored, const NodeFacts& facts
     ready = {"Ready", false, facts.problem.reason, facts.problem.message};
   put_condition(list, stored, ready, facts.now);
   for (const json::Node old : stored["conditions"]) {
-    const std::string_view type = old["type"].string();
-    if (type != "MemoryPressure" && type != "DiskPressure" && type != "PIDPressure" &&
-        type != "Ready" && type != "NetworkDegraded")
-      list.append(old);
+    if (!is_own_condition(old["type"].string())) list.append(old);
   }
 }
 
@@ -138,6 +135,11 @@ void put_node_info(json::Node status, const NodeFacts& facts) {
 }
 
 }  // namespace
+
+bool is_own_condition(std::string_view type) {
+  return type == "MemoryPressure" || type == "DiskPressure" || type == "PIDPressure" ||
+         type == "Ready" || type == "NetworkDegraded";
+}
 
 json::Node make_node_status(json::Tree& tree, json::Node stored, const NodeFacts& facts) {
   const json::Node status = stored.is_object() ? tree.detached(stored) : tree.detached_object();

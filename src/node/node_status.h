@@ -31,5 +31,6 @@ struct NodeFacts {
 json::Node make_node_status(json::Tree& tree, json::Node stored, const NodeFacts& facts);
 // True if they differ in more than heartbeat times.
 bool node_status_differs(json::Node a, json::Node b);
+bool is_own_condition(std::string_view type);  // the node agent writes it
 
 }  // namespace coracle::node

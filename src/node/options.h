@@ -8,6 +8,7 @@
 
 #include "base/ip.h"
 #include "base/limits.h"
+#include "base/time.h"
 #include "node/eviction/pressure.h"
 #include "node/image/collector.h"
 #include "node/image/registry/registry_session.h"
@@ -48,6 +49,8 @@ struct AgentOptions {
   std::string firmware_images;  // a read-only image store; empty: none
   RegistryAccess registries;
   CollectionThresholds image_collection;
+  // Between the heartbeats of a node whose servers are elsewhere; 0 on a server.
+  Duration remote_heartbeat;
   // The client's state comes from servers, not from the memory of an earlier run.
   bool is_confirmed = true;
 };

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/agent_link.h"
 #include "api/pod/claims.h"
 #include "api/pod_cidrs.h"
 #include "base/bytes.h"
@@ -31,6 +32,11 @@ int64_t half_hour(Wall now) {
 
 Duration until_next_half_hour(Wall now) {
   return {kReportEvery.ns - now.ns % kReportEvery.ns};
+}
+
+std::string heartbeat_seconds(const AgentOptions& options) {
+  if (options.remote_heartbeat.ns == 0) return {};
+  return std::to_string(options.remote_heartbeat.seconds());
 }
 
 std::vector<std::pair<std::string, std::string>> node_labels(const AgentOptions& options) {
@@ -65,7 +71,7 @@ Registration::~Registration() {
 
 void Registration::start(const Sources& sources) {
   sources_.emplace(sources);
-  lease_due_ = clock_.now();
+  tick_due_ = lease_due_ = clock_.now();
   schedule();
 }
 
@@ -79,11 +85,14 @@ void Registration::on_alarm(port::Timer&) {
 
 void Registration::on_turn_end() {
   ensure_network();
-  const bool tick = !lease_pending_ && clock_.now() >= lease_due_;
-  if (tick) sources_->listener.on_lease_tick();
+  const bool beat = !lease_pending_ && clock_.now() >= lease_due_;
+  if (beat || clock_.now() >= tick_due_) {
+    tick_due_ = clock_.now() + kLeaseEvery;
+    sources_->listener.on_lease_tick();
+  }
   sync_node();
-  if (tick) renew_lease();
-  Mono next = lease_due_;
+  if (beat) renew_lease();
+  Mono next = lease_pending_ ? tick_due_ : std::min(lease_due_, tick_due_);
   if (node_delay_.ns > 0) next = std::min(next, node_not_before_);
   timer_->arm(std::max(next, clock_.now() + milliseconds(1)));
 }
@@ -176,6 +185,14 @@ bool Registration::patch_metadata(json::Node node) {
     patch.object("metadata").object("annotations").set(api::kStorageDirectory, storage);
   if (!node["metadata"]["annotations"][api::kReportsDirectories])
     patch.object("metadata").object("annotations").set(api::kReportsDirectories, "true");
+  const std::string interval = heartbeat_seconds(options_);
+  if (node["metadata"]["annotations"][api::kHeartbeatAnnotation].string() != interval) {
+    const json::Node annotations = patch.object("metadata").object("annotations");
+    if (interval.empty())
+      annotations.set_null(api::kHeartbeatAnnotation);
+    else
+      annotations.set(api::kHeartbeatAnnotation, interval);
+  }
   if (node["spec"]["podCIDR"].string().empty())
     api::put_pod_cidrs(patch.object("spec"), options_.pod_cidr);
   if (patch.size() == 0) return false;
@@ -202,7 +219,10 @@ void Registration::patch_status(const api::Object& stored, json::Node node) {
   const int64_t now_in = half_hour(clock_.wall());
   const bool due = reported_in_ != now_in;
   sources_->events.look(stored, node, wanted);
-  if (!due && !node_status_differs(wanted, node["status"])) return;
+  if (!node_status_differs(wanted, node["status"])) {
+    if (!due) return;
+    if (options_.remote_heartbeat.ns > 0 && reported_in_ >= 0) return refresh_times(node["status"]);
+  }
   json::Tree body_tree;
   const json::Node body = body_tree.make_object();
   body.set("status", wanted);
@@ -216,6 +236,28 @@ void Registration::patch_status(const api::Object& stored, json::Node node) {
   call.expected_version = stored.version();
   sent_status_ = std::move(text);
   reported_in_ = now_in;
+  node_pending_ = true;
+  client_.submit(std::move(call), *this, kNodeCall);
+}
+
+// Saves an agent's uplink the whole status, twice. A metered one leaves the times as they are.
+void Registration::refresh_times(json::Node status) {
+  reported_in_ = half_hour(clock_.wall());
+  if (options_.remote_heartbeat >= api::kMeteredHeartbeat) return;
+  json::Tree tree;
+  const json::Node patch = tree.make_object();
+  for (const json::Node condition : status["conditions"]) {
+    const std::string_view type = condition["type"].string();
+    if (!is_own_condition(type)) continue;
+    const json::Node row = patch.object("status").array("conditions").append_object();
+    row.set("type", type);
+    row.set("lastHeartbeatTime", rfc3339(clock_.wall()));
+  }
+  api::Call call;
+  call.verb = api::CallVerb::kStrategicMergePatch;
+  call.key = {&api::kNode, {}, options_.node_name};
+  call.subresource = api::Subresource::kStatus;
+  call.body = json::write(patch);
   node_pending_ = true;
   client_.submit(std::move(call), *this, kNodeCall);
 }
@@ -252,7 +294,8 @@ void Registration::renew_lease() {
   }
   lease_pending_ = true;
   // Also while the answer is awaited: no timer in the past.
-  lease_due_ = clock_.now() + std::min(kLeaseEvery, until_next_half_hour(now));
+  const Duration every = options_.remote_heartbeat.ns > 0 ? options_.remote_heartbeat : kLeaseEvery;
+  lease_due_ = clock_.now() + std::min(every, until_next_half_hour(now));
   submit(stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate,
          {&api::kLease, std::string(kLeaseNamespace), options_.node_name}, json::write(lease),
          kLeaseCall);

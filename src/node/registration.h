@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The agent's own Node and Lease. Every 10 s it shows that it lives, by a patch of its Lease that
-// changes nothing, so that nothing is written; the same tick looks whether the Node's status
-// changed. Times are written when that happens, and on each half hour of the wall clock: by all
-// nodes at once, so that they share one write to every disk. Nothing else wakes an idle agent.
+// The agent's own Node and Lease. Its heartbeat is a patch of the Lease that changes nothing, so
+// that nothing is written. Every 10 s it looks whether the Node's status changed. Times are written
+// when that happens, and on each half hour of the wall clock: by all nodes at once, so that they
+// share one write to every disk. Nothing else wakes an idle agent.
 #pragma once
 
 #include <cstdint>
@@ -65,6 +65,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   void create_node();
   bool patch_metadata(json::Node node);
   void patch_status(const api::Object& stored, json::Node node);
+  void refresh_times(json::Node status);
   void renew_lease();
   void submit(api::CallVerb verb, api::Key key, std::string body, uint64_t token);
   void ensure_network();
@@ -79,6 +80,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   std::unique_ptr<port::Timer> timer_;
   bool node_pending_ = false;
   bool lease_pending_ = false;
+  Mono tick_due_;
   Mono lease_due_;
   Mono node_not_before_;
   Duration node_delay_;

@@ -8,6 +8,7 @@
 #include "client/answer.h"
 #include "cluster/node_identity.h"
 #include "config/layout.h"
+#include "nodeapi/tunnel/node_dialer.h"
 
 namespace coracle::nodeapi {
 
@@ -106,7 +107,13 @@ Result<streams::Agent> PodLogRouter::find(const std::string& node) const {
   tls.certificate_pem = options_.client.certificate_pem;
   tls.key_pem = options_.client.key_pem;
   tls.server_name = node;  // its certificate names it, whatever its address is today
-  return streams::Agent{{address, api::kAgentPort}, TRY(http::make_tls_client(tls, random_))};
+  auto context = TRY(http::make_tls_client(tls, random_));
+  return streams::Agent{{address, api::kAgentPort}, std::move(context), node};
+}
+
+port::Network& PodLogRouter::network_to(const std::string& node) {
+  const bool is_remote = dialer_ != nullptr && !node.empty() && node != options_.node_name;
+  return is_remote ? dialer_->network_to(node) : network_;
 }
 
 Result<std::optional<streams::Agent>> PodLogRouter::agent_of(const std::string& node) {
@@ -125,7 +132,8 @@ Result<std::unique_ptr<api::LogStream>> PodLogRouter::open(const api::Object& po
   }
   const streams::Agent agent = TRY(find(node));
   auto remote = std::make_unique<Remote>(
-      *this, std::make_unique<http::Client>(clock_, network_, agent.endpoint, agent.tls), sink);
+      *this, std::make_unique<http::Client>(clock_, network_to(node), agent.endpoint, agent.tls),
+      sink);
   http::Request request;
   request.method = "GET";
   request.path = join({"/containerLogs/", pod.ns(), "/", pod.name(), "/", options.container});

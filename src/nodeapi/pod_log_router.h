@@ -16,6 +16,8 @@
 
 namespace coracle::nodeapi {
 
+class NodeDialer;
+
 struct LogRouterOptions {
   std::string node_name;  // of this process
   std::string address;    // where its own agent listens, if not at that of its Node
@@ -35,6 +37,7 @@ class PodLogRouter final : public api::PodLogs, public streams::Agents, port::Tu
   PodLogRouter& operator=(const PodLogRouter&) = delete;
 
   void use_local(api::PodLogs* local) { local_ = local; }  // null: none yet
+  void use_dialer(NodeDialer& dialer) { dialer_ = &dialer; }
   void use_client(std::string authority_pem, pki::KeyAndCertificate client) {
     options_.authority_pem = std::move(authority_pem);
     options_.client = std::move(client);
@@ -47,6 +50,7 @@ class PodLogRouter final : public api::PodLogs, public streams::Agents, port::Tu
   Result<std::optional<streams::Agent>> agent_of(const std::string& node) override;
   Result<streams::Agent> agent_at(const std::string& node) override { return find(node); }
   port::Network& network() override { return network_; }
+  port::Network& network_to(const std::string& node) override;
   const pki::KeyAndCertificate& identity() override { return options_.client; }
 
  private:
@@ -60,6 +64,7 @@ class PodLogRouter final : public api::PodLogs, public streams::Agents, port::Tu
   port::Network& network_;
   port::Random& random_;
   LogRouterOptions options_;
+  NodeDialer* dialer_ = nullptr;
   api::PodLogs* local_ = nullptr;
   std::vector<std::unique_ptr<http::Client>> retired_;  // not freed from inside their own events
 };

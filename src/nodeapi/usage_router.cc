@@ -27,7 +27,7 @@ class UsageRouter::Question final : http::ClientEvents, port::Alarm {
         token_(token) {}
 
   void ask_remote(const streams::Agent& agent) {
-    client_ = std::make_unique<http::Client>(router_.clock_, router_.agents_.network(),
+    client_ = std::make_unique<http::Client>(router_.clock_, router_.agents_.network_to(agent.node),
                                              agent.endpoint, agent.tls);
     http::Request request;
     request.method = "GET";

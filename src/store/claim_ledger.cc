@@ -16,7 +16,8 @@ size_t hash_of(std::string_view name) {
 bool contains_objects(std::string_view key) {
   static const std::string kNamespaces = api::storage_prefix(api::kNamespace);
   static const std::string kDefinitions = api::storage_prefix(api::kCustomResourceDefinition);
-  return key.starts_with(kNamespaces) || key.starts_with(kDefinitions);
+  static const std::string kRanges = api::storage_prefix(api::kServiceCIDR);
+  return key.starts_with(kNamespaces) || key.starts_with(kDefinitions) || key.starts_with(kRanges);
 }
 
 }  // namespace

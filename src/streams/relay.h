@@ -17,6 +17,7 @@ namespace coracle::streams {
 struct Agent {
   port::Endpoint endpoint;
   std::shared_ptr<const http::TlsClientContext> tls;  // null: plain HTTP, to a Pod
+  std::string node = {};                              // where the endpoint is, if that is known
 };
 
 class Agents {
@@ -26,6 +27,8 @@ class Agents {
   // Likewise, but this node's own agent is one like the others.
   virtual Result<Agent> agent_at(const std::string& node) = 0;
   virtual port::Network& network() = 0;
+  // For connections to the kubelet port or the Pods of a node, which may be behind NAT.
+  virtual port::Network& network_to(const std::string& /*node*/) { return network(); }
   virtual const pki::KeyAndCertificate& identity() = 0;  // what others know us by
 
  protected:

@@ -18,8 +18,10 @@ inline constexpr std::string_view kHeartbeatPath = "/coracle/v1/heartbeat";
 inline constexpr std::string_view kMinimalAnswer = "return=minimal";
 // On the Node of an agent that offers a tunnel: the seconds between its heartbeats.
 inline constexpr std::string_view kHeartbeatAnnotation = "coracle.io/heartbeat-seconds";
-inline constexpr Duration kAgentHeartbeat = seconds(15);
 inline constexpr Duration kMeteredHeartbeat = seconds(120);
+constexpr Duration agent_heartbeat(bool is_metered) {
+  return is_metered ? kMeteredHeartbeat : seconds(15);
+}
 
 // A merge patch that leaves the Lease of a running node as it is.
 std::string heartbeat_patch(std::string_view node);

@@ -178,7 +178,7 @@ constexpr Row kRows[] = {
     // The agent is also the node's kube-proxy, DNS server, network plugin and local provisioner.
     {{"watch", "-", "nodes,persistentvolumes"}, allow},
     {{"watch", "discovery.k8s.io", "endpointslices"}, allow},
-    {{"watch", "networking.k8s.io", "networkpolicies"}, allow},
+    {{"watch", "networking.k8s.io", "networkpolicies,servicecidrs"}, allow},
     {{"watch", "-", "persistentvolumeclaims"}, related<is_own_claim>},
     {{"patch", "-", "persistentvolumes"}, allow},
 

@@ -44,6 +44,7 @@ class Draw final : public api::Visitor {
   }
 
   port::Endpoint chosen;
+  std::string node;
 
  private:
   void take(json::Node slice) {
@@ -58,8 +59,9 @@ class Draw final : public api::Visitor {
       const bool six = ip_family(address) == "IPv6";
       if (six && !only_six_) continue;
       if (!six && std::exchange(only_six_, false)) seen_ = 0;
-      if (random_.next() % ++seen_ == 0)
-        chosen = {std::string(address), static_cast<uint16_t>(number)};
+      if (random_.next() % ++seen_ != 0) continue;
+      chosen = {std::string(address), static_cast<uint16_t>(number)};
+      node = each["nodeName"].string();
     }
   }
 
@@ -82,7 +84,7 @@ Result<> check_callable(std::string_view address) {
 }
 
 // registry/core/service/storage ServiceREST.ResourceLocation
-Result<> find_backend(Parts& parts, const ServicePort& service, port::Endpoint& found) {
+Result<> find_backend(Parts& parts, const ServicePort& service, Callee& callee) {
   const api::ObjectRef object = parts.store.get(api::kService, service.ns, service.name);
   if (!object) return not_found("services", service.name);
   const auto missing = [&service](std::string_view what, std::string_view port) {
@@ -96,14 +98,15 @@ Result<> find_backend(Parts& parts, const ServicePort& service, port::Endpoint& 
   Draw draw(parts.random, port.value_or(""), service.name);
   parts.store.list(api::kEndpointSlice, service.ns, draw);
   if (draw.chosen.host.empty()) return missing("no endpoints available", {});
-  found = std::move(draw.chosen);
+  callee.endpoint = std::move(draw.chosen);
+  callee.node = std::move(draw.node);
   return {};
 }
 
 Result<> find_service(Parts& parts, const ServicePort& service, Callee& callee) {
   callee.server_name = join({service.name, ".", service.ns, ".svc"});
   callee.host = join({callee.server_name, ":", service.port});
-  return find_backend(parts, service, callee.endpoint);
+  return find_backend(parts, service, callee);
 }
 
 Result<> find_url(Parts& parts, std::string_view url, Callee& callee) {
@@ -118,7 +121,7 @@ Result<> find_url(Parts& parts, std::string_view url, Callee& callee) {
   const std::string_view port = colon < host.size() ? host.substr(colon + 1) : "443";
   const std::vector<std::string_view> labels = split(name, '.');
   if (labels.size() >= 3 && labels[2] == "svc") {
-    TRY(find_backend(parts, {labels[1], labels[0], port}, callee.endpoint));
+    TRY(find_backend(parts, {labels[1], labels[0], port}, callee));
   } else {
     const uint64_t number = parse_unsigned(port).value_or(0);
     callee.endpoint = {std::string(name), static_cast<uint16_t>(number > 65535 ? 0 : number)};

@@ -24,6 +24,7 @@ struct Callee {
   std::string authority_pem;  // whom to believe; empty: the cluster's own authority
   bool proves = false;        // shows our own certificate
   std::shared_ptr<const http::TlsClientContext> tls = {};  // if all that is settled already
+  std::string node = {};  // where the endpoint is, if it is a Pod or a kubelet
 };
 
 struct ServicePort {
@@ -32,7 +33,7 @@ struct ServicePort {
   std::string_view port;  // a number or a name
 };
 // One of the ready endpoints. 503 as upstream words it: no such port, no endpoints.
-Result<> find_backend(Parts& parts, const ServicePort& service, port::Endpoint& found);
+Result<> find_backend(Parts& parts, const ServicePort& service, Callee& callee);
 // Known by the name NAME.NAMESPACE.svc in its certificate.
 Result<> find_service(Parts& parts, const ServicePort& service, Callee& callee);
 // https:// with an address, the name of a Service, or a name that the system resolves.

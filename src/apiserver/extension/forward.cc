@@ -133,8 +133,8 @@ Result<Next> forward(Parts& parts, Exchange& exchange, const Forwarding& forward
   out.query = request.http.query;
   out.headers = headers_of(request, forwarding);
   if (!request.http.header("upgrade").empty()) {
-    const streams::Agent agent{forwarding.callee.endpoint,
-                               TRY(parts.outbound.trust(forwarding.callee))};
+    auto tls = TRY(parts.outbound.trust(forwarding.callee));
+    const streams::Agent agent{forwarding.callee.endpoint, std::move(tls), forwarding.callee.node};
     const std::string target = out.query.empty() ? out.path : join({out.path, "?", out.query});
     return relay(parts, exchange, {agent, target, out.headers});
   }

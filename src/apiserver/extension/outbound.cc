@@ -25,7 +25,7 @@ Result<std::shared_ptr<const http::TlsClientContext>> Outbound::trust(const Call
 
 Result<std::unique_ptr<http::Client>> Outbound::connect(const Callee& callee) {
   auto tls = TRY(trust(callee));
-  return std::make_unique<http::Client>(clock_, agents_->network(), callee.endpoint,
+  return std::make_unique<http::Client>(clock_, agents_->network_to(callee.node), callee.endpoint,
                                         std::move(tls));
 }
 
@@ -56,8 +56,8 @@ void Outbound::ask_next() {
 
 Result<Outbound::Line> Outbound::line_to(const Callee& callee) {
   Line line;
-  line.to = join({callee.endpoint.host, ":", std::to_string(callee.endpoint.port), " ",
-                  callee.server_name, " ", callee.authority_pem});
+  line.to = join({callee.endpoint.host, ":", std::to_string(callee.endpoint.port), " ", callee.node,
+                  " ", callee.server_name, " ", callee.authority_pem});
   const auto kept =
       std::ranges::find_if(kept_, [&](const Line& each) { return each.to == line.to; });
   if (kept == kept_.end()) {

@@ -49,6 +49,7 @@ Result<> find_pod(Parts& parts, const Request& request, const Named& named, Call
   if (!port || *port == 0 || *port > 65535)
     return fail(Code::kBadRequest, join({"invalid pod port \"", named.port, "\""}));
   callee.endpoint = {std::string(address), static_cast<uint16_t>(*port)};
+  callee.node = object["spec"]["nodeName"].string();
   return {};
 }
 
@@ -62,6 +63,7 @@ Result<> find_node(Parts& parts, const Named& named, Callee& callee) {
     return fail(Code::kUnavailable, "the node proxy is not available on this server");
   streams::Agent agent = TRY(parts.agents->agent_at(std::string(named.name)));
   callee.endpoint = std::move(agent.endpoint);
+  callee.node = std::move(agent.node);
   callee.tls = std::move(agent.tls);
   return {};
 }
@@ -78,7 +80,7 @@ Result<Next> proxy(Parts& parts, Exchange& exchange) {
   TRY(request.kind == &api::kNode ? find_node(parts, named, callee)
       : request.kind == &api::kPod
           ? find_pod(parts, request, named, callee)
-          : find_backend(parts, {request.ns, named.name, named.port}, callee.endpoint));
+          : find_backend(parts, {request.ns, named.name, named.port}, callee));
   const std::string_view path = request.http.path;
   const std::string own = join({"/", request.resource, "/", request.name, "/proxy"});
   const size_t end = path.find(own) + own.size();

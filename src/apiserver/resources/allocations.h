@@ -12,17 +12,18 @@
 
 namespace coracle::apiserver {
 
+template <class Value>
 class Allocations {
  public:
   struct Duplicate {
-    uint64_t value = 0;
+    Value value = {};
     std::string owner;
     std::string other_owner;
   };
 
-  void add(uint64_t value, const std::string& owner) { held_.emplace(value, owner); }
-  void remove(uint64_t value, const std::string& owner) { held_.erase({value, owner}); }
-  bool held_by_other(uint64_t value, const std::string& owner) const {
+  void add(const Value& value, const std::string& owner) { held_.emplace(value, owner); }
+  void remove(const Value& value, const std::string& owner) { held_.erase({value, owner}); }
+  bool held_by_other(const Value& value, const std::string& owner) const {
     for (auto at = held_.lower_bound({value, {}}); at != held_.end() && at->first == value; ++at) {
       if (at->second != owner) return true;
     }
@@ -39,7 +40,7 @@ class Allocations {
   }
 
  private:
-  std::set<std::pair<uint64_t, std::string>> held_;
+  std::set<std::pair<Value, std::string>> held_;
 };
 
 }  // namespace coracle::apiserver

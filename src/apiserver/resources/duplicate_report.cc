@@ -54,13 +54,12 @@ void DuplicateReport::on_alarm(port::Timer&) {
 // The reasons are those of upstream's repair controllers.
 std::vector<DuplicateReport::Finding> DuplicateReport::find() const {
   std::vector<Finding> findings;
-  for (const Allocations::Duplicate& each : parts_.addresses.addresses().duplicates()) {
+  for (const auto& each : parts_.addresses.addresses().duplicates()) {
     findings.push_back({&api::kService, each.owner, "ClusterIPAlreadyAllocated",
-                        join({"cluster IP ", parts_.addresses.address_text(each.value),
-                              " is also assigned to Service ", each.other_owner,
-                              ": delete one of them and create it again"})});
+                        join({"cluster IP ", each.value.text(), " is also assigned to Service ",
+                              each.other_owner, ": delete one of them and create it again"})});
   }
-  for (const Allocations::Duplicate& each : parts_.addresses.node_ports().duplicates()) {
+  for (const auto& each : parts_.addresses.node_ports().duplicates()) {
     findings.push_back(
         {&api::kService, each.owner, "PortAlreadyAllocated",
          join({"node port ", std::to_string(each.value), " is also assigned to Service ",

@@ -26,7 +26,7 @@ class NodePorts {
   Result<std::vector<int64_t>> fill(json::Node service, json::Node old, const std::string& owner);
   // What is stored of `owner` has changed. Either may be a null Node.
   void update(const std::string& owner, json::Node before, json::Node after);
-  const Allocations& allocations() const { return allocations_; }
+  const Allocations<uint64_t>& allocations() const { return allocations_; }
 
  private:
   Result<> fill_port(json::Node service, json::Node old, size_t index, const std::string& owner);
@@ -39,7 +39,7 @@ class NodePorts {
   Result<int64_t> find_free(json::Node service, const std::string& path, const std::string& owner);
 
   port::Random& random_;
-  Allocations allocations_;
+  Allocations<uint64_t> allocations_;
 };
 
 }  // namespace coracle::apiserver

@@ -76,7 +76,7 @@ Result<std::optional<streams::Agent>> remote_agent(Parts& parts, const Request& 
 
 Result<Next> relay(Parts& parts, Exchange& exchange, const Relayed& to) {
   auto stream = std::make_unique<PodSession>(parts, exchange);
-  const streams::RelayPlace place{parts.clock,           parts.agents->network(),
+  const streams::RelayPlace place{parts.clock,           parts.agents->network_to(to.agent.node),
                                   exchange.request.http, *exchange.response(),
                                   stream->owner(),       &to.headers};
   stream->keep(streams::open_relay(place, to.agent, to.target));
@@ -99,8 +99,8 @@ Result<Next> stream_pod(Parts& parts, Exchange& exchange) {
   const std::vector<uint16_t> ports = TRY(streams::read_ports(request.http.query));
   auto stream = std::make_unique<PodSession>(parts, exchange);
   if (const auto agent = TRY(remote_agent(parts, request))) {
-    const streams::RelayPlace place{parts.clock, parts.agents->network(), request.http,
-                                    *exchange.response(), stream->owner()};
+    const streams::RelayPlace place{parts.clock, parts.agents->network_to(agent->node),
+                                    request.http, *exchange.response(), stream->owner()};
     stream->keep(streams::open_relay(place, *agent, target_at(request, command.container)));
   } else {
     if (parts.streams == nullptr)

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/resources/service_addresses.h"
 
+#include <algorithm>
+
+#include "api/conditions.h"
+#include "api/network/service_ranges.h"
 #include "apiserver/resources/service_families.h"
 #include "base/bytes.h"
 
@@ -21,27 +25,28 @@ bool holds(json::Node list, std::string_view text) {
   return false;
 }
 
-// The last 32 bits: a range of IPv6 has 20 at most.
-uint32_t tail(const Ip& ip) {
-  uint32_t value = 0;
-  for (const char c : ip.bytes().substr(ip.bytes().size() - 4))
-    value = value << 8 | static_cast<uint8_t>(c);
-  return value;
+// Addresses that can be given out, behind that of the network. The last one of IPv4 is for all.
+// Of a larger IPv6 range, only the first 2^32 are chosen from.
+uint64_t hosts_of(const Cidr& range) {
+  const uint64_t size = uint64_t{1} << std::min(range.address.bits() - range.prefix, 32);
+  return size - std::min<uint64_t>(size, range.is_ip6() ? 1 : 2);
 }
 
-// Addresses that can be given out, behind that of the network. The last one of IPv4 is for all.
-uint32_t hosts_of(const Cidr& range) {
-  return range.is_ip6() ? (1u << (128 - range.prefix)) - 1 : ~range.cidr4()->mask() - 1;
+bool is_host_of(const Cidr& range, const Ip& address) {
+  if (!range.contains(address) || address == range.network()) return false;
+  return range.is_ip6() || address <= range.nth(hosts_of(range));
 }
 
 }  // namespace
 
 ServiceAddresses::ServiceAddresses(store::Store& store,
                                    port::Random& random,
-                                   const Networks& ranges)
+                                   const Networks& ranges,
+                                   const Networks& pods)
     : store_(store),
       random_(random),
       ranges_(ranges),
+      pods_(pods),
       node_ports_(random) {
   store_.subscribe(*this);
 }
@@ -56,6 +61,10 @@ void ServiceAddresses::load() {
     const json::Node service = object->parse(tree);
     update(owner_of(service), {}, service);
   });
+  api::for_each(store_, api::kServiceCIDR, {},
+                [this](const api::ObjectRef& object) { update_range(*object, true); });
+  api::for_each(store_, api::kIPAddress, {},
+                [this](const api::ObjectRef& object) { update_reservation(*object, true); });
 }
 
 Result<> ServiceAddresses::fill(json::Node service,
@@ -64,20 +73,42 @@ Result<> ServiceAddresses::fill(json::Node service,
   api::Errors errors;
   settle_families(service, old, ranges_.six.has_value(), errors);
   if (!errors.empty()) return errors.to_error("Service", service["metadata"]["name"].string());
-  const std::vector<std::string> addresses = TRY(fill_addresses(service, old));
+  const std::vector<Choice> addresses = TRY(fill_addresses(service, old));
   const std::vector<int64_t> ports = TRY(node_ports_.fill(service, old, owner_of(service)));
   const uint64_t since = store_.delivered_version();
-  for (const std::string& address : addresses)
-    claims.push_back({join({"clusterIP/", address}), 1, 1, since});
+  for (const Choice& choice : addresses) {
+    claims.push_back({join({"clusterIP/", choice.address.text()}), 1, 1, since});
+    // The range must not have been deleted meanwhile: its finalizer would not wait for this one.
+    if (!choice.object.empty())
+      claims.push_back({api::storage_key(api::kServiceCIDR, {}, choice.object), 0, 0, since});
+  }
   for (const int64_t port : ports)
     claims.push_back({join({"nodePort/", std::to_string(port)}), 1, 1, since});
   return {};
 }
 
-// Returns the addresses that `old` does not have, in their canonical form.
-Result<std::vector<std::string>> ServiceAddresses::fill_addresses(json::Node service,
-                                                                  json::Node old) {
-  std::vector<std::string> taken;
+std::vector<ServiceAddresses::Range> ServiceAddresses::open_ranges(bool six) const {
+  std::vector<Range> all;
+  if (six && !ranges_.six) return all;
+  all.push_back({six ? *ranges_.six : Cidr(ranges_.four), {}});
+  for (const auto& [name, ranges] : added_) {
+    for (const Cidr& range : ranges) {
+      if (range.is_ip6() == six) all.push_back({range, name});
+    }
+  }
+  return all;
+}
+
+bool ServiceAddresses::is_free(const Ip& address, const std::string& owner) const {
+  const auto reserved = reserved_.find(address);
+  if (reserved != reserved_.end() && reserved->second != owner) return false;
+  return !addresses_.held_by_other(address, owner);
+}
+
+// Returns the addresses that `old` does not have.
+Result<std::vector<ServiceAddresses::Choice>> ServiceAddresses::fill_addresses(json::Node service,
+                                                                               json::Node old) {
+  std::vector<Choice> taken;
   const json::Node spec = service["spec"];
   if (spec["type"].string() == "ExternalName" || spec["clusterIP"].string() == "None") return taken;
   const std::string owner = owner_of(service);
@@ -88,7 +119,7 @@ Result<std::vector<std::string>> ServiceAddresses::fill_addresses(json::Node ser
     if (holds(old["spec"]["clusterIPs"], given)) continue;
     if (given.empty()) {
       taken.push_back(TRY(find_free(family.string() == "IPv6", owner)));
-      addresses.append(taken.back());
+      addresses.append(taken.back().address.text());
     } else {
       taken.push_back(TRY(check_given(service, given, owner)));
     }
@@ -97,71 +128,92 @@ Result<std::vector<std::string>> ServiceAddresses::fill_addresses(json::Node ser
   return taken;
 }
 
-Result<std::string> ServiceAddresses::check_given(json::Node service,
-                                                  std::string_view address,
-                                                  const std::string& owner) const {
-  const auto refuse = [&](std::string_view why) {
-    api::Errors errors;
-    errors.invalid("spec.clusterIPs", service["spec"]["clusterIPs"],
-                   join({"failed to allocate IP ", address, ": ", why}));
-    return errors.to_error("Service", service["metadata"]["name"].string());
-  };
+Result<ServiceAddresses::Choice> ServiceAddresses::check_given(json::Node service,
+                                                               std::string_view address,
+                                                               const std::string& owner) const {
+  std::string why = "the provided network does not match the current range";
   const std::optional<Ip> ip = parse_ip(address);
-  const std::optional<Cidr> found = ip ? ranges_.around(*ip) : std::nullopt;
-  if (!found) return refuse("the provided network does not match the current range");
-  const Cidr& range = *found;
-  const uint32_t offset = tail(*ip) - tail(range.network());
-  if (offset == 0 || offset > hosts_of(range))
-    return refuse(join({"the provided IP (", address,
-                        ") is not in the valid range. The range of valid IPs is ", range.text()}));
-  if (addresses_.held_by_other(*place(ip), owner))
-    return refuse("provided IP is already allocated");
-  return ip->text();
+  for (const Range& range : ip ? open_ranges(ip->is_ip6()) : std::vector<Range>()) {
+    if (is_host_of(range.cidr, *ip)) {
+      if (is_free(*ip, owner)) return Choice{*ip, range.object};
+      why = "provided IP is already allocated";
+      break;
+    }
+    if (range.cidr.contains(*ip))
+      why = join({"the provided IP (", address,
+                  ") is not in the valid range. The range of valid IPs is ", range.cidr.text()});
+  }
+  api::Errors errors;
+  errors.invalid("spec.clusterIPs", service["spec"]["clusterIPs"],
+                 join({"failed to allocate IP ", address, ": ", why}));
+  return errors.to_error("Service", service["metadata"]["name"].string());
 }
 
 // .1 and .10 are kept for the two Services that clients find by habit. At random, so that
 // concurrent requests seldom choose the same one.
-Result<std::string> ServiceAddresses::find_free(bool six, const std::string& owner) {
-  const Cidr range = six ? *ranges_.six : Cidr(ranges_.four);
-  const uint32_t hosts = hosts_of(range);
-  uint64_t offset = 0;
-  for (uint32_t tries = 0; tries < kRandomTries + hosts; ++tries) {
-    offset = (tries < kRandomTries ? random_.next() : offset + 1) % hosts;
-    const Ip address = range.nth(1 + offset);
-    if (address == Ip(first()) || address == Ip(dns())) continue;
-    if (!addresses_.held_by_other(*place(address), owner)) return address.text();
+Result<ServiceAddresses::Choice> ServiceAddresses::find_free(bool six, const std::string& owner) {
+  for (const Range& range : open_ranges(six)) {
+    const uint64_t hosts = hosts_of(range.cidr);
+    uint64_t offset = 0;
+    for (uint64_t tries = 0; hosts > 0 && tries < kRandomTries + hosts; ++tries) {
+      offset = (tries < kRandomTries ? random_.next() : offset + 1) % hosts;
+      const Ip address = range.cidr.nth(1 + offset);
+      if (address == Ip(first()) || address == Ip(dns())) continue;
+      if (is_free(address, owner)) return Choice{address, range.object};
+    }
   }
   return fail(Code::kInternal, "failed to allocate a serviceIP: range is full");
-}
-
-// Where an address stands among all that can be given out; none: in no range.
-std::optional<uint64_t> ServiceAddresses::place(const std::optional<Ip>& address) const {
-  if (!address || !ranges_.around(*address)) return std::nullopt;
-  return uint64_t{address->is_ip6()} << 32 | tail(*address);
-}
-
-std::string ServiceAddresses::address_text(uint64_t value) const {
-  const Cidr range = (value >> 32) != 0 ? *ranges_.six : Cidr(ranges_.four);
-  return range.nth(static_cast<uint32_t>(value) - tail(range.network())).text();
 }
 
 void ServiceAddresses::update(const std::string& owner, json::Node before, json::Node after) {
   node_ports_.update(owner, before, after);
   for (const json::Node each : before["spec"]["clusterIPs"]) {
-    if (const auto value = place(parse_ip(each.string()))) addresses_.remove(*value, owner);
+    if (const std::optional<Ip> ip = parse_ip(each.string())) addresses_.remove(*ip, owner);
   }
   for (const json::Node each : after["spec"]["clusterIPs"]) {
-    if (const auto value = place(parse_ip(each.string()))) addresses_.add(*value, owner);
+    if (const std::optional<Ip> ip = parse_ip(each.string())) addresses_.add(*ip, owner);
   }
 }
 
+// As upstream, a range without a condition counts as ready, so that it can be used at once.
+void ServiceAddresses::update_range(const api::Object& object, bool exists) {
+  const std::string name(object.name());
+  added_.erase(name);
+  if (!exists || object.deleting() || name == api::kDefaultServiceCidr) return;
+  json::Tree tree;
+  const json::Node root = object.parse(tree);
+  if (api::find_condition(root["status"], "Ready")["status"].string() == "False") return;
+  std::vector<Cidr> ranges = api::service_cidr_ranges(root);
+  for (const Cidr& range : ranges) {
+    if (!api::service_range_problem(range, pods_).empty()) return;
+  }
+  added_[name] = std::move(ranges);
+}
+
+void ServiceAddresses::update_reservation(const api::Object& object, bool exists) {
+  const std::optional<Ip> address = parse_ip(object.name());
+  if (!address) return;
+  reserved_.erase(*address);
+  if (!exists) return;
+  json::Tree tree;
+  const json::Node parent = object.parse(tree)["spec"]["parentRef"];
+  const bool is_service =
+      parent["resource"].string() == "services" && parent["group"].string().empty();
+  reserved_[*address] =
+      is_service ? join({parent["namespace"].string(), "/", parent["name"].string()}) : "";
+}
+
 void ServiceAddresses::on_change(const api::Change& change) {
-  if (&change.after->kind() != &api::kService) return;
+  const api::Object& object = *change.after;
+  const bool exists = change.type != api::ChangeType::kDeleted;
+  if (&object.kind() == &api::kServiceCIDR) update_range(object, exists);
+  if (&object.kind() == &api::kIPAddress) update_reservation(object, exists);
+  if (&object.kind() != &api::kService) return;
   json::Tree before;
   json::Tree after;
-  update(join({change.after->ns(), "/", change.after->name()}),
+  update(join({object.ns(), "/", object.name()}),
          change.before ? change.before->parse(before) : json::Node(),
-         change.type == api::ChangeType::kDeleted ? json::Node() : change.after->parse(after));
+         exists ? object.parse(after) : json::Node());
 }
 
 }  // namespace coracle::apiserver

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Which addresses of the Service CIDRs, one a family, are taken. Rebuilt from the store at start;
-// the store's changes keep it right afterwards. A write claims the addresses and node ports that it
-// takes (store::Claim), so two Services never get the same one, through whichever servers.
+// Which addresses of service-cidr and of added ServiceCIDRs are taken. Rebuilt from the store at
+// start; the store's changes keep it right afterwards. A write claims the addresses and node ports
+// that it takes (store::Claim), so two Services never get the same one, through whichever servers.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,7 +21,10 @@ namespace coracle::apiserver {
 
 class ServiceAddresses final : public api::Feed {
  public:
-  ServiceAddresses(store::Store& store, port::Random& random, const Networks& ranges);
+  ServiceAddresses(store::Store& store,
+                   port::Random& random,
+                   const Networks& ranges,
+                   const Networks& pods);
   ~ServiceAddresses();
   ServiceAddresses(const ServiceAddresses&) = delete;
   ServiceAddresses& operator=(const ServiceAddresses&) = delete;
@@ -34,25 +38,38 @@ class ServiceAddresses final : public api::Feed {
   // adds what it takes to `claims`. `old` may be a null Node.
   Result<> fill(json::Node service, json::Node old, std::vector<store::Claim>& claims);
 
-  const Allocations& addresses() const { return addresses_; }
-  const Allocations& node_ports() const { return node_ports_.allocations(); }
-  std::string address_text(uint64_t value) const;  // of a value of addresses()
+  const Allocations<Ip>& addresses() const { return addresses_; }
+  const Allocations<uint64_t>& node_ports() const { return node_ports_.allocations(); }
 
  private:
+  struct Range {
+    Cidr cidr;
+    std::string object;  // the name of its ServiceCIDR; empty: it is configured
+  };
+  struct Choice {
+    Ip address;
+    std::string object;  // of its Range
+  };
   void on_change(const api::Change& change) override;
-  Result<std::vector<std::string>> fill_addresses(json::Node service, json::Node old);
-  Result<std::string> check_given(json::Node service,
-                                  std::string_view address,
-                                  const std::string& owner) const;
-  Result<std::string> find_free(bool six, const std::string& owner);
+  std::vector<Range> open_ranges(bool six) const;
+  bool is_free(const Ip& address, const std::string& owner) const;
+  Result<std::vector<Choice>> fill_addresses(json::Node service, json::Node old);
+  Result<Choice> check_given(json::Node service,
+                             std::string_view address,
+                             const std::string& owner) const;
+  Result<Choice> find_free(bool six, const std::string& owner);
   void update(const std::string& owner, json::Node before, json::Node after);
-  std::optional<uint64_t> place(const std::optional<Ip>& address) const;
+  void update_range(const api::Object& object, bool exists);
+  void update_reservation(const api::Object& object, bool exists);
 
   store::Store& store_;
   port::Random& random_;
   const Networks ranges_;
+  const Networks pods_;
   NodePorts node_ports_;
-  Allocations addresses_;  // by place()
+  Allocations<Ip> addresses_;
+  std::map<std::string, std::vector<Cidr>> added_;  // the ServiceCIDRs that give out addresses
+  std::map<Ip, std::string> reserved_;  // by IPAddress objects; for this Service, or for none
 };
 
 }  // namespace coracle::apiserver

@@ -82,6 +82,7 @@ Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
   terms.format = TRY(negotiate(request));
   terms.protobuf = wants_protobuf(request);
   terms.selection = TRY(Selection::read(request));
+  terms.agent = TRY(AgentWatch::read(request, terms.format));
   if (request.options.send_initial_events.value_or(false)) {
     const uint64_t wanted = parse_unsigned(request.options.resource_version).value_or(0);
     TRY(check_not_in_future(wanted, store_.version()));

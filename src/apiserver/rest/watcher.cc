@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/crd/custom_kinds.h"
+#include "api/network/agent_link.h"
 #include "api/protobuf/protobuf_answer.h"
 #include "apiserver/rest/list.h"
 #include "apiserver/status.h"
@@ -29,17 +30,22 @@ void append_event(std::string& out,
 
 std::string bookmark_object(const api::Kind& kind,
                             uint64_t version,
-                            bool initial_end,
+                            std::string_view annotations,
                             Format format) {
   const bool plain = format.shape == Shape::kObject;
   const std::string api_version =
       plain ? api::group_version(kind) : std::string(meta_version(format.beta));
   const std::string_view name = plain ? kind.name : "PartialObjectMetadata";
-  const std::string_view annotations =
-      initial_end ? ",\"annotations\":{\"k8s.io/initial-events-end\":\"true\"}" : "";
   return join({"{\"kind\":\"", name, "\",\"apiVersion\":\"", api_version,
                "\",\"metadata\":{\"resourceVersion\":\"", std::to_string(version),
                "\",\"creationTimestamp\":null", annotations, "}}"});
+}
+
+std::string initial_end_annotations(std::string_view unchanged) {
+  std::string text = R"(,"annotations":{"k8s.io/initial-events-end":"true")";
+  if (!unchanged.empty())
+    text += join({",\"", api::kUnchangedAnnotation, "\":\"", unchanged, "\""});
+  return text + "}";
 }
 
 Error too_old(uint64_t wanted, uint64_t newest) {
@@ -78,12 +84,18 @@ std::string_view SharedChange::encoded(Event event,
   return encoded_.back().text;
 }
 
+const std::string& SharedChange::view(const AgentWatch& agent, bool before) {
+  std::string& view = views_[before ? 0 : 1];
+  if (view.empty()) view = agent.view((before ? change_.before : change_.after)->text());
+  return view;
+}
+
 Watcher::Watcher(Parts& parts, Exchange& exchange, WatchTerms terms)
     : parts_(parts),
       watches_(parts.watches),
       exchange_(exchange),
       terms_(std::move(terms)),
-      next_bookmark_(parts.clock.now() + limits::kBookmarkInterval) {
+      next_bookmark_(bookmark_after(parts.clock.now())) {
   watches_.watchers_.push_back(*this);
   ++watches_.count_;
 }
@@ -140,12 +152,7 @@ bool Watcher::send_initial() {
     }
     if (*read == ShownRows::Read::kWait) return false;
     if (*read == ShownRows::Read::kEnd) break;
-    if (!terms_.selection.matches(row.text)) continue;
-    std::string event;
-    const View view{&exchange_.request.spoken(), row.text, row.version, &rows_->completion};
-    append_event(event, "ADDED", view, terms_.format, watches_.clock_.wall(), !columns_sent_);
-    columns_sent_ = true;
-    if (!send(event)) return false;
+    if (terms_.selection.matches(row.text) && !send_row(row)) return false;
   }
   rows_.reset();
   if (terms_.mark_end_of_initial) send_bookmark(seen_, true);
@@ -157,6 +164,25 @@ bool Watcher::send_initial() {
   position_ = *position;
   phase_ = Phase::kCatchingUp;
   return true;
+}
+
+bool Watcher::send_row(const store::Rows::Row& row) {
+  if (AgentWatch* agent = terms_.agent.get()) {
+    const std::string_view name = row.key.substr(row.key.rfind('/') + 1);
+    if (agent->is_known(name, row.text, row.version)) return true;
+    if (agent->is_reduced(name)) return send_view("ADDED", agent->view(row.text), row.version);
+  }
+  std::string event;
+  const View view{&exchange_.request.spoken(), row.text, row.version, &rows_->completion};
+  append_event(event, "ADDED", view, terms_.format, watches_.clock_.wall(), !columns_sent_);
+  columns_sent_ = true;
+  return send(event);
+}
+
+bool Watcher::send_view(std::string_view type, std::string_view view, uint64_t version) {
+  std::string event;
+  append_event(event, type, {exchange_.request.kind, view, version}, {}, {}, false);
+  return send(event);
 }
 
 bool Watcher::catch_up() {
@@ -229,6 +255,11 @@ bool Watcher::tell(SharedChange& shared) {
     return true;
   }
   const bool left = was && !is;
+  if (terms_.agent && terms_.agent->is_reduced(change.after->name())) {
+    const std::string& view = shared.view(*terms_.agent, left);
+    if (event == Event::kModified && view == shared.view(*terms_.agent, true)) return true;
+    return send_view(kEventNames[static_cast<size_t>(event)], view, change.version);
+  }
   const bool columns = terms_.format.shape == Shape::kTable && !columns_sent_;
   columns_sent_ = true;
   return send(shared.encoded(event, request.spoken(), left, {terms_.format, columns}));
@@ -248,7 +279,10 @@ bool Watcher::send(std::string_view event) {
 
 void Watcher::send_bookmark(uint64_t version, bool initial_end) {
   const api::Kind& kind = exchange_.request.spoken();
-  const std::string object = bookmark_object(kind, version, initial_end, terms_.format);
+  std::string annotations;
+  if (initial_end)
+    annotations = initial_end_annotations(terms_.agent ? terms_.agent->take_unchanged() : "");
+  const std::string object = bookmark_object(kind, version, annotations, terms_.format);
   std::string event = "{\"type\":\"BOOKMARK\",\"object\":";
   if (terms_.format.shape == Shape::kTable) {
     const std::string metadata = list_metadata(version);
@@ -268,9 +302,15 @@ void Watcher::send_error(const Error& error) {
   end();
 }
 
+Mono Watcher::bookmark_after(Mono now) const {
+  const Duration wait =
+      terms_.agent ? terms_.agent->bookmark_interval() : limits::kBookmarkInterval;
+  return wait.ns > 0 ? now + wait : terms_.deadline;
+}
+
 void Watcher::bookmark_if_due(Mono now, uint64_t delivered) {
   if (now < next_bookmark_) return;
-  next_bookmark_ = now + limits::kBookmarkInterval;
+  next_bookmark_ = bookmark_after(now);
   if (!exchange_.request.options.bookmarks || phase_ != Phase::kLive) return;
   seen_ = std::max(seen_, delivered);
   send_bookmark(seen_, false);

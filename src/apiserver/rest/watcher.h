@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apiserver/extension/shown_rows.h"
+#include "apiserver/rest/agent_watch.h"
 #include "apiserver/rest/watch.h"
 
 namespace coracle::apiserver {
@@ -27,6 +28,7 @@ class SharedChange {
     bool columns;  // of a Table: the first row tells what they are
   };
   std::string_view encoded(Event event, const api::Kind& spoken, bool left_selection, Look look);
+  const std::string& view(const AgentWatch& agent, bool before);
 
  private:
   struct Encoded {
@@ -38,6 +40,7 @@ class SharedChange {
   const Wall now_;
   json::Tree trees_[2];
   std::optional<json::Node> objects_[2];
+  std::string views_[2];
   std::vector<Encoded> encoded_;
 };
 
@@ -49,6 +52,7 @@ struct WatchTerms {
   bool mark_end_of_initial = false;  // ... and say when that is over
   uint64_t from = 0;                 // else: changes after this version
   Mono deadline;
+  std::unique_ptr<AgentWatch> agent;  // null for any other client
 };
 
 class Watcher final : public Stream, public Link<Watcher> {
@@ -77,6 +81,9 @@ class Watcher final : public Stream, public Link<Watcher> {
   bool catch_up();
   Result<store::Position> position_after_seen() const;
   void fall_behind();
+  bool send_row(const store::Rows::Row& row);
+  bool send_view(std::string_view type, std::string_view view, uint64_t version);
+  Mono bookmark_after(Mono now) const;
   void write(std::string_view event);
   bool send(std::string_view event);  // false: the buffer is full
   void send_bookmark(uint64_t version, bool initial_end);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/credential_records.h"
+#include "api/network/agent_link.h"
 #include "api/node_labels.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -276,7 +277,7 @@ JoinSite::JoinSite(http::Site& next,
 JoinSite::~JoinSite() = default;
 
 void JoinSite::on_request(http::Request&& request, http::Response& response) {
-  if (!request.path.starts_with("/coracle/")) {
+  if (!request.path.starts_with("/coracle/") || request.path == api::kHeartbeatPath) {
     if (const Result<> device = check_device(request); !device)
       return answer_status(response, device.error());
     return next_.on_request(std::move(request), response);

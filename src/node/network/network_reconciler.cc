@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/service_ranges.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/network/overlap.h"
@@ -69,6 +70,20 @@ NetworkReconciler::NetworkReconciler(const NetworkPorts& ports,
       listener_(listener),
       retry_(ports.clock.timer(*this)) {}
 
+NetworkReconciler::~NetworkReconciler() {
+  if (client_ != nullptr) client_->unsubscribe(*this);
+}
+
+void NetworkReconciler::follow_service_ranges(api::Client& client) {
+  client_ = &client;
+  client.subscribe(*this);
+  retry_->arm(ports_.clock.now());
+}
+
+void NetworkReconciler::on_change(const api::Change& change) {
+  if (&change.after->kind() == &api::kServiceCIDR) retry_->arm(ports_.clock.now());
+}
+
 Result<> NetworkReconciler::reconcile() {
   retry_->disarm();
   NetworkStatus status;
@@ -100,7 +115,8 @@ Result<> NetworkReconciler::repair(NetworkStatus& status) {
   TRY(repair_bridge(before).with("cannot set up the bridge"));
   const port::NetworkState state = TRY(ports_.host.read_state());
   repair_pods(state, status);
-  return repair_routes(state, status);
+  TRY(repair_routes(state, status));
+  return client_ == nullptr ? Result<>() : repair_added_routes(state, status);
 }
 
 // The host's network came after ours: it wins.
@@ -146,6 +162,34 @@ Result<> NetworkReconciler::repair_routes(const port::NetworkState& state, Netwo
       if (!made && made.error().code != Code::kConflict) return made;
       if (!made) add_warning(status, "RangeOverlap", made.error().message);
     }
+  }
+  return {};
+}
+
+// An added range that overlaps a network of the host gets no route, so that network stays whole.
+Result<> NetworkReconciler::repair_added_routes(const port::NetworkState& state,
+                                                NetworkStatus& status) {
+  std::vector<Cidr> wanted;
+  for (const Networks* networks : {&options_.node_cidr, &options_.service_cidr}) {
+    for (const Cidr& range : ranges_of(*networks))
+      wanted.emplace_back(range.network(), range.prefix);
+  }
+  for (const Cidr& range : api::added_service_ranges(client_->state())) {
+    if (range.is_ip6() && !options_.node_cidr.six) continue;
+    if (const std::optional<Overlap> overlap = find_overlap(state, options_.bridge, range)) {
+      add_warning(status, "RangeOverlap",
+                  join({"ServiceCIDR ", range.text(), " overlaps ", overlap->text}));
+      continue;
+    }
+    wanted.push_back(range);
+    if (has_route(state, range, options_.bridge)) continue;
+    if (const Result<> made = ports_.links.ensure_route(range, options_.bridge); !made)
+      add_warning(status, "RangeOverlap", made.error().message);
+  }
+  for (const port::RouteState& route : state.routes) {
+    const bool is_range = route.is_ours && route.link == options_.bridge && !route.gateway;
+    if (is_range && std::ranges::count(wanted, route.destination) == 0)
+      TRY(ports_.links.remove_route(route.destination));
   }
   return {};
 }

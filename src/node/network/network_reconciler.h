@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "api/client.h"
 #include "node/network/pod_network.h"
 #include "port/clock.h"
 #include "port/host_network.h"
@@ -38,7 +39,7 @@ uint32_t smallest_mtu(const Networks& pods);
 // What an operator is told about a chain that HostNetwork::find_forward_drop() named.
 std::string forward_drop_remedy(const std::string& bridge);
 
-class NetworkReconciler final : port::Alarm {
+class NetworkReconciler final : port::Alarm, api::Feed {
  public:
   class Listener {
    public:
@@ -49,7 +50,11 @@ class NetworkReconciler final : port::Alarm {
   };
 
   NetworkReconciler(const NetworkPorts& ports, NetworkOptions options, Listener& listener);
+  ~NetworkReconciler();
+  NetworkReconciler(const NetworkReconciler&) = delete;
+  NetworkReconciler& operator=(const NetworkReconciler&) = delete;
 
+  void follow_service_ranges(api::Client& client);  // those that ServiceCIDRs add
   void use_pods(const NetworkedPods& pods) { pods_ = &pods; }
   // An error is also in status(). An overlap with the host's networks is only there.
   Result<> reconcile();
@@ -62,6 +67,8 @@ class NetworkReconciler final : port::Alarm {
   Result<> withdraw(const port::NetworkState& state);
   Result<> repair_bridge(const port::NetworkState& state);
   Result<> repair_routes(const port::NetworkState& state, NetworkStatus& status);
+  Result<> repair_added_routes(const port::NetworkState& state, NetworkStatus& status);
+  void on_change(const api::Change& change) override;
   void repair_pods(const port::NetworkState& state, NetworkStatus& status);
   void check_host(const port::NetworkState& state, NetworkStatus& status);
 
@@ -69,6 +76,7 @@ class NetworkReconciler final : port::Alarm {
   const NetworkOptions options_;
   Listener& listener_;
   const NetworkedPods* pods_ = nullptr;
+  api::Client* client_ = nullptr;
   NetworkStatus status_;
   std::vector<Ip> host_addresses_;
   std::unique_ptr<port::Timer> retry_;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/network/agent_link.h"
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -30,7 +31,10 @@ PodActor::PodActor(Surroundings& around, PodRecord record)
     : around_(around),
       record_(std::move(record)),
       timer_(around.ports.clock.timer(*this)),
-      tokens_(around.client, around.ports.clock, *this),
+      tokens_(around.client,
+              around.ports.clock,
+              *this,
+              around.options.remote_heartbeat >= api::kMeteredHeartbeat),
       images_(around.client,
               around.ports.clock,
               around.images,

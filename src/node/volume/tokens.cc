@@ -32,6 +32,19 @@ std::string request_body(json::Node pod, const TokenWanted& wanted) {
   return json::write(request);
 }
 
+// By its claims. The TokenRequest's status understates it for the default token of a Pod.
+Duration real_life(std::string_view token) {
+  const std::vector<std::string_view> parts = split(token, '.');
+  const std::string claims = from_base64url(parts.size() == 3 ? parts[1] : "").value_or("");
+  json::Tree tree;
+  const Result<json::Node> root = tree.parse(claims);
+  if (!root) return {};
+  const auto time = [&](std::string_view claim) {
+    return std::clamp<int64_t>((*root)[claim].integer(), 0, INT64_MAX / seconds(1).ns);
+  };
+  return seconds(time("exp") - time("iat"));
+}
+
 }  // namespace
 
 bool Tokens::ensure(json::Node pod) {
@@ -103,8 +116,9 @@ void Tokens::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     return listener_.on_tokens(false, "the TokenRequest response contains no token");
   texts_[index].text = status["token"].string();
   // The server's clock may be ahead of this one.
-  const Duration life =
+  Duration life =
       std::min(*expires - clock_.trusted(), seconds(texts_[index].wanted.expiration_seconds));
+  if (is_metered_) life = std::max(life, real_life(texts_[index].text));
   const Duration wait = std::clamp(Duration{life.ns / 5 * 4}, kRetry, kRenewMax);
   state.stale = state.request_stale;
   state.ask_at = clock_.now() + (state.stale ? Duration{} : wait);

@@ -25,10 +25,12 @@ class TokenListener {
 
 class Tokens final : api::Caller {
  public:
-  Tokens(api::Client& client, port::Clock& clock, TokenListener& listener)
+  // With `is_metered`, a token that the server has made valid for a year is renewed once a day.
+  Tokens(api::Client& client, port::Clock& clock, TokenListener& listener, bool is_metered)
       : client_(client),
         clock_(clock),
-        listener_(listener) {}
+        listener_(listener),
+        is_metered_(is_metered) {}
   ~Tokens() { client_.forget(*this); }
   Tokens(const Tokens&) = delete;
   Tokens& operator=(const Tokens&) = delete;
@@ -57,6 +59,7 @@ class Tokens final : api::Caller {
   api::Client& client_;
   port::Clock& clock_;
   TokenListener& listener_;
+  const bool is_metered_;
   std::vector<TokenText> texts_;  // text empty: not there yet
   std::vector<State> states_;     // parallel
   bool placeholders_ = false;

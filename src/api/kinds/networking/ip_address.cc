@@ -59,7 +59,7 @@ void validate_update(json::Node address, json::Node old, Errors& errors) {
 }
 
 void warn(json::Node address, std::string& out) {
-  warn_of_storage(address, "allocates Service addresses without it", out);
+  warn_of_storage(address, "uses it only to keep the address from Services", out);
 }
 
 }  // namespace

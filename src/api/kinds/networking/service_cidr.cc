@@ -4,11 +4,10 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/cidr.h"
 #include "api/meta.h"
+#include "api/network/service_ranges.h"
 
 namespace coracle::api {
 namespace {
-
-constexpr std::string_view kConfigured = "kubernetes";  // the one that counts
 
 constexpr Field kServiceCIDRSpecFields[] = {
     list_of("cidrs", 1, Type::kString).about("Where Services get their addresses from."),
@@ -29,9 +28,8 @@ constexpr Field kServiceCIDRFields[] = {
     object("spec", 2, kServiceCIDRSpec).about("The addresses."),
     object("status", 3, kServiceCIDRStatus).about("Its current state."),
 };
-constexpr Message kServiceCIDRMessage{
-    "io.k8s.api.networking.v1.ServiceCIDR", kServiceCIDRFields,
-    "ServiceCIDR is a range of addresses of Services. Coracle uses that of its configuration."};
+constexpr Message kServiceCIDRMessage{"io.k8s.api.networking.v1.ServiceCIDR", kServiceCIDRFields,
+                                      "ServiceCIDR is a range of addresses of Services."};
 
 void cidrs_cell(json::Node range, Wall, json::Writer& out) {
   out.value(listed(range["spec"]["cidrs"]));
@@ -39,10 +37,11 @@ void cidrs_cell(json::Node range, Wall, json::Writer& out) {
 
 constexpr Column kColumns[] = {text_column("CIDRs", cidrs_cell), kAgeColumn};
 
-// The server makes the one of its configuration when a cluster begins; nobody else is ready.
+// The server makes the one of its configuration when a cluster begins; a controller checks the
+// others.
 void prepare(json::Node range, json::Node old) {
   const json::Node metadata = range["metadata"];
-  if (old || metadata["name"].string() != kConfigured) return;
+  if (old || metadata["name"].string() != kDefaultServiceCidr) return;
   const json::Node ready = range.object("status").array("conditions").append_object();
   ready.set("type", "Ready");
   ready.set("status", "True");
@@ -65,11 +64,6 @@ void validate_update(json::Node range, json::Node old, Errors& errors) {
   check_immutable(range["spec"]["cidrs"], old["spec"]["cidrs"], "spec.cidrs", errors);
 }
 
-void warn(json::Node range, std::string& out) {
-  if (range["metadata"]["name"].string() != kConfigured)
-    warn_of_storage(range, "allocates Service addresses only from --service-cidr", out);
-}
-
 }  // namespace
 
 constinit const Kind kServiceCIDR{.group = "networking.k8s.io",
@@ -84,7 +78,6 @@ constinit const Kind kServiceCIDR{.group = "networking.k8s.io",
                                   .has_status = true,
                                   .prepare = prepare,
                                   .validate = validate,
-                                  .validate_update = validate_update,
-                                  .warn = warn};
+                                  .validate_update = validate_update};
 
 }  // namespace coracle::api

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/rest/agent_watch.h"
+
+#include <algorithm>
+
+#include "api/network/agent_link.h"
+#include "api/pod/network_view.h"
+#include "base/bytes.h"
+
+namespace coracle::apiserver {
+
+Result<std::unique_ptr<AgentWatch>> AgentWatch::read(const Request& request, Format format) {
+  const std::string_view asked = request.http.header(api::kAgentWatchHeader);
+  const bool is_plain = format.shape == Shape::kObject || format.shape == Shape::kNetworkView;
+  if (asked.empty() || request.user.node().empty() || !is_plain || wants_protobuf(request))
+    return std::unique_ptr<AgentWatch>();
+  const std::optional<uint64_t> interval = parse_unsigned(asked);
+  if (!interval || *interval > 86'400)
+    return fail(Code::kBadRequest, join({api::kAgentWatchHeader, ": expected 0 to 86400 seconds"}));
+  const std::optional<std::string> digests = from_base64url(request.http.header(api::kKnownHeader));
+  const size_t count = digests ? digests->size() / api::kDigestBytes : 0;
+  if (!digests || digests->size() % api::kDigestBytes != 0 || count > api::kKnownMax)
+    return fail(Code::kBadRequest, join({api::kKnownHeader, ": invalid list of digests"}));
+  auto watch = std::make_unique<AgentWatch>();
+  watch->kind_ = request.kind;
+  watch->node_ = request.user.node();
+  watch->is_network_view_ = format.shape == Shape::kNetworkView;
+  watch->bookmark_interval_ = seconds(static_cast<int64_t>(*interval));
+  for (size_t i = 0; i < count; ++i)
+    watch->known_[get_u64(digests->data() + i * api::kDigestBytes)] = i;
+  watch->unchanged_.resize((count + 7) / 8);
+  return watch;
+}
+
+bool AgentWatch::is_reduced(std::string_view name) const {
+  return is_network_view_ || (kind_ == &api::kNode && name != node_);
+}
+
+std::string AgentWatch::view(std::string_view text) const {
+  return is_network_view_ ? api::network_view(*kind_, text) : api::node_view(text);
+}
+
+bool AgentWatch::is_known(std::string_view name, std::string_view text, uint64_t version) {
+  if (known_.empty()) return false;
+  const bool reduced = is_reduced(name);
+  const std::string sent = reduced ? view(text) : without_managers(text);
+  const std::string digest = api::object_digest(sent.empty() ? text : sent, reduced ? 0 : version);
+  const auto found = known_.find(get_u64(digest.data()));
+  if (found == known_.end()) return false;
+  char& bits = unchanged_[found->second / 8];
+  bits = static_cast<char>(bits | 1 << found->second % 8);
+  return true;
+}
+
+std::string AgentWatch::take_unchanged() {
+  known_.clear();
+  return base64url(std::exchange(unchanged_, {}));
+}
+
+}  // namespace coracle::apiserver

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "nodeapi/tunnel/agent_tunnel.h"
+
+#include <algorithm>
+
+#include "api/pod/pod_phase.h"
+#include "api/pod_cidrs.h"
+#include "api/ports.h"
+#include "base/bytes.h"
+
+namespace coracle::nodeapi {
+namespace {
+
+constexpr Duration kReopenFirst = milliseconds(250);
+constexpr Duration kReopenMax = seconds(30);
+constexpr int kNotImplemented = 501;  // a server of release 0.1.0
+
+bool declares_port(json::Node pod, uint16_t number) {
+  for (const std::string_view list : {"containers", "initContainers"}) {
+    for (const json::Node container : pod["spec"][list]) {
+      for (const json::Node port : container["ports"]) {
+        if (port["containerPort"].integer() == number && port["protocol"].string("TCP") == "TCP")
+          return true;
+      }
+    }
+  }
+  return false;
+}
+
+bool has_internal_ip(json::Node node, const Ip& address) {
+  for (const json::Node each : node["status"]["addresses"]) {
+    if (each["type"].string() == "InternalIP" && parse_ip(each["address"].string()) == address)
+      return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+bool is_pod_endpoint(const api::State& state, std::string_view node, const port::Endpoint& to) {
+  const std::optional<Ip> address = parse_ip(to.host);
+  const api::ObjectRef object = state.get(api::kNode, {}, node);
+  if (!address || !object) return false;
+  json::Tree tree;
+  const json::Node own = object->parse(tree);
+  const std::optional<Networks> pods = api::pod_cidrs(own);
+  if (const std::optional<Cidr> range = pods ? pods->around(*address) : std::nullopt)
+    return *address > range->nth(1);  // the first address is the node's
+  if (!has_internal_ip(own, *address)) return false;
+  bool is_declared = false;
+  api::for_each(state, api::kPod, {}, [&](const api::ObjectRef& each) {
+    json::Tree pod_tree;
+    const json::Node pod = each->parse(pod_tree);
+    is_declared = is_declared || (pod["spec"]["hostNetwork"].boolean() && !api::has_ended(pod) &&
+                                  declares_port(pod, to.port));
+  });
+  return is_declared;
+}
+
+AgentTunnel::AgentTunnel(const Context& context,
+                         std::string node_name,
+                         const std::string& bind_address)
+    : context_(context),
+      node_name_(std::move(node_name)),
+      kubelet_{bind_address == "0.0.0.0" ? "127.0.0.1" : bind_address, api::kAgentPort},
+      timer_(context.clock.timer(*this)) {}
+
+void AgentTunnel::use_channel(http::Channel* channel) {
+  client_.reset();
+  timer_->disarm();
+  channel_ = channel;
+  pause_ = {};
+  if (channel_ != nullptr) on_alarm(*timer_);
+}
+
+void AgentTunnel::on_alarm(port::Timer&) {
+  TunnelClient::Listener& listener = *this;
+  streams::TunnelDialer* dialer = this;
+  client_ = std::make_unique<TunnelClient>(context_.clock, dialer, listener);
+  client_->start(*channel_);
+  opened_at_ = context_.clock.now();
+}
+
+void AgentTunnel::on_tunnel_closed(int status) {
+  if (status == kNotImplemented) return;
+  const Mono now = context_.clock.now();
+  pause_ = now - opened_at_ > kReopenMax ? kReopenFirst
+                                         : std::clamp(pause_ * 2, kReopenFirst, kReopenMax);
+  timer_->arm(now + pause_);
+}
+
+Result<std::unique_ptr<port::Stream>> AgentTunnel::dial(const streams::TunnelTarget& target,
+                                                        port::StreamEvents& events) {
+  const port::Endpoint& to = target.endpoint;
+  if (to.host.empty()) return context_.network.connect(kubelet_, events);
+  if (is_pod_endpoint(context_.state, node_name_, to)) return context_.network.connect(to, events);
+  return fail(Code::kForbidden,
+              join({host_and_port(to.host, std::to_string(to.port)),
+                    " is neither a Pod of this node nor a declared port of a hostNetwork Pod"}));
+}
+
+}  // namespace coracle::nodeapi

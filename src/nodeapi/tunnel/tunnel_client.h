@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The client's end of a tunnel: a Multiplexer on one duplex stream of an HTTP/2 connection.
+#pragma once
+
+#include <string>
+
+#include "http/channel.h"
+#include "streams/tunnel/multiplexer.h"
+
+namespace coracle::nodeapi {
+
+class TunnelClient final : http::DuplexEvents, streams::TunnelTransport {
+ public:
+  class Listener {
+   public:
+    // Once. `status` is 0 if the server did not answer. The client must not be destroyed from
+    // inside.
+    virtual void on_tunnel_closed(int status) = 0;
+
+   protected:
+    ~Listener() = default;
+  };
+
+  TunnelClient(port::Clock& clock, streams::TunnelDialer* dialer, Listener& listener)
+      : listener_(listener),
+        multiplexer_(clock, *this, dialer) {}
+  ~TunnelClient();
+  TunnelClient(const TunnelClient&) = delete;
+  TunnelClient& operator=(const TunnelClient&) = delete;
+
+  void start(http::Channel& channel);  // streams may be opened before
+  streams::Multiplexer& multiplexer() { return multiplexer_; }
+
+ private:
+  void on_head(int status, const std::vector<http::Header>&) override { status_ = status; }
+  void on_body(std::string_view bytes) override;
+  void on_end() override;
+  void on_failed(std::string_view why) override { end(why); }
+  void on_drained() override { multiplexer_.on_drained(); }
+  void write(std::string_view bytes) override;
+  size_t backlog() const override;
+  void on_broken(std::string_view why) override { end(why); }
+  void end(std::string_view why);
+
+  Listener& listener_;
+  http::Channel* channel_ = nullptr;
+  std::string early_;  // written before start()
+  int status_ = 0;
+  streams::Multiplexer multiplexer_;
+};
+
+}  // namespace coracle::nodeapi
