@@ -57,7 +57,7 @@ class PolicyFilter {
  public:
   virtual ~PolicyFilter() = default;
   // Each is one transaction. A ruleset that isolates no Pod leaves no table.
-  virtual Result<> apply(const PolicyRuleset& ruleset, bool is_ip6) = 0;
+  virtual Result<> apply(PolicyRuleset ruleset, bool is_ip6) = 0;
   virtual Result<> apply(const PodSources& sources) = 0;
   virtual bool is_intact() = 0;   // no other program has changed what was applied
   virtual Result<> remove() = 0;  // all tables; absent is fine

@@ -2,15 +2,14 @@
 #include "proxy/slice_index.h"
 
 #include "api/service_name.h"
-#include "json/tree.h"
+#include "api/skim.h"
 
 namespace coracle::proxy {
 namespace {
 
 ServiceName service_of(const api::Object& slice) {
-  json::Tree tree;
-  const json::Node label = slice.parse(tree)["metadata"]["labels"][api::kServiceName];
-  return {std::string(slice.ns()), std::string(label.string())};
+  const std::string_view name = api::skim(slice.text(), {"metadata", "labels", api::kServiceName});
+  return {std::string(slice.ns()), std::string(name)};
 }
 
 }  // namespace

@@ -103,16 +103,64 @@ void add_frame_source_rules(NftBatch& batch, const PolicyContent& content) {
   add(rule({}).drop());
 }
 
+constexpr std::string_view kChainPrefix = "rules_";
+constexpr std::string_view kAddressSetPrefix = "pods_";
+constexpr std::string_view kPortSetPrefix = "ports_";
+
+// Copies the entries of two maps that the other lacks or has with another value.
+template <class Map>
+void copy_differences(const Map& before, const Map& after, Map& from, Map& to) {
+  auto a = before.begin();
+  auto b = after.begin();
+  while (a != before.end() || b != after.end()) {
+    const int order = a == before.end() ? 1 : b == after.end() ? -1 : a->first.compare(b->first);
+    const bool differs = order != 0 || a->second != b->second;
+    if (differs && order <= 0) from.insert(from.end(), *a);
+    if (differs && order >= 0) to.insert(to.end(), *b);
+    if (order <= 0) ++a;
+    if (order >= 0) ++b;
+  }
+}
+
 }  // namespace
 
-Result<> NftPolicyFilter::apply(const port::PolicyRuleset& ruleset, bool is_ip6) {
-  if (ruleset.ingress.empty() && ruleset.egress.empty()) return tables_[is_ip6].remove();
-  std::map<std::string, std::string> earlier = std::exchange(names_[is_ip6], {});
+Result<> NftPolicyFilter::apply(port::PolicyRuleset ruleset, bool is_ip6) {
+  Applied& applied = families_[is_ip6];
+  const bool is_empty = ruleset.ingress.empty() && ruleset.egress.empty();
+  if (is_empty || applied.names.empty() || !change(ruleset, applied)) {
+    applied.ruleset = {};
+    applied.names.clear();
+    TRY(is_empty ? applied.table.remove() : applied.table.replace(translate(ruleset, applied)));
+  }
+  applied.ruleset = std::move(ruleset);
+  return {};
+}
+
+// Only what differs is translated, which is little of a large ruleset.
+bool NftPolicyFilter::change(const port::PolicyRuleset& ruleset, Applied& applied) {
+  const port::PolicyRuleset& before = applied.ruleset;
+  port::PolicyRuleset from{before.ingress, before.egress, {}, {}, {}};
+  port::PolicyRuleset to{ruleset.ingress, ruleset.egress, {}, {}, {}};
+  copy_differences(before.chains, ruleset.chains, from.chains, to.chains);
+  copy_differences(before.address_sets, ruleset.address_sets, from.address_sets, to.address_sets);
+  copy_differences(before.port_sets, ruleset.port_sets, from.port_sets, to.port_sets);
+  if (!applied.table.change(translate(from, applied), translate(to, applied))) return false;
+  const auto forget = [&applied](std::string_view kind, const auto& old_ones, const auto& now) {
+    for (const auto& each : old_ones) {
+      if (!now.contains(each.first)) applied.names.erase(join({kind, each.first}));
+    }
+  };
+  forget(kChainPrefix, from.chains, to.chains);
+  forget(kAddressSetPrefix, from.address_sets, to.address_sets);
+  forget(kPortSetPrefix, from.port_sets, to.port_sets);
+  return true;
+}
+
+PolicyContent NftPolicyFilter::translate(const port::PolicyRuleset& ruleset, Applied& applied) {
   const auto name_of = [&](std::string_view kind, const std::string& name) {
-    const auto [known, is_new] = names_[is_ip6].try_emplace(join({kind, name}));
-    if (is_new) known->second = std::move(earlier[known->first]);
-    if (known->second.empty()) known->second = join({kind, std::to_string(++last_name_)});
-    return known->second;
+    std::string& known = applied.names[join({kind, name})];
+    if (known.empty()) known = join({kind, std::to_string(++last_name_)});
+    return known;
   };
   PolicyContent content;
   content.hooks.assign(std::begin(kPolicyHooks), std::end(kPolicyHooks));
@@ -122,29 +170,31 @@ Result<> NftPolicyFilter::apply(const port::PolicyRuleset& ruleset, bool is_ip6)
        {std::pair{"ingress", &ruleset.ingress}, {"egress", &ruleset.egress}}) {
     PolicyContent::Set& map = content.sets[name] = {{nullptr, {Part::kAddress}, {}, true}};
     for (const auto& [address, chain] : *pods) {
-      map.elements.emplace(address.bytes(), name_of("rules_", chain));
+      map.elements.emplace(address.bytes(), name_of(kChainPrefix, chain));
       self.elements.emplace(join({address.bytes(), address.bytes()}), "");
     }
   }
   for (const auto& [name, addresses] : ruleset.address_sets) {
-    PolicyContent::Set& set = content.sets[name_of("pods_", name)] = {{nullptr, {Part::kAddress}}};
+    PolicyContent::Set& set =
+        content.sets[name_of(kAddressSetPrefix, name)] = {{nullptr, {Part::kAddress}}};
     for (const Ip& address : addresses)
       set.elements.emplace(address.bytes(), "");
   }
   for (const auto& [name, ports] : ruleset.port_sets) {
-    PolicyContent::Set& set = content.sets[name_of("ports_", name)];
+    PolicyContent::Set& set = content.sets[name_of(kPortSetPrefix, name)];
     set.type = {nullptr, {Part::kAddress, Part::kProtocol, Part::kPort}};
     for (const port::VirtualPort& port : ports)
       set.elements.emplace(std::string_view(Registers().put(port)), "");
   }
   for (const auto& [name, rules] : ruleset.chains) {
-    for (port::PolicyRule& rule : content.chains[name_of("rules_", name)] = rules) {
+    for (port::PolicyRule& rule : content.chains[name_of(kChainPrefix, name)] = rules) {
       const bool of_ports = rule.match == port::PolicyRule::Match::kPortSet;
-      if (!rule.set.empty()) rule.set = name_of(of_ports ? "ports_" : "pods_", rule.set);
-      if (!rule.chain.empty()) rule.chain = name_of("rules_", rule.chain);
+      if (!rule.set.empty())
+        rule.set = name_of(of_ports ? kPortSetPrefix : kAddressSetPrefix, rule.set);
+      if (!rule.chain.empty()) rule.chain = name_of(kChainPrefix, rule.chain);
     }
   }
-  return tables_[is_ip6].apply(std::move(content));
+  return content;
 }
 
 Result<> NftPolicyFilter::apply(const port::PodSources& sources) {
@@ -167,16 +217,21 @@ Result<> NftPolicyFilter::apply(const port::PodSources& sources) {
       if (!address.is_ip6()) add("macs", mac_for(address));
     }
   }
-  return bridge_.apply(std::move(content));
+  const bool has_same_rules = content.link_prefix == bridge_content_.link_prefix &&
+                              content.gateway == bridge_content_.gateway;
+  if (!has_same_rules || !bridge_.change(bridge_content_, content)) TRY(bridge_.replace(content));
+  bridge_content_ = std::move(content);
+  return {};
 }
 
 bool NftPolicyFilter::is_intact() {
-  return tables_[0].is_intact() && tables_[1].is_intact() && bridge_.is_intact();
+  return families_[0].table.is_intact() && families_[1].table.is_intact() && bridge_.is_intact();
 }
 
 Result<> NftPolicyFilter::remove() {
-  for (PolicyTable& table : tables_)
-    TRY(table.remove());
+  for (const bool is_ip6 : {false, true})
+    TRY(apply({}, is_ip6));
+  bridge_content_ = {};
   return bridge_.remove();
 }
 

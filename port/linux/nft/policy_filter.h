@@ -24,17 +24,25 @@ inline constexpr Family kBridgeFamily{.number = AF_BRIDGE,
 class NftPolicyFilter final : public port::PolicyFilter {
  public:
   explicit NftPolicyFilter(NftSession& session)
-      : tables_{{session, kIpv4}, {session, kIpv6}},
+      : families_{{{session, kIpv4}}, {{session, kIpv6}}},
         bridge_(session, kBridgeFamily) {}
-  Result<> apply(const port::PolicyRuleset& ruleset, bool is_ip6) override;
+  Result<> apply(port::PolicyRuleset ruleset, bool is_ip6) override;
   Result<> apply(const port::PodSources& sources) override;
   bool is_intact() override;
   Result<> remove() override;
 
  private:
-  PolicyTable tables_[2];  // IPv4, IPv6
+  struct Applied {
+    PolicyTable table;
+    port::PolicyRuleset ruleset = {};
+    std::map<std::string, std::string> names = {};  // in the kernel, by kind and the ruleset's
+  };
+  PolicyContent translate(const port::PolicyRuleset& ruleset, Applied& applied);
+  bool change(const port::PolicyRuleset& ruleset, Applied& applied);
+
+  Applied families_[2];  // IPv4, IPv6
   PolicyTable bridge_;
-  std::map<std::string, std::string> names_[2];  // in the kernel, by the ruleset's
+  PolicyContent bridge_content_;
   uint64_t last_name_ = 0;
 };
 

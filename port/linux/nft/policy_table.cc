@@ -91,30 +91,26 @@ void add_difference(NftBatch& batch, const PolicyContent& from, const PolicyCont
 
 }  // namespace
 
-Result<> PolicyTable::apply(PolicyContent content) {
+Result<> PolicyTable::replace(const PolicyContent& content) {
   TRY(session_.open());
-  is_absent_ = false;
-  const bool is_damaged = !is_intact();
-  if (is_damaged)
+  if (!is_intact())
     LOG(kWarn, "port: restoring the NetworkPolicy rules after a change by another program");
-  const bool fits = applied_ && !is_damaged && applied_->link_prefix == content.link_prefix &&
-                    applied_->gateway == content.gateway;
-  if (!fits || !change(content)) {
-    applied_.reset();
-    if (!rebuild(content, true)) TRY(rebuild(content, false));
-  }
-  applied_ = std::move(content);
+  is_absent_ = false;
+  is_applied_ = false;
+  if (!rebuild(content, true)) TRY(rebuild(content, false));
+  is_applied_ = true;
   return {};
 }
 
 bool PolicyTable::is_intact() {
-  return !applied_ || session_.is_intact(family_, kPolicyTable);
+  return !is_applied_ || session_.is_intact(family_, kPolicyTable);
 }
 
-Result<> PolicyTable::change(const PolicyContent& content) {
+bool PolicyTable::change(const PolicyContent& from, const PolicyContent& to) {
+  if (!is_applied_ || !is_intact()) return false;
   NftBatch batch(family_, 0, kPolicyTable);
-  add_difference(batch, *applied_, content);
-  return batch.empty() ? Result<>() : session_.commit(batch);
+  add_difference(batch, from, to);
+  return batch.empty() || session_.commit(batch).has_value();
 }
 
 // As for the Service table, the hooks and the maps that they use stay if they can, so that no
@@ -151,7 +147,7 @@ Result<> PolicyTable::rebuild(const PolicyContent& content, bool keeps_hooks) {
 Result<> PolicyTable::remove() {
   if (is_absent_) return {};
   TRY(session_.open());
-  applied_.reset();
+  is_applied_ = false;
   TRY(session_.delete_table(family_, kPolicyTable));
   is_absent_ = true;
   return {};

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// One table "coracle_policy": keeps the kernel's copy equal to a description of its content.
+// One table "coracle_policy": writes a description of its content, or a difference, to the kernel.
 #pragma once
 
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,17 +31,18 @@ struct PolicyContent {
 class PolicyTable {
  public:
   PolicyTable(NftSession& session, const Family& family) : session_(session), family_(family) {}
-  Result<> apply(PolicyContent content);
+  Result<> replace(const PolicyContent& content);
+  // Both may leave out the sets and chains that are equal. False: it takes replace().
+  bool change(const PolicyContent& from, const PolicyContent& to);
   bool is_intact();
   Result<> remove();
 
  private:
-  Result<> change(const PolicyContent& content);
   Result<> rebuild(const PolicyContent& content, bool keeps_hooks);
 
   NftSession& session_;
   const Family& family_;
-  std::optional<PolicyContent> applied_;
+  bool is_applied_ = false;
   bool is_absent_ = false;  // known to be
 };
 

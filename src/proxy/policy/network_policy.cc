@@ -105,7 +105,7 @@ std::vector<TrafficRule> parse_rules(json::Node rules,
 NetworkPolicy parse_policy(const api::Object& object) {
   json::Tree tree;
   const json::Node spec = object.parse(tree)["spec"];
-  NetworkPolicy policy{selector_or_all(spec["podSelector"]), {}, {}};
+  NetworkPolicy policy{parse_selector(spec, object.ns()), {}, {}};
   bool has_ingress = spec["policyTypes"].size() == 0;  // a policy without a spec has no defaults
   for (const json::Node type : spec["policyTypes"]) {
     has_ingress = has_ingress || type.string() == "Ingress";

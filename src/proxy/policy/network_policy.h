@@ -43,7 +43,7 @@ struct TrafficRule {
 };
 
 struct NetworkPolicy {
-  api::LabelSelector pods;
+  PeerSelector subjects;  // spec.podSelector, in the policy's namespace
   // Unset: the policy does not isolate in this direction.
   std::optional<std::vector<TrafficRule>> ingress;
   std::optional<std::vector<TrafficRule>> egress;

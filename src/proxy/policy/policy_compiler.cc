@@ -2,6 +2,7 @@
 #include "proxy/policy/policy_compiler.h"
 
 #include <algorithm>
+#include <unordered_map>
 
 #include "base/bytes.h"
 
@@ -28,12 +29,20 @@ class PolicyCompiler {
     json::Node namespace_labels;  // null: the Namespace is not known yet
   };
 
+  // Of a local Pod, in one direction.
+  struct Isolation {
+    bool is_isolated = false;
+    std::string name = "pods";
+    std::vector<PolicyRule> jumps = {};
+  };
+
   json::Node parse_labels(std::string_view text);
   Member member_of(const PolicyPod& pod, const Ip& address);
   void add_member(const PolicyPod& pod);
   void load_remote_pods();
   static bool selects(const PeerSelector& selector, const Member& member);
-  void isolate(const Member& member, Direction direction);
+  const std::vector<size_t>& affected_by(const PeerSelector& selector);
+  void isolate(Direction direction);
   void add_policy(const std::string& chain,
                   const std::vector<TrafficRule>& rules,
                   Direction direction);
@@ -47,6 +56,8 @@ class PolicyCompiler {
   json::Tree labels_;
   std::map<std::string, json::Node> namespaces_;
   std::vector<Member> members_;  // the local ones first
+  size_t local_count_ = 0;
+  std::unordered_map<std::string_view, std::vector<size_t>> affected_;  // by the selector's key
   bool has_remote_pods_ = false;
   port::PolicyRuleset ruleset_;
 };
@@ -54,10 +65,9 @@ class PolicyCompiler {
 port::PolicyRuleset PolicyCompiler::run() {
   for (const PolicyPod& pod : input_.local_pods)
     add_member(pod);
-  for (const Member& member : std::vector<Member>(members_)) {
-    isolate(member, Direction::kIngress);
-    isolate(member, Direction::kEgress);
-  }
+  local_count_ = members_.size();
+  isolate(Direction::kIngress);
+  isolate(Direction::kEgress);
   return std::move(ruleset_);
 }
 
@@ -98,29 +108,43 @@ bool PolicyCompiler::selects(const PeerSelector& selector, const Member& member)
   return in_namespace && matches_known(selector.pods, member.labels);
 }
 
-// A Pod whose labels are not known is isolated by every policy of its namespace.
-void PolicyCompiler::isolate(const Member& member, Direction direction) {
-  const std::string& ns = member.pod->ns;
-  const bool is_ingress = direction == Direction::kIngress;
-  std::vector<PolicyRule> jumps;
-  std::string name = "pods";
-  bool is_isolated = false;
-  for (auto at = input_.policies.lower_bound({ns, {}});
-       at != input_.policies.end() && at->first.first == ns; ++at) {
-    const auto& rules = is_ingress ? at->second.ingress : at->second.egress;
-    if (!rules) continue;
-    const bool is_selected = matches_known(at->second.pods, member.labels);
-    is_isolated = is_isolated || is_selected || !member.labels;
-    if (!is_selected || rules->empty()) continue;
-    std::string chain = join({is_ingress ? "ingress " : "egress ", ns, "/", at->first.second});
-    if (!ruleset_.chains.contains(chain)) add_policy(chain, *rules, direction);
-    name += join({"|", chain});
-    jumps.push_back({.action = Action::kJump, .chain = std::move(chain)});
+// The local Pods that a policy isolates. One whose labels are not known is isolated by every policy
+// of its namespace.
+const std::vector<size_t>& PolicyCompiler::affected_by(const PeerSelector& selector) {
+  const auto [known, is_new] = affected_.try_emplace(selector.key);
+  for (size_t i = 0; is_new && i < local_count_; i++) {
+    const Member& member = members_[i];
+    if (member.pod->ns == selector.ns && (!member.labels || selector.pods.matches(member.labels)))
+      known->second.push_back(i);
   }
-  if (!is_isolated) return;
-  jumps.push_back({.action = Action::kDrop});
-  ruleset_.chains.emplace(name, std::move(jumps));
-  (is_ingress ? ruleset_.ingress : ruleset_.egress)[member.address] = std::move(name);
+  return known->second;
+}
+
+void PolicyCompiler::isolate(Direction direction) {
+  const bool is_ingress = direction == Direction::kIngress;
+  std::vector<Isolation> pods(local_count_);
+  for (const auto& [name, policy] : input_.policies) {
+    const auto& rules = is_ingress ? policy.ingress : policy.egress;
+    if (!rules) continue;
+    std::string chain;
+    for (const size_t i : affected_by(policy.subjects)) {
+      pods[i].is_isolated = true;
+      if (rules->empty() || (!members_[i].labels && !policy.subjects.pods.empty())) continue;
+      if (chain.empty()) {
+        chain = join({is_ingress ? "ingress " : "egress ", name.first, "/", name.second});
+        add_policy(chain, *rules, direction);
+      }
+      pods[i].name.append("|").append(chain);
+      pods[i].jumps.push_back({.action = Action::kJump, .chain = chain});
+    }
+  }
+  for (size_t i = 0; i < local_count_; i++) {
+    if (!pods[i].is_isolated) continue;
+    pods[i].jumps.push_back({.action = Action::kDrop});
+    ruleset_.chains.try_emplace(pods[i].name, std::move(pods[i].jumps));
+    (is_ingress ? ruleset_.ingress : ruleset_.egress)[members_[i].address] =
+        std::move(pods[i].name);
+  }
 }
 
 void PolicyCompiler::add_policy(const std::string& chain,
@@ -190,7 +214,7 @@ PolicyRule PolicyCompiler::on_ports(const std::vector<PolicyPort>& ports) {
     else
       rules.push_back({.match = Match::kPortSet, .set = port_set(port)});
   }
-  ruleset_.chains.emplace(name, std::move(rules));
+  ruleset_.chains.try_emplace(name, std::move(rules));
   return {.action = Action::kJump, .chain = std::move(name)};
 }
 

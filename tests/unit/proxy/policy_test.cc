@@ -45,9 +45,9 @@ class PolicyTest : public ::testing::Test, LocalPods, port::PolicyFilter {
   std::vector<LocalPod> local_pods() const override {
     return {{"shop", {}, "v1", {*parse_ip("10.42.0.2")}}};
   }
-  Result<> apply(const port::PolicyRuleset& ruleset, bool) override {
+  Result<> apply(port::PolicyRuleset ruleset, bool) override {
     if (refuses_) return fail(Code::kIo, "no memory");
-    ruleset_ = ruleset;
+    ruleset_ = std::move(ruleset);
     ++applied_;
     return {};
   }
