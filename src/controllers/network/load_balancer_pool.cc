@@ -167,8 +167,9 @@ api::Plan PoolAllocator::plan() {
   return plan;
 }
 
+// With `load-balancer: none` it only removes its condition, which ends the announcements.
 Result<api::Plan> plan_pool(const Now& now, const api::Key&) {
-  return now.balances ? PoolAllocator(now).plan() : api::Plan();
+  return PoolAllocator(now).plan();
 }
 
 void wake_pool(const News& change, const api::State&, Keys& keys) {

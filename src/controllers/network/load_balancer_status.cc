@@ -37,7 +37,7 @@ bool has_foreign_status(const Now& now, json::Node service) {
 }
 
 bool uses_pool(const Now& now, json::Node service) {
-  return api::may_use_pool(service) && !has_foreign_status(now, service) &&
+  return now.balances && api::may_use_pool(service) && !has_foreign_status(now, service) &&
          (now.pool != nullptr || !api::pool_addresses(service).empty());
 }
 
