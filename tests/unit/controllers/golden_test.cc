@@ -3,6 +3,7 @@
 // the rows of kCommands below; every file starts with an empty cluster.
 #include <gtest/gtest.h>
 
+#include "api/network/address_pool.h"
 #include "base/bytes.h"
 #include "controllers/census.h"
 #include "controllers/rows.h"
@@ -52,6 +53,7 @@ const Row kRows[] = {
     {"token", &kTokenCleaner, &api::kSecret},
     {"autoscaler", &kAutoscalerController, &api::kHorizontalPodAutoscaler},
     {"balancer", &kLoadBalancerController, &api::kService},
+    {"pool", &kLoadBalancerPoolController, &api::kService},
     {"claim", &kVolumeBindingController, &api::kPersistentVolumeClaim},
     {"volume", &kVolumeBindingController, &api::kPersistentVolume},
     {"provisioner", &kLocalPathController, nullptr},
@@ -120,6 +122,7 @@ class Stage final : Ages, Metrics, Memories, Signer {
   std::map<std::string, Duration> silent_;
   std::map<std::pair<std::string_view, api::Key>, Refusal> refusals_;
   int next_ip_ = 1;
+  api::AddressPool pool_;
   std::map<std::string, PodUsage> usage_;
   std::map<api::Key, Memory> memories_;
 };
@@ -127,10 +130,11 @@ class Stage final : Ages, Metrics, Memories, Signer {
 api::Plan Stage::plan_of(const Row& row, const api::Key& key) {
   const auto refusal = refusals_.find({row.word, key});
   const Census census = testing::census_of(cluster_);
-  const Now now{cluster_, cluster_.now, *this,
-                census,   "PEM",        refusal == refusals_.end() ? nullptr : &refusal->second,
-                kPodCidr, nullptr,      Mono{cluster_.now.ns},
-                this,     this,         this};
+  Now now{cluster_, cluster_.now, *this,
+          census,   "PEM",        refusal == refusals_.end() ? nullptr : &refusal->second,
+          kPodCidr, nullptr,      Mono{cluster_.now.ns},
+          this,     this,         this};
+  if (!pool_.empty()) now.pool = &pool_;
   Result<api::Plan> plan = row.controller->plan(now, key);
   EXPECT_TRUE(plan);
   return plan ? std::move(plan).value() : api::Plan{};
@@ -418,6 +422,11 @@ std::string Stage::run(const std::vector<std::string>& command) {
   if (verb == "end") return end(words);
   if (verb == "use") return use(words);
   if (verb == "refuse") return refuse(command[0]);
+  if (verb == "pool") {
+    pool_ =
+        api::AddressPool::parse(std::vector<std::string>(words.begin() + 1, words.end())).value();
+    return "ok\n";
+  }
   if (verb == "wait") {
     cluster_.now = cluster_.now + seconds(parse_signed(words[1]).value_or(0));
     return "ok\n";

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <map>
 
+#include "port/linux/netlink/sysctl.h"
 #include "port/linux/nft/conntrack.h"
 #include "port/linux/nft/slots.h"
 #include "tests/unit/port_linux/nft/packet_filter_fixture.h"
@@ -37,6 +38,45 @@ TEST_P(PacketFilterTest, SpreadsConnectionsOverBackendsAndKeepsTheClientsAddress
   Ip from;
   EXPECT_GT(accepted(&from), 0);
   EXPECT_EQ(from, addresses_[0]);
+}
+
+TEST_P(PacketFilterTest, UpdatesChangeOnlyTheirServices) {
+  apply({service("10.43.0.1", {1}), service("10.43.0.2", {1}), service("10.43.0.4", {1})});
+  const VirtualService changed = service("10.43.0.1", {0, 2});
+  const VirtualService added = service("10.43.0.3", {2});
+  ASSERT_TRUE(filter_.update({six(), {changed.at, service("10.43.0.2", {}).at}, {added, changed}}));
+  for (int i = 0; i < 20; i++)
+    EXPECT_EQ(reach(1, "10.43.0.1", 80) % 2, 0);
+  EXPECT_LT(reach(0, "10.43.0.2", 80), 0);
+  EXPECT_EQ(reach(0, "10.43.0.3", 80), 2);
+  EXPECT_EQ(reach(0, "10.43.0.4", 80), 1);
+  VirtualService restricted = added;
+  restricted.sources.emplace();
+  EXPECT_FALSE(filter_.update({six(), {}, {added}}));
+  EXPECT_FALSE(filter_.update({six(), {added.at}, {restricted}}));
+  EXPECT_FALSE(filter_.update({six(), {}, {service("0.0.0.0", {1})}}));
+  apply({service("10.43.0.2", {2})});
+  EXPECT_EQ(reach(0, "10.43.0.2", 80), 2);
+  EXPECT_LT(reach(0, "10.43.0.3", 80), 0);
+}
+
+TEST_P(PacketFilterTest, AnAddedRangeCountsAsTheServiceRange) {
+  ruleset_.added_cidrs = {cidr("10.44.0.0/24")};
+  apply({service("10.44.0.1", {1})});
+  EXPECT_EQ(reach(0, "10.44.0.1", 80), 1);
+  ASSERT_TRUE(links_.ensure_route(ruleset_.added_cidrs[0], "cni-test"));
+  EXPECT_EQ(reach(0, "10.44.0.1", 81), -ECONNREFUSED);
+}
+
+TEST_P(PacketFilterTest, ConnectionsGetKubeProxysTimeoutsUnlessTheHostChoseOthers) {
+  const std::string established = "netfilter/nf_conntrack_tcp_timeout_established";
+  const std::string close_wait = "netfilter/nf_conntrack_tcp_timeout_close_wait";
+  ASSERT_TRUE(set_sysctl(established, "432000") && set_sysctl(close_wait, "60"));
+  apply({service("10.43.0.1", {1})});
+  EXPECT_EQ(*read_sysctl(established) + " " + *read_sysctl(close_wait), "86400 3600");
+  ASSERT_TRUE(set_sysctl(established, "600") && set_sysctl(close_wait, "60"));
+  ASSERT_TRUE(NftPacketFilter().apply(ruleset_));
+  EXPECT_EQ(*read_sysctl(established) + " " + *read_sysctl(close_wait), "600 3600");
 }
 
 TEST_P(PacketFilterTest, HostWithoutDefaultRouteReachesAService) {
