@@ -26,6 +26,7 @@ idle_percent() {  # over three seconds
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   ninja -C "$BUILD_DIR" coracle_bench coracle_sched_bench coracle_herd > /dev/null
   "$TOP/tools/image_tools.sh" peers
+  "$TOP/tools/bench_network.sh" "$BUILD_DIR" fetch
   BENCH_IDLE=$(idle_percent)
   export BENCH_IDLE
   if [ "$BENCH_IDLE" -lt 85 ] && [ "${BENCH_FORCE:-}" != 1 ]; then
@@ -251,6 +252,7 @@ for run in $(seq 1 "$RUNS"); do
   apart ha bench_ha.sh
   apart release bench_release.sh
   apart images bench_images.sh
+  apart network bench_network.sh
 done
 "$TOP/tools/bench_report.py" "$RESULTS" "$WORK" --idle "$BENCH_IDLE" --runs "$RUNS" --scale "$SCALE" \
   --peer "$(command -v etcd > /dev/null && etcd --version | head -n 1 || true)"

@@ -56,6 +56,15 @@ ROWS = [
         (f"image.{image}.read.ratio", f"image.{image}.read.ratio", "value", "p99 of a GET during pulls, over that at rest", "<= 2"),
         (f"image.{image}.write.ratio", f"image.{image}.write.ratio", "value", "p99 of a create during pulls, over that at rest", "<= 2"))),
     ("image.zstd.rss", "image.zstd.rss", "value", "MiB that the daemon grows by for 200 MB in zstd", "<= 4 MiB + the 8 MiB window"),
+    *(row for size, count in (("1k", "1,000"), ("10k", "10,000")) for figure, what, target in (
+        ("sync", "ms from an agent's start to the first connection", ">= 10"),
+        ("change", "ms from a change of endpoints to the first connection", ">= 10"), ("rss", "MiB of the agent", "-"))
+      for name in [f"services.{size}.{figure}"] for row in (
+        (name, name, "value", f"{what}, {count} Services", "-"),
+        (f"kube-proxy.{name}", f"kube-proxy.{name}", "value", "peer: kube-proxy in nftables mode", "-"),
+        (f"{name}.ratio", f"{name}.ratio", "value", "kube-proxy's figure over Coracle's", target))),
+    ("policies.change", "policies.change", "value", "ms until a change of one of 1,000 policies over 100 Pods is in force", "<= 50 ms"),
+    ("policies.throughput.ratio", "policies.throughput.ratio", "value", "TCP throughput with them, over that with none", ">= 0.95"),
     ("sched.bind", "sched.bind", "value", "waiting pods/s bound through the store, 1,000 nodes", ">= 5220/s"),
     ("sched.1k", "sched.1k", "value", "pods/s made and bound through the store, Deployment scaled to 1,000, 1,000 nodes", "-"),
     ("customs.create", "customs.create", "value", "custom objects/s of 100 kinds, 16 clients, up to 1,000 of each", "-"),

@@ -1,0 +1,57 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# The part of bench.sh for Services and NetworkPolicies. A server without an agent, a Coracle agent and kube-proxy each have a
+# test host (tests/cluster/hosts.sh), and all data is in memory. bench_network.py takes the figures.
+# Usage: bench_network.sh BUILD [services|policies]; inside bench.sh with RESULTS and SCALE set, alone it prints its lines.
+# kube-proxy is $KUBE_PROXY, or comes from conda-forge if micromamba is installed; `bench_network.sh BUILD fetch` only gets it.
+set -euo pipefail
+TOP=$(cd "$(dirname "$0")/.." && pwd)
+BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
+. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/kubectl/lib.sh"
+. "$TOP/tests/cluster/hosts.sh"
+. "$TOP/tests/cluster/lib.sh"
+export KUBE_PROXY=${KUBE_PROXY:-$TOP/build/upstream/kube-proxy}
+
+fetch_kube_proxy() {
+  local prefix=$TOP/build/upstream/conda
+  if [ ! -x "$KUBE_PROXY" ] && command -v micromamba > /dev/null; then
+    mkdir -p "$TOP/build/upstream"
+    timeout 600 micromamba create -y -p "$prefix" -c conda-forge kubernetes-node=1.34 > "$prefix.log" 2>&1 &&
+      mv "$prefix/bin/kube-proxy" "$KUBE_PROXY" || echo "bench: cannot fetch kube-proxy; see $prefix.log" >&2
+    rm -rf "$prefix"
+  fi
+  [ -x "$KUBE_PROXY" ] || echo "bench: Services are measured without kube-proxy; install micromamba, or set KUBE_PROXY" >&2
+}
+
+if [ -z "${CORACLE_INSIDE:-}" ]; then
+  [ "${2:-}" = policies ] || fetch_kube_proxy
+  [ "${2:-}" != fetch ] || exit 0
+  enter_world "$0" "$@"
+fi
+export TOP BUILD_DIR
+enter_world bench-network
+if [ -z "${RESULTS:-}" ]; then RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
+stop_server() { for n in 1 2 3; do crash "$n"; done; }  # at the end, called by the world
+
+ip link del lan0
+make_switch
+ip route add local 10.99.0.0/16 dev lo  # the Services' endpoints
+for n in 1 2 3; do
+  mkdir -p "$WORK/h$n/data"
+  mount -t tmpfs tmpfs "$WORK/h$n/data"
+  boot $n
+  host $n ip route add default via 172.30.0.254
+done
+export KUBECONFIG=$WORK/h1/kubeconfig
+start_server 1 --disable-agent
+eventually 20 is_ready 1
+"$TOP/tools/demo_image.sh" "$WORK/demo.tar"
+host 2 "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h2/data" > /dev/null
+start_agent 2 --max-pods 110 --join "$(address 1)" --token "$(new_token agent 2> /dev/null)"
+eventually 20 k wait --for=condition=Ready node/h2
+stop_daemon 2
+for part in ${2:-policies services}; do
+  # shellcheck disable=SC2046
+  PYTHONDONTWRITEBYTECODE=1 "$TOP/tools/bench_network.py" "$part" "$WORK" "$SCALE" "$CORACLE" agent $(common_options 2) --max-pods 110 | cat >> "$RESULTS"
+done
