@@ -48,3 +48,12 @@ for release in present first; do
 done
 ks 6 delete pvc db
 eventually_equal 20 "" ks 6 get pv -o name
+
+# A volume that was provisioned before its first Pod is known to be new.
+ks 6 apply -f - <<< '{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "db"},
+  "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}}'
+ks 6 annotate pvc db volume.kubernetes.io/selected-node=h6
+eventually_equal 20 false ks 6 get pv -o 'jsonpath={.items[0].metadata.annotations.coracle\.io/directory-created}'
+sleep 1
+create_pod
+eventually 20 ks 6 exec db -- touch /d/rows
