@@ -181,6 +181,21 @@ std::optional<Wall> CronSchedule::next(Wall at) const {
   return std::nullopt;
 }
 
+// Searches one period with a constant offset at a time.
+std::optional<Wall> CronSchedule::next(const TimeZone& zone, Wall at) const {
+  if (every_seconds > 0) return next(at);
+  constexpr int64_t kSearched = int64_t{86'400} * 366 * 5;
+  for (int64_t from = at.seconds() + 1; from < at.seconds() + kSearched;) {
+    const int64_t offset = zone.offset_at(from);
+    const std::optional<Wall> local = next(unix_time(from - 1 + offset));
+    if (!local) break;
+    const int64_t end = zone.next_transition(from);
+    if (local->seconds() - offset < end) return *local + seconds(-offset);
+    from = end;
+  }
+  return std::nullopt;
+}
+
 std::string cron_problem(std::string_view text) {
   if (text.find("TZ") != std::string_view::npos)
     return "cannot use TZ or CRON_TZ in schedule, use timeZone field instead";

@@ -9,11 +9,9 @@
 #include <string_view>
 
 #include "base/time.h"
+#include "base/time_zone.h"
 
 namespace coracle::api {
-
-// The machine's database of time zones, a file a zone.
-inline constexpr std::string_view kZoneFolder = "/usr/share/zoneinfo/";
 
 struct CronSchedule {
   uint64_t minutes = 0;
@@ -29,6 +27,9 @@ struct CronSchedule {
   static std::optional<CronSchedule> parse(std::string_view text);
   // The first time after `at` (UTC, whole seconds); nullopt if there is none within five years.
   std::optional<Wall> next(Wall at) const;
+  // The same by a zone's clocks. As upstream, a time that a change to summer time skips never
+  // comes, and one that is repeated comes twice.
+  std::optional<Wall> next(const TimeZone& zone, Wall at) const;
 };
 
 // Empty, or what is wrong with a CronJob's schedule, in a sentence.

@@ -22,9 +22,11 @@ namespace coracle::api {
 class AddressPool;
 }
 
-namespace coracle::controllers {
+namespace coracle {
+class TimeZones;
+}
 
-class TimeZone;
+namespace coracle::controllers {
 
 // How long ago the runner saw an object change. Measured with the monotonic clock: what wall clocks
 // say on other nodes does not count (ARCHITECTURE D10).
@@ -51,15 +53,6 @@ class Ages {
 struct Refusal {
   api::CallVerb verb = api::CallVerb::kCreate;
   std::string message;
-};
-
-// Time zones by name, as far as the machine knows them.
-class TimeZones {
- public:
-  virtual const TimeZone* find(std::string_view name) const = 0;  // null: unknown
-
- protected:
-  ~TimeZones() = default;
 };
 
 // What the containers of a pod used lately.

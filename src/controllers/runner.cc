@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "api/cron.h"
 #include "api/turn_budget.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -17,8 +16,6 @@ constexpr size_t kKeysPerTurn = 64;  // other inputs get their share of the loop
 constexpr Duration kFirstRetry = milliseconds(10);
 constexpr Duration kLastRetry = seconds(60);
 constexpr uint32_t kDoublingsMax = 13;
-constexpr size_t kZonesMax = 64;
-constexpr size_t kZoneBytesMax = 64 * 1024;
 
 bool is_ending_namespace(const Error& error) {
   return std::ranges::any_of(
@@ -106,21 +103,10 @@ void Runner::stop() {
   memories_.clear();
 }
 
-// Read once, when a CronJob first asks for it.
-const TimeZone* Runner::find(std::string_view name) const {
-  const auto known = zones_.find(name);
-  if (known != zones_.end()) return known->second ? &*known->second : nullptr;
-  if (zones_.size() >= kZonesMax) zones_.clear();
-  std::optional<TimeZone>& zone = zones_[std::string(name)];
-  if (name == "UTC" || name == "Etc/UTC") {
-    zone.emplace();
-  } else if (disk_ != nullptr && name.find('.') == std::string_view::npos) {
-    const auto text = disk_->read_file(join({api::kZoneFolder, name}), kZoneBytesMax);
-    if (Result<TimeZone> parsed = text ? TimeZone::parse(*text) : Result<TimeZone>(text.error());
-        parsed)
-      zone = std::move(parsed).value();
-  }
-  return zone ? &*zone : nullptr;
+std::string Runner::read_zone_file(const std::string& path, size_t bytes_max) const {
+  if (disk_ == nullptr) return {};
+  Result<std::string> text = disk_->read_file(path, bytes_max);
+  return text ? std::move(*text) : std::string();
 }
 
 void Runner::heard_of(std::string_view node) {

@@ -13,10 +13,10 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "api/informer.h"
+#include "base/time_zone.h"
 #include "controllers/census.h"
 #include "controllers/chronicle.h"
 #include "controllers/controller.h"
-#include "controllers/workload/time_zone.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/random.h"
@@ -74,7 +74,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void on_found(const api::ObjectRef& object) override;
   void on_synced() override;
   void on_change(const api::Change& change) override;
-  const TimeZone* find(std::string_view name) const override;
+  std::string read_zone_file(const std::string& path, size_t bytes_max) const override;
   Memory& of(const api::Key& key) override { return memories_[key]; }
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_turn_end() override;
@@ -115,7 +115,6 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   Metrics* metrics_ = nullptr;
   Signer* signer_ = nullptr;
   port::Disk* disk_ = nullptr;
-  mutable std::map<std::string, std::optional<TimeZone>, std::less<>> zones_;  // as read
   uint64_t next_token_ = 1;
   size_t overdue_ = 0;          // calls of the time before stop() whose outcome is not known yet
   uint64_t overdue_below_ = 0;  // their tokens are

@@ -99,7 +99,7 @@ Result<> check_time_zone(Parts& parts, Request& request) {
   if (parts.disk == nullptr || !well_formed || json::equal(zone, request.old["spec"]["timeZone"]))
     return {};
   const auto has = [&parts](std::string_view each) {
-    const Result<std::string> file = parts.disk->read_file(join({api::kZoneFolder, each}));
+    const Result<std::string> file = parts.disk->read_file(join({kZoneFolder, each}));
     return file && file->starts_with("TZif");
   };
   if (name == "UTC" || name == "Etc/UTC" || has(name)) return {};

@@ -14,7 +14,6 @@
 #include "controllers/pods.h"
 #include "controllers/rows.h"
 #include "controllers/workload/job_run.h"
-#include "controllers/workload/time_zone.h"
 
 namespace coracle::controllers {
 
@@ -207,7 +206,7 @@ struct Due {
 Due find_due(const api::CronSchedule& schedule, const TimeZone& zone, Wall from, Wall now) {
   Due due;
   const auto is_due = [&](Wall at) {
-    const auto next = zone.next_time(schedule, at);
+    const auto next = schedule.next(zone, at);
     return next && *next <= now;
   };
   if (from >= now || !is_due(from)) return due;
@@ -223,10 +222,10 @@ Due find_due(const api::CronSchedule& schedule, const TimeZone& zone, Wall from,
     const Wall middle = low + seconds((high - low).seconds() / 2);
     (is_due(middle) ? low : high) = middle;
   }
-  due.last = zone.next_time(schedule, low);
+  due.last = schedule.next(zone, low);
   Wall at = from;
   for (int64_t i = 0; i <= kTooMany; ++i) {
-    const auto next = zone.next_time(schedule, at);
+    const auto next = schedule.next(zone, at);
     if (!next || *next > now) return due;
     at = *next;
   }
@@ -247,7 +246,7 @@ void Cron::keep_schedule() {
                 join({"invalid timeZone: \"", name, "\": unknown time zone ", name}));
   }
   if (zone == nullptr) zone = &utc;
-  const std::optional<Wall> next = zone->next_time(*schedule, now_.wall);
+  const std::optional<Wall> next = schedule->next(*zone, now_.wall);
   if (!next)
     return tell(true, "InvalidSchedule",
                 join({"invalid schedule: ", text, " : it names no time in the next five years"}));

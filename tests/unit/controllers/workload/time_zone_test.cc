@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "controllers/workload/time_zone.h"
-
 #include <fstream>
 #include <iterator>
 
 #include <gtest/gtest.h>
 
+#include "api/cron.h"
 #include "controllers/workload/index_set.h"
 
 namespace coracle::controllers {
@@ -43,7 +42,7 @@ TEST_F(ZoneFiles, KnowSummerTimeNowAndInTheFarFuture) {
 std::string next_times(const TimeZone& zone, const char* schedule, const char* from, int count) {
   std::string times;
   std::optional<Wall> time = at(from);
-  while (count-- > 0 && (time = zone.next_time(*api::CronSchedule::parse(schedule), *time)))
+  while (count-- > 0 && (time = api::CronSchedule::parse(schedule)->next(zone, *time)))
     times += (times.empty() ? "" : " ") + rfc3339(*time).substr(5, 11);
   return times;
 }
@@ -73,7 +72,7 @@ TEST_F(ZoneFiles, SchedulesFollowTheLocalClockForAYear) {
            time = time + minutes(15)) {
         const int64_t local = (time.seconds() + zone.offset_at(time.seconds())) % 86'400 / 60;
         if (local >= 180 || (local % 60 != 0 && local % 60 != 45)) continue;
-        ASSERT_EQ(zone.next_time(schedule, last), time) << name << " " << rfc3339(time);
+        ASSERT_EQ(schedule.next(zone, last), time) << name << " " << rfc3339(time);
         last = time;
       }
     }

@@ -4,26 +4,26 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "api/cron.h"
 #include "base/result.h"
-#include "base/time.h"
 
-namespace coracle::controllers {
+namespace coracle {
+
+// The machine's database of time zones, a file a zone.
+inline constexpr std::string_view kZoneFolder = "/usr/share/zoneinfo/";
 
 class TimeZone {
  public:
   TimeZone() = default;  // UTC
   static Result<TimeZone> parse(std::string_view tzif);
 
-  int64_t offset_at(int64_t utc_seconds) const;  // seconds east of Greenwich
-  // The first time after `at` at which the zone's clocks match the schedule. As upstream, a time
-  // that a change to summer time skips never comes, and one that is repeated comes twice.
-  std::optional<Wall> next_time(const api::CronSchedule& schedule, Wall at) const;
+  int64_t offset_at(int64_t utc_seconds) const;        // seconds east of Greenwich
+  int64_t next_transition(int64_t utc_seconds) const;  // INT64_MAX: there is none
 
  private:
   // The rule for times after the last transition: "CET-1CEST,M3.5.0,M10.5.0/3".
@@ -43,7 +43,6 @@ class TimeZone {
     int64_t offset_at(int64_t utc_seconds) const;
     int64_t next_transition(int64_t utc_seconds) const;
   };
-  int64_t next_transition(int64_t utc_seconds) const;  // INT64_MAX: there is none
   static std::optional<Rule> parse_rule(std::string_view text);
   static bool parse_day(std::string_view& text, Day& day);
 
@@ -52,4 +51,20 @@ class TimeZone {
   std::optional<Rule> rule_;
 };
 
-}  // namespace coracle::controllers
+// Time zones by name, as far as the machine knows them. A zone is read when it is first asked for.
+class TimeZones {
+ public:
+  // Null if it is unknown. Valid until the next call.
+  const TimeZone* find(std::string_view name) const;
+
+ protected:
+  ~TimeZones() = default;
+
+ private:
+  // Empty if it cannot be read.
+  virtual std::string read_zone_file(const std::string& path, size_t bytes_max) const = 0;
+
+  mutable std::map<std::string, TimeZone, std::less<>> zones_;
+};
+
+}  // namespace coracle

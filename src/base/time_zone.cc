@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "controllers/workload/time_zone.h"
+#include "base/time_zone.h"
 
 #include <algorithm>
 #include <chrono>
 
 #include "base/bytes.h"
 
-namespace coracle::controllers {
+namespace coracle {
 
 namespace {
 
@@ -198,19 +198,18 @@ int64_t TimeZone::next_transition(int64_t at) const {
   return rule_ ? rule_->next_transition(at) : INT64_MAX;
 }
 
-// Searches one period with a constant offset at a time.
-std::optional<Wall> TimeZone::next_time(const api::CronSchedule& schedule, Wall at) const {
-  if (schedule.every_seconds > 0) return schedule.next(at);
-  constexpr int64_t kSearched = kDay * 366 * 5;
-  for (int64_t from = at.seconds() + 1; from < at.seconds() + kSearched;) {
-    const int64_t offset = offset_at(from);
-    const std::optional<Wall> local = schedule.next(unix_time(from - 1 + offset));
-    if (!local) break;
-    const int64_t end = next_transition(from);
-    if (local->seconds() - offset < end) return *local + seconds(-offset);
-    from = end;
-  }
-  return std::nullopt;
+const TimeZone* TimeZones::find(std::string_view name) const {
+  constexpr size_t kZonesMax = 64;
+  constexpr size_t kFileBytesMax = 64 * 1024;
+  if (const auto known = zones_.find(name); known != zones_.end()) return &known->second;
+  if (name.starts_with('/') || name.find_first_of(std::string_view(".\0", 2)) != name.npos)
+    return nullptr;
+  Result<TimeZone> zone = TimeZone();
+  if (name != "UTC" && name != "Etc/UTC")
+    zone = TimeZone::parse(read_zone_file(join({kZoneFolder, name}), kFileBytesMax));
+  if (!zone) return nullptr;
+  if (zones_.size() >= kZonesMax) zones_.clear();
+  return &zones_.emplace(name, std::move(*zone)).first->second;
 }
 
-}  // namespace coracle::controllers
+}  // namespace coracle
