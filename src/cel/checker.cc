@@ -292,16 +292,16 @@ Checker::Known Checker::call(const Term& term, const Known* given) {
   return result == kElement ? element(given[0]) : plain(static_cast<Type>(result));
 }
 
-// What is written down can be tried at once: patterns, durations, addresses.
+// Upstream compiles literal patterns and converts literal values with the expression.
 void Checker::check_literal(const Term& term) {
   const std::string_view name = term.text;
   const Term* const last = term.count > 1 ? term.first->next : term.first;
   if (last == nullptr || last->op != Op::kConstant) return;
   Evaluation evaluation;
   Value tried;
-  if (term.count == 1) {
+  if (term.function->run == convert_row) {
     tried = term.function->run(evaluation, &last->value, term.function->which());
-  } else if (name == "matches" || name.starts_with("find")) {
+  } else if (term.function->run == match_text) {
     const Value match[] = {text(""), last->value, {}};
     tried = match_text(evaluation, match, 'm');
   }

@@ -6,8 +6,10 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
+#include "cel/lexer.h"
 #include "cel/library.h"
 #include "cel/words.h"
+#include "json/utf8.h"
 
 namespace coracle::cel {
 namespace {
@@ -23,11 +25,49 @@ Value cast(Type to, const Value& value) {
   Value out = integer(value.integer, to);
   if (value.type == Type::kDouble) {
     const bool whole = to == Type::kInt;
-    fits = value.number >= (whole ? -kTwoTo63 : 0) && value.number < (whole ? 1 : 2) * kTwoTo63;
+    fits = (whole ? value.number > -kTwoTo63 : value.number >= 0) &&
+           value.number < (whole ? 1 : 2) * kTwoTo63;
     if (fits && whole) out.integer = static_cast<int64_t>(value.number);
     if (fits && !whole) out.natural = static_cast<uint64_t>(value.number);
   }
   return fits ? out : error(to == Type::kInt ? "integer overflow" : "unsigned integer overflow");
+}
+
+// Go's strconv.ParseFloat; a null if it is no number.
+Value parse_double(std::string_view written) {
+  std::string copy;
+  for (size_t at = 0; at < written.size(); ++at) {
+    const bool separates = written[at] == '_' && at > 0 && at + 1 < written.size() &&
+                           is_digit(written[at - 1]) && is_digit(written[at + 1]);
+    if (!separates) copy += written[at];
+  }
+  const auto has = [&copy](const char* any) { return copy.find_first_of(any) != copy.npos; };
+  char* end = nullptr;
+  const double number = std::strtod(copy.c_str(), &end);
+  const bool whole = !copy.empty() && end == copy.c_str() + copy.size() && !has(" \t\n\v\f\r(");
+  const bool overflows = std::isinf(number) && !has("iI");
+  return whole && !overflows && has("xX") == has("pP") ? real(number) : Value();
+}
+
+bool is_zero(const Value& value) {
+  switch (value.type) {
+    case Type::kNull:
+      return true;
+    case Type::kList:
+    case Type::kMap:
+      return size_of(value) == 0;
+    case Type::kString:
+    case Type::kBytes:
+      return value.size == 0;
+    case Type::kDouble:
+      return value.number == 0;
+    case Type::kTime:
+      return value.integer == kFirstTime && value.size == 0;
+    case Type::kOptional:
+      return false;
+    default:
+      return value.integer == 0;
+  }
 }
 
 // A null if the text does not say it.
@@ -39,10 +79,7 @@ Value parse(Type to, std::string_view written) {
   } else if (to == Type::kUint) {
     if (const auto number = parse_unsigned(written)) out = natural(*number);
   } else if (to == Type::kDouble) {
-    const std::string copy(written);
-    char* end = nullptr;
-    const double number = std::strtod(copy.c_str(), &end);
-    if (!copy.empty() && *end == '\0') out = real(number);
+    out = parse_double(written);
   } else if (to == Type::kBool) {
     const char says =
         letter_of(" true=y 1=y t=y True=y TRUE=y T=y false=n 0=n f=n False=n FALSE=n F=n", written);
@@ -60,6 +97,7 @@ Value parse(Type to, std::string_view written) {
 // Go's %g: the fewest digits that read back the same, with an exponent from 1e+06 on.
 std::string double_text(double value) {
   if (!std::isfinite(value)) return std::isnan(value) ? "NaN" : value > 0 ? "+Inf" : "-Inf";
+  if (value == 0 && std::signbit(value)) return "-0";
   std::string out;
   const double size = std::fabs(value);
   if (size == 0 || (size >= 1e-4 && size < 1e6)) return json::write_number(out, value), out;
@@ -150,6 +188,8 @@ void write_json(Evaluation& evaluation, const Value& value, std::string& out) {
 Value convert(Evaluation& evaluation, Type to, const Value& value) {
   if (to == Type::kAny || to == value.type) return value;
   if (to == Type::kString) {
+    if (value.type == Type::kBytes && !json::is_utf8(value.text()))
+      return error("invalid UTF-8 in bytes, cannot convert to string");
     return is_scalar(value.type) ? evaluation.keep(to_text(evaluation, value)) : error(kNoOverload);
   }
   if (value.type == Type::kString) {
@@ -182,14 +222,7 @@ Value type_row(Evaluation&, const Value* arguments, char) {
 Value optional_row(Evaluation& evaluation, const Value* arguments, char which) {
   if (which == 'n') return optional(nullptr);
   const Value& first = arguments[0];
-  if (which == 'z') {
-    const bool container = first.type == Type::kList || first.type == Type::kMap;
-    const bool zero =
-        first.type == Type::kNull || (container                     ? size_of(first) == 0
-                                      : first.type == Type::kString ? first.size == 0
-                                                                    : first.integer == 0);
-    return zero ? optional(nullptr) : evaluation.some(first);
-  }
+  if (which == 'z') return is_zero(first) ? optional(nullptr) : evaluation.some(first);
   if (which == 'o') return evaluation.some(first);
   const bool there = first.items != nullptr;
   if (which == 'h') return boolean(there);

@@ -13,6 +13,21 @@ namespace {
 
 constexpr size_t kArgumentsMax = 5;
 
+// Of entries with equal keys the last one counts. Returns how many keys and values remain.
+uint32_t merge_equal_keys(Evaluation& evaluation, Value* items, uint32_t size) {
+  uint32_t kept = 0;
+  for (uint32_t at = 0; at < size && !evaluation.exhausted(); at += 2) {
+    uint32_t place = 0;
+    while (place < kept && !equal(evaluation, items[place], items[at]))
+      place += 2;
+    evaluation.charge(place / 20);
+    items[place] = items[at];
+    items[place + 1] = items[at + 1];
+    kept = std::max(kept, place + 2);
+  }
+  return kept;
+}
+
 }  // namespace
 
 Evaluation::Evaluation(int64_t cost_max, void* context) : cost_left_(cost_max), context_(context) {}
@@ -112,7 +127,10 @@ Value Evaluation::member(const Term& term) {
     if (from.items == nullptr) return term.op == Op::kHas ? boolean(false) : from;
     from = *from.items;
   }
-  if (from.type != Type::kMap) return error(kNoOverload);
+  if (from.type != Type::kMap) {
+    if (from.type == Type::kList || (!maybe && term.op != Op::kHas)) return error(kNoOverload);
+    return term.op == Op::kHas ? boolean(false) : optional(nullptr);
+  }
   Value found;
   bool there = find(*this, from, text(term.text), found);
   if (!there) {
@@ -141,6 +159,8 @@ Value Evaluation::index(const Term& term) {
   } else if (from.type == Type::kList && key.is_number()) {
     // Lists of documents are chains: what comes before is walked.
     const Value exact = convert(*this, Type::kInt, key);
+    if (key.type == Type::kDouble && (exact.failed() || as_double(exact) != key.number))
+      return fail({"unsupported index value ", to_text(*this, key), " in list"});
     const size_t size = size_of(from);
     there = exact.type == Type::kInt && static_cast<uint64_t>(exact.integer) < size;
     if (there && from.in_document) {
@@ -150,7 +170,7 @@ Value Evaluation::index(const Term& term) {
     } else if (there) {
       found = from.items[exact.integer];
     }
-  } else {
+  } else if (!maybe || from.type == Type::kList) {
     return error(kNoOverload);
   }
   if (maybe) return there ? some(found) : optional(nullptr);
@@ -177,6 +197,7 @@ Value Evaluation::literal(const Term& term) {
     }
   }
   Value made = list(items, static_cast<size_t>(to - items));
+  if (term.op == Op::kMap && !term.distinct) made.size = merge_equal_keys(*this, items, made.size);
   if (term.op == Op::kMap) made.type = Type::kMap;
   return made;
 }
@@ -191,6 +212,9 @@ Value Evaluation::call(const Term& term) {
   for (const Term* each = term.first; each != nullptr; each = each->next) {
     const Value value = evaluate(*each);
     if (value.failed()) return value;
+    const bool decided = count == 0 && value.type == Type::kOptional && value.items != nullptr;
+    if (decided && term.text == "or") return value;
+    if (decided && term.text == "orValue") return *value.items;
     arguments[count++] = value;
     types[letters++] = static_cast<char>(value.type);
   }

@@ -57,6 +57,7 @@ struct Term {
   Op op = Op::kConstant;
   bool optional = false;    // kMember, kIndex with '?'
   bool if_present = false;  // [?a], {?k: a}: an optional value, left out if it is none
+  bool distinct = false;    // kMap: its keys are constants, and no two are equal
   uint8_t depth = 1;
   uint32_t at = 0;          // where in the source
   uint32_t count = 0;       // of arguments

@@ -101,6 +101,21 @@ constexpr Function kFunctions[] = {
     {"containsCIDR bc .CC .Cs", ask_range},
     {"masked Cm .C", ask_range},
     {"prefixLength ip .C", ask_range},
+
+    {"google.protobuf.BoolValue *b m", make_well_known},
+    {"google.protobuf.BytesValue *y m", make_well_known},
+    {"google.protobuf.StringValue *s m", make_well_known},
+    {"google.protobuf.DoubleValue *d m", make_well_known},
+    {"google.protobuf.FloatValue *D m", make_well_known},
+    {"google.protobuf.Int32Value *I m", make_well_known},
+    {"google.protobuf.Int64Value *i m", make_well_known},
+    {"google.protobuf.UInt32Value *U m", make_well_known},
+    {"google.protobuf.UInt64Value *u m", make_well_known},
+    {"google.protobuf.Duration *r m", make_well_known},
+    {"google.protobuf.Timestamp *t m", make_well_known},
+    {"google.protobuf.ListValue *l m", make_well_known},
+    {"google.protobuf.Struct *m m", make_well_known},
+    {"google.protobuf.Value ** m", make_well_known},
     {nullptr, nullptr},
 };
 

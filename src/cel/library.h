@@ -48,6 +48,7 @@ Value make_range(Evaluation& evaluation, const Value* arguments, char which);
 Value compare_sets(Evaluation& evaluation, const Value* arguments, char which);
 
 // times.cc
+inline constexpr int64_t kFirstTime = -62'135'596'800;  // 0001-01-01T00:00:00Z
 std::string duration_text(int64_t ns);
 bool parse_duration(std::string_view text, int64_t& ns);         // "1h30m", "-1.5s"
 bool parse_schema_duration(std::string_view text, int64_t& ns);  // also "7d", "1 day"
@@ -64,6 +65,9 @@ std::string without_dotted_tail(std::string_view text);
 Value make_address(Evaluation& evaluation, const Value* arguments, char which);
 Value ask_address(Evaluation& evaluation, const Value* arguments, char which);
 Value ask_range(Evaluation& evaluation, const Value* arguments, char which);
+
+// well_known.cc; the argument is the map of the message's fields
+Value make_well_known(Evaluation& evaluation, const Value* arguments, char which);
 
 // urls.cc
 Value make_url(Evaluation& evaluation, const Value* arguments, char which);

@@ -5,6 +5,7 @@
 #include <new>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "cel/bounds.h"
 #include "cel/library.h"
 #include "cel/words.h"
@@ -52,6 +53,18 @@ std::string qualified_name(const Term& term) {
   if (term.op != Op::kMember || term.depth > 3) return {};
   const std::string outer = qualified_name(*term.first);
   return outer.empty() ? outer : join({outer, ".", term.text});
+}
+
+bool has_distinct_keys(const Term& map) {
+  std::vector<std::string> keys;
+  for (const Term* key = map.first; key != nullptr; key = key->next->next) {
+    const Value& value = key->value;
+    const bool whole = value.type == Type::kInt || value.type == Type::kUint;
+    if (key->op != Op::kConstant || (!whole && value.type != Type::kString)) return false;
+    keys.push_back(whole ? std::to_string(value.integer) : std::string(value.text()));
+  }
+  sort(keys);
+  return std::ranges::adjacent_find(keys) == keys.end();
 }
 
 constexpr std::string_view kReserved =
@@ -236,7 +249,9 @@ Term* Parser::primary() {
     advance();
     return constant(token.at, token.value);
   }
-  if (token.word == Word::kName) return name();
+  // A leading dot names the root scope, which is the only one.
+  if (accept(".") && token_.word != Word::kName) complain_of_token("IDENTIFIER");
+  if (token_.word == Word::kName) return name();
   if (accept("(")) {
     Term* term = expression();
     expect(")");
@@ -245,7 +260,10 @@ Term* Parser::primary() {
   if (accept("[") || accept("{")) {
     const bool list = token.is("[");
     Term* term = make(list ? Op::kList : Op::kMap, token.at);
-    take(term, arguments(list ? "]" : "}"));
+    const std::string_view end = list ? "]" : "}";
+    if (accept(",") && !token_.is(end)) complain_of_token(join({"'", end, "'"}));
+    take(term, arguments(end));
+    term->distinct = !list && !failed_ && has_distinct_keys(*term);
     return term;
   }
   complain_of_token("an expression");
@@ -278,11 +296,21 @@ Term* Parser::message(const Term* type) {
   const Term* root = type;
   while (root->op == Op::kMember)
     root = root->first;
-  if (root->op != Op::kName) complain_of_token("<EOF>");
+  const std::string name =
+      type->value.type == Type::kType ? std::string(type->value.text()) : qualified_name(*type);
+  const Function* const well_known =
+      name.starts_with("google.protobuf.") ? find_function(name, nullptr) : nullptr;
+  if (root->op != Op::kName && well_known == nullptr) complain_of_token("<EOF>");
   Term* term = make(Op::kMap, type->at);
-  term->text = root->text;
   expect("{");
   take(term, arguments("}", true));
+  if (well_known == nullptr) {
+    term->text = root->text;
+    return term;
+  }
+  term = make(Op::kCall, type->at, {term});
+  term->function = well_known;
+  term->text = well_known->name();
   return term;
 }
 

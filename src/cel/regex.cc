@@ -46,6 +46,7 @@ bool Regex::takes(uint32_t place, uint32_t character) const {
     return static_cast<uint32_t>(step.x) <= character && character <= static_cast<uint32_t>(step.y);
   if (step.op == Op::kCategory)
     return (category_bit(character) & static_cast<uint32_t>(step.x)) != 0;
+  if (step.op == Op::kScript) return is_in_script(character, static_cast<uint32_t>(step.x));
   const uint32_t last = place + static_cast<uint32_t>(step.x);
   bool in = false;
   uint32_t variant = character;

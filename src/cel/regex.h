@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Regular expressions as RE2 and Go read them, without back references: every search takes time
-// linear in the text (Thompson's construction, run as Pike does). Of the Unicode classes (\p{...}),
-// scripts are refused.
+// linear in the text (Thompson's construction, run as Pike does).
 #pragma once
 
 #include <cstdint>
@@ -35,7 +34,8 @@ class Regex {
     kMatch,
     kRange,     // a character of x..y
     kCategory,  // of the set x (unicode.h); only inside a class
-    kClass,     // one of the ranges, categories and classes in the next x steps; y: in any case
+    kScript,    // of the script x; likewise
+    kClass,     // one of the ranges and classes in the next x steps; y: in any case
     kOutside,   // none of them
     kSplit,     // goes on at +x and, if that fails, at +y
     kJump,      // +x

@@ -13,7 +13,7 @@ namespace coracle::cel {
 namespace {
 
 constexpr uint32_t kLast = 0x10FFFF;
-constexpr int kGroupsMax = 64;  // inside each other
+constexpr int kGroupsMax = 1000;  // inside each other
 
 // Names, then pairs of first and last characters.
 struct Named {
@@ -153,13 +153,13 @@ void RegexParser::repeat(size_t from, Repeat times, bool lazy) {
   regex_.code_.resize(from * sizeof(Regex::Step));
   for (int i = 0; i < times.least; ++i)
     regex_.code_ += body;
-  if (times.most < 0 && times.least > 0) split(-size, 1);
+  // x* is (x+)?: a plain loop would prefer the wrong branch if x matches the empty text.
   const bool any = times.most < 0 && times.least == 0;
   for (int left = any ? 1 : times.most - times.least; left > 0; --left) {
     split(1, left * (size + 1) + (any ? 1 : 0));
     regex_.code_ += body;
   }
-  if (any) add(Op::kJump, -(size + 1));
+  if (times.most < 0) split(-size, 1);
 }
 
 bool RegexParser::atom() {
@@ -257,11 +257,14 @@ bool RegexParser::escaped_class() {
   if (braces && accept("^")) negated = !negated;
   const std::string_view name = rest_.substr(0, braces ? rest_.find('}') : 1);
   rest_.remove_prefix(name.size());
-  const uint32_t categories = named_categories(name);
-  if (categories == 0 || (braces && !accept("}")))
-    complain("invalid character class range, or a Unicode script, which is not supported");
   const size_t first = end();
-  add(Op::kCategory, static_cast<int32_t>(categories));
+  if (const uint32_t categories = named_categories(name); categories != 0)
+    add(Op::kCategory, static_cast<int32_t>(categories));
+  else if (const std::optional<uint32_t> script = named_script(name); script)
+    add(Op::kScript, static_cast<int32_t>(*script));
+  else if (loose_name(name) == "ascii")
+    add_range(0, 0x7F);
+  if (end() == first || (braces && !accept("}"))) complain("invalid character class range");
   end_class(first, negated);
   return true;
 }
@@ -291,7 +294,8 @@ uint32_t RegexParser::hexadecimal() {
   const bool braces = accept("{");
   uint32_t value = 0;
   size_t count = 0;
-  for (; !rest_.empty() && digit_value(rest_.front()) < 16 && count < (braces ? 6u : 2u); ++count) {
+  for (; !rest_.empty() && digit_value(rest_.front()) < 16 && (braces || count < 2); ++count) {
+    if (value > kLast) break;
     value = value << 4 | static_cast<uint32_t>(digit_value(rest_.front()));
     rest_.remove_prefix(1);
   }

@@ -74,8 +74,10 @@ Value find_text(Evaluation& evaluation, const Value* arguments, char which) {
   const bool left = which == 'i';
   size_t from = left ? 0 : kNone;
   if (arguments[2].type == Type::kInt) {
+    if (part.empty()) return arguments[2];
+    if (arguments[2].integer < 0) return out_of_range(evaluation, arguments[2].integer);
     from = offset(whole, arguments[2].integer);
-    if (from == kNone) return out_of_range(evaluation, arguments[2].integer);
+    if (from >= whole.size()) return integer(-1);
   }
   const size_t at = left ? whole.find(part, from) : whole.rfind(part, from);
   if (at == kNone) return integer(-1);
@@ -89,7 +91,7 @@ Value cut_text(Evaluation& evaluation, const Value* arguments, char which) {
   const size_t from = offset(whole, first);
   if (from == kNone) return out_of_range(evaluation, first);
   const bool all = which != 'c' && arguments[2].type != Type::kInt;
-  if (all || from == whole.size()) return text(whole.substr(from));
+  if (all || (which == 'c' && from == whole.size())) return text(whole.substr(from));
   const int64_t last = which == 'c' ? first + 1 : arguments[2].integer;
   const size_t to = offset(whole, last);
   if (to == kNone) return out_of_range(evaluation, last);
@@ -187,12 +189,17 @@ Value match_text(Evaluation& evaluation, const Value* arguments, char which) {
   evaluation.charge(arguments[1].size / 4 * (whole.size() / 10 + 1));
   int64_t most = arguments[2].type == Type::kInt ? arguments[2].integer : which == 'a' ? -1 : 1;
   std::vector<std::string_view> found;
-  for (size_t from = 0; most != 0 && from <= whole.size(); --most) {
+  size_t last_end = kNone;
+  for (size_t from = 0; most != 0 && from <= whole.size();) {
     int64_t steps = kPatternStepsMax;
     const auto match = regex->search(whole, from, steps);
     if (steps < 0) return error(kCostExceeded);
     if (!match) break;
-    found.push_back(whole.substr(match->begin, match->end - match->begin));
+    if (match->end != last_end) {  // an empty match directly after another one does not count
+      found.push_back(whole.substr(match->begin, match->end - match->begin));
+      if (most > 0) --most;
+    }
+    last_end = match->end;
     from = match->end + (match->end == match->begin ? 1 : 0);
     while (from < whole.size() && !begins_character(whole[from]))
       ++from;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Durations as Go writes them, and the parts of times.
 #include <algorithm>
+#include <chrono>
 #include <cstdlib>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "base/timestamp.h"
 #include "cel/lexer.h"
 #include "cel/library.h"
+#include "cel/time_zones.h"
 #include "cel/words.h"
 
 namespace coracle::cel {
@@ -21,56 +23,77 @@ int64_t floor_divide(int64_t a, int64_t b) {
   return a / b - (a % b < 0 ? 1 : 0);
 }
 
-// "UTC", "+02:00", "-07:30"; names of places need a database that devices do not have.
-bool parse_zone(std::string_view zone, int64_t& ns) {
-  ns = 0;
-  if (zone == "UTC" || zone == "Z" || zone.empty()) return true;
-  const bool west = zone.front() == '-';
-  if (west || zone.front() == '+') zone.remove_prefix(1);
-  if (zone.size() != 5 || zone[2] != ':') return false;
-  const auto hours = parse_unsigned(zone.substr(0, 2));
-  const auto minutes = parse_unsigned(zone.substr(3));
-  if (!hours || !minutes || *hours > 23 || *minutes > 59) return false;
-  ns = static_cast<int64_t>(*hours * 60 + *minutes) * 60 * kSecond * (west ? -1 : 1);
-  return true;
+const TimeZones* named_zones = nullptr;
+
+// "+02:00", "-7:30", in seconds east of Greenwich.
+std::optional<int64_t> parse_offset(std::string_view zone) {
+  const bool west = zone.starts_with('-');
+  if (west || zone.starts_with('+')) zone.remove_prefix(1);
+  const size_t colon = zone.find(':');
+  if (colon == std::string_view::npos) return std::nullopt;
+  const auto hours = parse_unsigned(zone.substr(0, colon));
+  const auto minutes = parse_unsigned(zone.substr(colon + 1));
+  if (!hours || !minutes || *hours > 9999 || *minutes > 9999) return std::nullopt;
+  return static_cast<int64_t>(*hours * 60 + *minutes) * (west ? -60 : 60);
+}
+
+// All servers of a cluster must come to the same value, so "Local" is UTC, as in a container.
+std::optional<int64_t> zone_offset(Evaluation& evaluation, std::string_view zone, int64_t at) {
+  constexpr size_t kLookupCost = 50;  // it may read a file
+  if (zone.empty() || zone == "UTC" || zone == "Local") return 0;
+  if (zone.find(':') != std::string_view::npos) return parse_offset(zone);
+  evaluation.charge(kLookupCost);
+  const TimeZone* const found = named_zones == nullptr ? nullptr : named_zones->find(zone);
+  return found == nullptr ? std::nullopt : std::optional(found->offset_at(at));
+}
+
+// Takes the longest prefix whose characters all belong off the text.
+std::string_view take_while(std::string_view& text, bool (*belongs)(char)) {
+  const auto size = static_cast<size_t>(std::ranges::find_if_not(text, belongs) - text.begin());
+  return std::exchange(text, text.substr(size)).substr(0, size);
+}
+
+uint64_t unit_nanoseconds(std::string_view name) {
+  constexpr std::pair<std::string_view, int64_t> kUnits[] = {
+      {"ns", 1},         {"us", 1000},   {"\u00b5s", 1000},   {"\u03bcs", 1000},
+      {"ms", 1'000'000}, {"s", kSecond}, {"m", 60 * kSecond}, {"h", 3600 * kSecond}};
+  for (const auto& [each, ns] : kUnits) {
+    if (each == name) return static_cast<uint64_t>(ns);
+  }
+  return 0;
 }
 
 }  // namespace
 
+void use_time_zones(const TimeZones* zones) {
+  named_zones = zones;
+}
+
 bool parse_duration(std::string_view text, int64_t& ns) {
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);
-  double sum = 0;  // exact enough: 2^53 nanoseconds are 104 days, then it rounds
+  uint64_t sum = 0;
   if (text.empty()) return false;
   for (bool more = text != "0"; more; more = !text.empty()) {
-    size_t at = 0;
-    size_t digits = 0;
-    double value = 0;
-    double scale = 0;  // of the digits behind the point
-    for (; at < text.size() && (is_digit(text[at]) || (text[at] == '.' && scale == 0)); ++at) {
-      if (text[at] == '.') {
-        scale = 1;
-        continue;
-      }
-      ++digits;
-      value = value * 10 + (text[at] - '0');
+    const std::string_view whole = take_while(text, is_digit);
+    if (text.starts_with('.')) text.remove_prefix(1);
+    const std::string_view fraction = take_while(text, is_digit).substr(0, 18);
+    const uint64_t unit =
+        unit_nanoseconds(take_while(text, [](char c) { return c != '.' && !is_digit(c); }));
+    const std::optional<uint64_t> count = whole.empty() ? 0 : parse_unsigned(whole);
+    if (unit == 0 || !count || (whole.empty() && fraction.empty())) return false;
+    double scale = 1;
+    for (size_t i = 0; i < fraction.size(); ++i)
       scale *= 10;
-    }
-    const size_t end = std::min(text.find_first_of("0123456789.", at), text.size());
-    const char unit =
-        letter_of(" ns=n us=u \xC2\xB5s=u ms=l s=s m=m h=h", text.substr(at, end - at));
-    const double size = unit == 'n'   ? 1
-                        : unit == 'u' ? 1e3
-                        : unit == 'l' ? 1e6
-                        : unit == 's' ? 1e9
-                        : unit == 'm' ? 60e9
-                                      : 3600e9;
-    if (digits == 0 || unit == '\0') return false;
-    sum += value * size / std::max(scale, 1.0);
-    text.remove_prefix(end);
+    const double rest = static_cast<double>(parse_unsigned(fraction).value_or(0)) *
+                        (static_cast<double>(unit) / scale);
+    uint64_t part = 0;
+    if (__builtin_mul_overflow(*count, unit, &part) || __builtin_add_overflow(sum, part, &sum) ||
+        __builtin_add_overflow(sum, static_cast<uint64_t>(rest), &sum))
+      return false;
   }
-  if (sum > 9.2e18) return false;
-  ns = static_cast<int64_t>(negative ? -sum : sum);
+  if (sum > uint64_t{INT64_MAX} + (negative ? 1 : 0)) return false;
+  ns = static_cast<int64_t>(negative ? 0 - sum : sum);
   return true;
 }
 
@@ -90,10 +113,7 @@ bool parse_schema_duration(std::string_view text, int64_t& ns) {
                              {"h,hr", "hour", 3600 * kSecond},
                              {"d", "day", kDay * kSecond},
                              {"w,wk", "week", 7 * kDay * kSecond}};
-  const auto take = [&text](auto belongs) {
-    const auto size = static_cast<size_t>(std::ranges::find_if_not(text, belongs) - text.begin());
-    return std::exchange(text, text.substr(size)).substr(0, size);
-  };
+  const auto take = [&text](bool (*belongs)(char)) { return take_while(text, belongs); };
   bool found = false;
   uint64_t sum = 0;  // overflows as Go's does
   while (take([](char c) { return !is_digit(c); }), !text.empty()) {
@@ -116,22 +136,25 @@ bool parse_schema_duration(std::string_view text, int64_t& ns) {
 }
 
 Value make_time(int64_t seconds, int64_t nanos) {
-  constexpr int64_t kFirst = -62'135'596'800;
   constexpr int64_t kLast = 253'402'300'799;
   const int64_t carry = floor_divide(nanos, kSecond);
-  if (seconds < kFirst - carry || seconds > kLast - carry) return error("timestamp overflow");
+  if (seconds < kFirstTime - carry || seconds > kLast - carry) return error("timestamp overflow");
   Value out = integer(seconds + carry, Type::kTime);
   out.size = static_cast<uint32_t>((nanos % kSecond + kSecond) % kSecond);
   return out;
 }
 
 Value parse_time(std::string_view text) {
-  const std::optional<Timestamp> at = parse_timestamp(text);
+  // Go's parser also takes an hour of one digit, and a comma before the fraction.
+  std::string strict(text);
+  if (strict.size() > 12 && strict[12] == ':') strict.insert(11, 1, '0');
+  if (strict.size() > 19 && strict[19] == ',') strict[19] = '.';
+  const std::optional<Timestamp> at = parse_timestamp(strict);
   if (!at) return {};
   Value out = make_time(at->seconds, at->nanos);
-  int64_t east = 0;
-  if (!out.failed() && is_digit(text.back()) && parse_zone(text.substr(text.size() - 6), east))
-    out.east_minutes = static_cast<int16_t>(east / kSecond / 60);
+  if (!out.failed() && is_digit(text.back()))
+    out.east_minutes =
+        static_cast<int16_t>(parse_offset(text.substr(text.size() - 6)).value_or(0) / 60);
   return out;
 }
 
@@ -164,46 +187,53 @@ Value time_arithmetic(Op op, const Value& a, const Value& b) {
   return out;
 }
 
+// As upstream: the seconds as a double, with the fewest digits that read back the same.
 std::string duration_text(int64_t ns) {
-  char text[40];
-  const uint64_t size = ns < 0 ? 0 - static_cast<uint64_t>(ns) : static_cast<uint64_t>(ns);
-  const int length = std::snprintf(text, sizeof text, "%s%llu.%09llu", ns < 0 ? "-" : "",
-                                   static_cast<unsigned long long>(size / kSecond),
-                                   static_cast<unsigned long long>(size % kSecond));
-  std::string out(text, static_cast<size_t>(length));
-  out.erase(out.find_last_not_of('0') + 1);
-  if (out.back() == '.') out.pop_back();
-  return out += 's';
+  const int64_t whole = ns / kSecond;
+  const double value = static_cast<double>(whole) + static_cast<double>(ns % kSecond) / 1e9;
+  char text[48];
+  for (int digits = 0; digits <= 26; ++digits) {
+    static_cast<void>(std::snprintf(text, sizeof text, "%.*f", digits, value));
+    if (std::strtod(text, nullptr) == value) break;
+  }
+  return join({text, "s"});
 }
 
-Value time_part(Evaluation&, const Value* arguments, char which) {
-  if (arguments[0].type == Type::kDuration) {
+Value time_part(Evaluation& evaluation, const Value* arguments, char which) {
+  const Value& time = arguments[0];
+  if (time.type == Type::kDuration) {
     const int64_t unit = which == 'h' ? 3'600'000 : which == 'm' ? 60'000 : which == 's' ? 1000 : 1;
-    return integer(arguments[0].integer / 1'000'000 / unit);
+    return integer(time.integer / 1'000'000 / unit);
   }
-  int64_t east = 0;
-  if (arguments[1].type == Type::kString && !parse_zone(arguments[1].text(), east))
-    return error("unknown time zone");
-  const Value local = make_time(arguments[0].integer + east / kSecond, arguments[0].size);
-  if (local.failed()) return local;
-  struct Part {  // where it stands in 2006-01-02T15:04:05.000
-    char which;
-    uint8_t at;
-    uint8_t size;
-    uint8_t first;
-  };
-  constexpr Part kParts[] = {{'Y', 0, 4, 0},  {'M', 5, 2, 1},  {'D', 8, 2, 0},  {'d', 8, 2, 1},
-                             {'h', 11, 2, 0}, {'m', 14, 2, 0}, {'s', 17, 2, 0}, {'f', 20, 3, 0}};
-  std::string date = write_timestamp({local.integer, local.size}, 9);
-  for (const Part& part : kParts) {
-    if (part.which == which)
-      return integer(parse_signed(std::string_view(date).substr(part.at, part.size)).value_or(0) -
-                     part.first);
+  const std::string_view zone = arguments[1].type == Type::kString ? arguments[1].text() : "";
+  const std::optional<int64_t> east = zone_offset(evaluation, zone, time.integer);
+  if (!east) return evaluation.fail({"unknown time zone ", zone});
+  const int64_t day = floor_divide(time.integer + *east, kDay);
+  const int64_t second = time.integer + *east - day * kDay;
+  const std::chrono::sys_days today{std::chrono::days(day)};
+  const std::chrono::year_month_day date(today);
+  switch (which) {
+    case 'Y':
+      return integer(int{date.year()});
+    case 'M':
+      return integer(unsigned{date.month()} - 1);
+    case 'D':
+      return integer(unsigned{date.day()});
+    case 'd':
+      return integer(unsigned{date.day()} - 1);
+    case 'w':
+      return integer(std::chrono::weekday(today).c_encoding());
+    case 'y':
+      return integer((today - std::chrono::sys_days(date.year() / 1 / 1)).count());
+    case 'h':
+      return integer(second / 3600);
+    case 'm':
+      return integer(second / 60 % 60);
+    case 's':
+      return integer(second % 60);
+    default:
+      return integer(time.size / 1'000'000);
   }
-  const int64_t day = floor_divide(local.integer, kDay);
-  if (which == 'w') return integer(((day + 4) % 7 + 7) % 7);
-  date.replace(4, std::string::npos, "-01-01T00:00:00Z");
-  return integer(day - floor_divide(parse_time(date).integer, kDay));
 }
 
 }  // namespace coracle::cel

@@ -43,6 +43,7 @@ bool parse(std::string_view text, Url& url) {
   for (const char c : text) {
     if (static_cast<unsigned char>(c) < ' ' || c == 0x7F) return false;
   }
+  if (text == "*") return url.path = text, true;
   if (!text.starts_with('/')) {
     const size_t colon = text.find(':');
     if (colon == kNone || colon == 0 || is_digit(text[0])) return false;
@@ -103,7 +104,10 @@ std::string escaped_path(std::string_view path) {
 
 // "a=1&a=2&b" -> {"a": ["1", "2"], "b": [""]}
 Value query_map(Evaluation& evaluation, std::string_view query) {
-  const std::vector<std::string_view> pairs = split(query, '&');
+  std::vector<std::string_view> pairs = split(query, '&');
+  std::erase_if(pairs, [](std::string_view pair) {
+    return pair.empty() || pair.find(';') != kNone || !has_valid_escapes(pair);
+  });
   Value* items = evaluation.make(pairs.size() * 3);
   if (items == nullptr) return error(kCostExceeded);
   Value* values = items + pairs.size() * 2;
@@ -112,11 +116,11 @@ Value query_map(Evaluation& evaluation, std::string_view query) {
   for (const std::string_view pair : pairs) {
     const Value name = evaluation.keep(decoded(pair.substr(0, pair.find('='))));
     Value known;
-    if (pair.empty() || find(evaluation, map, name, known)) continue;
+    if (find(evaluation, map, name, known)) continue;
     const Value* const first = values;
     for (const std::string_view other : pairs) {
       const size_t end = std::min(other.find('='), other.size());
-      if (other.empty() || decoded(other.substr(0, end)) != name.text()) continue;
+      if (decoded(other.substr(0, end)) != name.text()) continue;
       *values++ = evaluation.keep(decoded(other.substr(std::min(end + 1, other.size()))));
     }
     items[map.size++] = name;

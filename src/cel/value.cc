@@ -15,7 +15,8 @@ namespace {
 constexpr std::string_view kNames =
     " null_type=n bool=b int=i uint=u double=d string=s bytes=y list=l map=m type=T dyn=*"
     " google.protobuf.Timestamp=t google.protobuf.Duration=r optional_type=o"
-    " kubernetes.URL=U net.IP=I net.CIDR=C kubernetes.Quantity=Q kubernetes.Semver=V";
+    " kubernetes.URL=U net.IP=I net.CIDR=C kubernetes.Quantity=Q kubernetes.Semver=V"
+    " kubernetes.NamedFormat=F";
 
 // Lists that a schema calls a set or a map have no order.
 bool is_unordered(const Value& value) {
@@ -183,6 +184,10 @@ bool compare(const Value& a, const Value& b, int& order) {
       of(a.natural, b.natural);
     } else if (a.type == Type::kInt && b.type == Type::kInt) {
       of(a.integer, b.integer);
+    } else if (a.type != Type::kDouble && b.type != Type::kDouble) {
+      const bool negative = (a.type == Type::kInt ? a : b).integer < 0;
+      of(a.natural, b.natural);
+      if (negative) order = a.type == Type::kInt ? -1 : 1;
     } else {
       const double x = as_double(a);
       const double y = as_double(b);

@@ -42,7 +42,10 @@ struct Branch {
 struct Value {
   Type type = Type::kNull;
   bool in_document = false;  // kList, kMap: `branch`, not `items`
-  int16_t east_minutes = 0;  // kTime: the offset that it was written with
+  union {
+    int16_t east_minutes = 0;  // kTime: the offset that it was written with
+    int16_t form;              // types of other modules: a fact that does not count for equality
+  };
   uint32_t size = 0;  // bytes of text; items of a list; keys and values of a map; nanos of kTime
   union {
     int64_t integer = 0;  // kBool, kInt; nanoseconds of kDuration; Unix seconds of kTime

@@ -25,6 +25,12 @@ size_t utf8_length(std::string_view text) {
   return 0;
 }
 
+bool is_utf8(std::string_view text) {
+  while (const size_t length = utf8_length(text))
+    text.remove_prefix(length);
+  return text.empty();
+}
+
 size_t utf8_put(char* to, uint32_t code) {
   if (code < 0x80) {
     to[0] = static_cast<char>(code);

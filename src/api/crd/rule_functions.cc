@@ -45,6 +45,26 @@ std::string decimal_text(Decimal value) {
   return value.places == 0 ? digits : join({digits, "e-", std::to_string(value.places)});
 }
 
+// Upstream's isInteger() and asInteger() go by how an amount is held, not by its value: "1000m" and
+// "1.5Gi" are no integers. Such quantities have this `form`.
+constexpr int16_t kHeldAsFraction = 1;
+
+bool is_held_as_fraction(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of("+-0"), text.size()));
+  const std::string_view number = text.substr(0, text.find_first_not_of("0123456789."));
+  const std::string_view suffix = text.substr(number.size());
+  const size_t point = std::min(number.find('.'), number.size());
+  const size_t places = number.size() - std::min(point + 1, number.size());
+  const size_t digits = std::max<size_t>(point, 1) + places;
+  if (suffix.ends_with('i')) {
+    const size_t thousands = std::string_view("KMGTPE").find(suffix.front()) + 1;
+    return places > 0 || digits + 3 * thousands > 14;
+  }
+  // The suffix must move the point past the last digit.
+  const std::string last_digit = join({"0.", std::string(places, '0'), "1", suffix});
+  return digits > 18 || compare_quantities(last_digit, "0.1") < 0;
+}
+
 Value make_quantity(Evaluation& evaluation, const Value* arguments, char which) {
   const std::string_view text = arguments[0].text();
   const bool good = canonical_quantity(text).has_value();
@@ -53,7 +73,9 @@ Value make_quantity(Evaluation& evaluation, const Value* arguments, char which) 
     return cel::error(
         "quantities must match the regular expression "
         "'^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'");
-  return evaluation.keep(decimal_text(decimal_of(text)), kQuantity);
+  Value made = evaluation.keep(decimal_text(decimal_of(text)), kQuantity);
+  if (is_held_as_fraction(text)) made.form = kHeldAsFraction;
+  return made;
 }
 
 Value add_quantities(Evaluation& evaluation, std::string_view a, std::string_view b, bool plus) {
@@ -70,7 +92,8 @@ Value add_quantities(Evaluation& evaluation, std::string_view a, std::string_vie
 
 Value ask_quantity(Evaluation& evaluation, const Value* arguments, char which) {
   const std::string_view text = arguments[0].text();
-  const std::optional<int64_t> whole = parse_signed(text);
+  const std::optional<int64_t> whole =
+      arguments[0].form == kHeldAsFraction ? std::nullopt : parse_signed(text);
   const Value& second = arguments[1];
   const std::string other = second.type == cel::Type::kInt ? std::to_string(second.integer)
                             : second.type == kQuantity     ? std::string(second.text())
@@ -89,8 +112,11 @@ Value ask_quantity(Evaluation& evaluation, const Value* arguments, char which) {
       return cel::boolean(order > 0);
     case 'c':
       return cel::integer(order);
-    default:
-      return add_quantities(evaluation, text, other, which == '+');
+    default: {
+      Value sum = add_quantities(evaluation, text, other, which == '+');
+      sum.form = std::max(arguments[0].form, second.form);
+      return sum;
+    }
   }
 }
 
@@ -148,7 +174,9 @@ Value validate_format(Evaluation& evaluation, const Value* arguments, char) {
     if (each.problem != nullptr)
       problem = each.problem(text);
     else if (!has_format(text, each.name))
-      problem = join({"invalid ", each.name});
+      problem = each.name == "uuid"   ? "does not match the UUID format"
+                : each.name == "byte" ? "invalid base64"
+                                      : join({"invalid ", each.name});
     if (problem.empty()) break;
     Value* const first = evaluation.make(1);
     if (first == nullptr) return cel::error(cel::kCostExceeded);
