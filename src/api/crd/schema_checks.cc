@@ -3,6 +3,9 @@
 
 #include <string>
 
+#include "api/kinds/checks.h"
+#include "base/bytes.h"
+
 namespace coracle::api {
 
 namespace {
@@ -67,7 +70,75 @@ void check_junctors_of(json::Node schema, const std::string& path, int depth, Er
   if (schema["not"]) check_in_junctor(schema["not"], field(path, "not"), 2, errors);
 }
 
-void check_defaults_and_junctors(json::Node schema, const std::string& path, Errors& errors) {
+constexpr std::string_view kListType = "x-kubernetes-list-type";
+constexpr std::string_view kMapType = "x-kubernetes-map-type";
+constexpr std::string_view kMapKeys = "x-kubernetes-list-map-keys";
+
+void check_list_map_keys(json::Node schema, const std::string& path, Errors& errors) {
+  const json::Node keys = schema[kMapKeys];
+  const json::Node items = schema["items"];
+  if (!keys.first())
+    errors.required(field(path, kMapKeys), "must not be empty if x-kubernetes-list-type is map");
+  if (items["type"].string() != "object")
+    return errors.invalid(field(path, "items.type"), items["type"].string(),
+                          "must be object if parent array's x-kubernetes-list-type is map");
+  for (const json::Node key : keys) {
+    const json::Node property = items["properties"][key.string()];
+    const std::string at = entry(field(path, "items.properties"), key.string());
+    bool always = static_cast<bool>(property["default"]);
+    for (const json::Node name : items["required"])
+      always = always || name.string() == key.string();
+    if (!property)
+      errors.invalid(field(path, kMapKeys), keys, "entries must all be names of item properties");
+    else if (is_one_of(property["type"].string(), "array|object"))
+      errors.invalid(field(at, "type"), property["type"],
+                     "must be a scalar type if parent array's x-kubernetes-list-type is map");
+    else if (!always)
+      errors.required(field(at, "default"),
+                      "this property is in x-kubernetes-list-map-keys, so it must have a default "
+                      "or be a required property");
+  }
+}
+
+// The x-kubernetes-* keywords.
+void check_extensions(json::Node schema, const std::string& path, Errors& errors) {
+  const std::string_view type = schema["type"].string();
+  const auto check_topology = [&](std::string_view name, const char* of, const char* values) {
+    if (!schema[name].is_string()) return;
+    if (type != of)
+      errors.invalid(field(path, "type"), type,
+                     join({"must be ", of, " if ", name, " is specified"}));
+    if (!is_one_of(schema[name].string(), values))
+      errors.not_supported(field(path, name), schema[name], values);
+  };
+  check_topology(kListType, "array", "atomic|set|map");
+  check_topology(kMapType, "object", "atomic|granular");
+  const std::string_view list_type = schema[kListType].string();
+  if (list_type == "map")
+    check_list_map_keys(schema, path, errors);
+  else if (schema[kMapKeys].first())
+    errors.required(field(path, kListType),
+                    "must be map if x-kubernetes-list-map-keys is non-empty");
+  const json::Node items = schema["items"];
+  if (list_type == "set" && items["type"].string() == "object" &&
+      items[kMapType].string() != "atomic")
+    errors.invalid(field(field(path, "items"), kMapType), items[kMapType],
+                   "must be atomic as item of a list with x-kubernetes-list-type=set");
+  const json::Node preserves = schema["x-kubernetes-preserve-unknown-fields"];
+  if (!preserves.boolean(true))
+    errors.invalid(field(path, preserves.key()), preserves, "must be true or undefined");
+  if (!schema["x-kubernetes-embedded-resource"].boolean()) return;
+  if (type != "object")
+    errors.invalid(field(path, "type"), type,
+                   "must be object if x-kubernetes-embedded-resource is true");
+  if (!preserves.boolean() && !schema["properties"].first())
+    errors.required(field(path, "properties"),
+                    "must not be empty if x-kubernetes-embedded-resource is true without "
+                    "x-kubernetes-preserve-unknown-fields");
+}
+
+void check_schema_rules(json::Node schema, const std::string& path, Errors& errors) {
+  check_extensions(schema, path, errors);
   if (const json::Node value = schema["default"]; value && !value.is_null()) {
     const std::string at = field(path, "default");
     if (schema.key() != "metadata" && has_unknown_fields(schema, value))
@@ -76,10 +147,9 @@ void check_defaults_and_junctors(json::Node schema, const std::string& path, Err
   }
   check_junctors_of(schema, path, 0, errors);
   for (const json::Node property : schema["properties"])
-    check_defaults_and_junctors(property, entry(field(path, "properties"), property.key()), errors);
+    check_schema_rules(property, entry(field(path, "properties"), property.key()), errors);
   for (const std::string_view name : {"items", "additionalProperties"}) {
-    if (schema[name].is_object())
-      check_defaults_and_junctors(schema[name], field(path, name), errors);
+    if (schema[name].is_object()) check_schema_rules(schema[name], field(path, name), errors);
   }
 }
 
@@ -92,7 +162,7 @@ void check_changed_schemas(json::Node definition, json::Node old, Errors& errors
     bool stored = false;
     for (const json::Node before : old["spec"]["versions"])
       stored = stored || json::equal(before["schema"], version["schema"]);
-    if (!stored) check_defaults_and_junctors(version["schema"]["openAPIV3Schema"], path, errors);
+    if (!stored) check_schema_rules(version["schema"]["openAPIV3Schema"], path, errors);
   }
 }
 

@@ -10,7 +10,8 @@
 
 namespace coracle::api {
 
-// Defaults must fit their schema, and allOf, anyOf, oneOf and not may only restrict values.
+// Defaults must fit their schema, the x-kubernetes-* keywords their type, and allOf, anyOf, oneOf
+// and not may only restrict values.
 void check_changed_schemas(json::Node definition, json::Node old, Errors& errors);
 
 // For one value and its part of a schema.

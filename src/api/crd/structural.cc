@@ -5,7 +5,9 @@
 
 #include "api/crd/rules.h"
 #include "api/crd/schema_checks.h"
+#include "api/meta.h"
 #include "api/schema/place.h"
+#include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "cel/regex.h"
 #include "cel/schema.h"
@@ -46,12 +48,24 @@ class Pruning {
         if (schema["items"].is_object()) this->value(schema["items"], child, &here, false, keeps);
       }
     } else if (value.is_object()) {
+      if (!resource && schema[kEmbedded].boolean()) embedded_metadata(value["metadata"], place);
       members(schema, value, place, resource || schema[kEmbedded].boolean(),
-              keeps || takes_anything(schema));
+              keeps || schema["additionalProperties"].is_boolean());
     }
   }
 
  private:
+  // Wrong types are left for validation to name.
+  void embedded_metadata(json::Node metadata, const Place* place) {
+    if (!metadata.is_object()) return;
+    Result<std::vector<std::string>> unknown = check_fields(kObjectMeta, metadata);
+    if (!unknown) return;
+    const std::string prefix = Place::field(place, "metadata").json_path() + ".";
+    for (std::string& each : *unknown) {
+      if (unknown_.size() < 100) unknown_.push_back(each.insert(each.find('"') + 1, prefix));
+    }
+  }
+
   void members(
       json::Node schema, json::Node object, const Place* place, bool resource, bool keeps) {
     for (const json::Node child : object) {
@@ -99,6 +113,8 @@ constexpr std::string_view kTypes[] = {"object", "array", "string", "boolean", "
 
 void check_schema(json::Node schema, std::string_view path, bool root, Errors& errors) {
   if (!schema.is_object()) return errors.invalid(path, schema, "must be a schema");
+  if (schema["type"].is_array())
+    return errors.invalid(field(path, "type"), schema["type"], "must be a string");
   const std::string_view type = schema["type"].string();
   const bool free = schema[kPreserve].boolean() || schema[cel::kIntOrString].boolean();
   if (root && type != "object")

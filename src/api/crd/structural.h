@@ -30,6 +30,11 @@ inline bool is_frame(std::string_view key) {
   return key == "kind" || key == "apiVersion" || key == "metadata";
 }
 
+// `additionalProperties: false`: other members are refused, not pruned.
+inline bool forbids_more_properties(json::Node schema) {
+  return !schema["additionalProperties"].boolean(true);
+}
+
 // The value that a JSONPath of a printer column means: .spec.x, .status.conditions[?(@.type=="A")]
 // .status, .spec.list[0]; a null Node if there is none.
 json::Node at_json_path(json::Node object, std::string_view path);

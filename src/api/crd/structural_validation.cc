@@ -4,10 +4,14 @@
 #include <algorithm>
 #include <cmath>
 #include <set>
+#include <utility>
 
 #include "api/crd/rules.h"
 #include "api/crd/schema_checks.h"
 #include "api/crd/structural.h"
+#include "api/kinds/checks.h"
+#include "api/meta.h"
+#include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "cel/bounds.h"
 #include "cel/regex.h"
@@ -26,6 +30,46 @@ std::string_view type_of(json::Node value) {
   return "null";
 }
 
+// Upstream compares an integer exactly, and with the whole part of a bound, so 1 meets a minimum of
+// 1.5. A tree does not remember whether it was 1 or 1.0, so a value may pass in either way.
+bool is_within(json::Node value, json::Node bound, bool is_minimum, bool exclusive) {
+  const auto holds = [&](auto a, auto b) { return a == b ? !exclusive : (a > b) == is_minimum; };
+  if (value.is_integer() && bound.is_integer()) return holds(value.integer(), bound.integer());
+  return holds(value.number(), bound.number()) ||
+         (value.is_integer() && holds(value.number(), std::trunc(bound.number())));
+}
+
+bool is_multiple(json::Node value, double step) {
+  if (value.is_integer() && step >= 1 && step < 9e18) {
+    if (value.integer() % static_cast<int64_t>(step) == 0) return true;
+    if (step == std::floor(step)) return false;
+  }
+  const double times = value.number() / step;
+  return std::fabs(times - std::round(times)) <= 1e-9 * std::fabs(times);
+}
+
+// apiextensions-apiserver pkg/apiserver/schema/objectmeta
+void check_embedded(json::Node value, json::Node old, const std::string& prefix, Errors& errors) {
+  for (const std::string_view name : {"apiVersion", "kind"}) {
+    const std::string_view text = value[name].string();
+    const std::string at = join({prefix, name});
+    if (text.empty()) errors.required(at, "must not be empty");
+    if (text.empty() || text == old[name].string()) continue;
+    if (name == "apiVersion" && std::ranges::count(text, '/') > 1)
+      errors.invalid(at, text, join({"unexpected GroupVersion string: ", text}));
+    const std::string problem = name == "kind" ? dns1035_label_problem(lower_case(text)) : "";
+    if (!problem.empty())
+      errors.invalid(at, text,
+                     join({"may have mixed case, but should otherwise match: ", problem}));
+  }
+  const json::Node metadata = value["metadata"];
+  if (!metadata || metadata.is_null() || json::equal(metadata, old["metadata"])) return;
+  json::Tree copy;
+  if (const auto typed = check_fields(kObjectMeta, copy.make_root(metadata)); !typed)
+    return errors.invalid(prefix + "metadata", metadata, typed.error().message);
+  check_labels(metadata["labels"], prefix + "metadata.labels", errors);
+}
+
 class Validation {
  public:
   explicit Validation(Errors& errors) : errors_(errors) {}
@@ -33,8 +77,8 @@ class Validation {
   bool blocking() const { return blocking_; }  // rules would stumble over what is wrong
 
   void value(json::Node schema, json::Node value, json::Node old, std::string_view path) {
-    if (value.is_null() && schema["nullable"].boolean()) return;
     if (old && json::equal(value, old)) return;
+    if (value.is_null() && schema["nullable"].boolean()) return check_enum(schema, value, path);
     if (!check_type(schema, value, path)) return;
     check_enum(schema, value, path);
     if (value.is_number()) check_number(schema, value, path);
@@ -58,10 +102,10 @@ class Validation {
 
   void check_enum(json::Node schema, json::Node value, std::string_view path) {
     const json::Node list = schema["enum"];
-    if (!list.is_array()) return;
+    if (!list.first()) return;
     std::string names;
     for (const json::Node each : list) {
-      if (json::equal(each, value)) return;
+      if (!value.is_null() && json::equal(each, value)) return;
       if (!names.empty()) names += "|";
       names += each.is_string() ? std::string(each.string()) : json::write(each);
     }
@@ -70,21 +114,20 @@ class Validation {
   }
 
   void check_number(json::Node schema, json::Node value, std::string_view path) {
-    const double number = value.number();
     const json::Node least = schema["minimum"];
     const json::Node most = schema["maximum"];
     const bool above = schema["exclusiveMinimum"].boolean();
     const bool below = schema["exclusiveMaximum"].boolean();
-    if (least && (above ? number <= least.number() : number < least.number()))
+    if (least && !is_within(value, least, true, above))
       errors_.invalid(path, value,
                       join({path, " in body should be greater than ", above ? "" : "or equal to ",
                             json::write(least)}));
-    if (most && (below ? number >= most.number() : number > most.number()))
+    if (most && !is_within(value, most, false, below))
       errors_.invalid(path, value,
                       join({path, " in body should be less than ", below ? "" : "or equal to ",
                             json::write(most)}));
     const double step = schema["multipleOf"].number();
-    if (step > 0 && std::fabs(std::remainder(number, step)) > 1e-9)
+    if (step > 0 && !is_multiple(value, step))
       errors_.invalid(
           path, value,
           join({path, " in body should be a multiple of ", json::write(schema["multipleOf"])}));
@@ -101,7 +144,7 @@ class Validation {
     const size_t size = characters(value.string());
     const json::Node least = schema["minLength"];
     const json::Node most = schema["maxLength"];
-    if (least && size < static_cast<uint64_t>(least.integer()))
+    if (least && std::cmp_less(size, least.integer()))
       errors_.invalid(
           path, value,
           join({path, " in body should be at least ", json::write(least), " chars long"}));
@@ -130,7 +173,7 @@ class Validation {
   void check_list(json::Node schema, json::Node value, json::Node old, std::string_view path) {
     const json::Node least = schema["minItems"];
     const json::Node most = schema["maxItems"];
-    if (least && value.size() < static_cast<uint64_t>(least.integer()))
+    if (least && std::cmp_less(value.size(), least.integer()))
       errors_.invalid(path, static_cast<int64_t>(value.size()),
                       join({path, " in body should have at least ", json::write(least), " items"}));
     check_most(most, value, path);
@@ -157,7 +200,8 @@ class Validation {
     size_t index = 0;
     for (const json::Node child : value) {
       std::string id;
-      if (type == "set") id = json::write(child);
+      if (type == "set")
+        id = child.first() ? json::write_yaml(child) : json::write(child);  // sorts keys
       for (const json::Node key : schema["x-kubernetes-list-map-keys"])
         id += join({json::write(child[key.string()]), "\n"});
       if (!seen.insert(id).second) errors_.duplicate(item(path, index), child);
@@ -174,13 +218,11 @@ class Validation {
       blocking_ = true;
       errors_.required(below(name.string()));
     }
-    for (const std::string_view name : {"apiVersion", "kind"}) {
-      if (schema["x-kubernetes-embedded-resource"].boolean() && value[name].string().empty())
-        errors_.required(below(name), "must not be empty");
-    }
+    if (schema["x-kubernetes-embedded-resource"].boolean())
+      check_embedded(value, old, path.empty() ? "" : join({path, "."}), errors_);
     const json::Node least = schema["minProperties"];
     const json::Node most = schema["maxProperties"];
-    if (least && value.size() < static_cast<uint64_t>(least.integer()))
+    if (least && std::cmp_less(value.size(), least.integer()))
       errors_.invalid(
           path, value,
           join({path, " in body should have at least ", json::write(least), " properties"}));
@@ -190,6 +232,9 @@ class Validation {
       if (path.empty() && is_frame(child.key())) continue;
       const json::Node declared = cel::member_schema(schema, child.key());
       if (declared) this->value(declared, child, old[child.key()], below(child.key()));
+      if (!declared && forbids_more_properties(schema))
+        errors_.invalid(path, child.key(),
+                        join({below(child.key()), " in body is a forbidden property"}));
     }
   }
 
