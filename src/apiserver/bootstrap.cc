@@ -90,12 +90,6 @@ constexpr std::string_view kLocalPathClass =
     "\"provisioner\":\"coracle.io/local-path\",\"reclaimPolicy\":\"Delete\","
     "\"volumeBindingMode\":\"WaitForFirstConsumer\"}";
 
-constexpr std::string_view kAuthenticationReader =
-    "{\"kind\":\"Role\",\"apiVersion\":\"rbac.authorization.k8s.io/v1\",\"metadata\":{\"name\":"
-    "\"extension-apiserver-authentication-reader\"},\"rules\":[{\"apiGroups\":[\"\"],"
-    "\"resources\":[\"configmaps\"],\"resourceNames\":[\"extension-apiserver-authentication\"],"
-    "\"verbs\":[\"get\",\"list\",\"watch\"]}]}";
-
 std::string cidr_body(const Networks& ranges) {
   return join(
       {"{\"kind\":\"ServiceCIDR\",\"apiVersion\":\"networking.k8s.io/v1\",\"metadata\":{\"name\":"
@@ -147,7 +141,7 @@ class Bootstrap::Write final : public Exchange {
   void reply(Reply) override { owner_.written(*this, true); }
   void fail(const Error& error, std::string_view) override {
     const bool there = error.code == Code::kAlreadyExists;
-    if (!there)
+    if (!there && error.code != Code::kConflict)  // another server reconciles the same role
       LOG(kWarn, "apiserver: cannot create a bootstrap object", kv("error", error.message));
     owner_.written(*this, there);
   }
@@ -202,7 +196,8 @@ void Bootstrap::add_steps() {
   steps_.push_back(
       {&api::kServiceCIDR, "", "kubernetes", cidr_body(parts_.addresses.ranges()), false});
   for (DefaultObject& each : rbac_defaults())
-    steps_.push_back({each.kind, "", std::move(each.name), std::move(each.body), false});
+    steps_.push_back(
+        {each.kind, std::move(each.ns), std::move(each.name), std::move(each.body), false});
   add_extension_steps();
   const Address server = split_address(parts_.options.server_address);
   const std::string service = service_body(parts_.addresses.first().text(), server.port);
@@ -231,8 +226,6 @@ void Bootstrap::add_extension_steps() {
   }
   steps_.push_back({&api::kConfigMap, "kube-system", "extension-apiserver-authentication",
                     authentication_map(parts_.options.ca_pem), true});
-  steps_.push_back({&api::kRole, "kube-system", "extension-apiserver-authentication-reader",
-                    std::string(kAuthenticationReader), false});
 }
 
 // A round of all that is missing; what waits for a namespace of the round is tried in the next.
@@ -241,8 +234,10 @@ void Bootstrap::next() {
   writes_.clear();
   std::vector<Step> later;
   for (Step& step : steps_) {
-    const bool there = static_cast<bool>(parts_.store.get(*step.kind, step.ns, step.name));
-    if (there && !step.update) continue;
+    const api::ObjectRef stored = parts_.store.get(*step.kind, step.ns, step.name);
+    const bool reconciles = stored && step.kind->group == api::kRole.group;
+    step.reconciled = reconciles ? reconcile_rbac(*stored, step.body) : std::string();
+    if (stored && !step.update && step.reconciled.empty()) continue;
     const bool early = !step.ns.empty() && !parts_.store.get(api::kNamespace, {}, step.ns);
     if (early) {
       later.push_back(std::move(step));
@@ -270,7 +265,7 @@ void Bootstrap::submit(Write& write) {
   request.resource = std::string(step.kind->plural);
   request.ns = step.ns;
   if (there) request.name = step.name;
-  request.http.body = step.body;
+  request.http.body = step.reconciled.empty() ? step.body : step.reconciled;
   request.user = {"system:apiserver", "", {"system:masters"}, {}};
   parts_.pipeline.start_trusted(write);
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The objects that every cluster has: four namespaces, the Service by which Pods find the API
 // server, roles and bindings, two priority classes. Made at first start; the endpoints follow the
-// server's address at every start. What Pods, nodes and clients cannot do without comes
-// back when somebody deletes it with all others.
+// server's address, and roles get their missing rules, at every start. What Pods, nodes and clients
+// cannot do without comes back when somebody deletes it with all others.
 #pragma once
 
 #include <memory>
@@ -32,7 +32,8 @@ class Bootstrap final : port::Alarm, api::Feed {
     std::string ns;
     std::string name;
     std::string body;
-    bool update;  // replace what is there; else leave it
+    bool update;                  // replace what is there; else leave it
+    std::string reconciled = {};  // of a role or binding that is there and lacks something
   };
   void add_steps();
   void add_extension_steps();

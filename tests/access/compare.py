@@ -7,6 +7,7 @@ import os
 import sys
 
 import probes
+import roles
 import servers
 import special_cases
 
@@ -95,17 +96,22 @@ def main():
     coracle = servers.coracle()
     resources = coracle.discover()
     problems = {"fixtures": []}
+    our_roles = roles.read(coracle.root)
     ours = run_probes(coracle, resources, problems["fixtures"])
     if "--live" in sys.argv or "--record" in sys.argv:
-        theirs = run_probes(servers.upstream(), resources, problems["fixtures"])
+        upstream = servers.upstream()
+        their_roles = roles.read(upstream.root)
+        theirs = run_probes(upstream, resources, problems["fixtures"])
         if "--record" in sys.argv:
             with open(RECORDING, "w", encoding="utf-8") as file:
                 file.write(recording_of(theirs))
+            roles.record(their_roles)
         recorded = read_recording()
         problems["upstream.txt"] = [f"outdated: {' '.join(key)}: {answer}" for key, (outcome, answer) in theirs.items()
                                     if recorded[key][0] != outcome]
     else:
-        theirs = read_recording()
+        theirs, their_roles = read_recording(), roles.recorded()
+    problems["default roles"] = roles.compare(our_roles, their_roles)
     problems.update(compare(ours, theirs))
     for name, found in problems.items():
         print(f"{name} {'FAILED' if found else 'ok'}")

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/auth/rbac_defaults.h"
 
+#include <algorithm>
+
+#include "apiserver/auth/rbac.h"
 #include "base/bytes.h"
 #include "json/writer.h"
 
 namespace coracle::apiserver {
 namespace {
 
-// Comma-separated sets; "-" is the core group. Rows of one role follow each other.
+// Comma-separated sets; "-" is the core group. Rows of one role follow each other. A name with a
+// slash is NAMESPACE/NAME of a Role. Rules for groups that are not served are here too: nobody may
+// grant what they do not hold, so a namespace's admin needs them to install a chart that has them.
 struct Row {
   const char* role;
   const char* verbs = "";
@@ -26,6 +31,10 @@ constexpr const char* kToView = "system:aggregate-to-view";
 constexpr const char* kManager = "system:kube-controller-manager";
 constexpr const char* kScheduler = "system:kube-scheduler";
 constexpr const char* kNode = "system:node";
+constexpr const char* kManagerLock = "kube-system/system::leader-locking-kube-controller-manager";
+constexpr const char* kSchedulerLock = "kube-system/system::leader-locking-kube-scheduler";
+constexpr const char* kAuthenticationReader =
+    "kube-system/extension-apiserver-authentication-reader";
 
 constexpr Row kRows[] = {
     {"cluster-admin", "*", "*", "*"},
@@ -52,6 +61,10 @@ constexpr Row kRows[] = {
     {kToEdit, kWrite, "policy", "poddisruptionbudgets"},
     {kToEdit, kWrite, "networking.k8s.io", "ingresses,networkpolicies"},
     {kToEdit, kAll, "coordination.k8s.io", "leases"},
+    {kToEdit, kWrite, "extensions",
+     "daemonsets,deployments,deployments/rollback,deployments/scale,ingresses,networkpolicies,"
+     "replicasets,replicasets/scale,replicationcontrollers/scale"},
+    {kToEdit, kWrite, "resource.k8s.io", "resourceclaims,resourceclaimtemplates"},
     {kToView, kRead, "-",
      "configmaps,endpoints,persistentvolumeclaims,persistentvolumeclaims/status,pods,"
      "replicationcontrollers,replicationcontrollers/scale,serviceaccounts,services,"
@@ -70,6 +83,12 @@ constexpr Row kRows[] = {
     {kToView, kRead, "batch", "cronjobs,cronjobs/status,jobs,jobs/status"},
     {kToView, kRead, "policy", "poddisruptionbudgets,poddisruptionbudgets/status"},
     {kToView, kRead, "networking.k8s.io", "ingresses,ingresses/status,networkpolicies"},
+    {kToView, kRead, "extensions",
+     "daemonsets,daemonsets/status,deployments,deployments/scale,deployments/status,ingresses,"
+     "ingresses/status,networkpolicies,replicasets,replicasets/scale,replicasets/status,"
+     "replicationcontrollers/scale"},
+    {kToView, kRead, "resource.k8s.io",
+     "resourceclaims,resourceclaims/status,resourceclaimtemplates"},
     {"system:auth-delegator", "create", "authentication.k8s.io", "tokenreviews"},
     {"system:auth-delegator", "create", "authorization.k8s.io", "subjectaccessreviews"},
     {"system:basic-user", "create", "authorization.k8s.io",
@@ -90,6 +109,7 @@ constexpr Row kRows[] = {
     {"system:discovery", "get", "", "", "",
      "/api,/api/*,/apis,/apis/*,/healthz,/livez,/openapi,/openapi/*,/readyz,/version,/version/"},
     {"system:heapster", kRead, "-", "events,namespaces,nodes,pods"},
+    {"system:heapster", kRead, "extensions", "deployments"},
     {"system:kube-aggregator", kRead, "-", "endpoints,services"},
     {kManager, "create,patch,update", "-,events.k8s.io", "events"},
     {kManager, "create", "coordination.k8s.io", "leases"},
@@ -118,6 +138,11 @@ constexpr Row kRows[] = {
     {kScheduler, "update", "-", "pods/finalizers"},
     {kScheduler, "create", "authentication.k8s.io", "tokenreviews"},
     {kScheduler, "create", "authorization.k8s.io", "subjectaccessreviews"},
+    {kScheduler, kAll, "coordination.k8s.io", "leasecandidates"},
+    {kScheduler, kRead, "extensions", "replicasets"},
+    {kScheduler, kRead, "resource.k8s.io", "deviceclasses,resourceslices"},
+    {kScheduler, "get,list,patch,update,watch", "resource.k8s.io",
+     "resourceclaims,resourceclaims/status"},
     {"system:kubelet-api-admin", "get,list,proxy,watch", "-", "nodes"},
     {"system:kubelet-api-admin", "*", "-",
      "nodes/configz,nodes/healthz,nodes/log,nodes/metrics,nodes/pods,nodes/proxy,nodes/stats"},
@@ -147,6 +172,8 @@ constexpr Row kRows[] = {
     {kNode, kRead, "storage.k8s.io", "csidrivers"},
     {kNode, "create,delete,get,patch,update", "storage.k8s.io", "csinodes"},
     {kNode, kRead, "node.k8s.io", "runtimeclasses"},
+    {kNode, "get", "resource.k8s.io", "resourceclaims"},
+    {kNode, "deletecollection", "resource.k8s.io", "resourceslices"},
     {"system:node-bootstrapper", "create,get,list,watch", "certificates.k8s.io",
      "certificatesigningrequests"},
     {"system:node-problem-detector", "get", "-", "nodes"},
@@ -171,6 +198,14 @@ constexpr Row kRows[] = {
     {"system:volume-scheduler", "get,list,patch,update,watch", "-", "persistentvolumes"},
     {"system:volume-scheduler", kRead, "storage.k8s.io", "storageclasses"},
     {"system:volume-scheduler", "get,list,patch,update,watch", "-", "persistentvolumeclaims"},
+    {kAuthenticationReader, kRead, "-", "configmaps", "extension-apiserver-authentication"},
+    {kManagerLock, "watch", "-", "configmaps"},
+    {kManagerLock, "get,update", "-", "configmaps", "kube-controller-manager"},
+    {kManagerLock, "create,get,list,update,watch", "coordination.k8s.io", "leasecandidates,leases"},
+    {kSchedulerLock, "watch", "-", "configmaps"},
+    {kSchedulerLock, "get,update", "-", "configmaps", "kube-scheduler"},
+    {kSchedulerLock, "create,get,list,update,watch", "coordination.k8s.io",
+     "leasecandidates,leases"},
 };
 
 // Which label makes a role part of which other.
@@ -192,13 +227,15 @@ struct Given {
   std::string_view role;
   std::string_view kind;
   std::string_view subjects;
+  std::string_view accounts = {};  // further subjects: ServiceAccounts of kube-system
+  std::string_view name = {};      // if it is not that of the role
 };
 constexpr Given kGiven[] = {
     {"cluster-admin", "Group", "system:masters"},
     {"system:basic-user", "Group", "system:authenticated"},
     {"system:discovery", "Group", "system:authenticated"},
     {kManager, "User", kManager},
-    {"system:kube-dns", "ServiceAccount", "kube-dns"},
+    {"system:kube-dns", "", "", "kube-dns"},
     {kScheduler, "User", kScheduler},
     {"system:monitoring", "Group", "system:monitoring"},
     {kNode, "", ""},
@@ -206,9 +243,24 @@ constexpr Given kGiven[] = {
     {"system:public-info-viewer", "Group", "system:authenticated,system:unauthenticated"},
     {"system:service-account-issuer-discovery", "Group", "system:serviceaccounts"},
     {"system:volume-scheduler", "User", kScheduler},
+    {kAuthenticationReader, "User", "system:kube-controller-manager,system:kube-scheduler", "",
+     "system::extension-apiserver-authentication-reader"},
+    {kManagerLock, "User", kManager, "kube-controller-manager,leader-election-controller"},
+    {kSchedulerLock, "User", kScheduler, "kube-scheduler"},
 };
 
 constexpr std::string_view kGroup = "rbac.authorization.k8s.io";
+
+constexpr std::string_view kAutoUpdate = "rbac.authorization.kubernetes.io/autoupdate";
+
+std::string_view namespace_of(std::string_view role) {
+  const size_t slash = role.find('/');
+  return role.substr(0, slash == std::string_view::npos ? 0 : slash);
+}
+
+std::string_view name_of(std::string_view role) {
+  return role.substr(role.find('/') + 1);
+}
 
 const Aggregated* aggregation(std::string_view role) {
   for (const Aggregated& each : kAggregated) {
@@ -234,7 +286,7 @@ void write_head(json::Writer& out, std::string_view kind, std::string_view name)
   out.member("name", name);
   out.key("annotations");
   out.begin_object();
-  out.member("rbac.authorization.kubernetes.io/autoupdate", "true");
+  out.member(kAutoUpdate, "true");
   out.end_object();
   out.key("labels");
   out.begin_object();
@@ -272,10 +324,11 @@ void write_aggregation(json::Writer& out, std::string_view label) {
 }
 
 DefaultObject role_object(std::string_view name) {
+  const api::Kind& kind = namespace_of(name).empty() ? api::kClusterRole : api::kRole;
   std::string text;
   json::Writer out(text);
   out.begin_object();
-  write_head(out, "ClusterRole", name);
+  write_head(out, kind.name, name_of(name));
   const Aggregated* part = aggregation(name);
   if (part != nullptr && !part->gathers.empty()) write_aggregation(out, part->gathers);
   out.key("rules");
@@ -285,7 +338,7 @@ DefaultObject role_object(std::string_view name) {
   }
   out.end_array();
   out.end_object();
-  return {&api::kClusterRole, std::string(name), std::move(text)};
+  return {&kind, std::string(namespace_of(name)), std::string(name_of(name)), std::move(text)};
 }
 
 void write_subject(json::Writer& out, std::string_view kind, std::string_view name) {
@@ -300,26 +353,78 @@ void write_subject(json::Writer& out, std::string_view kind, std::string_view na
   out.end_object();
 }
 
+void write_subjects(json::Writer& out, std::string_view kind, std::string_view names) {
+  if (names.empty()) return;
+  for (const std::string_view name : split(names, ','))
+    write_subject(out, kind, name);
+}
+
 DefaultObject binding_object(const Given& given) {
+  const std::string_view ns = namespace_of(given.role);
+  const std::string_view name = given.name.empty() ? name_of(given.role) : given.name;
+  const api::Kind& kind = ns.empty() ? api::kClusterRoleBinding : api::kRoleBinding;
   std::string text;
   json::Writer out(text);
   out.begin_object();
-  write_head(out, "ClusterRoleBinding", given.role);
+  write_head(out, kind.name, name);
   out.key("roleRef");
   out.begin_object();
   out.member("apiGroup", kGroup);
-  out.member("kind", "ClusterRole");
-  out.member("name", given.role);
+  out.member("kind", ns.empty() ? "ClusterRole" : "Role");
+  out.member("name", name_of(given.role));
   out.end_object();
-  if (!given.kind.empty()) {
+  if (!given.subjects.empty() || !given.accounts.empty()) {
     out.key("subjects");
     out.begin_array();
-    for (std::string_view name : split(given.subjects, ','))
-      write_subject(out, given.kind, name);
+    write_subjects(out, given.kind, given.subjects);
+    write_subjects(out, "ServiceAccount", given.accounts);
     out.end_array();
   }
   out.end_object();
-  return {&api::kClusterRoleBinding, std::string(given.role), std::move(text)};
+  return {&kind, std::string(ns), std::string(name), std::move(text)};
+}
+
+bool has_item(json::Node list, json::Node item) {
+  for (const json::Node each : list) {
+    if (json::equal(each, item)) return true;
+  }
+  return false;
+}
+
+// Each says whether it added anything.
+bool add_missing_items(json::Node object, json::Node list) {
+  bool added = false;
+  for (const json::Node item : list) {
+    if (has_item(object[list.key()], item)) continue;
+    object.array(list.key()).append(item);
+    added = true;
+  }
+  return added;
+}
+
+bool add_missing_entries(json::Node object, json::Node map) {
+  bool added = false;
+  for (const json::Node entry : map) {
+    if (object[map.key()][entry.key()]) continue;
+    object.object(map.key()).set(entry.key(), entry);
+    added = true;
+  }
+  return added;
+}
+
+bool add_missing_rules(json::Node role, json::Node wanted) {
+  const Rules held = rules_of(role);
+  const Rules rules = rules_of(wanted);
+  bool added = false;
+  size_t at = 0;
+  for (const json::Node rule : wanted["rules"]) {
+    const PolicyRule& parsed = rules[at++];
+    std::string missing;
+    if (has_item(role["rules"], rule) || covers(held, {parsed}, missing)) continue;
+    role.array("rules").append(rule);
+    added = true;
+  }
+  return added;
 }
 
 }  // namespace
@@ -334,6 +439,25 @@ std::vector<DefaultObject> rbac_defaults() {
   for (const Given& given : kGiven)
     all.push_back(binding_object(given));
   return all;
+}
+
+std::string reconcile_rbac(const api::Object& stored, std::string_view default_body) {
+  json::Tree stored_tree;
+  json::Tree default_tree;
+  const json::Node object = stored.parse(stored_tree);
+  const json::Node metadata = object["metadata"];
+  const json::Node wanted = default_tree.parse(default_body).value();
+  if (metadata["annotations"][kAutoUpdate].string() == "false" || stored.deleting()) return {};
+  // The subjects were never meant to have another role.
+  if (wanted["roleRef"] && !json::equal(object["roleRef"], wanted["roleRef"])) return {};
+  bool added = add_missing_entries(metadata, wanted["metadata"]["labels"]);
+  added |= add_missing_entries(metadata, wanted["metadata"]["annotations"]);
+  added |= add_missing_rules(object, wanted);
+  added |= add_missing_items(object, wanted["subjects"]);
+  if (const json::Node aggregation = wanted["aggregationRule"]; aggregation)
+    added |=
+        add_missing_items(object.object("aggregationRule"), aggregation["clusterRoleSelectors"]);
+  return added ? json::write(object) : std::string();
 }
 
 }  // namespace coracle::apiserver
