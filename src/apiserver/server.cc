@@ -35,6 +35,9 @@
 #include "base/limits.h"
 #include "base/list.h"
 #include "base/log.h"
+#include "cel/time_zones.h"
+#include "http/gzip.h"
+#include "port/disk.h"
 #include "streams/detached_sessions.h"
 #include "streams/relay.h"
 
@@ -87,7 +90,7 @@ bool leads_to_revoked_node(const api::State& state, const Request& request) {
 
 }  // namespace
 
-class ApiServer::State final : public api::Feed, public port::TurnEnd {
+class ApiServer::State final : public api::Feed, public port::TurnEnd, public TimeZones {
  public:
   State(port::Clock& clock,
         port::Random& random,
@@ -95,6 +98,11 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd {
         api::PodLogs* logs,
         ServerOptions options);
   ~State();
+
+  std::string read_zone_file(const std::string& path, size_t bytes_max) const override {
+    Result<std::string> text = parts.disk->read_file(path, bytes_max);
+    return text ? std::move(*text) : std::string();
+  }
 
   class HttpExchange;
   void begin(http::Request&& request, http::Response& response);
@@ -214,7 +222,15 @@ void ApiServer::State::HttpExchange::send(int status,
     encoded = api::protobuf_answer(body);
     if (encoded && !encoded->empty()) type = kProtobuf;
   }
-  response_.answer(status, type, encoded && !encoded->empty() ? *encoded : body, headers);
+  if (encoded && !encoded->empty()) body = *encoded;
+  std::string compressed;
+  if (body.size() > http::kGzipBytesMin &&
+      http::accepts_gzip(request.http.header("accept-encoding"))) {
+    body = compressed = http::gzip(body);
+    headers.push_back({"content-encoding", "gzip"});
+    headers.push_back({"vary", "Accept-Encoding"});
+  }
+  response_.answer(status, type, body, headers);
   state_.end(*this);
 }
 
@@ -291,6 +307,7 @@ ApiServer::State::State(port::Clock& clock,
 }
 
 ApiServer::State::~State() {
+  if (parts.disk != nullptr) cel::use_time_zones(nullptr);
   parts.store.unsubscribe(*this);
   parts.clock.cancel_turn_end(*this);
   while (HttpExchange* exchange = running.front()) {
@@ -432,6 +449,7 @@ void ApiServer::use_usages(api::Usages* usages) {
 }
 void ApiServer::use_zones_of(port::Disk& disk) {
   state_->parts.disk = &disk;
+  cel::use_time_zones(state_.get());
 }
 void ApiServer::use_audit(AuditSink* audit) {
   state_->audit = audit;

@@ -21,22 +21,35 @@ bool accepts_gzip(std::string_view accept_encoding) {
   return false;
 }
 
-std::string gzip(std::string_view bytes) {
-  constexpr int kGzipWindowBits = 15 + 16;
-  constexpr int kMemoryLevel = 8;
-  z_stream stream{};
+GzipStream::GzipStream() : stream_(std::make_unique<z_stream>()) {
+  constexpr int kGzipWindowBits = 13 + 16;
+  constexpr int kMemoryLevel = 6;
   // Fails only without memory or with another zlib than the header's.
-  ASSERT(deflateInit2(&stream, Z_BEST_SPEED, Z_DEFLATED, kGzipWindowBits, kMemoryLevel,
+  ASSERT(deflateInit2(stream_.get(), Z_BEST_SPEED, Z_DEFLATED, kGzipWindowBits, kMemoryLevel,
                       Z_DEFAULT_STRATEGY) == Z_OK);
-  std::string out(deflateBound(&stream, static_cast<uLong>(bytes.size())), '\0');
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
-  stream.avail_in = static_cast<uInt>(bytes.size());
-  stream.next_out = reinterpret_cast<Bytef*>(out.data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  ASSERT(deflate(&stream, Z_FINISH) == Z_STREAM_END);
-  out.resize(stream.total_out);
-  deflateEnd(&stream);
+}
+
+GzipStream::~GzipStream() {
+  deflateEnd(stream_.get());
+}
+
+std::string GzipStream::compress(std::string_view bytes, bool last) {
+  constexpr uInt kStep = 16 * 1024;
+  std::string out;
+  stream_->next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
+  stream_->avail_in = static_cast<uInt>(bytes.size());
+  do {
+    out.resize(out.size() + kStep);
+    stream_->next_out = reinterpret_cast<Bytef*>(out.data() + out.size() - kStep);
+    stream_->avail_out = kStep;
+    ASSERT(deflate(stream_.get(), last ? Z_FINISH : Z_NO_FLUSH) != Z_STREAM_ERROR);
+    out.resize(out.size() - stream_->avail_out);
+  } while (stream_->avail_out == 0);
   return out;
+}
+
+std::string gzip(std::string_view bytes) {
+  return GzipStream().compress(bytes, true);
 }
 
 }  // namespace coracle::http

@@ -33,7 +33,8 @@ ListStream::ListStream(Parts& parts,
       plan_(std::move(plan)),
       version_(rows->version()),
       limit_(exchange.request.options.limit),
-      measures_(plan_.protobuf) {
+      measures_(plan_.protobuf),
+      accepts_gzip_(http::accepts_gzip(exchange.request.http.header("accept-encoding"))) {
   read(std::move(rows));
 }
 
@@ -121,37 +122,54 @@ Result<ShownRows::Read> ListStream::step() {
   return read;
 }
 
+// The first chunk decides whether the answer is compressed.
+size_t ListStream::chunk_bytes() const {
+  return accepts_gzip_ && !started_ && !measures_ ? http::kGzipBytesMin + 1
+                                                  : limits::kListChunkBytes;
+}
+
 void ListStream::pump() {
   for (;;) {
-    while (chunk_.size() < limits::kListChunkBytes) {
+    while (chunk_.size() < chunk_bytes()) {
       const Result<ShownRows::Read> read = step();
       if (!read) return give_up(read.error());
       if (*read == ShownRows::Read::kWait) return;
       if (*read == ShownRows::Read::kEnd) return finish();
     }
     if (measures_) return measure();
-    send_chunk();
+    send_chunk(false);
     if (exchange_.response()->backlog() >= limits::kSendBufferBytesMax) return;
+    if (gzip_) return yield();  // many chunks would fit into the send buffer
   }
 }
 
-void ListStream::send_chunk() {
+void ListStream::send_chunk(bool last) {
   http::Response& response = *exchange_.response();
   if (!started_) {
-    const http::Header headers[] = {
+    std::vector<http::Header> headers = {
         {"content-type", std::string(plan_.protobuf ? kProtobuf : text_type(exchange_.request))},
         {"cache-control", "no-cache, private"}};
+    if (accepts_gzip_) {
+      gzip_ = std::make_unique<http::GzipStream>();
+      headers.push_back({"content-encoding", "gzip"});
+      headers.push_back({"vary", "Accept-Encoding"});
+    }
     response.start(200, headers);
     started_ = true;
   }
-  response.write(chunk_);
+  if (gzip_) chunk_ = gzip_->compress(chunk_, last);
+  if (!chunk_.empty()) response.write(chunk_);
   chunk_.clear();
 }
 
-// Others have their turn before the next chunk is measured.
 void ListStream::measure() {
   measured_ += chunk_.size();
   chunk_.clear();
+  yield();
+}
+
+// Others have their turn before the next chunk is made.
+void ListStream::yield() {
   if (!timer_) timer_ = parts_.clock.timer(*this);
   timer_->arm(parts_.clock.now());
 }
@@ -162,9 +180,10 @@ void ListStream::finish() {
   if (!started_) {
     Reply reply;
     reply.text = std::move(chunk_);
+    if (plan_.protobuf) reply.content_type = kProtobuf;
     return exchange_.reply(std::move(reply));
   }
-  send_chunk();
+  send_chunk(true);
   exchange_.response()->finish();
   exchange_.close();
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The answer of a LIST on its way: rows, shaped one by one and sent in chunks. The next chunk is
 // made when the last one has left, so memory does not grow with the list. A list that fits into one
-// chunk is sent whole.
+// chunk is sent whole. A long one is compressed if the client accepts that.
 #pragma once
 
 #include <memory>
@@ -10,6 +10,7 @@
 #include "apiserver/extension/shown_rows.h"
 #include "apiserver/format.h"
 #include "apiserver/rest/selection.h"
+#include "http/gzip.h"
 
 namespace coracle::apiserver {
 
@@ -45,7 +46,9 @@ class ListStream final : public Stream, port::Alarm {
   Result<ShownRows::Read> step();
   void pump();
   void on_alarm(port::Timer&) override { pump(); }
-  void send_chunk();
+  size_t chunk_bytes() const;
+  void send_chunk(bool last);
+  void yield();
   void finish();
   void measure();
   void finish_measuring();
@@ -65,6 +68,8 @@ class ListStream final : public Stream, port::Alarm {
   bool measures_;         // nothing is sent yet
   size_t measured_ = 0;   // bytes
   std::string metadata_;  // at the end of a protobuf list
+  const bool accepts_gzip_;
+  std::unique_ptr<http::GzipStream> gzip_;
   std::unique_ptr<port::Timer> timer_;
 };
 
