@@ -184,6 +184,11 @@ Result<Variables> pod_variables(const api::State& state,
   }
   for (const json::Node entry : container["env"])
     TRY(add_one(variables, reader, entry, pod, container, place));
+  for (const auto& [name, value] : variables) {
+    if (value.find('\0') == std::string::npos) continue;
+    return fail(Code::kBadRequest, join({"environment variable ", name,
+                                         " contains a NUL byte; mount the value as a file"}));
+  }
   return variables;
 }
 

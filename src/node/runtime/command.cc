@@ -47,8 +47,11 @@ Result<std::string> joining_process(port::Disk& disk,
   process.set("terminal", terminal);
   const json::Node arguments = process.array("args");
   arguments.clear();
-  for (const std::string& word : words)
+  for (const std::string& word : words) {
+    if (word.find('\0') != std::string::npos)
+      return fail(Code::kBadRequest, "an argument of the command contains a NUL byte");
     arguments.append(std::string_view(word));
+  }
   if (terminal) add_terminal_type(process.array("env"));
   return json::write(process);
 }
