@@ -237,6 +237,7 @@ Result<api::ObjectRef> StateMachine::find(const api::Kind& kind,
                                           std::string_view name) const {
   slices_.count_read();
   std::string key = api::storage_key(kind, ns, name);
+  if (key.ends_with('/')) return api::ObjectRef();  // no object's key; recent_ has lists under it
   const bool often =
       std::ranges::find(kAskedOften, &kind) != std::end(kAskedOften) || recent_.is_repeated(key);
   if (const Recent::Objects* known = often ? recent_.find(key) : nullptr) return known->front();

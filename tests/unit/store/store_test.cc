@@ -157,6 +157,17 @@ TEST_F(StoreTest, ABackgroundWriteSharesTheSyncOfTheNextOne) {
   EXPECT_EQ(bench.store->figures().appends, appends + 1);
 }
 
+TEST_F(StoreTest, RepeatedReadsSeeEachWriteAndNoList) {
+  const uint64_t version = bench.put("a", "1");
+  api::for_each(*bench.store, api::kConfigMap, "n", [](const api::ObjectRef&) {});
+  for (int i = 0; i < 4; ++i)
+    EXPECT_FALSE(bench.store->get(api::kConfigMap, "n", ""));
+  for (int i = 0; i < 4; ++i)
+    EXPECT_EQ(bench.store->get(api::kConfigMap, "n", "a")->version(), version);
+  const uint64_t changed = bench.put("a", "2", version);
+  EXPECT_EQ(bench.store->get(api::kConfigMap, "n", "a")->version(), changed);
+}
+
 TEST_F(StoreTest, AnIdleStoreSleeps) {
   bench.put("a", "1");
   bench.world.run_for(minutes(11));
