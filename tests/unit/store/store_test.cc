@@ -159,13 +159,13 @@ TEST_F(StoreTest, ABackgroundWriteSharesTheSyncOfTheNextOne) {
 
 TEST_F(StoreTest, RepeatedReadsSeeEachWriteAndNoList) {
   const uint64_t version = bench.put("a", "1");
-  api::for_each(*bench.store, api::kConfigMap, "n", [](const api::ObjectRef&) {});
+  api::for_each(*bench.store, api::kConfigMap, "d", [](const api::ObjectRef&) {});
   for (int i = 0; i < 4; ++i)
-    EXPECT_FALSE(bench.store->get(api::kConfigMap, "n", ""));
+    EXPECT_FALSE(bench.store->get(api::kConfigMap, "d", ""));
   for (int i = 0; i < 4; ++i)
-    EXPECT_EQ(bench.store->get(api::kConfigMap, "n", "a")->version(), version);
+    EXPECT_EQ(bench.store->get(api::kConfigMap, "d", "a")->version(), version);
   const uint64_t changed = bench.put("a", "2", version);
-  EXPECT_EQ(bench.store->get(api::kConfigMap, "n", "a")->version(), changed);
+  EXPECT_EQ(bench.store->get(api::kConfigMap, "d", "a")->version(), changed);
 }
 
 TEST_F(StoreTest, AnIdleStoreSleeps) {
