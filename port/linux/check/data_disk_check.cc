@@ -18,6 +18,7 @@
 namespace coracle::port_linux {
 namespace {
 
+constexpr int kDiskTimeoutMs = 10'000;  // as kDiskHangs says
 constexpr const char* kFailingDiskRemedy =
     "look for disk errors with `dmesg`; reboot to check the file system, and replace a failing "
     "card";
@@ -61,7 +62,8 @@ Outcome probe_without_writing(const std::string& directory, const char*) {
   return write_failure(directory, errno);
 }
 
-Finding try_data_disk(const Probe& probe, const std::string& directory) {
+Finding try_data_disk(Probe probe, const std::string& directory) {
+  probe.timeout_ms = kDiskTimeoutMs;
   Outcome outcome = run_in_child(probe, directory);
   if (outcome.timed_out) outcome = {false, join({directory, kDiskHangs}), kFailingDiskRemedy};
   return {"writable data-dir", "", true, outcome.present, outcome.detail, outcome.remedy};

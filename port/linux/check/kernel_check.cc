@@ -20,7 +20,6 @@
 namespace coracle::port_linux {
 namespace {
 
-constexpr int kPatienceMs = 10'000;  // a module may have to be loaded from slow flash
 constexpr size_t kAnswerBytesMax = 4096;
 constexpr bool kNeeded = true;
 constexpr bool kWanted = false;  // "limited" without it
@@ -33,6 +32,13 @@ constexpr std::string_view kUpperRemedy =
 constexpr std::string_view kIp6Remedy =
     "build the kernel with CONFIG_IPV6 CONFIG_NF_TABLES_IPV6 CONFIG_NFT_FIB_IPV6; if it is, take "
     "ipv6.disable=1 off the kernel's command line";
+// These failures say nothing about the kernel's options.
+constexpr const char* kTimeoutRemedy =
+    "run the check again when the machine is less busy; if this repeats, look in `dmesg` for a "
+    "disk or a module that hangs";
+constexpr const char* kEndedEarlyRemedy =
+    "run the check again; if this repeats, look in `dmesg` for a crash or a lack of memory";
+constexpr const char* kScratchRemedy = "make that directory writable, and run the check again";
 
 constexpr Probe kProbes[] = {
     {"network namespace", "NET_NS", kNeeded, probe_namespace, "net"},
@@ -92,7 +98,7 @@ std::string written(const Outcome& outcome) {
 
 Outcome read_back(std::string_view text) {
   const std::vector<std::string_view> parts = split(text, '\0');
-  if (parts.size() != 3) return {false, "the probe ended early", {}};
+  if (parts.size() != 3) return {false, "the probe ended early", kEndedEarlyRemedy};
   return {parts[0] == "1", std::string(parts[1]), std::string(parts[2])};
 }
 
@@ -105,12 +111,14 @@ Outcome read_back(std::string_view text) {
 }
 
 // Reads until the child closes its end; a child that hangs is given up.
-std::optional<std::string> listen_to(int from) {
+std::optional<std::string> listen_to(int from, int timeout_ms) {
   std::string text;
   std::array<char, 512> some{};
   while (text.size() < kAnswerBytesMax) {
     pollfd waiting{from, POLLIN, 0};
-    if (::poll(&waiting, 1, kPatienceMs) <= 0) return std::nullopt;
+    const int ready = ::poll(&waiting, 1, timeout_ms);
+    if (ready < 0 && errno == EINTR) continue;
+    if (ready <= 0) return std::nullopt;
     const ssize_t got = ::read(from, some.data(), some.size());
     if (got <= 0) break;
     text.append(some.data(), static_cast<size_t>(got));
@@ -126,6 +134,24 @@ std::string usual_remedy(std::string_view symbol) {
   return text;
 }
 
+// Empty if the error may mean that the kernel lacks the feature.
+const char* remedy_for(int errno_value) {
+  switch (errno_value) {
+    case EPERM:
+    case EACCES:
+      return "run as root on the machine itself, not in a container";
+    case ENOMEM:
+    case EAGAIN:
+    case EMFILE:
+    case ENFILE:
+      return "free memory, processes or open files, and run the check again";
+    case ENOSPC:
+      return "free space in data-dir, or raise the namespace limits in /proc/sys/user";
+    default:
+      return "";
+  }
+}
+
 }  // namespace
 
 Outcome works(std::string detail) {
@@ -133,9 +159,7 @@ Outcome works(std::string detail) {
 }
 
 Outcome refused(std::string_view what, int errno_value) {
-  const std::string why = join({what, ": ", std::strerror(errno_value)});
-  const bool forbidden = errno_value == EPERM || errno_value == EACCES;
-  return {false, why, forbidden ? "run as root on the machine itself, not in a container" : ""};
+  return {false, join({what, ": ", std::strerror(errno_value)}), remedy_for(errno_value)};
 }
 
 Outcome run_in_child(const Probe& probe, const std::string& scratch) {
@@ -147,10 +171,14 @@ Outcome run_in_child(const Probe& probe, const std::string& scratch) {
   if (child < 0) return refused("fork", errno);
   if (child == 0) answer(probe, scratch, to.get());
   to.reset();
-  const std::optional<std::string> text = listen_to(from.get());
+  const std::optional<std::string> text = listen_to(from.get(), probe.timeout_ms);
   ::kill(child, SIGKILL);  // done anyway, unless it hung
   // One that waits for a disk does not die, and is left to init.
-  if (!text) return {false, "the probe did not finish within 10 s", {}, true};
+  if (!text) {
+    const std::string limit = std::to_string(probe.timeout_ms / 1000);
+    return {false, join({"unknown: the probe did not finish within ", limit, " s"}), kTimeoutRemedy,
+            true};
+  }
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
@@ -166,13 +194,14 @@ Finding try_probe(const Probe& probe, const std::string& scratch_directory) {
   const bool has_scratch = ::mkdtemp(scratch.data()) != nullptr;
   Outcome outcome = has_scratch ? run_in_child(probe, scratch)
                                 : refused("directory in " + scratch_directory, errno);
+  if (!has_scratch && outcome.remedy.empty()) outcome.remedy = kScratchRemedy;
   Fd parent(::open(scratch_directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (has_scratch && parent.valid())
     static_cast<void>(remove_beneath(parent.get(), scratch.substr(scratch.rfind('/') + 1)));
   Finding finding{
       probe.feature, probe.symbol, probe.needed, outcome.present, std::move(outcome.detail), {}};
   if (finding.present) return finding;
-  if (!probe.without.empty()) finding.detail += join({"; ", probe.without});
+  if (!probe.without.empty() && !outcome.timed_out) finding.detail += join({"; ", probe.without});
   finding.remedy = std::move(outcome.remedy);
   if (finding.remedy.empty()) finding.remedy = std::string(probe.remedy);
   if (finding.remedy.empty()) finding.remedy = usual_remedy(probe.symbol);

@@ -30,6 +30,7 @@ struct Probe {
   const char* argument = "";
   std::string_view without = {};  // what is lost
   std::string_view remedy = {};   // empty: build the kernel with the symbol
+  int timeout_ms = 60'000;        // a busy board may have to load several modules from slow flash
 };
 
 std::span<const Probe> kernel_probes();

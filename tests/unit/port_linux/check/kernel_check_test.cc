@@ -80,6 +80,23 @@ TEST_F(KernelCheck, AProbeThatDiesIsMissing) {
   EXPECT_EQ(try_probe(dying, port_.scratch()).detail, "the probe ended early");
 }
 
+TEST_F(KernelCheck, OnlyALackOfTheKernelAdvisesRebuildingIt) {
+  const auto remedy = [](decltype(Probe::run) run, const std::string& scratch) {
+    const Finding finding = try_probe({"x", "X", true, run, "", "", "", 1000}, scratch);
+    EXPECT_FALSE(finding.present);
+    return finding.remedy;
+  };
+  const auto hangs = [](const std::string&, const char*) -> Outcome { ::_exit(::pause()); };
+  const auto dies = [](const std::string&, const char*) -> Outcome { ::_exit(3); };
+  const std::string scratch = port_.scratch();
+  EXPECT_TRUE(remedy(hangs, scratch).starts_with("run the check again when the machine is less"));
+  EXPECT_TRUE(remedy(dies, scratch).starts_with("run the check again"));
+  EXPECT_TRUE(remedy(dies, scratch + "/absent").starts_with("make that directory writable"));
+  EXPECT_TRUE(refused("fork", ENOMEM).remedy.starts_with("free memory"));
+  EXPECT_TRUE(refused("unshare", ENOSPC).remedy.ends_with("/proc/sys/user"));
+  EXPECT_EQ(refused("unshare", EINVAL).remedy, "");
+}
+
 // One set of symbols, tier by tier: what the fragment sets and what the probes name.
 TEST(KernelFragment, HoldsTheSymbolsOfTheTable) {
   LinuxPort port;
