@@ -451,6 +451,9 @@ void ApiServer::use_zones_of(port::Disk& disk) {
   state_->parts.disk = &disk;
   cel::use_time_zones(state_.get());
 }
+void ApiServer::use_system_cas(port::Disk& disk, std::vector<std::string> bundles) {
+  state_->outbound.use_system_cas({&disk, std::move(bundles)});
+}
 void ApiServer::use_audit(AuditSink* audit) {
   state_->audit = audit;
 }

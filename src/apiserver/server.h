@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/pod/pod_logs.h"
 #include "api/pod/pod_streams.h"
@@ -66,6 +67,8 @@ class ApiServer final : public http::Site {
   void use_usages(api::Usages* usages);
   void use_audit(AuditSink* audit);
   void use_zones_of(port::Disk& disk);  // to refuse time zones that nobody knows
+  // For webhooks and APIServices without a caBundle, besides the cluster's CA.
+  void use_system_cas(port::Disk& disk, std::vector<std::string> bundles);
   // Replaces those of ServerOptions, and ends the streams of tokens that are no longer valid.
   void use_keys(std::string token_key_pem, std::string ca_pem);
   // Takes Service addresses into account and makes the objects every cluster has. Ready follows

@@ -43,6 +43,11 @@ Result<> check_image_settings(port::Disk& disk, const Config& config) {
   return check_registries_file(disk, config.private_registry).with("private-registry");
 }
 
+std::vector<std::string> system_ca_bundles() {
+  if (std::string bundle = variable("SSL_CERT_FILE"); !bundle.empty()) return {std::move(bundle)};
+  return {std::begin(kSystemBundles), std::end(kSystemBundles)};
+}
+
 Result<> apply_image_settings(const Config& config, node::AgentOptions& options) {
   options.data_directory = config.data_dir;
   options.eviction = TRY(node::parse_thresholds(config.eviction_hard).with("eviction-hard"));
@@ -51,9 +56,7 @@ Result<> apply_image_settings(const Config& config, node::AgentOptions& options)
                               static_cast<uint64_t>(config.image_gc_low_threshold)};
   options.registries = {config.private_registry,
                         {variable("HTTPS_PROXY"), variable("HTTP_PROXY"), variable("NO_PROXY")},
-                        {std::begin(kSystemBundles), std::end(kSystemBundles)}};
-  if (const std::string bundle = variable("SSL_CERT_FILE"); !bundle.empty())
-    options.registries.ca_bundles = {bundle};
+                        system_ca_bundles()};
   return {};
 }
 

@@ -18,6 +18,7 @@
 #include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/node_name.h"
 #include "cluster/time/clock_problem.h"
+#include "config/image_settings.h"
 #include "config/release.h"
 #include "control/health.h"
 #include "pki/join_token.h"
@@ -261,6 +262,7 @@ Result<> Server::start_api() {
     api_->use_audit(audit_.get());
   }
   api_->use_zones_of(machine_.disk());
+  api_->use_system_cas(machine_.disk(), system_ca_bundles());
   api_->start();
   logs_ = std::make_unique<nodeapi::PodLogRouter>(
       *store_, machine_.clock(), machine_.network(), machine_.random(),

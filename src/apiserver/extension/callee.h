@@ -21,7 +21,7 @@ struct Callee {
   bool secure = true;
   bool unverified = false;    // any certificate will do
   std::string server_name;    // that its certificate must bear
-  std::string authority_pem;  // whom to believe; empty: the cluster's own authority
+  std::string authority_pem;  // whom to believe; empty: the cluster's CA and the system's
   bool proves = false;        // shows our own certificate
   std::shared_ptr<const http::TlsClientContext> tls = {};  // if all that is settled already
   std::string node = {};  // where the endpoint is, if it is a Pod or a kubelet

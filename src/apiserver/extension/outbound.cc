@@ -20,6 +20,7 @@ Result<std::shared_ptr<const http::TlsClientContext>> Outbound::trust(const Call
     options.certificate_pem = agents_->identity().certificate_pem;
     options.key_pem = agents_->identity().key_pem;
   }
+  if (callee.authority_pem.empty()) return http::make_tls_client(options, system_cas_, random_);
   return http::make_tls_client(options, random_);
 }
 

@@ -11,6 +11,7 @@
 #include "apiserver/extension/callee.h"
 #include "base/list.h"
 #include "http/client.h"
+#include "http/tls/system_cas.h"
 #include "streams/relay.h"
 
 namespace coracle::apiserver {
@@ -46,6 +47,7 @@ class Outbound final : port::TurnEnd {
   Outbound& operator=(const Outbound&) = delete;
 
   void use_agents(streams::Agents& agents) { agents_ = &agents; }
+  void use_system_cas(const http::SystemCas& system_cas) { system_cas_ = system_cas; }
   // Null for plain HTTP.
   Result<std::shared_ptr<const http::TlsClientContext>> trust(const Callee& callee);
   // Errors: nobody can be called from here, or too many are being called.
@@ -71,6 +73,7 @@ class Outbound final : port::TurnEnd {
   port::Clock& clock_;
   port::Random& random_;
   const std::string& own_authority_pem_;
+  http::SystemCas system_cas_;
   streams::Agents* agents_ = nullptr;  // the way out
   std::vector<Line> kept_;
   std::vector<std::unique_ptr<http::Client>> retired_;

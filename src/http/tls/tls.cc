@@ -161,12 +161,19 @@ Result<std::shared_ptr<const TlsServerContext>> make_tls_server(const TlsServerO
 
 Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientOptions& options,
                                                                 port::Random& random) {
+  return make_tls_client(options, SystemCas(), random);
+}
+
+Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientOptions& options,
+                                                                const SystemCas& system_cas,
+                                                                port::Random& random) {
   if (options.server_name.empty() && !options.any_server) {
     return fail(Code::kInternal, "cannot verify the TLS server: no server name is configured");
   }
   auto context = std::make_shared<TlsClientContext>();
   context->server_name = options.server_name;
   context->server_subject = options.server_subject;
+  context->system_cas = system_cas;
   TlsSettings& settings = context->settings;
   TRY(settings.set_up(MBEDTLS_SSL_IS_CLIENT, random));
   settings.ignore_dates = options.ignore_dates;

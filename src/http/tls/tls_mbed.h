@@ -10,6 +10,7 @@
 #include <mbedtls/x509_crt.h>
 
 #include "base/result.h"
+#include "http/tls/system_cas.h"
 #include "http/tls/tls.h"
 #include "http/tls/tls_session.h"
 #include "http/tls/tls_tickets.h"
@@ -50,6 +51,7 @@ class TlsClientContext {
   TlsSettings settings;
   std::string server_name;
   std::string server_subject;
+  SystemCas system_cas;
   bool single_use = false;
   bool offers_tls13 = false;
   mutable TlsTicket last;  // TlsSession::remember()

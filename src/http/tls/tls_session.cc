@@ -115,6 +115,7 @@ struct TlsSession::Core {
   void note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems);
   std::string verification_failure(uint32_t problems) const;
   void check_server(const mbedtls_x509_crt& certificate, int depth, uint32_t& problems);
+  void verify_with_system_cas(mbedtls_x509_crt& chain, uint32_t& problems);
   void restore_identity();
   const mbedtls_x509_crt* peer_certificate() const;
   void check_peer();
@@ -132,6 +133,7 @@ struct TlsSession::Core {
   TicketIdentity identity;     // server side
   std::unique_ptr<ResumedCertificate> resumed_certificate;
   std::shared_ptr<TlsTicket::Saved> offered_session;  // client side, during the handshake
+  const mbedtls_x509_crt* system_anchors = nullptr;   // during verify_with_system_cas()
   uint32_t issuer_problems = 0;                       // of the server's chain above its certificate
   int alert = -1;  // that ended the handshake, if it was readable
   int error_code = 0;
@@ -167,8 +169,28 @@ int TlsSession::Core::verify(void* self,
   core.saw_certificates = true;
   *problems = (*problems & ~kTimeFlags) | core.date_problems(*certificate, depth);
   core.note_time_problems(*certificate, *problems);
-  if (core.client != nullptr) core.check_server(*certificate, depth, *problems);
+  if (core.client == nullptr) return 0;
+  core.check_server(*certificate, depth, *problems);
+  const bool is_untrusted = (*problems & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0;
+  if (depth == 0 && is_untrusted && core.system_anchors == nullptr)
+    core.verify_with_system_cas(*certificate, *problems);
   return 0;
+}
+
+// Verifies the whole chain again. Of the first result, only that for the server's name stays.
+void TlsSession::Core::verify_with_system_cas(mbedtls_x509_crt& chain, uint32_t& problems) {
+  mbedtls_x509_crt anchors;
+  mbedtls_x509_crt_init(&anchors);
+  if (load_issuers(client->system_cas, chain, anchors)) {
+    system_anchors = &anchors;
+    issuer_problems = 0;
+    validity_limit.clear();
+    uint32_t found = UINT32_MAX;  // also the result of an internal error
+    mbedtls_x509_crt_verify(&chain, &anchors, nullptr, nullptr, &found, verify, this);
+    problems = found | (problems & MBEDTLS_X509_BADCERT_CN_MISMATCH);
+    system_anchors = nullptr;
+  }
+  mbedtls_x509_crt_free(&anchors);
 }
 
 // Called from the top of the chain down to the server's own certificate, at depth 0.
@@ -182,7 +204,8 @@ void TlsSession::Core::check_server(const mbedtls_x509_crt& certificate,
     return;
   }
   // As in Go, a certificate that is itself in the bundle needs no issuer.
-  if (bundle_contains(client->settings.anchors, certificate)) {
+  const auto& anchors = system_anchors != nullptr ? *system_anchors : client->settings.anchors;
+  if (bundle_contains(anchors, certificate)) {
     problems &= ~uint32_t{MBEDTLS_X509_BADCERT_NOT_TRUSTED};
   } else {
     problems |= issuer_problems;

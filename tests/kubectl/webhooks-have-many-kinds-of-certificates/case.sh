@@ -4,7 +4,9 @@
 # needs: openssl ss
 # Webhooks behind `openssl s_server`: what upstream accepts works, or the error names what mbedTLS lacks.
 pki=$(mktemp -d "$WORK/pki.XXXXXX") address=172.30.0.1 port=9450 hook=
-trap 'kill $hook 2> /dev/null || true; k delete validatingwebhookconfiguration tls > /dev/null 2>&1 || true' EXIT
+system_cas=${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}
+trap 'kill $hook 2> /dev/null || true; umount "$system_cas" 2> /dev/null || true
+  k delete validatingwebhookconfiguration tls > /dev/null 2>&1 || true' EXIT
 k label namespace "$NS" tls-hook=yes
 kn apply -f - <<Y
 {apiVersion: v1, kind: Service, metadata: {name: hook}, spec: {ports: [{name: https, port: 443}]}}
@@ -43,7 +45,7 @@ kind: ValidatingWebhookConfiguration
 metadata: {name: tls}
 webhooks:
 - name: tls.example.com
-  clientConfig: {$1, caBundle: $bundle}
+  clientConfig: {$1, caBundle: "$bundle"}
   rules: [{operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [secrets]}]
   namespaceSelector: {matchLabels: {tls-hook: "yes"}}
   sideEffects: None
@@ -115,3 +117,21 @@ refuses "name constraints of the CA do not permit" call "$by_name" root
 admits "an address, if only names are constrained" "$by_address" root
 constrained root "critical,permitted;DNS:svc"
 refuses "name constraints on an intermediate CA" call "$by_name" root
+
+# Without a caBundle, the system's CA certificates count. The mount is seen only in this test's namespace.
+serve chained -cert_chain "$pki/intermediate.crt"
+refuses "signed by an unknown authority" call "$by_name"
+cat "$system_cas" "$pki"/{unreadable,root}.crt > "$pki/system.crt"
+mount --bind "$pki/system.crt" "$system_cas"
+admits "a chain from a CA of the system" "$by_name"
+refuses "signed by an unknown authority" call "$by_name" other
+certificate misnamed P-256 root subjectAltName=DNS:example.com
+serve misnamed
+refuses "not valid for hook.$NS.svc" call "$by_name"
+refuses "not valid for $address" call "$by_address"
+constrained root "excluded;DNS:.svc"
+refuses "name constraints of the CA do not permit" call "$by_name"
+ca root P-256 -  # the same name with another key
+leaf impostor P-256 root
+serve impostor
+refuses "signed by an unknown authority" call "$by_name"
