@@ -222,14 +222,14 @@ if(shim_sources)
   if(TARGET coracle)
     add_dependencies(coracle coracle-shim)
   endif()
-  target_compile_options(coracle-shim PRIVATE -Os -ffreestanding -fno-pic
+  target_compile_options(coracle-shim PRIVATE -Os -ffreestanding -fno-pie -fno-pic
     -fno-asynchronous-unwind-tables -fno-unwind-tables -fno-threadsafe-statics -fno-sanitize=all)
   if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")  # The canary is in thread-local storage there, which the shim lacks.
     target_compile_options(coracle-shim PRIVATE -mstack-protector-guard=global)
   endif()
   target_include_directories(coracle-shim PRIVATE ${PROJECT_SOURCE_DIR})
-  target_link_options(coracle-shim PRIVATE -nostdlib -static -no-pie -Wl,--build-id=none -Wl,-z,noseparate-code
-    -fno-sanitize=all)
+  target_link_options(coracle-shim PRIVATE -nostdlib -static -no-pie -Wl,--build-id=none -fno-sanitize=all
+    "$<$<CXX_COMPILER_ID:GNU>:-Wl,-z,noseparate-code>")  # zig's clang rejects it
   if(NOT CMAKE_TOOLCHAIN_FILE)  # Build systems strip by themselves, and Yocto rejects a program that is already stripped.
     target_link_options(coracle-shim PRIVATE -s)
   endif()

@@ -27,6 +27,7 @@
 # Longer tests, which `make test` leaves out or shortens
 #   make sanitize          unit tests and kubectl cases under ASan and UBSan (ROOM=x: one module; CASES="a b": those cases)
 #   make package-test      the package tests, lintian, any cross packages in an emulator, and `make run` in a fresh clone
+#   make musl-test         build with musl and libc++, and run some kubectl cases with that (CASES="a b"; ZIG=path of zig)
 #   make analyze           clang-analyzer; later runs read only the files that changed
 #   make fuzz              run every fuzz target (SECONDS_EACH=20)
 #   make sim               simulated power cuts and clusters (SEED=n replays one; WORLDS=n run for HOURS=n), then 1,000 real kills
@@ -130,6 +131,10 @@ beside: coracle
 mbedtls3-tests: configure
 	@tests/mbedtls3/run.sh $(BUILD)
 .PHONY: mbedtls3-tests
+
+musl-test: deps
+	@tests/musl/run.sh $(CASES)
+.PHONY: musl-test
 
 image-tests: coracle
 	@tests/images/run.sh $(BUILD)

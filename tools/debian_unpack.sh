@@ -3,6 +3,7 @@
 # debian_unpack.sh SUITE ARCH DIRECTORY PACKAGE...
 # Unpacks Debian packages of any release and architecture, with all that they depend on, into DIRECTORY. Nothing is installed.
 # A PACKAGE that ends in `!` comes without its dependencies, and `linux-image-FLAVOUR!` stands for the current kernel.
+# With `source` as ARCH, each PACKAGE is a source package, and is unpacked into DIRECTORY/PACKAGE with Debian's patches.
 # Does nothing if DIRECTORY already holds these packages. DIRECTORY/DEBIAN/packages lists their versions.
 set -euo pipefail
 suite=$1 arch=$2 into=$(realpath -m "$3")
@@ -16,19 +17,21 @@ flock 9
 
 # The mirrors from which this machine takes its own release, and that release's security updates.
 write_sources() {
-  local own
+  local own type=deb
+  [ "$arch" != source ] || type=deb-src
   own=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
   # shellcheck disable=SC2016
-  apt-get indextargets --no-release-info --format '$(RELEASE) $(REPO_URI)' | awk -v own="$own" -v suite="$suite" '
+  apt-get indextargets --no-release-info --format '$(RELEASE) $(REPO_URI)' | awk -v own="$own" -v suite="$suite" -v type=$type '
     { sub(/^(old)*stable/, own, $1) }
     ($1 == own || $1 == own "-security") && !seen[$1]++ {
-      print "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]", $2, suite substr($1, length(own) + 1), "main"
+      print type " [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]", $2, suite substr($1, length(own) + 1), "main"
     }' > "$state/sources.list"
   [ -s "$state/sources.list" ] || { echo "apt has no Debian mirror for $own"; return 1; }
 }
 
 # apt checks all signatures as usual, but keeps its lists apart from the machine's and runs none of the machine's hooks.
 write_configuration() {
+  local arch=${arch/#source/$(dpkg --print-architecture)}
   printf '#clear %s;\n' APT::Update::{Pre-Invoke,Post-Invoke,Post-Invoke-Success} APT::Architectures
   cat << END
 APT { Architecture "$arch"; Architectures { "$arch"; }; Install-Recommends "false"; Default-Release ""; Sandbox::User "$(id -un)"; }
@@ -71,11 +74,28 @@ unpack() {
   find "$into" -type l -lname '/*' | while read -r link; do ln -sfnr "$into$(readlink "$link")" "$link"; done
 }
 
+unpack_source_packages() {  # unpack_source_packages PACKAGE...
+  local package
+  apt-get -q -c "$state/apt.conf" update --error-on=any
+  rm -rf "$into"
+  mkdir -p "$into/DEBIAN/archives"
+  (cd "$into/DEBIAN/archives" && apt-get -q -c "$state/apt.conf" source --download-only --only-source "$@")
+  for package; do
+    dpkg-source --no-copy -x "$into/DEBIAN/archives/$package"_*.dsc "$into/$package"
+    printf '%s\t%s\n' "$package" "$(dpkg-parsechangelog -l "$into/$package/debian/changelog" -S Version)" >> "$into/DEBIAN/packages"
+  done
+  rm -r "$into/DEBIAN/archives"
+}
+
 echo "unpacking from Debian $suite for $arch: ${*%!}"
 exec 3>&2 > "$state/log" 2>&1
 trap '[ $? = 0 ] || tail -n 20 "$state/log" >&3' EXIT
 write_sources
 write_configuration > "$state/apt.conf"
-download "$@"
-unpack
+if [ "$arch" = source ]; then
+  unpack_source_packages "$@"
+else
+  download "$@"
+  unpack
+fi
 echo "$request" > "$into/DEBIAN/complete"
