@@ -2,6 +2,7 @@
 #include "apiserver/extension/callee.h"
 
 #include "api/service_name.h"
+#include "apiserver/extension/outbound.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 
@@ -27,11 +28,12 @@ std::optional<std::string> port_name(json::Node ports, std::string_view wanted) 
 }
 
 // Draws one of all ready endpoints in a single pass. Those of IPv4 come first: servers reach them
-// on every node, those of IPv6 perhaps only on their own.
+// on every node, those of IPv6 perhaps only on their own. Among those of a family, one that failed
+// lately comes last: the Pods of a dead node stay ready until the node is given up.
 class Draw final : public api::Visitor {
  public:
-  Draw(port::Random& random, std::string port, std::string_view service)
-      : random_(random),
+  Draw(Parts& parts, std::string port, std::string_view service)
+      : parts_(parts),
         port_(std::move(port)),
         service_(service) {}
 
@@ -56,20 +58,21 @@ class Draw final : public api::Visitor {
     for (const json::Node each : slice["endpoints"]) {
       const std::string_view address = each["addresses"].at(0).string();
       if (!each["conditions"]["ready"].boolean(true) || !check_callable(address)) continue;
-      const bool six = ip_family(address) == "IPv6";
-      if (six && !only_six_) continue;
-      if (!six && std::exchange(only_six_, false)) seen_ = 0;
-      if (random_.next() % ++seen_ != 0) continue;
+      const int rank =
+          (ip_family(address) == "IPv6" ? 0 : 2) + (parts_.outbound.failed_lately(address) ? 0 : 1);
+      if (rank < best_rank_) continue;
+      if (rank > std::exchange(best_rank_, rank)) seen_ = 0;
+      if (parts_.random.next() % ++seen_ != 0) continue;
       chosen = {std::string(address), static_cast<uint16_t>(number)};
       node = each["nodeName"].string();
     }
   }
 
-  port::Random& random_;
+  Parts& parts_;
   const std::string port_;
   const std::string_view service_;
   uint64_t seen_ = 0;
-  bool only_six_ = true;
+  int best_rank_ = 0;
 };
 
 }  // namespace
@@ -95,7 +98,7 @@ Result<> find_backend(Parts& parts, const ServicePort& service, Callee& callee) 
       port_name(object->parse(tree)["spec"]["ports"], service.port);
   if (!port && !service.port.empty())
     return missing("no service port ", join({"\"", service.port, "\" found"}));
-  Draw draw(parts.random, port.value_or(""), service.name);
+  Draw draw(parts, port.value_or(""), service.name);
   parts.store.list(api::kEndpointSlice, service.ns, draw);
   if (draw.chosen.host.empty()) return missing("no endpoints available", {});
   callee.endpoint = std::move(draw.chosen);

@@ -128,10 +128,25 @@ void Outbound::Question::on_body(std::string_view bytes) {
   end("the response is too large");
 }
 
+bool Outbound::failed_lately(std::string_view address) const {
+  for (const auto& [failed, at] : failures_) {
+    if (failed == address && clock_.now() < at + seconds(60)) return true;
+  }
+  return false;
+}
+
+void Outbound::note_failure(const std::string& address) {
+  constexpr size_t kFailuresMax = 32;
+  std::erase_if(failures_, [&address](const auto& each) { return each.first == address; });
+  if (failures_.size() == kFailuresMax) failures_.erase(failures_.begin());
+  failures_.emplace_back(address, clock_.now());
+}
+
 void Outbound::Question::end(std::string_view failure) {
   if (over_) return;
   over_ = true;
   failure_ = failure;
+  if (!failure.empty()) outbound_.note_failure(callee_.endpoint.host);
   timer_->disarm();
   outbound_.clock_.at_turn_end(*this);
 }

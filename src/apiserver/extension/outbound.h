@@ -59,6 +59,8 @@ class Outbound final : port::TurnEnd {
                                         Duration patience,
                                         Listener& listener);
   void retire(std::unique_ptr<http::Client> client);  // also from inside its own events
+  // Whether a call to this address got no answer within the last minute.
+  bool failed_lately(std::string_view address) const;
 
  private:
   struct Line {
@@ -69,6 +71,7 @@ class Outbound final : port::TurnEnd {
   Result<Line> line_to(const Callee& callee);
   void give_back(Line line);
   void ask_next();
+  void note_failure(const std::string& address);
 
   port::Clock& clock_;
   port::Random& random_;
@@ -77,6 +80,7 @@ class Outbound final : port::TurnEnd {
   streams::Agents* agents_ = nullptr;  // the way out
   std::vector<Line> kept_;
   std::vector<std::unique_ptr<http::Client>> retired_;
+  std::vector<std::pair<std::string, Mono>> failures_;  // by address, oldest first
   size_t asking_ = 0;
   List<Question> waiting_;
   size_t waiting_count_ = 0;
