@@ -212,7 +212,9 @@ Result<> Webhooks::Round::take(const Verdict& verdict) {
     request.warnings.emplace_back(warning.string());
   if (!verdict.response["allowed"].boolean())
     return denial(request, hook_["name"].string(), verdict.response["status"]);
-  if (!verdict.patch.empty()) {
+  // Libraries answer with an empty patch if there is nothing to change.
+  const std::string_view changes = trim(verdict.patch);
+  if (!changes.empty() && changes != "[]" && changes != "null") {
     if (sent_.empty() || !carries_object(request))
       return internal_error("only whole objects can be patched by webhooks");
     json::Tree object;
@@ -282,6 +284,7 @@ Result<Next> Webhooks::begin(Parts& parts, Exchange& exchange, const Terms& term
 }
 
 Result<Next> Webhooks::mutate(Parts& parts, Exchange& exchange) {
+  if (exchange.request.connects()) return Next::kGoOn;  // a POST that starts a stream is no CREATE
   return begin(parts, exchange, {mutating_, operation_of(exchange.request), true});
 }
 
@@ -291,10 +294,13 @@ Result<Next> Webhooks::repeat(Parts& parts, Exchange& exchange) {
 }
 
 Result<Next> Webhooks::connect(Parts& parts, Exchange& exchange) {
-  return begin(parts, exchange, {validating_, "CONNECT", false});
+  Configurations all = mutating_;
+  all.insert(all.end(), validating_.begin(), validating_.end());
+  return begin(parts, exchange, {all, "CONNECT", true});
 }
 
 Result<Next> Webhooks::validate(Parts& parts, Exchange& exchange) {
+  if (exchange.request.connects()) return Next::kGoOn;
   return begin(parts, exchange, {validating_, operation_of(exchange.request), false});
 }
 

@@ -24,7 +24,7 @@ class Webhooks final : api::Feed {
   // Once more those that want to hear of what was changed after them.
   Result<Next> repeat(Parts& parts, Exchange& exchange);
   Result<Next> validate(Parts& parts, Exchange& exchange);
-  // CONNECT: before a stream into a Pod begins. Only validating webhooks hear of it.
+  // CONNECT: before a stream into a Pod begins. Webhooks of both kinds may refuse it.
   Result<Next> connect(Parts& parts, Exchange& exchange);
 
  private:

@@ -382,6 +382,12 @@ Result<> decode_body(Request& request, BodyKind expected) {
   request.body = TRY(parse_body(request, request.body_tree,
                                 {expected.api_version, expected.kind, message}, notes));
   TRY(api::check_fields(*message, request.body));
+  if (request.subresource == api::Subresource::kNone) return {};
+  // Admission sees the body, and finds these whether the client sent them or not.
+  request.body.set("kind", expected.kind);
+  request.body.set("apiVersion", expected.api_version);
+  if (!request.ns.empty() && request.body["metadata"]["namespace"].string().empty())
+    request.body.object("metadata").set("namespace", std::string_view(request.ns));
   return {};
 }
 

@@ -71,8 +71,28 @@ refuses 'denied the request without explanation' kn delete cm --all
 webhook judge /refuse-all pods/exec CONNECT | configure Validating judge
 kn wait --for=condition=Ready pod/two --timeout=120s
 refuses 'denied the request without explanation' kn exec two -c two -- true
+webhook judge /refuse-all '"pods/*"' CREATE | configure Validating judge
+equal "an exec by POST is no CREATE" "$(KUBECTL_REMOTE_COMMAND_WEBSOCKETS=false kn exec two -c two -- echo ran)" ran
+echo '{"apiVersion": "policy/v1beta1", "kind": "Eviction", "metadata": {"name": "two"}}' > "$WORK/eviction.json"
+refuses 'without explanation' k create --raw "/api/v1/namespaces/$NS/pods/two/eviction" -f "$WORK/eviction.json"
+python3 - "$WORK/reviews" "$NS" <<'P'
+import json, sys
+eviction = [json.loads(line)["review"]["request"] for line in open(sys.argv[1])][-1]["object"]
+assert eviction["apiVersion"] == "policy/v1" and eviction["metadata"]["namespace"] == sys.argv[2], eviction
+P
+webhook guard /refuse-all pods/exec CONNECT | configure Mutating guard
+refuses '"guard.example.com" denied the request' kn exec two -c two -- true
+k delete mutatingwebhookconfiguration guard
 webhook judge /warn configmaps UPDATE | configure Validating judge
 contains warned "$(kn label cm one a=b 2>&1)" "Warning: mind the gap"
+# Nothing listens at the second endpoint. It fails one write, and is avoided from then on.
+ip addr add 172.30.0.77/32 dev lan0
+kn patch endpointslice hook -p '{"endpoints": [{"addresses": ["172.30.0.1"]}, {"addresses": ["172.30.0.77"]}]}'
+failures=0
+for round in {1..12}; do kn label cm one "round=$round" --overwrite || failures=$((failures + 1)); done
+ip addr del 172.30.0.77/32 dev lan0
+[ $failures -le 1 ] || fail "$failures writes were sent to the dead endpoint"
+kn patch endpointslice hook -p '{"endpoints": [{"addresses": ["172.30.0.1"]}]}'
 
 webhook judge /slow configmaps UPDATE 'timeoutSeconds: 1' | configure Validating judge
 refuses "failed calling webhook \"judge.example.com\": failed to call webhook: Post \"https://hook.$NS.svc:443/slow?timeout=1s\": context deadline exceeded" kn label cm one c=d
