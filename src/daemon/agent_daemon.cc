@@ -83,7 +83,7 @@ Result<> AgentDaemon::start() {
       config_.data_dir + "/policy-peers");
   tunnel_ = std::make_unique<nodeapi::AgentTunnel>(
       nodeapi::AgentTunnel::Context{client_->state(), machine_.clock(), machine_.network()},
-      layout_.node_name, config_.bind_address);
+      layout_.node_name);
   node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
   cluster::RenewalListener& renewals = *this;
   renewal_ = std::make_unique<cluster::CertificateRenewal>(machine_.clock(), machine_.network(),
@@ -210,7 +210,8 @@ Result<> AgentDaemon::listen_for_logs() {
   log_site_ = std::make_unique<nodeapi::LogSite>(client_->state(), machine_.clock());
   log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
   log_server_->use_tls(std::move(context));
-  return log_server_->listen(machine_.network(), {config_.bind_address, api::kAgentPort});
+  TRY(log_server_->listen(machine_.network(), {config_.bind_address, api::kAgentPort}));
+  return tunnel_->serve_kubelet_by(*log_server_);
 }
 
 Result<> AgentDaemon::on_renewed(std::string_view answer) {

@@ -5,7 +5,6 @@
 
 #include "api/pod/pod_phase.h"
 #include "api/pod_cidrs.h"
-#include "api/ports.h"
 #include "base/bytes.h"
 
 namespace coracle::nodeapi {
@@ -14,6 +13,30 @@ namespace {
 constexpr Duration kReopenFirst = milliseconds(250);
 constexpr Duration kReopenMax = seconds(30);
 constexpr int kNotImplemented = 501;  // a server of release 0.1.0
+
+// Only learns the acceptor of whoever listens on it.
+struct InProcessNetwork final : port::Network {
+  struct Listening final : port::Listener {
+    port::Endpoint local() const override { return {}; }
+  };
+  Result<std::unique_ptr<port::Listener>> listen(const port::Endpoint&,
+                                                 port::Acceptor& given) override {
+    acceptor = &given;
+    return std::unique_ptr<port::Listener>(std::make_unique<Listening>());
+  }
+  Result<std::unique_ptr<port::Listener>> listen_local(const std::string&,
+                                                       port::Acceptor& given) override {
+    return listen({}, given);
+  }
+  std::unique_ptr<port::Stream> connect(const port::Endpoint&, port::StreamEvents&) override {
+    return nullptr;
+  }
+  std::unique_ptr<port::Stream> connect_local(const std::string&, port::StreamEvents&) override {
+    return nullptr;
+  }
+
+  port::Acceptor* acceptor = nullptr;
+};
 
 bool declares_port(json::Node pod, uint16_t number) {
   for (const std::string_view list : {"containers", "initContainers"}) {
@@ -57,13 +80,21 @@ bool is_pod_endpoint(const api::State& state, std::string_view node, const port:
   return is_declared;
 }
 
-AgentTunnel::AgentTunnel(const Context& context,
-                         std::string node_name,
-                         const std::string& bind_address)
+AgentTunnel::AgentTunnel(const Context& context, std::string node_name)
     : context_(context),
       node_name_(std::move(node_name)),
-      kubelet_{bind_address == "0.0.0.0" ? "127.0.0.1" : bind_address, api::kAgentPort},
       timer_(context.clock.timer(*this)) {}
+
+Result<> AgentTunnel::serve_kubelet_by(http::Server& server) {
+  InProcessNetwork network;
+  TRY(server.listen(network, {}));
+  kubelet_ = network.acceptor;
+  return {};
+}
+
+port::Acceptor* AgentTunnel::acceptor_for(const streams::TunnelTarget& target) {
+  return target.endpoint.host.empty() ? kubelet_ : nullptr;
+}
 
 void AgentTunnel::use_channel(http::Channel* channel) {
   client_.reset();
@@ -92,7 +123,7 @@ void AgentTunnel::on_tunnel_closed(int status) {
 Result<std::unique_ptr<port::Stream>> AgentTunnel::dial(const streams::TunnelTarget& target,
                                                         port::StreamEvents& events) {
   const port::Endpoint& to = target.endpoint;
-  if (to.host.empty()) return context_.network.connect(kubelet_, events);
+  if (to.host.empty()) return fail(Code::kUnavailable, "the node has not started yet");
   if (is_pod_endpoint(context_.state, node_name_, to)) return context_.network.connect(to, events);
   return fail(Code::kForbidden,
               join({host_and_port(to.host, std::to_string(to.port)),

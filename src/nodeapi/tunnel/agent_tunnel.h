@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/client.h"
+#include "http/server.h"
 #include "nodeapi/tunnel/tunnel_client.h"
 
 namespace coracle::nodeapi {
@@ -23,21 +24,25 @@ class AgentTunnel final : streams::TunnelDialer, TunnelClient::Listener, port::A
     port::Network& network;
   };
 
-  AgentTunnel(const Context& context, std::string node_name, const std::string& bind_address);
+  AgentTunnel(const Context& context, std::string node_name);
   AgentTunnel(const AgentTunnel&) = delete;
   AgentTunnel& operator=(const AgentTunnel&) = delete;
 
+  // Hands the server its connections in process: behind a loopback socket, the end of a stream
+  // could be lost in a reset while it still waits for a slow uplink.
+  Result<> serve_kubelet_by(http::Server& server);
   void use_channel(http::Channel* channel);  // null: the connection is down
 
  private:
   Result<std::unique_ptr<port::Stream>> dial(const streams::TunnelTarget& target,
                                              port::StreamEvents& events) override;
+  port::Acceptor* acceptor_for(const streams::TunnelTarget& target) override;
   void on_tunnel_closed(int status) override;
   void on_alarm(port::Timer& timer) override;
 
   const Context context_;
   const std::string node_name_;
-  const port::Endpoint kubelet_;
+  port::Acceptor* kubelet_ = nullptr;
   std::unique_ptr<port::Timer> timer_;
   http::Channel* channel_ = nullptr;
   Mono opened_at_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "streams/tunnel/multiplexer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/bytes.h"
@@ -35,6 +36,7 @@ void Multiplexer::close(std::string_view why) {
   for (const auto& [id, stream] : std::exchange(streams_, {}))
     stream->detach(failure_);
   splices_.clear();
+  orphans_.clear();
 }
 
 void Multiplexer::break_off(std::string_view why) {
@@ -44,6 +46,7 @@ void Multiplexer::break_off(std::string_view why) {
 }
 
 void Multiplexer::on_alarm(port::Timer&) {
+  std::erase_if(orphans_, [](const auto& each) { return each->queued() == 0; });
   if (failure_.empty()) {
     if (streams_.empty()) return;
     if (++silent_periods_ <= kSilentPeriodsMax) {
@@ -135,7 +138,7 @@ bool Multiplexer::accept(uint32_t id, std::string_view payload) {
   const std::optional<uint64_t> number = parse_unsigned(words[2]);
   if (!number || *number > UINT16_MAX) return false;
   last_id_ = id;
-  if (splices_.size() >= kTunnelStreamsMax) {
+  if (std::max(streams_.size(), splices_.size()) >= kTunnelStreamsMax) {
     write_frame(TunnelFrame::kClose, id, "too many connections through the tunnel");
     return true;
   }
@@ -143,6 +146,11 @@ bool Multiplexer::accept(uint32_t id, std::string_view payload) {
                             {std::string(words[1]), static_cast<uint16_t>(*number)}};
   auto stream = std::make_unique<TunnelStream>(*this, id, target.endpoint);
   add(id, *stream);
+  if (port::Acceptor* acceptor = dialer_->acceptor_for(target)) {
+    stream->confirm();
+    acceptor->on_accept(std::move(stream));
+    return true;
+  }
   auto splice = std::make_unique<Splice>(*this, id, std::move(stream));
   if (splice->dial(*dialer_, target)) splices_[id] = std::move(splice);
   return true;

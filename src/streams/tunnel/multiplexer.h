@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "port/clock.h"
 #include "port/net.h"
@@ -30,6 +31,8 @@ class TunnelDialer {
  public:
   virtual Result<std::unique_ptr<port::Stream>> dial(const TunnelTarget& target,
                                                      port::StreamEvents& events) = 0;
+  // Who takes the stream itself, if the target is in this process.
+  virtual port::Acceptor* acceptor_for(const TunnelTarget&) { return nullptr; }
 
  protected:
   ~TunnelDialer() = default;
@@ -81,8 +84,9 @@ class Multiplexer final : port::Alarm {
   std::unique_ptr<port::Timer> timer_;  // armed only while there are streams
   std::map<uint32_t, TunnelStream*> streams_;
   std::map<uint32_t, std::unique_ptr<Splice>> splices_;
-  std::string input_;    // the start of a frame
-  std::string failure_;  // not empty: closed
+  std::vector<std::unique_ptr<TunnelStream>> orphans_;  // finished and destroyed, but not all sent
+  std::string input_;                                   // the start of a frame
+  std::string failure_;                                 // not empty: closed
   uint32_t last_id_ = 0;
   uint32_t last_served_ = 0;  // by on_drained()
   uint32_t silent_periods_ = 0;

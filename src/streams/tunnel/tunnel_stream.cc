@@ -23,8 +23,20 @@ TunnelStream::TunnelStream(Multiplexer& multiplexer, uint32_t id, port::Endpoint
       peer_(std::move(peer)) {}
 
 TunnelStream::~TunnelStream() {
+  if (finishing_ && queued() > 0) leave_rest_to_multiplexer();
   close(kClosedByPeer);
   clock_.cancel_turn_end(*this);
+}
+
+// Owners count on a kernel that goes on sending after they have closed a socket.
+void TunnelStream::leave_rest_to_multiplexer() {
+  auto rest = std::make_unique<TunnelStream>(*multiplexer_, id_, peer_);
+  rest->output_ = output_.substr(sent_);
+  rest->credit_ = credit_;
+  rest->is_open_ = is_open_;
+  rest->finishing_ = true;
+  multiplexer_->streams_[id_] = rest.get();
+  std::exchange(multiplexer_, nullptr)->orphans_.push_back(std::move(rest));
 }
 
 void TunnelStream::listen_to(port::StreamEvents& events) {

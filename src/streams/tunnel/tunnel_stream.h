@@ -33,6 +33,7 @@ class TunnelStream final : public port::Stream, port::TurnEnd {
   void detach(std::string_view why);
 
  private:
+  void leave_rest_to_multiplexer();
   void flush();
   bool has_event() const;
   void schedule();

@@ -61,6 +61,7 @@ recovers "its server was killed" 5000 $(other_than "$holder")
 start_server "$holder"
 settle
 holder=$(server_of 7)
+ip link set "p$holder" down  # or its kernel would still close the connections
 crash "$holder"
 # shellcheck disable=SC2046
 recovers "its server lost power" 25000 $(other_than "$holder")
