@@ -69,6 +69,14 @@ void add_frame_source_rules(NftBatch& batch, const PolicyContent& content) {
   const auto from_own6 = [](NftRuleText& text) -> NftRuleText& {
     return text.input_link().payload(kNetwork, kIpv6.source_offset, 16).in_set("sources6");
   };
+  // Nearly all frames pass here, with one lookup.
+  for (const bool six : {false, true}) {
+    const Family& family = six ? kIpv6 : kIpv4;
+    NftRuleText usual = rule(six ? kTypeIp6 : kTypeIp4);
+    usual.payload(kLink, 0, 6).equals(gateway).input_link().payload(kLink, 6, 6);
+    usual.payload(kNetwork, family.source_offset, family.address_bytes);
+    add(usual.in_set(six ? "senders6" : "senders").accept());
+  }
   add(rule({}).input_link().differs(content.link_prefix).accept());
   add(rule({})
           .payload(kLink, 6, 2)
@@ -206,6 +214,8 @@ Result<> NftPolicyFilter::apply(const port::PodSources& sources) {
   content.sets["macs"] = {{nullptr, {Part::kLinkName, Part::kMac}}};
   content.sets["sources"] = {{nullptr, {Part::kLinkName, Part::kAddress}}};
   content.sets["sources6"] = {{nullptr, {Part::kLinkName, Part::kAddress6}}};
+  content.sets["senders"] = {{nullptr, {Part::kLinkName, Part::kMac, Part::kAddress}}};
+  content.sets["senders6"] = {{nullptr, {Part::kLinkName, Part::kMac, Part::kAddress6}}};
   for (const auto& [link, addresses] : sources.addresses) {
     std::string name = link;
     name.resize(16);  // IFNAMSIZ
@@ -215,6 +225,9 @@ Result<> NftPolicyFilter::apply(const port::PodSources& sources) {
     for (const Ip& address : addresses) {
       add(address.is_ip6() ? "sources6" : "sources", address.bytes());
       if (!address.is_ip6()) add("macs", mac_for(address));
+      const Registers sender = Registers().put(name).put(mac_for(addresses.front()));
+      content.sets[address.is_ip6() ? "senders6" : "senders"].elements.emplace(
+          join({sender, address.bytes()}), "");
     }
   }
   const bool has_same_rules = content.link_prefix == bridge_content_.link_prefix &&
