@@ -21,7 +21,7 @@ import struct
 import subprocess
 import sys
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -33,7 +33,7 @@ SERVICES = "/api/v1/namespaces/default/services"
 SLICES = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
 PODS = "/api/v1/namespaces/default/pods"
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies"
-STEP = 200  # Services that kube-proxy gets at a time
+STEP = 500  # Services that kube-proxy gets at a time
 CHANGES = 15
 PORT = 8080
 
@@ -212,13 +212,13 @@ class Services:
             times.append(max(self.reach(begin, proxy, number) for number in (last, last // 2, 0)))
         self.record(proxy, f"services.{size}.sync", statistics.median(times), "ms")
 
-    def changes(self, proxy: Proxy, size: str) -> None:
+    def changes(self, proxy: Proxy, size: str, count: int = CHANGES) -> None:
         """From sending the request that replaces a Service's endpoints until a new one gets a connection."""
         time.sleep(2)
         api, times = Api(), []
-        for i in range(CHANGES):
+        for i in range(count):
             proxy.check_log()
-            number = i * len(self.cluster_ips) // CHANGES
+            number = i * len(self.cluster_ips) // count
             patch = {"endpoints": self.new_endpoints(number)}
             begin = time.monotonic()
             api.send("PATCH", f"{SLICES}/s{number}", patch)
@@ -242,7 +242,7 @@ def bench_services(ours: Proxy) -> None:
             services.reach(time.monotonic(), peer, len(services.cluster_ips) - 1)
             peer.check_log()
     if peer:
-        services.changes(peer, "10k")
+        services.changes(peer, "10k", 3)  # each takes seconds
         if os.environ.get("BENCH_LARGE_TRANSACTION") == "1":
             services.first_sync(peer, "10k", 1)
         peer.stop()
@@ -279,23 +279,33 @@ def policy(number: int, pods: int, port: int) -> Json:
         "egress": [{"to": [tier], "ports": [{"port": 1000 + number}]}] + [{"to": [{"podSelector": {}}]}] * (number == 1)}}
 
 
-def throughput(client: int, address: str, listener: socket.socket) -> Iterator[float]:
-    """Gbit/s of one TCP connection. One thread sends and receives, so all the kernel's work for the packets is in its time."""
-    data = bytearray(1 << 18)
-    for _ in range(5):
-        with socket_in(client) as sender:
-            sender.settimeout(10)
-            sender.connect((address, listener.getsockname()[1]))
-            sender.setblocking(False)
-            time.sleep(0.05)
-            with listener.accept()[0] as receiver:
-                total, begin = 0, time.monotonic()
-                while (passed := time.monotonic() - begin) < 0.2:
-                    with contextlib.suppress(BlockingIOError):
-                        sender.send(data)
-                    with contextlib.suppress(BlockingIOError):
-                        total += receiver.recv_into(data, 0, socket.MSG_DONTWAIT)
-        yield total * 8 / passed / 1e9
+class Transfer:
+    """One TCP connection. One thread sends and receives, so all the kernel's work for the packets is in its time."""
+
+    def __init__(self, client: int, address: str, listener: socket.socket) -> None:
+        self.sender, self.data = socket_in(client), bytearray(1 << 18)
+        self.sender.settimeout(10)
+        self.sender.connect((address, listener.getsockname()[1]))
+        self.sender.setblocking(False)
+        time.sleep(0.05)
+        self.receiver = listener.accept()[0]
+
+    def rate(self) -> float:
+        """Gbit/s for 10 ms."""
+        total, begin = 0, time.monotonic()
+        while (passed := time.monotonic() - begin) < 0.01 or total == 0:
+            with contextlib.suppress(BlockingIOError):
+                self.sender.send(self.data)
+            with contextlib.suppress(BlockingIOError):
+                total += self.receiver.recv_into(self.data, 0, socket.MSG_DONTWAIT)
+        return total * 8 / passed / 1e9
+
+
+def throughput(client: int, address: str, listener: socket.socket) -> list[tuple[float, float]]:
+    """Gbit/s, and that as a share of the loopback's just afterwards: the machine's speed drifts by more than policies cost."""
+    with listen(HOME, PORT) as local:
+        pods, loopback = Transfer(client, address, listener), Transfer(HOME, "127.0.0.1", local)
+    return [(rate := pods.rate(), rate / loopback.rate()) for _ in range(60)]
 
 
 def bench_policies(agent: Proxy) -> None:
@@ -312,7 +322,7 @@ def bench_policies(agent: Proxy) -> None:
     def has_rules() -> bool:
         return b"coracle_policy" in subprocess.run([*agent.enter, "nft", "list", "tables"], capture_output=True, check=True).stdout
 
-    rates: tuple[list[float], list[float]] = ([], [])
+    rates: list[list[tuple[float, float]]] = [[], []]  # without and with policies
     times = []
     for turn in range(3):
         wait_until(lambda: not has_rules())
@@ -333,8 +343,10 @@ def bench_policies(agent: Proxy) -> None:
         api.call("DELETE", POLICIES)
     note("policies.change", statistics.median(times), "ms")
     note("policies.change.max", max(times), "ms")
-    note("policies.none.throughput", statistics.median(rates[0]), "Gbit/s")
-    note("policies.throughput.ratio", statistics.median(rates[1]) / statistics.median(rates[0]), "x")
+    without, policed = ([statistics.median(column) for column in zip(*samples)] for samples in rates)
+    note("policies.none.throughput", without[0], "Gbit/s")
+    note("policies.throughput", policed[0], "Gbit/s")
+    note("policies.throughput.ratio", policed[1] / without[1], "x")
     Api().call("DELETE", PODS)
     wait_until(lambda: not os.listdir(f"{agent.directory}/data/pods"))
 
