@@ -123,6 +123,8 @@ class PathsText {
   }
 
   void path_parameters(std::string_view path) {
+    // Go would drop an empty list, and the document would not survive a round trip.
+    if (path.find('{') == std::string_view::npos) return;
     writer_.key("parameters");
     writer_.begin_array();
     for (std::string_view name : {"namespace", "name"}) {
