@@ -101,7 +101,8 @@ class Trial:
         self.tls, self.boot_seconds, self.boot_cuts = None, 0.0, 0
 
     def power_on(self):
-        self.device.power_on(clock="1970-01-01T00:00:10", tap="tap1", mac="52:54:00:00:00:01")
+        # With -icount the board's clock counts its instructions, so a busy machine causes no more timer interrupts and timeouts.
+        self.device.power_on(clock="1970-01-01T00:00:10", tap="tap1", mac="52:54:00:00:00:01", qemu="-icount shift=0")
 
     def cut_first_boot(self):
         """While the partition is created, then while the server creates its keys and its store."""

@@ -25,7 +25,7 @@ class Image:
         self.blobs, self.layers = {}, {}  # content by digest; checksums by file by diff ID
         chance = random.Random(tag)
         layers = [self.add_layer(chance, number) for number in range(2)]
-        config = {"architecture": "arm", "os": "linux", "config": {}, "rootfs": {"type": "layers", "diff_ids": list(self.layers)}}
+        config = {"architecture": "arm64", "os": "linux", "config": {}, "rootfs": {"type": "layers", "diff_ids": list(self.layers)}}
         self.manifest = json.dumps({"schemaVersion": 2, "mediaType": OCI + "manifest.v1+json", "layers": layers,
                                     "config": self.add_blob("config.v1+json", json.dumps(config).encode())}).encode()
 
