@@ -36,6 +36,9 @@ check_limits() {
   local script='process=$(grep -la "^/bin/sleep" /proc/[0-9]*/cmdline 2> /dev/null)
     cd "/sys/fs/cgroup$(cut -d: -f3 "${process%/*}/cgroup")" && cat memory.max cpu.max | xargs'
   equal "the kernel's limits" "$(on 1 "$script")" "12582912 90000 100000"
+  equal "the container's own view" "$(k exec client -- cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory.oom.group | xargs)" "12582912 1"
+  equal "the Pod's limit" "$(on 1 'cat /sys/fs/cgroup/coracle/burstable/pod*/memory.max | grep -cx 12582912')" 1
+  [ "$(on 1 'cat /sys/fs/cgroup/coracle/memory.max')" != max ] || fail "no memory is reserved"
   k run hungry --image coracle.local/demo:1 --restart Never \
     --overrides '{"spec": {"containers": [{"name": "hungry", "image": "coracle.local/demo:1", "resources": {"limits": {"memory": "6Mi"}},
       "command": ["dd", "if=/dev/zero", "of=/dev/null", "bs=16M", "count=1"]}]}}'
@@ -50,9 +53,9 @@ emulator_ms() { awk -v hz="$(getconf CLK_TCK)" '{print int(($14 + $15) * 1000 / 
 # Prints the emulator's CPU time from the start of the daemon to that of the client's container.
 measure_start() {
   local before
-  on 1 '/etc/init.d/S60coracle stop && rm /var/lib/record/*' >&2
+  on 1 '/etc/init.d/S60coracle stop && rm /var/lib/record/* && mkfifo /var/lib/record/started' >&2  # polling would be counted
   before=$(emulator_ms)
-  on 1 '/etc/init.d/S60coracle start > /dev/null & until [ -e /var/lib/record/started ]; do sleep 0.5; done' >&2
+  on 1 '/etc/init.d/S60coracle start > /dev/null & cat /var/lib/record/started' >&2
   echo $(($(emulator_ms) - before))
   k wait --for=condition=Ready pod/client --timeout="${PATIENCE}s" >&2
   wait_until_healthy 1 >&2
