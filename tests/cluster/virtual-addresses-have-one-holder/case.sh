@@ -107,7 +107,8 @@ n=$(the_holder $four)
 others=$(other_than "$n")
 ip link add name br1 up type bridge
 for each in $others; do ip link set "p$each" master br1; done
-has_taken_over() { for each in $others; do grep "address=$four" "$WORK/h$each/log" | tail -n 1; done | grep -q 'proxy: announcing'; }
+last_word() { sed -n "/address=$four /h; \${x;p}" "$WORK/h$1/log"; }
+has_taken_over() { [[ $(for each in $others; do last_word "$each"; done) == *"proxy: announcing"* ]]; }
 eventually 10 has_taken_over
 equal "the holder on the client's side" "$(the_holder $four)" "$n"
 for each in $others; do ip link set "p$each" master br0; done
