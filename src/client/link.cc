@@ -2,6 +2,7 @@
 #include "client/link.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/log.h"
@@ -77,7 +78,7 @@ void Link::dial() {
 void Link::on_channel_open() {
   was_up_ = true;
   had_lost_all_ = failures_ >= servers_.size();
-  failures_ = 0;
+  failures_before_open_ = std::exchange(failures_, 0);
   reported_ = false;
   found_.reset();
   LOG(kInfo, "client: connected", kv("server", text_of(server_)));
@@ -89,6 +90,9 @@ void Link::on_channel_closed(std::string_view why) {
     LOG(kWarn, "client: no connection to a server", kv("server", text_of(server_)),
         kv("error", why));
   }
+  // A server judges the certificate only after the handshake, so that connection never stood.
+  was_rejected_ = why.find("sent a fatal alert") != std::string_view::npos;
+  if (was_rejected_ && was_up_) failures_ = failures_before_open_;
   ++failures_;
   last_error_ = join({text_of(server_), ": ", why});
   reported_ = failures_ >= servers_.size();  // each of them was named

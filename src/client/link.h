@@ -44,6 +44,8 @@ class Link final : http::ChannelEvents, port::Alarm {
   bool up() const { return channel_ != nullptr && channel_->open(); }
   std::string server() const;  // in use, or tried last
   const std::string& last_error() const { return last_error_; }
+  // The last connection ended with a TLS alert, as for a certificate outside its dates.
+  bool was_rejected() const { return was_rejected_; }
   // Whether no server could be reached for a while before the present connection.
   bool had_lost_all() const { return had_lost_all_; }
 
@@ -66,7 +68,9 @@ class Link final : http::ChannelEvents, port::Alarm {
   std::optional<port::Endpoint> found_;  // goes before it
   port::Endpoint server_;                // in use
   size_t failures_ = 0;                  // since a connection last stood
+  size_t failures_before_open_ = 0;
   std::string last_error_;
+  bool was_rejected_ = false;
   bool had_lost_all_ = false;
   bool was_up_ = false;    // this channel was open
   bool reported_ = false;  // a loss is logged once, not at every attempt

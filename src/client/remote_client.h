@@ -72,6 +72,7 @@ class RemoteClient final : public api::Client,
   http::Channel* channel() const { return channel_; }  // null while the link is down
   bool complete() const { return complete_; }
   Connection connection() const;
+  bool was_rejected() const { return link_.was_rejected(); }
   bool call(const port::Endpoint& found) { return link_.call(found); }  // as Link does
 
   const api::State& state() const override { return cache_; }

@@ -53,7 +53,7 @@ constexpr K3sAnswer kK3sAnswers[] = {
     {"secrets-encryption*", "remove it; Secrets are always encrypted, see `coracle secrets`"},
     {"flannel-* vpn-auth*",
      "remove it; Pod traffic is routed directly on a link, and uses VXLAN beyond it"},
-    {"egress-selector-mode", "remove it; servers connect directly to port 10250 of the nodes"},
+    {"egress-selector-mode", "remove it; servers reach agents over the agents' own connections"},
     {"lb-server-port disable-apiserver-lb", "remove it; agents fail over between all servers"},
     {"service-node-port-range", "the range is always 30000-32767"},
     {"default-local-storage-path", "claims are in <data-dir>/storage; mount the disk there"},

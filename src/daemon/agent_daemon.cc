@@ -260,6 +260,7 @@ void AgentDaemon::on_connection(bool up) {
   beacon_.reset();
   look_->disarm();
   if (!up) look_later(kLookFirst);
+  if (!up && client_->was_rejected()) renewal_->check_now();  // the cluster time may have stepped
   if (up) rotation_->check();
 }
 

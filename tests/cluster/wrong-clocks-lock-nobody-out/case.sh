@@ -36,6 +36,7 @@ reboot 6 0 server
 eventually 20 is_ready 6
 ends_today() { [ "$(date -d "$(token_on 6 list | awk 'NR == 2 {print $4}')" +%s)" -lt $(($(date +%s) + 86400)) ]; }
 eventually 10 ends_today
+eventually 20 grep -q 'certificate renewed' "$WORK/h9/log"  # the agent's began in fifteen years
 
 # Two years ahead while it runs, and corrected while it is off.
 jump 6 $((2 * YEAR))
