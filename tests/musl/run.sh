@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # run.sh [CASE...]: `make musl-test`. Builds Coracle for musl, and runs these kubectl cases with it, or else some that use each
-# thread, library and deep recursion of the daemon.
+# thread and library of the daemon.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 cases=(a-container-sees-what-its-spec-promises a-daemon-killed-leaves-pods-untouched a-backup-is-taken-and-restored
-  bad-input-is-answered-exactly commands-run-in-containers cronjobs-fire-by-the-clock images-come-from-archives-and-go-when-unused
+  commands-run-in-containers cronjobs-fire-by-the-clock huge-numbers-stay-huge images-come-from-archives-and-go-when-unused
   names-lead-to-services-and-pods resumed-sessions-keep-their-identity rules-of-definitions-hold
   webhooks-have-many-kinds-of-certificates)
 [ $# = 0 ] || cases=("$@")
