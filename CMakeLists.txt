@@ -30,6 +30,10 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT CORACLE_SANITIZE AND NOT CORACL
    AND NOT "${CMAKE_CXX_COMPILER_ARG1} ${CMAKE_CXX_FLAGS}" MATCHES "_FORTIFY_SOURCE")
   add_compile_options(-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 endif()
+# At -Os g++ copies and clears memory with `rep movsb` and `rep stosb`, which start slowly for the short texts that most are.
+if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
+  add_compile_options($<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<STREQUAL:$<TARGET_PROPERTY:NAME>,coracle-shim>>>:-mstringop-strategy=libcall>)
+endif()
 # No allocator here asks how large a block was that comes back; every std::string would tell.
 add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fno-sized-deallocation>)
 # Nothing throws: unwind tables would only be a seventh of the binary (debuggers have .debug_frame).
