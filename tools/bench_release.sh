@@ -101,7 +101,7 @@ renew_lease() {  # renew_lease TIMES
 }
 note_lease_bytes() {
   local before began
-  own_disk "$WORK/h$FIRST/data" 256
+  own_disk "$WORK/h$FIRST/data" 512  # a smaller one gets blocks of 1 KiB
   start_cluster
   ks "$FIRST" create -f - > /dev/null <<< '{"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": {"name": "operator"},
     "spec": {"holderIdentity": "operator-0", "leaseDurationSeconds": 15}}'

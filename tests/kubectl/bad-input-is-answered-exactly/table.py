@@ -55,6 +55,18 @@ def get(what, path, status, reason="", part="", headers=(), causes=()):
     return answer
 
 
+def first_answer(connections):
+    for each in connections * 200:
+        each.socket.settimeout(0.1)
+        try:
+            each.data += each.socket.recv(65536)
+        except TimeoutError:
+            continue
+        each.socket.settimeout(15)
+        return each.answer()
+    raise TimeoutError("none of the connections was answered")
+
+
 def framing():
     """What breaks the framing is answered in plain text, and the connection is closed."""
     line = b"GET /api/v1/pods HTTP/1.1\r\n"
@@ -126,13 +138,12 @@ def framing():
     check.answer("chunked 4 MiB", connection.answer(), 413, "RequestEntityTooLarge", "limit is 3145728")
     connection.close()
     busy = [Connection(ADMIN) for _ in range(3)]
-    for each in busy[:2]:
-        each.send(begin + b"content-length: 3145728\r\n\r\n" + b" " * (3 * MIB - 1))
-    try:
-        busy[2].send(begin + b"content-length: 3145728\r\n\r\n" + b" " * (3 * MIB - 1))
-    except OSError:
-        pass  # answered before all of it was sent
-    answer = busy[2].answer()
+    for each in busy:
+        try:
+            each.send(begin + b"content-length: 3145728\r\n\r\n" + b" " * (3 * MIB - 1))
+        except OSError:
+            pass  # answered before all of it was sent
+    answer = first_answer(busy)  # a busy server reads them in any order
     check.answer("too many large bodies", answer, 429, "TooManyRequests")
     check.that("429 says when", ("retry-after", "1") in answer.headers, str(answer.headers))
     for each in busy:
