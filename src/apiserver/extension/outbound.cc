@@ -137,7 +137,6 @@ bool Outbound::failed_lately(std::string_view address) const {
 
 void Outbound::note_failure(const std::string& address) {
   constexpr size_t kFailuresMax = 32;
-  std::erase_if(failures_, [&address](const auto& each) { return each.first == address; });
   if (failures_.size() == kFailuresMax) failures_.erase(failures_.begin());
   failures_.emplace_back(address, clock_.now());
 }
@@ -146,7 +145,9 @@ void Outbound::Question::end(std::string_view failure) {
   if (over_) return;
   over_ = true;
   failure_ = failure;
-  if (!failure.empty()) outbound_.note_failure(callee_.endpoint.host);
+  const std::string& host = callee_.endpoint.host;
+  std::erase_if(outbound_.failures_, [&host](const auto& each) { return each.first == host; });
+  if (!failure.empty()) outbound_.note_failure(host);
   timer_->disarm();
   outbound_.clock_.at_turn_end(*this);
 }
