@@ -197,7 +197,7 @@ TEST_F(ConfigFilesTest, KeysThatCannotBeUsedAreCollected) {
   EXPECT_FALSE(config.cluster_reset);
   ASSERT_EQ(config.skipped.size(), 5u);
   EXPECT_TRUE(config.skipped[2].ends_with("an option of k3s: use `backup-dir`"));
-  EXPECT_NE(config.skipped[3].find("host-gw"), std::string::npos);
+  EXPECT_NE(config.skipped[3].find("VXLAN"), std::string::npos);
   EXPECT_EQ(config.skipped[4], boot + ".txt is not read: rename it to " + boot);
   EXPECT_TRUE(refusal({"--https-listen-port=1"}, kServer).ends_with("use `port`"));
 }
