@@ -86,7 +86,8 @@ TEST_F(EvictionTest, APodGoesWhenMemoryRunsShortAndNoOtherComesUntilItIsBack) {
     EXPECT_TRUE(turned(reason)) << reason;
   EXPECT_FALSE(turned("NodeSchedulable"));
   const std::string uid(cluster_.state().get(api::kPod, "default", "web")->uid());
-  file("/sys/fs/cgroup/memory/coracle/pod" + uid + "/web-0/memory.usage_in_bytes", "10485760\n");
+  file("/sys/fs/cgroup/memory/coracle/besteffort/pod" + uid + "/web-0/memory.usage_in_bytes",
+       "10485760\n");
   memory("51200");
   run(seconds(12));
   EXPECT_EQ(condition("MemoryPressure")["status"].string(), "True");
