@@ -195,7 +195,7 @@ Result<> Cgroups::limit(const std::string& path, json::Node resources) const {
   const bool has_swap = features().swap;
   constexpr std::string_view kBoth = "memory.memsw.limit_in_bytes";
   if (has_swap && !unified_) TRY(write("memory", path, kBoth, "-1"));
-  const Result<> changed = set_memory(path, limits.memory_bytes);
+  Result<> changed = set_memory(path, limits.memory_bytes);
   if (has_swap && !unified_) {
     const std::string in_force =
         TRY(disk_.read_file(file("memory", path, "memory.limit_in_bytes"), 64));
