@@ -154,8 +154,8 @@ TEST(Multiplexer, EndsWhenThePeerBreaksTheProtocol) {
   for (const std::string& bytes :
        {frame(TunnelFrame::kOpen, 9, "other 10.0.0.1 22"), frame(TunnelFrame::kOpened, 1),
         frame(TunnelFrame::kCredit, 1, std::string("\1\0\0\0", 4)), frame(TunnelFrame::kCredit, 1),
-        frame(TunnelFrame::kData, 1, std::string(20'000, 'x')), data + data + data + data + data,
-        pings}) {
+        frame(TunnelFrame::kData, 1, std::string(20'000, 'x')),
+        join({data, data, data, data, data}), pings}) {
     Tunnel tunnel;
     const End& end = tunnel.open();
     tunnel.opener.receive(frame(static_cast<TunnelFrame>(99), 1, "of a later release"));
@@ -254,7 +254,9 @@ TEST(TunnelServer, TakesATunnelOnlyForTheCertifiedNode) {
 
 // Each path is a port of one machine; 0 is one that fails at once.
 struct Ports final : PathDialer {
-  Ports(port_sim::Machine& at, std::vector<uint16_t> given) : machine(at), ports(given) {}
+  Ports(port_sim::Machine& at, std::vector<uint16_t> given)
+      : machine(at),
+        ports(std::move(given)) {}
   Result<std::unique_ptr<port::Stream>> dial(size_t path, port::StreamEvents& events) override {
     if (ports[path] == 0) return fail(Code::kUnavailable, "absent");
     return machine.network().connect({machine.address(), ports[path]}, events);
@@ -276,7 +278,7 @@ TEST(RacingStream, EndsAsItsPlanSays) {
     Tunnel tunnel;
     End end;
     const RacingStream stream(tunnel.machine.clock(),
-                              std::make_unique<Ports>(tunnel.machine, ports), plan, end);
+                              std::make_unique<Ports>(tunnel.machine, std::move(ports)), plan, end);
     const Mono began = tunnel.world.now();
     tunnel.world.run_until([&] { return end.why || (end.is_connected && !plan.awaits_bytes); },
                            seconds(10));
