@@ -15,7 +15,7 @@ class VxlanTunnel final : public port::Tunnel {
  public:
   VxlanTunnel(Loop& loop, TunnelFilter& filter) : loop_(loop), filter_(filter) {}
   Result<> apply(const port::TunnelPlan& plan) override;
-  // It is told when the link's neighbours or forwarding entries change.
+  // `watch` is notified when the neighbours or forwarding entries of the link change.
   void listen(LinkWatch* watch) { watch_ = watch; }
 
  private:

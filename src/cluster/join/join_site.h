@@ -66,7 +66,7 @@ class JoinSite final : public http::Site {
   void admit_servers_by(ServerAdmission* servers) { servers_ = servers; }
   // While the first token is not stored yet, devices are asked to come again instead of refused.
   void await_token_of(const ServerRecords* records) { records_ = records; }
-  // Devices are told `why`, and try their next server. Empty: they are admitted again.
+  // Devices receive `why`, and try their next server. Empty: they are admitted again.
   void refuse_joins(std::string why) { join_refusal_ = std::move(why); }
 
   void on_request(http::Request&& request, http::Response& response) override;

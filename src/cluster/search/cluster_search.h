@@ -19,7 +19,7 @@ struct FoundCluster {
   Relation relation = Relation::kHasToken;
   uint64_t member = 0;
   bool is_proven = false;    // it holds this device's token, or its CA's key
-  bool is_deferred = false;  // this server is in use, and joins it only when it is told to
+  bool is_deferred = false;  // this server is in use, and joins it only on request
 };
 
 struct SearchOptions {
