@@ -26,7 +26,7 @@ idle_percent() {  # over three seconds
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   ninja -C "$BUILD_DIR" coracle_bench coracle_sched_bench coracle_herd > /dev/null
   "$TOP/tools/image_tools.sh" peers
-  "$TOP/tools/bench_network.sh" "$BUILD_DIR" fetch
+  export KUBE_PROXY=${KUBE_PROXY:-$("$TOP/tools/peers.sh")/kube-proxy}
   BENCH_IDLE=$(idle_percent)
   export BENCH_IDLE
   if [ "$BENCH_IDLE" -lt 85 ] && [ "${BENCH_FORCE:-}" != 1 ]; then

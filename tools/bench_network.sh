@@ -3,7 +3,7 @@
 # The part of bench.sh for Services and NetworkPolicies. A server without an agent, a Coracle agent and kube-proxy each have a
 # test host (tests/cluster/hosts.sh), and all data is in memory. bench_network.py takes the figures.
 # Usage: bench_network.sh BUILD [services|policies]; inside bench.sh with RESULTS and SCALE set, alone it prints its lines.
-# kube-proxy is $KUBE_PROXY, or comes from conda-forge if micromamba is installed; `bench_network.sh BUILD fetch` only gets it.
+# kube-proxy is $KUBE_PROXY, or comes from tools/peers.sh.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
@@ -11,22 +11,12 @@ BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
-export KUBE_PROXY=${KUBE_PROXY:-$TOP/build/upstream/kube-proxy}
-
-fetch_kube_proxy() {
-  local prefix=$TOP/build/upstream/conda
-  if [ ! -x "$KUBE_PROXY" ] && command -v micromamba > /dev/null; then
-    mkdir -p "$TOP/build/upstream"
-    timeout 600 micromamba create -y -p "$prefix" -c conda-forge kubernetes-node=1.34 > "$prefix.log" 2>&1 &&
-      mv "$prefix/bin/kube-proxy" "$KUBE_PROXY" || echo "bench: cannot fetch kube-proxy; see $prefix.log" >&2
-    rm -rf "$prefix"
-  fi
-  [ -x "$KUBE_PROXY" ] || echo "bench: Services are measured without kube-proxy; install micromamba, or set KUBE_PROXY" >&2
-}
 
 if [ -z "${CORACLE_INSIDE:-}" ]; then
-  [ "${2:-}" = policies ] || fetch_kube_proxy
-  [ "${2:-}" != fetch ] || exit 0
+  if [ -z "${KUBE_PROXY:-}" ] && [ "${2:-}" != policies ]; then
+    KUBE_PROXY=$("$TOP/tools/peers.sh")/kube-proxy || { KUBE_PROXY=; echo "bench: Services are measured without kube-proxy" >&2; }
+  fi
+  export KUBE_PROXY=${KUBE_PROXY:-}
   enter_world "$0" "$@"
 fi
 export TOP BUILD_DIR

@@ -6,11 +6,7 @@ TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
-PROGRAMS=${UPSTREAM_BIN:-$TOP/build/control-plane/bin}
-if [ $# -gt 1 ] && [ ! -x "$PROGRAMS/kube-apiserver" ]; then
-  command -v micromamba > /dev/null || fail "needs micromamba, or UPSTREAM_BIN: a folder with etcd and kube-apiserver 1.34"
-  micromamba create -q -y -p "$TOP/build/control-plane" -c conda-forge kubernetes-server=1.34 etcd
-fi
+[ $# = 1 ] || PROGRAMS=$("$TOP/tools/peers.sh" 1.34)
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   require_root access 1
   enter_world "$0" "$@"

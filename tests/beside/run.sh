@@ -6,11 +6,7 @@ TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
-PROGRAMS=${UPSTREAM_BIN:-$TOP/build/control-plane/bin}
-if [ ! -x "$PROGRAMS/kube-scheduler" ]; then
-  command -v micromamba > /dev/null || fail "needs micromamba, or UPSTREAM_BIN: a folder with etcd and the servers of Kubernetes 1.34"
-  micromamba create -q -y -p "$TOP/build/control-plane" -c conda-forge kubernetes-server=1.34 etcd
-fi
+PROGRAMS=$("$TOP/tools/peers.sh" 1.34)
 if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
   [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers
   require_root beside $(($# - 1))
