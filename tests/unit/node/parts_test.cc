@@ -502,7 +502,7 @@ TEST_F(ProbeTest, AnyAnswerSatisfiesAHook) {
   EXPECT_EQ(heard.said, "done");
 }
 
-// Frames of RFC 9113: SETTINGS, then the answer of grpc.health.v1 in DATA.
+// Frames of RFC 9113: SETTINGS, HEADERS, the answer of grpc.health.v1 in DATA, and trailers.
 TEST_F(ProbeTest, AsksAGrpcHealthService) {
   json::Tree tree;
   const json::Node container = *tree.parse_yaml(
@@ -511,7 +511,9 @@ TEST_F(ProbeTest, AsksAGrpcHealthService) {
   const std::string settings("\0\0\0\4\0\0\0\0\0", 9);
   const auto answer = [&](char status) {
     std::string data("\0\0\7\0\0\0\0\0\1\0\0\0\0\2\x08", 15);
-    return settings + data + status;
+    const std::string head("\0\0\x14\1\4\0\0\0\1\x88\x0f\x10\x10", 13);
+    const std::string trailers("\0\0\x0f\1\5\0\0\0\1\0\x0bgrpc-status\1", 23);
+    return settings + head + "application/grpc" + data + status + trailers + "0";
   };
   grpc_ = true;
   answer_ = answer(1);
@@ -526,7 +528,7 @@ TEST_F(ProbeTest, AsksAGrpcHealthService) {
   world_.run_for(seconds(1));
   EXPECT_EQ(verdicts_, "+-");
   EXPECT_EQ(why_, "service unhealthy (responded with \"NOT_SERVING\")");
-  answer_ = settings + std::string("\0\0\1\1\5\0\0\0\1\x88", 10);  // HEADERS that end all
+  answer_ = settings + std::string("\0\0\1\1\5\0\0\0\1\x8d", 10);  // :status 404
   world_.run_for(seconds(1));
   EXPECT_NE(why_.find("does not implement"), std::string::npos) << why_;
   answer_ = settings;
