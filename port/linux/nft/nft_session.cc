@@ -11,9 +11,11 @@
 
 namespace coracle::port_linux {
 
+// Notifications begin with the first commit. A subscriber in any network namespace slows down every
+// transaction of the machine, and a server without an agent usually has no table to watch.
 Result<> NftSession::open() {
   if (!requests_) requests_ = TRY(Netlink::open(NETLINK_NETFILTER));
-  if (!events_) events_ = TRY(Netlink::open(NETLINK_NETFILTER, 1u << (NFNLGRP_NFTABLES - 1)));
+  if (!events_) events_ = TRY(Netlink::open(NETLINK_NETFILTER));
   return {};
 }
 
