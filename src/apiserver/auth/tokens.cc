@@ -12,7 +12,7 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr size_t kCheckedMax = 1024;
+constexpr size_t kCheckedMax = 4096;  // about 130 bytes each
 constexpr int64_t kExtendedSeconds = int64_t{365} * 86'400;
 constexpr int64_t kLeewaySeconds = 60;  // for nbf, as upstream
 constexpr std::string_view kRevocations = "coracle.io/node-revocations";
