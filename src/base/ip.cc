@@ -90,10 +90,12 @@ std::string Cidr4::text() const {
 }
 
 std::optional<Ip4> parse_ip4(std::string_view text) {
-  const auto parts = split(text, '.');
-  if (parts.size() != 4) return std::nullopt;
   uint32_t value = 0;
-  for (const std::string_view part : parts) {
+  for (int left = 4; left > 0; --left) {
+    const size_t dot = text.find('.');
+    if ((dot == std::string_view::npos) != (left == 1)) return std::nullopt;
+    const std::string_view part = text.substr(0, dot);
+    if (left > 1) text.remove_prefix(dot + 1);
     const auto octet = parse_unsigned(part);
     if (!octet || *octet > 255 || (part.size() > 1 && part[0] == '0')) return std::nullopt;
     value = value << 8 | static_cast<uint32_t>(*octet);

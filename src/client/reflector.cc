@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "client/event_text.h"
 #include "client/paths.h"
 
 namespace coracle::client {
@@ -145,7 +146,8 @@ void Reflector::take_read() {
 void Reflector::take_line(std::string_view line) {
   if (trim(line).empty()) return;
   json::Tree tree;
-  const Result<json::Node> event = tree.parse(line);
+  json::ParseNotes notes;
+  const Result<json::Node> event = tree.parse(line, &notes);
   if (!event) {
     bad_ = true;
     return;
@@ -155,13 +157,15 @@ void Reflector::take_line(std::string_view line) {
   const json::Node object = (*event)["object"];
   if (type == "ERROR") return take_error(object);
   if (type == "BOOKMARK") return take_bookmark(object);
-  take_event(type, object);
+  const bool is_plain = event->size() == 2 && notes.duplicates.empty();
+  take_event(type, object, is_plain ? stored_text_of_event(line, type) : std::string());
 }
 
-void Reflector::take_event(std::string_view type, json::Node object) {
+void Reflector::take_event(std::string_view type, json::Node object, std::string stored_text) {
   const uint64_t version =
       parse_unsigned(object["metadata"]["resourceVersion"].string()).value_or(0);
-  Result<api::ObjectRef> made = api::seal(*selection_.kind, object, version);
+  Result<api::ObjectRef> made = api::make_object(*selection_.kind, std::move(stored_text), version);
+  if (!made) made = api::seal(*selection_.kind, object, version);
   if (!made || version == 0) {
     bad_ = true;
     return;

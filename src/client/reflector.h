@@ -84,7 +84,7 @@ class Reflector final : http::ClientEvents {
   void take_unchanged(std::string_view text);
   void take_read();
   void take_line(std::string_view line);
-  void take_event(std::string_view type, json::Node object);
+  void take_event(std::string_view type, json::Node object, std::string stored_text = {});
   void take_bookmark(json::Node object);
   void take_error(json::Node status);
   void stop(std::string_view why);

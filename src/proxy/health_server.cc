@@ -6,6 +6,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/search.h"
 
 namespace coracle::proxy {
 namespace {
@@ -107,8 +108,11 @@ void HealthServer::on_change(const api::Change& change) {
 
 void HealthServer::take_service(const api::Object& service, bool is_gone) {
   const ServiceName name{std::string(service.ns()), std::string(service.name())};
-  const auto number = static_cast<uint16_t>(
-      parse_unsigned(api::skim_value(service.text(), {"spec", "healthCheckNodePort"})).value_or(0));
+  const std::string_view text = service.text();
+  const std::string_view port = contains(text, "\"healthCheckNodePort\"")
+                                    ? api::skim_value(text, {"spec", "healthCheckNodePort"})
+                                    : std::string_view();
+  const auto number = static_cast<uint16_t>(parse_unsigned(port).value_or(0));
   const auto known = ports_.find(name);
   if (!is_gone && known != ports_.end() && known->second->at.port == number) return;
   ports_.erase(name);
