@@ -56,6 +56,8 @@ Machine::Machine(const MachineOptions& options) {
   // the largest body it has seen, and what the heap grew by then stays for ever.
   ::mallopt(M_MMAP_THRESHOLD, 64 * 1024);
   ::mallopt(M_TRIM_THRESHOLD, 128 * 1024);
+  // Each request allocates large blocks, and glibc merges all fast bins before each of those.
+  ::mallopt(M_MXFAST, 0);
 #endif
   parts_ = std::make_unique<Parts>(options);
 }

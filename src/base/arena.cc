@@ -19,13 +19,17 @@ void* Arena::allocate(size_t bytes) {
   used_ += need;
   return blocks_.emplace_back(new char[std::max<size_t>(bytes, 1)]).get();
 #endif
-  if (need > left_) {
+  // Not inlined, so that the usual case saves no registers.
+  const auto add_block = [this](size_t least) __attribute__((noinline)) {
     const size_t grown = std::min(kBlockMax, kFirstBlock << std::min<size_t>(blocks_.size(), 5));
-    const size_t size = std::max(need, grown);
-    blocks_.emplace_back(new char[size]);
-    next_ = blocks_.back().get();
-    left_ = size;
-  }
+    const size_t size = std::max(least, grown);
+    char* const block = blocks_.emplace_back(new char[size]).get();
+    next_ = block + least;
+    left_ = size - least;
+    used_ += least;
+    return block;
+  };
+  if (need > left_) return add_block(need);
   void* at = next_;
   next_ += need;
   left_ -= need;

@@ -255,7 +255,9 @@ void Http1::finish() {
   if (!keeps_alive_ || cut_short) return connection_.finish();
   if (processing_) return;  // process() goes on with the next request
   set_deadline();
-  if (!pipelined_.empty()) connection_.stream().wake();
+  if (!pipelined_.empty()) return connection_.stream().wake();
+  // Nothing can share the packet, so the client need not wait for the rest of the turn.
+  connection_.stream().send_now();
 }
 
 }  // namespace

@@ -53,7 +53,7 @@ std::string Trail::path_of(std::string_view name) const {
     if (step.container->is(cJSON_Array)) {
       path += join({"[", std::to_string(step.index - 1), "]"});
     } else {
-      path += join({path.empty() ? "" : ".", step.name});
+      path += join({path.empty() ? "" : ".", {step.name, step.name_size}});
     }
   }
   return join({path, path.empty() ? "" : ".", name});

@@ -17,20 +17,23 @@ namespace coracle::json {
 // `spec.containers[0].name`.
 class Trail {
  public:
-  void enter(const Item* container) { steps_[depth_++] = {container, {}, 0}; }
+  void enter(const Item* container) { steps_[depth_++] = {container, "", 0, 0}; }
   void leave() { depth_--; }
   size_t depth() const { return depth_; }
   void at(std::string_view name) {  // of the child that is read next; empty in an array
-    steps_[depth_ - 1].name = name;
+    steps_[depth_ - 1].name = name.data();
+    steps_[depth_ - 1].name_size = name.size();
     steps_[depth_ - 1].index++;
   }
   [[gnu::cold]] std::string path_of(
       std::string_view name) const;  // of a member of the innermost container
 
  private:
+  // Trivial, so that a parse does not begin by clearing all of them.
   struct Step {
     const Item* container;
-    std::string_view name;
+    const char* name;
+    size_t name_size;
     size_t index;  // of the child, from 1
   };
   Step steps_[limits::kJsonDepthMax];

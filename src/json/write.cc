@@ -69,7 +69,7 @@ class Pieces {
 
   std::string& out_;
   size_t used_ = 0;
-  char held_[256];
+  char held_[1024];
 };
 
 void write_ascii_escape(Pieces& out, char c, bool keeps_nul) {
@@ -175,11 +175,17 @@ void put_number(Pieces& out, double value) {
 void put_string(Pieces& out, std::string_view text, bool keeps_nul = false) {
   const char* at = text.data();
   const char* const end = at + text.size();
-  // Nearly all are short and need no escape: copied while they are looked at.
-  if (char* to = out.room(text.size() + 2); to != nullptr) {
+  // Nearly all are short and have no escapes but those of quotes: copied while they are looked at.
+  if (char* to = out.room(2 * text.size() + 2); to != nullptr) {
     *to++ = '"';
-    for (; at != end && kPlain[static_cast<unsigned char>(*at)]; ++at)
-      *to++ = *at;
+    for (; at != end; ++at) {
+      const char byte = *at;
+      if (!kPlain[static_cast<unsigned char>(byte)]) {
+        if (byte != '"') break;
+        *to++ = '\\';
+      }
+      *to++ = byte;
+    }
     if (at == end) *to++ = '"';
     out.filled(to);
     if (at == end) return;

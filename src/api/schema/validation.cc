@@ -16,6 +16,7 @@
 #include "base/limits.h"
 #include "base/sort.h"
 #include "base/timestamp.h"
+#include "json/extent.h"
 
 namespace coracle::api {
 namespace {
@@ -155,24 +156,11 @@ class SchemaRules {
   bool formats_only_ = false;
 };
 
-struct Extent {
-  size_t nodes = 0;
-  size_t depth = 0;
-};
-
-void measure_extent(json::Node node, size_t depth, Extent& extent) {
-  ++extent.nodes;
-  if (depth > extent.depth && (node.is_object() || node.is_array())) extent.depth = depth;
-  for (json::Node child = node.first(); child; child = child.next())
-    measure_extent(child, depth + 1, extent);
-}
-
 // Stored text must always parse again, with room for what the server adds. Defaults, and JSON
 // inside of protobuf, can nest an object deeper than its body was.
 void check_size(json::Node object, Errors& errors) {
   constexpr size_t kMost = limits::kJsonNodesMax - 4096;
-  Extent extent;
-  measure_extent(object, 1, extent);
+  const json::Extent extent = json::extent_of(object);
   if (extent.nodes > kMost) errors.too_many("", extent.nodes, kMost);
   if (extent.depth > limits::kJsonDepthMax) errors.forbidden("", "the object is nested too deeply");
 }

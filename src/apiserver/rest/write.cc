@@ -10,6 +10,7 @@
 #include "apiserver/status.h"
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "json/extent.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -76,22 +77,14 @@ bool is_same_content(std::string_view a, std::string_view b) {
          json::equal(one.root(), other.root());
 }
 
-// False if it is nested deeper than `depth`, or has more than `nodes`.
-bool is_within(json::Node value, size_t depth, size_t& nodes) {
-  if (nodes-- == 0 || (depth == 0 && (value.is_object() || value.is_array()))) return false;
-  for (json::Node child = value.first(); child; child = child.next()) {
-    if (!is_within(child, depth - 1, nodes)) return false;
-  }
-  return true;
-}
-
 // Validation has seen the object without managedFields, which have as many nodes again and lie
 // deeper. Lists and watch events nest it further.
 bool is_storable(std::string_view text, json::Node object) {
   constexpr size_t kDepthMax = limits::kJsonDepthMax - 8;
-  size_t nodes = limits::kJsonNodesMax - 4096;
   if (text.size() < 6 * kDepthMax) return true;  // each level takes `"f:":{}`
-  return text.size() <= limits::kObjectBytesMax && is_within(object, kDepthMax, nodes);
+  if (text.size() > limits::kObjectBytesMax) return false;
+  const json::Extent extent = json::extent_of(object);
+  return extent.depth <= kDepthMax && extent.nodes <= limits::kJsonNodesMax - 4096;
 }
 
 void warn_if_nearly_full(Parts& parts, Request& request) {
