@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The table of all kinds that are stored. A new kind is one file in kinds/ and one line here.
+#include "api/device/kinds.h"
+
 #include <algorithm>
 #include <vector>
 
@@ -67,6 +69,10 @@ constexpr const Kind* kKinds[] = {
     &kCertificateSigningRequest,
     &kFlowSchema,
     &kPriorityLevelConfiguration,
+    &kDeviceClass,
+    &kResourceClaimKind,
+    &kResourceClaimTemplate,
+    &kResourceSlice,
 };
 
 constexpr const Kind* kTwins[] = {&kHorizontalPodAutoscalerV1, &kEventsEvent};

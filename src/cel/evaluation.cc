@@ -175,6 +175,11 @@ Value Evaluation::index(const Term& term) {
   }
   if (maybe) return there ? some(found) : optional(nullptr);
   if (there) return found;
+  if (from.type == Type::kMap && from.form == kDefaultsToEmptyMap) {
+    found = list(nullptr, 0);
+    found.type = Type::kMap;
+    return found;
+  }
   return fail(
       {from.type == Type::kMap ? "no such key: " : "index out of bounds: ", to_text(*this, key)});
 }

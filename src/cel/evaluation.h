@@ -17,6 +17,8 @@ namespace coracle::cel {
 
 inline constexpr std::string_view kNoOverload = "no such overload";
 inline constexpr std::string_view kCostExceeded = "operation cancelled: actual cost limit exceeded";
+// Value::form of a map in which `map[key]` is an empty map for a key that it lacks.
+inline constexpr int16_t kDefaultsToEmptyMap = 1;
 
 class Evaluation {
  public:

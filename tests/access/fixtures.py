@@ -115,6 +115,10 @@ def other_objects(name):
         "servicecidrs.networking.k8s.io": {"spec": {"cidrs": [f"10.99.{number}.0/24"]}},
         "networkpolicies.networking.k8s.io": {"spec": {"podSelector": {"matchLabels": {"app": "idle"}}}},
         "runtimeclasses.node.k8s.io": {"handler": "crun"},
+        "deviceclasses.resource.k8s.io": {"spec": {}}, "resourceclaims.resource.k8s.io": {"spec": {}},
+        "resourceclaimtemplates.resource.k8s.io": {"spec": {"spec": {}}},
+        "resourceslices.resource.k8s.io": {"spec": {
+            "driver": "coracle.io", "nodeName": name, "pool": {"name": name, "generation": 1, "resourceSliceCount": 1}}},
         "priorityclasses.scheduling.k8s.io": {"value": 1},
         "csidrivers.storage.k8s.io": {"spec": {"tokenRequests": [{"audience": f"{name}-driver"}]}},
         "csinodes.storage.k8s.io": {"spec": {"drivers": []}},

@@ -250,8 +250,12 @@ class ProtobufWalk {
     if (field.type == Type::kDouble) return real(wire, slot);
     if (wire.wire != Wire::kVarint) return malformed("wrong wire type");
     if (field.type == Type::kBoolean) {
-      if (slot.parent.is_array()) return malformed("lists of booleans are not supported");
-      if (wire.value != 0 || !slot.drops_zero) slot.parent.set(slot.name, wire.value != 0);
+      if (slot.parent.is_array()) {
+        json::Tree tree;
+        slot.parent.append(tree.make_object().set("item", wire.value != 0));
+      } else if (wire.value != 0 || !slot.drops_zero) {
+        slot.parent.set(slot.name, wire.value != 0);
+      }
       return {};
     }
     auto value = static_cast<int64_t>(wire.value);

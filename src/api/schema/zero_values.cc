@@ -35,7 +35,8 @@ constexpr std::string_view kStringPointers =
     "CronJobSpec.timeZone ServiceSpec.trafficDistribution HostPathVolumeSource.type "
     "WebhookClientConfig.url PodDNSConfigOption.value "
     "PersistentVolumeClaimSpec.volumeAttributesClassName "
-    "PersistentVolumeSpec.volumeAttributesClassName Endpoint.zone ";
+    "PersistentVolumeSpec.volumeAttributesClassName Endpoint.zone "
+    "DeviceAttribute.string DeviceAttribute.version ";
 
 // Beside metadata, spec and status. Required ones that cannot be empty are left out.
 constexpr std::string_view kStructsByValue =

@@ -6,6 +6,8 @@
 
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
+#include "api/device/claims.h"
+#include "api/device/kinds.h"
 #include "api/node_labels.h"
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
@@ -280,6 +282,26 @@ Result<> check_audience(Parts& parts,
                          audience, "\""}));
 }
 
+// spec.nodeName is immutable, and the authorizer allows updates of the node's own slices only.
+Result<> check_slice(const Request& request, std::string_view node) {
+  if (!request.creating()) return {};
+  const std::string_view name = request.name;
+  const size_t mark = name.rfind(api::kSliceNameMark);
+  if (mark != std::string_view::npos &&
+      name.substr(0, mark + api::kSliceNameMark.size()) != api::slice_name_prefix(node))
+    return refuse(request, node, "cannot take the name of another node's ResourceSlice");
+  if (request.object["spec"]["nodeName"].string() == node) return {};
+  return forbidden(request,
+                   "can only create ResourceSlice with the same NodeName as the requesting node");
+}
+
+Result<> check_slice_deletion(Parts& parts, const Request& request, std::string_view node) {
+  const api::ObjectRef slice = parts.store.get(api::kResourceSlice, {}, request.name);
+  if (!slice || api::skim(slice->text(), {"spec", "nodeName"}) == node) return {};
+  return forbidden(request,
+                   "can only delete ResourceSlice with the same NodeName as the requesting node");
+}
+
 bool is_named_after_node(const api::Kind* kind) {
   return kind == &api::kNode || kind == &api::kLease || kind == &api::kCSINode;
 }
@@ -295,6 +317,7 @@ Result<> admit_node_write(Parts& parts, Request& request) {
   if (kind == &api::kPod) return check_pod(parts, request, node);
   if (kind == &api::kPersistentVolumeClaim) return check_claim(request, node);
   if (kind == &api::kPersistentVolume) return check_volume(parts, request, node);
+  if (kind == &api::kResourceSlice) return check_slice(request, node);
   if (kind == &api::kCertificateSigningRequest) return check_certificate_request(request, node);
   return {};
 }
@@ -305,6 +328,7 @@ Result<> admit_node_delete(Parts& parts, Request& request) {
   if (is_named_after_node(request.kind)) return check_own_name(request, node);
   if (request.kind == &api::kPersistentVolumeClaim)
     return forbidden(request, "may only update PVC status");
+  if (request.kind == &api::kResourceSlice) return check_slice_deletion(parts, request, node);
   if (request.kind != &api::kPod) return {};
   const api::ObjectRef pod = parts.store.get(api::kPod, request.ns, request.name);
   if (!pod || api::node_of(pod->text()) == node) return {};  // 404 comes later

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "api/device/claims.h"
+#include "api/device/kinds.h"
 #include "api/pod/claims.h"
 #include "api/selector.h"
 #include "api/skim.h"
@@ -120,6 +122,18 @@ bool is_own_attachment(const Question& question) {
   return object && api::skim(object->text(), {"spec", "nodeName"}) == question.node;
 }
 
+bool is_own_resource_claim(const Question& question) {
+  const Attributes& asked = question.asked;
+  return !asked.ns.empty() && any_pod(question, asked.ns, asked.name, [&](json::Node pod) {
+    return api::uses_resource_claim(pod, asked.name);
+  });
+}
+
+bool is_own_slice(const Question& question) {
+  const api::ObjectRef slice = question.state.get(api::kResourceSlice, {}, question.asked.name);
+  return slice && api::skim(slice->text(), {"spec", "nodeName"}) == question.node;
+}
+
 bool is_own_pod(const Question& question) {
   const api::ObjectRef pod = question.state.get(api::kPod, question.asked.ns, question.asked.name);
   return pod && api::node_of(pod->text()) == question.node;
@@ -136,6 +150,14 @@ Decision list_pods(const Question& question) {
   if (fields && fields->required("spec.nodeName") == question.node) return {true, {}};
   if (!question.asked.name.empty()) return if_related(question, is_own_pod);
   return {false, "can only list/watch pods with spec.nodeName field selector"};
+}
+
+Decision list_slices(const Question& question) {
+  const Result<api::FieldSelector> fields =
+      api::FieldSelector::parse(api::kResourceSlice, question.asked.fields);
+  if (fields && fields->required("spec.nodeName") == question.node) return {true, {}};
+  return {false,
+          "can only list/watch/deletecollection resourceslices with nodeName field selector"};
 }
 
 Decision read_node(const Question& question) {
@@ -172,6 +194,7 @@ struct Row {
 constexpr std::string_view kRead = "get,list,watch";
 constexpr std::string_view kOneObject = "get,create,update,patch,delete";
 constexpr std::string_view kStorage = "storage.k8s.io";
+constexpr std::string_view kResourceGroup = "resource.k8s.io";
 
 constexpr Row kRows[] = {
     // More than upstream gives to a kubelet; tests/access/exceptions.txt has each with its reason.
@@ -180,6 +203,7 @@ constexpr Row kRows[] = {
     {{"watch", "discovery.k8s.io", "endpointslices"}, allow},
     {{"watch", "networking.k8s.io", "networkpolicies,servicecidrs"}, allow},
     {{"watch", "-", "persistentvolumeclaims"}, related<is_own_claim>},
+    {{"watch", kResourceGroup, "resourceclaims"}, related<is_own_resource_claim>},
     {{"patch", "-", "persistentvolumes"}, allow},
 
     {{kRead, "-", "secrets"}, related<is_own_secret>},
@@ -190,6 +214,10 @@ constexpr Row kRows[] = {
     {{"update,patch", "-", "persistentvolumeclaims/status"}, related<is_own_claim>},
     {{"get", "-", "persistentvolumes"}, related<is_own_volume>},
     {{"get", kStorage, "volumeattachments"}, related<is_own_attachment>},
+    {{"get", kResourceGroup, "resourceclaims"}, related<is_own_resource_claim>},
+    {{"create", kResourceGroup, "resourceslices"}, allow},
+    {{"get,update,patch,delete", kResourceGroup, "resourceslices"}, related<is_own_slice>},
+    {{"list,watch,deletecollection", kResourceGroup, "resourceslices"}, list_slices},
     {{"get", "-", "pods"}, related<is_own_pod>},
     {{"list,watch", "-", "pods"}, list_pods},
     {{"create,delete", "-", "pods"}, allow},

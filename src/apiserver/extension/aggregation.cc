@@ -42,6 +42,7 @@ constexpr Priority kPriorities[] = {{"", 18000},
                                     {"coordination.k8s.io", 16500},
                                     {"node.k8s.io", 16300},
                                     {"discovery.k8s.io", 16200},
+                                    {"resource.k8s.io", 16200},
                                     {"flowcontrol.apiserver.k8s.io", 16100}};
 
 std::vector<http::Header> identity_of(const User& user) {

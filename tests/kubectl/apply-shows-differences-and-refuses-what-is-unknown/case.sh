@@ -38,9 +38,9 @@ apiVersion: example.com/v1
 kind: Widget
 metadata: {name: w}
 Y
-refuses 'no matches for kind "DeviceClass"' kn apply -f - <<'Y'
-apiVersion: resource.k8s.io/v1
-kind: DeviceClass
+refuses 'no matches for kind "DeviceTaintRule"' kn apply -f - <<'Y'
+apiVersion: resource.k8s.io/v1beta2
+kind: DeviceTaintRule
 metadata: {name: f}
 Y
 refuses 'must be a valid CIDR value' kn apply -f - <<'Y'

@@ -43,13 +43,15 @@ constexpr std::string_view kSeenByViewers =
     "daemonsets.apps deployments.apps replicasets.apps statefulsets.apps "
     "horizontalpodautoscalers.autoscaling cronjobs.batch jobs.batch poddisruptionbudgets.policy "
     "ingresses.networking.k8s.io networkpolicies.networking.k8s.io "
-    "endpointslices.discovery.k8s.io";
+    "endpointslices.discovery.k8s.io resourceclaims.resource.k8s.io "
+    "resourceclaimtemplates.resource.k8s.io";
 constexpr std::string_view kSeenByEditors = "secrets leases.coordination.k8s.io";
 constexpr std::string_view kChangedByEditors =
     "pods configmaps events persistentvolumeclaims replicationcontrollers secrets serviceaccounts "
     "services daemonsets.apps deployments.apps replicasets.apps statefulsets.apps "
     "horizontalpodautoscalers.autoscaling cronjobs.batch jobs.batch poddisruptionbudgets.policy "
-    "ingresses.networking.k8s.io networkpolicies.networking.k8s.io leases.coordination.k8s.io";
+    "ingresses.networking.k8s.io networkpolicies.networking.k8s.io leases.coordination.k8s.io "
+    "resourceclaims.resource.k8s.io resourceclaimtemplates.resource.k8s.io";
 constexpr std::string_view kOfAdmins =
     "roles.rbac.authorization.k8s.io rolebindings.rbac.authorization.k8s.io";
 
