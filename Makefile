@@ -34,7 +34,7 @@
 #   make sim-teeth         inject known bugs one by one, and check that the simulator finds each
 #   make upgrade-test      build the last release from git and upgrade a running cluster from it (RELEASED=its binary)
 #   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
-#   make large-store-test  three servers with 640 MiB of Secrets; needs 5 GiB of disk
+#   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
 #   make image-test        boot the images of all boards in QEMU: alone, as a cluster, and through an A/B update (CASES="a b")
@@ -116,7 +116,7 @@ history-test: coracle
 	@SUITE=history AGENTS= SEED=$(SEED) tests/cluster/run.sh $(BUILD); status=$$?; tail -n 5 build/test-history/servers-*.log; exit $$status
 
 large-store-test: coracle
-	@ninja -C $(BUILD) coracle_bench
+	@ninja -C $(BUILD) coracle_bench coracle_herd
 	@SUITE=large AGENTS= tests/cluster/run.sh $(BUILD); status=$$?; cat build/test-large/a-*.log; exit $$status
 
 field-test: coracle

@@ -13,6 +13,10 @@ namespace {
 
 // While others wait, a handshake that does not get on gives up its slot.
 constexpr Duration kHandshakePatience = seconds(3);
+// A handshake computes for milliseconds, and heartbeats wait for the end of the turn.
+constexpr Duration kHandshakeTimePerTurn = milliseconds(5);
+// After so long in the queue, a client may give up before its handshake ends.
+constexpr Duration kQueueTimeMax = seconds(1);
 
 }  // namespace
 
@@ -24,7 +28,8 @@ class Server::State final : public port::Acceptor,
   State(port::Clock& clock, Site& site)
       : bodies_(clock),
         around_{clock, site, bodies_, *this},
-        patience_(clock.timer(*this)) {}
+        patience_(clock.timer(*this)),
+        next_turn_(clock.timer(*this)) {}
   ~State() { around_.clock.cancel_turn_end(*this); }
 
   void on_accept(std::unique_ptr<port::Stream> stream) override;
@@ -41,6 +46,7 @@ class Server::State final : public port::Acceptor,
   size_t connections() const;
 
  private:
+  Connection* next_waiting() const;
   void start_waiting();
   bool make_room_for(const std::string& address);
   bool drop_unknown(const std::string* address);
@@ -51,6 +57,7 @@ class Server::State final : public port::Acceptor,
   BodyBudget bodies_;
   Connection::Surroundings around_;
   std::unique_ptr<port::Timer> patience_;
+  std::unique_ptr<port::Timer> next_turn_;
   std::vector<std::unique_ptr<Connection>> connections_;  // in order of arrival
 };
 
@@ -123,19 +130,30 @@ size_t Server::State::count(bool (Connection::*is)() const) const {
   return static_cast<size_t>(found);
 }
 
-// Gives free handshake slots to those who wait, first come first served.
-void Server::State::start_waiting() {
-  size_t busy = count(&Connection::is_shaking_hands);
-  bool someone_waits = false;
+// The first that came; under overload the last, whose client will still be there at the end.
+Connection* Server::State::next_waiting() const {
+  Connection* next = nullptr;
   for (const auto& each : connections_) {
     if (!each->is_waiting()) continue;
-    if (busy >= limits::kHandshakesMax) {
-      someone_waits = true;
+    if (next == nullptr && around_.clock.now() - each->started() < kQueueTimeMax) return each.get();
+    next = each.get();
+  }
+  return next;
+}
+
+// Gives free handshake slots to those who wait. Only the wall clock advances within a turn.
+void Server::State::start_waiting() {
+  const Wall end = around_.clock.wall() + kHandshakeTimePerTurn;
+  size_t busy = count(&Connection::is_shaking_hands);
+  Connection* next = next_waiting();
+  for (; next != nullptr && busy < limits::kHandshakesMax; ++busy, next = next_waiting()) {
+    if (around_.clock.wall() > end) {
+      next_turn_->arm(around_.clock.now() + milliseconds(1));
       break;
     }
-    each->start(tls);
-    busy++;
+    next->start(tls);
   }
+  const bool someone_waits = next != nullptr;
   drop_strangers_above(limits::kStrangersMax);
   if (!someone_waits) return patience_->disarm();
   if (!patience_->armed()) patience_->arm(around_.clock.now() + kHandshakePatience);
@@ -146,7 +164,8 @@ void Server::State::on_turn_end() {
   start_waiting();
 }
 
-void Server::State::on_alarm(port::Timer&) {
+void Server::State::on_alarm(port::Timer& timer) {
+  if (&timer == next_turn_.get()) return around_.clock.at_turn_end(*this);
   const Mono patience_began = around_.clock.now() + kHandshakePatience * -1;
   for (const auto& each : connections_) {
     if (each->is_shaking_hands() && each->started() <= patience_began) each->drop();

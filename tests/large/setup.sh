@@ -13,14 +13,14 @@ outer_pid() {  # outer_pid N: of its daemon, as this namespace counts
 newest_term() { grep -ho 'term=[0-9]*' "$WORK"/h*/log | cut -d= -f2 | sort -n | tail -n 1; }
 
 if [ -d /sys/fs/cgroup/cpu ]; then CPU_ROOT=/sys/fs/cgroup/cpu; else CPU_ROOT=/sys/fs/cgroup; fi
-throttle() {  # throttle N: to a twentieth of a core
-  local group=$CPU_ROOT/$CGROUP_PARENT-slow$1
+throttle() {  # throttle N [PERCENT]: of a core; 5 by default
+  local group=$CPU_ROOT/$CGROUP_PARENT-slow$1 quota=$((${2:-5} * 200))
   mkdir "$group"
   if [ -e "$group/cpu.max" ]; then
-    echo '1000 20000' > "$group/cpu.max"
+    echo "$quota 20000" > "$group/cpu.max"
   else
     echo 20000 > "$group/cpu.cfs_period_us"
-    echo 1000 > "$group/cpu.cfs_quota_us"
+    echo "$quota" > "$group/cpu.cfs_quota_us"
   fi
   outer_pid "$1" > "$group/cgroup.procs"
 }
