@@ -32,8 +32,9 @@ struct RemoteOptions {
   std::string node_name;
   std::vector<port::Endpoint> servers;
   std::string memory_path;
-  http::Header mark;        // of every request; may be empty
-  Duration heartbeat = {};  // of the node; pings are sent only if heartbeats stay away
+  http::Header mark;         // of every request; may be empty
+  Duration heartbeat = {};   // of the node; pings are sent only if heartbeats stay away
+  bool has_devices = false;  // it follows its ResourceSlices
 };
 
 struct Connection {

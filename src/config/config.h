@@ -41,6 +41,8 @@ struct Config : ClusterNetworks {
   std::vector<std::string> dns_host;
   int64_t proxy_health_port = 0;
   std::string cgroup_parent;
+  std::vector<std::string> device;
+  std::string device_plugin_dir;
   std::vector<std::string> node_label;
   std::vector<std::string> node_taint;
   int64_t max_pods = 0;

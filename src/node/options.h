@@ -16,6 +16,7 @@
 
 namespace coracle::node {
 
+class Devices;
 class PodNetwork;
 
 struct AgentOptions {
@@ -37,6 +38,7 @@ struct AgentOptions {
   // "192.0.2.1" or "192.0.2.1,2001:db8::1"; empty: the first address of port::Links. One that names
   // no IPv6 address gets the first that the links have, if pods have some, too.
   std::string node_ip;
+  Devices* devices = nullptr;        // outlives the agent; null: containers get none
   std::string runtime_version;       // of crun: "1.8.1"
   port::Runtime* runtime = nullptr;  // outlives the agent; null: it has every feature
   std::string kubelet_version = "v1.36.2+coracle";

@@ -57,6 +57,7 @@ class PodActor final : public StoppablePod,
   void object_changed(const api::Kind& kind,
                       std::string_view name);  // a ConfigMap or Secret of its namespace
   void images_changed();
+  void devices_changed();
   void node_changed() { schedule(); }  // it has another address, or its disk another state
   void clock_jumped();                 // it asks for its tokens again
   bool is_renewing_tokens() const {
@@ -150,6 +151,13 @@ class PodActor final : public StoppablePod,
   bool ensure_durable(const VolumeContext& volumes);
   bool ensure_room(json::Node pod);
   void free_storage();
+
+  // --- Devices (device/agent_devices.cc)
+  bool has_devices(ContainerState& state,
+                   json::Node pod,
+                   json::Node container,
+                   const std::string& id);
+  void report_to_devices(json::Node pod);
 
   // --- Containers (pod_containers.cc)
   void container_ready(size_t index, json::Node pod);

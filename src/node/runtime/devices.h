@@ -12,6 +12,7 @@ namespace coracle::node {
 struct Device {
   std::string path;
   port::FileStat node;
+  std::string access = {};  // what the device cgroup allows an unprivileged container
 };
 
 std::vector<Device> host_devices(port::Disk& disk);
