@@ -47,6 +47,7 @@ struct Config : ClusterNetworks {
   std::vector<std::string> node_taint;
   int64_t max_pods = 0;
   bool metered = false;
+  bool disable_image_sharing = false;
   std::string eviction_hard;
   std::string system_reserved;
   std::string allowed_unsafe_sysctls;

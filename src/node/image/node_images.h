@@ -11,6 +11,7 @@
 #include "node/image/images.h"
 #include "node/image/import_directory.h"
 #include "node/image/loader.h"
+#include "node/image/peer/peer_client.h"
 #include "node/image/registry/puller.h"
 
 namespace coracle::node {
@@ -54,6 +55,11 @@ class NodeImages final : PullerHost, ImportHost {
   void remove(const std::string& name, ImageTask& task);  // kConflict while a Pod uses it
   void prune(ImageTask& task) { collector_.prune(task); }
   bool free_all() { return collector_.free_all(); }
+
+  // --- Sharing with other nodes
+  void use_peers(PeerDirectory& peers) { puller_.use_peers(peers); }
+  bool knows_repository(const api::ImageReference& reference) const;
+  ImageOffer offer(const api::ImageReference& reference, const std::string& id) const;
 
  private:
   void load(LoadRequest request, ImageTask& task, std::string import_mark);

@@ -26,6 +26,7 @@ struct StorePaths {
   std::string table_copy() const { return root + "/refs.copy.json"; }
   std::string configs() const { return root + "/config"; }
   std::string layers() const { return root + "/layers"; }
+  std::string header_files() const { return root + "/headers"; }
   std::string downloads() const { return root + "/downloads"; }
   std::string temporaries() const { return root + "/tmp"; }
 
@@ -33,6 +34,9 @@ struct StorePaths {
     return join({configs(), "/", digest_hex(id), ".json"});
   }
   std::string layer(std::string_view name) const { return join({layers(), "/", name}); }
+  std::string header_file(std::string_view layer) const {
+    return join({header_files(), "/", layer});
+  }
   std::vector<std::string> layers(const std::vector<std::string>& names) const {
     std::vector<std::string> paths;
     paths.reserve(names.size());

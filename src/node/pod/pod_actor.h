@@ -207,8 +207,9 @@ class PodActor final : public StoppablePod,
   BoundJobs syncs_;   // of the directories of new claims
   bool are_claims_durable_ = false;
   Logs logs_at_end_ = Logs::kKeep;
-  bool has_room_ = false;      // in them, at the last one
-  std::string saved_;          // the record's text on disk
+  bool has_room_ = false;  // in them, at the last one
+  std::string saved_;      // the record's text on disk
+  Phase saved_phase_ = record_.phase;
   bool ending_ = false;        // the sandbox was told to end
   bool sandbox_over_ = false;  // on_lost came; the handle is freed at the end of the turn
   bool adopting_ = false;

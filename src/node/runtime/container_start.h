@@ -42,6 +42,7 @@ Result<> write_pod_files(Surroundings& around,
                          const PodRecord& record,
                          const Place& place);
 
+// On the data disk: what the container writes, and a symlink to its config.json.
 std::string bundle_path(const Surroundings& around, const std::string& uid, const std::string& id);
 std::string log_path(const Surroundings& around,
                      const std::string& uid,

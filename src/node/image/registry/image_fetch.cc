@@ -214,34 +214,34 @@ std::vector<RegistrySession*> ImageFetch::blob_sessions() const {
   return sessions;
 }
 
-// The record keeps finished layers and the partial download through a restart of the daemon.
-Result<> ImageFetch::record_pull(const ResolvedImage& image) {
-  const StorePaths& paths = settings_.paths;
+uint64_t unpacked_bytes_max(const Descriptor& blob) {
+  return std::max(kBombBytesMin, kBombRatio * *blob.size);
+}
+
+Result<> record_pull(port::Disk& disk, const StorePaths& paths, const ResolvedImage& image) {
   std::string record;
   for (const std::string& file : image.files())
     record += file + "\n";
   const std::string path = paths.unfinished_pull(image.id);
-  if (const Result<std::string> stored = disk_.read_file(path); stored && *stored == record)
+  if (const Result<std::string> stored = disk.read_file(path); stored && *stored == record)
     return {};
-  if (!disk_.stat(paths.downloads())) {
-    TRY(disk_.make_directories(paths.downloads(), 0700));
-    TRY(disk_.sync_directory(paths.root));
+  if (!disk.stat(paths.downloads())) {
+    TRY(disk.make_directories(paths.downloads(), 0700));
+    TRY(disk.sync_directory(paths.root));
   }
-  return disk_.replace_file(path, record, 0600);
+  return disk.replace_file(path, record, 0600);
 }
 
 Result<std::string> ImageFetch::fetch_layer(const ResolvedImage& image,
                                             const std::vector<std::string>& lower) {
   const Descriptor& blob = image.blobs[lower.size()];
   TRY(space_.require(1));
-  TRY(record_pull(image));
+  TRY(record_pull(disk_, settings_.paths, image));
   const ImportContext context{disk_, worker_, settings_.paths, space_};
   BlobDownload download(context, blob_sessions(), blob, image.blob_bytes(lower.size()));
   LayerImport import(context, image.layers[lower.size()]);
   Result<> unpacked = download.open();
-  if (unpacked)
-    unpacked = import.unpack(
-        {download, blob.digest, std::max(kBombBytesMin, kBombRatio * *blob.size)}, lower);
+  if (unpacked) unpacked = import.unpack({download, blob.digest, unpacked_bytes_max(blob)}, lower);
   if (!unpacked) {
     const Error error = download.failure().value_or(unpacked.error());
     if (is_registry_unreachable(error) || depends_on_credential(error))

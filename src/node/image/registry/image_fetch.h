@@ -16,6 +16,7 @@ namespace coracle::node {
 struct PullRequest {
   api::ImageReference reference;
   std::vector<PullSecret> secrets = {};  // all that the Pod has; the matching ones are tried
+  bool is_for_pod = true;                // other nodes give layers only then
 };
 
 struct FetchSettings {
@@ -26,7 +27,9 @@ struct FetchSettings {
 };
 
 struct ResolvedImage {
-  std::string digest;  // that the reference stands for: of the index, if there is one
+  // That the reference stands for: of the index, if there is one. Empty if no registry has the
+  // image, and another node has loaded it.
+  std::string digest;
   std::vector<std::string> grant_keys;
   // The rest is empty if `digest` is one of the known ones.
   std::string manifest_digest;
@@ -39,6 +42,10 @@ struct ResolvedImage {
   std::vector<std::string> files() const;
   uint64_t blob_bytes(size_t count) const;  // of the lowest `count` layers
 };
+
+uint64_t unpacked_bytes_max(const Descriptor& blob);  // more is a decompression bomb
+// The record keeps finished layers and the partial download through a restart of the daemon.
+Result<> record_pull(port::Disk& disk, const StorePaths& paths, const ResolvedImage& image);
 
 class ImageFetch {
  public:
@@ -63,7 +70,6 @@ class ImageFetch {
   Result<ResolvedImage> resolve_at(RegistrySession& session, const std::vector<std::string>& known);
   Result<> read_image(RegistrySession& session, Manifest manifest, ResolvedImage& image);
   std::vector<RegistrySession*> blob_sessions() const;
-  Result<> record_pull(const ResolvedImage& image);
 
   port::Disk& disk_;
   port::WorkerContext& worker_;

@@ -10,9 +10,12 @@
 #include <vector>
 
 #include "node/image/images.h"
+#include "node/image/peer/offer.h"
 #include "node/image/registry/image_fetch.h"
 
 namespace coracle::node {
+
+class PeerDirectory;
 
 class PullerHost {
  public:
@@ -33,11 +36,17 @@ class Puller final : port::TurnEnd, port::Alarm {
   void pull(PullRequest request, ImageTask& task);
   // Lets the next pull download a layer again that was refused as too large.
   void forget_refusals() { refusals_.clear(); }
+  void use_peers(PeerDirectory& peers) { peers_ = &peers; }
+  bool pulls_from(const std::string& repository) const;
+  // Adds the layers that pulls from this repository have stored, and the state of that of `id`.
+  void add_to_offer(const std::string& repository, const std::string& id, ImageOffer& offer) const;
 
  private:
   struct Pull;
   class ResolveJob;
   class LayerJob;
+  class PeerJob;
+  class FindLoadedJob;
   // A layer that was too large is not downloaded again and again over a metered link.
   struct Refusal {
     Error error;
@@ -49,7 +58,11 @@ class Puller final : port::TurnEnd, port::Alarm {
   void advance(Pull& pull);
   void start_resolving(Pull& pull);
   void resolved(Pull& pull, Result<ResolvedImage> image);
+  void unresolved(Pull& pull, const Error& error);
+  bool find_peers(Pull& pull);
+  void begin_layers(Pull& pull, ResolvedImage image);
   void fetch_next_layer(Pull& pull);
+  void start_layer_job(Pull& pull);
   void fetched(Pull& pull, Result<std::string> layer);
   void commit(Pull& pull);
   void end(Pull& pull, Images::Leftovers leftovers);
@@ -59,6 +72,7 @@ class Puller final : port::TurnEnd, port::Alarm {
   ImagePorts ports_;
   Images& images_;
   PullerHost& host_;
+  PeerDirectory* peers_ = nullptr;           // null: this node does not share images
   std::unique_ptr<port::Timer> timer_;       // runs only while there are pulls
   std::map<std::string, Refusal> refusals_;  // by image ID
   std::vector<std::unique_ptr<Pull>> pulls_;
