@@ -91,6 +91,8 @@ class Agent final : public api::PodLogs,
   NodeImages& images() { return images_; }
 
   size_t pods() const { return pods_.size(); }
+  const PodActors& actors() const { return pods_; }
+  const Surroundings& surroundings() const { return around_; }
 
  private:
   void on_change(const api::Change& change) override;

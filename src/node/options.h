@@ -21,9 +21,10 @@ class PodNetwork;
 
 struct AgentOptions {
   std::string node_name;
-  std::string data_directory;  // "/var/lib/coracle": pods/ and images/ are made in it
-  std::string run_directory;   // "/run/coracle": in memory on a device
-  Networks pod_cidr;           // of this node; the first address is the bridge's
+  std::string data_directory;      // "/var/lib/coracle": pods/ and images/ are made in it
+  std::string run_directory;       // "/run/coracle": in memory on a device
+  std::string log_link_directory;  // "/var/log": see log_links.h; empty: no links
+  Networks pod_cidr;               // of this node; the first address is the bridge's
   std::string bridge = "coracle0";
   std::string cgroup_parent = "coracle";
   std::string cgroup_mount = "/sys/fs/cgroup";

@@ -68,6 +68,7 @@ class PodActor final : public StoppablePod,
   void remove_logs();                                 // of one that has ended
   const PodRecord& record() const { return record_; }
   const api::ObjectRef& object() const { return pod_; }
+  const std::vector<std::unique_ptr<Probe>>& probes() const { return probes_; }
   port::PodLink link() const;  // the record must have an address
   bool removed() const {
     return record_.phase == Phase::kRemoved && sandbox_ == nullptr && !ending_;

@@ -39,6 +39,8 @@ class Probe final : Attempt::Done, port::Alarm {
   Probe(json::Node container, ProbePlace place, ProbeListener& listener);
   ProbeType type() const { return place_.type; }
   size_t container() const { return place_.attempt.container; }
+  uint64_t successes() const { return successes_; }
+  uint64_t failures() const { return failures_; }
 
  private:
   void on_alarm(port::Timer& timer) override;
@@ -52,6 +54,8 @@ class Probe final : Attempt::Done, port::Alarm {
   int64_t successes_needed_;
   int64_t failures_needed_;
   int64_t run_ = 0;  // > 0: successes in a row, < 0: failures
+  uint64_t successes_ = 0;
+  uint64_t failures_ = 0;
   int verdict_ = 0;  // 0: none yet
   std::unique_ptr<Attempt> attempt_;
   std::unique_ptr<port::Timer> timer_;
