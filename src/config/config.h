@@ -51,6 +51,7 @@ struct Config : ClusterNetworks {
   std::string eviction_hard;
   std::string system_reserved;
   std::string allowed_unsafe_sysctls;
+  std::string container_runtime_endpoint;
   std::string crun;
   std::string shim;
   std::string pid_file;

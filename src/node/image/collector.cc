@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "base/sort.h"
+#include "node/cri/runtime_images.h"
 
 namespace coracle::node {
 namespace {
@@ -43,7 +44,9 @@ void Collector::prune(ImageTask& task) {
 }
 
 bool Collector::usage_is_above(uint64_t percent) const {
-  const Result<port::Space> space = ports_.disk.space(images_.paths().root);
+  const RuntimeImages* runtime = images_.runtime();
+  const Result<port::Space> space =
+      ports_.disk.space(runtime != nullptr ? runtime->directory() : images_.paths().root);
   return space && percent < 100 && space->available * 100 < space->total * (100 - percent);
 }
 

@@ -7,6 +7,8 @@
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/sort.h"
+#include "node/cri/runtime_images.h"
 #include "node/image/image_table.h"
 #include "node/image/string_list.h"
 #include "node/remove_later.h"
@@ -289,17 +291,45 @@ bool Images::goes_with(const Image& image, std::string_view name) {
 
 void Images::remove(const std::vector<std::string>& names, ImageTasks& tasks) {
   ImageOutcome outcome;
+  std::vector<std::string> ids;
   for (const std::string& name : names) {
     const Image* image = find(name);
     if (image == nullptr) continue;
+    ids.push_back(image->id);
     outcome.names.push_back(name == image->id && !image->names.empty() ? image->names[0] : name);
     if (goes_with(*image, name))
       images_.erase(images_.begin() + (image - images_.data()));
     else
       drop_name(*api::normal_image_name(name));
   }
-  sweep();  // first, so that the table finds room on a full disk
-  save(std::move(outcome), tasks);
+  if (runtime_ == nullptr) {
+    sweep();  // first, so that the table finds room on a full disk
+    return save(std::move(outcome), tasks);
+  }
+  ++version_;
+  if (observer_ != nullptr) observer_->on_images_changed();
+  runtime_->remove(std::move(ids), std::move(outcome), tasks);
+}
+
+void Images::mirror(std::vector<Image> images) {
+  sort(images, [](const Image& a, const Image& b) { return a.id < b.id; });
+  const bool is_same = std::ranges::equal(images, images_, [](const Image& a, const Image& b) {
+    return a.id == b.id && a.names == b.names && a.grants == b.grants && a.source == b.source;
+  });
+  if (is_same) return;
+  for (Image& image : images) {
+    const Image* known = find_id(image.id);
+    if (known == nullptr) continue;
+    image.pulled_at = known->pulled_at;
+    image.last_used = known->last_used;
+  }
+  images_ = std::move(images);
+  ++version_;
+  if (observer_ != nullptr) observer_->on_images_changed();
+}
+
+void Images::mark_pulled(std::string_view id) {
+  if (Image* image = find_stored(id)) image->pulled_at = image->last_used = ports_.clock.now();
 }
 
 void Images::save(ImageOutcome outcome, ImageTasks& tasks) {

@@ -31,6 +31,8 @@ struct ImagePorts {
   port::Workers& workers;
 };
 
+class RuntimeImages;
+
 class ImageObserver {
  public:
   virtual void on_images_changed() = 0;
@@ -68,6 +70,13 @@ class Images {
   // The archives of import/ that were loaded. A change is stored with the next one of the table.
   std::vector<std::string>& imports() { return imports_; }
 
+  // --- With an external runtime, instead of open(): the table mirrors its images, and has no
+  // files.
+  void use_runtime(RuntimeImages& runtime) { runtime_ = &runtime; }
+  RuntimeImages* runtime() const { return runtime_; }
+  void mirror(std::vector<Image> images);
+  void mark_pulled(std::string_view id);
+
   // --- Unfinished work
   // A load may use any layer, so nothing is swept between these two calls.
   void begin_load() { ++loads_; }
@@ -100,6 +109,7 @@ class Images {
   StorePaths paths_;
   StorePaths firmware_;
   ImageObserver* observer_ = nullptr;
+  RuntimeImages* runtime_ = nullptr;
   std::vector<Image> images_;      // in the order in which they were added
   std::vector<NewImage> unsaved_;  // whose configs are not on disk yet
   std::vector<std::string> imports_;

@@ -2,6 +2,7 @@
 #include "node/image/node_images.h"
 
 #include "base/bytes.h"
+#include "node/cri/runtime_images.h"
 
 namespace coracle::node {
 namespace {
@@ -31,8 +32,18 @@ NodeImages::NodeImages(const ImagePorts& ports, ImageOptions options, ImageHost&
       collector_(ports, store_, host, options_.collection),
       imports_(ports.disk, options_.import_directory, *this) {}
 
+void NodeImages::use_runtime(RuntimeImages& runtime) {
+  store_.use_runtime(runtime);
+  runtime.mirror_into(store_);
+}
+
+void NodeImages::pull(PullRequest request, ImageTask& task) {
+  if (RuntimeImages* runtime = store_.runtime()) return runtime->pull(std::move(request), task);
+  puller_.pull(std::move(request), task);
+}
+
 Result<> NodeImages::open() {
-  TRY(store_.open());
+  if (store_.runtime() == nullptr) TRY(store_.open());
   store_.observe(host_);
   return {};
 }
@@ -43,6 +54,10 @@ void NodeImages::tick() {
 }
 
 void NodeImages::load(LoadRequest request, ImageTask& task, std::string import_mark) {
+  if (store_.runtime() != nullptr)
+    return task.finish(fail(Code::kBadRequest,
+                            "CRI cannot load an archive; import it with the runtime's own tool, "
+                            "such as `ctr --namespace k8s.io images import FILE`"));
   if (!request.platform) request.platform = options_.platform;
   loader_.load(std::move(request), space_reserve(disk_, options_), task, std::move(import_mark));
 }
@@ -60,7 +75,7 @@ void NodeImages::pull_by_hand(const std::string& name, ImageTask& task) {
                        ? "is part of the firmware, which Pods use instead of the registry"
                        : "was loaded from an archive; remove it with `coracle image rm` first"})));
   puller_.forget_refusals();
-  puller_.pull({std::move(*reference)}, task);
+  pull({std::move(*reference)}, task);
 }
 
 void NodeImages::remove(const std::string& name, ImageTask& task) {
@@ -73,6 +88,9 @@ void NodeImages::remove(const std::string& name, ImageTask& task) {
     return refuse(Code::kForbidden, "is part of the firmware and cannot be removed");
   if (Images::goes_with(*image, name) && host_.images_in_use().contains(image->id))
     return refuse(Code::kConflict, "is used by a Pod");
+  if (store_.runtime() != nullptr && !Images::goes_with(*image, name))
+    return refuse(Code::kConflict,
+                  "has other tags, and CRI removes all or none; name it by its ID");
   ImageTasks tasks;
   tasks.push_back(task);
   store_.remove({name}, tasks);

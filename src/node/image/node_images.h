@@ -40,6 +40,7 @@ class NodeImages final : PullerHost, ImportHost {
  public:
   NodeImages(const ImagePorts& ports, ImageOptions options, ImageHost& host);
 
+  void use_runtime(RuntimeImages& runtime);  // before open()
   Result<> open();
   Result<> open_read_only() { return store_.read(); }  // only store() may be used then
   void start_importing() { imports_.start(); }
@@ -49,7 +50,7 @@ class NodeImages final : PullerHost, ImportHost {
   void mark_used(std::string_view id) { store_.mark_used(id); }
 
   void load(LoadRequest request, ImageTask& task) { load(std::move(request), task, {}); }
-  void pull(PullRequest request, ImageTask& task) { puller_.pull(std::move(request), task); }
+  void pull(PullRequest request, ImageTask& task);
   // On an administrator's request: with the node's credentials, and whatever happened before.
   void pull_by_hand(const std::string& name, ImageTask& task);
   void remove(const std::string& name, ImageTask& task);  // kConflict while a Pod uses it

@@ -51,6 +51,7 @@ struct Termination {
   std::string message;
   Wall started;
   Wall finished;
+  std::string runtime_id = {};  // as in ContainerState
 };
 
 struct ContainerState {
@@ -64,6 +65,7 @@ struct ContainerState {
   std::string image_ref;    // "<repository>@<digest>" of a pulled image, for status.imageID
   std::string stop_signal;  // of the image, e.g. "SIGQUIT"
   std::string resources;    // in force, as JSON; empty: as in the spec
+  std::string runtime_id;   // "containerd://<id>" with a CRI runtime; otherwise empty
   Wall started;
   int64_t pid = 0;
   std::optional<Termination> ended;   // of this attempt

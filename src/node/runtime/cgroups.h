@@ -28,6 +28,8 @@ class Cgroups {
   CgroupFeatures features() const;                   // after configure_pod()
   std::string pod_path(std::string_view uid) const;  // "/coracle/burstable/pod<uid>"
   std::string container_path(std::string_view uid, std::string_view container) const;
+  // A CRI runtime names the group itself. `container` is "<name>-<attempt>".
+  void name_container(std::string_view uid, std::string_view container, std::string group);
   bool had_oom_kill(const std::string& path) const;
   uint64_t processes(const std::string& path) const;  // and their threads
   api::Usage usage(const std::string& path) const;    // of CPU only the counter
@@ -58,7 +60,8 @@ class Cgroups {
   std::string parent_;
   bool unified_ = false;
   std::map<std::string, PodGroup, std::less<>> pods_;
-  int64_t all_pods_bytes_ = 0;  // in force
+  std::map<std::string, std::string> container_groups_;  // by "<uid>/<container name>"
+  int64_t all_pods_bytes_ = 0;                           // in force
 };
 
 }  // namespace coracle::node
