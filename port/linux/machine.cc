@@ -22,6 +22,7 @@
 #include "port/linux/process.h"
 #include "port/linux/random.h"
 #include "port/linux/sandbox/sandbox.h"
+#include "port/linux/service/inotify_watcher.h"
 #include "port/linux/worker.h"
 
 namespace coracle::port_linux {
@@ -36,6 +37,7 @@ struct Machine::Parts {
   LoopNetwork network{loop};
   LoopDatagramNetwork datagrams{loop};
   RealDisk disk;
+  InotifyWatcher files{loop, clock};
   LoopProcesses processes{loop};
   ShimSandboxes sandboxes;
   ThreadWorkers workers{loop};
@@ -78,6 +80,9 @@ port::DatagramNetwork& Machine::datagrams() {
 }
 port::Disk& Machine::disk() {
   return parts_->disk;
+}
+port::FileWatcher& Machine::files() {
+  return parts_->files;
 }
 port::Processes& Machine::processes() {
   return parts_->processes;

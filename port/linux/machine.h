@@ -20,6 +20,7 @@
 #include "port/worker.h"
 
 namespace coracle::port {
+class FileWatcher;
 class FrameNetwork;
 class HostNetwork;
 class PolicyFilter;
@@ -63,6 +64,7 @@ class Machine {
   port::Network& network();
   port::DatagramNetwork& datagrams();
   port::Disk& disk();
+  port::FileWatcher& files();
   port::Processes& processes();
   port::Links& links();
   port::HostNetwork& host_network();

@@ -48,6 +48,7 @@ struct Config : ClusterNetworks {
   int64_t max_pods = 0;
   bool metered = false;
   bool disable_image_sharing = false;
+  bool rotate_server_certificates = false;
   std::string eviction_hard;
   std::string system_reserved;
   std::string allowed_unsafe_sysctls;
@@ -77,6 +78,8 @@ struct Config : ClusterNetworks {
   std::vector<std::string> scheduler_profile;
   std::string private_registry;
   std::string firmware_dir;
+  std::string firmware_manifests;
+  std::string pod_manifest_path;
   int64_t image_gc_high_threshold = 0;
   int64_t image_gc_low_threshold = 0;
   std::string image_name;

@@ -31,6 +31,8 @@
 
 namespace coracle::node {
 
+class StaticPods;
+
 ImageOptions image_options(port::Disk& disk, const AgentOptions& options);
 
 class Agent final : public api::PodLogs,
@@ -54,6 +56,8 @@ class Agent final : public api::PodLogs,
   Agent(const Agent&) = delete;
   Agent& operator=(const Agent&) = delete;
 
+  // If the client shows static Pods: logs and streams are requested for their mirror Pods.
+  void use_static_pods(const StaticPods& pods) { static_pods_ = &pods; }
   // Once, when client.state() is complete: pods of the records that it does not know are ended as
   // orphans; if the state is only remembered (options.is_confirmed), when confirm() is called.
   Result<> start();
@@ -149,6 +153,7 @@ class Agent final : public api::PodLogs,
   Registration registration_;
   LocalStorage storage_;
   PodActors pods_;
+  const StaticPods* static_pods_ = nullptr;
   Evictor evictor_;
   DiskMonitor disk_monitor_;
   CpuMeter meter_;

@@ -20,6 +20,8 @@ class CriRuntime;
 class Devices;
 class PodNetwork;
 
+inline constexpr Duration kKubeletHeartbeat = seconds(10);
+
 struct AgentOptions {
   std::string node_name;
   std::string data_directory;      // "/var/lib/coracle": pods/ and images/ are made in it
@@ -56,6 +58,8 @@ struct AgentOptions {
   CollectionThresholds image_collection;
   // Between the heartbeats of a node whose servers are elsewhere; 0 on a server.
   Duration remote_heartbeat;
+  // The control plane is an ordinary Kubernetes: it reads the Lease's time, and admits any Pod.
+  bool has_foreign_server = false;
   // The client's state comes from servers, not from the memory of an earlier run.
   bool is_confirmed = true;
 };

@@ -22,6 +22,10 @@ struct NetworkPorts {
   port::HostNetwork& host;
 };
 
+// The Pod range of a node that has never reached a server. The range of RFC 2544 is unlikely to
+// hold the servers, which the default ranges might.
+inline constexpr Cidr4 kProvisionalPodRange{{0xC6120000}, 24};  // 198.18.0.0
+
 struct NetworkOptions {
   std::string bridge;
   Ip4 node_ip;
