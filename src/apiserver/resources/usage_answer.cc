@@ -126,8 +126,10 @@ std::string UsageAnswer::item(const api::Object& object,
   std::string text;
   json::Writer out(text);
   out.begin_object();
-  out.member("kind", pod == nullptr ? "NodeMetrics" : "PodMetrics");
-  out.member("apiVersion", join({api::kMetricsGroup, "/", api::kMetricsVersion}));
+  if (!exchange_.request.name.empty()) {  // items of a list have no type
+    out.member("kind", pod == nullptr ? "NodeMetrics" : "PodMetrics");
+    out.member("apiVersion", join({api::kMetricsGroup, "/", api::kMetricsVersion}));
+  }
   out.key("metadata");
   out.begin_object();
   out.member("name", object.name());

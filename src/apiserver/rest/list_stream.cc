@@ -22,6 +22,13 @@ ListType type_of(const api::Kind& kind, Format format) {
   return {api::group_version(kind), join({kind.name, "List"})};
 }
 
+// Upstream's items of a built-in kind have no kind and apiVersion. client-go clears those of an
+// object that it gets, but not those of items, which would then differ from it.
+void remove_type(std::string& out, size_t item_begin) {
+  const size_t metadata = out.find("\"metadata\":", item_begin);
+  if (metadata != std::string::npos) out.erase(item_begin + 1, metadata - item_begin - 1);
+}
+
 }  // namespace
 
 ListStream::ListStream(Parts& parts,
@@ -91,7 +98,7 @@ void ListStream::append_tail() {
 }
 
 Result<> ListStream::append_item(const store::Rows::Row& row) {
-  const View view{&kind(), row.text, row.version, &rows_->completion};
+  const View view{&kind(), row.text, row.version};
   const bool first = items_++ == 0;
   if (plan_.protobuf) {
     std::string text;
@@ -101,9 +108,11 @@ Result<> ListStream::append_item(const store::Rows::Row& row) {
   if (!first) chunk_ += ',';
   if (plan_.format.shape == Shape::kTable) {
     append_row(chunk_, view, plan_.format, parts_.clock.wall());
-  } else {
-    append_formatted(chunk_, view, plan_.format, {});
+    return {};
   }
+  const size_t begin = chunk_.size();
+  append_formatted(chunk_, view, plan_.format, {});
+  if (plan_.format.shape == Shape::kObject && !kind().is_custom) remove_type(chunk_, begin);
   return {};
 }
 
