@@ -6,6 +6,7 @@
 #include <new>
 
 #include "base/bytes.h"
+#include "cel/cost.h"
 #include "cel/library.h"
 #include "cel/schema.h"
 #include "cel/words.h"
@@ -68,26 +69,22 @@ double serialized_size_min(json::Node schema) {
   return size;
 }
 
-// What a term costs beside its arguments, at least (cel-go checker/cost.go). Operations on text,
-// lists and maps cost by their size, which may be nothing.
-double own_cost(const Term& term, const Declared* const* given) {
-  const Type first = term.count == 0 ? Type::kNull : given[0]->type;
-  switch (term.op) {
-    case Op::kHas:
-    case Op::kAnd:
-    case Op::kOr:
-    case Op::kChoice:
-      return 0;
-    case Op::kMember:
-      return first == Type::kMap ? 1 : 0;
-    case Op::kIndex:
-    case Op::kNot:
-    case Op::kList:
-    case Op::kMap:
-      return 1;
-    default:
-      return is_number(first) || first == Type::kBool ? 1 : 0;
-  }
+// Upstream allows four bytes for each character.
+double text_size_max(json::Node schema, Type type) {
+  if (const json::Node length = schema["maxLength"]; length.is_number())
+    return std::max(0.0, length.number()) * (type == Type::kBytes ? 1 : 4);
+  if (type != Type::kString || !schema["enum"].first()) return kRequestBytes - 2;
+  size_t longest = 0;
+  for (const json::Node each : schema["enum"])
+    longest = std::max(longest, each.string().size());
+  return static_cast<double>(longest);
+}
+
+double constant_size(const Value& value) {
+  if (value.type == Type::kBytes) return static_cast<double>(value.text().size());
+  if (value.type != Type::kString) return 1;
+  const auto begins_character = [](char c) { return (static_cast<uint8_t>(c) & 0xC0) != 0x80; };
+  return static_cast<double>(std::ranges::count_if(value.text(), begins_character));
 }
 
 }  // namespace
@@ -101,13 +98,15 @@ Declared declared(json::Node schema) {
   out.type = declared_type(schema);
   out.schema = schema;
   out.resource = schema["x-kubernetes-embedded-resource"].boolean();
+  if (out.type == Type::kString || out.type == Type::kBytes || schema[kIntOrString].boolean())
+    out.most = text_size_max(schema, out.type);
   const bool list = out.type == Type::kList;
   if (!list && out.type != Type::kMap) return out;
   const json::Node inner = schema[list ? "items" : "additionalProperties"];
   if (!list && !inner.is_object()) return out;
   const double least = serialized_size_min(inner) + (list ? 1 : 6);  // with its comma and its key
-  out.most =
-      schema[list ? "maxItems" : "maxProperties"].number(std::floor((kRequestBytes - 2) / least));
+  const json::Node most = schema[list ? "maxItems" : "maxProperties"];
+  out.most = std::max(0.0, most.number(std::floor((kRequestBytes - 2) / least)));
   return out;
 }
 
@@ -154,15 +153,31 @@ Checker::Known Checker::plain(Type type, Known of) {
   return keep(out);
 }
 
+Checker::Known Checker::computed(Known type, double size) {
+  Declared out = *type;
+  const bool scalar = is_number(out.type) || out.type == Type::kBool;
+  out.most = scalar ? 1 : size;
+  out.computed = true;
+  return keep(out);
+}
+
+// Upstream finds sizes by the path of a value, which calls and optional values interrupt.
+Checker::Known Checker::part_of(Known whole, Known part) {
+  if (!whole->computed && whole->type != Type::kOptional) return part;
+  Declared out = *part;
+  out.most = 0;
+  out.computed = true;
+  return keep(out);
+}
+
 Checker::Known Checker::judge(const Term& term) {
   if (failed_) return &kAnything;
-  if (term.op == Op::kConstant) return plain(term.value.type);
+  if (term.op == Op::kConstant) return computed(plain(term.value.type), constant_size(term.value));
   if (term.op == Op::kName) return cost_ += 1, name(term);
   if (term.op >= Op::kAll) return macro(term, judge(*term.first));
   // Pointers are what is kept here. NOLINTNEXTLINE(bugprone-sizeof-expression)
   auto* given = static_cast<Known*>(arena_.allocate((term.count + 1) * sizeof(Known)));
   size_t count = 0;
-  bool alike = true;
   double last_cost = 0;
   for (const Term* each = term.first; each != nullptr; each = each->next) {
     const double before = cost_;
@@ -174,11 +189,18 @@ Checker::Known Checker::judge(const Term& term) {
     if (term.op == Op::kChoice && count == 2)
       cost_ -= std::min(cost, last_cost);  // one branch runs
     last_cost = cost;
-    alike = alike && given[count]->type == given[0]->type;
     ++count;
   }
   if (failed_) return &kAnything;
-  cost_ += own_cost(term, given);
+  const Known result = apply(term, given);
+  if (failed_) return &kAnything;
+  const Estimate own = estimate(term, given);
+  cost_ += own.cost;
+  const bool selects = term.op == Op::kMember || term.op == Op::kIndex;
+  return selects ? part_of(given[0], result) : computed(result, own.size);
+}
+
+Checker::Known Checker::apply(const Term& term, const Known* given) {
   switch (term.op) {
     case Op::kMember:
     case Op::kHas:
@@ -187,8 +209,11 @@ Checker::Known Checker::judge(const Term& term) {
       return index(term, given);
     case Op::kCall:
       return call(term, given);
-    case Op::kList:
-      return plain(Type::kList, alike && count > 0 ? given[0] : &kAnything);
+    case Op::kList: {
+      const auto is_like_first = [given](Known each) { return each->type == given[0]->type; };
+      const bool alike = term.count > 0 && std::all_of(given, given + term.count, is_like_first);
+      return plain(Type::kList, alike ? given[0] : &kAnything);
+    }
     case Op::kMap:
       if (!term.text.empty()) name(term);  // of a message
       return plain(Type::kMap);
@@ -254,7 +279,7 @@ Checker::Known Checker::macro(const Term& term, Known range) {
                            "' cannot be range of a comprehension (must be list, map, or dynamic)"});
   const size_t depth = names_.size();
   const double before = cost_;
-  const Known each = element(range);
+  const Known each = part_of(range, element(range));
   const bool pair = !term.second.empty();
   declare(term.text, pair ? kAnything : *each);
   if (pair) declare(term.second, range->type == Type::kList ? *each : kAnything);
@@ -266,16 +291,15 @@ Checker::Known Checker::macro(const Term& term, Known range) {
       complain(*body, {"expected type 'bool' but found '", name_of(*last), "'"});
   }
   names_.resize(depth);
-  cost_ = before + (cost_ - before) * std::max(1.0, range->most);
+  const MacroCost own = macro_cost(term.op);
+  cost_ = before + own.once + (cost_ - before + own.each) * (maps_optional ? 1 : range->most);
   if (term.op == Op::kOptMap) return plain(Type::kOptional, last);
   if (term.op == Op::kOptFlatMap) return last;
-  if (term.op < Op::kMapTo) return plain(Type::kBool);
-  if (term.op == Op::kTransformMap || term.op == Op::kTransformMapEntry) return plain(Type::kMap);
-  Declared out;
-  out.type = Type::kList;
-  out.of = term.op == Op::kFilter || term.op == Op::kSortBy ? each : last;
-  out.most = range->most;
-  return keep(out);
+  if (term.op < Op::kMapTo) return computed(plain(Type::kBool), 1);
+  if (term.op == Op::kTransformMap || term.op == Op::kTransformMapEntry)
+    return computed(plain(Type::kMap), range->most);
+  const Known item = term.op == Op::kFilter || term.op == Op::kSortBy ? each : last;
+  return computed(plain(Type::kList, item), term.op == Op::kSortBy ? 0 : range->most);
 }
 
 Checker::Known Checker::call(const Term& term, const Known* given) {

@@ -2,8 +2,9 @@
 // Types of an expression before it runs, as far as declarations tell: a field that does not exist,
 // an operator that does not fit. What nobody declared may be anything. Texts are upstream's.
 //
-// It also estimates what an expression costs at least if its lists are as long as their schemas
-// allow: never more than upstream's estimate, so that nothing is refused that upstream takes.
+// It also estimates what an expression costs if its values are as large as their schemas allow, as
+// upstream does (cost.h). A size that is not known counts as 0, so the estimate is never the
+// higher.
 #pragma once
 
 #include <initializer_list>
@@ -24,7 +25,8 @@ struct Declared {
   const void* message = nullptr;  // or who declares it for the room above
   std::string_view names = {};    // " a=+ b=+" (words.h): members of which only that is known
   const Declared* of = nullptr;   // what is in a list, map or optional value
-  double most = 0;                // items at most; 0: unknown
+  double most = 0;                // items or bytes at most; 0: unknown
+  bool computed = false;          // no path from a variable leads to it: its parts have no sizes
 };
 
 // The declaration of a member of `of.message`, or of an item if that is a list; false if there is
@@ -55,6 +57,7 @@ class Checker {
 
   Known judge(const Term& term);
   Known name(const Term& term);
+  Known apply(const Term& term, const Known* given);
   Known member(const Term& term, Known from);
   Known element(Known of);
   Known macro(const Term& term, Known range);
@@ -64,6 +67,8 @@ class Checker {
   void check_literal(const Term& term);
   Known plain(Type type, Known of = nullptr);
   Known keep(const Declared& type);
+  Known computed(Known type, double size);
+  Known part_of(Known whole, Known part);
   Known complain(const Term& term, std::initializer_list<std::string_view> what);
   Known misfit(const Term& term, const Known* given);
 

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "api/crd/rules.h"
+#include "api/crd/schema_checks.h"
 #include "api/crd/structural.h"
 #include "api/kinds/checks.h"
 #include "base/bytes.h"
@@ -14,13 +15,23 @@ namespace coracle::api {
 namespace {
 
 constexpr double kRuleCostMax = 10'000'000;
-constexpr double kUnbounded = -1;  // a list or map around it declares no maximum
+constexpr double kSchemaCostMax = 100'000'000;  // of all rules together
+constexpr double kUnbounded = -1;               // a list or map around it declares no maximum
 constexpr std::string_view kReasons =
     "FieldValueDuplicate|FieldValueForbidden|FieldValueInvalid|FieldValueRequired";
 
 class RuleCheck {
  public:
-  RuleCheck(Errors& errors, std::string_view root) : errors_(errors), root_(root) {}
+  RuleCheck(Errors& errors, std::string_view root, bool limits_cost)
+      : errors_(errors),
+        root_(root),
+        limits_cost_(limits_cost) {}
+
+  void check_total_cost() {
+    limit_cost(root_,
+               "x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema",
+               total_cost_ / kSchemaCostMax);
+  }
 
   // `times`: how often values of this schema may occur in one object, or kUnbounded. `loose`: the
   // path of a list around it whose items cannot be told apart.
@@ -84,15 +95,18 @@ class RuleCheck {
     }
     transition = expression->names("oldSelf");
     if (times < 0) times = cel::occurrences_max(self.schema);
-    const double factor = checker.cost() * times / kRuleCostMax;
-    if (factor > 1) too_dear(at, factor);
+    const double cost = checker.cost() * times;
+    total_cost_ += cost;
+    limit_cost(at, join({"estimated ", member, " cost"}), cost / kRuleCostMax);
     return *type;
   }
 
-  void too_dear(const std::string& at, double factor) {
+  void limit_cost(std::string_view at, std::string_view what, double factor) {
+    if (!limits_cost_ || factor <= 1) return;
     char by[32] = "more than 100";
-    if (factor <= 100) static_cast<void>(std::snprintf(by, sizeof by, "%.1f", factor));
-    errors_.forbidden(at, join({"estimated rule cost exceeds budget by factor of ", by,
+    if (factor <= 100)
+      static_cast<void>(std::snprintf(by, sizeof by, "%.*f", factor < 1.5 ? 6 : 1, factor));
+    errors_.forbidden(at, join({what, " exceeds budget by factor of ", by,
                                 "x (try simplifying the rule, or adding maxItems, maxProperties, "
                                 "and maxLength where arrays, maps, and strings are declared)"}));
   }
@@ -139,12 +153,20 @@ class RuleCheck {
 
   Errors& errors_;
   std::string_view root_;
+  const bool limits_cost_;
+  double total_cost_ = 0;
 };
 
 }  // namespace
 
 void check_rules(json::Node schema, std::string_view path, Errors& errors) {
-  RuleCheck(errors, path).schema(schema, std::string(path), 1, {});
+  RuleCheck(errors, path, false).schema(schema, std::string(path), 1, {});
+}
+
+void check_rule_costs(json::Node schema, std::string_view path, Errors& errors) {
+  RuleCheck check(errors, path, true);
+  check.schema(schema, std::string(path), 1, {});
+  check.check_total_cost();
 }
 
 }  // namespace coracle::api

@@ -162,7 +162,9 @@ void check_changed_schemas(json::Node definition, json::Node old, Errors& errors
     bool stored = false;
     for (const json::Node before : old["spec"]["versions"])
       stored = stored || json::equal(before["schema"], version["schema"]);
-    if (!stored) check_schema_rules(version["schema"]["openAPIV3Schema"], path, errors);
+    if (stored) continue;
+    check_schema_rules(version["schema"]["openAPIV3Schema"], path, errors);
+    check_rule_costs(version["schema"]["openAPIV3Schema"], path, errors);
   }
 }
 
