@@ -6,6 +6,7 @@
 
 #include "api/apply/unmanaged.h"
 #include "api/crd/custom_kinds.h"
+#include "api/crd/schema_cache.h"
 #include "api/crd/structural.h"
 #include "api/pod/network_view.h"
 #include "api/schema/processing.h"
@@ -228,16 +229,10 @@ void append_as(std::string& out, const View& view) {
 std::string completed(const View& view) {
   const api::CustomKind* kind = api::custom(*view.kind);
   if (kind == nullptr || view.version == 0 || view.version >= kind->defaults_since) return {};
-  Completion own;
-  Completion& shared = view.completion == nullptr ? own : *view.completion;
-  if (!shared.schema) {
-    const Result<json::Node> schema = shared.tree.parse(kind->schema_text);
-    if (schema) shared.schema = *schema;
-  }
   json::Tree tree;
   const Result<json::Node> object = tree.parse(view.text);
-  if (!shared.schema || !object) return {};
-  api::default_custom(shared.schema, *object);
+  if (!object) return {};
+  api::default_custom(api::parsed_schema(*kind), *object);
   return api::normal_text(*kind, *object);
 }
 
@@ -303,7 +298,7 @@ std::string_view meta_version(bool beta) {
 void append_formatted(std::string& out, const View& view, Format format, Wall now, bool columns) {
   if (!std::exchange(format.managers, true)) {
     const std::string text = api::without_managers(view.text);
-    const View bare{view.kind, text, view.version, view.completion};
+    const View bare{view.kind, text, view.version};
     return append_formatted(out, text.empty() ? view : bare, format, now, columns);
   }
   switch (format.shape) {

@@ -135,7 +135,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   Hall writes;
   Parts parts;
   Pipeline pipeline;
-  CustomResources custom_resources{parts.store, pages};
+  CustomResources custom_resources{parts.store, pages, parts.clock};
   std::unique_ptr<Bootstrap> bootstrap;
   EventExpiry event_expiry{parts};
   DuplicateReport duplicates{parts};

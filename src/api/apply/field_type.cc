@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <span>
 
-#include "api/crd/custom_kinds.h"
+#include "api/crd/schema_cache.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "cel/schema.h"
@@ -165,11 +165,8 @@ bool FieldType::element_of(json::Node value, std::string& text) const {
   return text.size() > 4;
 }
 
-FieldType object_type(const Kind& kind, json::Tree& room) {
-  FieldType type{nullptr, kind.message, nullptr, false};
-  const CustomKind* own = custom(kind);
-  if (own != nullptr && room.parse(own->schema_text)) type.schema = room.root();
-  return type;
+FieldType object_type(const Kind& kind, json::Tree&) {
+  return {nullptr, kind.message, nullptr, false, parsed_schema(kind)};
 }
 
 Children::Children(Arena& arena, const FieldType& type, json::Node value)

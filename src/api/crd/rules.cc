@@ -107,6 +107,9 @@ class Rules {
 
   void apply(json::Node rule, json::Node types, const Subject& subject, const Place* place) {
     if (budget_ < 0) return;
+    // Most rules of a large object are about parts that a write leaves alone: those are not parsed.
+    const bool may_compare = rule["rule"].string().find("oldSelf") != std::string_view::npos;
+    if (!may_compare && subject.unchanged()) return;
     const Program* const made = program(rule["rule"]);
     const bool optional = rule["optionalOldSelf"].boolean();
     if (made == nullptr) return;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // apply_defaults: declared defaults of absent fields, and canonical text for quantities and times.
-#include "api/crd/custom_kinds.h"
+#include "api/crd/schema_cache.h"
 #include "api/crd/structural.h"
 #include "api/quantity.h"
 #include "api/schema/field_cursor.h"
@@ -110,11 +110,7 @@ void apply_defaults(const Message& message, json::Node object) {
 }
 
 void apply_defaults(const Kind& kind, json::Node object) {
-  if (const CustomKind* own = custom(kind); own != nullptr) {
-    json::Tree tree;
-    if (const Result<json::Node> schema = tree.parse(own->schema_text); schema)
-      default_custom(*schema, object);
-  }
+  if (const json::Node schema = parsed_schema(kind)) default_custom(schema, object);
   apply_defaults(*kind.message, object);
   if (kind.fill_defaults != nullptr) kind.fill_defaults(object);
 }

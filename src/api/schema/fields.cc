@@ -3,7 +3,7 @@
 // (sigs.k8s.io/json).
 #include <cmath>
 
-#include "api/crd/custom_kinds.h"
+#include "api/crd/schema_cache.h"
 #include "api/crd/structural.h"
 #include "api/meta.h"
 #include "api/schema/field_cursor.h"
@@ -292,8 +292,7 @@ Result<std::vector<std::string>> check_fields(const Message& message, json::Node
 }
 
 Result<std::vector<std::string>> check_fields(const Kind& kind, json::Node object) {
-  const CustomKind* own = custom(kind);
-  if (own == nullptr) return check_fields(*kind.message, object);
+  if (!kind.is_custom) return check_fields(*kind.message, object);
   if (!object.is_object()) return check_fields(*kind.message, object);
   // The metadata is typed as that of every kind.
   std::vector<std::string> unknown;
@@ -303,9 +302,7 @@ Result<std::vector<std::string>> check_fields(const Kind& kind, json::Node objec
     for (std::string& each : unknown)
       each.insert(each.find('"') + 1, "metadata.");
   }
-  json::Tree tree;
-  if (const Result<json::Node> schema = tree.parse(own->schema_text); schema)
-    prune_custom(*schema, object, unknown);
+  if (const json::Node schema = parsed_schema(kind)) prune_custom(schema, object, unknown);
   return unknown;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // validate_*: everything that the schema declares and the hooks of the kind, all errors at once.
 
-#include "api/crd/custom_kinds.h"
+#include "api/crd/schema_cache.h"
 #include "api/crd/schema_checks.h"
 #include "api/crd/structural.h"
 #include "api/kinds/checks.h"
@@ -177,11 +177,7 @@ void check_ranges_of(const Kind& kind, json::Node object, json::Node old, Errors
 }
 
 void check_custom(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
-  const CustomKind* own = custom(kind);
-  json::Tree tree;
-  if (own == nullptr) return;
-  if (const Result<json::Node> schema = tree.parse(own->schema_text); schema)
-    validate_custom(*schema, object, old, errors);
+  if (const json::Node schema = parsed_schema(kind)) validate_custom(schema, object, old, errors);
 }
 
 void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) {

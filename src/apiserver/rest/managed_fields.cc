@@ -96,6 +96,11 @@ Error missing_manager() {
   return errors.to_error("PatchOptions.meta.k8s.io", "");
 }
 
+// Not kept in the request, which may wait for a webhook while the schema is freed.
+api::FieldType field_type_of(Request& request) {
+  return api::object_type(*request.kind, request.schema);
+}
+
 // What kubectl applied by itself before does not stand in the way of its server-side apply, as far
 // as nobody has changed it since (managedfields/internal/lastappliedmanager.go).
 api::FieldSet last_applied(Request& request) {
@@ -104,8 +109,9 @@ api::FieldSet last_applied(Request& request) {
   json::Tree tree;
   if (text.empty() || !tree.parse(text)) return {};
   Arena& arena = request.owners;
-  return api::subtract(arena, api::fields_of(arena, request.owned, tree.root()),
-                       api::fields_changed(arena, request.owned, tree.root(), request.old));
+  return api::subtract(
+      arena, api::fields_of(arena, field_type_of(request), tree.root()),
+      api::fields_changed(arena, field_type_of(request), tree.root(), request.old));
 }
 
 void write_sorted(json::Writer& out, json::Node value) {
@@ -199,11 +205,11 @@ Entries entries_before(Request& request) {
                        std::string(rest["metadata"]["creationTimestamp"].string()),
                        fields});
   };
-  api::FieldSet others = api::fields_changed(request.owners, request.owned, rest, {});
+  api::FieldSet others = api::fields_changed(request.owners, field_type_of(request), rest, {});
   if (const json::Node text = rest["metadata"]["annotations"][kLastApplied]) {
     json::Tree applied;
     const api::FieldSet all = others;
-    others = api::fields_changed(request.owners, request.owned, rest,
+    others = api::fields_changed(request.owners, field_type_of(request), rest,
                                  applied_by_client(request, text.string(), applied));
     add("kubectl-client-side-apply", api::subtract(request.owners, all, others));
   }
@@ -274,9 +280,9 @@ Result<> settle_conflicts(Request& request, Entries& others) {
   if (others.empty()) return {};
   Arena& arena = request.owners;
   const api::FieldSet changed =
-      api::fields_changed(arena, request.owned, request.object, request.old);
+      api::fields_changed(arena, field_type_of(request), request.object, request.old);
   const api::FieldSet removed =
-      api::fields_removed(arena, request.owned, request.object, request.old);
+      api::fields_removed(arena, field_type_of(request), request.object, request.old);
   std::vector<Conflict> conflicts;
   for (api::ManagedEntry& entry : others) {
     const api::FieldSet left = api::subtract(arena, entry.fields, changed);
@@ -334,8 +340,7 @@ Result<> decode_applied(Parts& parts, Request& request) {
   TRY(parse_applied(request));
   TRY(start_object(parts, request));
   const json::Node applied = request.body;
-  request.owned = api::object_type(*request.kind, request.schema);
-  const api::FieldType& type = request.owned;
+  const api::FieldType type = field_type_of(request);
   Arena& arena = request.owners;
   const Result<api::FieldSet> fields = api::fields_applied(arena, type, applied);
   if (!fields) return not_typed(request, fields.error().message);
@@ -436,12 +441,12 @@ void track_update(Parts& parts, Request& request) {
   if (!request.resets_managed) entries = stored_entries(request);
   const bool starts = request.creating() && request.kind->write_class != api::WriteClass::kLazy;
   if ((entries.empty() && !starts) || request.subresource == api::Subresource::kBinding) return;
-  request.owned = api::object_type(*request.kind, request.schema);
   Arena& arena = request.owners;
-  api::FieldSet changed = api::fields_changed(arena, request.owned, request.object, request.old);
+  api::FieldSet changed =
+      api::fields_changed(arena, field_type_of(request), request.object, request.old);
   if (request.creating() && request.kind->has_status) changed = without_status(arena, changed);
   const api::FieldSet removed =
-      api::fields_removed(arena, request.owned, request.object, request.old);
+      api::fields_removed(arena, field_type_of(request), request.object, request.old);
   if (changed.empty() && removed.empty()) return;
   api::ManagedEntry own = own_entry(request, "Update");
   take_own(entries, own);
