@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/kinds/core/pod_template.h"
 #include "api/pod/allocated.h"
 #include "api/pod/pod_amounts.h"
 #include "api/pod/pod_phase.h"
@@ -32,6 +33,7 @@ QuotaUsage amounts_of(json::Node spec, std::string_view which) {
     for (const json::Node container : spec[list])
       name_all(container["resources"][which]);
   }
+  name_all(spec["resources"][which]);
   name_all(spec["overhead"]);
   for (auto& [name, amount] : total)
     amount = pod_amount(spec, which, name, quantity_millis);
@@ -76,17 +78,7 @@ void add_claim(json::Node claim, QuotaUsage& usage) {
 }
 
 bool asks_for_nothing(json::Node spec) {
-  for (const char* list : {"containers", "initContainers"}) {
-    for (const json::Node container : spec[list]) {
-      for (const char* which : {"requests", "limits"}) {
-        for (const json::Node entry : container["resources"][which]) {
-          const bool counts = entry.key() == "cpu" || entry.key() == "memory";
-          if (counts && quantity_millis(entry.string()).value_or(0) > 0) return false;
-        }
-      }
-    }
-  }
-  return true;
+  return quality_of_service(spec) == "BestEffort";
 }
 
 bool looks_beyond_its_namespace(json::Node spec) {

@@ -8,6 +8,7 @@
 #include "api/pod/host_ports.h"
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
+#include "node/eviction/preemption.h"
 #include "node/pod/spec.h"
 
 namespace coracle::node {
@@ -40,6 +41,17 @@ std::vector<Need> needs_of(json::Node pod, json::Node allocatable) {
     if (wanted > 0 && has.key() != "pods")
       needs.push_back({has.key(), wanted, resource_amount(has.key(), has.string())});
   }
+  // No node offers huge pages, and nothing would enforce their limits.
+  const auto add_huge_pages = [&](json::Node owner) {
+    for (const json::Node limit : owner["resources"]["limits"]) {
+      const int64_t wanted = resource_amount(limit.key(), limit.string());
+      if (limit.key().starts_with("hugepages-") && wanted > 0)
+        needs.push_back({limit.key(), wanted});
+    }
+  };
+  add_huge_pages(pod["spec"]);
+  for (const ContainerSpec& container : containers_of(pod))
+    add_huge_pages(container.node);
   return needs;
 }
 
@@ -67,12 +79,20 @@ Refusal refusal(const api::Object& pod, json::Node node, const Neighbours& neigh
   json::Tree tree;
   const json::Node root = pod.parse(tree);
   const json::Node spec = root["spec"];
-  const auto count = static_cast<int64_t>(neighbours.pods.size());
-  if (count >= neighbours.pods_max) return out_of({"pods", 1, neighbours.pods_max, count});
   std::vector<Need> needs = needs_of(root, node["status"]["allocatable"]);
   count_others(needs, neighbours.pods);
-  for (const Need& need : needs) {
-    if (need.wanted > need.capacity - need.used) return out_of(need);
+  needs.insert(needs.begin(),
+               {"pods", 1, neighbours.pods_max, static_cast<int64_t>(neighbours.pods.size())});
+  std::erase_if(needs, [](const Need& need) { return need.wanted <= need.capacity - need.used; });
+  Refusal admitted;
+  if (!needs.empty()) {
+    std::vector<Shortfall> shortfalls;
+    shortfalls.reserve(needs.size());
+    for (const Need& need : needs)
+      shortfalls.push_back({need.name, need.wanted - (need.capacity - need.used)});
+    if (is_critical_pod(root))
+      admitted.victims = preemption_victims(root, neighbours.pods, shortfalls);
+    if (admitted.victims.empty()) return out_of(needs.front());
   }
   if (node && !api::node_suits(spec, node))
     return failed("NodeAffinity", "node(s) didn't match Pod's node affinity/selector");
@@ -80,7 +100,7 @@ Refusal refusal(const api::Object& pod, json::Node node, const Neighbours& neigh
     return failed("NodePorts", "node(s) didn't have free ports for the requested pod ports");
   if (!api::tolerates_node(spec, node, "NoExecute"))
     return failed("TaintToleration", "node(s) had taints that the pod didn't tolerate");
-  return {};
+  return admitted;
 }
 
 }  // namespace coracle::node

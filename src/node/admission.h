@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Whether this node takes a pod (upstream pkg/kubelet/lifecycle/predicate.go): the scheduler looks,
-// too, but a pod may name its node itself. Upstream evicts others for critical pods; here only the
-// scheduler does.
+// too, but a pod may name its node itself. A critical pod that lacks only resources preempts others
+// (upstream pkg/kubelet/preemption).
 #pragma once
 
 #include <cstdint>
@@ -16,6 +16,7 @@ namespace coracle::node {
 struct Refusal {
   std::string reason;  // empty: the pod may come
   std::string message;
+  std::vector<std::string> victims = {};  // UIDs of the pods that must go if it comes
 };
 
 struct Neighbours {

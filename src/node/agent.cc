@@ -260,7 +260,9 @@ namespace {
 // As the scheduler counts: what is over or gone for the API has given its place away.
 bool uses_node(const PodActor& pod) {
   const PodRecord& record = pod.record();
-  if (!pod.object() || record.gone || record.phase >= Phase::kEnded) return false;
+  if (!pod.object() || record.gone || record.phase >= Phase::kEnded ||
+      record.reason == kPreemptedReason)
+    return false;
   const std::string_view phase = api::skim(pod.object()->text(), {"status", "phase"});
   return phase != "Succeeded" && phase != "Failed";
 }
@@ -278,6 +280,9 @@ void Agent::reject_unfit(const api::Object& pod, json::Node root, PodRecord& rec
     json::Tree tree;
     refused = refusal(pod, node ? node->parse(tree) : json::Node(), neighbours);
   }
+  for (const std::string& uid : refused.victims)
+    find(uid)->preempt();
+  record.preempted = std::move(refused.victims);
   if (refused.message.empty()) return;
   record.failed = true;
   record.reason = refused.reason;

@@ -88,6 +88,10 @@ StartPermit Agent::start_permit(const PodRecord& record) const {
     return &other != &record && has_name_of(other, record.ns, record.name) &&
            has_live_container(other);
   });
+  for (const std::string& uid : record.preempted) {
+    const PodActor* victim = find(uid);
+    if (victim != nullptr && has_live_container(victim->record())) return StartPermit::kWait;
+  }
   if (replaces_live_pod && !bites(Tooth::kPodsKeyedByName)) return StartPermit::kWait;
   if (options_.is_confirmed) return StartPermit::kGranted;
   if (bites(Tooth::kDeletedPodRevived)) return StartPermit::kOffline;

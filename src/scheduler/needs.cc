@@ -47,6 +47,11 @@ Amounts scored_requests(json::Node container) {
 template <class Read>
 Amounts pod_amounts(json::Node spec, Read read) {
   Amounts total = api::peak_of_containers(spec, read);
+  const json::Node requests = spec["resources"]["requests"];
+  const Amounts of_pod = read_amounts(requests);
+  if (requests["cpu"]) total.cpu = of_pod.cpu;
+  if (requests["memory"]) total.memory = of_pod.memory;
+  total.raise_to(of_pod);  // huge pages
   total.add(read_amounts(spec["overhead"]));
   return total;
 }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # build.sh BUILD BOARD: `make image BOARD=...`. Makes the bootable disk image build/boot/BOARD/disk.img.
 # BUILD holds a coracle for this machine; one for another architecture is cross-compiled. docs/boot-images.md has the variables
-# IMAGES, OVERLAY, UPDATES, VERSION, RAUC_CERT and RAUC_KEY. PROGRAMS names a build to take the board's programs from, and
+# IMAGES, MODULES, OVERLAY, UPDATES, VERSION, RAUC_CERT and RAUC_KEY. PROGRAMS names a build to take the board's programs from, and
 # OUTPUT another directory for the result. PARTS=only stops after downloading and compiling, and PARTS=ready skips those.
 set -euo pipefail
 umask 022

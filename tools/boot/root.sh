@@ -122,11 +122,13 @@ add_firmware_images() {
 }
 
 make_root() {
+  local more_modules
+  read -ra more_modules <<< "${MODULES:-}"
   add_skeleton
   add_coracle
   add_programs "$userland"/usr/sbin/{e2fsck,mke2fs,sfdisk} "$userland/usr/bin/partx"
   install -m 644 "$userland/etc/mke2fs.conf" "$root/etc"
-  add_modules "$root" "${ROOT_MODULES[@]}"
+  add_modules "$root" "${ROOT_MODULES[@]}" "${more_modules[@]}"
   copy_tree tools/boot/rootfs
   add_firmware_images
 }

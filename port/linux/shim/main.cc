@@ -11,10 +11,12 @@
 // README.md tells the whole story.
 #include "port/linux/shim/enter.h"
 #include "port/linux/shim/mounts.h"
+#include "port/linux/shim/node_programs.h"
 #include "port/linux/shim/runtime.h"
 #include "port/linux/shim/sandbox.h"
 #include "port/linux/shim/sweep.h"
 #include "port/linux/shim/syscall.h"
+#include "port/linux/shim/user_namespace.h"
 #include "port/linux/shim/wire.h"
 
 namespace coracle::shim {
@@ -36,12 +38,24 @@ void set_sysctl(const char* path, const char* value) {
   sys_close(fd);
 }
 
+// NFS is mounted before the shim leaves the node's network, which the mount then keeps using.
 bool own_namespaces(const Words& words, Writer& message) {
+  if (!own_mounts(message)) return false;
+  for (long i = 8; i + 3 < words.count; i += 4) {
+    if (same(words.word(i), "nfs") &&
+        !mount_nfs(words.word(i + 1), words.word(i + 2), words.word(i + 3), message))
+      return false;
+  }
+  for (long i = 8; i + 3 < words.count; i += 4) {
+    if (same(words.word(i), "userns") &&
+        !make_user_namespace(words.word(i + 1), words.word(i + 2), message))
+      return false;
+  }
   const char* hostname = words.word(4);
   const bool node_network = same(words.word(5), "node");
   const unsigned long flags = (same(words.word(6), "node") ? 0 : CLONE_NEWIPC) |
                               (node_network ? 0 : CLONE_NEWNET | CLONE_NEWUTS);
-  long error = sys_unshare(flags);
+  long error = user_namespace() >= 0 ? 0 : sys_unshare(flags);
   if (error != 0) {
     message.put("unshare").cause(error);
     return false;
@@ -55,7 +69,7 @@ bool own_namespaces(const Words& words, Writer& message) {
     set_sysctl("/proc/sys/net/ipv4/ip_unprivileged_port_start", "0");
     set_sysctl("/proc/sys/net/ipv4/ping_group_range", "0 2147483647");
   }
-  return own_mounts(message);
+  return true;
 }
 
 // Containers see this process and, with CAP_SYS_PTRACE, may do with it what they like: it keeps
@@ -83,7 +97,9 @@ bool give_up_everything(const Words& words) {
 // The first process of a pid namespace that all containers join. It reaps what they leave behind
 // and ends with the shim.
 int hold_processes(const Words& words) {
-  const long pid = sys(__NR_clone, static_cast<long>(CLONE_NEWPID | SIGCHLD));
+  const long pid = user_namespace() >= 0
+                       ? clone_into_user_namespace()
+                       : sys(__NR_clone, static_cast<long>(CLONE_NEWPID | SIGCHLD));
   if (pid != 0) return static_cast<int>(pid);
   sys(__NR_prctl, PR_SET_NAME, "pause");
   if (!give_up_everything(words)) sys_exit(1);
@@ -118,7 +134,8 @@ bool set_up(const Words& words, Writer& message) {
   sys_mkdir("c", 0700);
   sys_mkdir("crun", 0700);
   for (long i = 8; i + 3 < words.count; i += 4) {
-    if (same(words.word(i), "peer")) continue;
+    if (same(words.word(i), "peer") || same(words.word(i), "nfs") || same(words.word(i), "userns"))
+      continue;
     // Words of a command line follow each other in memory, each ended by a NUL: they are a record.
     const char* start = words.word(i);
     const char* end = words.word(i + 3) + length(words.word(i + 3)) + 1;

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "port/linux/shim/mounts.h"
 
+#include <linux/stat.h>
+
+#include "port/linux/shim/node_programs.h"
+#include "port/linux/shim/runtime.h"
 #include "port/linux/shim/syscall.h"
+#include "port/linux/shim/user_namespace.h"
 
 namespace coracle::shim {
 namespace {
@@ -59,14 +64,48 @@ unsigned long parse_options(const char* options, Writer& data) {
   return flags;
 }
 
+unsigned mode_of(int fd) {
+  struct statx found;
+  return sys(__NR_statx, fd, "", 0x1000L, STATX_TYPE | STATX_MODE, &found) == 0
+             ? found.stx_mode
+             : 0;  // AT_EMPTY_PATH
+}
+
+// Makes the missing directories of `path`, as open as the volume's root.
+long make_directories_in(int top, const char* path) {
+  const long mode = mode_of(top) & 07777;
+  const long umask = sys(__NR_umask, 0L);
+  long error = 0;
+  for (size_t begin = 0, end = 0; error == 0 && begin < length(path); begin = end + 1) {
+    for (end = begin; path[end] != '\0' && path[end] != '/';)
+      end++;
+    Text<kPathMax> parent;
+    Text<kPathMax> name;
+    parent.put("./").put(path, begin);
+    name.put("./").put(path + begin, end - begin);
+    const int fd =
+        parent.cut() || name.cut() ? -ENAMETOOLONG : sys_open_in(top, parent.text(), O_PATH);
+    error = fd < 0 ? fd : sys(__NR_mkdirat, fd, name.text(), mode);
+    if (error == -EEXIST) error = 0;
+    sys_close(fd);
+  }
+  sys(__NR_umask, umask);
+  return error;
+}
+
 // The descriptor pins what was found: a container that swaps a directory for a symlink meanwhile
 // changes nothing, or has the start fail.
-long bind_beneath(const char* root, const char* path, const char* target) {
+long bind_beneath(const char* root, const char* path, const char* target, bool may_create) {
   const int top = sys_open(root, O_PATH | O_DIRECTORY);
   if (top < 0) return top;
-  const int found = sys_open_in(top, path, O_PATH);
+  int found = sys_open_in(top, path, O_PATH);
+  if (found == -ENOENT && may_create) {
+    found = static_cast<int>(make_directories_in(top, path));
+    if (found == 0) found = sys_open_in(top, path, O_PATH);
+  }
   sys_close(top);
   if (found < 0) return found;
+  if (may_create) make_mount_point(found, target);
   Text<40> pinned;
   pinned.put("/proc/self/fd/").number(static_cast<uint64_t>(found));
   const long error = sys_mount(pinned.text(), target, nullptr, MS_BIND | MS_REC, nullptr);
@@ -78,8 +117,14 @@ long share(const char* target) {
   return sys_mount(nullptr, target, nullptr, MS_SHARED | MS_REC, nullptr);
 }
 
+bool is_staged(const char* type) {
+  return same(type, "idmap") || same(type, "stage");
+}
+
 long mount_one(const char* type, const char* source, const char* target, const char* options) {
-  if (same(type, "subpath")) return bind_beneath(source, options, target);
+  if (same(type, "subpath") || same(type, "subdir"))
+    return bind_beneath(source, options, target, same(type, "subdir"));
+  if (is_staged(type)) return stage_tree(source, target, same(type, "idmap"));
   Text<4096> data;  // the kernel takes one page
   unsigned long flags = parse_options(options, data);
   if (data.cut()) return -E2BIG;
@@ -99,12 +144,19 @@ bool make_mounts(Record mounts, unsigned& made, Writer& message) {
     const char* source = mounts.field();
     const char* target = mounts.field();
     const char* options = mounts.field();
-    const long error = mount_one(type, source, target, options);
+    const bool is_profile = same(type, "apparmor");
+    if (is_profile && !load_app_armor_profile(source, message)) return false;
+    const long error = is_profile ? 0 : mount_one(type, source, target, options);
     if (error == 0) {
       made++;
       continue;
     }
-    message.put("mount ").put(type).put(" on ").put(target).cause(error);
+    if (same(type, "idmap"))
+      message.put("hostUsers: false needs a kernel and a file system with ID-mapped mounts for ")
+          .put(source)
+          .cause(error);
+    else
+      message.put("mount ").put(type).put(" on ").put(target).cause(error);
     return false;
   }
   return true;
@@ -117,9 +169,11 @@ void undo_mounts(Record mounts, unsigned made) {
       for (int field = 0; field < 4; field++)
         walk.field();
     }
+    const char* type = walk.field();
     walk.field();
-    walk.field();
-    sys_unmount(walk.field(), kDetach | kNoFollow);
+    const char* target = walk.field();
+    if (sys_unmount(target, kDetach | kNoFollow) == 0 && is_staged(type) && sys_unlink(target) != 0)
+      sys_unlink(target, 0x200);  // AT_REMOVEDIR
   }
 }
 
@@ -128,11 +182,20 @@ long clone_mount(const char* source) {
   return sys(__NR_open_tree, static_cast<long>(AT_FDCWD), source, kCloneTree);
 }
 
-bool attach_mount(long clone, const char* target, Writer& message) {
+void make_mount_point(int source, const char* target) {
+  if ((mode_of(source) & 0170000) == 0040000)  // S_ISDIR
+    sys_mkdir(target, 0700);
+  else
+    sys_close(sys_open(target, O_WRONLY | O_CREAT, 0600));
+}
+
+long move_clone(long clone, const char* target) {
   constexpr long kFromDescriptor = 4;  // MOVE_MOUNT_F_EMPTY_PATH
-  long error = clone < 0 ? clone
-                         : sys(__NR_move_mount, clone, "", static_cast<long>(AT_FDCWD), target,
-                               kFromDescriptor);
+  return sys(__NR_move_mount, clone, "", static_cast<long>(AT_FDCWD), target, kFromDescriptor);
+}
+
+bool attach_mount(long clone, const char* target, Writer& message) {
+  long error = clone < 0 ? clone : move_clone(clone, target);
   if (clone >= 0) sys_close(static_cast<int>(clone));
   if (error == 0) error = share(target);
   if (error != 0) message.put("mount peer on ").put(target).cause(error);

@@ -18,4 +18,7 @@ bool attach_mount(long clone, const char* target, Writer& message);
 // taken out of it: crun before 1.9 refuses to run when it sees both.
 bool own_mounts(Writer& message);
 
+long move_clone(long clone, const char* target);        // 0 or -errno
+void make_mount_point(int source, const char* target);  // a directory or a file, as `source` is
+
 }  // namespace coracle::shim

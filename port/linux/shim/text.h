@@ -32,7 +32,7 @@ class Writer {
   size_t size() const { return used_; }
   size_t left() const { return bytes_ - 1 - used_; }
   bool cut() const { return cut_; }
-  void clear() { used_ = 0; }
+  void clear() { room_[used_ = 0] = '\0'; }
 
  private:
   char* room_;

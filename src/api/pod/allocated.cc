@@ -15,6 +15,16 @@ void count_given(json::Node wanted, json::Node given, bool as_is) {
   }
 }
 
+void count_containers(json::Node containers, json::Node statuses, bool as_is) {
+  for (const json::Node container : containers) {
+    for (const json::Node status : statuses) {
+      if (status["name"].string() != container["name"].string()) continue;
+      count_given(container["resources"]["requests"], status["allocatedResources"], as_is);
+      count_given(container["resources"]["limits"], status["resources"]["limits"], as_is);
+    }
+  }
+}
+
 }  // namespace
 
 json::Node as_allocated(json::Node pod, Deferred deferred, json::Tree& tree) {
@@ -26,14 +36,12 @@ json::Node as_allocated(json::Node pod, Deferred deferred, json::Tree& tree) {
                              pending["observedGeneration"].integer(generation) >= generation;
   const bool as_is = deferred == Deferred::kWaits || is_impossible;
   const json::Node counted = tree.make_root(pod);
-  for (const json::Node container : counted["spec"]["containers"]) {
-    const json::Node resources = container["resources"];
-    for (const json::Node status : pod["status"]["containerStatuses"]) {
-      if (status["name"].string() != container["name"].string()) continue;
-      count_given(resources["requests"], status["allocatedResources"], as_is);
-      count_given(resources["limits"], status["resources"]["limits"], as_is);
-    }
-  }
+  const json::Node spec = counted["spec"];
+  const json::Node status = pod["status"];
+  count_containers(spec["containers"], status["containerStatuses"], as_is);
+  count_containers(spec["initContainers"], status["initContainerStatuses"], as_is);
+  count_given(spec["resources"]["requests"], status["resources"]["requests"], as_is);
+  count_given(spec["resources"]["limits"], status["resources"]["limits"], as_is);
   return counted;
 }
 

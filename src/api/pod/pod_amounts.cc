@@ -17,17 +17,28 @@ struct Amount {
 
 }  // namespace
 
+bool has_pod_resources(json::Node spec) {
+  return spec["resources"]["requests"].first() || spec["resources"]["limits"].first();
+}
+
+int64_t containers_amount(json::Node spec,
+                          std::string_view which,
+                          std::string_view resource,
+                          std::optional<int64_t> (*unit)(std::string_view)) {
+  const auto of = [&](json::Node container) {
+    return Amount{unit(container["resources"][which][resource].string()).value_or(0)};
+  };
+  return peak_of_containers(spec, of).value;
+}
+
 int64_t pod_amount(json::Node spec,
                    std::string_view which,
                    std::string_view resource,
                    std::optional<int64_t> (*unit)(std::string_view)) {
-  const auto in = [&](json::Node list) {
-    return Amount{unit(list[resource].string()).value_or(0)};
-  };
-  Amount total = peak_of_containers(
-      spec, [&](json::Node container) { return in(container["resources"][which]); });
-  total.add(in(spec["overhead"]));
-  return total.value;
+  const json::Node of_pod = spec["resources"][which][resource];
+  return capped_sum(
+      of_pod ? unit(of_pod.string()).value_or(0) : containers_amount(spec, which, resource, unit),
+      unit(spec["overhead"][resource].string()).value_or(0));
 }
 
 }  // namespace coracle::api

@@ -29,8 +29,17 @@ auto peak_of_containers(json::Node spec, Read read) {
   return running;
 }
 
-// Of one resource, overhead included. `which`: "requests" or "limits"; `unit`: quantity_millis or
-// quantity_value.
+// Whether spec.resources has a request or a limit.
+bool has_pod_resources(json::Node spec);
+
+// Of one resource, by the containers alone. The arguments are those of pod_amount().
+int64_t containers_amount(json::Node spec,
+                          std::string_view which,
+                          std::string_view resource,
+                          std::optional<int64_t> (*unit)(std::string_view));
+
+// Of one resource: that of spec.resources or else the containers', and the overhead. `which`:
+// "requests" or "limits"; `unit`: quantity_millis or quantity_value.
 int64_t pod_amount(json::Node spec,
                    std::string_view which,
                    std::string_view resource,

@@ -104,6 +104,7 @@ json::Node total(json::Node spec, std::string_view kind, json::Node names, json:
       sum = api::capped_sum(sum, api::quantity_millis(text_of(amount)).value_or(0));
     }
     if (any) sums.set(name.key(), api::quota_quantity(name.key(), sum));
+    if (const json::Node of_pod = spec["resources"][kind][name.key()]) sums.set(name.key(), of_pod);
   }
   return sums;
 }

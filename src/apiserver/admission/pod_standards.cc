@@ -73,7 +73,7 @@ bool is_listed(std::string_view word, std::string_view words) {
 
 // --- baseline
 
-// Of AppArmor and seccomp. (Annotations that named AppArmor profiles once mean nothing here.)
+// Of AppArmor and seccomp.
 bool is_unconfined(json::Node of, std::string_view profile) {
   return context(of)[profile]["type"].string() == "Unconfined";
 }
@@ -272,6 +272,24 @@ void check_volumes(json::Node pod, Violations& found) {
             plural("restricted volume type", types)}));
 }
 
+// Root of such a Pod is not the node's.
+bool has_user_namespace(json::Node pod) {
+  return !pod["spec"]["hostUsers"].boolean(true);
+}
+
+bool unmasks_proc(json::Node container) {
+  return context(container)["procMount"].string() == "Unmasked";
+}
+
+// Validation requires a user namespace for it, and the baseline allows it there.
+void check_proc_mount(json::Node pod, Violations& found) {
+  const Names names = those(pod["spec"], unmasks_proc);
+  if (!names.empty())
+    add(found, "procMount",
+        join({plural("container", names),
+              " must not set securityContext.procMount to \"Unmasked\""}));
+}
+
 bool says_root(json::Node of) {
   return !context(of)["runAsNonRoot"].boolean(true);
 }
@@ -282,6 +300,7 @@ bool says_nothing(json::Node container) {
 
 void check_non_root(json::Node pod, Violations& found) {
   constexpr std::string_view kReason = "runAsNonRoot != true";
+  if (has_user_namespace(pod)) return;
   const json::Node spec = pod["spec"];
   const Names bad = those(spec, says_root);
   if (says_root(spec) || !bad.empty())
@@ -302,6 +321,7 @@ bool is_root_user(json::Node of) {
 }
 
 void check_user(json::Node pod, Violations& found) {
+  if (has_user_namespace(pod)) return;
   const bool by_pod = is_root_user(pod["spec"]);
   const Names names = those(pod["spec"], is_root_user);
   if (by_pod || !names.empty())
@@ -326,8 +346,8 @@ struct Check {
   bool restricted;
   void (*run)(json::Node pod, Violations& found);
 };
-// A baseline check that a restricted one is stricter than is not made twice. procMount and Windows
-// have no check: no valid Pod sets them.
+// A baseline check that a restricted one is stricter than is not made twice. Windows has no
+// check: no valid Pod sets its options.
 constexpr Check kChecks[] = {
     {true, true, check_app_armor},       {true, false, check_capabilities},
     {true, true, check_host_namespaces}, {true, false, check_host_paths},
@@ -336,7 +356,7 @@ constexpr Check kChecks[] = {
     {true, true, check_sysctls},         {false, true, check_escalation},
     {false, true, check_dropped},        {false, true, check_volumes},
     {false, true, check_non_root},       {false, true, check_user},
-    {false, true, check_seccomp_said},
+    {false, true, check_seccomp_said},   {false, true, check_proc_mount},
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
 #include "apiserver/admission/admission.h"
 #include "base/bytes.h"
@@ -54,6 +55,7 @@ std::string unsaid(json::Node pod, json::Node hard) {
   constexpr std::string_view kMustBeSaid[] = {"cpu",    "limits.cpu",   "limits.memory",
                                               "memory", "requests.cpu", "requests.memory"};
   std::string text;
+  if (api::has_pod_resources(pod["spec"])) return text;
   for (std::string_view name : kMustBeSaid) {
     if (!hard[name]) continue;
     const size_t dot = name.find('.');

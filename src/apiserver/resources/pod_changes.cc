@@ -35,6 +35,7 @@ Result<> decode_resize(Parts& parts, Request& request) {
       }
     }
   }
+  request.object["spec"].set("resources", spec["resources"]);
   return {};
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "api/pod/pod_phase.h"
+#include "node/pod/restart_rules.h"
 #include "node/pod/spec.h"
 
 namespace coracle::node {
@@ -12,9 +13,9 @@ namespace coracle::node {
 namespace {
 
 constexpr Duration kGraceMin = seconds(2);  // upstream minimumGracePeriodInSeconds
-constexpr std::array<std::string_view, 11> kActionNames = {
-    "create-sandbox", "move",          "fail",       "start",       "stop",  "signal",
-    "kill",           "image-backoff", "crash-loop", "end-sandbox", "delete"};
+constexpr std::array<std::string_view, 12> kActionNames = {
+    "create-sandbox", "move",          "fail",       "start",     "stop",        "signal",
+    "kill",           "image-backoff", "crash-loop", "reset-all", "end-sandbox", "delete"};
 
 bool succeeded(const ContainerState& state) {
   return state.run == RunState::kTerminated && state.ended && state.ended->exit_code == 0;
@@ -64,6 +65,7 @@ class Decider {
   void stopping();
   void shutting_down();
   bool stop_containers();
+  void restart_all();
   void ended();
   // Others may declare a pod over, too: upstream tears it down (pod_workers.go).
   bool must_stop() const {
@@ -118,10 +120,22 @@ void Decider::running() {
   if (must_stop()) return move(Phase::kStopping);
   if (record_.shutdown_by) return shutting_down();
   if (past_deadline()) return;
+  if (record_.restarts_all) return restart_all();
   for (size_t i = 0; i < specs_.size(); ++i)
     consider_stop(i);
   start_ephemeral();
   if (init_phase()) main_phase();
+}
+
+// As upstream: no preStop and no grace period.
+void Decider::restart_all() {
+  bool alive = false;
+  for (size_t i = 0; i < specs_.size(); ++i) {
+    if (specs_[i].ephemeral || !state(i).alive()) continue;
+    alive = true;
+    if (!state(i).killed) act(ActionType::kKill, i);
+  }
+  if (!alive) act(ActionType::kResetAll);
 }
 
 void Decider::stopping() {
@@ -316,7 +330,9 @@ bool will_restart(json::Node pod, size_t container, const ContainerState& state)
   if (state.again) return true;
   const bool failed = state.ended->exit_code != 0;
   if (specs[container].init && !failed) return false;
-  switch (restart_policy(pod)) {
+  if (matching_rule(specs[container].node, state.ended->exit_code) != RestartRule::kNone)
+    return true;
+  switch (restart_policy(pod, specs[container].node)) {
     case RestartPolicy::kAlways:
       return true;
     case RestartPolicy::kOnFailure:

@@ -26,6 +26,7 @@ enum class ActionType : uint8_t {
   kKill,              // container: SIGKILL
   kShowImageBackOff,  // container: ErrImagePull becomes ImagePullBackOff
   kShowCrashLoop,     // container: waits as CrashLoopBackOff
+  kResetAll,          // after a rule with RestartAllContainers
   kEndSandbox,
   kDelete,  // DELETE with grace 0 at the API
 };

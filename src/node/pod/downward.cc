@@ -94,7 +94,8 @@ Result<std::string> resource_value(json::Node pod,
   const std::string_view name = resource.substr(std::min(dot + 1, resource.size()));
   if (list != "limits" && list != "requests")
     return fail(Code::kBadRequest, join({"unsupported container resource : ", resource}));
-  const std::string_view amount = container["resources"][list][name].string();
+  std::string_view amount = container["resources"][list][name].string();
+  if (amount.empty() && list == "limits") amount = pod["spec"]["resources"][list][name].string();
   const std::string_view divisor = selector["divisor"].string();
   const bool has_divisor = !divisor.empty() && api::compare_quantities(divisor, "0") > 0;
   if (name == "cpu") {

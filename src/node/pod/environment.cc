@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "node/pod/env_file.h"
 
 namespace coracle::node {
 
@@ -81,6 +82,7 @@ Variables service_variables(const api::State& state, json::Node pod) {
 struct Reader {
   const api::State& state;
   std::string_view ns;
+  const VolumeContext* volumes;
 
   Result<api::ObjectRef> object(const api::Kind& kind, std::string_view name) const {
     api::ObjectRef found = state.get(kind, ns, name);
@@ -155,6 +157,10 @@ Result<> add_one(Variables& variables,
   } else if (from["secretKeyRef"]) {
     found = false;
     TRY(read_key(reader, api::kSecret, from["secretKeyRef"], value, found));
+  } else if (from["fileKeyRef"] && reader.volumes != nullptr) {
+    const std::optional<std::string> read = TRY(read_file_key(*reader.volumes, from["fileKeyRef"]));
+    found = read.has_value();
+    value = read.value_or("");
   } else {
     return fail(Code::kBadRequest,
                 join({"env ", entry["name"].string(), ": this valueFrom is not supported"}));
@@ -168,8 +174,9 @@ Result<> add_one(Variables& variables,
 Result<Variables> pod_variables(const api::State& state,
                                 json::Node pod,
                                 json::Node container,
-                                const Place& place) {
-  const Reader reader{state, pod["metadata"]["namespace"].string()};
+                                const Place& place,
+                                const VolumeContext* volumes) {
+  const Reader reader{state, pod["metadata"]["namespace"].string(), volumes};
   Variables variables;
   for (const json::Node source : container["envFrom"]) {
     const std::string_view prefix = source["prefix"].string();

@@ -16,13 +16,16 @@
 
 namespace coracle::node {
 
+struct VolumeContext;
+
 using Variables = std::vector<std::pair<std::string, std::string>>;  // in order, names are unique
 
 // The pod's part: Services, envFrom, env. The error is the message of CreateContainerConfigError.
 Result<Variables> pod_variables(const api::State& state,
                                 json::Node pod,
                                 json::Node container,
-                                const Place& place);
+                                const Place& place,
+                                const VolumeContext* volumes = nullptr);  // for fileKeyRef
 
 // Replaces $(NAME); $$ is one dollar; unknown names stay as they are.
 std::string expand(std::string_view text, const Variables& variables);

@@ -14,6 +14,8 @@
 #include "node/runtime/container_start.h"
 #include "node/runtime/links.h"
 #include "node/runtime/sysctls.h"
+#include "node/runtime/user_namespace.h"
+#include "node/volume/nfs.h"
 #include "node/volume/propagation.h"
 #include "node/volume/volumes.h"
 
@@ -24,6 +26,7 @@ namespace {
 constexpr Duration kRetryFirst = milliseconds(500);
 constexpr Duration kRetryMax = seconds(122);  // upstream's exponentialbackoff for volumes
 constexpr Duration kShowBackOffAfter = seconds(2);
+constexpr size_t kKernelHostnameMax = 64;
 
 }  // namespace
 
@@ -107,6 +110,10 @@ bool PodActor::create_sandbox(json::Node pod) {
   for (const std::string& problem : propagation_problems(volumes))
     warn("MountPropagation", problem);
   std::vector<port::SandboxMount> mounts = memory_volumes(volumes);
+  for (port::SandboxMount& mount : nfs_mounts(volumes))
+    mounts.push_back(std::move(mount));
+  if (const uint32_t first_id = first_host_id(pod, record_))
+    mounts.push_back(user_namespace_mount(first_id));
   for (port::SandboxMount& mount : bidirectional_volumes(volumes))
     mounts.push_back(std::move(mount));
   return ask_for_sandbox(pod, std::move(mounts));
@@ -115,8 +122,15 @@ bool PodActor::create_sandbox(json::Node pod) {
 bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> mounts) {
   port::SandboxOptions options;
   options.directory = around_.pod_directory(record_.uid) + "/sandbox";
-  options.hostname = pod_hostname(pod);
+  options.hostname = kernel_hostname(pod, around_.options.cluster_domain);
   options.host_network = pod["spec"]["hostNetwork"].boolean();
+  if (options.hostname.size() > kKernelHostnameMax && !options.host_network) {
+    fail_sandbox("FailedCreatePodSandBox",
+                 join({"Failed to create pod sandbox: FQDN ", options.hostname,
+                       " is too long (64 characters is the max, ",
+                       std::to_string(options.hostname.size()), " characters requested)"}));
+    return true;
+  }
   options.host_ipc = pod["spec"]["hostIPC"].boolean();
   options.share_processes = pod["spec"]["shareProcessNamespace"].boolean();
   options.mounts = std::move(mounts);
@@ -196,6 +210,8 @@ void PodActor::end_sandbox() {
 // --- Starting
 
 void PodActor::start_container(size_t index, json::Node pod) {
+  json::Tree in_force;
+  pod = with_resources_in_force(pod, in_force);
   ContainerState& state = record_.containers[index];
   const ContainerSpec spec = containers_of(pod)[index];
   if (state.image != spec.node["image"].string()) state.back_off = state.image_back_off = {};
@@ -212,7 +228,7 @@ void PodActor::start_container(size_t index, json::Node pod) {
   const int64_t attempt = state.ended ? state.attempt + 1 : state.attempt;
   const Place here = place();
   const std::string id = join({state.name, "-", std::to_string(attempt)});
-  Result<port::ContainerStart> start =
+  Result<PreparedContainer> start =
       prepare_container({around_, pod, spec, record_, *image, ensured.images, here, tokens_.all(),
                          id, attempt, sandbox_->pid(), sandbox_->first_pid()});
   if (!start) return refuse_start(state, "CreateContainerConfigError", start.error().message);
@@ -240,6 +256,8 @@ void PodActor::start_container(size_t index, json::Node pod) {
     fresh.image_ref = image->reference_in(reference->repository());
   fresh.stop_signal = image->stop_signal;
   fresh.resources = resources_text(spec.node);
+  fresh.user = std::move(start->user);
+  fresh.recursive_read_only = start->recursive_read_only;
   fresh.before = std::move(state.before);
   fresh.back_off = state.back_off;
   fresh.start_probed = spec.sidecar && state.start_probed;
@@ -253,7 +271,7 @@ void PodActor::start_container(size_t index, json::Node pod) {
                "\" is unknown; SIGTERM is used instead"}),
          state.name);
   event("Created", "Container created", state.name);
-  sandbox_->start(*start);
+  sandbox_->start(start->start);
 }
 
 void PodActor::back_off_start(ContainerState& state,

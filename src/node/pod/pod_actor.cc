@@ -8,6 +8,7 @@
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/pod/restart_rules.h"
 #include "node/runtime/container_start.h"
 #include "node/volume/volumes.h"
 
@@ -23,6 +24,11 @@ constexpr Duration kUpdateAgain = minutes(1);  // files of a running pod, e.g. o
 bool waits_for_image(const ContainerState& state) {
   return state.waiting_reason == "ErrImagePull" || state.waiting_reason == "ImagePullBackOff" ||
          state.waiting_reason == "ErrImageNeverPull";
+}
+
+std::string back_off_text(int64_t pause) {
+  return pause < 60 ? std::to_string(pause) + "s"
+                    : join({std::to_string(pause / 60), "m", std::to_string(pause % 60), "s"});
 }
 
 }  // namespace
@@ -233,6 +239,14 @@ void PodActor::evict(const std::string& message, Logs logs) {
   schedule();
 }
 
+void PodActor::preempt() {
+  record_.failed = true;
+  record_.reason = kPreemptedReason;
+  record_.message = "Preempted in order to admit critical pod";
+  warn(record_.reason, record_.message);
+  schedule();
+}
+
 bool PodActor::is_critical() const {
   json::Tree tree;
   return pod_ && is_critical_pod(pod_->parse(tree));
@@ -285,7 +299,7 @@ void PodActor::step() {
   save();
   if (pod && !record_.gone && !blocked_) write_status(pod);
   set_timer();
-  if (record_.gone && !blocked_) around_.host.on_pod_over();
+  if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_) around_.host.on_pod_over();
 }
 
 // Only a confirmed state adds a Pod: the record of a deleted one may say "Running" after a power
@@ -368,10 +382,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       ContainerState& state = record_.containers[action.container];
       state.waiting_reason = "CrashLoopBackOff";
       const std::string label = pod_label(pod);
-      const int64_t pause = state.back_off.seconds();
-      const std::string text =
-          pause < 60 ? std::to_string(pause) + "s"
-                     : join({std::to_string(pause / 60), "m", std::to_string(pause % 60), "s"});
+      const std::string text = back_off_text(state.back_off.seconds());
       state.waiting_message =
           join({"back-off ", text, " restarting failed container=", state.name, " pod=", label});
       warn("BackOff",
@@ -379,6 +390,9 @@ bool PodActor::perform(const Action& action, json::Node pod) {
            state.name);
       return true;
     }
+    case ActionType::kResetAll:
+      reset_containers(record_, pod, around_.ports.clock.now());
+      return true;
     case ActionType::kEndSandbox:
       end_sandbox();
       return false;

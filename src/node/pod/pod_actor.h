@@ -65,6 +65,7 @@ class PodActor final : public StoppablePod,
   }
   enum class Logs : uint8_t { kKeep, kRemove };
   void evict(const std::string& message, Logs logs);  // ends it as Failed, at once
+  void preempt();                                     // ends it as Failed, within its grace period
   void remove_logs();                                 // of one that has ended
   const PodRecord& record() const { return record_; }
   const api::ObjectRef& object() const { return pod_; }
@@ -178,8 +179,9 @@ class PodActor final : public StoppablePod,
 
   // --- Resources (resize.cc)
   void resize(json::Node pod);
-  void resize_container(ContainerState& state, json::Node container, const std::string& wanted);
-  ResizeState room_for(json::Node pod) const;
+  bool is_resized(json::Node pod);
+  void resize_container(ContainerState& state, const ContainerSpec& container, json::Node pod);
+  json::Node with_resources_in_force(json::Node pod, json::Tree& tree);
 
   // --- Status and volumes (pod_actor.cc)
   void write_status(json::Node pod);
@@ -215,6 +217,7 @@ class PodActor final : public StoppablePod,
   bool sandbox_over_ = false;  // on_lost came; the handle is freed at the end of the turn
   bool adopting_ = false;
   bool spared_ = false;
+  int64_t resized_generation_ = 0;   // of the spec whose resources are all in force
   bool blocked_ = false;             // the last step was not allowed to start or to stop it
   std::optional<Mono> stop_latest_;  // even if its removal from RunningPods is not durable by then
   std::vector<std::string>

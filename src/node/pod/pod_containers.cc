@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "node/log_reader.h"
 #include "node/pod/pod_actor.h"
+#include "node/pod/restart_rules.h"
 #include "node/runtime/container_start.h"
 
 namespace coracle::node {
@@ -94,7 +95,12 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
   if (ran && lasted >= kBackOffForgottenAfter) state.back_off = {};
   // A changed image wants another start of any Pod, a probe or a resize of those that restart at
   // all (upstream computePodActions).
-  const bool never = restart_policy(pod) == RestartPolicy::kNever;
+  const json::Node container = index < specs.size() ? specs[index].node : json::Node();
+  const bool never = restart_policy(pod, container) == RestartPolicy::kNever;
+  if (record_.restarts_all && state.killed) end.reason = kRestartingAll;
+  if (record_.phase == Phase::kRunning && !record_.shutdown_by &&
+      matching_rule(container, end.exit_code) == RestartRule::kRestartAll)
+    record_.restarts_all = true;
   state.again = state.stopped_at && record_.phase == Phase::kRunning &&
                 !(never && !state.kill_reason.empty());
   state.run = RunState::kTerminated;
@@ -164,6 +170,8 @@ void PodActor::on_lost(std::string_view why) {
         kv("error", why));
     if (was_running)
       event("SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
+    else if (why.starts_with("mount nfs"))
+      fail_sandbox("FailedMount", join({"MountVolume.SetUp failed: ", why}));
     else
       fail_sandbox("FailedCreatePodSandBox", join({"Failed to create pod sandbox: ", why}));
   }

@@ -102,10 +102,24 @@ void add_line(std::string& text,
   text += '\n';
 }
 
+// Empty for a Pod without a subdomain.
+std::string full_hostname(json::Node pod, std::string_view domain) {
+  const std::string_view subdomain = pod["spec"]["subdomain"].string();
+  if (subdomain.empty() || pod["spec"]["hostnameOverride"]) return {};
+  return join({pod_hostname(pod), ".", subdomain, ".", pod["metadata"]["namespace"].string(),
+               ".svc.", domain});
+}
+
 }  // namespace
+
+std::string kernel_hostname(json::Node pod, std::string_view domain) {
+  std::string full = pod["spec"]["setHostnameAsFQDN"].boolean() ? full_hostname(pod, domain) : "";
+  return full.empty() ? pod_hostname(pod) : std::move(full);
+}
 
 std::string pod_hostname(json::Node pod) {
   std::string name(pod["spec"]["hostname"].string(pod["metadata"]["name"].string()));
+  if (const json::Node chosen = pod["spec"]["hostnameOverride"]) name = chosen.string();
   if (name.size() > 63) name.resize(63);
   while (!name.empty() && (name.back() == '-' || name.back() == '.'))
     name.pop_back();
@@ -126,10 +140,8 @@ std::string hosts_file(json::Node pod,
         "fe00::0\tip6-localnet\nfe00::0\tip6-mcastprefix\nfe00::1\tip6-allnodes\nfe00::2\tip6-"
         "allrouters\n";
     std::string names = pod_hostname(pod);
-    const std::string_view subdomain = pod["spec"]["subdomain"].string();
-    if (!subdomain.empty())
-      names = join({names, ".", subdomain, ".", pod["metadata"]["namespace"].string(), ".svc.",
-                    domain, "\t", names});
+    if (const std::string full = full_hostname(pod, domain); !full.empty())
+      names = join({full, "\t", names});
     for (const std::string_view ip : split(pod_ips, ','))
       text += join({ip, "\t", names, "\n"});
   }

@@ -14,7 +14,10 @@ struct ClusterNames {
   std::string domain;  // "cluster.local"
 };
 
-std::string pod_hostname(json::Node pod);  // spec.hostname or the name, cut to 63 characters
+// hostnameOverride, hostname or the Pod's name, cut to 63 characters.
+std::string pod_hostname(json::Node pod);
+// What uname(2) tells: with setHostnameAsFQDN the full name, which may be too long for the kernel.
+std::string kernel_hostname(json::Node pod, std::string_view domain);
 std::string hosts_file(json::Node pod,
                        std::string_view pod_ips,
                        std::string_view node_hosts,

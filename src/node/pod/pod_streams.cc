@@ -88,9 +88,10 @@ Result<std::unique_ptr<port::Command>> PodActor::attach(const api::PodCommand& c
   for (const ContainerSpec& each : containers_of(pod_->parse(tree))) {
     if (each.name() == command.container) spec = each.node;
   }
-  const bool input = command.input && spec["stdin"].boolean();
+  AttachInput input = spec["stdinOnce"].boolean() ? AttachInput::kOnce : AttachInput::kShared;
+  if (!command.input || !spec["stdin"].boolean()) input = AttachInput::kNone;
   const std::string id = record_.find(command.container)->id();
-  return attached(TRY(sandbox_->attach(id, input, events)), input && spec["stdinOnce"].boolean());
+  return attach_to(*sandbox_, around_.ports.clock, id, input, events);
 }
 
 Result<std::unique_ptr<port::Stream>> PodActor::connect(const port::Endpoint& to,

@@ -127,6 +127,8 @@ void write_state(json::Writer& out, const ContainerState& state) {
   if (!state.image_ref.empty()) out.member("imageRef", std::string_view(state.image_ref));
   out.member("stopSignal", std::string_view(state.stop_signal));
   if (!state.resources.empty()) out.member("resources", std::string_view(state.resources));
+  if (!state.user.empty()) out.member("user", std::string_view(state.user));
+  if (state.recursive_read_only) out.member("recursiveReadOnly", true);
   out.member("started", std::string_view(rfc3339_nano(state.started)));
   out.member("pid", state.pid);
   out.member("backOffMs", state.back_off.ms());
@@ -169,6 +171,8 @@ ContainerState read_state(json::Node from) {
   state.image_ref = from["imageRef"].string();
   state.stop_signal = from["stopSignal"].string();
   state.resources = from["resources"].string();
+  state.user = from["user"].string();
+  state.recursive_read_only = from["recursiveReadOnly"].boolean();
   state.started = read_time(from["started"]);
   state.pid = from["pid"].integer();
   state.back_off = milliseconds(from["backOffMs"].integer());
@@ -197,6 +201,8 @@ std::string record_text(const PodRecord& record) {
   out.member("failed", record.failed);
   out.member("reason", std::string_view(record.reason));
   out.member("message", std::string_view(record.message));
+  if (!record.resources.empty()) out.member("resources", std::string_view(record.resources));
+  if (record.restarts_all) out.member("restartsAll", true);
   out.key("containers");
   out.begin_array();
   for (const ContainerState& state : record.containers)
@@ -224,6 +230,8 @@ Result<PodRecord> parse_record(std::string_view text) {
   record.failed = root["failed"].boolean();
   record.reason = root["reason"].string();
   record.message = root["message"].string();
+  record.resources = root["resources"].string();
+  record.restarts_all = root["restartsAll"].boolean();
   for (const json::Node state : root["containers"])
     record.containers.push_back(read_state(state));
   return record;

@@ -43,6 +43,9 @@ inline constexpr std::string_view kShutdownReason = "Terminated";
 inline constexpr std::string_view kShutdownMessage =
     "Pod was terminated in response to imminent node shutdown.";
 
+// Of a Pod that had to make room for a critical one.
+inline constexpr std::string_view kPreemptedReason = "Preempting";
+
 struct Termination {
   int exit_code = 0;
   int signal = 0;
@@ -66,6 +69,8 @@ struct ContainerState {
   std::string stop_signal;  // of the image, e.g. "SIGQUIT"
   std::string resources;    // in force, as JSON; empty: as in the spec
   std::string runtime_id;   // "containerd://<id>" with a CRI runtime; otherwise empty
+  std::string user;         // status.user.linux, as JSON; empty: not known
+  bool recursive_read_only = false;  // its mounts that ask for that have it
   Wall started;
   int64_t pid = 0;
   std::optional<Termination> ended;   // of this attempt
@@ -114,8 +119,11 @@ struct PodRecord {
   bool failed = false;                     // by the agent's decision: status.reason and message
   std::string reason;
   std::string message;
+  std::string resources;      // spec.resources in force, as JSON; empty: as in the spec
+  bool restarts_all = false;  // a restart rule asks for it, and some container may still run
 
   // --- Not kept.
+  std::vector<std::string> preempted;  // UIDs of the Pods that must end before this one starts
   ResizeState resize;
   std::optional<Ip4> last_ip;  // what its status shows when `ip` is another's again
   bool gone = false;           // no longer in the API

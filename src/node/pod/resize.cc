@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Changes of cpu and memory of running containers (pods/resize; upstream pkg/kubelet/allocation):
 // made in their control groups, at once.
-#include <algorithm>
+#include <utility>
 
 #include "api/pod/allocated.h"
-#include "api/pod/pod_phase.h"
+#include "api/pod/pod_amounts.h"
 #include "base/bytes.h"
 #include "node/pod/pod_actor.h"
+#include "node/pod/resize_room.h"
 
 namespace coracle::node {
 
@@ -27,6 +28,17 @@ bool wants_restart(json::Node container, json::Node before) {
   return false;
 }
 
+std::string pod_resources_text(json::Node pod) {
+  return api::has_pod_resources(pod["spec"]) ? resources_text(pod["spec"]) : std::string();
+}
+
+// Of a container or of the Pod's spec. An empty text leaves them as they are.
+void replace_resources(json::Node owner, const std::string& text) {
+  if (text.empty()) return;
+  json::Tree tree;
+  if (const Result<json::Node> resources = tree.parse(text)) owner.set("resources", *resources);
+}
+
 }  // namespace
 
 std::string resources_text(json::Node container) {
@@ -34,80 +46,100 @@ std::string resources_text(json::Node container) {
   return resources.first() ? json::write(resources) : "{}";
 }
 
-// Why the node cannot give what the pod asks for now; empty: it can.
-ResizeState PodActor::room_for(json::Node pod) const {
-  const Place here = place();
-  for (const std::string_view name : {"cpu", "memory"}) {
-    const int64_t capacity = name == "cpu" ? here.cpu_millis : here.memory_bytes;
-    const int64_t wanted = request_of(pod, name);
-    const auto told = [&, name = name](std::string_view reason, std::string_view what,
-                                       const std::string& used) {
-      return ResizeState{api::kResizePending, reason,
-                         join({"Node didn't have enough ", what, ": ", name,
-                               ", requested: ", std::to_string(wanted), used,
-                               ", capacity: ", std::to_string(capacity)})};
-    };
-    if (wanted > capacity) return told("Infeasible", "capacity", {});
-    int64_t used = 0;
-    api::for_each(around_.client.state(), api::kPod, {}, [&](const api::ObjectRef& object) {
-      if (object->uid() == record_.uid) return;
-      json::Tree tree;
-      const json::Node other = object->parse(tree);
-      const bool here_too = other["spec"]["nodeName"].string() == around_.options.node_name;
-      json::Tree allocated;
-      if (here_too && !api::has_ended(other))
-        used += request_of(api::as_allocated(other, api::Deferred::kWaits, allocated), name);
-    });
-    if (used + wanted > capacity)
-      return told("Deferred", "resource", join({", used: ", std::to_string(used)}));
+// A container that starts while a resize waits must not give the Pod what was refused to it.
+json::Node PodActor::with_resources_in_force(json::Node pod, json::Tree& tree) {
+  if (record_.resize.type.empty()) {
+    record_.resources = pod_resources_text(pod);
+    return pod;
   }
-  return {};
+  if (record_.resize.type == kInProgress) return pod;
+  const json::Node copy = tree.make_root(pod);
+  const std::vector<ContainerSpec> specs = containers_of(copy);
+  for (size_t i = 0; i < specs.size(); ++i)
+    replace_resources(specs[i].node, record_.containers[i].resources);
+  if (record_.resources.empty()) copy["spec"].remove("resources");
+  replace_resources(copy["spec"], record_.resources);
+  return copy;
+}
+
+// A container that has ended for good keeps the values of its last run, and does not count.
+bool PodActor::is_resized(json::Node pod) {
+  const std::vector<ContainerSpec> specs = containers_of(pod);
+  bool differs = false;
+  bool has_started = false;
+  for (size_t i = 0; i < specs.size(); ++i) {
+    ContainerState& state = record_.containers[i];
+    has_started = has_started || state.alive() || state.ended;
+    if (specs[i].ephemeral || !(state.alive() || (state.ended && will_restart(pod, i, state))))
+      continue;
+    const std::string wanted = resources_text(specs[i].node);
+    if (state.resources.empty()) state.resources = wanted;  // started by an older daemon
+    differs = differs || state.resources != wanted;
+  }
+  return differs || (has_started && record_.resources != pod_resources_text(pod));
 }
 
 void PodActor::resize(json::Node pod) {
   record_.resize = {};
-  if (record_.phase != Phase::kRunning || !pod) return;
-  const std::vector<ContainerSpec> specs = containers_of(pod);
-  bool asked = false;
-  for (size_t i = 0; i < specs.size(); ++i) {
-    ContainerState& state = record_.containers[i];
-    if (state.run != RunState::kRunning || specs[i].ephemeral) continue;
-    const std::string wanted = resources_text(specs[i].node);
-    if (state.resources.empty()) state.resources = wanted;  // started by an older daemon
-    if (state.resources == wanted) continue;
-    if (!std::exchange(asked, true)) {
-      record_.resize = room_for(pod);
-      if (!record_.resize.type.empty()) return wake(around_.ports.clock.now() + kAgainAfter);
-    }
-    if (state.kill_reason.empty())
-      resize_container(state, specs[i].node, wanted);
-    else  // on its way to another start
-      record_.resize = {kInProgress, {}, {}};
+  const int64_t generation = pod["metadata"]["generation"].integer();
+  if (record_.phase != Phase::kRunning || !pod ||
+      (generation > 0 && generation == resized_generation_))
+    return;
+  if (is_resized(pod)) {
+    json::Tree tree;
+    record_.resize.type = api::kResizePending;
+    record_.resize =
+        room_for_resize(around_.client.state(), pod, with_resources_in_force(pod, tree), place());
+    if (!record_.resize.type.empty()) return wake(around_.ports.clock.now() + kAgainAfter);
+    const std::vector<ContainerSpec> specs = containers_of(pod);
+    for (size_t i = 0; i < specs.size(); ++i)
+      resize_container(record_.containers[i], specs[i], pod);
+    if (!record_.resize.type.empty()) return wake(around_.ports.clock.now() + kAgainAfter);
   }
-  if (!record_.resize.type.empty()) return wake(around_.ports.clock.now() + kAgainAfter);
-  around_.cgroups.configure_pod(
-      record_.uid, pod, around_.machine.memory_bytes - around_.options.reserved_memory_bytes);
+  const Result<> done = around_.cgroups.configure_pod(record_.uid, pod, place().memory_bytes);
+  if (!done && !record_.resources.empty() && record_.resources != pod_resources_text(pod)) {
+    record_.resize = {kInProgress, "Error", done.error().message};
+    return wake(around_.ports.clock.now() + kAgainAfter);
+  }
+  record_.resources = pod_resources_text(pod);
+  resized_generation_ = generation;
 }
 
 void PodActor::resize_container(ContainerState& state,
-                                json::Node container,
-                                const std::string& wanted) {
+                                const ContainerSpec& container,
+                                json::Node pod) {
+  const std::string wanted = resources_text(container.node);
+  if (!state.alive()) {
+    if (state.ended) state.resources = wanted;
+    return;
+  }
+  // A container without a limit has that of its Pod.
+  if (state.resources == wanted && record_.resources == pod_resources_text(pod)) return;
+  if (state.run == RunState::kStarting || !state.kill_reason.empty()) {
+    record_.resize = {kInProgress, {}, {}};
+    return;
+  }
   json::Tree tree;
   const Result<json::Node> before = tree.parse(state.resources);
-  if (before && wants_restart(container, *before)) {
+  if (before && wants_restart(container.node, *before)) {
     state.kill_reason = join({"Container ", state.name, " resize requires restart"});
     record_.resize = {kInProgress, {}, {}};
     return schedule();
   }
   const std::string path = around_.cgroups.container_path(record_.uid, state.id());
   around_.cgroups.lift_pod_limits(record_.uid);
-  const Result<> done = around_.cgroups.limit(path, container["resources"]);
+  const Result<> done = around_.cgroups.limit(path, container_limits(pod, container.node));
   if (!done) {
     record_.resize = {kInProgress, "Error", done.error().message};
+    json::Tree old;  // the Pod must not stay without limits
+    const json::Node copy = old.make_root(pod);
+    replace_resources(copy["spec"], record_.resources);
+    if (!record_.resources.empty())
+      static_cast<void>(around_.cgroups.configure_pod(record_.uid, copy, place().memory_bytes));
     return;
   }
-  state.resources = wanted;
-  event("ResizeCompleted", join({"Pod resize completed: ", wanted}), state.name);
+  if (std::exchange(state.resources, wanted) != wanted)
+    event("ResizeCompleted", join({"Pod resize completed: ", wanted}), state.name);
 }
 
 }  // namespace coracle::node

@@ -62,8 +62,12 @@ void weigh(json::Node container, QosSums& sums) {
 
 Qos qos_of(json::Node pod) {
   QosSums sums;
-  for (const ContainerSpec& container : containers_of(pod)) {
-    if (!container.ephemeral) weigh(container.node, sums);
+  if (api::has_pod_resources(pod["spec"])) {
+    weigh(pod["spec"], sums);
+  } else {
+    for (const ContainerSpec& container : containers_of(pod)) {
+      if (!container.ephemeral) weigh(container.node, sums);
+    }
   }
   if (!sums.any) return Qos::kBestEffort;
   return sums.guaranteed ? Qos::kGuaranteed : Qos::kBurstable;
@@ -78,8 +82,12 @@ bool is_deleting(json::Node pod) {
   return !pod["metadata"]["deletionTimestamp"].string().empty();
 }
 
+// Anybody can set the annotation, but a UID that a server has made has dashes.
 bool is_critical_pod(json::Node pod) {
-  return pod["spec"]["priority"].integer() >= 2'000'000'000;
+  const json::Node meta = pod["metadata"];
+  const bool is_static = meta["annotations"]["kubernetes.io/config.source"].string() == "file" &&
+                         meta["uid"].string().find('-') == std::string_view::npos;
+  return is_static || pod["spec"]["priority"].integer() >= 2'000'000'000;
 }
 
 int64_t grace_seconds(json::Node pod) {
@@ -111,7 +119,6 @@ std::string unsupported_feature(json::Node pod) {
     if (what.empty()) what = unsupported_in(container);
   }
   const json::Node spec = pod["spec"];
-  if (what.empty() && spec["hostUsers"] && !spec["hostUsers"].boolean(true)) what = "hostUsers";
   if (what.empty() && spec["securityContext"]["windowsOptions"]) what = "windowsOptions";
   if (what.empty()) return {};
   return join({"this node agent does not support ", what});

@@ -34,7 +34,7 @@ std::vector<ContainerSpec> containers_of(
 RestartPolicy restart_policy(json::Node pod);
 Qos qos_of(json::Node pod);
 std::string_view qos_name(Qos qos);
-bool is_critical_pod(json::Node pod);  // of the priority class system-cluster-critical, or higher
+bool is_critical_pod(json::Node pod);  // static, or of the class system-cluster-critical or higher
 bool is_deleting(json::Node pod);
 int64_t grace_seconds(json::Node pod);  // of the deletion if there is one, else of the spec
 std::string pod_label(json::Node pod);  // name_namespace(uid), as upstream prints pods

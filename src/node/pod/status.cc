@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "node/pod/decide.h"
+#include "node/pod/restart_rules.h"
 #include "node/pod/spec.h"
 
 namespace coracle::node {
@@ -115,7 +116,7 @@ bool is_ready(const ContainerSpec& spec, const ContainerState& at) {
   return at.run == RunState::kRunning && at.ready;
 }
 
-void put_mounts(json::Node into, json::Node container) {
+void put_mounts(json::Node into, json::Node container, const ContainerState& at) {
   if (container["volumeMounts"].size() == 0) return;
   const json::Node list = into.array("volumeMounts");
   for (const json::Node mount : container["volumeMounts"]) {
@@ -124,7 +125,9 @@ void put_mounts(json::Node into, json::Node container) {
     row.set("mountPath", mount["mountPath"].string());
     if (!mount["readOnly"].boolean()) continue;
     row.set("readOnly", true);
-    row.set("recursiveReadOnly", "Disabled");
+    const bool is_recursive =
+        at.recursive_read_only && mount["recursiveReadOnly"].string("Disabled") != "Disabled";
+    row.set("recursiveReadOnly", std::string_view(is_recursive ? "Enabled" : "Disabled"));
   }
 }
 
@@ -157,7 +160,10 @@ void put_container(json::Node list,
     row.set("containerID", join({"crun://", container_id(context.record, at, at.before->attempt)}));
   row.set("started", at.run == RunState::kRunning && at.start_probed);
   put_resources(row, spec, at);
-  put_mounts(row, spec.node);
+  put_mounts(row, spec.node, at);
+  if (!was_made || at.user.empty()) return;
+  json::Tree tree;
+  if (const Result<json::Node> user = tree.parse(at.user)) row.object("user").set("linux", *user);
 }
 
 // Turned away before anything began: its own reason is what there is to see.
@@ -275,8 +281,10 @@ void put_condition(json::Node list, const Condition& condition, const StatusCont
 }
 
 constexpr std::string_view kDisruption = "DisruptionTarget";
-constexpr std::array<std::string_view, 5> kOwnConditions = {
-    "PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "PodScheduled"};
+constexpr std::string_view kAllRestarting = "AllContainersRestarting";
+constexpr std::array<std::string_view, 6> kOwnConditions = {
+    "PodReadyToStartContainers", "Initialized",  "Ready",
+    "ContainersReady",           "PodScheduled", kAllRestarting};
 
 void put_conditions(json::Node status, std::string_view phase, const StatusContext& context) {
   const json::Node stored = context.pod["status"]["conditions"];
@@ -290,11 +298,19 @@ void put_conditions(json::Node status, std::string_view phase, const StatusConte
   put_condition(list, ready(context.pod, containers), context);
   put_condition(list, containers, context);
   put_condition(list, {"PodScheduled", "True", "", ""}, context);
+  if (may_restart_all(context.pod)) {
+    Condition restarting{kAllRestarting, "False", "", ""};
+    if (record.restarts_all && record.phase == Phase::kRunning)
+      restarting = {kAllRestarting, "True", "RestartAllContainersStarted",
+                    "container exited with restart policy rule"};
+    put_condition(list, restarting, context);
+  }
   const ResizeState& resize = record.resize;
   if (!resize.type.empty())
     put_condition(list, {resize.type, "True", std::string(resize.reason), resize.message}, context);
   const bool evicted =
-      is_over(record) && (record.reason == "Evicted" || record.reason == kShutdownReason);
+      is_over(record) && (record.reason == "Evicted" || record.reason == kShutdownReason ||
+                          record.reason == kPreemptedReason);
   if (evicted)
     put_condition(list, {kDisruption, "True", "TerminationByKubelet", record.message}, context);
   for (const json::Node condition : stored) {
@@ -302,6 +318,15 @@ void put_conditions(json::Node status, std::string_view phase, const StatusConte
     if ((evicted && type == kDisruption) || type.starts_with("PodResize")) continue;
     if (std::ranges::find(kOwnConditions, type) == kOwnConditions.end()) list.append(condition);
   }
+}
+
+void put_pod_resources(json::Node status, const PodRecord& record) {
+  if (record.resources.empty()) return;
+  json::Tree tree;
+  const Result<json::Node> in_force = tree.parse(record.resources);
+  if (!in_force) return;
+  status.set("resources", *in_force);
+  status.set("allocatedResources", (*in_force)["requests"]);
 }
 
 // `list` is hostIPs or podIPs: a field of its own names the first of them.
@@ -341,6 +366,7 @@ json::Node make_status(json::Tree& tree, const StatusContext& context) {
   api::set_or_remove(status, "message", over ? context.record.message : "");
   put_conditions(status, phase, context);
   put_containers(status, context);
+  put_pod_resources(status, context.record);
   put_addresses(status, context);
   if (!status["startTime"]) status.set("startTime", rfc3339(context.record.started));
   if (!status["qosClass"]) status.set("qosClass", qos_name(qos_of(context.pod)));

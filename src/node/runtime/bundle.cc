@@ -5,6 +5,7 @@
 #include <array>
 #include <string_view>
 
+#include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -13,6 +14,7 @@
 #include "node/runtime/capabilities.h"
 #include "node/runtime/seccomp.h"
 #include "node/runtime/sysctls.h"
+#include "node/runtime/user_namespace.h"
 
 namespace coracle::node {
 
@@ -64,6 +66,7 @@ class Config {
   void root_propagation();
   void devices();
   void namespaces();
+  void id_mappings();
   void resources();
   void sysctls();
   void seccomp();
@@ -84,7 +87,7 @@ std::string Config::write() {
   process();
   out_.key("root");
   out_.begin_object();
-  out_.member("path", "rootfs");
+  out_.member("path", std::string_view(b_.root));
   out_.member("readonly", security_["readOnlyRootFilesystem"].boolean());
   out_.end_object();
   mounts();
@@ -124,6 +127,7 @@ void Config::process() {
   capabilities();
   out_.member("noNewPrivileges", !security_["allowPrivilegeEscalation"].boolean(true));
   selinux_label();
+  if (!b_.app_armor.empty()) out_.member("apparmorProfile", std::string_view(b_.app_armor));
   out_.member("oomScoreAdj", b_.oom_score_adjust);
   out_.end_object();
 }
@@ -174,9 +178,11 @@ void Config::mounts() {
     }
     mount(base.target, base.type, base.type, options);
   }
-  for (const BindMount& bind : b_.binds)
-    mount(bind.target, "bind", bind.source,
-          {"rbind", bind.propagation, bind.read_only ? "ro" : "rw"});
+  for (const BindMount& bind : b_.binds) {
+    Strings options = {"rbind", bind.propagation, bind.read_only ? "ro" : "rw"};
+    if (bind.recursive_read_only) options.emplace_back("rro");
+    mount(bind.target, "bind", bind.source, options);
+  }
   out_.end_array();
 }
 
@@ -187,6 +193,7 @@ void Config::linux_part() {
   root_propagation();
   devices();
   namespaces();
+  id_mappings();
   resources();
   sysctls();
   if (!privileged() && security_["procMount"].string() != "Unmasked") {
@@ -249,11 +256,26 @@ void Config::namespaces() {
                                                type == "network" ? "net" : type})));
     out_.end_object();
   }
+  if (b_.first_host_id > 0) {
+    out_.begin_object();
+    out_.member("type", "user");
+    out_.member("path", std::string_view(user_namespace_path(b_.sandbox_pid)));
+    out_.end_object();
+  }
   out_.end_array();
 }
 
+void Config::id_mappings() {
+  if (b_.first_host_id == 0) return;
+  for (const std::string_view name : {"uidMappings", "gidMappings"}) {
+    out_.key(name);
+    out_.raw(join({R"([{"containerID":0,"hostID":)", std::to_string(b_.first_host_id),
+                   R"(,"size":)", std::to_string(kIdsPerPod), "}]"}));
+  }
+}
+
 void Config::resources() {
-  const CgroupLimits wanted = container_limits(b_.container["resources"]);
+  const CgroupLimits wanted = container_limits(b_.pod, b_.container);
   out_.key("resources");
   out_.begin_object();
   out_.key("devices");
@@ -310,6 +332,18 @@ void Config::seccomp() {
   out_.raw(b_.seccomp.empty() ? default_seccomp(capabilities_) : b_.seccomp);
 }
 
+// Each container's share of the memory that only spec.resources requests.
+int64_t shared_memory_request(json::Node pod) {
+  const json::Node spec = pod["spec"];
+  const int64_t of_pod =
+      resource_amount("memory", spec["resources"]["requests"]["memory"].string());
+  if (of_pod == 0) return 0;
+  const int64_t rest =
+      of_pod - api::containers_amount(spec, "requests", "memory", api::quantity_value);
+  return std::max<int64_t>(rest, 0) /
+         static_cast<int64_t>(spec["containers"].size() + spec["initContainers"].size());
+}
+
 }  // namespace
 
 std::string oci_config(const Bundle& bundle) {
@@ -333,7 +367,8 @@ int64_t oom_score_adjust(json::Node pod,
     const json::Node resources = container["resources"];
     const std::string_view asked =
         resources["requests"]["memory"].string(resources["limits"]["memory"].string());
-    const int64_t bytes = api::quantity_value(asked).value_or(0);
+    const int64_t bytes =
+        api::capped_sum(api::quantity_value(asked).value_or(0), shared_memory_request(pod));
     const double share =
         memory_capacity > 0 ? static_cast<double>(bytes) / static_cast<double>(memory_capacity) : 0;
     score = std::clamp<int64_t>(1000 - static_cast<int64_t>(1000 * share), 3, 999);

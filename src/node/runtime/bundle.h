@@ -33,7 +33,10 @@ struct Bundle {
   uint64_t capabilities = ~uint64_t{0};  // what the daemon may hand on, a bit each
   bool selinux = false;                  // the kernel has it
   CgroupFeatures cgroup_features = {};
-  std::string seccomp = {};  // of a Localhost profile
+  std::string seccomp = {};    // of a Localhost profile
+  std::string app_armor = {};  // the name of a loaded profile
+  std::string root = "rootfs";
+  uint32_t first_host_id = 0;  // of the Pod's user namespace; 0: it has none
 };
 
 std::string oci_config(const Bundle& bundle);

@@ -12,10 +12,14 @@ namespace {
 
 constexpr int64_t kCpuMillisMax = 1'000'000'000;  // keeps the products below within 64 bits
 
+int64_t own_limit(json::Node owner, std::string_view resource) {
+  return resource_amount(resource, owner["resources"]["limits"][resource].string());
+}
+
 int64_t pod_limit(json::Node pod, std::string_view resource) {
+  const bool has_own = own_limit(pod["spec"], resource) > 0;
   for (const ContainerSpec& container : containers_of(pod)) {
-    const std::string_view limit = container.node["resources"]["limits"][resource].string();
-    if (!container.ephemeral && resource_amount(resource, limit) <= 0) return 0;
+    if (!has_own && !container.ephemeral && own_limit(container.node, resource) <= 0) return 0;
   }
   return api::pod_amount(pod["spec"], "limits", resource,
                          resource == "cpu" ? api::quantity_millis : api::quantity_value);
@@ -23,10 +27,14 @@ int64_t pod_limit(json::Node pod, std::string_view resource) {
 
 }  // namespace
 
-CgroupLimits container_limits(json::Node resources) {
-  const int64_t cpu = resource_amount("cpu", resources["limits"]["cpu"].string());
-  return {api::quantity_millis(resources["requests"]["cpu"].string()).value_or(cpu), cpu,
-          resource_amount("memory", resources["limits"]["memory"].string())};
+CgroupLimits container_limits(json::Node pod, json::Node container) {
+  const auto limit = [&](std::string_view resource) {
+    const int64_t own = own_limit(container, resource);
+    const int64_t of_pod = own_limit(pod["spec"], resource);
+    return own > 0 && (of_pod <= 0 || own < of_pod) ? own : of_pod;
+  };
+  const std::string_view request = container["resources"]["requests"]["cpu"].string();
+  return {api::quantity_millis(request).value_or(limit("cpu")), limit("cpu"), limit("memory")};
 }
 
 CgroupLimits pod_limits(json::Node pod) {

@@ -23,8 +23,8 @@ struct CgroupLimits {
   friend bool operator==(const CgroupLimits&, const CgroupLimits&) = default;
 };
 
-CgroupLimits container_limits(json::Node resources);
-// With its overhead. A Pod has a limit only if each of its containers has one.
+CgroupLimits container_limits(json::Node pod, json::Node container);  // spec.resources fills gaps
+// With its overhead. Without spec.resources, a Pod has a limit only if each container has one.
 CgroupLimits pod_limits(json::Node pod);
 
 int64_t cpu_shares(int64_t millis);  // version 1

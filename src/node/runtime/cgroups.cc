@@ -84,7 +84,7 @@ Result<> Cgroups::set_memory(const std::string& path, int64_t bytes) const {
                           : "-1");
 }
 
-void Cgroups::configure_pod(std::string_view uid, json::Node pod, int64_t all_pods_bytes) {
+Result<> Cgroups::configure_pod(std::string_view uid, json::Node pod, int64_t all_pods_bytes) {
   const CgroupLimits limits = pod_limits(pod);
   const std::string parent = "/" + parent_;
   const auto [at, is_new] = pods_.try_emplace(std::string(uid));
@@ -99,15 +99,16 @@ void Cgroups::configure_pod(std::string_view uid, json::Node pod, int64_t all_po
     create(group.path);
     if (qos == Qos::kBestEffort) static_cast<void>(set_cpu(join({parent, kBestEffort}), {}));
   } else if (group.limits == limits && all_pods_bytes_ == all_pods_bytes) {
-    return;
+    return {};
   }
   if (all_pods_bytes_ != all_pods_bytes && set_memory(parent, all_pods_bytes))
     all_pods_bytes_ = all_pods_bytes;
   group.limits = limits;
-  // The containers' own limits hold if these fail.
-  static_cast<void>(set_cpu(group.path, limits));
-  static_cast<void>(set_memory(group.path, limits.memory_bytes));
+  static_cast<void>(set_cpu(group.path, limits));  // the containers' own limits hold without it
   update_burstable();
+  Result<> limited = set_memory(group.path, limits.memory_bytes);
+  if (!limited) group.limits.memory_bytes = -1;  // so that the next call tries again
+  return limited;
 }
 
 // Version 1 refuses a CPU quota above the parent's.
@@ -190,8 +191,7 @@ api::Usage Cgroups::usage(const std::string& path) const {
 
 // What the runtime writes when it starts a container. In version 1 the limit for memory and swap
 // together may never be below that for memory.
-Result<> Cgroups::limit(const std::string& path, json::Node resources) const {
-  const CgroupLimits limits = container_limits(resources);
+Result<> Cgroups::limit(const std::string& path, const CgroupLimits& limits) const {
   const bool has_swap = features().swap;
   constexpr std::string_view kBoth = "memory.memsw.limit_in_bytes";
   if (has_swap && !unified_) TRY(write("memory", path, kBoth, "-1"));

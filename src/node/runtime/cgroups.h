@@ -22,8 +22,8 @@ class Cgroups {
   Cgroups(port::Disk& disk, std::string mount, std::string parent);
   // Creates the Pod's group, or takes over the one that it has, and sets its limits.
   // `all_pods_bytes` limits the memory of all Pods together. A repeated call with the same values
-  // costs nothing.
-  void configure_pod(std::string_view uid, json::Node pod, int64_t all_pods_bytes);
+  // costs nothing. Fails if the Pod's memory limit could not be set.
+  Result<> configure_pod(std::string_view uid, json::Node pod, int64_t all_pods_bytes);
   void lift_pod_limits(std::string_view uid);        // before those of a container change
   CgroupFeatures features() const;                   // after configure_pod()
   std::string pod_path(std::string_view uid) const;  // "/coracle/burstable/pod<uid>"
@@ -33,8 +33,8 @@ class Cgroups {
   bool had_oom_kill(const std::string& path) const;
   uint64_t processes(const std::string& path) const;  // and their threads
   api::Usage usage(const std::string& path) const;    // of CPU only the counter
-  // In place, of a running container: `resources` of its spec. An error leaves what was.
-  Result<> limit(const std::string& path, json::Node resources) const;
+  // In place, of a running container. An error leaves what was.
+  Result<> limit(const std::string& path, const CgroupLimits& limits) const;
   void remove_pod(std::string_view uid);  // empty groups only: a live process keeps its own
   void remove_parent();                   // if no pod is left in it
   std::vector<std::string> pods() const;  // uids that still have a group

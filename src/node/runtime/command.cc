@@ -2,6 +2,7 @@
 #include "node/runtime/command.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace coracle::node {
 
@@ -9,23 +10,54 @@ namespace {
 
 constexpr size_t kConfigBytesMax = 4 * 1024 * 1024;
 
-class Attached final : public port::Command {
+// A container may answer the last input within this time.
+constexpr Duration kAttachLinger = milliseconds(250);
+
+class Attached final : public port::Command, port::CommandEvents, port::Alarm {
  public:
-  Attached(std::unique_ptr<port::Command> command, bool input_once)
-      : command_(std::move(command)),
-        input_once_(input_once) {}
-  ~Attached() override { close_input(); }
+  Attached(port::Clock& clock, AttachInput input, port::CommandEvents& events)
+      : clock_(clock),
+        input_(input),
+        events_(events) {}
+  ~Attached() override {
+    if (input_ == AttachInput::kOnce && command_ != nullptr) command_->close_input();
+  }
+  Result<> open(port::Sandbox& sandbox, const std::string& id) {
+    command_ = TRY(sandbox.attach(id, input_ != AttachInput::kNone, *this));
+    return {};
+  }
   void send(std::string bytes) override { command_->send(std::move(bytes)); }
   void close_input() override {
-    if (input_once_) command_->close_input();
+    if (input_ == AttachInput::kOnce) command_->close_input();
+    if (input_ != AttachInput::kShared || timer_ != nullptr) return;
+    timer_ = clock_.timer(*this);
+    timer_->arm(clock_.now() + kAttachLinger);
   }
   size_t queued() const override { return command_->queued(); }
   void resize(uint16_t columns, uint16_t rows) override { command_->resize(columns, rows); }
-  void pause_output(bool paused) override { command_->pause_output(paused); }
+  void pause_output(bool paused) override { command_->pause_output(paused && !over_); }
 
  private:
+  void on_output(bool is_error, std::string_view bytes) override {
+    if (!over_) events_.on_output(is_error, bytes);
+  }
+  void on_input_taken() override {
+    if (!over_) events_.on_input_taken();
+  }
+  void on_command_over(const port::CommandEnd& end) override {
+    if (!std::exchange(over_, true)) events_.on_command_over(end);
+  }
+  void on_alarm(port::Timer& timer) override {
+    if (!over_ && queued() > 0) return timer.arm(clock_.now() + kAttachLinger);
+    on_command_over({});
+  }
+
+  port::Clock& clock_;
+  const AttachInput input_;
+  port::CommandEvents& events_;
   std::unique_ptr<port::Command> command_;
-  const bool input_once_;
+  std::unique_ptr<port::Timer> timer_;
+  bool over_ = false;
 };
 
 void add_terminal_type(json::Node environment) {
@@ -56,8 +88,14 @@ Result<std::string> joining_process(port::Disk& disk,
   return json::write(process);
 }
 
-std::unique_ptr<port::Command> attached(std::unique_ptr<port::Command> command, bool input_once) {
-  return std::make_unique<Attached>(std::move(command), input_once);
+Result<std::unique_ptr<port::Command>> attach_to(port::Sandbox& sandbox,
+                                                 port::Clock& clock,
+                                                 const std::string& id,
+                                                 AttachInput input,
+                                                 port::CommandEvents& events) {
+  auto attached = std::make_unique<Attached>(clock, input, events);
+  TRY(attached->open(sandbox, id));
+  return std::unique_ptr<port::Command>(std::move(attached));
 }
 
 }  // namespace coracle::node

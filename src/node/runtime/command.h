@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "json/tree.h"
+#include "port/clock.h"
 #include "port/disk.h"
 #include "port/sandbox.h"
 
@@ -23,6 +24,12 @@ Result<std::string> joining_process(port::Disk& disk,
                                     bool terminal);
 
 // Only `stdinOnce` lets a client end the container's input, and then the first to leave does.
-std::unique_ptr<port::Command> attached(std::unique_ptr<port::Command> command, bool input_once);
+// Without it, the end of a client's input ends that client's session, as with containerd.
+enum class AttachInput : uint8_t { kNone, kShared, kOnce };
+Result<std::unique_ptr<port::Command>> attach_to(port::Sandbox& sandbox,
+                                                 port::Clock& clock,
+                                                 const std::string& id,
+                                                 AttachInput input,
+                                                 port::CommandEvents& events);
 
 }  // namespace coracle::node

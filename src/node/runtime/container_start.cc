@@ -9,9 +9,11 @@
 #include "node/image/lower_directories.h"
 #include "node/pod/environment.h"
 #include "node/pod/pod_files.h"
+#include "node/runtime/app_armor.h"
 #include "node/runtime/bundle.h"
 #include "node/runtime/isolation.h"
 #include "node/runtime/seccomp.h"
+#include "node/runtime/user_namespace.h"
 #include "node/runtime/users.h"
 
 namespace coracle::node {
@@ -32,7 +34,8 @@ Result<> write_open_file(port::Disk& disk,
 
 // A pod in the network of the node has the node's.
 std::string hostname_of(Surroundings& around, json::Node pod) {
-  if (!pod["spec"]["hostNetwork"].boolean()) return pod_hostname(pod);
+  if (!pod["spec"]["hostNetwork"].boolean())
+    return kernel_hostname(pod, around.options.cluster_domain);
   const Result<std::string> name = around.ports.disk.read_file("/proc/sys/kernel/hostname", 256);
   return name ? std::string(trim(*name)) : around.options.node_name;
 }
@@ -58,23 +61,36 @@ std::string clean_target(std::string_view path) {
   return clean;
 }
 
+// mount_setattr(2) came with Linux 5.12.
+bool has_recursive_read_only(std::string_view kernel_version) {
+  const std::vector<std::string_view> parts =
+      split(kernel_version.substr(0, kernel_version.find_first_not_of("0123456789.")), '.');
+  return parts.size() >= 2 &&
+         std::pair(parse_unsigned(parts[0]).value_or(0), parse_unsigned(parts[1]).value_or(0)) >=
+             std::pair<uint64_t, uint64_t>(5, 12);
+}
+
 class Starter {
  public:
   explicit Starter(const StartContext& context)
       : c_(context),
         around_(context.around),
-        uid_(context.record.uid) {}
-  Result<port::ContainerStart> run();
+        uid_(context.record.uid),
+        first_host_id_(first_host_id(context.pod, context.record)) {}
+  Result<PreparedContainer> run();
 
  private:
   Result<std::vector<BindMount>> binds(const Variables& variables);
+  VolumeContext volume_context() const;
+  Result<> check_recursive_read_only(std::vector<BindMount>& all);
+  std::string stage(const std::string& source, IdMapping mapping);
   Result<> pin_sub_path(BindMount& bind);
   Result<> pin_image(BindMount& bind);
-  Result<std::string> lower_option(const Image& image, std::string_view mount) const;
+  Result<std::string> lower_option(const Image& image, std::string_view mount);
   Result<LayerStack> open_image(const Image& image) const;
   Result<> add_image_volumes(std::vector<BindMount>& all);
   Result<int64_t> target_pid() const;
-  Result<port::SandboxMount> root_mount(const std::string& bundle);
+  Result<> mount_root(const std::string& bundle);
   Result<> write_bundle(const std::string& bundle,
                         const Variables& variables,
                         const ProcessUser& user);
@@ -82,15 +98,18 @@ class Starter {
   const StartContext& c_;
   Surroundings& around_;
   const std::string& uid_;
+  const uint32_t first_host_id_;
   LayerStack root_;
-  std::vector<port::SandboxMount> pins_;  // of subPaths
+  std::vector<port::SandboxMount> pins_;  // what the sandbox mounts for the container, in order
+  bool recursive_read_only_ = false;
 };
 
-Result<port::ContainerStart> Starter::run() {
+Result<PreparedContainer> Starter::run() {
   const json::Node container = c_.container.node;
   port::Disk& disk = around_.ports.disk;
+  const VolumeContext volumes = volume_context();
   const Variables variables =
-      TRY(pod_variables(around_.client.state(), c_.pod, container, c_.place));
+      TRY(pod_variables(around_.client.state(), c_.pod, container, c_.place, &volumes));
   root_ = TRY(open_image(c_.image));
   const AccountFiles accounts = read_accounts(root_);
   const ProcessUser user = TRY(process_user(c_.pod, container, c_.image, accounts));
@@ -101,38 +120,78 @@ Result<port::ContainerStart> Starter::run() {
   const std::string bundle = bundle_path(around_, uid_, c_.id);
   TRY(disk.remove_tree(bundle));
   TRY(disk.make_directories(bundle + "/rootfs", 0755));
-  port::SandboxMount root = TRY(root_mount(bundle));
+  TRY(mount_root(bundle));
   TRY(write_bundle(bundle, variables, user));
   port::ContainerStart start;
   start.id = c_.id;
   start.bundle = bundle;
-  start.mounts.push_back(std::move(root));
-  for (port::SandboxMount& pin : pins_)
-    start.mounts.push_back(std::move(pin));
+  start.mounts = std::move(pins_);
   start.log_path = log_path(around_, uid_, std::string(c_.container.name()), c_.attempt);
   start.log_bytes_max = limits::kLogBytesMax;
   start.log_files_max = static_cast<uint32_t>(limits::kLogFilesMax);
   start.input = container["stdin"].boolean();
   start.terminal = container["tty"].boolean();
   TRY(disk.make_directories(start.log_path.substr(0, start.log_path.rfind('/')), 0755));
-  return start;
+  return PreparedContainer{std::move(start), user_status(user), recursive_read_only_};
+}
+
+VolumeContext Starter::volume_context() const {
+  return {c_.pod,
+          around_.client.state(),
+          around_.ports.disk,
+          around_.pod_directory(uid_),
+          around_.pod_run_directory(uid_),
+          c_.place,
+          c_.tokens,
+          around_.ports.clock.wall(),
+          around_.options.data_directory,
+          c_.sandbox_pid};
+}
+
+std::string Starter::stage(const std::string& source, IdMapping mapping) {
+  const auto index = c_.record.find(c_.container.name()) - c_.record.containers.data();
+  return stage_mount(pins_, join({std::to_string(index), ".", std::to_string(c_.attempt)}), source,
+                     mapping);
+}
+
+Result<> Starter::check_recursive_read_only(std::vector<BindMount>& all) {
+  if (std::ranges::none_of(all, &BindMount::recursive_read_only)) return {};
+  recursive_read_only_ = has_recursive_read_only(around_.machine.kernel_version);
+  if (recursive_read_only_) return {};
+  for (const json::Node mount : c_.container.node["volumeMounts"]) {
+    if (mount["recursiveReadOnly"].string() == "Enabled")
+      return fail(Code::kUnavailable, "recursiveReadOnly: Enabled needs Linux 5.12 or later");
+  }
+  for (BindMount& bind : all)
+    bind.recursive_read_only = false;
+  return {};
 }
 
 Result<LayerStack> Starter::open_image(const Image& image) const {
   return LayerStack::open(around_.ports.disk, around_.images.store().layer_paths(image));
 }
 
-Result<std::string> Starter::lower_option(const Image& image, std::string_view mount) const {
+Result<std::string> Starter::lower_option(const Image& image, std::string_view mount) {
+  std::vector<std::string> layers = around_.images.store().layer_paths(image);
+  for (size_t i = 0; first_host_id_ > 0 && i < layers.size(); ++i) {
+    const std::string layer = layers[i];
+    if (layer.starts_with(kStagingDirectory)) continue;  // an overlay takes each directory once
+    std::ranges::replace(layers, layer, stage(layer, IdMapping::kApply));
+  }
   const auto index = c_.record.find(c_.container.name()) - c_.record.containers.data();
   return lower_directories(
-      around_.ports.disk, around_.images.store().layer_paths(image),
+      around_.ports.disk, layers,
       {around_.pod_directory(uid_) + "/sandbox", join({std::to_string(index), mount})});
 }
 
-Result<port::SandboxMount> Starter::root_mount(const std::string& bundle) {
+Result<> Starter::mount_root(const std::string& bundle) {
   port::Disk& disk = around_.ports.disk;
   for (const std::string_view part : {"/upper", "/work"})
     TRY(disk.make_directories(bundle + std::string(part), 0755));
+  if (first_host_id_ > 0) {  // it gives the root directory its owner
+    const std::unique_ptr<port::Tree> upper = TRY(disk.tree(bundle + "/upper"));
+    TRY(upper->set_owner(".", first_host_id_, first_host_id_));
+  }
   std::string lower = TRY(lower_option(c_.image, ""));
   if (lower.empty()) {
     TRY(disk.make_directories(bundle + "/empty", 0755));
@@ -143,7 +202,8 @@ Result<port::SandboxMount> Starter::root_mount(const std::string& bundle) {
       join({"lowerdir=", lower, ",upperdir=", bundle, "/upper,workdir=", bundle, "/work"})};
   if (mount.options.size() > kMountOptionBytesMax)
     return fail(Code::kTooLarge, "the image has too many layers for one overlay mount");
-  return mount;
+  pins_.push_back(std::move(mount));
+  return {};
 }
 
 Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
@@ -165,17 +225,19 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
     TRY(write_open_file(around_.ports.disk, path, {}, 0666));
     all.push_back({path, std::string(message)});
   }
-  const VolumeContext volumes{
-      c_.pod,        around_.client.state(),          around_.ports.disk,
-      own,           around_.pod_run_directory(uid_), c_.place,
-      c_.tokens,     around_.ports.clock.wall(),      around_.options.data_directory,
-      c_.sandbox_pid};
+  const VolumeContext volumes = volume_context();
   for (BindMount& bind : TRY(container_volumes(volumes, container, variables))) {
     if (!bind.image.empty()) TRY(pin_image(bind));
     if (!bind.sub_path.empty()) TRY(pin_sub_path(bind));
     all.push_back(std::move(bind));
   }
   TRY(add_image_volumes(all));
+  TRY(check_recursive_read_only(all));
+  for (BindMount& bind : all) {
+    if (first_host_id_ > 0)
+      bind.source =
+          stage(bind.source, bind.is_mapped ? IdMapping::kAlreadyApplied : IdMapping::kApply);
+  }
   // A mount on /a must not hide an earlier one on /a/b.
   sort(all, [](const BindMount& a, const BindMount& b) {
     return depth_of(a.target) < depth_of(b.target);
@@ -189,9 +251,9 @@ Result<> Starter::pin_sub_path(BindMount& bind) {
   port::Disk& disk = around_.ports.disk;
   const std::string directory = bundle_path(around_, uid_, c_.id) + "/sub";
   const std::string place = join({directory, "/", std::to_string(pins_.size())});
-  TRY(disk.make_directories(bind.is_file ? directory : place, 0700));
+  TRY(disk.make_directories(bind.is_file || bind.is_remote ? directory : place, 0700));
   if (bind.is_file) TRY(disk.write_file(place, {}, 0600));
-  pins_.push_back({"subpath", bind.source, place, bind.sub_path});
+  pins_.push_back({bind.is_remote ? "subdir" : "subpath", bind.source, place, bind.sub_path});
   bind.source = place;
   return {};
 }
@@ -206,6 +268,7 @@ Result<> Starter::pin_image(BindMount& bind) {
   const std::string lower = TRY(lower_option(image, "." + std::to_string(pins_.size())));
   pins_.push_back(
       {"overlay", "overlay", bind.source, join({"ro,lowerdir=", lower, ":", directory, "none"})});
+  bind.is_mapped = true;
   if (bind.sub_path.empty()) return {};
   const LayerStack content = TRY(open_image(image));
   const std::optional<LayerStack::Entry> found = content.resolve(bind.sub_path);
@@ -234,6 +297,7 @@ Result<> Starter::add_image_volumes(std::vector<BindMount>& all) {
     BindMount bind{bundle + "/rootfs", target};
     if (found) {
       bind.sub_path = found->path;
+      bind.is_mapped = true;
       bind.is_file = found->stat.type != port::FileType::kDirectory;
       TRY(pin_sub_path(bind));
     } else {
@@ -277,7 +341,7 @@ Result<> Starter::write_bundle(const std::string& directory,
   if (profile["type"].string() == "Localhost")
     seccomp = TRY(localhost_seccomp(around_.ports.disk, around_.options.data_directory,
                                     profile["localhostProfile"].string()));
-  around_.cgroups.configure_pod(uid_, c_.pod, c_.place.memory_bytes);
+  static_cast<void>(around_.cgroups.configure_pod(uid_, c_.pod, c_.place.memory_bytes));
   const Bundle bundle{
       .pod = c_.pod,
       .container = container,
@@ -297,13 +361,17 @@ Result<> Starter::write_bundle(const std::string& directory,
       .capabilities = around_.machine.capabilities,
       .selinux = around_.machine.selinux,
       .cgroup_features = around_.cgroups.features(),
-      .seccomp = std::move(seccomp)};
+      .seccomp = std::move(seccomp),
+      .app_armor = TRY(prepare_app_armor(around_.ports.disk, c_.pod, container, directory, pins_)),
+      .root =
+          first_host_id_ > 0 ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied) : "rootfs",
+      .first_host_id = first_host_id_};
   return around_.ports.disk.write_file(directory + "/config.json", oci_config(bundle), 0600);
 }
 
 }  // namespace
 
-Result<port::ContainerStart> prepare_container(const StartContext& context) {
+Result<PreparedContainer> prepare_container(const StartContext& context) {
   return Starter(context).run();
 }
 

@@ -33,8 +33,14 @@ struct StartContext {
   int64_t first_pid = 0;  // see port::Sandbox
 };
 
+struct PreparedContainer {
+  port::ContainerStart start;
+  std::string user;  // as in ContainerState
+  bool recursive_read_only = false;
+};
+
 // The error's message is that of CreateContainerConfigError.
-Result<port::ContainerStart> prepare_container(const StartContext& context);
+Result<PreparedContainer> prepare_container(const StartContext& context);
 
 // What the pod shares, before the first container: hosts, hostname, resolv.conf.
 Result<> write_pod_files(Surroundings& around,

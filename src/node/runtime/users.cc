@@ -94,6 +94,16 @@ std::optional<uint32_t> fs_group(json::Node pod) {
   return static_cast<uint32_t>(group.integer());
 }
 
+std::string user_status(const ProcessUser& user) {
+  std::vector<uint32_t> groups = user.groups;
+  std::erase(groups, user.gid);
+  std::string text = join({R"({"gid":)", std::to_string(user.gid), R"(,"supplementalGroups":[)",
+                           std::to_string(user.gid)});
+  for (const uint32_t group : groups)
+    text += join({",", std::to_string(group)});
+  return join({text, R"(],"uid":)", std::to_string(user.uid), "}"});
+}
+
 AccountFiles read_accounts(const LayerStack& image) {
   return {image.read_file("etc/passwd", kAccountBytesMax).value_or(""),
           image.read_file("etc/group", kAccountBytesMax).value_or("")};
@@ -117,7 +127,8 @@ Result<ProcessUser> process_user(json::Node pod,
     user.uid = account->id;
     user.gid = id_of(account->fields[3]).value_or(0);
     if (account->fields.size() > 5 && !account->fields[5].empty()) user.home = account->fields[5];
-    add_memberships(user, accounts.group, account->name);
+    if (pod["spec"]["securityContext"]["supplementalGroupsPolicy"].string() != "Strict")
+      add_memberships(user, accounts.group, account->name);
   } else if (const auto id = id_of(wanted)) {
     user.uid = *id;
   } else {

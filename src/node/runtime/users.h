@@ -39,4 +39,6 @@ Result<ProcessUser> process_user(json::Node pod,
 
 std::optional<uint32_t> fs_group(json::Node pod);
 
+std::string user_status(const ProcessUser& user);  // a LinuxContainerUser as JSON
+
 }  // namespace coracle::node

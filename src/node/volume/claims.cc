@@ -91,9 +91,10 @@ Result<> set_up(const VolumeContext& context, json::Node found) {
   if (spec["volumeMode"].string() == "Block")
     return fail(Code::kBadRequest, "volumes of mode Block are not supported");
   if (spec["hostPath"]) return check_host_path(context, spec["hostPath"]);
+  if (spec["nfs"]) return {};  // see nfs.h
   if (!spec["local"])
     return fail(Code::kBadRequest,
-                "no volume plugin matched: only hostPath and local volumes are supported");
+                "no volume plugin matched: only hostPath, local and nfs volumes are supported");
   VolumeDirectory directory(context.disk, context.node_directory, found);
   if (directory.exists()) return {};
   const std::string& path = directory.path();

@@ -138,10 +138,9 @@ Result<> Projection::token(json::Node source, uint32_t mode) {
   for (const TokenText& token : context_.tokens) {
     if (!(token.wanted == wanted)) continue;
     TRY(add(source["path"].string(), token.text, mode));
-    if (const auto uid = only_user(context_.pod); uid && !out_.group) {
-      out_.files.back().uid = uid;
-      out_.files.back().mode = 0600;
-    }
+    AtomicFile& file = out_.files.back();
+    file.uid = only_user(context_.pod);
+    if (file.uid || out_.group) file.mode = 0600;  // the group is given the right to read later
     return {};
   }
   return fail(Code::kUnavailable, "failed to fetch token: waiting for the API server");

@@ -11,6 +11,7 @@
 #include "node/runtime/cgroup_limits.h"
 #include "node/runtime/users.h"
 #include "node/volume/claims.h"
+#include "node/volume/nfs.h"
 #include "node/volume/projection.h"
 #include "node/volume/propagation.h"
 
@@ -174,11 +175,11 @@ Result<> explained(json::Node volume, Result<> prepared) {
 
 Result<> prepare_volumes(const VolumeContext& context) {
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
-    if (is_claim(volume)) {
-      TRY(prepare_claim(context, volume));
-      continue;
-    }
-    TRY(explained(volume, prepare_one(context, volume)));
+    if (is_claim(volume)) TRY(prepare_claim(context, volume));
+    if (const std::optional<NfsVolume> nfs = nfs_volume(context, volume))
+      TRY(explained(volume, prepare_nfs(context, *nfs)));
+    else if (!is_claim(volume))
+      TRY(explained(volume, prepare_one(context, volume)));
   }
   return {};
 }
@@ -216,12 +217,22 @@ std::vector<port::SandboxMount> memory_volumes(const VolumeContext& context) {
 Result<std::string> volume_root(const VolumeContext& context, json::Node volume) {
   if (volume["hostPath"]) return std::string(volume["hostPath"]["path"].string());
   if (volume["image"]) return std::string();
+  if (std::optional<NfsVolume> nfs = nfs_volume(context, volume))
+    return std::move(nfs->mount.target);
   if (is_claim(volume)) {
     json::Tree tree;
     return claimed_path(context, TRY(claimed_volume(context.state, context.pod, volume, tree)));
   }
   const bool in_memory = is_memory(volume) || is_projection(volume);
   return volume_path(in_memory ? context.run_directory : context.data_directory, volume);
+}
+
+// A tmpfs is mounted in the sandbox only.
+std::string empty_dir_path(const VolumeContext& context, std::string_view name) {
+  const json::Node volume = find_volume(context.pod, name);
+  if (!is_memory(volume)) return volume_path(context.data_directory, volume);
+  return join({"/proc/", std::to_string(context.sandbox_pid), "/root",
+               volume_path(context.run_directory, volume)});
 }
 
 // --- Mounts of a container
@@ -310,9 +321,8 @@ Result<VolumePath> volume_source(const VolumeContext& context,
   }
   if (!is_projection(volume)) {
     if (!is_memory(volume) || sub_path.empty()) return beneath(context, std::move(root), sub_path);
-    // Its tmpfs is mounted in the sandbox only.
-    const std::string sandbox = join({"/proc/", std::to_string(context.sandbox_pid), "/root"});
-    VolumePath at = TRY(safe_sub_path(context, sandbox + root, sub_path));
+    const std::string reachable = empty_dir_path(context, volume["name"].string());
+    VolumePath at = TRY(safe_sub_path(context, reachable, sub_path));
     at.root = std::move(root);
     return at;
   }
@@ -350,7 +360,12 @@ Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,
     if (mount["subPathExpr"]) sub_path = expand(mount["subPathExpr"].string(), variables);
     if (sub_path.starts_with('/'))
       return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must be relative"}));
-    Result<VolumePath> source = volume_source(context, volume, sub_path);
+    const std::optional<NfsVolume> nfs = nfs_volume(context, volume);
+    if (nfs && has_word(sub_path, '/', ".."))
+      return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must not contain '..'"}));
+    Result<VolumePath> source =
+        nfs ? Result<VolumePath>(VolumePath{nfs->mount.target, sub_path, false})
+            : volume_source(context, volume, sub_path);
     if (!source)
       return fail(source.error().code,
                   join({"failed to prepare subPath for volumeMount \"", name, "\" of container \"",
@@ -359,9 +374,12 @@ Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,
     if (!target.starts_with('/')) target.insert(0, "/");
     const std::string_view image = volume["image"]["reference"].string();
     const bool read_only = mount["readOnly"].boolean() || is_projection(volume) || !image.empty() ||
-                           volume["persistentVolumeClaim"]["readOnly"].boolean();
+                           volume["persistentVolumeClaim"]["readOnly"].boolean() ||
+                           (nfs && nfs->read_only);
     mounts.push_back({std::move(source->root), std::move(target), read_only, propagation_of(mount),
-                      std::move(source->sub_path), source->is_file, std::string(image)});
+                      std::move(source->sub_path), source->is_file, std::string(image),
+                      mount["recursiveReadOnly"].string("Disabled") != "Disabled",
+                      nfs.has_value()});
   }
   return mounts;
 }

@@ -60,6 +60,9 @@ std::vector<port::SandboxMount> memory_volumes(const VolumeContext& context);
 // The volume's directory or file on the node. Empty for an image.
 Result<std::string> volume_root(const VolumeContext& context, json::Node volume);
 
+// Where the daemon reaches the content of an emptyDir, once there is a sandbox.
+std::string empty_dir_path(const VolumeContext& context, std::string_view name);
+
 Result<> check_host_path(const VolumeContext& context, json::Node host_path);
 
 struct BindMount {
@@ -72,6 +75,9 @@ struct BindMount {
   bool is_file = false;  // and what it is
   // Not empty: the image of this name is mounted, and `source` is found when it is.
   std::string image = {};
+  bool recursive_read_only = false;
+  bool is_remote = false;  // only the sandbox may look into it
+  bool is_mapped = false;  // its owners are already those of the Pod's user namespace
 };
 // A container's volumeMounts. The error is the message of CreateContainerConfigError.
 Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,

@@ -27,7 +27,7 @@ for kubectl in $(some_kubectls); do
     { echo "line $n"; shows "$WORK/said-$n" "also line $n"; } | timeout 120 "$kubectl" -n "$NS" attach -i talks > "$WORK/said-$n" 2>&1 & attached=$!
     eventually 5 grep "got line $n" "$WORK/said-$n"
     eventually 5 grep "also line $n" "$WORK/said-$n"
-    kill $attached
+    wait $attached
     # Of its own: stdinOnce, so that the container ends with the client's input.
     said=$(echo "to sort $n" | timeout 120 "$kubectl" -n "$NS" run "sorts-$n" -i --rm --restart=Never --image=coracle.local/demo:1 --command -- sh -c 'sleep 1; cat' 2>&1)
     contains "run -i --rm, $what" "$said" "to sort $n"

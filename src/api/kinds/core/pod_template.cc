@@ -149,11 +149,10 @@ constexpr Field kPodSpecFields[] = {
     list("ephemeralContainers", 34, kEphemeralContainer)
         .keyed_by("name")
         .about("Containers that were added to look into a running Pod (kubectl debug)."),
-    boolean("setHostnameAsFQDN", 35).must(not_yet).about("Not supported by Coracle yet."),
+    boolean("setHostnameAsFQDN", 35)
+        .about("If true, the host name includes the subdomain and the cluster's domain."),
     object("os", 36, kPodOS).about("Operating system of the containers: linux."),
-    boolean("hostUsers", 37)
-        .about("True or absent: the Pod uses the user namespace of the node (false is not "
-               "supported by Coracle yet)."),
+    boolean("hostUsers", 37).about("If false, the Pod gets a user namespace of its own."),
     list("schedulingGates", 38, kPodSchedulingGate)
         .keyed_by("name")
         .distinct()
@@ -164,9 +163,9 @@ constexpr Field kPodSpecFields[] = {
         .must(not_yet)
         .about("Not supported by Coracle yet."),
     object("resources", 40, kResourceRequirements)
-        .must(not_yet)
-        .about("Not supported by Coracle yet: set resources of the containers."),
-    text("hostnameOverride", 41).must(not_yet).about("Not supported by Coracle yet."),
+        .about("CPU and memory of all containers together."),
+    text("hostnameOverride", 41)
+        .about("Host name that the Pod sees; no DNS record is made for it."),
     object("schedulingGroup", 43, kPodSchedulingGroup)
         .must(not_yet)
         .about("Not supported by Coracle yet."),

@@ -38,9 +38,9 @@ constexpr Message kSecretKeySelector{"io.k8s.api.core.v1.SecretKeySelector",
                                      "SecretKeySelector names a key of a Secret."};
 
 constexpr Field kFileKeySelectorFields[] = {
-    text("volumeName", 1).listed().about("Volume with the file."),
-    text("path", 2).listed().about("File in the volume."),
-    text("key", 3).listed().about("Variable to read."),
+    text("volumeName", 1).required().about("Volume with the file."),
+    text("path", 2).required().about("File in the volume."),
+    text("key", 3).required().about("Variable to read."),
     boolean("optional", 4).about("If true, file and variable may be missing."),
 };
 constexpr Message kFileKeySelector{"io.k8s.api.core.v1.FileKeySelector", kFileKeySelectorFields,
@@ -65,7 +65,7 @@ constexpr Field kEnvVarSourceFields[] = {
         .about("A request or limit of a container."),
     object("configMapKeyRef", 3, kConfigMapKeySelector).about("A key of a ConfigMap."),
     object("secretKeyRef", 4, kSecretKeySelector).about("A key of a Secret."),
-    object("fileKeyRef", 5, kFileKeySelector).must(not_yet).about("Not supported by Coracle yet."),
+    object("fileKeyRef", 5, kFileKeySelector).about("A variable of a file in an emptyDir."),
 };
 constexpr Message kEnvVarSource{
     "io.k8s.api.core.v1.EnvVarSource", kEnvVarSourceFields,
@@ -121,15 +121,15 @@ constexpr Field kContainerRestartRuleOnExitCodesFields[] = {
 };
 constexpr Message kContainerRestartRuleOnExitCodes{
     "io.k8s.api.core.v1.ContainerRestartRuleOnExitCodes", kContainerRestartRuleOnExitCodesFields,
-    "ContainerRestartRuleOnExitCodes is not supported by Coracle yet."};
+    "ContainerRestartRuleOnExitCodes selects exit codes."};
 
 constexpr Field kContainerRestartRuleFields[] = {
-    text("action", 1).listed().about("What is done."),
+    text("action", 1).listed().about("Restart or RestartAllContainers."),
     object("exitCodes", 2, kContainerRestartRuleOnExitCodes).about("For which exit codes."),
 };
-constexpr Message kContainerRestartRule{"io.k8s.api.core.v1.ContainerRestartRule",
-                                        kContainerRestartRuleFields,
-                                        "ContainerRestartRule is not supported by Coracle yet."};
+constexpr Message kContainerRestartRule{
+    "io.k8s.api.core.v1.ContainerRestartRule", kContainerRestartRuleFields,
+    "ContainerRestartRule tells what follows an exit of a container."};
 
 constexpr Field kVolumeDeviceFields[] = {
     text("name", 1).listed().about("Name of the volume."),
@@ -222,10 +222,10 @@ constexpr Field kContainerFields[] = {
     object("startupProbe", 22, kProbe)
         .about("Check that must succeed before the other checks begin."),
     list("resizePolicy", 23, kContainerResizePolicy).about("How a change of resources is applied."),
-    text("restartPolicy", 24).about("For an init container: Always makes it a sidecar."),
+    text("restartPolicy", 24)
+        .about("Overrides the Pod's policy. Always makes an init container a sidecar."),
     list("restartPolicyRules", 25, kContainerRestartRule)
-        .must(not_yet)
-        .about("Not supported by Coracle yet."),
+        .about("Exceptions to restartPolicy; the first that matches applies."),
 };
 
 // An ephemeral container is a container that protobuf wraps once more (EphemeralContainerCommon).

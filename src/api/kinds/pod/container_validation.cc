@@ -70,7 +70,26 @@ void check_key_ref(json::Node ref, std::string_view path, Errors& errors) {
   if (!key.empty()) check_data_key(key, field(path, "key"), errors);
 }
 
-void check_value_from(json::Node variable, std::string_view path, Errors& errors) {
+void check_file_key_ref(json::Node ref,
+                        std::string_view path,
+                        const PodRules& rules,
+                        Errors& errors) {
+  if (!is_env_name(ref["key"].string()))
+    errors.invalid(field(path, "key"), ref["key"], kEnvNameWords);
+  if (has_word(ref["path"].string(), '/', ".."))
+    errors.invalid(field(path, "path"), ref["path"], "must not contain '..'");
+  const std::string_view volume = ref["volumeName"].string();
+  if (volume.empty() || rules.empty_dirs.contains(volume)) return;
+  if (rules.volumes.contains(volume))
+    errors.invalid(field(path, "volumeName"), volume, "referenced volume must be of type emptyDir");
+  else
+    errors.not_found(field(path, "volumeName"), volume);
+}
+
+void check_value_from(json::Node variable,
+                      std::string_view path,
+                      const PodRules& rules,
+                      Errors& errors) {
   const json::Node source = variable["valueFrom"];
   if (!source) return;
   const Choice choice =
@@ -89,9 +108,11 @@ void check_value_from(json::Node variable, std::string_view path, Errors& errors
     check_resource_ref(source["resourceFieldRef"], field(path, "resourceFieldRef"), false, errors);
   check_key_ref(source["configMapKeyRef"], field(path, "configMapKeyRef"), errors);
   check_key_ref(source["secretKeyRef"], field(path, "secretKeyRef"), errors);
+  if (source["fileKeyRef"])
+    check_file_key_ref(source["fileKeyRef"], field(path, "fileKeyRef"), rules, errors);
 }
 
-void check_env(json::Node container, std::string_view path, Errors& errors) {
+void check_env(json::Node container, std::string_view path, const PodRules& rules, Errors& errors) {
   size_t index = 0;
   for (json::Node variable : container["env"]) {
     const size_t number = index++;
@@ -99,7 +120,7 @@ void check_env(json::Node container, std::string_view path, Errors& errors) {
     if (named && !variable["valueFrom"]) continue;  // one of very many: no path is made for it
     const std::string at = item(field(path, "env"), number);
     if (!named) errors.invalid(field(at, "name"), variable["name"], kEnvNameWords);
-    check_value_from(variable, field(at, "valueFrom"), errors);
+    check_value_from(variable, field(at, "valueFrom"), rules, errors);
   }
   index = 0;
   for (json::Node source : container["envFrom"]) {
@@ -138,6 +159,8 @@ void check_resource_names(json::Node list, std::string_view path, Errors& errors
   }
 }
 
+}  // namespace
+
 void check_resources(json::Node resources, std::string_view path, Errors& errors) {
   const json::Node limits = resources["limits"];
   for (std::string_view name : {"limits", "requests"}) {
@@ -161,6 +184,8 @@ void check_resources(json::Node resources, std::string_view path, Errors& errors
   }
 }
 
+namespace {
+
 void check_resize_policy(json::Node policies,
                          std::string_view path,
                          const PodRules& rules,
@@ -182,13 +207,14 @@ void check_container(json::Node container, std::string_view path, PodRules& rule
   }
   check_image(container, path, errors);
   check_ports(container["ports"], field(path, "ports"), rules, errors);
-  check_env(container, path, errors);
+  check_env(container, path, rules, errors);
   check_volume_mounts(container, field(path, "volumeMounts"), rules, errors);
   check_probes(container, path, errors);
   check_lifecycle(container["lifecycle"], field(path, "lifecycle"), rules, errors);
   check_resources(container["resources"], field(path, "resources"), errors);
   check_resize_policy(container["resizePolicy"], field(path, "resizePolicy"), rules, errors);
-  check_container_security(container["securityContext"], field(path, "securityContext"), errors);
+  check_container_security(container["securityContext"], field(path, "securityContext"), rules,
+                           errors);
 }
 
 }  // namespace
@@ -201,7 +227,7 @@ void check_containers(json::Node containers,
   for (json::Node container : containers) {
     const std::string at = item(path, index++);
     check_container(container, at, rules, errors);
-    if (says_something(container["restartPolicy"])) refuse(field(at, "restartPolicy"), errors);
+    check_restart_rules(container, at, errors);
   }
 }
 
@@ -215,11 +241,8 @@ void check_init_containers(json::Node containers,
     // They run one after the other: host ports do not clash.
     rules.host_ports.clear();
     check_container(container, at, rules, errors);
-    const json::Node policy = container["restartPolicy"];
-    const bool sidecar = policy.string() == "Always";
-    if (says_something(policy) && !sidecar)
-      errors.not_supported(field(at, "restartPolicy"), policy, "Always");
-    if (sidecar) continue;
+    check_restart_rules(container, at, errors);
+    if (container["restartPolicy"].string() == "Always") continue;
     for (std::string_view name : {"lifecycle", "livenessProbe", "readinessProbe", "startupProbe"}) {
       if (container[name])
         errors.forbidden(field(at, name),
@@ -239,8 +262,9 @@ void check_ephemeral_containers(json::Node containers,
   for (json::Node container : containers) {
     const std::string at = item(path, index++);
     check_container(container, at, rules, errors);
-    for (std::string_view name : {"ports", "resources", "livenessProbe", "readinessProbe",
-                                  "startupProbe", "lifecycle", "resizePolicy", "restartPolicy"}) {
+    for (std::string_view name :
+         {"ports", "resources", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
+          "resizePolicy", "restartPolicy", "restartPolicyRules"}) {
       const json::Node value = container[name];
       if (value.is_string() ? says_something(value) : static_cast<bool>(value.first()))
         errors.forbidden(field(at, name), "cannot be set for an Ephemeral Container");

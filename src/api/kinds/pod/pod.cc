@@ -4,6 +4,7 @@
 #include "api/kind.h"
 #include "api/kinds/checks.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/pod/pod_validation.h"
 #include "api/meta.h"
 
 namespace coracle::api {
@@ -45,6 +46,7 @@ void fill_defaults(json::Node pod) {
 
 void prepare(json::Node pod, json::Node old) {
   if (old) return;
+  apply_app_armor_annotations(pod);
   pod.remove("status");
   const json::Node status = pod.object("status");
   status.set("phase", "Pending");

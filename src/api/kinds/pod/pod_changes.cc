@@ -38,12 +38,20 @@ void check_amounts(json::Node now, json::Node old, std::string_view list, Errors
   }
 }
 
+bool restarts_on_resize(json::Node container) {
+  for (const json::Node policy : container["resizePolicy"]) {
+    if (policy["restartPolicy"].string() == "RestartContainer") return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<> validate_ephemeral_containers(json::Node pod, json::Node old) {
   TRY(validate_changed(kPod, pod));
   Errors errors;
   PodRules rules;
+  rules.host_users = pod["spec"]["hostUsers"].boolean(true);
   Errors known;  // what is stored was judged when it was made
   check_volumes(pod["spec"]["volumes"], "spec.volumes", rules, known);
   for (std::string_view list : {"containers", "initContainers"}) {
@@ -69,12 +77,17 @@ Result<> validate_resize(json::Node pod, json::Node old) {
       const json::Node now = container["resources"];
       const json::Node before = named(old["spec"][list], container["name"].string())["resources"];
       if (json::equal(now, before)) continue;
-      if (list == "initContainers" && container["restartPolicy"].string() != "Always")
-        errors.forbidden("spec", "resources for non-sidecar init containers are immutable");
+      if (list == "initContainers" && container["restartPolicy"].string() != "Always" &&
+          restarts_on_resize(container))
+        errors.forbidden("spec.initContainers",
+                         "non-sidecar init containers with a resize policy of RestartContainer "
+                         "cannot be resized");
       for (std::string_view each : {"limits", "requests"})
         check_amounts(now[each], before[each], each, errors);
     }
   }
+  for (const std::string_view each : {"limits", "requests"})
+    check_amounts(pod["spec"]["resources"][each], old["spec"]["resources"][each], each, errors);
   const std::string_view quality = quality_of_service(pod["spec"]);
   if (quality != quality_of_service(old["spec"]))
     errors.invalid("spec", quality, "Pod QOS Class may not change as a result of resizing");

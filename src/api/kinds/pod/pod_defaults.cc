@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Defaults of PodSpecs that depend on several fields (kubernetes pkg/apis/core/v1/defaults.go).
 #include "api/kinds/core/pod_template.h"
+#include "api/kinds/pod/pod_validation.h"
+#include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
 
 namespace coracle::api {
@@ -72,6 +74,12 @@ struct Sums {
 
 Sums sum_of(json::Node spec, std::string_view resource) {
   Sums sums;
+  if (has_pod_resources(spec)) {
+    sums.requests = quantity_millis(spec["resources"]["requests"][resource].string()).value_or(0);
+    sums.limits = quantity_millis(spec["resources"]["limits"][resource].string()).value_or(0);
+    sums.limited_everywhere = sums.limits > 0;
+    return sums;
+  }
   for (std::string_view list : {"initContainers", "containers"}) {
     for (json::Node container : spec[list]) {
       const json::Node resources = container["resources"];
@@ -96,6 +104,7 @@ void default_pod(json::Node spec) {
       if (spec["hostNetwork"].boolean()) default_host_ports(container["ports"]);
     }
   }
+  default_pod_resources(spec);
   if (!spec["enableServiceLinks"]) spec.set("enableServiceLinks", true);
 }
 

@@ -14,6 +14,7 @@ namespace {
 
 constexpr size_t kNameServersMax = 3;
 constexpr size_t kSearchesMax = 32;
+constexpr size_t kHostnameBytesMax = 64;
 
 // A domain, also one that services use (_tcp.example.com), or the root.
 void check_search(json::Node domain, std::string_view path, Errors& errors) {
@@ -68,6 +69,25 @@ void check_names(json::Node spec, std::string_view path, Errors& errors) {
   }
 }
 
+void check_hostname_override(json::Node spec, std::string_view path, Errors& errors) {
+  const json::Node name = spec["hostnameOverride"];
+  if (!name) return;
+  const std::string at = field(path, "hostnameOverride");
+  for (const std::string_view other : {"setHostnameAsFQDN", "hostNetwork"}) {
+    if (spec[other].boolean())
+      errors.forbidden(at, join({"may not be specified when ", other, " is true"}));
+  }
+  if (name.string().size() > kHostnameBytesMax) errors.too_long(at, kHostnameBytesMax);
+  check_subdomain_name(name, at, errors);
+}
+
+void check_host_users(json::Node spec, std::string_view path, Errors& errors) {
+  if (spec["hostUsers"].boolean(true)) return;
+  for (const std::string_view name : {"hostNetwork", "hostPID", "hostIPC"}) {
+    if (spec[name].boolean()) errors.forbidden(field(path, name), "when `hostUsers` is false");
+  }
+}
+
 void check_single_fields(json::Node spec, std::string_view path, Errors& errors) {
   const json::Node deadline = spec["activeDeadlineSeconds"];
   if (deadline && (deadline.integer() < 1 || deadline.integer() > INT32_MAX))
@@ -78,7 +98,8 @@ void check_single_fields(json::Node spec, std::string_view path, Errors& errors)
                    spec["shareProcessNamespace"],
                    "ShareProcessNamespace and HostPID cannot both be enabled");
   if (spec["os"]["name"].string() == "windows") refuse(field(path, "os.name"), errors);
-  if (spec["hostUsers"] && !spec["hostUsers"].boolean()) refuse(field(path, "hostUsers"), errors);
+  check_host_users(spec, path, errors);
+  check_hostname_override(spec, path, errors);
 }
 
 }  // namespace
@@ -86,11 +107,13 @@ void check_single_fields(json::Node spec, std::string_view path, Errors& errors)
 void validate_pod_spec(json::Node spec, std::string_view path, Errors& errors) {
   PodRules rules;
   rules.host_network = spec["hostNetwork"].boolean();
+  rules.host_users = spec["hostUsers"].boolean(true);
   rules.never_restarts = spec["restartPolicy"].string() == "Never";
   rules.grace_seconds = spec["terminationGracePeriodSeconds"].integer();
   check_volumes(spec["volumes"], field(path, "volumes"), rules, errors);
   check_containers(spec["containers"], field(path, "containers"), rules, errors);
   check_init_containers(spec["initContainers"], field(path, "initContainers"), rules, errors);
+  check_pod_resources(spec, path, errors);
   check_single_fields(spec, path, errors);
   check_dns(spec, path, errors);
   check_names(spec, path, errors);

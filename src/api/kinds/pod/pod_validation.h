@@ -13,9 +13,11 @@ namespace coracle::api {
 // What a container may refer to, and what was seen so far.
 struct PodRules {
   std::set<std::string_view> volumes;
+  std::set<std::string_view> empty_dirs;  // some of the volumes
   std::set<std::string_view> containers;  // init containers too: names are unique over both
   std::set<std::string> host_ports;       // "0.0.0.0/80/TCP"
   bool host_network = false;
+  bool host_users = true;
   bool never_restarts = false;
   int64_t grace_seconds = 0;  // hooks may sleep
 };
@@ -42,10 +44,23 @@ void check_ephemeral_containers(json::Node containers,
                                 std::string_view path,
                                 PodRules& rules,
                                 Errors& errors);
+void check_resources(json::Node resources, std::string_view path, Errors& errors);
+
+//                                                                  pod_resources.cc
+void default_pod_resources(json::Node spec);
+void check_pod_resources(json::Node spec, std::string_view path, Errors& errors);
+
+//                                                                  restart_validation.cc
+void check_restart_rules(json::Node container, std::string_view path, Errors& errors);
 
 //                                                                  security_validation.cc
 void check_pod_security(json::Node context, std::string_view path, Errors& errors);
-void check_container_security(json::Node context, std::string_view path, Errors& errors);
+void check_container_security(json::Node context,
+                              std::string_view path,
+                              const PodRules& rules,
+                              Errors& errors);
+// Copies the annotations that preceded appArmorProfile into that field.
+void apply_app_armor_annotations(json::Node pod);
 
 //                                                                  probe_validation.cc
 void check_probes(json::Node container, std::string_view path, Errors& errors);

@@ -43,7 +43,7 @@ constexpr Message kSeccompProfile{"io.k8s.api.core.v1.SeccompProfile", kSeccompP
 
 constexpr Field kSysctlFields[] = {
     text("name", 1).required().about("Name of the parameter."),
-    text("value", 2).required().about("Value of the parameter."),
+    text("value", 2).listed().about("Value of the parameter."),
 };
 constexpr Message kSysctl{"io.k8s.api.core.v1.Sysctl", kSysctlFields,
                           "Sysctl is a kernel parameter."};
@@ -74,7 +74,9 @@ constexpr Field kSecurityContextFields[] = {
     int64("runAsGroup", 8)
         .must(is_group_id)
         .about("Group that the program runs as; that of the image if absent."),
-    text("procMount", 9).about("Default; Unmasked is not supported by Coracle yet."),
+    text("procMount", 9)
+        .one_of("Default|Unmasked")
+        .about("Unmasked shows all of /proc; it needs hostUsers to be false."),
     object("windowsOptions", 10, kWindowsSecurityContextOptions)
         .must(not_yet)
         .about("Not supported by Coracle: nodes run Linux."),

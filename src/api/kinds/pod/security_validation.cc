@@ -8,12 +8,27 @@ namespace coracle::api {
 namespace {
 
 constexpr size_t kSysctlBytesMax = 253;
+constexpr size_t kAppArmorNameBytesMax = 4095;
 
 void check_localhost_profile(json::Node name, std::string_view path, Errors& errors) {
   if (!name) return errors.required(path, "must be set when seccomp type is Localhost");
   if (name.string().starts_with('/')) errors.invalid(path, name, "must be a relative path");
   if (join({"/", name.string(), "/"}).find("/../") != std::string::npos)
     errors.invalid(path, name, "must not contain '..'");
+}
+
+void check_app_armor(json::Node profile, std::string_view path, Errors& errors) {
+  const json::Node name = profile["localhostProfile"];
+  const std::string at = field(path, "appArmorProfile.localhostProfile");
+  if (profile["type"].string() != "Localhost") {
+    if (name) errors.invalid(at, name, "can only be set when AppArmor type is Localhost");
+  } else if (name.string().empty()) {
+    errors.required(at, "must be set when AppArmor type is Localhost");
+  } else if (trim(name.string()) != name.string()) {
+    errors.invalid(at, name, "must not be padded with whitespace");
+  } else if (name.string().size() > kAppArmorNameBytesMax) {
+    errors.too_long(at, kAppArmorNameBytesMax);
+  }
 }
 
 void check_profiles(json::Node context, std::string_view path, Errors& errors) {
@@ -26,8 +41,7 @@ void check_profiles(json::Node context, std::string_view path, Errors& errors) {
   if (!is_local && says_something(seccomp["localhostProfile"]))
     errors.invalid(field(seccomp_path, "localhostProfile"), seccomp["localhostProfile"],
                    "can only be set when seccomp type is Localhost");
-  const std::string_view armor = context["appArmorProfile"]["type"].string();
-  if (!armor.empty() && armor != "Unconfined") refuse(field(path, "appArmorProfile.type"), errors);
+  if (context["appArmorProfile"]) check_app_armor(context["appArmorProfile"], path, errors);
 }
 
 // Segments of a-z, 0-9, '-' and '_' that begin and end with a letter or digit.
@@ -63,20 +77,46 @@ void check_pod_security(json::Node context, std::string_view path, Errors& error
   size_t index = 0;
   for (json::Node group : context["supplementalGroups"])
     is_group_id(group, item(field(path, "supplementalGroups"), index++), errors);
-  if (context["supplementalGroupsPolicy"].string() == "Strict")
-    refuse(field(path, "supplementalGroupsPolicy"), errors);
   check_profiles(context, path, errors);
   check_sysctls(context["sysctls"], field(path, "sysctls"), errors);
 }
 
-void check_container_security(json::Node context, std::string_view path, Errors& errors) {
+void check_container_security(json::Node context,
+                              std::string_view path,
+                              const PodRules& rules,
+                              Errors& errors) {
   const json::Node escalation = context["allowPrivilegeEscalation"];
   if (escalation && !escalation.boolean() && context["privileged"].boolean())
     errors.invalid(path, context,
                    "cannot set `allowPrivilegeEscalation` to false and `privileged` to true");
   const json::Node proc = context["procMount"];
-  if (says_something(proc) && proc.string() != "Default") refuse(field(path, "procMount"), errors);
+  if (proc.string() == "Unmasked" && rules.host_users)
+    errors.invalid(field(path, "procMount"), proc, "`hostUsers` must be false to use `Unmasked`");
   check_profiles(context, path, errors);
+}
+
+void apply_app_armor_annotations(json::Node pod) {
+  constexpr std::string_view kPrefix = "container.apparmor.security.beta.kubernetes.io/";
+  constexpr std::string_view kLocalhost = "localhost/";
+  for (const json::Node annotation : pod["metadata"]["annotations"]) {
+    const std::string_view value = annotation.string();
+    if (!annotation.key().starts_with(kPrefix) || value.empty()) continue;
+    for (const std::string_view list : {"initContainers", "containers"}) {
+      for (const json::Node container : pod["spec"][list]) {
+        if (container["name"].string() != annotation.key().substr(kPrefix.size()) ||
+            container["securityContext"]["appArmorProfile"])
+          continue;
+        // Validation refuses any other value as an unknown type.
+        const json::Node profile = container.object("securityContext").object("appArmorProfile");
+        profile.set("type", value == "runtime/default"      ? "RuntimeDefault"
+                            : value == "unconfined"         ? "Unconfined"
+                            : value.starts_with(kLocalhost) ? "Localhost"
+                                                            : value);
+        if (value.starts_with(kLocalhost))
+          profile.set("localhostProfile", value.substr(kLocalhost.size()));
+      }
+    }
+  }
 }
 
 }  // namespace coracle::api

@@ -185,10 +185,7 @@ constexpr Field kVolumeFields[] = {
         .must(not_yet)
         .about("Not supported by Coracle yet."),
     object("secret", 6, kSecretVolumeSource).within(2).about("Keys of a Secret as files."),
-    object("nfs", 7, kNFSVolumeSource)
-        .within(2)
-        .must(not_yet)
-        .about("Not supported by Coracle yet."),
+    object("nfs", 7, kNFSVolumeSource).within(2).about("A directory of an NFS server."),
     object("iscsi", 8, kISCSIVolumeSource)
         .within(2)
         .must(not_yet)

@@ -264,9 +264,9 @@ constinit const Message kISCSIVolumeSource{
 constinit const Message kImageVolumeSource{
     "io.k8s.api.core.v1.ImageVolumeSource", kImageVolumeSourceFields,
     "ImageVolumeSource is the files of an image, read-only."};
-constinit const Message kNFSVolumeSource{
-    "io.k8s.api.core.v1.NFSVolumeSource", kNFSVolumeSourceFields,
-    "NFSVolumeSource is an NFS export; not supported by Coracle yet."};
+constinit const Message kNFSVolumeSource{"io.k8s.api.core.v1.NFSVolumeSource",
+                                         kNFSVolumeSourceFields,
+                                         "NFSVolumeSource is an NFS export."};
 constinit const Message kPersistentVolumeClaimVolumeSource{
     "io.k8s.api.core.v1.PersistentVolumeClaimVolumeSource",
     kPersistentVolumeClaimVolumeSourceFields,

@@ -104,8 +104,17 @@ void check_ephemeral(json::Node source, std::string_view path, Errors& errors) {
   check_claim_spec(claim["spec"], field(at, "spec"), errors);
 }
 
+void check_nfs(json::Node source, std::string_view path, Errors& errors) {
+  for (const std::string_view name : {"server", "path"}) {
+    if (source[name].string().empty()) errors.required(field(path, name));
+  }
+  if (!source["path"].string().starts_with('/'))
+    errors.invalid(field(path, "path"), source["path"].string(), "must be an absolute path");
+}
+
 void check_source(json::Node volume, std::string_view path, Errors& errors) {
   if (volume["emptyDir"]) check_empty_dir(volume["emptyDir"], field(path, "emptyDir"), errors);
+  if (volume["nfs"]) check_nfs(volume["nfs"], field(path, "nfs"), errors);
   const json::Node host = volume["hostPath"]["path"];
   if (has_backsteps(host.string()))
     errors.invalid(field(path, "hostPath.path"), host, "must not contain '..'");
@@ -123,9 +132,13 @@ void check_source(json::Node volume, std::string_view path, Errors& errors) {
   if (volume["ephemeral"]) check_ephemeral(volume["ephemeral"], field(path, "ephemeral"), errors);
 }
 
-bool is_mountable(json::Node mount) {
-  const std::string_view mode = mount["recursiveReadOnly"].string();
-  return mode.empty() || mode == "Disabled" || mode == "IfPossible";
+void check_recursive_read_only(json::Node mount, std::string_view path, Errors& errors) {
+  if (!is_one_of(mount["recursiveReadOnly"].string(), "Enabled|IfPossible")) return;
+  const std::string at = field(path, "recursiveReadOnly");
+  if (!mount["readOnly"].boolean())
+    errors.forbidden(at, "may only be specified when readOnly is true");
+  if (mount["mountPropagation"].string("None") != "None")
+    errors.forbidden(at, "may only be specified when mountPropagation is None or not specified");
 }
 
 void check_mount(json::Node container, json::Node mount, std::string_view path, Errors& errors) {
@@ -140,7 +153,7 @@ void check_mount(json::Node container, json::Node mount, std::string_view path, 
   if (mount["mountPropagation"].string() == "Bidirectional" && !privileged)
     errors.forbidden(field(path, "mountPropagation"),
                      "Bidirectional mount propagation is available only to privileged containers");
-  if (!is_mountable(mount)) refuse(field(path, "recursiveReadOnly"), errors);
+  check_recursive_read_only(mount, path, errors);
 }
 
 }  // namespace
@@ -152,6 +165,7 @@ void check_volumes(json::Node volumes, std::string_view path, PodRules& rules, E
     const json::Node name = volume["name"];
     if (!name.string().empty()) check_label_name(name, field(at, "name"), errors);
     rules.volumes.insert(name.string());
+    if (volume["emptyDir"]) rules.empty_dirs.insert(name.string());
     if (volume.size() > 2) errors.forbidden(at, "may not specify more than 1 volume type");
     check_source(volume, at, errors);
   }

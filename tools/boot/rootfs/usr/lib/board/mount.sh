@@ -35,6 +35,7 @@ mount_data_partition() {
 mount -t proc -o nosuid,nodev,noexec proc /proc
 mount -t sysfs -o nosuid,nodev,noexec sysfs /sys
 mount -t cgroup2 -o nosuid,nodev,noexec cgroup2 /sys/fs/cgroup
+mount -t securityfs -o nosuid,nodev,noexec securityfs /sys/kernel/security
 mkdir /dev/pts /dev/shm
 mount -t devpts -o nosuid,noexec devpts /dev/pts
 for directory in /run /var/log; do mount -t tmpfs -o nosuid,nodev,mode=755 tmpfs $directory; done

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/pod/restart_rules.h"
+
+namespace coracle::node {
+namespace {
+
+bool restarts_all(json::Node rule) {
+  return rule["action"].string() == "RestartAllContainers";
+}
+
+}  // namespace
+
+RestartPolicy restart_policy(json::Node pod, json::Node container) {
+  const std::string_view own = container["restartPolicy"].string();
+  if (own.empty()) return restart_policy(pod);
+  if (own == "Never") return RestartPolicy::kNever;
+  return own == "OnFailure" ? RestartPolicy::kOnFailure : RestartPolicy::kAlways;
+}
+
+RestartRule matching_rule(json::Node container, int exit_code) {
+  for (const json::Node rule : container["restartPolicyRules"]) {
+    bool is_listed = false;
+    for (const json::Node code : rule["exitCodes"]["values"])
+      is_listed = is_listed || code.integer() == exit_code;
+    if (is_listed == (rule["exitCodes"]["operator"].string() == "In"))
+      return restarts_all(rule) ? RestartRule::kRestartAll : RestartRule::kRestart;
+  }
+  return RestartRule::kNone;
+}
+
+bool may_restart_all(json::Node pod) {
+  for (const std::string_view list : {"initContainers", "containers"}) {
+    for (const json::Node container : pod["spec"][list]) {
+      for (const json::Node rule : container["restartPolicyRules"]) {
+        if (restarts_all(rule)) return true;
+      }
+    }
+  }
+  return false;
+}
+
+// Each container keeps its back-off, so a Pod that fails at once does not restart in a tight loop.
+void reset_containers(PodRecord& record, json::Node pod, Mono now) {
+  record.restarts_all = false;
+  const std::vector<ContainerSpec> specs = containers_of(pod);
+  for (size_t i = 0; i < specs.size(); ++i) {
+    ContainerState& state = record.containers[i];
+    if (specs[i].ephemeral || !state.ended) continue;
+    state.again = true;
+    state.start_probed = false;
+    if (specs[i].init) state.run = RunState::kWaiting;
+    if (specs[i].init || state.not_before <= now) state.waiting_reason = kRestartingAll;
+  }
+}
+
+}  // namespace coracle::node
