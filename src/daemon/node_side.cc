@@ -83,6 +83,7 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   TRY(apply_image_settings(config_, options));
   TRY(apply_pod_settings(config_, machine_.disk(), options));
   options.run_directory = config_.run_dir;
+  options.log_link_directory = "/var/log";
   options.pod_cidr = layout.node_cidr;
   options.bridge = config_.bridge;
   options.cgroup_parent = config_.cgroup_parent;

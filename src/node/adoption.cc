@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "node/agent.h"
+#include "node/log_links.h"
 #include "node/runtime/links.h"
 
 namespace coracle::node {
@@ -36,6 +37,7 @@ void Agent::adopt_directory(const std::string& uid) {
     actor->spare();
   else
     actor->lose();
+  link_logs(around_, actor->record());
   actor->adopt();
   pods_.emplace(uid, std::move(actor));
 }
@@ -54,6 +56,7 @@ PodRecord Agent::torn_record(const std::string& uid) const {
 }
 
 void Agent::remove_orphans() {
+  remove_orphaned_logs(around_);
   for (const std::string& uid : cgroups_.pods()) {
     if (find(uid) == nullptr) cgroups_.remove_pod(uid);
   }

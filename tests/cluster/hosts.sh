@@ -34,6 +34,7 @@ boot() {
   ip link set "p$n" master br0 up
   ip neigh flush to "$(address "$n")" dev br0  # of another device with this address
   host "$n" sh -ec "hostname h$n; mount --make-rprivate /; mount -t tmpfs tmpfs /run; ip link set lo up
+    mount -t tmpfs tmpfs /var/log
     ip addr add $(address "$n")/24 dev eth0; ip addr add fd30::$n/64 dev eth0 nodad; ip link set eth0 up"
 }
 

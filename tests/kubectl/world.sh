@@ -28,6 +28,7 @@ enter_world() {  # enter_world SCRIPT ARGUMENTS...
   mount --make-rprivate /
   umount -l /sys/fs/cgroup/unified 2>/dev/null || true  # Debian's crun refuses the hybrid layout
   mount -t tmpfs tmpfs /run
+  mount -t tmpfs tmpfs /var/log
   hostname coracle-test
   ip link set lo up
   ip link add name lan0 type bridge

@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 # Sourced before every case, after tests/kubectl/lib.sh. $PACKAGE is the .deb of $BUILD_DIR, and $WORK is the case's own folder.
 mount --make-rprivate /
+mount -t tmpfs tmpfs /var/log
 mkdir -p "$WORK"
 exec 7> "$WORK/failed-substitutions"  # by descriptor, since the temporary root hides the path
 watch_substitutions /dev/fd/7

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/image/stop_signal.h"
+#include "node/log_links.h"
 #include "node/network/pod_network.h"
 #include "node/pod/detached_pod.h"
 #include "node/pod/pod_actor.h"
@@ -58,6 +59,7 @@ void PodActor::clean_up() {
   if (record_.ip) around_.addresses.release(*record_.ip);
   record_.ip.reset();
   static_cast<void>(around_.ports.disk.remove(path + "/record.json"));
+  remove_pod_logs(around_, record_.uid);
   remove_later(around_.ports.unpack, around_.ports.disk, path);
   remove_later(around_.ports.unpack, around_.ports.disk, around_.pod_run_directory(record_.uid));
 }
@@ -264,6 +266,7 @@ void PodActor::start_container(size_t index, json::Node pod) {
   if (!is_starting()) starting_since_ = around_.ports.clock.now();
   state = std::move(fresh);
   save();
+  link_logs(around_, record_);
   images_.record_start(pod, spec.node, ensured.images);
   if (!parse_stop_signal(state.stop_signal))
     warn("InvalidStopSignal",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What a pod's volumes need before it gets a sandbox; some of it takes a walk on the unpack lane.
 #include "base/bytes.h"
+#include "node/log_links.h"
 #include "node/pod/pod_actor.h"
 #include "node/volume/claims.h"
 #include "node/volume/volume_quota.h"
@@ -65,13 +66,11 @@ void PodActor::free_storage() {
   const std::string own = around_.pod_directory(record_.uid);
   remove_later(around_.ports.unpack, around_.ports.disk, own + "/containers");
   remove_later(around_.ports.unpack, around_.ports.disk, own + "/volumes");
-  if (logs_at_end_ == Logs::kRemove)
-    remove_later(around_.ports.unpack, around_.ports.disk, own + "/logs");
+  if (logs_at_end_ == Logs::kRemove) remove_pod_logs(around_, record_.uid);
 }
 
 void PodActor::remove_logs() {
-  remove_later(around_.ports.unpack, around_.ports.disk,
-               around_.pod_directory(record_.uid) + "/logs");
+  remove_pod_logs(around_, record_.uid);
   warn("LogsRemoved", "The node was low on disk space, and removed the logs of this ended Pod.");
 }
 

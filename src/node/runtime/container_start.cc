@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/sort.h"
 #include "node/image/lower_directories.h"
+#include "node/log_links.h"
 #include "node/pod/environment.h"
 #include "node/pod/pod_files.h"
 #include "node/runtime/app_armor.h"
@@ -231,6 +232,7 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
     if (!bind.sub_path.empty()) TRY(pin_sub_path(bind));
     all.push_back(std::move(bind));
   }
+  add_log_mount(around_, all);
   TRY(add_image_volumes(all));
   TRY(check_recursive_read_only(all));
   for (BindMount& bind : all) {
