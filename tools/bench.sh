@@ -65,6 +65,17 @@ bench_pods() {
   k -n bench delete pod idle --grace-period=0 --force > /dev/null 2>&1
 }
 
+# The daemon's CPU time for a scrape of a node with 30 Pods.
+bench_scrape() {
+  k create namespace bench-scrape > /dev/null
+  k -n bench-scrape create deployment idle --image=coracle.local/demo:1 --replicas=30 -- sleep 100000 > /dev/null
+  k -n bench-scrape rollout status deployment/idle --timeout=120s > /dev/null
+  k create clusterrolebinding bench-scrape --clusterrole=system:kubelet-api-admin --serviceaccount=bench-scrape:default > /dev/null
+  k -n bench-scrape create token default > "$WORK/scrape.token"
+  "$TOP/tools/bench_scrape.py" "$TARGET_PID" "$WORK/data/pki/ca.crt" "$WORK/scrape.token" >> "$RESULTS"
+  k delete namespace bench-scrape > /dev/null
+}
+
 bench_api() {
   k create namespace bench-watch > /dev/null  # alone: what a watch costs must not hang on what else there is
   "$BUILD_DIR/coracle_bench" --workload print-pod --bytes 6700 | k -n bench create -f - > /dev/null
@@ -237,6 +248,7 @@ for run in $(seq 1 "$RUNS"); do
   start_server
   bench_idle_node
   bench_pods
+  bench_scrape
   bench_api
   bench_flood
   bench_scheduler

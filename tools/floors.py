@@ -34,7 +34,7 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "node": "base port json http pki cel api grpc",
     "config": "base port json api store node",
     "cluster": "base port json http pki api store client config",
-    "nodeapi": "base port http pki api client streams node config cluster store/replication/membership.h",
+    "nodeapi": "base port json http pki api client streams node config cluster store/replication/membership.h",
     "control": "base port port/linux json api store node config cluster",
     "cli": "base port port/linux json pki api store node config cluster control",
     "daemon": "base port port/linux http pki api store client peer apiserver controllers scheduler proxy node config cluster "

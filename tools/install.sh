@@ -35,6 +35,7 @@ each_file() {
   "$1" 755 share/coracle/demo.sh cat tools/demo.sh
   "$1" 755 share/coracle/demo_image.sh cat tools/demo_image.sh
   "$1" 644 share/coracle/demo.yaml cat tools/demo.yaml
+  "$1" 644 share/coracle/alerts.yaml cat tools/monitoring/alerts.yaml
   "$1" 644 share/doc/coracle/LICENSE cat LICENSE
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/monitoring/component_status.h"
 #include "apiserver/auth/authenticator.h"
 #include "apiserver/exchange.h"
 #include "apiserver/resources/subresources.h"
@@ -16,7 +17,9 @@ namespace {
 
 bool asks_for_cached_state(const Parts& parts, const Request& request) {
   if (request.foreign) return false;
-  if (request.target == Target::kPage) return request.http.path == "/metrics";
+  if (request.target == Target::kPage)
+    return request.http.path == "/metrics" || request.http.path == "/metrics/slis";
+  if (request.kind == &api::kComponentStatus) return true;
   const bool reads =
       request.verb == Verb::kGet || request.verb == Verb::kList || request.verb == Verb::kWatch;
   const Options& options = request.options;

@@ -3,6 +3,7 @@
 
 #include "apiserver/exchange.h"
 #include "apiserver/pipeline.h"
+#include "apiserver/route.h"
 #include "base/list.h"
 #include "client/answers.h"
 
@@ -43,6 +44,8 @@ void fill_request(Request& request, api::Call&& call) {
   request.group = std::string(call.key.kind->group);
   request.version = std::string(call.key.kind->version);
   request.resource = std::string(call.key.kind->plural);
+  if (find_review(request.group, request.version, request.resource) != nullptr)
+    request.target = Target::kReview;
   request.subresource = call.subresource;
   request.subresource_text = std::string(api::subresource_name(call.subresource));
   request.ns = std::move(call.key.ns);

@@ -5,6 +5,7 @@
 #include <cstdio>
 
 #include "base/bytes.h"
+#include "base/metrics.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -17,8 +18,21 @@ std::string_view name_of(Verb verb) {
   return kVerbNames[static_cast<size_t>(verb)];
 }
 
-void head(std::string& out, std::string_view name, std::string_view type) {
-  out += join({"# TYPE ", name, " ", type, "\n"});
+// With the bounds that upstream's service level objectives name: 1 s, 5 s and 30 s.
+constexpr uint32_t kSliBounds[] = {5, 25, 100, 400, 1000, 5000, 30000};
+constinit metrics::Family sli_durations(
+    {metrics::Endpoint::kServer, metrics::Type::kHistogram,
+     "apiserver_request_sli_duration_seconds",
+     "Latency of requests, without watches, streams and proxies.", "resource,scope,verb",
+     kSliBounds});
+
+std::string_view scope_of(const Request& request) {
+  if (!request.name.empty() || request.verb == Verb::kCreate) return "resource";
+  return request.ns.empty() ? "cluster" : "namespace";
+}
+
+void head(std::string& out, std::string_view name, std::string_view type, std::string_view help) {
+  out += join({"# HELP ", name, " ", help, "\n# TYPE ", name, " ", type, "\n"});
 }
 
 void line(std::string& out, std::initializer_list<std::string_view> words, uint64_t value) {
@@ -61,11 +75,15 @@ void Meter::time(const Request& request, Duration taken) {
   const auto bound = std::lower_bound(kBounds.begin(), kBounds.end(), taken.ms());
   ++times.buckets[static_cast<size_t>(bound - kBounds.begin())];
   times.sum_us += taken.ns / 1000;
+  if (request.target != Target::kObjects || request.connects() ||
+      request.subresource == api::Subresource::kLog)
+    return;
+  sli_durations.observe({request.kind->plural, scope_of(request), name_of(request.verb)}, taken);
 }
 
 std::string Meter::text(size_t watches) const {
   std::string out;
-  head(out, "apiserver_request_total", "counter");
+  head(out, "apiserver_request_total", "counter", "Requests by verb, resource and status code.");
   for (const Row& row : rows_) {
     const bool known = row.kind != nullptr;
     line(
@@ -77,7 +95,7 @@ std::string Meter::text(size_t watches) const {
         row.count);
   }
   constexpr std::string_view kTime = "apiserver_request_duration_seconds";
-  head(out, kTime, "histogram");
+  head(out, kTime, "histogram", "Latency of requests, without watches.");
   for (size_t verb = 0; verb < times_.size(); ++verb) {
     const Times& times = times_[verb];
     const std::string labels = join({"{component=\"apiserver\",verb=\"", kVerbNames[verb], "\""});
@@ -92,12 +110,12 @@ std::string Meter::text(size_t watches) const {
     line(out, {kTime, "_count", labels}, sum);
   }
   constexpr std::string_view kNow = "apiserver_current_inflight_requests";
-  head(out, kNow, "gauge");
+  head(out, kNow, "gauge", "Requests in progress.");
   line(out, {kNow, "{request_kind=\"mutating\""}, writes);
   line(out, {kNow, "{request_kind=\"readOnly\""}, reads);
-  head(out, "apiserver_longrunning_requests", "gauge");
+  head(out, "apiserver_longrunning_requests", "gauge", "Open watches.");
   line(out, {"apiserver_longrunning_requests{verb=\"WATCH\""}, watches);
-  head(out, "apiserver_audit_event_total", "counter");
+  head(out, "apiserver_audit_event_total", "counter", "Events written to the audit log.");
   line(out, {"apiserver_audit_event_total{"}, audited);
   return out;
 }

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "api/monitoring/process_metrics.h"
 #include "apiserver/auth/tokens.h"
 #include "apiserver/format.h"
 #include "apiserver/openapi_v2.h"
@@ -77,6 +78,8 @@ Result<Next> Pages::answer(Exchange& exchange) {
     reply = health(request, "/readyz");
   } else if (below(path, "/healthz")) {
     reply = health(request, "/healthz");
+  } else if (path == "/metrics/slis") {
+    reply = health(request, "/metrics/slis");
   } else if (below(path, "/api") || below(path, "/apis")) {
     reply = discovery(request);
   } else if (path == "/openapi/v2") {
@@ -154,6 +157,12 @@ Reply Pages::health(const Request& request, std::string_view root) const {
                           {"store", ready ? writable : !standing.failed},
                           {"quorum", !ready || follows},
                           {"poststarthook/bootstrap", ready_ || !ready}};
+  if (root == "/metrics/slis") {
+    std::vector<api::HealthCheck> all;
+    for (const Check& check : checks)
+      all.push_back({check.name, "readyz", check.good});
+    return {200, {}, api::sli_metrics(all), metrics::kContentType};
+  }
   std::string_view one = request.http.path;
   one.remove_prefix(std::min(one.size(), root.size() + 1));
   bool good = true;

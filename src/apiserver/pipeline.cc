@@ -6,6 +6,7 @@
 
 #include "api/crd/custom_kinds.h"
 #include "api/metadata.h"
+#include "api/monitoring/component_status.h"
 #include "api/schema/errors.h"
 #include "api/schema/processing.h"
 #include "api/schema/zero_values.h"
@@ -23,7 +24,8 @@
 #include "apiserver/extension/conversion.h"
 #include "apiserver/extension/proxy.h"
 #include "apiserver/format.h"
-#include "apiserver/meter.h"
+#include "apiserver/monitoring/component_statuses.h"
+#include "apiserver/monitoring/server_metrics.h"
 #include "apiserver/options.h"
 #include "apiserver/pages.h"
 #include "apiserver/resources/service_addresses.h"
@@ -39,6 +41,7 @@
 #include "apiserver/rest/write.h"
 #include "apiserver/route.h"
 #include "base/bytes.h"
+#include "base/metrics.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -132,12 +135,13 @@ Result<Next> read_stage(Parts& parts, Exchange& exchange) {
   start_warnings(request);
   if (request.foreign) return parts.aggregation.forward(parts, exchange);
   if (request.http.path == "/metrics") {
-    exchange.reply({200, {}, parts.meter.text(parts.watches.count()), "text/plain; version=0.0.4"});
+    exchange.reply({200, {}, server_metrics(parts), metrics::kContentType});
     return Next::kDone;
   }
   if (request.target == Target::kPage) return parts.pages.answer(exchange);
   if (request.target == Target::kProxy) return proxy(parts, exchange);
   if (request.target == Target::kReview) return Next::kGoOn;
+  if (request.kind == &api::kComponentStatus) return answer_component_statuses(parts, exchange);
   if (request.target == Target::kUsage) return answer_usage(parts, exchange);
   const Subresource& row = subresource_row(request.subresource);
   if (request.subresource != api::Subresource::kNone) {

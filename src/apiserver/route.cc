@@ -5,6 +5,7 @@
 #include <span>
 
 #include "api/metrics.h"
+#include "api/monitoring/component_status.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
@@ -78,6 +79,11 @@ void route_resource(Request& request, Parts rest) {
     const bool nodes = request.resource == "nodes" && !placed;
     const bool pods = request.resource == "pods" && (placed || request.name.empty());
     if ((nodes || pods) && request.subresource_text.empty()) request.target = Target::kUsage;
+    return;
+  }
+  if (request.group.empty() && request.version == "v1" && request.resource == "componentstatuses") {
+    request.kind = &api::kComponentStatus;
+    if (request.ns.empty() && request.subresource_text.empty()) request.target = Target::kUsage;
     return;
   }
   if (request.group.empty() && request.version == "v1" && request.resource == "bindings") {

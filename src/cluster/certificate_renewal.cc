@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/monitoring/certificate_metrics.h"
 #include "api/node_labels.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -76,10 +77,13 @@ CertificateRenewal::CertificateRenewal(port::Clock& clock,
       listener_(listener),
       timer_(clock.timer(*this)) {}
 
-void CertificateRenewal::watch(const AgentIdentity& identity) {
+void CertificateRenewal::watch(const AgentIdentity& identity, std::string_view node_address) {
   servers_ = identity.servers;
   authority_ = identity.authority_pem;
   own_ = identity.own;
+  api::record_expiry(api::OwnCertificate::kCa, authority_);
+  api::record_expiry(api::OwnCertificate::kServing, own_.certificate_pem);
+  api::record_expiry(api::OwnCertificate::kClient, own_.certificate_pem);
   attempts_ = 0;
   warned_ = false;
   const Result<pki::CertificateFacts> facts = pki::read_certificate(own_.certificate_pem);
@@ -91,6 +95,9 @@ void CertificateRenewal::watch(const AgentIdentity& identity) {
   }
   // Only once per start, since a server of release 0.1.0 does not add the group.
   renewing_ = !facts || !has_restricted_labels(*facts);
+  if (facts && !node_address.empty() &&
+      std::ranges::find(facts->names, node_address) == facts->names.end())
+    renewing_ = true;
   const Wall now = clock_.trusted();
   const bool looks_wrong = now + kClockTolerance < issued_;
   wait(renewing_ || looks_wrong ? Duration{} : due_ - now);

@@ -35,7 +35,8 @@ class CertificateRenewal final : http::ClientEvents, port::Alarm {
   CertificateRenewal(const CertificateRenewal&) = delete;
   CertificateRenewal& operator=(const CertificateRenewal&) = delete;
 
-  void watch(const AgentIdentity& identity);
+  // The first call renews a certificate that lacks `node_address`, unless that is empty.
+  void watch(const AgentIdentity& identity, std::string_view node_address = {});
   void renew_now();  // whatever the age of the certificate
   void check_now();  // no server lets this agent in: perhaps its certificate has expired
   void check_seldom() { checks_seldom_ = true; }  // each check costs a TLS handshake

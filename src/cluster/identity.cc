@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/certificate_signers.h"
+#include "api/monitoring/certificate_metrics.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/node_identity.h"
@@ -125,6 +126,11 @@ Result<Identity> load_or_make_identity(const IdentityOptions& options,
   identity.kubelet_client = TRY(leaf(by, options.directory + "/kubelet-client", kubelet_client));
   identity.server.certificate_pem += keys.chain;
   identity.kubelet_client.certificate_pem += keys.chain;
+  api::record_expiry(api::OwnCertificate::kCa, identity.ca_pem);
+  api::record_expiry(api::OwnCertificate::kPeerCa, identity.peer_authority.certificate_pem);
+  api::record_expiry(api::OwnCertificate::kServing, identity.server.certificate_pem);
+  api::record_expiry(api::OwnCertificate::kClient, identity.kubelet_client.certificate_pem);
+  api::record_expiry(api::OwnCertificate::kAdmin, identity.admin.certificate_pem);
   return identity;
 }
 

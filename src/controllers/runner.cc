@@ -6,6 +6,7 @@
 #include "api/turn_budget.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/search.h"
 
 namespace coracle::controllers {
@@ -16,6 +17,21 @@ constexpr size_t kKeysPerTurn = 64;  // other inputs get their share of the loop
 constexpr Duration kFirstRetry = milliseconds(10);
 constexpr Duration kLastRetry = seconds(60);
 constexpr uint32_t kDoublingsMax = 13;
+
+constexpr uint32_t kPlanBounds[] = {1, 10, 100, 1000};
+constinit metrics::Family queue_depths({metrics::Endpoint::kServer, metrics::Type::kGauge,
+                                        "workqueue_depth", "Keys that wait for a controller.",
+                                        "name"});
+constinit metrics::Family queue_adds({metrics::Endpoint::kServer, metrics::Type::kCounter,
+                                      "workqueue_adds_total", "Keys queued for a controller.",
+                                      "name"});
+constinit metrics::Family queue_retries({metrics::Endpoint::kServer, metrics::Type::kCounter,
+                                         "workqueue_retries_total",
+                                         "Keys that failed and are tried again.", "name"});
+constinit metrics::Family plan_durations({metrics::Endpoint::kServer, metrics::Type::kHistogram,
+                                          "workqueue_work_duration_seconds",
+                                          "Time that a controller takes to plan a key.", "name",
+                                          kPlanBounds});
 
 bool is_ending_namespace(const Error& error) {
   return std::ranges::any_of(
@@ -91,6 +107,8 @@ void Runner::stop() {
     overdue_ += run.sent - run.answered;
   overdue_below_ = next_token_;
   timer_->disarm();
+  for (const Task& task : queue_)
+    queue_depths.subtract({task.controller->name});
   queue_.clear();
   queued_.clear();
   running_.clear();
@@ -136,6 +154,8 @@ void Runner::enqueue(Task task) {
     return;
   }
   if (!queued_.insert(task).second) return;
+  queue_adds.add({task.controller->name});
+  queue_depths.add({task.controller->name});
   queue_.push_back(std::move(task));
   clock_.at_turn_end(*this);
 }
@@ -148,6 +168,7 @@ void Runner::on_turn_end() {
     Task task = std::move(queue_.front());
     queue_.pop_front();
     queued_.erase(task);
+    queue_depths.subtract({task.controller->name});
     run(std::move(task));
     if (budget.is_spent()) break;
   }
@@ -173,7 +194,9 @@ void Runner::run(Task task) {
                 balances_,
                 clock_.trusted(),
                 pool_};
+  const Wall began = clock_.wall();  // only this clock advances within a turn
   Result<api::Plan> plan = task.controller->plan(now, task.key);
+  plan_durations.observe({task.controller->name}, clock_.wall() - began);
   if (!plan) {
     LOG(kWarn, "controllers: reconciliation failed", kv("controller", task.controller->name),
         kv("key", task.key.name), kv("error", plan.error().message));
@@ -279,6 +302,7 @@ void Runner::finish(Run run) {
 }
 
 void Runner::retry(const Task& task, std::optional<Refusal> refusal) {
+  queue_retries.add({task.controller->name});
   Failure& failure = failures_[task];
   failure.refusal = std::move(refusal);
   const uint32_t doublings = std::min(failure.times++, kDoublingsMax);

@@ -192,7 +192,7 @@ Result<> AgentDaemon::use_certificate() {
   tls.http2 = true;
   tls.ignore_dates = true;
   client_->use_tls(TRY(http::make_tls_client(tls, machine_.random()).with("cannot configure TLS")));
-  renewal_->watch(identity_);
+  renewal_->watch(identity_, is_server_ ? "" : layout_.node_ip.text());
   return listen_for_logs();
 }
 
@@ -201,13 +201,15 @@ Result<> AgentDaemon::listen_for_logs() {
   tls.certificate_pem = identity_.own.certificate_pem;
   tls.key_pem = identity_.own.key_pem;
   tls.client_ca_pem = identity_.authority_pem;
-  tls.ignore_dates = true;  // only servers are let in
+  tls.ignore_dates = true;  // of client certificates, only that of the servers counts
   auto context = TRY(http::make_tls_server(tls, machine_.random()).with("cannot configure TLS"));
   if (log_server_ != nullptr) {
     log_server_->use_tls(std::move(context));
     return {};
   }
-  log_site_ = std::make_unique<nodeapi::LogSite>(client_->state(), machine_.clock());
+  log_site_ = std::make_unique<nodeapi::LogSite>(
+      *client_, machine_.clock(),
+      nodeapi::AuthOptions{layout_.node_name, nodeapi::ClientCertificates::kServersOnly});
   log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
   log_server_->use_tls(std::move(context));
   TRY(log_server_->listen(machine_.network(), {config_.bind_address, api::kAgentPort}));
@@ -337,7 +339,7 @@ Result<> AgentDaemon::start_node(const Networks& pods) {
                    {false, client_->complete()}));
   if (client_->complete()) node_->agent()->confirm();
   images_.open(node_->agent()->images());
-  log_site_->open(*node_->agent(), *node_->agent(), *node_->agent());
+  log_site_->open(*node_->agent());
   LOG(kInfo, "daemon: node started", kv("pods", pods.text()),
       kv("from", client_->complete() ? "server" : "memory"));
   return {};

@@ -7,9 +7,11 @@
 #include "api/credential_records.h"
 #include "api/servers_annotation.h"
 #include "api/service_name.h"
+#include "api/skim.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "cluster/agent_identity.h"
 #include "cluster/agentless.h"
 
@@ -20,8 +22,15 @@ namespace {
 using apiserver::LocalUser;
 
 constexpr Duration kRetryAfter = seconds(1);
+constexpr Duration kLeaseRetryAfter = seconds(10);
+constexpr int64_t kLeaseSeconds = INT32_MAX;
+constexpr uint64_t kLeaseWrite = 1;  // the token of such a call
 constexpr Duration kTransferInterval = seconds(10);
 constexpr std::string_view kLeases[] = {"kube-controller-manager", "kube-scheduler"};
+
+constinit metrics::Family leader_changes({metrics::Endpoint::kServer, metrics::Type::kCounter,
+                                          "etcd_server_leader_changes_seen_total",
+                                          "Elected leaders that this server has seen."});
 
 std::string slice_body(const std::vector<port::Endpoint>& servers, std::string_view all_hosts) {
   json::Tree tree;
@@ -125,6 +134,12 @@ void LeaderSide::stop() {
 void LeaderSide::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   if (api::is_record(object.kind(), object.ns(), object.name())) has_agent_.clear();
+  const bool is_own_lease = &object.kind() == &api::kLease && object.ns() == "kube-system" &&
+                            std::ranges::find(kLeases, object.name()) != std::end(kLeases);
+  if (leading_ && is_own_lease && !holds_lease(object.name()) && !poll_->armed())
+    poll_->arm(clock_.now() + kRetryAfter);
+  if (&object.kind() == &api::kNamespace && object.name() == "kube-system")
+    clock_.at_turn_end(*this);
   if (!leading_ || !keeps_endpoints_ || object.name() != "kubernetes" || object.ns() != "default" ||
       (&object.kind() != &api::kEndpointSlice && &object.kind() != &api::kEndpoints))
     return;
@@ -136,7 +151,11 @@ void LeaderSide::on_change(const api::Change& change) {
 
 void LeaderSide::on_turn_end() {
   if (!started_) return;
-  const bool leads = store_.membership().standing().leading;
+  const store::Standing standing = store_.membership().standing();
+  if (standing.leader != raft::kNobody &&
+      std::exchange(counted_term_, standing.term) != standing.term)
+    leader_changes.add();
+  const bool leads = standing.leading;
   if (leads && !leading_) {
     controllers_.start();
     scheduler_.start();
@@ -156,9 +175,8 @@ void LeaderSide::on_turn_end() {
   if (company && announced_ != term) {
     announced_ = term;
     LOG(kInfo, "daemon: became the leader", kv("term", term));
-    for (const std::string_view lease : kLeases)
-      publish_leader(lease);
   }
+  publish_leases();
   if (company && !std::exchange(keeps_endpoints_, true)) recall_ready_servers();
   if (keeps_endpoints_) publish_servers();
   if (company && options_.is_agentless) hand_over_to_full_server();
@@ -228,7 +246,27 @@ void LeaderSide::publish_servers() {
   write(api::kEndpoints, "default", "kubernetes", endpoints_body(ready));
 }
 
-// Written once an election: who reads it wants to know who leads, not that it still does.
+bool LeaderSide::holds_lease(std::string_view name) const {
+  const api::ObjectRef lease = store_.get(api::kLease, "kube-system", name);
+  return lease && api::skim(lease->text(), {"spec", "holderIdentity"}) == options_.node_name &&
+         api::skim_value(lease->text(), {"spec", "leaseDurationSeconds"}) ==
+             std::to_string(kLeaseSeconds);
+}
+
+void LeaderSide::publish_leases() {
+  if (writes_pending_ > 0 || !store_.get(api::kNamespace, {}, "kube-system")) return;
+  for (const std::string_view lease : kLeases) {
+    if (holds_lease(lease)) continue;
+    if (clock_.now() < leases_not_before_) {
+      if (!poll_->armed()) poll_->arm(clock_.now() + kRetryAfter);
+      return;
+    }
+    publish_leader(lease);
+  }
+  if (writes_pending_ > 0) leases_not_before_ = clock_.now() + kRetryAfter;
+}
+
+// Written only when another server takes over. It is never renewed, so it must not expire.
 void LeaderSide::publish_leader(std::string_view name) {
   const std::string now = rfc3339_micro(clock_.wall());
   json::Tree tree;
@@ -239,7 +277,7 @@ void LeaderSide::publish_leader(std::string_view name) {
   lease.object("metadata").set("namespace", "kube-system");
   const json::Node spec = lease.object("spec");
   spec.set("holderIdentity", std::string_view(options_.node_name));
-  spec.set("leaseDurationSeconds", 3600);
+  spec.set("leaseDurationSeconds", kLeaseSeconds);
   spec.set("acquireTime", std::string_view(now));
   spec.set("renewTime", std::string_view(now));
   spec.set("leaseTransitions", static_cast<int64_t>(store_.membership().standing().term));
@@ -255,11 +293,17 @@ void LeaderSide::write(const api::Kind& kind,
   call.verb = there ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
   call.key = {&kind, std::string(ns), std::string(name)};
   call.body = std::move(body);
-  own_client_.submit(std::move(call), *this, 0);
+  ++writes_pending_;
+  own_client_.submit(std::move(call), *this, &kind == &api::kLease ? kLeaseWrite : 0);
 }
 
-void LeaderSide::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+void LeaderSide::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
+  if (--writes_pending_ == 0) clock_.at_turn_end(*this);
   if (answer || !leading_) return;
+  if (token == kLeaseWrite) {
+    leases_not_before_ = clock_.now() + kLeaseRetryAfter;
+    return;
+  }
   LOG(kWarn, "daemon: cannot publish the API server addresses",
       kv("error", answer.error().message));
   published_.clear();

@@ -65,6 +65,8 @@ class LeaderSide final : store::StandingListener,
   bool has_agent(const store::Member& member);
   void hand_over_to_full_server();
   void on_membership(Result<>) override {}
+  bool holds_lease(std::string_view name) const;
+  void publish_leases();
   void publish_leader(std::string_view name);
   void write(const api::Kind& kind, std::string_view ns, std::string_view name, std::string body);
 
@@ -83,7 +85,10 @@ class LeaderSide final : store::StandingListener,
   std::string published_;         // the EndpointSlice as last submitted; empty: to be written again
   Mono publish_not_before_;       // after a failure
   bool keeps_endpoints_ = false;  // it has had other members while it led
-  raft::Term announced_ = 0;      // in the Leases
+  raft::Term announced_ = 0;      // in the log
+  raft::Term counted_term_ = 0;
+  size_t writes_pending_ = 0;
+  Mono leases_not_before_;
   std::map<raft::NodeId, bool> has_agent_;  // as read from the servers' records
   uint64_t first_commit_ = 0;               // of this term
   Mono transfer_not_before_;

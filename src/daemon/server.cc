@@ -339,7 +339,9 @@ Result<> Server::use_certificates() {
 // Other servers ask here for the logs of this node's pods; one on loopback only itself, which may
 // find the port taken by another server of this machine.
 Result<> Server::serve_logs() {
-  log_site_ = std::make_unique<nodeapi::LogSite>(*store_, machine_.clock());
+  log_site_ = std::make_unique<nodeapi::LogSite>(
+      *join_client_, machine_.clock(),
+      nodeapi::AuthOptions{layout_.node_name, nodeapi::ClientCertificates::kUnlessRevoked});
   log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
   TRY(use_certificates());
   Result<> listening =
@@ -456,7 +458,7 @@ Result<> Server::start_node() {
   usages_->use_local(node_->agent());
   api_->use_pod_streams(node_->agent());
   images_.open(node_->agent()->images());
-  log_site_->open(*node_->agent(), *node_->agent(), *node_->agent());
+  log_site_->open(*node_->agent());
   return {};
 }
 

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "nodeapi/log_site.h"
 
-#include "api/certificate_signers.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "cluster/status_answer.h"
-#include "node/usage.h"
+#include "node/agent.h"
+#include "nodeapi/stats/node_pages.h"
 
 namespace coracle::nodeapi {
 
 namespace {
 
 constexpr size_t kTailsMax = 64;
-constexpr std::string_view kSummaryPath = "/stats/summary";
-constexpr std::string_view kMetricsPath = "/metrics/resource";
 
-Result<api::LogOptions> read_options(const http::Request& request, std::string_view container) {
+Result<api::LogOptions> read_options(const http::Request& request,
+                                     std::string_view container,
+                                     Wall now) {
   api::LogOptions options;
   options.container = std::string(container);
   for (const auto& [name, value] : http::parse_query(request.query)) {
@@ -25,6 +25,11 @@ Result<api::LogOptions> read_options(const http::Request& request, std::string_v
     if (name == "timestamps") options.timestamps = truth;
     if (name == "tailLines") options.tail_lines = parse_signed(value);
     if (name == "limitBytes") options.limit_bytes = parse_signed(value);
+    if (name == "sinceSeconds") {
+      const int64_t age = parse_signed(value).value_or(0);
+      if (age <= 0) return fail(Code::kBadRequest, "invalid sinceSeconds: must be greater than 0");
+      options.since = now + seconds(-age);
+    }
     if (name != "sinceTime") continue;
     options.since = parse_rfc3339(value);
     if (!options.since)
@@ -73,64 +78,61 @@ class LogSite::Tail final : api::LogSink {
   bool over_ = false;
 };
 
-LogSite::LogSite(const api::State& state, port::Clock& clock) : state_(state), sessions_(clock) {}
+LogSite::LogSite(api::Client& client, port::Clock& clock, AuthOptions options)
+    : state_(client.state()),
+      auth_(client, clock, std::move(options), *this),
+      sessions_(clock) {}
 LogSite::~LogSite() = default;
 
 void LogSite::on_request(http::Request&& request, http::Response& response) {
-  const Result<> begun = begin(request, response);
+  auth_.check(std::move(request), response);
+}
+
+void LogSite::on_decision(const http::Request& request,
+                          http::Response& response,
+                          const Result<>& decision) {
+  const Result<> begun = decision ? begin(request, response) : decision;
   if (!begun) cluster::answer_status(response, begun.error());
 }
 
 Result<> LogSite::begin(const http::Request& request, http::Response& response) {
-  if (!request.peer.verified || request.peer.common_name != api::kServersAsClient)
-    return fail(Code::kForbidden, "forbidden: the client is not an API server of this cluster");
   if (streams::AgentSessions::takes(request.path)) return begin_session(request, response);
   if (request.path == "/healthz") {
     response.answer(200, "text/plain; charset=utf-8", "ok");
     return {};
   }
-  if (request.path == kSummaryPath || request.path == kMetricsPath)
-    return tell_usage(request, response);
+  if (NodePages::takes(request.path)) {
+    if (agent_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
+    if (pages_ == nullptr) pages_ = std::make_unique<NodePages>(*agent_);
+    return pages_->answer(request, response);
+  }
   const std::vector<std::string_view> parts = split(request.path, '/');
   if (parts.size() != 5 || parts[1] != "containerLogs" || request.method != "GET")
     return fail(Code::kNotFound, "path not found");
-  if (logs_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
+  if (agent_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
   if (tails_.size() >= kTailsMax)
     return fail(Code::kTooManyRequests, "too many concurrent log requests; try again later");
   const api::ObjectRef pod = state_.get(api::kPod, parts[2], parts[3]);
   if (!pod) return fail(Code::kNotFound, join({"pod \"", parts[3], "\" not found on this node"}));
-  const api::LogOptions options = TRY(read_options(request, parts[4]));
+  const api::LogOptions options =
+      TRY(read_options(request, parts[4], agent_->surroundings().ports.clock.wall()));
   auto tail = std::make_unique<Tail>(*this, response);
-  TRY(tail->open(*logs_, *pod, options));
+  TRY(tail->open(*agent_, *pod, options));
   if (tail->over()) {
     response.finish();
     return {};
   }
-  response.vouch();
   tails_[&response] = std::move(tail);
-  return {};
-}
-
-Result<> LogSite::tell_usage(const http::Request& request, http::Response& response) {
-  if (request.method != "GET") return fail(Code::kNotFound, "path not found");
-  if (usage_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
-  const bool is_summary = request.path == kSummaryPath;
-  const api::NodeUsage usage = usage_->usage();
-  const http::Header headers[] = {
-      {"content-type", is_summary ? "application/json" : "text/plain; version=0.0.4"}};
-  response.start(200, headers);
-  response.write(is_summary ? node::summary_text(usage) : node::resource_metrics_text(usage));
-  response.finish();
   return {};
 }
 
 Result<> LogSite::begin_session(const http::Request& request, http::Response& response) {
   const std::vector<std::string_view> parts = split(request.path, '/');
   if (parts.size() < 4) return fail(Code::kNotFound, "path not found");
-  if (streams_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
+  if (agent_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
   const api::ObjectRef pod = state_.get(api::kPod, parts[2], parts[3]);
   if (!pod) return fail(Code::kNotFound, join({"pod \"", parts[3], "\" not found on this node"}));
-  return sessions_.begin(*streams_, pod, request, response);
+  return sessions_.begin(*agent_, pod, request, response);
 }
 
 // From inside the stream's own event, the last thing it does.
@@ -146,6 +148,7 @@ void LogSite::on_drained(http::Response& response) {
 }
 
 void LogSite::on_gone(http::Response& response) {
+  auth_.forget(response);
   tails_.erase(&response);
   sessions_.on_gone(response);
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a node serves to API servers on port 10250, in the form of a kubelet:
+// What a node serves on port 10250, in the form of a kubelet:
 //   GET /containerLogs/<namespace>/<pod>/<container>?follow=true&tailLines=...
-//   GET /stats/summary, GET /metrics/resource: what the node and its pods use
+//   GET /metrics, /stats/summary, /pods and the like (stats/node_pages.h)
 //   /exec/, /attach/ and /portForward/ (streams/agent_sessions.h)
-// Only the client certificate of an API server is let in.
+// kubelet_auth.h decides who is let in.
 #pragma once
 
 #include <map>
@@ -11,41 +11,45 @@
 #include <string>
 
 #include "api/client.h"
-#include "api/pod/pod_logs.h"
-#include "api/usage.h"
 #include "http/server.h"
+#include "nodeapi/kubelet_auth.h"
 #include "streams/agent_sessions.h"
+
+namespace coracle::node {
+class Agent;
+}
 
 namespace coracle::nodeapi {
 
-class LogSite final : public http::Site {
+class NodePages;
+
+class LogSite final : public http::Site, KubeletAuth::Listener {
  public:
-  LogSite(const api::State& state, port::Clock& clock);
+  // `client` has the Pods of this node, and may create reviews.
+  LogSite(api::Client& client, port::Clock& clock, AuthOptions options);
   ~LogSite();
   LogSite(const LogSite&) = delete;
   LogSite& operator=(const LogSite&) = delete;
 
-  void open(api::PodLogs& logs, api::PodStreams& streams, api::UsageSource& usage) {
-    logs_ = &logs;
-    streams_ = &streams;
-    usage_ = &usage;
-  }
+  void open(node::Agent& agent) { agent_ = &agent; }
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
 
  private:
   class Tail;
+  void on_decision(const http::Request& request,
+                   http::Response& response,
+                   const Result<>& decision) override;
   Result<> begin(const http::Request& request, http::Response& response);
   void ended(http::Response& response);
 
   const api::State& state_;
-  Result<> tell_usage(const http::Request& request, http::Response& response);
   Result<> begin_session(const http::Request& request, http::Response& response);
 
-  api::PodLogs* logs_ = nullptr;
-  api::PodStreams* streams_ = nullptr;
-  api::UsageSource* usage_ = nullptr;
+  node::Agent* agent_ = nullptr;
+  KubeletAuth auth_;
+  std::unique_ptr<NodePages> pages_;
   streams::AgentSessions sessions_;
   std::map<http::Response*, std::unique_ptr<Tail>> tails_;
 };

@@ -32,6 +32,7 @@ class UsageRouter::Question final : http::ClientEvents, port::Alarm {
     http::Request request;
     request.method = "GET";
     request.path = "/stats/summary";
+    request.query = "only_cpu_and_memory=true";
     request.headers = {{"accept", "application/json"}};
     timer_ = router_.clock_.timer(*this);
     timer_->arm(router_.clock_.now() + kPatience);

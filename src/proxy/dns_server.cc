@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "base/metrics.h"
 
 namespace coracle::proxy {
 namespace {
@@ -14,6 +15,36 @@ constexpr size_t kConnectionsMax = 32;         // the one that is silent the lon
 constexpr size_t kQueryBytesMax = 4096;        // over TCP; longer: closed
 constexpr size_t kUnreadBytesMax = 64 * 1024;  // of answers; a reader that is slower is closed
 constexpr size_t kStreamBytesMax = 65'535;
+
+constinit metrics::Family dns_requests({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                        "coredns_dns_requests_total",
+                                        "DNS queries by protocol and type.", "proto,type"});
+constinit metrics::Family dns_responses({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                         "coredns_dns_responses_total", "DNS responses by code.",
+                                         "rcode"});
+constinit metrics::Family dns_cache_hits({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                          "coredns_cache_hits_total",
+                                          "Queries for outside names that the cache answered."});
+constinit metrics::Family dns_cache_misses({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                            "coredns_cache_misses_total",
+                                            "Queries for outside names that were forwarded."});
+
+std::string_view type_label(uint16_t type) {
+  constexpr std::pair<uint16_t, std::string_view> kLabels[] = {
+      {dns_type::kA, "A"},     {dns_type::kAaaa, "AAAA"}, {dns_type::kCname, "CNAME"},
+      {dns_type::kNs, "NS"},   {dns_type::kPtr, "PTR"},   {dns_type::kSoa, "SOA"},
+      {dns_type::kSrv, "SRV"}, {dns_type::kTxt, "TXT"}};
+  for (const auto& [known, label] : kLabels) {
+    if (known == type) return label;
+  }
+  return "other";
+}
+
+std::string_view rcode_label(uint8_t rcode) {
+  constexpr std::string_view kLabels[] = {"NOERROR",  "FORMERR", "SERVFAIL",
+                                          "NXDOMAIN", "NOTIMP",  "REFUSED"};
+  return rcode < std::size(kLabels) ? kLabels[rcode] : "other";
+}
 
 }  // namespace
 
@@ -139,6 +170,7 @@ void DnsServer::take(const Asker& asker, std::string_view bytes) {
   const DnsParsed parsed = parse_query(bytes);
   const DnsQuery& query = parsed.query;
   if (parsed.verdict == DnsVerdict::kIgnore) return;
+  dns_requests.add({asker.connection == 0 ? "udp" : "tcp", type_label(query.question.type)});
   const size_t room = room_for(asker, query);
   if (parsed.verdict == DnsVerdict::kRefuse)
     return reply(asker, encode_answer(query, {parsed.rcode, false, {}, {}, {}}, room));
@@ -160,8 +192,9 @@ void DnsServer::forward(const Asker& asker, const DnsQuery& query, std::vector<D
   if (!waiting.aliases.empty()) question.question.name = waiting.aliases.back().data;
   const std::optional<size_t> stub = find_stub(options_.stubs, labels_of(question.question.name));
   DnsForwarder& forwarder = stub ? *stub_forwarders_[*stub] : forwarder_;
-  if (const auto known = forwarder.remembered(question, kStreamBytesMax))
-    return answer_forwarded(waiting, *known);
+  const auto known = forwarder.remembered(question, kStreamBytesMax);
+  (known ? dns_cache_hits : dns_cache_misses).add();
+  if (known) return answer_forwarded(waiting, *known);
   const uint64_t token = next_++;
   if (!forwarder.ask(token, question, asker.connection != 0)) return give_up(asker, query);
   waiting_.emplace(token, std::move(waiting));
@@ -215,6 +248,7 @@ void DnsServer::give_up(const Asker& asker, const DnsQuery& query) {
 }
 
 void DnsServer::reply(const Asker& asker, const std::string& bytes) {
+  dns_responses.add({rcode_label(rcode_of(bytes))});
   if (asker.connection == 0) {
     static_cast<void>(datagrams_->send(bytes, asker.from));  // who misses it asks again
     return;

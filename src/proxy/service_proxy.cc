@@ -8,6 +8,7 @@
 #include "api/pod/host_ports.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/sort.h"
 #include "json/tree.h"
 #include "proxy/plan.h"
@@ -21,6 +22,22 @@ constexpr Duration kRetryAfter = seconds(5);
 constexpr Duration kLookAfter = seconds(30);
 constexpr size_t kChangesMax = 64;  // Services in one turn; more are applied as a whole
 constexpr char kPodMark = '/';      // begins no name of a Service
+
+constinit metrics::Family sync_durations({metrics::Endpoint::kNode, metrics::Type::kHistogram,
+                                          "kubeproxy_sync_proxy_rules_duration_seconds",
+                                          "Time to bring the Service rules up to date."});
+constinit metrics::Family last_sync({metrics::Endpoint::kNode, metrics::Type::kGauge,
+                                     "kubeproxy_sync_proxy_rules_last_timestamp_seconds",
+                                     "When the Service rules were last applied."});
+constinit metrics::Family sync_failures({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                         "kubeproxy_sync_proxy_rules_nftables_sync_failures_total",
+                                         "Failures to apply the Service rules."});
+constinit metrics::Family service_changes({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                           "kubeproxy_sync_proxy_rules_service_changes_total",
+                                           "Changes of Services."});
+constinit metrics::Family endpoint_changes({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                            "kubeproxy_sync_proxy_rules_endpoint_changes_total",
+                                            "Changes of EndpointSlices."});
 
 }  // namespace
 
@@ -102,6 +119,7 @@ void ServiceProxy::on_change(const api::Change& change) {
   if (&object.kind() == &api::kNode && object.name() == options_.node_name && learn_node())
     mark_all();
   if (&object.kind() == &api::kService) {
+    service_changes.add();
     mark({std::string(object.ns()), std::string(object.name())});
     return;
   }
@@ -111,6 +129,7 @@ void ServiceProxy::on_change(const api::Change& change) {
   }
   if (&object.kind() == &api::kPod) return mark_pod(object);
   if (&object.kind() != &api::kEndpointSlice) return;
+  endpoint_changes.add();
   SliceIndex::Touched touched = slices_.take(change);
   if (!touched.before.name.empty()) mark(std::move(touched.before));
   if (!touched.after.name.empty()) mark(std::move(touched.after));
@@ -122,12 +141,15 @@ void ServiceProxy::mark(ServiceName service) {
 }
 
 void ServiceProxy::on_turn_end() {
+  const Wall began = clock_.wall();  // only this clock advances within a turn
   applies_all_ = applies_all_ || dirty_.size() > kChangesMax;
   const std::vector<port::ServiceChanges> changes = plan_dirty();
   for (size_t i = 0; i < families_.size(); i++) {
     if (applies_all_ || !update(families_[i], changes[i])) apply(families_[i]);
   }
   applies_all_ = false;
+  sync_durations.observe({}, clock_.wall() - began);
+  if (problem().empty()) last_sync.set({}, static_cast<uint64_t>(began.seconds()));
 }
 
 // A contested port may pass to another Service, which only apply() finds.
@@ -220,6 +242,7 @@ void ServiceProxy::apply(Family& family) {
   const Result<> applied = filter_.apply(ruleset);
   family.again->arm(clock_.now() + (applied ? kLookAfter : kRetryAfter));
   family.error = applied ? std::string() : applied.error().message;
+  sync_failures.add({}, applied ? 0 : 1);
   if (applied) return;
   LOG(kError, "proxy: cannot apply the Service rules", kv("cidr", family.service_cidr.text()),
       kv("error", applied.error().message));

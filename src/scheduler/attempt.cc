@@ -7,6 +7,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "scheduler/scheduler.h"
 
 namespace coracle::scheduler {
@@ -20,6 +21,18 @@ constexpr Duration kTellAgain = minutes(5);
 constexpr size_t kToldPerTurn = 64;
 constexpr size_t kBoundMax = 8192;  // whose Events wait; of more nothing is told
 
+constinit metrics::Family schedule_attempts({metrics::Endpoint::kServer, metrics::Type::kCounter,
+                                             "scheduler_schedule_attempts_total",
+                                             "Attempts to schedule a Pod, by result.",
+                                             "profile,result"});
+constinit metrics::Family algorithm_durations({metrics::Endpoint::kServer,
+                                               metrics::Type::kHistogram,
+                                               "scheduler_scheduling_algorithm_duration_seconds",
+                                               "Time to choose a node."});
+constinit metrics::Family preemption_attempts({metrics::Endpoint::kServer, metrics::Type::kCounter,
+                                               "scheduler_preemption_attempts_total",
+                                               "Searches for Pods to preempt."});
+
 }  // namespace
 
 void Scheduler::schedule(const Waiting& next) {
@@ -29,7 +42,11 @@ void Scheduler::schedule(const Waiting& next) {
   const auto nominee = nominees_.find(next.pod);
   const BoardNode* nominated =
       nominee == nominees_.end() ? nullptr : board_.node(nominee->second.node);
+  const Wall began = clock_.wall();  // only this clock advances within a turn
   const Choice choice = choose(board_, attempt.shape, start_, next.what.profile, nominated);
+  algorithm_durations.observe({}, clock_.wall() - began);
+  schedule_attempts.add(
+      {next.what.profile->name, choice.node == nullptr ? "unschedulable" : "scheduled"});
   if (!board_.nodes().empty()) start_ = (start_ + choice.looked_at) % board_.nodes().size();
   if (choice.node == nullptr)
     fail(attempt, choice);
@@ -194,6 +211,7 @@ void Scheduler::fail(const Attempt& attempt, const Choice& choice) {
     verdict.node = nominees_.find(attempt.name)->second.node;
     verdict.message += " preemption: not eligible due to a terminating pod on the nominated node.";
   } else {
+    preemption_attempts.add();
     const std::vector<Budget> budgets = read_budgets(client_.state());
     const Preemption preemption =
         find_victims(board_, attempt.shape, choice, budgets, static_cast<size_t>(next_token_));

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/search.h"
 
 namespace coracle::scheduler {
@@ -22,6 +23,15 @@ constexpr size_t kPodsPerTurn = 256;
 constexpr size_t kEarlyMax = 16;  // pods tried again before their back-off ends
 constexpr size_t kCallsMax = limits::kProposalsMax / 2;  // the rest is for others
 constexpr std::string_view kSchedulerName = "default-scheduler";
+
+constinit metrics::Family pending_pods(
+    {metrics::Endpoint::kServer, metrics::Type::kGauge, "scheduler_pending_pods",
+     "Pods that wait to be tried, or for a change of the cluster.", "queue"});
+
+void count_pending(size_t active, size_t unschedulable) {
+  pending_pods.set({"active"}, active);
+  pending_pods.set({"unschedulable"}, unschedulable);
+}
 
 bool has_more(const Amounts& now, const Amounts& before) {
   if (now.cpu > before.cpu || now.memory > before.memory || now.storage > before.storage)
@@ -155,6 +165,7 @@ void Scheduler::stop() {
   telling_ = false;
   board_.clear();
   wanted_ = 0;
+  count_pending(0, 0);
 }
 
 void Scheduler::on_found(const api::ObjectRef& object) {
@@ -182,6 +193,7 @@ void Scheduler::on_change(const api::Change& change) {
     help(kVolumes);
   else if (kind == &api::kEvent && std::exchange(telling_, false) && !bound_.empty())
     clock_.at_turn_end(*this);
+  if (kind == &api::kPod) count_pending(queue_.size(), stuck_.size());
 }
 
 void Scheduler::see_node(const api::Change& change) {
@@ -336,6 +348,7 @@ void Scheduler::on_turn_end() {
     schedule(next.value());
     if (budget.is_spent()) break;
   }
+  count_pending(queue_.size(), stuck_.size());
   if (queue_.empty())
     tell_bound();
   else if (under_way_ < kCallsMax)

@@ -27,6 +27,14 @@ missing_tool() {
   [ "${KUBECTL_MINOR:-0}" -lt 27 ] && ! grep -q '^# kubectl: any' "$1" && echo "kubectl 1.27 or newer (make deps fetches one)"
 }
 
+cases_need() {  # cases_need PROGRAM: one of the selected cases does
+  local each
+  for each in "${CASES[@]}"; do
+    ! grep -qs "^# needs:.* $1\b" "$CASES_FOLDER/$each/case.sh" || return 0
+  done
+  return 1
+}
+
 machine_is_busy() {
   local load
   read -r load _ < /proc/loadavg

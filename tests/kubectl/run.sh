@@ -11,11 +11,12 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
   require_root kubectl ${#CASES[@]}
   "$TOP/tools/clients.sh"  # no network in there
   "$TOP/tools/image_tools.sh" || echo "the image tools are missing" >&2
+  ! cases_need promtool || "$TOP/tools/prometheus.sh" || echo "Prometheus is missing" >&2
   CLIENT_NODE=$("$TOP/tools/client_node.sh")
   export CLIENT_NODE
   enter_world "$0" "$@"
 fi
-PATH=$PATH:$TOP/build/image-tools/bin
+PATH=$PATH:$TOP/build/image-tools/bin:$TOP/build/prometheus/usr/bin
 HELM=${HELM:-$(command -v "$TOP/build/clients/helm" helm | head -n 1 || true)}
 export TOP BUILD_DIR HELM
 enter_world "test-${WORK_NAME:-kubectl}"

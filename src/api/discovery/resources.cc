@@ -7,6 +7,7 @@
 #include "api/bodies.h"
 #include "api/crd/custom_kinds.h"
 #include "api/metrics.h"
+#include "api/monitoring/component_status.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 
@@ -160,6 +161,10 @@ std::vector<ServedResource> served_resources(GroupVersion gv) {
   for (const CustomKind* kind : custom_kinds()) {
     if (kind->served && kind->group == gv.group && kind->version == gv.version)
       add_kind(resources, *kind);
+  }
+  if (gv.group.empty() && gv.version == kComponentStatus.version) {
+    add_kind(resources, kComponentStatus);
+    resources.back().verbs = "get,list";
   }
   for (const MetricsKind& each : metrics_kinds()) {
     if (gv.group != kMetricsGroup || gv.version != kMetricsVersion) continue;

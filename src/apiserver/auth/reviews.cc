@@ -188,6 +188,7 @@ Result<Next> answer_review(Parts& parts, Exchange& exchange) {
   Reply reply;
   reply.code = 201;
   reply.text = json::write(answer);
+  if (exchange.response() == nullptr) reply.in_process = TRY(api::seal(*request.kind, answer, 0));
   exchange.reply(std::move(reply));
   return Next::kDone;
 }

@@ -12,6 +12,7 @@
 #include "cluster/certificate_renewal.h"
 #include "cluster/join/join.h"
 #include "cluster/join/key_handler.h"
+#include "cluster/join/serving_address.h"
 #include "cluster/node_identity.h"
 #include "cluster/recovery/key_repair.h"
 #include "cluster/status_answer.h"
@@ -231,8 +232,8 @@ void JoinSite::Joining::finish() {
   const json::Node answer = tree.make_object();
   site_.add_terms(answer);
   if (wish_.role == "agent") {
-    const Result<std::string> made =
-        site_.issue(wish_.node, device_, wish_.public_key, wish_.restricted_labels);
+    const Result<std::string> made = site_.issue(wish_.node, device_, wish_.public_key,
+                                                 wish_.restricted_labels, request_.peer_address);
     if (!made) return fail_with(made.error());
     answer.set("certificate", std::string_view(*made));
   } else {
@@ -409,12 +410,16 @@ void JoinSite::begin_join(const http::Request& request, http::Response& response
 Result<std::string> JoinSite::issue(std::string_view node,
                                     std::string_view identity,
                                     std::string_view public_key,
-                                    bool restricted_labels) {
+                                    bool restricted_labels,
+                                    std::string_view source) {
   pki::CertificateOptions options;
   options.common_name = join({"system:node:", node});
   options.organizations = {"system:nodes", join({api::kIdentityGroup, identity})};
   if (restricted_labels) options.organizations.emplace_back(api::kRestrictedLabelsGroup);
   options.dns_names = {std::string(node)};
+  options.addresses =
+      serving_addresses(source, {context_.store, context_.store.membership().members(),
+                                 identity_.server.certificate_pem, terms_});
   // Release 0.1.0 admitted agents under such names. They keep their access, but cannot serve.
   const bool reserved = is_reserved_name(context_.store, terms_.server_names, node);
   if (reserved)
@@ -438,7 +443,7 @@ void JoinSite::add_terms(json::Node answer) const {
 
 // --- The next certificate
 
-Result<std::string> JoinSite::make_renewal(json::Node body) {
+Result<std::string> JoinSite::make_renewal(json::Node body, std::string_view source) {
   const std::string_view certificate = body["certificate"].string();
   TRY(pki::check_issued_by(certificate, identity_.ca_bundle));
   const pki::CertificateFacts facts = TRY(pki::read_certificate(certificate));
@@ -470,14 +475,14 @@ Result<std::string> JoinSite::make_renewal(json::Node body) {
                                         "with; join again with a token: ",
                                         kMakeToken}));
   return issue(name, identity, public_key,
-               body["restrictedLabels"].boolean() || has_restricted_labels(facts));
+               body["restrictedLabels"].boolean() || has_restricted_labels(facts), source);
 }
 
 void JoinSite::renew(const http::Request& request, http::Response& response) {
   json::Tree tree;
   const Result<json::Node> body = tree.parse(request.body);
   if (!body) return answer_status(response, body.error());
-  const Result<std::string> made = make_renewal(*body);
+  const Result<std::string> made = make_renewal(*body, request.peer_address);
   if (!made) {
     gate_.count_failure(request.peer_address);
     LOG(kWarn, "daemon: certificate renewal request rejected", kv("from", request.peer_address),

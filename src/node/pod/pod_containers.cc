@@ -9,6 +9,7 @@
 #include "node/pod/pod_actor.h"
 #include "node/pod/restart_rules.h"
 #include "node/runtime/container_start.h"
+#include "node/start_metrics.h"
 
 namespace coracle::node {
 
@@ -49,6 +50,7 @@ void PodActor::container_running(size_t index, const port::ContainerRecord& now)
   json::Tree tree;
   const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
   const std::vector<ContainerSpec> specs = containers_of(pod);
+  count_container_start(record_, specs, index, around_.ports.clock.now());
   const bool has_hook = index < specs.size() && specs[index].node["lifecycle"]["postStart"];
   if (!has_hook) return container_ready(index, pod);
   start_hook(index, HookType::kPostStart, specs[index].node, kPostStartMax);

@@ -51,6 +51,7 @@ void Probe::on_alarm(port::Timer&) {
 void Probe::on_attempt(bool ok, std::string_view why) {
   const std::string message(why);
   attempt_.reset();
+  ++(ok ? successes_ : failures_);
   run_ = ok ? std::max<int64_t>(run_, 0) + 1 : std::min<int64_t>(run_, 0) - 1;
   const int verdict = run_ >= successes_needed_ ? 1 : -run_ >= failures_needed_ ? -1 : verdict_;
   const bool changed = verdict != verdict_;

@@ -5,12 +5,20 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/tooth.h"
 
 namespace coracle::store {
 namespace {
 
 constexpr size_t kBatchBytes = 256 * 1024;  // a larger entry goes alone
+
+constinit metrics::Family log_sync_durations({metrics::Endpoint::kServer, metrics::Type::kHistogram,
+                                              "etcd_disk_wal_fsync_duration_seconds",
+                                              "Time to write and sync a batch of the Raft log."});
+constinit metrics::Family log_bytes_written({metrics::Endpoint::kServer, metrics::Type::kCounter,
+                                             "etcd_disk_wal_write_bytes_total",
+                                             "Bytes appended to the Raft log."});
 
 // What the log will say once `items` are appended at `end`.
 LogItem hard_state_after(const LogPoint& end, const std::vector<LogItem>& items) {
@@ -174,6 +182,7 @@ void Appender::start() {
   if (append) {
     busy_ = true;
     started_ = parts_.clock.now();
+    log_bytes_written.add({}, append->bytes.size());
     parts_.lane.submit(
         std::make_unique<AppendJob>(*this, std::move(*append), std::move(batch.entries)));
     return;
@@ -189,6 +198,7 @@ void Appender::on_appended(const LogAppend& append,
                            std::vector<raft::Entry> entries,
                            Result<> result) {
   busy_ = false;
+  if (started_) log_sync_durations.observe({}, parts_.clock.now() - *started_);
   started_.reset();
   if (!result) {
     failed_ = true;

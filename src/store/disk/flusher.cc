@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/tooth.h"
 
 namespace coracle::store {
@@ -20,6 +21,10 @@ constexpr Duration kFewAgeMax = minutes(10);
 constexpr size_t kFewRows = 32;
 constexpr Duration kFreedAgeMax = milliseconds(500);  // of deletions in a store that is full
 constexpr Duration kShrinkPause = milliseconds(50);
+
+constinit metrics::Family flush_durations({metrics::Endpoint::kServer, metrics::Type::kHistogram,
+                                           "etcd_disk_backend_commit_duration_seconds",
+                                           "Time to write a batch of changes to SQLite."});
 
 uint64_t capacity_of(const Writer& writer, port::Disk& disk, const StoreOptions& options) {
   const Result<port::Space> space = disk.space(options.directory);
@@ -104,7 +109,10 @@ class Flusher::FlushJob : public port::Job {
     bytes_used = writer_.bytes_used();
     capacity = capacity_of(writer_, owner_.parts_.disk, owner_.parts_.options);
   }
-  void done() override { owner_.finish(*this); }
+  void done() override {
+    flush_durations.observe({}, owner_.parts_.clock.now() - began_);
+    owner_.finish(*this);
+  }
   const Applied& applied() const { return applied_; }
 
   FlushOutcome outcome;
@@ -134,6 +142,7 @@ class Flusher::FlushJob : public port::Job {
   const Generation* generation_;
   Applied applied_;
   Durability durability_;
+  Mono began_ = owner_.parts_.clock.now();
   bool pinned_;  // a snapshot or backup is being read: checkpoints cannot complete
 };
 

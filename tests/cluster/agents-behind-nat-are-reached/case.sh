@@ -28,6 +28,7 @@ for server in $SERVERS; do
   equal "exec by h$server" "$(head -c 1000000 /dev/zero | via "$server" exec -i on-h9 -- cat | wc -c)" 1000000
   equal "Service proxy by h$server" "$(via "$server" get --raw "/api/v1/namespaces/$NS/services/site:web/proxy/")" h7
   contains "node proxy by h$server" "$(via "$server" get --raw /api/v1/nodes/h9/proxy/stats/summary)" '"nodeName":"h9"'
+  contains "cAdvisor by h$server" "$(via "$server" get --raw /api/v1/nodes/h9/proxy/metrics/cadvisor)" 'pod="on-h9"'
   contains "metrics by h$server" "$(via "$server" top node h7)" h7
 done
 

@@ -48,5 +48,5 @@ pod, = [p for p in json.load(sys.stdin)['pods'] if p['podRef'] == p['podRef'] | 
 print(pod['cpu']['usageCoreNanoSeconds'] > 10**6 and pod['containers'][0]['memory']['workingSetBytes'] > 10**4)"; }
 equal "usage" "$(uses)" True
 contains metrics "$(node /metrics/resource)" "container_memory_working_set_bytes{container=\"main\",namespace=\"$NS\",pod=\"far\"}"
-contains stranger "$(curl -sk -m 10 "https://$(address "$agent"):10250/stats/summary")" Forbidden
+contains stranger "$(curl -sk -m 10 "https://$(address "$agent"):10250/stats/summary")" Unauthorized
 ks "$first" -n "$NS" delete pod far --grace-period=1 > /dev/null

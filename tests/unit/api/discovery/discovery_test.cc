@@ -19,7 +19,8 @@ bool is_served(GroupVersion gv, std::string_view resource) {
   const std::string_view group = gv.group;
   const std::string_view plural = resource.substr(0, resource.find('/'));
   if (group == "authentication.k8s.io" || group == "authorization.k8s.io") return true;
-  return (group.empty() && plural == "bindings") || find_kind(group, gv.version, plural) != nullptr;
+  if (group.empty() && (plural == "bindings" || plural == "componentstatuses")) return true;
+  return find_kind(group, gv.version, plural) != nullptr;
 }
 
 json::Node find(json::Node list, std::string_view member, std::string_view value) {

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The kubelet's metrics of starting containers and Pods.
+#pragma once
+
+#include <cstddef>
+#include <span>
+
+#include "node/pod/record.h"
+#include "node/pod/spec.h"
+
+namespace coracle::node {
+
+// The process of the container at `index` has just started.
+void count_container_start(const PodRecord& record,
+                           std::span<const ContainerSpec> specs,
+                           size_t index,
+                           Mono now);
+
+}  // namespace coracle::node

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "nodeapi/stats/node_sample.h"
+
+#include "node/runtime/links.h"
+
+namespace coracle::nodeapi {
+
+namespace {
+
+node::CgroupLimits limits_in_force(const node::ContainerState& state) {
+  json::Tree tree;
+  const Result<json::Node> resources = tree.parse(state.resources);
+  return resources ? node::container_limits(*resources) : node::CgroupLimits();
+}
+
+// Summed, since memory.stat is the most expensive file of a group.
+CgroupStats memory_of(const std::vector<ContainerSample>& containers) {
+  CgroupStats sum;
+  for (const ContainerSample& container : containers) {
+    for (const auto field :
+         {&CgroupStats::memory, &CgroupStats::working_set, &CgroupStats::rss, &CgroupStats::swap,
+          &CgroupStats::page_faults, &CgroupStats::major_page_faults})
+      sum.*field += container.stats.*field;
+  }
+  return sum;
+}
+
+}  // namespace
+
+NodeSample sample_node(const node::Surroundings& around, const node::PodActors& pods) {
+  KernelStats kernel(around.ports.disk, around.options.cgroup_mount);
+  NodeSample sample{around.ports.clock.wall(), kernel.machine(), kernel.interfaces("self")};
+  const std::string pod_links = node::pod_link_prefix(around.options.bridge);
+  std::erase_if(sample.interfaces, [&](const InterfaceStats& each) {
+    return each.name.starts_with(pod_links) || each.name.starts_with("veth");
+  });
+  for (const auto& [uid, actor] : pods) {
+    const node::PodRecord& record = actor->record();
+    std::vector<ContainerSample> containers;
+    for (const node::ContainerState& state : record.containers) {
+      if (state.run != node::RunState::kRunning) continue;
+      const std::string path = around.cgroups.container_path(uid, state.id());
+      const node::CgroupLimits limits = limits_in_force(state);
+      containers.push_back(
+          {&state, path, limits, kernel.container(path, limits.cpu_limit_millis > 0)});
+    }
+    if (containers.empty()) continue;
+    const std::string path = around.cgroups.pod_path(uid);
+    PodSample pod{&record, path, memory_of(containers), {}, std::move(containers)};
+    pod.stats.cpu = kernel.cpu_time(path);  // with that of containers that have ended
+    if (const int64_t pid = record.ip ? actor->link().namespace_pid : 0; pid > 0)
+      pod.interfaces = kernel.interfaces(std::to_string(pid));
+    sample.pods.push_back(std::move(pod));
+  }
+  return sample;
+}
+
+}  // namespace coracle::nodeapi

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "nodeapi/stats/storage_stats.h"
+
+#include <algorithm>
+
+#include "api/quantity.h"
+#include "base/bytes.h"
+#include "node/volume/claims.h"
+#include "node/volume/volume_directory.h"
+#include "node/volume/volume_quota.h"
+
+namespace coracle::nodeapi {
+
+namespace {
+
+constexpr Duration kStorageStatsLife = minutes(1);  // the kubelet's volumeStatsAggPeriod
+
+uint32_t sum_of_containers(const node::PodActors& pods) {
+  uint32_t sum = 0;
+  for (const auto& [uid, actor] : pods) {
+    for (const node::ContainerState& state : actor->record().containers) {
+      if (state.run == node::RunState::kRunning) sum = crc32c(state.id(), crc32c(uid, sum));
+    }
+  }
+  return sum;
+}
+
+}  // namespace
+
+FileSystemStats file_system_stats(const port::Space& space) {
+  return {space, space.total - std::min(space.available, space.total),
+          space.inodes - std::min(space.inodes_free, space.inodes)};
+}
+
+const PodStorage* StorageStats::find(std::string_view uid) const {
+  const auto found = known_.find(uid);
+  return found == known_.end() ? nullptr : &found->second;
+}
+
+void StorageStats::refresh() {
+  const node::AgentPorts& ports = around_.ports;
+  if (jobs_.under_way() > 0 || around_.host.disk_blocks_callers()) return;
+  const uint32_t sum = sum_of_containers(pods_);
+  if (sum == containers_sum_ && ports.clock.now() < fresh_until_) return;
+  const Result<port::Space> space = ports.disk.space(around_.options.data_directory);
+  if (!space) return;
+  containers_sum_ = sum;
+  std::vector<node::FootprintPart> parts;
+  for (const auto& [uid, actor] : pods_) {
+    if (actor->object() && actor->record().phase == node::Phase::kRunning)
+      add_pod(*actor, *space, parts);
+  }
+  if (parts.empty()) return on_footprints({});
+  FootprintListener& listener = *this;
+  ports.unpack.submit(
+      std::make_unique<node::FootprintJob>(jobs_, ports, std::move(parts), listener));
+}
+
+// Each directory is counted as if it were a Pod of its own, which gives it its own inodes.
+void StorageStats::add_pod(const node::PodActor& actor,
+                           const port::Space& data_space,
+                           std::vector<node::FootprintPart>& parts) {
+  json::Tree tree;
+  const json::Node pod = actor.object()->parse(tree);
+  PodStorage& storage = measuring_[actor.record().uid];
+  const auto walk = [&](const std::string& path, FileSystemStats& stats) {
+    parts.push_back({std::to_string(walked_.size()), {}, path});
+    walked_.push_back(&stats);
+  };
+  for (const json::Node volume : pod["spec"]["volumes"]) {
+    if (node::is_claim(volume)) add_claim(pod, volume, storage);
+  }
+  for (const node::FootprintPart& part : node::quota_parts(around_, pod)) {
+    const auto volume = storage.volumes.find(part.name);
+    if (volume == storage.volumes.end()) continue;
+    const api::ObjectRef claim = around_.client.state().get(
+        api::kPersistentVolumeClaim, actor.record().ns, volume->second.claim);
+    json::Tree claim_tree;
+    const json::Node status = claim ? claim->parse(claim_tree)["status"] : json::Node();
+    const int64_t quota = api::quantity_value(status["capacity"]["storage"].string()).value_or(0);
+    if (quota <= 0) continue;
+    volume->second.space.total = static_cast<uint64_t>(quota);
+    volume->second.used_bytes = volume->second.used_inodes = 0;
+    walk(part.path, volume->second);
+  }
+  if (scope_ == Scope::kClaims) return;
+  std::vector<node::FootprintPart> own;
+  node::add_parts(around_, actor.record(), pod, own);
+  for (const node::FootprintPart& part : own) {
+    PodStorage::ByName& among = part.among == &node::Footprint::volumes     ? storage.volumes
+                                : part.path.ends_with("/logs/" + part.name) ? storage.logs
+                                                                            : storage.roots;
+    walk(part.path, among.try_emplace(part.name, FileSystemStats{data_space}).first->second);
+  }
+}
+
+// As the kubelet does for a local volume, it reports the file system that holds the directory.
+void StorageStats::add_claim(json::Node pod, json::Node volume, PodStorage& storage) const {
+  json::Tree tree;
+  const Result<json::Node> bound = node::claimed_volume(around_.client.state(), pod, volume, tree);
+  if (!bound) return;
+  const node::VolumeDirectory directory(around_.ports.disk, around_.options.data_directory, *bound);
+  const Result<port::Space> space = around_.ports.disk.space(directory.path());
+  if (!space) return;
+  FileSystemStats& stats = storage.volumes[std::string(volume["name"].string())];
+  stats = file_system_stats(*space);
+  stats.claim = (*bound)["spec"]["claimRef"]["name"].string();
+}
+
+void StorageStats::on_footprints(const node::Footprints& footprints) {
+  for (const auto& [number, footprint] : footprints) {
+    FileSystemStats& stats = *walked_[static_cast<size_t>(parse_unsigned(number).value_or(0))];
+    stats.used_bytes += footprint.total();
+    stats.used_inodes += footprint.files;
+    port::Space& space = stats.space;
+    space.available =
+        std::min(space.available, space.total - std::min(stats.used_bytes, space.total));
+  }
+  walked_ = {};
+  known_ = std::exchange(measuring_, {});
+  fresh_until_ = around_.ports.clock.now() + kStorageStatsLife;
+}
+
+}  // namespace coracle::nodeapi

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What Pods use of the disk. Walking directories is slow, so a scrape gets the last result and
+// starts another walk on the unpack lane if that is a minute old or the containers have changed.
+// Without scrapes nothing is walked.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "node/eviction/evictor.h"
+
+namespace coracle::nodeapi {
+
+struct FileSystemStats {
+  port::Space space;  // of the file system; with a quota, of the claim
+  uint64_t used_bytes = 0;
+  uint64_t used_inodes = 0;
+  std::string claim = {};  // of a volume that is one
+};
+
+struct PodStorage {
+  using ByName = std::map<std::string, FileSystemStats, std::less<>>;
+  ByName roots;  // the writable layers of containers
+  ByName logs;
+  ByName volumes;
+};
+
+// The whole of a file system.
+FileSystemStats file_system_stats(const port::Space& space);
+
+class StorageStats final : node::FootprintListener {
+ public:
+  enum class Scope : uint8_t { kClaims, kAll };
+
+  StorageStats(const node::Surroundings& around, const node::PodActors& pods, Scope scope)
+      : around_(around),
+        pods_(pods),
+        scope_(scope) {}
+
+  void refresh();
+  const PodStorage* find(std::string_view uid) const;  // null: not measured yet
+
+ private:
+  using Pods = std::map<std::string, PodStorage, std::less<>>;  // by UID
+
+  void add_pod(const node::PodActor& actor,
+               const port::Space& data_space,
+               std::vector<node::FootprintPart>& parts);
+  void add_claim(json::Node pod, json::Node volume, PodStorage& storage) const;
+  void on_footprints(const node::Footprints& footprints) override;
+
+  const node::Surroundings& around_;
+  const node::PodActors& pods_;
+  const Scope scope_;
+  Pods known_;
+  Pods measuring_;
+  std::vector<FileSystemStats*> walked_;  // into measuring_, by the number of a part
+  uint32_t containers_sum_ = 0;
+  Mono fresh_until_;
+  node::BoundJobs jobs_;
+};
+
+}  // namespace coracle::nodeapi
