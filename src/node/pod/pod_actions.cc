@@ -14,6 +14,7 @@
 #include "node/pod/pod_files.h"
 #include "node/runtime/container_start.h"
 #include "node/runtime/links.h"
+#include "node/runtime/run_directory.h"
 #include "node/runtime/sysctls.h"
 #include "node/runtime/user_namespace.h"
 #include "node/volume/nfs.h"
@@ -139,8 +140,8 @@ bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> m
   options.mounts.push_back(
       {"tmpfs", "shm", shm_path(around_, record_.uid), "nosuid,nodev,noexec,mode=1777,size=64m"});
   port::Disk& disk = around_.ports.disk;
-  Result<> made = disk.remove_tree(options.directory);
-  if (made) made = disk.make_directories(options.directory, 0700);
+  Result<> made = prepare_sandbox_directory(
+      disk, {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)});
   if (made) made = disk.make_directories(shm_path(around_, record_.uid), 0755);
   if (!made) {
     fail_sandbox("FailedCreatePodSandBox",

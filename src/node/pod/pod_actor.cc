@@ -8,6 +8,7 @@
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/disk/record_file.h"
 #include "node/pod/restart_rules.h"
 #include "node/runtime/container_start.h"
 #include "node/volume/volumes.h"
@@ -29,6 +30,20 @@ bool waits_for_image(const ContainerState& state) {
 std::string back_off_text(int64_t pause) {
   return pause < 60 ? std::to_string(pause) + "s"
                     : join({std::to_string(pause / 60), "m", std::to_string(pause % 60), "s"});
+}
+
+// False for a Pod that starts all its containers at once and never again. Such a Pod cannot start
+// after a reboot, so it is spared the two syncs of RunningPods.
+bool may_need_later_start(json::Node pod, const PodRecord& record) {
+  if (restart_policy(pod) != RestartPolicy::kNever) return true;
+  const auto is_held_up = [](const ContainerState& state) {
+    return state.pulling || !state.waiting_reason.empty();
+  };
+  const auto is_special = [](const ContainerSpec& spec) {
+    return spec.init || spec.node["restartPolicy"];
+  };
+  return std::ranges::any_of(record.containers, is_held_up) ||
+         std::ranges::any_of(containers_of(pod), is_special);
 }
 
 }  // namespace
@@ -308,7 +323,8 @@ void PodActor::track_running(json::Node pod) {
   if (record_.gone || record_.failed || record_.phase >= Phase::kStopping || is_deleting(pod) ||
       api::has_ended(pod))
     return around_.running.remove(record_.uid);
-  if (record_.phase != Phase::kNew && around_.host.is_state_confirmed())
+  if (record_.phase != Phase::kNew && around_.host.is_state_confirmed() &&
+      may_need_later_start(pod, record_))
     around_.running.add(record_.uid);
 }
 
@@ -413,8 +429,12 @@ void PodActor::save() {
   const std::string path = around_.pod_directory(record_.uid) + "/record.json";
   port::Disk& disk = around_.ports.disk;
   Result<> written = disk.make_directories(around_.pod_directory(record_.uid), 0711);
-  if (written) written = disk.write_file(path + ".new", text, 0600);
-  if (written) written = disk.rename(path + ".new", path);
+  // After a power cut, the record must show that a Pod has run, and that it has ended.
+  const bool is_urgent = record_.phase == Phase::kRunning || record_.phase == Phase::kEnded;
+  const bool is_new_phase = std::exchange(saved_phase_, record_.phase) != record_.phase;
+  if (written)
+    written = write_record_file(disk, path, text,
+                                is_urgent && is_new_phase ? Writeback::kNow : Writeback::kLater);
   if (!written)
     LOG(kError, "node: cannot write the pod record", kv("error", written.error().message));
   else

@@ -9,6 +9,7 @@
 #include "node/pod/pod_actor.h"
 #include "node/pod/restart_rules.h"
 #include "node/runtime/container_start.h"
+#include "node/runtime/run_directory.h"
 #include "node/start_metrics.h"
 
 namespace coracle::node {
@@ -33,7 +34,11 @@ void PodActor::on_container(const port::ContainerRecord& now) {
       break;  // known to be over: the shim was asked to forget it and did not hear
     if (now.phase == port::ContainerPhase::kRunning) return container_running(i, now);
     if (now.phase == port::ContainerPhase::kStarting) return;
-    return container_over(i, now);
+    container_over(i, now);
+    // At once: most of what a short-lived container wrote then never reaches the flash.
+    return remove_bundle_later(
+        around_.ports.unpack, around_.ports.disk,
+        {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)}, now.id);
   }
   if (sandbox_ == nullptr) return;
   sandbox_->kill(now.id);

@@ -13,9 +13,11 @@
 #include "node/runtime/app_armor.h"
 #include "node/runtime/bundle.h"
 #include "node/runtime/isolation.h"
+#include "node/runtime/run_directory.h"
 #include "node/runtime/seccomp.h"
 #include "node/runtime/user_namespace.h"
 #include "node/runtime/users.h"
+#include "node/runtime/writable_layer.h"
 
 namespace coracle::node {
 
@@ -100,6 +102,7 @@ class Starter {
   Surroundings& around_;
   const std::string& uid_;
   const uint32_t first_host_id_;
+  std::string bundle_;  // in the run directory
   LayerStack root_;
   std::vector<port::SandboxMount> pins_;  // what the sandbox mounts for the container, in order
   bool recursive_read_only_ = false;
@@ -118,14 +121,13 @@ Result<PreparedContainer> Starter::run() {
     const port::RuntimeFeatures features = TRY(runtime->features());
     TRY(check_isolation(features, c_.pod, container, user));
   }
-  const std::string bundle = bundle_path(around_, uid_, c_.id);
-  TRY(disk.remove_tree(bundle));
-  TRY(disk.make_directories(bundle + "/rootfs", 0755));
-  TRY(mount_root(bundle));
-  TRY(write_bundle(bundle, variables, user));
+  bundle_ = TRY(prepare_bundle_directory(
+      disk, {around_.pod_directory(uid_), around_.pod_run_directory(uid_)}, c_.id));
+  TRY(mount_root(bundle_path(around_, uid_, c_.id)));
+  TRY(write_bundle(bundle_, variables, user));
   port::ContainerStart start;
   start.id = c_.id;
-  start.bundle = bundle;
+  start.bundle = bundle_;
   start.mounts = std::move(pins_);
   start.log_path = log_path(around_, uid_, std::string(c_.container.name()), c_.attempt);
   start.log_bytes_max = limits::kLogBytesMax;
@@ -174,6 +176,10 @@ Result<LayerStack> Starter::open_image(const Image& image) const {
 
 Result<std::string> Starter::lower_option(const Image& image, std::string_view mount) {
   std::vector<std::string> layers = around_.images.store().layer_paths(image);
+  if (mount.empty())
+    layers.insert(layers.begin(),
+                  TRY(mount_point_layer(around_.ports.disk, around_.options.data_directory, root_,
+                                        c_.container.node)));
   for (size_t i = 0; first_host_id_ > 0 && i < layers.size(); ++i) {
     const std::string layer = layers[i];
     if (layer.starts_with(kStagingDirectory)) continue;  // an overlay takes each directory once
@@ -193,14 +199,11 @@ Result<> Starter::mount_root(const std::string& bundle) {
     const std::unique_ptr<port::Tree> upper = TRY(disk.tree(bundle + "/upper"));
     TRY(upper->set_owner(".", first_host_id_, first_host_id_));
   }
-  std::string lower = TRY(lower_option(c_.image, ""));
-  if (lower.empty()) {
-    TRY(disk.make_directories(bundle + "/empty", 0755));
-    lower = bundle + "/empty";
-  }
+  const std::string lower = TRY(lower_option(c_.image, ""));
   port::SandboxMount mount{
-      "overlay", "overlay", bundle + "/rootfs",
+      "overlay", "overlay", bundle_ + "/rootfs",
       join({"lowerdir=", lower, ",upperdir=", bundle, "/upper,workdir=", bundle, "/work"})};
+  if (may_be_volatile(c_.pod, around_.machine.kernel_version)) mount.options += ",volatile";
   if (mount.options.size() > kMountOptionBytesMax)
     return fail(Code::kTooLarge, "the image has too many layers for one overlay mount");
   pins_.push_back(std::move(mount));
@@ -222,7 +225,6 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
       container["terminationMessagePath"].string("/dev/termination-log");
   if (!message.empty()) {
     const std::string path = termination_path(around_, uid_, c_.id);
-    TRY(around_.ports.disk.make_directories(path.substr(0, path.rfind('/')), 0711));
     TRY(write_open_file(around_.ports.disk, path, {}, 0666));
     all.push_back({path, std::string(message)});
   }
@@ -251,7 +253,7 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
 // it from there.
 Result<> Starter::pin_sub_path(BindMount& bind) {
   port::Disk& disk = around_.ports.disk;
-  const std::string directory = bundle_path(around_, uid_, c_.id) + "/sub";
+  const std::string directory = bundle_ + "/sub";
   const std::string place = join({directory, "/", std::to_string(pins_.size())});
   TRY(disk.make_directories(bind.is_file || bind.is_remote ? directory : place, 0700));
   if (bind.is_file) TRY(disk.write_file(place, {}, 0600));
@@ -263,7 +265,7 @@ Result<> Starter::pin_sub_path(BindMount& bind) {
 // An overlay that nobody writes to wants two lower directories at least.
 Result<> Starter::pin_image(BindMount& bind) {
   const Image& image = *c_.images.find(bind.image)->second;
-  const std::string directory = bundle_path(around_, uid_, c_.id) + "/sub/";
+  const std::string directory = bundle_ + "/sub/";
   bind.source = directory + std::to_string(pins_.size());
   for (const std::string& each : {bind.source, directory + "none"})
     TRY(around_.ports.disk.make_directories(each, 0700));
@@ -296,7 +298,7 @@ Result<> Starter::add_image_volumes(std::vector<BindMount>& all) {
              clean_target(volume) == clean_target(bind.target);
     });
     if (is_covered || target.empty() || (found && !read_only)) continue;
-    BindMount bind{bundle + "/rootfs", target};
+    BindMount bind{bundle_ + "/rootfs", target};
     if (found) {
       bind.sub_path = found->path;
       bind.is_mapped = true;
@@ -411,7 +413,9 @@ std::string log_path(const Surroundings& around,
 std::string termination_path(const Surroundings& around,
                              const std::string& uid,
                              const std::string& id) {
-  return join({around.pod_directory(uid), "/termination/", id});
+  std::string of_release = join({around.pod_directory(uid), "/termination/", id});  // 0.1.0
+  if (around.ports.disk.stat(of_release)) return of_release;
+  return bundle_path(around, uid, id) + "/termination-log";
 }
 
 std::string shm_path(const Surroundings& around, const std::string& uid) {

@@ -185,7 +185,7 @@ TEST_F(AgentTest, BacksOffFromAContainerThatKeepsFailing) {
   EXPECT_TRUE(container_state()["running"]);
   EXPECT_TRUE(has_order("forget web-1"));
   const std::string uid(cluster_.state().get(api::kPod, "default", "web")->uid());
-  EXPECT_EQ(machine_.disk().list(join({"/data/pods/", uid, "/termination"}))->size(), 1u)
+  EXPECT_EQ(machine_.disk().list(join({"/data/pods/", uid, "/containers"}))->size(), 1u)
       << "no file is left of each start";
 }
 

@@ -69,6 +69,41 @@ TEST_F(RestartTest, ATornRecordOfNoPodLeavesNothing) {
   EXPECT_FALSE(machine_.disk().stat(left));
 }
 
+TEST_F(RestartTest, WhatARebootDiscardsIsInTheRunDirectory) {
+  run_web();
+  port::Disk& disk = machine_.disk();
+  const char* const discarded[] = {"/sandbox", "/etc/hosts", "/shutdown.json",
+                                   "/containers/web-0/config.json"};
+  for (const char* path : discarded)
+    EXPECT_TRUE(disk.stat(directory() + path)) << path;
+  agent_.reset();
+  sandboxes_.shims.clear();
+  ASSERT_TRUE(disk.remove_tree("/run/pods"));
+  for (const char* path : discarded)
+    EXPECT_FALSE(disk.stat(directory() + path)) << path;
+  start();
+  run(seconds(5));
+  EXPECT_TRUE(container_state()["running"]);
+  EXPECT_EQ(status()["containerStatuses"][0]["restartCount"].integer(), 1);
+  EXPECT_TRUE(disk.stat(directory() + "/etc/hosts"));
+}
+
+TEST_F(RestartTest, TheRecordIsWrittenInPlaceAndAnExitedContainerLeavesNoFiles) {
+  run_web();
+  port::Disk& disk = machine_.disk();
+  const auto record = disk.open(directory() + "/record.json", port::OpenMode::kRead);
+  ASSERT_TRUE(record);
+  sandboxes_.exit("web-0", 1);
+  settle();
+  sandboxes_.exit("web-1", 1);
+  settle();
+  std::string text(4096, '\0');
+  ASSERT_TRUE((*record)->read_at(0, text.data(), text.size()));
+  EXPECT_NE(text.find("CrashLoopBackOff"), std::string::npos);
+  EXPECT_TRUE(disk.list(directory() + "/containers")->empty());
+  EXPECT_TRUE(disk.list(directory() + "/run/bundles")->empty());
+}
+
 // The volumes of Secrets lie there, with modes that are meant for containers.
 TEST_F(RestartTest, OtherUsersOfTheNodeSeeNoVolumes) {
   ASSERT_TRUE(machine_.disk().make_directories("/run/pods", 0711));  // as an older daemon did

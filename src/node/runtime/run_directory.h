@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Keeps the files of a Pod that a reboot makes useless in its run directory, which is in memory.
+// Symlinks in its data directory lead there, so all readers use the same paths for these files as
+// for those of release 0.1.0, and that release finds them after a roll-back.
+#pragma once
+
+#include <string>
+
+#include "base/result.h"
+#include "port/disk.h"
+
+namespace coracle::node {
+
+struct PodDirectories {
+  std::string data;
+  std::string run;
+};
+
+// Creates an empty sandbox directory and the symlinks. No sandbox of the Pod may be running.
+Result<> prepare_sandbox_directory(port::Disk& disk, const PodDirectories& pod);
+
+// Creates the empty OCI bundle of a container, and containers/<id> in the data directory for what
+// the container writes. Returns the bundle.
+Result<std::string> prepare_bundle_directory(port::Disk& disk,
+                                             const PodDirectories& pod,
+                                             const std::string& id);
+
+// Removes both on the lane.
+void remove_bundle_later(port::Lane& lane,
+                         port::Disk& disk,
+                         const PodDirectories& pod,
+                         const std::string& id);
+
+}  // namespace coracle::node

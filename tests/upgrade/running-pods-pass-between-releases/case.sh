@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+# The binary $RELEASED keeps all files of a Pod on the data disk, and this build most of them in the run directory. Each adopts the
+# Pods of the other, runs commands in them and restarts their containers, with and without a reboot in between.
+own_hosts 6
+export KUBECONFIG=$WORK/h6/kubeconfig
+host 6 "$RELEASED" image load "$WORK/demo.tar" --data-dir "$WORK/h6/data"
+run_pod() {
+  eventually 20 ks 6 run "$1" --image coracle.local/demo:1 -- sh -c 'until [ -e /tmp/end ]; do sleep 0.2; done'
+  eventually_equal 30 "$1" ks 6 exec "$1" -- cat /etc/hostname
+}
+restarts() { ks 6 get pod "$1" -o 'jsonpath={.status.containerStatuses[0].restartCount}'; }
+check_pod() {  # check_pod NAME RESTARTS
+  eventually_equal 60 "$2" restarts "$1"
+  eventually_equal 30 "$1" ks 6 exec "$1" -- cat /etc/hostname
+}
+restart_pod() {  # restart_pod NAME RESTARTS_BEFORE
+  check_pod "$1" "$2"
+  ks 6 exec "$1" -- touch /tmp/end || true  # the container may end before the command does
+  check_pod "$1" $(($2 + 1))
+}
+
+released start_server 6
+run_pod old
+stop_daemon 6
+start_server 6
+restart_pod old 0
+run_pod new
+equal "sandbox" "$(host 6 realpath "$WORK/h6/data/pods/$(ks 6 get pod new -o 'jsonpath={.metadata.uid}')/sandbox" | cut -d/ -f2)" run
+kill_daemon 6
+released start_server 6
+check_pod old 1
+restart_pod new 0
+crash 6
+boot 6
+released start_server 6
+check_pod new 2
+check_pod old 2
+crash 6
+boot 6
+start_server 6
+check_pod new 3
+check_pod old 3
