@@ -364,6 +364,10 @@ constexpr Option kOptions[] = {
         .of(kServer | kCheck)
         .persistent()
         .help("run no Pods and register no Node; such a server needs no root, crun or nftables"),
+    OptionRow("disable-image-sharing", &Config::disable_image_sharing)
+        .of(kServer | kAgent)
+        .persistent()
+        .help("neither get images from other nodes nor give them any"),
     OptionRow("metered", &Config::metered)
         .of(kAgent)
         .persistent()

@@ -18,6 +18,7 @@
 #include "config/node_taints.h"
 #include "control/agent_status.h"
 #include "control/health.h"
+#include "daemon/image_sharing.h"
 
 namespace coracle::daemon {
 
@@ -338,6 +339,9 @@ Result<> AgentDaemon::start_node(const Networks& pods) {
   TRY(node_->start(layout_, {*client_, *client_, *policy_peers_, *this},
                    {false, client_->complete()}));
   if (client_->complete()) node_->agent()->confirm();
+  if (!config_.disable_image_sharing)
+    log_site_->share_images(make_image_site(machine_, *client_, *node_->agent(), layout_.node_name,
+                                            identity_.authority_pem, identity_.own));
   images_.open(node_->agent()->images());
   log_site_->open(*node_->agent());
   LOG(kInfo, "daemon: node started", kv("pods", pods.text()),

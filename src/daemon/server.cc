@@ -21,6 +21,7 @@
 #include "config/image_settings.h"
 #include "config/release.h"
 #include "control/health.h"
+#include "daemon/image_sharing.h"
 #include "pki/join_token.h"
 #include "pki/kubeconfig.h"
 #include "store/backup/fence.h"
@@ -457,6 +458,10 @@ Result<> Server::start_node() {
   logs_->use_local(node_->agent());
   usages_->use_local(node_->agent());
   api_->use_pod_streams(node_->agent());
+  if (!config_.disable_image_sharing)
+    log_site_->share_images(make_image_site(machine_, *node_client_, *node_->agent(),
+                                            layout_.node_name, identity_.ca_bundle,
+                                            identity_.kubelet_client));
   images_.open(node_->agent()->images());
   log_site_->open(*node_->agent());
   return {};

@@ -109,7 +109,7 @@ Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(
   std::shared_ptr<const TlsClientContext> context;
   {
     TlsClientOptions options = TRY(tls_.tls_options(url));
-    options.server_name = url.host;
+    if (options.server_name.empty()) options.server_name = url.host;
     options.single_use = true;
     context = TRY(make_tls_client(options, worker_.random()));
   }

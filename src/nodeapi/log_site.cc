@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "cluster/status_answer.h"
 #include "node/agent.h"
+#include "nodeapi/image_site.h"
 #include "nodeapi/stats/node_pages.h"
 
 namespace coracle::nodeapi {
@@ -84,7 +85,13 @@ LogSite::LogSite(api::Client& client, port::Clock& clock, AuthOptions options)
       sessions_(clock) {}
 LogSite::~LogSite() = default;
 
+void LogSite::share_images(std::unique_ptr<ImageSite> images) {
+  images_ = std::move(images);
+}
+
 void LogSite::on_request(http::Request&& request, http::Response& response) {
+  if (images_ != nullptr && ImageSite::takes(request.path))
+    return images_->on_request(std::move(request), response);
   auth_.check(std::move(request), response);
 }
 
@@ -145,12 +152,14 @@ void LogSite::on_drained(http::Response& response) {
   const auto found = tails_.find(&response);
   if (found != tails_.end()) return found->second->on_drained();
   sessions_.on_drained(response);
+  if (images_ != nullptr) images_->on_drained(response);
 }
 
 void LogSite::on_gone(http::Response& response) {
   auth_.forget(response);
   tails_.erase(&response);
   sessions_.on_gone(response);
+  if (images_ != nullptr) images_->on_gone(response);
 }
 
 }  // namespace coracle::nodeapi

@@ -21,6 +21,7 @@ class Agent;
 
 namespace coracle::nodeapi {
 
+class ImageSite;
 class NodePages;
 
 class LogSite final : public http::Site, KubeletAuth::Listener {
@@ -32,6 +33,7 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   LogSite& operator=(const LogSite&) = delete;
 
   void open(node::Agent& agent) { agent_ = &agent; }
+  void share_images(std::unique_ptr<ImageSite> images);
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
@@ -51,6 +53,7 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   KubeletAuth auth_;
   std::unique_ptr<NodePages> pages_;
   streams::AgentSessions sessions_;
+  std::unique_ptr<ImageSite> images_;
   std::map<http::Response*, std::unique_ptr<Tail>> tails_;
 };
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/auth/authorizer.h"
 
+#include "api/credential_records.h"
+#include "api/network/image_access.h"
 #include "api/selector.h"
 #include "apiserver/auth/node_authorizer.h"
 #include "apiserver/auth/rbac.h"
@@ -179,6 +181,10 @@ Decision Authorizer::decide(const User& user, const Attributes& attributes) cons
     if (applies(grant, user) && any_allows(grant.rules, attributes)) return {true, {}};
   }
   if (const std::string_view node = user.node(); !node.empty()) {
+    // The node that asks for this review cannot tell whether its client was revoked.
+    if (attributes.group == api::kImageAccessGroup &&
+        !api::check_node_certificate(state_, user.name, user.groups))
+      return {};
     Decision decision = authorize_node(state_, node_pods_, node, attributes);
     if (decision.allowed || !rbac_.allows(user, attributes)) return decision;
   } else if (!rbac_.allows(user, attributes)) {

@@ -5,7 +5,9 @@
 
 #include "api/device/claims.h"
 #include "api/device/kinds.h"
+#include "api/network/image_access.h"
 #include "api/pod/claims.h"
+#include "api/pod/image_name.h"
 #include "api/selector.h"
 #include "api/skim.h"
 #include "apiserver/auth/pod_references.h"
@@ -139,6 +141,24 @@ bool is_own_pod(const Question& question) {
   return pod && api::node_of(pod->text()) == question.node;
 }
 
+bool is_own_image(const Question& question) {
+  const auto is_asked = [&](json::Node reference) {
+    const Result<std::string> name = api::normal_image_name(reference.string());
+    return name && *name == question.asked.name;
+  };
+  return any_pod(question, {}, "\"image\"", [&](json::Node pod) {
+    for (const std::string_view list : {"initContainers", "containers", "ephemeralContainers"}) {
+      for (const json::Node container : pod["spec"][list]) {
+        if (is_asked(container["image"])) return true;
+      }
+    }
+    for (const json::Node volume : pod["spec"]["volumes"]) {
+      if (is_asked(volume["image"]["reference"])) return true;
+    }
+    return false;
+  });
+}
+
 template <bool (*kIsRelated)(const Question&)>
 Decision related(const Question& question) {
   return if_related(question, kIsRelated);
@@ -205,6 +225,7 @@ constexpr Row kRows[] = {
     {{"watch", "-", "persistentvolumeclaims"}, related<is_own_claim>},
     {{"watch", kResourceGroup, "resourceclaims"}, related<is_own_resource_claim>},
     {{"patch", "-", "persistentvolumes"}, allow},
+    {{"get", api::kImageAccessGroup, api::kImageAccessResource}, related<is_own_image>},
 
     {{kRead, "-", "secrets"}, related<is_own_secret>},
     {{kRead, "-", "configmaps"}, related<is_own_config_map>},

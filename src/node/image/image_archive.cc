@@ -56,12 +56,15 @@ Result<std::string> import_member(const ImportContext& context,
                                   const std::vector<std::string>& lower) {
   if (layer.size && *layer.size != member.size)
     return fail(Code::kCorrupt, "the blob does not have the size that the manifest states");
-  if (const auto name = find_layer(context.disk, context.paths, identity)) return *name;
+  const std::optional<std::string> name = find_layer(context.disk, context.paths, identity);
+  if (name && context.disk.stat(context.paths.header_file(*name))) return *name;
   FileSource content = member.content();
   // The blob of an uncompressed layer is verified by its diff ID.
   const std::string digest = layer.digest == identity.diff_id ? "" : layer.digest;
   LayerImport import(context, identity);
-  TRY(import.unpack({content, digest, archive_bytes_max(member.size)}, lower));
+  const Result<> unpacked = import.unpack({content, digest, archive_bytes_max(member.size)}, lower);
+  if (!unpacked && name) return *name;  // it was unpacked again only for its tar headers
+  if (!unpacked) return unpacked.error();
   return import.commit();
 }
 

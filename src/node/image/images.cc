@@ -370,7 +370,7 @@ bool Images::discard_unfinished(Duration idle) {
   return discarded > 0;
 }
 
-// Layers and downloads by name; configs and the records of pulls by path.
+// Layers, their tar headers and downloads by name; configs and the records of pulls by path.
 std::set<std::string> Images::needed_files() const {
   std::set<std::string> needed;
   for (const Image& image : images_) {
@@ -392,7 +392,8 @@ void Images::sweep() {
   if (loads_ > 0) return;
   const std::set<std::string> needed = needed_files();
   std::vector<std::string> moved;
-  for (const std::string& directory : {paths_.layers(), paths_.configs(), paths_.downloads()}) {
+  for (const std::string& directory :
+       {paths_.layers(), paths_.header_files(), paths_.configs(), paths_.downloads()}) {
     for (const std::string& name : names_in(ports_.disk, directory)) {
       const std::string path = join({directory, "/", name});
       const std::string target = path.ends_with(".new") ? path.substr(0, path.size() - 4) : path;

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "node/image/layer_cursor.h"
+#include "node/image/peer/tar_headers.h"
 #include "node/image/tar.h"
 
 namespace coracle::node {
@@ -66,6 +67,7 @@ class Unpacker {
         into_(target.into),
         space_(target.space),
         cursor_(target.into, target.lower),
+        recorder_(target.recorder),
         bytes_max_(target.bytes_max) {}
   Result<LayerDependence> run();
 
@@ -82,6 +84,8 @@ class Unpacker {
   port::Tree& into_;
   SpaceGuard& space_;
   LayerCursor cursor_;
+  HeaderRecorder* recorder_;
+  TarContent tar_content_{tar_};
   uint64_t bytes_max_;
   uint64_t bytes_ = 0;
 };
@@ -112,10 +116,8 @@ Result<> Unpacker::take(const TarEntry& entry) {
       return {};
     case TarType::kDirectory:
       return make_directory(entry, path);
-    case TarType::kFile: {
-      TarContent content(tar_);
-      return make_file(entry, path, content);
-    }
+    case TarType::kFile:
+      return make_file(entry, path, tar_content_);
     case TarType::kHardLink:
       return make_hard_link(entry, at);
     case TarType::kSymlink:
@@ -165,8 +167,11 @@ Result<> Unpacker::make_file(const TarEntry& entry, const std::string& path, Byt
     opened = into_.open(path, port::OpenMode::kCreateNew, entry.mode & 0755);
   }
   const std::unique_ptr<port::File> file = TRY(std::move(opened));
-  for (const TarExtent& extent : entry.extents)
+  for (const TarExtent& extent : entry.extents) {
+    if (recorder_ != nullptr && &content == &tar_content_)
+      TRY(recorder_->expect_content(path, extent));
     TRY(write_extent(*file, extent, content));
+  }
   if (stored != entry.size) TRY(file->truncate(entry.size));
   TRY(file->set_metadata(metadata_of(entry)));
   return apply_attributes(into_, path, entry.attributes);

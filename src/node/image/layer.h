@@ -15,11 +15,14 @@
 
 namespace coracle::node {
 
+class HeaderRecorder;
+
 struct LayerTarget {
   port::Tree& into;
   const LayerStack& lower;
   SpaceGuard& space;
-  uint64_t bytes_max = 0;  // of all files together
+  uint64_t bytes_max = 0;              // of all files together
+  HeaderRecorder* recorder = nullptr;  // that the stream comes through
 };
 
 // A layer depends on its lower layers if it omits parent directories or links to their files.

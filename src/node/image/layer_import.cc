@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "node/image/decompress.h"
 #include "node/image/layer.h"
+#include "node/image/peer/tar_headers.h"
 
 namespace coracle::node {
 
@@ -45,6 +46,7 @@ LayerImport::LayerImport(const ImportContext& context, LayerIdentity layer)
 
 LayerImport::~LayerImport() {
   static_cast<void>(context_.disk.remove_tree(directory_));
+  static_cast<void>(context_.disk.remove(directory_ + ".headers"));
 }
 
 Result<> LayerImport::unpack(const LayerBlob& blob, const std::vector<std::string>& lower) {
@@ -71,9 +73,12 @@ Result<> LayerImport::unpack_verified(ByteSource& compressed,
   DecompressedSource decompressed(compressed);
   BoundedSource bounded(decompressed, context_.worker, bytes_max);
   HashedSource plain(bounded);
+  const std::unique_ptr<port::File> headers =
+      TRY(disk.open(directory_ + ".headers", port::OpenMode::kTruncate));
+  HeaderRecorder recorder(plain, *headers, context_.space);
   const LayerDependence dependence =
-      TRY(unpack_layer(plain, {*tree, stack, context_.space, bytes_max}));
-  TRY(plain.drain());
+      TRY(unpack_layer(recorder, {*tree, stack, context_.space, bytes_max, &recorder}));
+  TRY(recorder.finish());
   if (plain.digest() != layer_.diff_id)
     return fail(Code::kCorrupt, "content does not match the diff ID");
   name_ = dependence == LayerDependence::kNone ? layer_.name : layer_.chained_name;
@@ -83,7 +88,10 @@ Result<> LayerImport::unpack_verified(ByteSource& compressed,
 Result<std::string> LayerImport::commit() {
   port::Disk& disk = context_.disk;
   const std::string path = context_.paths.layer(name_);
+  TRY(disk.make_directories(context_.paths.header_files(), 0700));
   TRY(disk.sync_file_system(directory_));
+  // If a power cut undoes this, the layer still runs, but is not offered to other nodes.
+  TRY(disk.rename(directory_ + ".headers", context_.paths.header_file(name_)));
   // A load and a pull may have unpacked the same layer side by side.
   if (!disk.stat(path)) TRY(disk.rename(directory_, path));
   TRY(disk.sync_directory(context_.paths.layers()));

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/image/node_images.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "node/cri/runtime_images.h"
 
 namespace coracle::node {
@@ -9,6 +12,16 @@ namespace {
 
 // Above the eviction threshold: several downloads check the free space only after each MiB.
 constexpr uint64_t kMarginBytes = 4 * 1024 * 1024;
+
+constexpr size_t kOfferedLayersMax = 4096;
+
+bool is_of_repository(const Image& image, std::string_view repository) {
+  return image.source != ImageSource::kFirmware &&
+         std::ranges::any_of(image.names, [&](std::string_view name) {
+           const size_t end = is_digest_name(name) ? name.find('@') : name.rfind(':');
+           return name.substr(0, end) == repository;
+         });
+}
 
 }  // namespace
 
@@ -75,7 +88,7 @@ void NodeImages::pull_by_hand(const std::string& name, ImageTask& task) {
                        ? "is part of the firmware, which Pods use instead of the registry"
                        : "was loaded from an archive; remove it with `coracle image rm` first"})));
   puller_.forget_refusals();
-  pull({std::move(*reference)}, task);
+  pull({std::move(*reference), {}, false}, task);
 }
 
 void NodeImages::remove(const std::string& name, ImageTask& task) {
@@ -94,6 +107,37 @@ void NodeImages::remove(const std::string& name, ImageTask& task) {
   ImageTasks tasks;
   tasks.push_back(task);
   store_.remove({name}, tasks);
+}
+
+bool NodeImages::knows_repository(const api::ImageReference& reference) const {
+  if (store_.runtime() != nullptr) return false;  // its layers are not in this store
+  const std::string repository = reference.repository();
+  return puller_.pulls_from(repository) ||
+         std::ranges::any_of(
+             store_.all(), [&](const Image& image) { return is_of_repository(image, repository); });
+}
+
+// A registry, too, grants access to all blobs of a repository or to none.
+ImageOffer NodeImages::offer(const api::ImageReference& reference, const std::string& id) const {
+  const std::string repository = reference.repository();
+  ImageOffer offer;
+  puller_.add_to_offer(repository, id, offer);
+  for (const Image& image : store_.all()) {
+    if (is_of_repository(image, repository))
+      offer.layers.insert(offer.layers.end(), image.layers.begin(), image.layers.end());
+  }
+  sort(offer.layers, [](const std::string& a, const std::string& b) { return a < b; });
+  offer.layers.erase(std::unique(offer.layers.begin(), offer.layers.end()), offer.layers.end());
+  offer.layers.resize(std::min(offer.layers.size(), kOfferedLayersMax));
+  std::erase_if(offer.layers, [&](const std::string& layer) {
+    return !disk_.stat(store_.paths().header_file(layer));
+  });
+  const std::string name = reference.name();
+  const Image* named = store_.find(name);
+  offer.is_loaded = named != nullptr && named->source == ImageSource::kLoaded &&
+                    named->has_name(name) && !named->is_pulled_as(name);
+  if (offer.is_loaded) offer.loaded_bytes = named->bytes;
+  return offer;
 }
 
 FetchSettings NodeImages::fetch_settings() const {

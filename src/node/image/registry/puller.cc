@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/image/peer/peer_fetch.h"
 
 namespace coracle::node {
 namespace {
@@ -26,9 +27,16 @@ std::string sharing_key(const PullRequest& request) {
 
 }  // namespace
 
-// While a job runs, the loop only reads `image` and `layers`, and leaves `fetch` alone.
+// While a job runs, the loop only reads `image` and `layers`, and leaves `fetch` and `peers` alone.
 struct Puller::Pull {
-  enum class Phase : uint8_t { kQueued, kResolving, kBetweenLayers, kFetching, kEnded };
+  enum class Phase : uint8_t {
+    kQueued,
+    kResolving,
+    kBetweenLayers,
+    kAskingPeers,
+    kFetching,
+    kEnded
+  };
 
   std::string key;
   PullRequest request;
@@ -40,9 +48,12 @@ struct Puller::Pull {
   ResolvedImage image;
   std::vector<std::string> layers;  // that are in the store, the lowest first
   std::unique_ptr<ImageFetch> fetch;
+  std::unique_ptr<PeerFetch> peers;      // once a layer is missing, if there are other nodes
   std::unique_ptr<port::Worker> worker;  // last: its destructor waits for the job
 
-  bool has_job() const { return phase == Phase::kResolving || phase == Phase::kFetching; }
+  bool has_job() const {
+    return phase == Phase::kResolving || phase == Phase::kAskingPeers || phase == Phase::kFetching;
+  }
 };
 
 class Puller::ResolveJob final : public port::Job {
@@ -75,6 +86,43 @@ class Puller::LayerJob final : public port::Job {
   Result<std::string> result_{fail(Code::kInternal, "the operation was not started")};
 };
 
+class Puller::PeerJob final : public port::Job {
+ public:
+  PeerJob(Puller& puller, Pull& pull, PullStep step) : puller_(puller), pull_(pull), step_(step) {}
+  void run() override { layer_ = pull_.peers->take_step(step_, pull_.image, pull_.layers); }
+  void done() override {
+    puller_.ports_.clock.at_turn_end(puller_);
+    pull_.phase = Pull::Phase::kBetweenLayers;
+    if (layer_) pull_.layers.push_back(std::move(*layer_));
+  }
+
+ private:
+  Puller& puller_;
+  Pull& pull_;
+  PullStep step_;
+  std::optional<std::string> layer_;
+};
+
+class Puller::FindLoadedJob final : public port::Job {
+ public:
+  FindLoadedJob(Puller& puller, Pull& pull, Error registry_error)
+      : puller_(puller),
+        pull_(pull),
+        registry_error_(std::move(registry_error)) {}
+  void run() override { image_ = pull_.peers->find_loaded(); }
+  void done() override {
+    puller_.ports_.clock.at_turn_end(puller_);
+    if (!image_) return puller_.fail_pull(pull_, registry_error_, Images::Leftovers::kKeep);
+    puller_.begin_layers(pull_, std::move(*image_));
+  }
+
+ private:
+  Puller& puller_;
+  Pull& pull_;
+  Error registry_error_;
+  std::optional<ResolvedImage> image_;
+};
+
 Puller::Puller(const ImagePorts& ports, Images& images, PullerHost& host)
     : ports_(ports),
       images_(images),
@@ -97,6 +145,26 @@ void Puller::pull(PullRequest request, ImageTask& task) {
   }
   (*shared)->tasks.push_back(task);
   ports_.clock.at_turn_end(*this);
+}
+
+bool Puller::pulls_from(const std::string& repository) const {
+  return std::ranges::any_of(
+      pulls_, [&](const auto& pull) { return pull->request.reference.repository() == repository; });
+}
+
+void Puller::add_to_offer(const std::string& repository,
+                          const std::string& id,
+                          ImageOffer& offer) const {
+  for (const std::unique_ptr<Pull>& pull : pulls_) {
+    if (pull->phase == Pull::Phase::kEnded || pull->request.reference.repository() != repository)
+      continue;
+    offer.layers.insert(offer.layers.end(), pull->layers.begin(), pull->layers.end());
+    if (pull->image.id != id || pull->peers == nullptr || pull->peers->role() <= offer.role)
+      continue;
+    offer.role = pull->peers->role();
+    offer.layers_done = pull->layers.size();
+    offer.bytes_done = pull->worker->progress();
+  }
 }
 
 void Puller::on_turn_end() {
@@ -157,11 +225,39 @@ void Puller::resolved(Pull& pull, Result<ResolvedImage> image) {
       Pull& other = *pulls_[i];
       if (other.phase == Pull::Phase::kQueued &&
           other.request.reference.domain == pull.request.reference.domain)
-        fail_pull(other, image.error(), Images::Leftovers::kKeep);
+        unresolved(other, image.error());
     }
-    return fail_pull(pull, image.error(), Images::Leftovers::kKeep);
+    return unresolved(pull, image.error());
   }
-  pull.image = std::move(*image);
+  begin_layers(pull, std::move(*image));
+}
+
+// Another node's word counts only for a tag that no registry has resolved here.
+void Puller::unresolved(Pull& pull, const Error& error) {
+  const api::ImageReference& reference = pull.request.reference;
+  const Image* known = images_.find(reference.name());
+  if (!reference.digest.empty() || (known != nullptr && !known->digests.empty()) ||
+      !find_peers(pull))
+    return fail_pull(pull, error, Images::Leftovers::kKeep);
+  pull.phase = Pull::Phase::kAskingPeers;
+  pull.worker->lane().submit(std::make_unique<FindLoadedJob>(*this, pull, error));
+}
+
+bool Puller::find_peers(Pull& pull) {
+  if (pull.peers != nullptr) return true;
+  if (peers_ == nullptr || !pull.request.is_for_pod || pull.is_cancelled) return false;
+  PeerAccess access = peers_->peer_access();
+  if (access.peers.empty()) return false;
+  if (pull.worker == nullptr) pull.worker = ports_.workers.start("image-pull");
+  pull.peers =
+      std::make_unique<PeerFetch>(ports_.disk, pull.worker->context(), host_.fetch_settings(),
+                                  pull.request.reference.name(), std::move(access));
+  return true;
+}
+
+void Puller::begin_layers(Pull& pull, ResolvedImage image) {
+  pull.phase = Pull::Phase::kBetweenLayers;
+  pull.image = std::move(image);
   if (pull.image.id.empty()) return;
   images_.begin_pull(pull.image.id, pull.image.files());
   pull.holds_files = true;
@@ -180,6 +276,8 @@ void Puller::fetch_next_layer(Pull& pull) {
     const size_t index = pull.layers.size();
     size_t fetching = 0;
     for (const std::unique_ptr<Pull>& other : pulls_) {
+      // One pull of an image takes part in the election for this node.
+      if (other->phase == Pull::Phase::kAskingPeers && other->image.id == image.id) return;
       if (other->phase != Pull::Phase::kFetching) continue;
       ++fetching;
       const size_t theirs = other->layers.size();
@@ -193,10 +291,23 @@ void Puller::fetch_next_layer(Pull& pull) {
       continue;
     }
     if (fetching >= kFetchingMax) return;
-    pull.phase = Pull::Phase::kFetching;
-    return pull.worker->lane().submit(std::make_unique<LayerJob>(*this, pull));
+    return start_layer_job(pull);
   }
   commit(pull);
+}
+
+void Puller::start_layer_job(Pull& pull) {
+  using Type = PullStep::Type;
+  const PullStep step =
+      find_peers(pull) ? pull.peers->next_step(pull.image, pull.layers.size()) : PullStep();
+  if (step.type == Type::kFromRegistry && pull.image.digest.empty())
+    return fetched(pull, pull.peers->failure());
+  const bool is_asking = step.type == Type::kAskAll || step.type == Type::kAskOne;
+  pull.phase = is_asking ? Pull::Phase::kAskingPeers : Pull::Phase::kFetching;
+  if (step.type == Type::kFromRegistry)
+    pull.worker->lane().submit(std::make_unique<LayerJob>(*this, pull));
+  else
+    pull.worker->lane().submit(std::make_unique<PeerJob>(*this, pull, step));
 }
 
 void Puller::fetched(Pull& pull, Result<std::string> layer) {
@@ -231,8 +342,11 @@ void Puller::commit(Pull& pull) {
     image.id = known->id;
   }
   image.source = ImageSource::kPulled;
-  image.names = {reference.name(), digest_name};
-  image.digests = {resolved.digest};
+  image.names = {reference.name()};
+  if (!resolved.digest.empty()) {
+    image.names.push_back(digest_name);
+    image.digests = {resolved.digest};
+  }
   if (!resolved.id.empty() && resolved.manifest_digest != resolved.digest)
     image.digests.push_back(resolved.manifest_digest);
   image.layers = pull.layers;

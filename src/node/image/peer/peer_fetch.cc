@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/image/peer/peer_fetch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/log.h"
+#include "base/sort.h"
+#include "node/image/image.h"
+
+namespace coracle::node {
+namespace {
+
+constexpr size_t kPeersAskedMax = 32;
+constexpr Duration kAskAllMax = seconds(12);  // then the remaining peers are left out
+constexpr Duration kPeerStuckAfter = minutes(2);
+constexpr Duration kPollStep = milliseconds(50);
+constexpr Duration kPollMax = seconds(1);
+constexpr size_t kOfferBytesMax = 256 * 1024;
+
+// Reports the progress of a layer, whose stream is longer than its blob.
+class ProgressSource final : public ByteSource {
+ public:
+  ProgressSource(ByteSource& from, port::WorkerContext& worker, uint64_t start, uint64_t end)
+      : from_(from),
+        worker_(worker),
+        done_(start),
+        end_(end) {}
+  Result<size_t> read(char* out, size_t bytes) override {
+    const size_t got = TRY(from_.read(out, bytes));
+    done_ = std::min(done_ + got / 2, end_);
+    worker_.set_progress(done_);
+    return got;
+  }
+
+ private:
+  ByteSource& from_;
+  port::WorkerContext& worker_;
+  uint64_t done_;
+  uint64_t end_;
+};
+
+}  // namespace
+
+// On a large site all nodes ask the same peers about an image, each in an order of its own.
+PeerFetch::PeerFetch(port::Disk& disk,
+                     port::WorkerContext& worker,
+                     const FetchSettings& settings,
+                     const std::string& reference,
+                     PeerAccess access)
+    : disk_(disk),
+      worker_(worker),
+      paths_(settings.paths),
+      platform_(settings.platform),
+      reference_(reference),
+      space_(disk, settings.paths.root, settings.reserve),
+      client_(worker, std::move(access.tls), reference),
+      election_(access.own_name) {
+  const auto order_by = [&](const std::string& seed) {
+    sort(access.peers, [&](const ImagePeer& a, const ImagePeer& b) {
+      if (a.is_neighbour != b.is_neighbour) return a.is_neighbour;
+      return crc32c(a.name + seed) * 2654435761u < crc32c(b.name + seed) * 2654435761u;
+    });
+  };
+  order_by(reference);
+  access.peers.resize(std::min(access.peers.size(), kPeersAskedMax));
+  order_by(access.own_name);
+  for (ImagePeer& peer : access.peers)
+    peers_.push_back({std::move(peer)});
+}
+
+PullStep PeerFetch::next_step(const ResolvedImage& image, size_t index) {
+  return election_.next_step(peers_, image.layers[index], index);
+}
+
+std::optional<ResolvedImage> PeerFetch::find_loaded() {
+  asks_remote_nodes_ = true;
+  ask_all({});
+  for (KnownPeer& known : peers_) {
+    if (known.has_failed || !known.offer.is_loaded) continue;
+    Result<ResolvedImage> image = request_config(known);
+    if (image) return std::move(*image);
+    LOG(kWarn, "node: cannot use an image that another node has loaded", kv("image", reference_),
+        kv("node", known.peer.name), kv("error", image.error().message));
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> PeerFetch::take_step(PullStep step,
+                                                const ResolvedImage& image,
+                                                const std::vector<std::string>& lower) {
+  if (step.type == PullStep::Type::kFromPeer) {
+    waits_ = 0;
+    Result<std::string> name = request_layer(peers_[step.peer], image, lower);
+    if (name) return std::move(*name);
+    if (worker_.check_cancelled())
+      LOG(kWarn, "node: cannot get a layer from another node", kv("image", reference_),
+          kv("node", peers_[step.peer].peer.name), kv("error", name.error().message));
+    drop(peers_[step.peer], name.error());
+    for (KnownPeer& known : peers_)
+      known.has_failed = known.has_failed || space_.has_refused();
+    return std::nullopt;
+  }
+  if (!worker_.wait(std::min(kPollStep * static_cast<int64_t>(waits_++), kPollMax)))
+    return std::nullopt;
+  if (step.type == PullStep::Type::kAskOne)
+    ask(peers_[step.peer], image.id);
+  else
+    ask_all(image.id);
+  return std::nullopt;
+}
+
+void PeerFetch::ask_all(const std::string& id) {
+  const Mono until = worker_.now() + kAskAllMax;
+  for (KnownPeer& known : peers_) {
+    if (known.has_failed || !(known.peer.is_neighbour || asks_remote_nodes_)) continue;
+    if (worker_.now() < until)
+      ask(known, id);
+    else
+      known.has_failed = true;
+  }
+}
+
+void PeerFetch::ask(KnownPeer& known, const std::string& id) {
+  Result<ImageOffer> offer = request_offer(known, id);
+  if (!offer) {
+    LOG(kDebug, "node: another node does not answer about an image", kv("node", known.peer.name),
+        kv("error", offer.error().message));
+    known.has_failed = true;
+    return;
+  }
+  if (known.offer.role == PullRole::kNone || offer->bytes_done > known.offer.bytes_done ||
+      offer->layers_done > known.offer.layers_done)
+    known.progressed_at = worker_.now();
+  known.is_stuck = known.is_stuck || worker_.now() - known.progressed_at > kPeerStuckAfter;
+  known.offer = std::move(*offer);
+}
+
+Result<ImageOffer> PeerFetch::request_offer(const KnownPeer& known, const std::string& id) {
+  const Result<> asked = client_.get(known.peer, kOfferRequest, "&id=" + id);
+  if (!asked && asked.error().code == Code::kNotFound) return ImageOffer();
+  if (!asked) return asked.error();
+  const std::string text = TRY(client_.read_text(kOfferBytesMax));
+  return parse_offer(text);
+}
+
+Result<ResolvedImage> PeerFetch::request_config(const KnownPeer& known) {
+  TRY(client_.get(known.peer, kConfigRequest, {}));
+  ResolvedImage image;
+  image.config = TRY(client_.read_text(kImageMetaBytesMax));
+  image.id = digest_of(image.config);
+  const RootFileSystem root = TRY(parse_root_file_system(image.config));
+  if (!config_platform_rank(platform_, root.platform))
+    return wrong_platform(platform_, root.platform.text());
+  if (root.diff_ids.size() > kImageLayersMax) return layer_count_mismatch();
+  image.layers = layer_identities(root.diff_ids);
+  image.grant_keys = {std::string(kAnyPod)};
+  // Only the sum of the sizes is known.
+  const uint64_t bytes = std::min(known.offer.loaded_bytes, uint64_t{1} << 40);
+  for (const std::string& diff_id : root.diff_ids)
+    image.blobs.push_back({diff_id, bytes / root.diff_ids.size(), {}, {}});
+  return image;
+}
+
+Result<std::string> PeerFetch::request_layer(const KnownPeer& known,
+                                             const ResolvedImage& image,
+                                             const std::vector<std::string>& lower) {
+  const size_t index = lower.size();
+  const LayerIdentity& layer = image.layers[index];
+  TRY(space_.require(1));
+  TRY(record_pull(disk_, paths_, image));
+  TRY(client_.get(known.peer, kLayerRequest, join({"&name=", known.offered_name(layer)})));
+  ProgressSource content(client_, worker_, image.blob_bytes(index), image.blob_bytes(index + 1));
+  LayerImport import({disk_, worker_, paths_, space_}, layer);
+  TRY(import.unpack({content, {}, unpacked_bytes_max(image.blobs[index])}, lower));
+  LOG(kInfo, "node: got a layer from another node", kv("image", reference_),
+      kv("layer", layer.diff_id), kv("node", known.peer.name));
+  return import.commit();
+}
+
+void PeerFetch::drop(KnownPeer& known, const Error& error) {
+  known.has_failed = true;
+  failure_ = join({"from node ", known.peer.name, ": ", error.message});
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The part of one pull that uses other nodes. A peer that fails in any way is left out of the rest
+// of the pull, and nothing that it sent is kept.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/image/peer/election.h"
+#include "node/image/registry/image_fetch.h"
+
+namespace coracle::node {
+
+class PeerFetch {
+ public:
+  PeerFetch(port::Disk& disk,
+            port::WorkerContext& worker,
+            const FetchSettings& settings,
+            const std::string& reference,
+            PeerAccess access);
+
+  // --- On the loop; only role() while a job runs
+  PullRole role() const { return election_.role(); }
+  PullStep next_step(const ResolvedImage& image, size_t index);
+  // Why an image of find_loaded() cannot be completed.
+  Error failure() const { return fail(Code::kUnavailable, failure_); }
+
+  // --- On the pull's worker
+  // The image that some node has loaded under this name. It has no digest.
+  std::optional<ResolvedImage> find_loaded();
+  // Any step but kFromRegistry. Returns the name of the layer above `lower` once that is stored.
+  std::optional<std::string> take_step(PullStep step,
+                                       const ResolvedImage& image,
+                                       const std::vector<std::string>& lower);
+
+ private:
+  void ask_all(const std::string& id);
+  void ask(KnownPeer& known, const std::string& id);
+  Result<ImageOffer> request_offer(const KnownPeer& known, const std::string& id);
+  Result<ResolvedImage> request_config(const KnownPeer& known);
+  Result<std::string> request_layer(const KnownPeer& known,
+                                    const ResolvedImage& image,
+                                    const std::vector<std::string>& lower);
+  void drop(KnownPeer& known, const Error& error);
+
+  port::Disk& disk_;
+  port::WorkerContext& worker_;
+  const StorePaths paths_;
+  const Platform platform_;
+  const std::string reference_;
+  SpaceGuard space_;
+  PeerClient client_;
+  PullElection election_;
+  std::vector<KnownPeer> peers_;
+  bool asks_remote_nodes_ = false;  // no registry has the image, so the uplink is no reason not to
+  size_t waits_ = 0;                // for the current layer
+  std::string failure_ = "no node offers it; load the archive again on the node that has the image";
+};
+
+}  // namespace coracle::node

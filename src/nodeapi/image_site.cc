@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "nodeapi/image_site.h"
+
+#include <utility>
+
+#include "api/certificate_signers.h"
+#include "api/credential_records.h"
+#include "api/monitoring/review_kinds.h"
+#include "api/network/agent_link.h"
+#include "api/network/image_access.h"
+#include "api/ports.h"
+#include "base/bytes.h"
+#include "base/limits.h"
+#include "base/log.h"
+#include "cluster/status_answer.h"
+#include "node/image/peer/tar_headers.h"
+#include "node/image/string_list.h"
+
+namespace coracle::nodeapi {
+namespace {
+
+constexpr size_t kTransfersMax = 8;
+constexpr size_t kImageReviewsMax = 16;
+constexpr size_t kAllowedImagesMax = 128;  // then the cache is emptied
+constexpr Duration kImageAccessLife = seconds(30);
+constexpr size_t kChunkBytes = 128 * 1024;
+
+std::string image_review(const http::PeerIdentity& peer, const api::ImageReference& reference) {
+  json::Tree tree;
+  const json::Node review = tree.make_object();
+  review.set("kind", api::kSubjectAccessReviewKind.name);
+  review.set("apiVersion", std::string_view(api::group_version(api::kSubjectAccessReviewKind)));
+  const json::Node spec = review.object("spec");
+  spec.set("user", std::string_view(peer.common_name));
+  for (const std::string& group : peer.organizations)
+    spec.array("groups").append(std::string_view(group));
+  const json::Node attributes = spec.object("resourceAttributes");
+  attributes.set("verb", std::string_view("get"));
+  attributes.set("group", api::kImageAccessGroup);
+  attributes.set("resource", api::kImageAccessResource);
+  attributes.set("name", std::string_view(reference.name()));
+  return json::write(review);
+}
+
+// The first address on a link of this node, or else the first one.
+std::optional<node::ImagePeer> image_peer(json::Node node, const port::NetworkState& network) {
+  std::optional<node::ImagePeer> peer;
+  for (const json::Node each : node["status"]["addresses"]) {
+    const std::optional<Ip> address = parse_ip(each["address"].string());
+    if (each["type"].string() != "InternalIP" || !address || is_loopback(*address) ||
+        is_link_local(*address))
+      continue;
+    const bool is_neighbour = network.link_beside(*address) != nullptr;
+    if (is_neighbour || (!peer && !api::is_behind_nat(node)))
+      peer = node::ImagePeer{std::string(node["metadata"]["name"].string()),
+                             {address->text(), api::kAgentPort},
+                             is_neighbour};
+    if (is_neighbour) break;
+  }
+  return peer;
+}
+
+}  // namespace
+
+// One layer on its way. Its stream belongs to the job that is reading it.
+class ImageSite::Transfer {
+ public:
+  Transfer(ImageSite& site, http::Response& response, std::unique_ptr<node::ByteSource> stream)
+      : site_(site),
+        response_(response),
+        stream_(std::move(stream)) {}
+
+  void read_more() {
+    if (stream_ != nullptr && response_.backlog() < limits::kSendBufferBytesMax)
+      site_.lane_.submit(std::make_unique<ReadJob>(*this));
+  }
+
+ private:
+  class ReadJob final : public node::BoundJob {
+   public:
+    explicit ReadJob(Transfer& transfer)
+        : BoundJob(transfer.jobs_),
+          transfer_(transfer),
+          stream_(std::move(transfer.stream_)) {}
+
+    void run() override {
+      chunk_.resize(kChunkBytes);
+      size_t filled = 0;
+      do {
+        got_ = stream_->read(chunk_.data() + filled, chunk_.size() - filled);
+        filled += got_ ? *got_ : 0;
+      } while (got_ && *got_ > 0 && filled < chunk_.size());
+      chunk_.resize(filled);
+    }
+
+   private:
+    // The receiver notices a stream that ends early by its digest.
+    void finished() override {
+      http::Response& response = transfer_.response_;
+      if (!chunk_.empty()) response.write(chunk_);
+      if (got_ && *got_ > 0) {
+        transfer_.stream_ = std::move(stream_);
+        return transfer_.read_more();
+      }
+      if (!got_) LOG(kWarn, "nodeapi: cannot send a layer", kv("error", got_.error().message));
+      transfer_.site_.transfers_.erase(&response);
+      response.finish();
+    }
+
+    Transfer& transfer_;
+    std::unique_ptr<node::ByteSource> stream_;
+    std::string chunk_;
+    Result<size_t> got_{size_t{0}};
+  };
+
+  ImageSite& site_;
+  http::Response& response_;
+  std::unique_ptr<node::ByteSource> stream_;
+  node::BoundJobs jobs_;
+};
+
+ImageSite::ImageSite(Context context)
+    : context_(std::move(context)),
+      lane_(context_.ports.clock, context_.ports.workers, "image-send") {
+  context_.images.use_peers(*this);
+}
+
+ImageSite::~ImageSite() {
+  context_.client.forget(*this);
+}
+
+node::PeerAccess ImageSite::peer_access() {
+  node::PeerAccess access{context_.node_name, {}, {}};
+  access.tls.ca_pem = context_.ca_pem;
+  access.tls.certificate_pem = context_.certificate.certificate_pem;
+  access.tls.key_pem = context_.certificate.key_pem;
+  const Result<port::NetworkState> network = context_.network.read_state();
+  if (!network) return access;
+  api::for_each(context_.client.state(), api::kNode, {}, [&](const api::ObjectRef& object) {
+    if (object->name() == context_.node_name) return;
+    json::Tree tree;
+    if (auto peer = image_peer(object->parse(tree), *network))
+      access.peers.push_back(std::move(*peer));
+  });
+  return access;
+}
+
+void ImageSite::on_request(http::Request&& request, http::Response& response) {
+  const Result<> begun = authorize(request, response);
+  if (!begun) cluster::answer_status(response, begun.error());
+}
+
+Result<> ImageSite::authorize(const http::Request& request, http::Response& response) {
+  const http::PeerIdentity& peer = request.peer;
+  const bool is_server = peer.common_name == api::kServersAsClient;
+  if (!peer.verified || (!is_server && api::certified_node(peer.common_name).empty()))
+    return fail(Code::kForbidden, "forbidden: the client is not a node of this cluster");
+  if (request.method != "GET") return fail(Code::kNotFound, "path not found");
+  Question question;
+  question.response = &response;
+  question.request = request.path.substr(node::kPeerImagesPath.size());
+  for (const auto& [name, value] : http::parse_query(request.query)) {
+    if (name == "image") question.reference = TRY(api::parse_image_reference(value));
+    if (name == "id") question.id = value;
+    if (name == "name") question.layer = value;
+  }
+  if (!context_.images.knows_repository(question.reference))
+    return fail(Code::kNotFound, "this node has no image of that repository");
+  if (is_server) return answer(question);  // which may bind any Pod to itself
+  question.review = image_review(peer, question.reference);
+  const Mono now = context_.ports.clock.now();
+  std::erase_if(allowed_until_, [&](const auto& entry) { return entry.second <= now; });
+  if (allowed_until_.contains(question.review)) return answer(question);
+  if (reviewed_.size() >= kImageReviewsMax)
+    return fail(Code::kTooManyRequests, "too many requests are being authorized; try again later");
+  api::Call call;
+  call.key.kind = &api::kSubjectAccessReviewKind;
+  call.body = question.review;
+  reviewed_.emplace(++last_token_, std::move(question));
+  context_.client.submit(std::move(call), *this, last_token_);
+  return {};
+}
+
+void ImageSite::on_answer(uint64_t token, Result<api::ObjectRef> review) {
+  const Question question = std::move(reviewed_.extract(token).mapped());
+  if (question.response == nullptr) return;
+  json::Tree tree;
+  Result<> answered;
+  if (!review || !*review) {
+    answered = fail(Code::kUnavailable, "cannot ask an API server about this client");
+  } else if (!(*review)->parse(tree)["status"]["allowed"].boolean()) {
+    answered = fail(Code::kConflict, "no Pod with this image is bound to the client's node");
+  } else {
+    if (allowed_until_.size() >= kAllowedImagesMax) allowed_until_.clear();
+    allowed_until_[question.review] = context_.ports.clock.now() + kImageAccessLife;
+    answered = answer(question);
+  }
+  if (!answered) cluster::answer_status(*question.response, answered.error());
+}
+
+Result<> ImageSite::answer(const Question& question) {
+  http::Response& response = *question.response;
+  response.vouch();
+  const node::ImageOffer offer = context_.images.offer(question.reference, question.id);
+  const node::Images& store = context_.images.store();
+  port::Disk& disk = context_.ports.disk;
+  if (question.request == node::kOfferRequest) {
+    response.answer(200, "application/json", node::offer_text(offer));
+    return {};
+  }
+  if (question.request == node::kConfigRequest && offer.is_loaded) {
+    const std::string config =
+        TRY(disk.read_file(store.paths().config(store.find(question.reference.name())->id)));
+    response.answer(200, "application/json", config);
+    return {};
+  }
+  if (question.request != node::kLayerRequest || !node::has_string(offer.layers, question.layer))
+    return fail(Code::kNotFound, "this node does not offer that");
+  if (transfers_.size() >= kTransfersMax)
+    return fail(Code::kTooManyRequests, "too many layers are being sent; try again later");
+  std::unique_ptr<node::ByteSource> stream = TRY(node::RebuiltLayer::open(
+      disk, store.paths().layer(question.layer), store.paths().header_file(question.layer)));
+  const http::Header headers[] = {{"content-type", "application/x-tar"}};
+  response.start(200, headers);
+  transfers_[&response] = std::make_unique<Transfer>(*this, response, std::move(stream));
+  transfers_[&response]->read_more();
+  return {};
+}
+
+void ImageSite::on_drained(http::Response& response) {
+  const auto found = transfers_.find(&response);
+  if (found != transfers_.end()) found->second->read_more();
+}
+
+void ImageSite::on_gone(http::Response& response) {
+  transfers_.erase(&response);
+  for (auto& [token, question] : reviewed_) {
+    if (question.response == &response) question.response = nullptr;
+  }
+}
+
+}  // namespace coracle::nodeapi

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Image sharing on the kubelet port (node/image/peer/offer.h): answers other nodes, and tells this
+// node's pulls which nodes there are. An agent gets only images of Pods that are bound to it, which
+// an API server confirms. Layers are read on a worker.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "api/client.h"
+#include "http/server.h"
+#include "node/bound_job.h"
+#include "node/image/node_images.h"
+#include "pki/certificate.h"
+#include "port/host_network.h"
+
+namespace coracle::nodeapi {
+
+class ImageSite final : public http::Site, node::PeerDirectory, api::Caller {
+ public:
+  struct Context {
+    api::Client& client;  // has the Nodes, and may create reviews
+    node::ImagePorts ports;
+    port::HostNetwork& network;
+    node::NodeImages& images;
+    std::string node_name;
+    const std::string& ca_pem;  // these two may be renewed in place
+    const pki::KeyAndCertificate& certificate;
+  };
+
+  explicit ImageSite(Context context);
+  ~ImageSite();
+  ImageSite(const ImageSite&) = delete;
+  ImageSite& operator=(const ImageSite&) = delete;
+
+  static bool takes(std::string_view path) { return path.starts_with(node::kPeerImagesPath); }
+  void on_request(http::Request&& request, http::Response& response) override;
+  void on_drained(http::Response& response) override;
+  void on_gone(http::Response& response) override;
+
+ private:
+  struct Question {
+    http::Response* response = nullptr;
+    std::string request;
+    api::ImageReference reference;
+    std::string id;
+    std::string layer;
+    std::string review;  // the body of the SubjectAccessReview
+  };
+  class Transfer;
+
+  node::PeerAccess peer_access() override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  Result<> authorize(const http::Request& request, http::Response& response);
+  Result<> answer(const Question& question);
+
+  const Context context_;
+  std::map<uint64_t, Question> reviewed_;  // by the token of the call
+  uint64_t last_token_ = 0;
+  std::map<std::string, Mono> allowed_until_;  // by review
+  node::OnDemandLane lane_;
+  std::map<http::Response*, std::unique_ptr<Transfer>> transfers_;
+};
+
+}  // namespace coracle::nodeapi
