@@ -2,6 +2,7 @@
 #include "store/ring.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/crd/custom_kinds.h"
 
@@ -12,7 +13,7 @@ void Ring::start(uint64_t version) {
   first_ = end() + 1;
   changes_.clear();
   resources_.clear();
-  bytes_ = 0;
+  bytes_ = recent_bytes_ = 0;
 }
 
 size_t Ring::resource_of(const api::Kind& kind) {
@@ -29,23 +30,49 @@ void Ring::push(const api::Change& change, Mono now) {
   size_t bytes = change.after->bytes();
   if (change.before && change.before->version() <= std::max(floor_, resources_[resource].floor))
     bytes += change.before->bytes();
-  changes_.push_back({change, bytes, resource, now});
+  const bool recent = bytes <= bounds_.recent_change_bytes;
+  changes_.push_back({change, bytes, static_cast<uint32_t>(resource), recent, now});
   resources_[resource].bytes += bytes;
   bytes_ += sizeof(Kept) + bytes;
+  if (recent) {
+    resources_[resource].recent_bytes += bytes;
+    recent_bytes_ += bytes;
+  }
+  trim(now);
+}
+
+void Ring::trim(Mono now) {
+  for (first_recent_ = std::max(first_recent_, first_); first_recent_ < end(); ++first_recent_) {
+    Kept& kept = changes_[static_cast<size_t>(first_recent_ - first_)];
+    if (now - kept.at <= bounds_.recent_age) break;
+    end_recent(kept);
+  }
+  const auto other_bytes = [](const Resource& resource) {
+    return std::pair(resource.bytes - resource.recent_bytes, resource.bytes);
+  };
   while (!changes_.empty()) {
     const Kept& front = changes_.front();
     const bool old = bytes_ > bounds_.bytes / 4 && now - front.at > bounds_.age_min;
     if (!front.change.after || old || changes_.size() > bounds_.changes) {
       pop_front();
-    } else if (bytes_ > bounds_.bytes) {
-      evict_from_largest();
+    } else if (bytes_ - recent_bytes_ > bounds_.bytes) {
+      evict_from(std::ranges::max_element(resources_, {}, other_bytes));
+    } else if (recent_bytes_ > bounds_.recent_bytes) {
+      evict_from(std::ranges::max_element(resources_, {}, &Resource::recent_bytes));
     } else {
       break;
     }
   }
 }
 
+void Ring::end_recent(Kept& kept) {
+  if (!std::exchange(kept.recent, false)) return;
+  resources_[kept.resource].recent_bytes -= kept.bytes;
+  recent_bytes_ -= kept.bytes;
+}
+
 void Ring::evict(Kept& kept) {
+  end_recent(kept);
   Resource& resource = resources_[kept.resource];
   resource.floor = kept.change.version;
   resource.bytes -= kept.bytes;
@@ -53,12 +80,11 @@ void Ring::evict(Kept& kept) {
   kept.change.before = kept.change.after = {};
 }
 
-void Ring::evict_from_largest() {
-  const auto largest = std::ranges::max_element(resources_, {}, &Resource::bytes);
-  const auto resource = static_cast<size_t>(largest - resources_.begin());
-  for (uint64_t& at = largest->oldest = std::max(largest->oldest, first_);; ++at) {
+void Ring::evict_from(std::vector<Resource>::iterator resource) {
+  const auto index = static_cast<size_t>(resource - resources_.begin());
+  for (uint64_t& at = resource->oldest = std::max(resource->oldest, first_);; ++at) {
     Kept& kept = changes_[static_cast<size_t>(at - first_)];
-    if (kept.resource == resource && kept.change.after) return evict(kept);
+    if (kept.resource == index && kept.change.after) return evict(kept);
   }
 }
 

@@ -5,6 +5,9 @@
 //
 // When the bytes run out, the resource that holds most of them loses its oldest change, so that a
 // few large objects do not cost other resources their history.
+//
+// Recent changes of small objects have a separate, larger bound. Clients list, work for some
+// seconds and then watch from the list's version; one rollout writes the usual bound in that time.
 #pragma once
 
 #include <cstdint>
@@ -26,12 +29,16 @@ class Ring {
     size_t bytes = limits::kRingBytesMax;
     size_t changes = limits::kRingChangesMax;
     Duration age_min = limits::kRingAgeMin;
+    Duration recent_age = seconds(75);  // what upstream's watch cache keeps at least
+    size_t recent_bytes = size_t{6} * 1024 * 1024;
+    size_t recent_change_bytes = size_t{48} * 1024;  // a larger change never counts as recent
   };
   explicit Ring(Bounds bounds) : bounds_(bounds) {}
 
   // Everything after `version` will be here, nothing before: who read here has lost the thread.
   void start(uint64_t version);
   void push(const api::Change& change, Mono now);
+  void trim(Mono now);  // applies the bounds; push() does so too
 
   // History reaches back to `version`: all later changes of keys below `prefix` are here.
   bool reaches(uint64_t version, std::string_view prefix) const;
@@ -43,28 +50,33 @@ class Ring {
   struct Kept {
     api::Change change;  // only its version once it has been evicted
     size_t bytes;        // of its objects
-    size_t resource;     // in resources_
+    uint32_t resource;   // in resources_
+    bool recent;         // counted in recent_bytes
     Mono at;
   };
   struct Resource {
     const api::Kind* kind = nullptr;
     std::string prefix;
     size_t bytes = 0;
-    uint64_t floor = 0;   // the version of its newest evicted change
-    uint64_t oldest = 0;  // none of its changes has a lower sequence number
+    size_t recent_bytes = 0;  // part of `bytes`
+    uint64_t floor = 0;       // the version of its newest evicted change
+    uint64_t oldest = 0;      // none of its changes has a lower sequence number
   };
   uint64_t end() const { return first_ + changes_.size(); }
   size_t resource_of(const api::Kind& kind);
   void evict(Kept& kept);
-  void evict_from_largest();
+  void end_recent(Kept& kept);
+  void evict_from(std::vector<Resource>::iterator resource);
   void pop_front();
 
   Bounds bounds_;
   std::deque<Kept> changes_;
   std::vector<Resource> resources_;  // one for each that was ever written; kinds are never freed
   uint64_t first_ = 0;
-  uint64_t floor_ = 0;  // for all resources
+  uint64_t floor_ = 0;         // for all resources
+  uint64_t first_recent_ = 0;  // no recent change has a lower sequence number
   size_t bytes_ = 0;
+  size_t recent_bytes_ = 0;  // part of bytes_
 };
 
 }  // namespace coracle::store

@@ -55,6 +55,7 @@ class StateMachine {
   const Vault& vault() const { return vault_; }
   uint64_t damaged_rows() const { return damaged_rows_; }
   void scrub(size_t rows);  // looks at the next ones of the database, round and round
+  void trim_history() { ring_.trim(clock_.now()); }
   // Keys of damaged rows that were met since the last call; not all, if they are many.
   std::vector<std::string> take_damaged() { return std::exchange(damaged_, {}); }
   bool has_fresh() const { return !fresh_.empty(); }

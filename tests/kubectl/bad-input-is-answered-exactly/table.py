@@ -489,6 +489,9 @@ def history():
     page = api.request("GET", f"{MAPS}?limit=1").json()
     token, version = page["metadata"]["continue"], page["metadata"]["resourceVersion"]
     api.request("POST", MAPS, config_map("large"))
+    for number in range(100):  # a burst of small changes, as in a rollout, does not do that yet
+        api.request("PATCH", MAPS + "/large", {"data": {"a": str(number) + "x" * 25000}}, MERGE_PATCH)
+    get("list from before a burst", f"{MAPS}?resourceVersion={version}&resourceVersionMatch=Exact", 200)
     for number in range(8):
         answer = api.request("PATCH", MAPS + "/large", {"data": {"a": str(number) + "x" * 900000}}, MERGE_PATCH)
         check.answer("large update", answer, 200)

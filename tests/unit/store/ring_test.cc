@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "store/ring.h"
+
+#include <gtest/gtest.h>
+
+#include "base/bytes.h"
+
+namespace coracle::store {
+namespace {
+
+// A ring with the default bounds, and changes of a given size.
+struct History {
+  History() { ring.start(0); }
+  void write(const api::Kind& kind, size_t count, size_t bytes) {
+    const std::string text =
+        join({R"({"kind":")", kind.name,
+              R"(","apiVersion":"v1","metadata":{"name":"n","annotations":{"a":")",
+              std::string(bytes, 'x'), "\"}}}"});
+    for (size_t i = 0; i < count; ++i) {
+      ++version;
+      ring.push({api::ChangeType::kAdded, version, {}, *api::make_object(kind, text, version)},
+                now);
+    }
+  }
+  bool reaches(uint64_t from, const api::Kind& kind) const {
+    return ring.reaches(from, api::storage_prefix(kind));
+  }
+
+  Ring::Bounds bounds;
+  Ring ring{bounds};
+  uint64_t version = 0;
+  Mono now{0};
+};
+
+TEST(Ring, KeepsABurstOfSmallChangesWhileItIsRecent) {
+  History history;
+  history.write(api::kNamespace, 1000, 4000);
+  history.ring.trim(history.now + history.bounds.recent_age);
+  EXPECT_TRUE(history.reaches(0, api::kNamespace));
+  history.ring.trim(history.now + history.bounds.recent_age + seconds(1));
+  EXPECT_FALSE(history.reaches(0, api::kNamespace));
+  EXPECT_TRUE(history.reaches(600, api::kNamespace));
+  EXPECT_LE(history.ring.bytes(), history.bounds.bytes);
+}
+
+TEST(Ring, OlderChangesOfOtherResourcesGoBeforeRecentOnes) {
+  History history;
+  history.write(api::kNode, 240, 4000);
+  history.write(api::kPersistentVolume, 240, 4000);
+  history.now = history.now + minutes(2);
+  history.write(api::kNamespace, 1400, 4000);
+  EXPECT_TRUE(history.reaches(0, api::kNamespace));
+  EXPECT_FALSE(history.reaches(0, api::kNode));
+}
+
+TEST(Ring, RecentChangesHaveABoundThatTheLargestResourcePaysFor) {
+  History history;
+  history.write(api::kNode, 200, 4000);
+  history.write(api::kNamespace, 4000, 4000);
+  EXPECT_TRUE(history.reaches(0, api::kNode));
+  EXPECT_FALSE(history.reaches(0, api::kNamespace));
+  EXPECT_LE(history.ring.bytes(), history.bounds.bytes + history.bounds.recent_bytes);
+}
+
+TEST(Ring, LargeChangesNeverCountAsRecent) {
+  History history;
+  history.write(api::kNode, 200, 4000);
+  const size_t small = history.ring.bytes();
+  history.write(api::kNamespace, 50, 100'000);
+  EXPECT_TRUE(history.reaches(0, api::kNode));
+  EXPECT_LE(history.ring.bytes(), small + history.bounds.bytes);
+}
+
+}  // namespace
+}  // namespace coracle::store
