@@ -8,7 +8,7 @@ namespace coracle::api {
 namespace {
 
 constexpr Field kLeaseSpecFields[] = {
-    text("holderIdentity", 1).about("Who holds the Lease now."),
+    text("holderIdentity", 1).about("Who holds the Lease now; empty once it is released."),
     int32("leaseDurationSeconds", 2)
         .must(positive)
         .about("How long others must wait after the last renewal before they may take over."),
@@ -40,9 +40,6 @@ constexpr Column kColumns[] = {
 
 void validate(json::Node object, Errors& errors) {
   const json::Node spec = object["spec"];
-  const json::Node holder = spec["holderIdentity"];
-  if (holder && holder.string().empty())
-    errors.invalid("spec.holderIdentity", holder, "must not be empty");
   const bool coordinated = !spec["strategy"].string().empty();
   if (!coordinated && !spec["preferredHolder"].string().empty())
     errors.forbidden("spec.preferredHolder", "may only be specified when `strategy` is defined");
