@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Protobuf bodies to JSON trees, driven by the field numbers of the kind table. What comes out is
-// what Go would have written as JSON: empty strings only of pointers, times and quantities as text,
-// embedded structs flat.
+// what Go would have written as JSON: empty strings only of pointers and required fields, times and
+// quantities as text, embedded structs flat.
 #include <cstring>
 
 #include "api/protobuf/crd_schema.h"
@@ -72,6 +72,12 @@ bool is_number(Type type) {
          type == Type::kDouble;
 }
 
+// Go's JSON has "" for a pointer to it, and for a required string, which lacks omitempty.
+bool is_written_empty(const Message& message, const Field& field) {
+  const bool required = field.type == Type::kString && (field.is_required || field.is_listed);
+  return required || keeps_empty_string(message, field);
+}
+
 // Where one scalar goes: a member of an object, or the end of a list.
 struct Slot {
   json::Node parent;
@@ -119,7 +125,7 @@ class ProtobufWalk {
       if (field != nullptr && field->number != 0) {
         TRY(value(*field, wire, into, entries));
         if (field->shape == Shape::kOne && wire.wire == Wire::kBytes && wire.bytes.empty() &&
-            keeps_empty_string(message, *field))
+            is_written_empty(message, *field))
           into.set(field->name, "");
       } else if (const uint32_t inner = embedded_in * 16u + wire.number;
                  is_embedded(message, inner)) {

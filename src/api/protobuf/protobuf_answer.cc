@@ -98,11 +98,22 @@ void put_field(std::string& out, const Field& field, json::Node value) {
   }
 }
 
+// `embedded_in` is 0 for the message itself. That of a struct that Go embeds is its field number
+// plus 16 times that of the struct around it. The fields of one struct lie together.
 void put_fields(const Message& message, json::Node object, uint16_t embedded_in, std::string& out) {
   for (const Field& field : message.fields) {
     if (field.number == 0 || field.embedded_in != embedded_in) continue;
     const json::Node value = object[field.name];
     if (value && !value.is_null()) put_field(out, field, value);
+  }
+  uint16_t done = 0;
+  for (const Field& field : message.fields) {
+    const uint16_t inner = field.embedded_in;
+    if (inner == 0 || inner == done || inner / 16 != embedded_in) continue;
+    done = inner;
+    std::string part;
+    put_fields(message, object, inner, part);
+    if (!part.empty()) put_bytes(out, inner % 16u, part);
   }
 }
 
@@ -137,14 +148,6 @@ Result<std::string> enveloped(json::Node document) {
 
 void encode_protobuf(const Message& message, json::Node object, std::string& out) {
   put_fields(message, object, 0, out);
-  uint16_t done = 0;  // embedded structs lie together and in order of their numbers
-  for (const Field& field : message.fields) {
-    if (field.embedded_in == 0 || field.embedded_in == done) continue;
-    done = field.embedded_in;
-    std::string part;
-    put_fields(message, object, done, part);
-    if (!part.empty()) put_bytes(out, done, part);
-  }
 }
 
 std::string protobuf_head(std::string_view version, std::string_view kind, size_t length) {
