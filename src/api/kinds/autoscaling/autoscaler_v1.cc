@@ -64,6 +64,7 @@ void from_stored(json::Node autoscaler) {
   spec.remove("behavior");
   const json::Node status = autoscaler["status"];
   status.set(kObserved, cpu_share(status["currentMetrics"], "current"));
+  if (!status["currentReplicas"]) status.set("currentReplicas", 0);  // required in this version
   status.remove("currentMetrics");
   status.remove("conditions");
 }

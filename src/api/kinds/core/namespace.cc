@@ -19,7 +19,9 @@ constexpr Message kNamespaceCondition{
     "NamespaceCondition is one aspect of the state of a Namespace."};
 
 constexpr Field kNamespaceStatusFields[] = {
-    text("phase", 1).about("Active, or Terminating once deletion was asked for."),
+    text("phase", 1)
+        .otherwise("\"Active\"")
+        .about("Active, or Terminating once deletion was asked for."),
     list("conditions", 2, kNamespaceCondition)
         .keyed_by("type")
         .about("Conditions that block the deletion."),

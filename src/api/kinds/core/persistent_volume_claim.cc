@@ -95,7 +95,7 @@ void align_sources(json::Node spec) {
   const json::Node source = spec["dataSource"];
   const json::Node reference = spec["dataSourceRef"];
   if (source && !reference) spec.set("dataSourceRef", source);
-  if (!reference || source || reference["namespace"]) return;
+  if (!reference || source || !reference["namespace"].string().empty()) return;
   spec.set("dataSource", reference);
 }
 

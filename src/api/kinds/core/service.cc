@@ -231,6 +231,10 @@ void fill_defaults(json::Node service) {
   default_affinity(spec);
   for (json::Node port : spec["ports"])
     default_target_port(port);
+  for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
+    if (!ingress["ip"].string().empty() && ingress["ipMode"].string().empty())
+      ingress.set("ipMode", "VIP");
+  }
   if (spec["type"].string() == "ExternalName") return;
   if (is_external(spec) && spec["externalTrafficPolicy"].string().empty())
     spec.set("externalTrafficPolicy", "Cluster");

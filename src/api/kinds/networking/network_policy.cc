@@ -77,8 +77,8 @@ constexpr Column kColumns[] = {text_column("Pod-Selector", selector_cell), kAgeC
 
 // networking/v1 SetDefaults_NetworkPolicy
 void fill_defaults(json::Node policy) {
-  const json::Node spec = policy["spec"];
-  if (!spec || spec["policyTypes"].size() > 0) return;
+  const json::Node spec = policy.object("spec");
+  if (spec["policyTypes"].size() > 0) return;
   spec.array("policyTypes").append("Ingress");
   if (spec["egress"]) spec["policyTypes"].append("Egress");
 }

@@ -55,7 +55,10 @@ constexpr Field kCSIDriverFields[] = {
     kKindField,
     kApiVersionField,
     kMetadataField,
-    object("spec", 2, kCSIDriverSpec).listed().about("What the driver can do and needs."),
+    object("spec", 2, kCSIDriverSpec)
+        .listed()
+        .otherwise("{}")
+        .about("What the driver can do and needs."),
 };
 constexpr Message kCSIDriverMessage{"io.k8s.api.storage.v1.CSIDriver", kCSIDriverFields,
                                     "CSIDriver describes a driver of volumes."};
