@@ -3,6 +3,7 @@
 
 #include "api/protobuf/protobuf_answer.h"
 #include "apiserver/rest/list.h"
+#include "apiserver/status.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/log.h"
@@ -218,6 +219,9 @@ void ListStream::finish_measuring() {
 }
 
 void ListStream::give_up(const Error& error) {
+  // The objects are deleted, even if the history is too short to list them.
+  if (!started_ && exchange_.request.verb == Verb::kDeleteCollection)
+    return exchange_.reply({200, {}, success_status(exchange_.request, {}, 200)});
   if (!started_) {
     const std::string token =
         plan_.continued ? newest_from(*exchange_.request.kind, plan_.after) : "";
