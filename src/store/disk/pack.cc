@@ -64,11 +64,40 @@ constexpr Alphabet kDistances(kDistanceBits);
 static_assert(kAfter[0].whole && kAfter[1].whole && kAfter[2].whole && kAfter[3].whole);
 static_assert(kDistances.whole);
 
-const Alphabet& alphabet_after(char last) {
-  if (last >= '0' && last <= '9') return kAfter[1];
-  if (last >= 'a' && last <= 'z') return kAfter[2];
-  return kAfter[last >= 'A' && last <= 'Z' ? 3 : 0];
+constexpr uint32_t context_after(char last) {
+  if (last >= '0' && last <= '9') return 1;
+  if (last >= 'a' && last <= 'z') return 2;
+  return last >= 'A' && last <= 'Z' ? 3 : 0;
 }
+
+const Alphabet& alphabet_after(char last) {
+  return kAfter[context_after(last)];
+}
+
+// The four alphabets for reading, by context and the next bits of the stream. An entry also has the
+// context that follows: branching on each letter is mispredicted often enough to take most of the
+// time of a list.
+struct SymbolTable {
+  static constexpr uint32_t kBitsMask = 15;
+  static constexpr uint32_t kSymbolShift = 4;
+  static constexpr uint32_t kSymbolMask = 127;
+  static constexpr uint32_t kContextShift = 14;
+
+  consteval SymbolTable() {
+    uint16_t* entry = entries;
+    for (const Alphabet& alphabet : kAfter) {
+      for (const Alphabet::Found found : alphabet.found) {
+        const uint32_t symbol = found.symbol;
+        const uint32_t next =
+            symbol < kOtherByte ? context_after(static_cast<char>(' ' + symbol)) : 0;
+        *entry++ =
+            static_cast<uint16_t>(found.bits | symbol << kSymbolShift | next << kContextShift);
+      }
+    }
+  }
+  uint16_t entries[std::size(kAfter) << kCodeBitsMax] = {};
+};
+constexpr SymbolTable kSymbolTable;
 
 // The compiler makes one load of it.
 template <class Word, size_t... kAt>
@@ -188,19 +217,30 @@ class Writer {
   uint32_t held_ = 0;
 };
 
+// Behind the end of its bytes it reads zeros.
 class Reader {
  public:
-  explicit Reader(std::string_view bytes) : at_(bytes.data()), end_(at_ + bytes.size()) {}
+  explicit Reader(std::string_view bytes) : bytes_(bytes) {}
 
-  uint32_t take(uint32_t bits) {
-    const uint32_t value = ahead(bits);
-    held_ -= bits;
-    return value;
+  // Makes at least 56 bits available: enough for a whole match.
+  void fill() {
+    hold_ |= next_word() >> held_;
+    taken_ += (63 - held_) / 8;
+    held_ |= 56;
   }
-  uint32_t take(const Alphabet& alphabet) {
-    const Alphabet::Found found = alphabet.found[ahead(kCodeBitsMax)];
-    held_ -= found.bits;
-    return found.symbol;
+  uint32_t peek_code() {
+    if (held_ < kCodeBitsMax) fill();
+    return static_cast<uint32_t>(hold_ >> (64 - kCodeBitsMax));
+  }
+  void skip(uint32_t bits) {
+    hold_ <<= bits;
+    held_ -= bits;
+  }
+  // These two need fill() first.
+  uint32_t take(uint32_t bits) {
+    const auto value = static_cast<uint32_t>(hold_ >> (64 - bits));
+    skip(bits);
+    return value;
   }
   size_t take_number(uint32_t symbol) {
     if (symbol < 4) return symbol;
@@ -208,25 +248,22 @@ class Reader {
     return (2 + symbol % 2) << rest | take(rest);
   }
   // What was taken is what there was, but for the zeros that fill the last byte.
-  bool at_end() const { return at_ == end_ && held_ / 8 == missing_; }
+  bool at_end() const { return taken_ - held_ / 8 == bytes_.size(); }
 
  private:
-  uint32_t ahead(uint32_t bits) {
-    if (held_ < bits) fill();
-    return static_cast<uint32_t>(hold_ >> (held_ - bits)) & ((1u << bits) - 1);
-  }
-  void fill() {
-    for (int i = 0; i < 4; ++i, held_ += 8) {
-      if (at_ == end_) ++missing_;
-      hold_ = hold_ << 8 | (at_ == end_ ? 0u : static_cast<uint8_t>(*at_++));
-    }
+  uint64_t next_word() const {
+    if (taken_ + 8 <= bytes_.size())
+      return __builtin_bswap64(load<uint64_t>(&bytes_[taken_], std::make_index_sequence<8>()));
+    uint64_t word = 0;
+    for (size_t at = taken_; at < bytes_.size(); ++at)
+      word |= uint64_t{static_cast<uint8_t>(bytes_[at])} << (56 - 8 * (at - taken_));
+    return word;
   }
 
-  const char* at_;
-  const char* const end_;
-  uint64_t hold_ = 0;
+  const std::string_view bytes_;
+  size_t taken_ = 0;   // bytes
+  uint64_t hold_ = 0;  // the next bit is the highest
   uint32_t held_ = 0;
-  uint32_t missing_ = 0;  // bytes behind the end, taken as zeros
 };
 
 // Writes the text into `out`, which has its size.
@@ -239,22 +276,31 @@ class Unpacker {
         end_(begin_ + out.size()) {}
 
   bool run() {
-    for (char last = '\0'; at_ < end_; last = at_[-1]) {
-      const uint32_t symbol = reader_.take(alphabet_after(last));
+    for (uint32_t context = 0; at_ < end_;) {
+      const uint32_t entry = kSymbolTable.entries[context << kCodeBitsMax | reader_.peek_code()];
+      reader_.skip(entry & SymbolTable::kBitsMask);
+      const uint32_t symbol = entry >> SymbolTable::kSymbolShift & SymbolTable::kSymbolMask;
       if (symbol < kOtherByte) {
         *at_++ = static_cast<char>(' ' + symbol);
-      } else if (symbol == kOtherByte) {
+        context = entry >> SymbolTable::kContextShift;
+        continue;
+      }
+      reader_.fill();
+      if (symbol == kOtherByte) {
         *at_++ = static_cast<char>(reader_.take(8));
       } else if (!copy(reader_.take_number(symbol - kFirstLength) + kMatchBytesMin)) {
         return false;
       }
+      context = context_after(at_[-1]);
     }
     return reader_.at_end();
   }
 
  private:
   bool copy(size_t bytes) {
-    const size_t distance = reader_.take_number(reader_.take(kDistances)) + 1;
+    const Alphabet::Found found = kDistances.found[reader_.peek_code()];
+    reader_.skip(found.bits);
+    const size_t distance = reader_.take_number(found.symbol) + 1;
     const size_t written = static_cast<size_t>(at_ - begin_);
     if (bytes > static_cast<size_t>(end_ - at_)) return false;
     const char* from = at_ - std::min(distance, written);
@@ -322,7 +368,8 @@ std::string pack(std::string_view text) {
   return out;
 }
 
-Result<> unpack(std::string& text) {
+// Flattened, so that the state of the reader stays in registers.
+[[gnu::flatten]] Result<> unpack(std::string& text) {
   if (!is_packed(text)) return damaged();
   const auto byte = [&text](size_t at) { return size_t{static_cast<uint8_t>(text[at])}; };
   std::string out(byte(1) | byte(2) << 8, '\0');
