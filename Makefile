@@ -21,6 +21,7 @@
 #   make kubectl-tests     only the kubectl cases
 #   make mbedtls3-tests    only the TLS tests with mbedTLS 3.6, which Buildroot and Yocto ship
 #   make image-tests       only the tests that pull images
+#   make cri-test          the Pod cases against Debian's containerd (CASES="a b": those cases)
 #   make budget            only sizes and memory, against tools/budgets.txt
 #   make golden            rewrite the golden files after an intended change (ROOM=x: of one module); review the diff
 #
@@ -135,6 +136,10 @@ mbedtls3-tests: configure
 musl-test: deps
 	@tests/musl/run.sh $(CASES)
 .PHONY: musl-test
+
+cri-test: coracle
+	@tests/cri/run.sh $(BUILD) $(CASES)
+.PHONY: cri-test
 
 image-tests: coracle
 	@tests/images/run.sh $(BUILD)

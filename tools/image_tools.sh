@@ -5,6 +5,7 @@
 #   image_tools.sh        bin/: docker-registry, skopeo, umoci, buildah, tinyproxy, zstd
 #                         rootfs/: nginx and mosquitto with all that they depend on
 #   image_tools.sh peers  bin/: also containerd, ctr and runc
+#   image_tools.sh peers cni  also host/usr/lib/cni, which containerd's CRI service needs
 set -euo pipefail
 cd "$(dirname "$0")/.."
 top=$PWD/build/image-tools
@@ -52,6 +53,8 @@ obtain_peers() {
   unpack "$top/host" /var/lib/dpkg/status containerd runc
   wrap containerd containerd-shim-runc-v2 ctr runc
 }
+
+obtain_cni() { unpack "$top/host" /var/lib/dpkg/status containernetworking-plugins; }
 
 for part in tools "$@"; do
   [ ! -e "$top/$part.complete" ] || continue

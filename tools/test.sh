@@ -55,6 +55,7 @@ wait
 {
   run_suite kubectl tests/kubectl/run.sh "$build"
   run_suite images tests/images/run.sh "$build"
+  run_suite cri tests/cri/run.sh "$build" a-runtime-that-dies-restarts-no-pod images-are-pulled-with-credentials
 } &
 first=$!
 {
@@ -82,7 +83,7 @@ step boot tests/boot/run.sh "$build" an-x86-64-board-runs-pods-and-shuts-down
 step docs tests/docs/run.sh "$build"
 
 show_suite check $check
-for name in kubectl images; do show_suite $name $first; done
+for name in kubectl images cri; do show_suite $name $first; done
 for name in cluster conformance history; do show_suite $name $second; done
 
 if [ "$report_failed" != 0 ]; then  # Once more for those who see only the end: what failed, with its last lines.

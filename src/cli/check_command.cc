@@ -13,6 +13,7 @@
 #include "cli/trial_container.h"
 #include "control/runtime_version.h"
 #include "json/tree.h"
+#include "node/cri/runtime_choice.h"
 #include "port/linux/check/data_disk_check.h"
 #include "port/linux/check/kernel_check.h"
 #include "port/linux/check/time_width.h"
@@ -96,6 +97,18 @@ void check_container(const Config& config,
        ran ? "" : "check coracle-shim and crun, and that data-dir is not mounted with noexec"});
 }
 
+Finding check_cri_socket(port::Disk& disk, const std::string& endpoint) {
+  const Result<std::string> path = node::parse_runtime_endpoint(endpoint);
+  const Result<port::FileStat> found = path ? disk.stat(*path) : path.error();
+  const bool is_socket = found && found->type == port::FileType::kSocket;
+  return {"CRI socket",
+          "",
+          true,
+          is_socket,
+          found ? endpoint : found.error().message,
+          is_socket ? "" : "start the runtime, or correct container-runtime-endpoint"};
+}
+
 std::vector<Finding> check_machine(const Config& config) {
   port_linux::RealDisk disk;
   const std::string directory = existing_directory(disk, config.data_dir);
@@ -103,6 +116,11 @@ std::vector<Finding> check_machine(const Config& config) {
     return {port_linux::check_writable(directory), port_linux::check_persistent(directory)};
   // First, because its probes are forks of a process without threads.
   std::vector<Finding> findings = check_kernel_and_disk(directory);
+  if (!config.container_runtime_endpoint.empty()) {
+    findings.push_back(check_cri_socket(disk, config.container_runtime_endpoint));
+    check_host_network(config, findings);
+    return findings;
+  }
   const Result<std::string> found = port_linux::find_program("crun");
   const std::string crun = config.crun.empty() && found ? *found : config.crun;
   if (sizeof(void*) < sizeof(int64_t)) findings.push_back(port_linux::check_time_width({crun}));

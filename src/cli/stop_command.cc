@@ -13,10 +13,13 @@
 #include "cli/cli.h"
 #include "cli/supervisor_command.h"
 #include "control/stop_control.h"
+#include "node/cri/cri_runtime.h"
+#include "node/cri/runtime_choice.h"
 #include "node/network/peer_tunnel.h"
 #include "node/pod/detached_pod.h"
 #include "node/runtime/links.h"
 #include "port/linux/machine.h"
+#include "port/linux/sandbox/host_namespaces.h"
 #include "port/linux/service/pid_file_owner.h"
 
 namespace coracle::cli {
@@ -65,8 +68,12 @@ class DetachedPods final : node::StoppablePods, node::ShutdownListener, port::Al
  public:
   DetachedPods(port_linux::Machine& machine, const Config& config) : machine_(machine) {
     const std::string directory = config.data_dir + "/pods";
+    const std::string socket = node::recorded_runtime_socket(machine.disk(), config.run_dir);
+    if (!socket.empty())
+      cri_.emplace(node::CriPorts{machine.clock(), machine.disk(), machine.network(), host_},
+                   socket, config.run_dir);
     const node::DetachedPodPorts ports{machine.clock(), machine.disk(), machine.network(),
-                                       machine.random(), machine.sandboxes()};
+                                       machine.random(), cri_ ? *cri_ : machine.sandboxes()};
     const auto uids = machine.disk().list(directory);
     for (const std::string& uid : uids ? *uids : std::vector<std::string>())
       pods_.push_back(std::make_unique<node::DetachedPod>(ports, join({directory, "/", uid}),
@@ -85,6 +92,8 @@ class DetachedPods final : node::StoppablePods, node::ShutdownListener, port::Al
     const std::unique_ptr<port::Timer> timer = machine_.clock().timer(*this);
     timer->arm(machine_.clock().now());
     machine_.run();
+    if (!are_gone() && cri_ && !cri_->is_connected())
+      return fail(Code::kUnavailable, "cannot stop the Pods: " + cri_->problem());
     if (!are_gone())
       return fail(Code::kUnavailable,
                   "cannot stop all Pods: some did not exit within 20 s; run the command again");
@@ -106,6 +115,8 @@ class DetachedPods final : node::StoppablePods, node::ShutdownListener, port::Al
   bool are_gone() const { return std::ranges::none_of(pods_, &node::DetachedPod::has_sandbox); }
 
   port_linux::Machine& machine_;
+  port_linux::RealHostNamespaces host_{machine_.network()};
+  std::optional<node::CriRuntime> cri_;
   std::vector<std::unique_ptr<node::DetachedPod>> pods_;
   Mono give_up_at_;
 };
@@ -168,6 +179,7 @@ Result<int> run_stop(const Arguments& arguments) {
   DetachedPods left(machine, config);
   const uint64_t stopped =
       by_daemon.value_or(0) + TRY(left.stop(by_daemon ? std::min(grace, kLeftoverGrace) : grace));
+  node::forget_runtime_choice(machine.disk(), config.run_dir);
   if (stopped > 0) print(join({std::to_string(stopped), " pods stopped\n"}));
   if (!had_daemon) return had_daemon.error();
   // A server without a node agent needs no root, and has put nothing into the kernel.

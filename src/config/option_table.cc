@@ -242,6 +242,10 @@ constexpr Option kOptions[] = {
         .flag_only()
         .computed_default("the platform of this machine")
         .help("with load and unpack: platform to select, such as linux/arm/v7"),
+    OptionRow("container-runtime-endpoint", "URL", &Config::container_runtime_endpoint)
+        .of(kDaemons | kCheck)
+        .help("run Pods in this CRI runtime instead of crun, such as "
+              "unix:///run/containerd/containerd.sock"),
     OptionRow("crun", "FILE", &Config::crun)
         .of(kDaemons | kCheck)
         .computed_default("crun in PATH")

@@ -9,6 +9,8 @@
 #include "config/node_taints.h"
 #include "config/pod_settings.h"
 #include "control/runtime_version.h"
+#include "daemon/cri_components.h"
+#include "node/cri/runtime_choice.h"
 
 namespace coracle::daemon {
 
@@ -36,6 +38,16 @@ NodeSide::NodeSide(port_linux::Machine& machine, const Config& config, port::Lan
       unpack_lane_(unpack_lane),
       runtime_version_(control::runtime_version(machine, config.crun, config.data_dir)) {}
 
+NodeSide::~NodeSide() = default;
+
+Result<> NodeSide::choose_runtime() {
+  const std::string socket = TRY(node::parse_runtime_endpoint(config_.container_runtime_endpoint));
+  TRY(node::record_runtime_choice(machine_.disk(), config_.data_dir, config_.run_dir, socket));
+  if (!socket.empty())
+    cri_ = std::make_unique<CriComponents>(machine_, config_, socket, unpack_lane_);
+  return {};
+}
+
 // A kernel without IPv6 serves what its cluster has of IPv4.
 Layout NodeSide::as_served(const Layout& layout) const {
   Layout served = layout;
@@ -61,14 +73,21 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
         "daemon: the IP families of this node's Pod CIDRs differ from cluster-cidr, which changed "
         "after the node registered",
         kv("pods", layout.node_cidr.text()), kv("cluster-cidr", layout.cluster_cidr.text()));
-  const node::AgentPorts ports{machine_.clock(),   machine_.disk(),      machine_.random(),
-                               machine_.links(),   machine_.sandboxes(), unpack_lane_,
+  TRY(choose_runtime());
+  port::Sandboxes& sandboxes = cri_ ? cri_->runtime : machine_.sandboxes();
+  const node::AgentPorts ports{machine_.clock(),   machine_.disk(),   machine_.random(),
+                               machine_.links(),   sandboxes,         unpack_lane_,
                                machine_.network(), machine_.workers()};
   node::AgentOptions chosen = TRY(options(layout, role));
   chosen.runtime = &crun_;
+  if (cri_) chosen.cri = &cri_->runtime;
   chosen.monitor_data_disk = true;
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   agent_ = std::make_unique<node::Agent>(clients.node, ports, std::move(chosen));
+  if (cri_) {
+    agent_->images().use_runtime(cri_->images);
+    cri_->runtime.serve_node(cri_->images, *agent_);
+  }
   TRY(network_->start(clients.node, clients.proxy, clients.policy_peers, clients.health, *agent_));
   return agent_->start().with("cannot start the node agent");
 }

@@ -17,6 +17,8 @@
 
 namespace coracle::daemon {
 
+struct CriComponents;
+
 struct NodeClients {
   api::Client& node;          // acts as system:node:<name>
   api::Client& proxy;         // reads Services and NetworkPolicies
@@ -33,6 +35,7 @@ class NodeSide final {
  public:
   // Before the machine runs: it may run it, to ask the runtime for its version.
   NodeSide(port_linux::Machine& machine, const Config& config, port::Lane& unpack_lane);
+  ~NodeSide();
 
   // The bridge first: it carries the address that pods reach the API at.
   Result<> set_up_links(const Layout& layout);
@@ -42,6 +45,7 @@ class NodeSide final {
   node::Agent* agent() { return agent_.get(); }
 
  private:
+  Result<> choose_runtime();
   Layout as_served(const Layout& layout) const;
   Result<node::AgentOptions> options(const Layout& layout, NodeRole role) const;
 
@@ -50,6 +54,7 @@ class NodeSide final {
   port::Lane& unpack_lane_;
   const std::string runtime_version_;
   port_linux::Crun crun_{config_.crun};
+  std::unique_ptr<CriComponents> cri_;
   std::unique_ptr<NodeNetwork> network_;
   std::unique_ptr<node::Agent> agent_;
 };

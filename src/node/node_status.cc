@@ -5,6 +5,7 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "node/cri/cri_runtime.h"
 #include "node/network/pod_network.h"
 
 namespace coracle::node {
@@ -63,6 +64,8 @@ void put_conditions(json::Node status, json::Node stored, const NodeFacts& facts
   if (!facts.network_problem.empty())
     ready = {"Ready", false, "KubeletNotReady",
              join({"container runtime network not ready: ", facts.network_problem})};
+  if (const CriRuntime* cri = facts.options.cri; cri != nullptr && !cri->problem().empty())
+    ready = {"Ready", false, "KubeletNotReady", cri->problem()};
   if (!facts.problem.message.empty())
     ready = {"Ready", false, facts.problem.reason, facts.problem.message};
   put_condition(list, stored, ready, facts.now);
@@ -122,9 +125,12 @@ void put_node_info(json::Node status, const NodeFacts& facts) {
   const json::Node at = status.object("nodeInfo");
   at.set("architecture", architecture());
   at.set("bootID", machine.boot_id);
-  at.set("containerRuntimeVersion",
-         join({"crun://",
-               facts.options.runtime_version.empty() ? "unknown" : facts.options.runtime_version}));
+  const std::string& crun = facts.options.runtime_version;
+  const CriRuntime* cri = facts.options.cri;
+  if (cri == nullptr)
+    at.set("containerRuntimeVersion", join({"crun://", crun.empty() ? "unknown" : crun}));
+  else if (!cri->version().empty() || !at["containerRuntimeVersion"])
+    at.set("containerRuntimeVersion", cri->version());
   at.set("kernelVersion", machine.kernel_version);
   at.set("kubeProxyVersion", "");
   at.set("kubeletVersion", facts.options.kubelet_version);

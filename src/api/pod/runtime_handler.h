@@ -7,7 +7,7 @@
 
 namespace coracle::api {
 
-// Annotation of a Pod whose RuntimeClass names a runtime that nodes do not have: its node says so.
+// Annotation of a Pod whose RuntimeClass names a handler other than the default runtime.
 inline constexpr std::string_view kRuntimeHandler = "coracle.io/runtime-handler";
 
 // For a Pod that Coracle's admission has not seen: the name of its RuntimeClass counts as the

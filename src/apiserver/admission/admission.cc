@@ -134,7 +134,7 @@ constexpr AdmissionRule kRules[] = {
     {"ServiceAccount", &api::kPod, true, false, admit_service_account},
     {"DefaultTolerationSeconds", &api::kPod, true, true, admit_tolerations},
     {"Priority", &api::kPod, true, true, admit_priority},
-    {"RuntimeClass", &api::kPod, true, false, admit_runtime_class},
+    {"RuntimeClass", &api::kPod, true, true, admit_runtime_class},
     {"PodTopologyLabels", &api::kPod, true, false, admit_topology},
     {"DefaultIngressClass", &api::kIngress, true, false, admit_ingress_class},
     {"NodeRestriction", nullptr, true, true, admit_node_write},

@@ -180,8 +180,16 @@ Result<> admit_tolerations(Parts&, Request& request) {
   return {};
 }
 
-// plugin/pkg/admission/runtimeclass. There is one runtime, by its own name or by runc's.
+// plugin/pkg/admission/runtimeclass. The handlers crun and runc mean a node's default runtime.
 Result<> admit_runtime_class(Parts& parts, Request& request) {
+  // Only the RuntimeClass chooses the handler, so no client may set or remove its annotation.
+  if (request.object["spec"]["runtimeClassName"]) {
+    const json::Node chosen = request.old["metadata"]["annotations"][api::kRuntimeHandler];
+    const json::Node metadata = request.object["metadata"];
+    (chosen ? metadata.object("annotations") : metadata["annotations"])
+        .set(api::kRuntimeHandler, chosen);
+  }
+  if (!request.creating()) return {};
   const json::Node spec = request.object["spec"];
   const std::string_view name = spec["runtimeClassName"].string();
   if (name.empty())
@@ -193,7 +201,7 @@ Result<> admit_runtime_class(Parts& parts, Request& request) {
   json::Tree tree;
   const json::Node runtime = stored->parse(tree);
   const std::string_view handler = runtime["handler"].string();
-  // Nodes do not read RuntimeClasses: what they cannot run is told by the Pod.
+  // Nodes do not read RuntimeClasses: the Pod tells them the handler.
   if (handler != "crun" && handler != "runc")
     request.object["metadata"].object("annotations").set(api::kRuntimeHandler, handler);
   const json::Node overhead = runtime["overhead"]["podFixed"];

@@ -6,6 +6,7 @@
 #include "api/pod/runtime_handler.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/cri/cri_pod.h"
 #include "node/image/stop_signal.h"
 #include "node/log_links.h"
 #include "node/network/pod_network.h"
@@ -77,7 +78,7 @@ bool PodActor::create_sandbox(json::Node pod) {
     return true;
   }
   const std::string_view handler = pod["metadata"]["annotations"][api::kRuntimeHandler].string();
-  if (!handler.empty()) {
+  if (!handler.empty() && around_.options.cri == nullptr) {
     fail_sandbox("FailedCreatePodSandBox", join({"Failed to create pod sandbox: no runtime for \"",
                                                  handler, "\" is configured"}));
     return true;
@@ -143,6 +144,7 @@ bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> m
   Result<> made = prepare_sandbox_directory(
       disk, {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)});
   if (made) made = disk.make_directories(shm_path(around_, record_.uid), 0755);
+  if (made && around_.options.cri) made = prepare_cri_sandbox(around_, pod, record_, options);
   if (!made) {
     fail_sandbox("FailedCreatePodSandBox",
                  join({"Failed to create pod sandbox: ", made.error().message}));

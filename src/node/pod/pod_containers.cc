@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/cri/cri_pod.h"
 #include "node/log_reader.h"
 #include "node/pod/pod_actor.h"
 #include "node/pod/restart_rules.h"
@@ -32,6 +33,7 @@ void PodActor::on_container(const port::ContainerRecord& now) {
     if (state.id() != now.id) continue;
     if (!state.alive())
       break;  // known to be over: the shim was asked to forget it and did not hear
+    locate_cri_container(around_, record_, state);
     if (now.phase == port::ContainerPhase::kRunning) return container_running(i, now);
     if (now.phase == port::ContainerPhase::kStarting) return;
     container_over(i, now);
@@ -77,6 +79,7 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
   const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
   Termination end;
   end.attempt = state.attempt;
+  end.runtime_id = state.runtime_id;
   end.started = now.started.ns != 0 ? now.started : state.started;
   end.finished = now.finished.ns != 0 ? now.finished : around_.ports.clock.wall();
   const std::vector<ContainerSpec> specs = containers_of(pod);
@@ -91,7 +94,9 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
     const bool failed = now.exit_code != 0;
     // Read before the runtime removes the control group.
     const bool oom =
-        failed && around_.cgroups.had_oom_kill(around_.cgroups.container_path(record_.uid, now.id));
+        failed &&
+        (around_.cgroups.had_oom_kill(around_.cgroups.container_path(record_.uid, now.id)) ||
+         was_oom_killed_in_cri(around_, record_.uid, now.id));
     end.reason = oom ? "OOMKilled" : failed ? "Error" : "Completed";
     if (index < specs.size()) end.message = termination_message(specs[index], state, failed);
   }
@@ -269,9 +274,9 @@ void PodActor::on_probe(size_t container, ProbeType type, bool healthy) {
   schedule();
   json::Tree tree;
   const json::Node pod = pod_->parse(tree);
-  // crun cannot run a command meanwhile, which says nothing about the container.
-  if (!healthy && around_.host.disk_blocks_callers() && !state.stopped_at &&
-      containers_of(pod)[container].node[probe_field(type)]["exec"]) {
+  // The runtime cannot run a command meanwhile, which says nothing about the container.
+  if (!healthy && (around_.host.disk_blocks_callers() || is_cri_down(around_)) &&
+      !state.stopped_at && containers_of(pod)[container].node[probe_field(type)]["exec"]) {
     stop_probes(container);
     start_probes(container, pod);
   } else if (type == ProbeType::kReadiness) {

@@ -112,6 +112,7 @@ void write_termination(json::Writer& out, std::string_view name, const Terminati
   out.member("message", std::string_view(end.message));
   out.member("started", std::string_view(rfc3339_nano(end.started)));
   out.member("finished", std::string_view(rfc3339_nano(end.finished)));
+  if (!end.runtime_id.empty()) out.member("runtimeID", std::string_view(end.runtime_id));
   out.end_object();
 }
 
@@ -131,6 +132,7 @@ void write_state(json::Writer& out, const ContainerState& state) {
   if (state.recursive_read_only) out.member("recursiveReadOnly", true);
   out.member("started", std::string_view(rfc3339_nano(state.started)));
   out.member("pid", state.pid);
+  if (!state.runtime_id.empty()) out.member("runtimeID", std::string_view(state.runtime_id));
   out.member("backOffMs", state.back_off.ms());
   out.member("startProbed", state.start_probed);
   if (state.again) out.member("again", true);
@@ -154,6 +156,7 @@ std::optional<Termination> read_termination(json::Node from) {
   end.message = from["message"].string();
   end.started = read_time(from["started"]);
   end.finished = read_time(from["finished"]);
+  end.runtime_id = from["runtimeID"].string();
   return end;
 }
 
@@ -175,6 +178,7 @@ ContainerState read_state(json::Node from) {
   state.recursive_read_only = from["recursiveReadOnly"].boolean();
   state.started = read_time(from["started"]);
   state.pid = from["pid"].integer();
+  state.runtime_id = from["runtimeID"].string();
   state.back_off = milliseconds(from["backOffMs"].integer());
   state.start_probed = from["startProbed"].boolean();
   state.again = from["again"].boolean();

@@ -74,6 +74,13 @@ Waiting waiting_of(json::Node pod, const PodRecord& record, const ContainerState
 
 namespace {
 
+// `of` is a ContainerState or a Termination.
+template <class Attempt>
+std::string container_url(const PodRecord& record, const ContainerState& state, const Attempt& of) {
+  if (!of.runtime_id.empty()) return of.runtime_id;
+  return join({"crun://", container_id(record, state, of.attempt)});
+}
+
 void put_termination(json::Node into,
                      const PodRecord& record,
                      const ContainerState& state,
@@ -84,7 +91,7 @@ void put_termination(json::Node into,
   if (!end.message.empty()) at.set("message", end.message);
   at.set("startedAt", rfc3339(end.started));
   at.set("finishedAt", rfc3339(end.finished));
-  at.set("containerID", join({"crun://", container_id(record, state, end.attempt)}));
+  at.set("containerID", container_url(record, state, end));
 }
 
 void put_state(json::Node into, json::Node pod, const PodRecord& record, const ContainerState& at) {
@@ -155,9 +162,9 @@ void put_container(json::Node list,
   row.set("imageID", at.image_ref.empty() ? at.image_id : at.image_ref);
   const bool was_made = at.run != RunState::kWaiting && at.run != RunState::kStarting;
   if (was_made)
-    row.set("containerID", join({"crun://", container_id(context.record, at, at.attempt)}));
+    row.set("containerID", container_url(context.record, at, at));
   else if (at.before)
-    row.set("containerID", join({"crun://", container_id(context.record, at, at.before->attempt)}));
+    row.set("containerID", container_url(context.record, at, *at.before));
   row.set("started", at.run == RunState::kRunning && at.start_probed);
   put_resources(row, spec, at);
   put_mounts(row, spec.node, at);

@@ -26,6 +26,11 @@ uint64_t counter(std::string_view text, std::string_view key) {
   return 0;
 }
 
+// Without the attempt: a container's next attempt takes the place of the one before.
+std::string container_key(std::string_view uid, std::string_view container) {
+  return join({uid, "/", container.substr(0, container.rfind('-'))});
+}
+
 }  // namespace
 
 Cgroups::Cgroups(port::Disk& disk, std::string mount, std::string parent)
@@ -153,7 +158,12 @@ std::string Cgroups::pod_path(std::string_view uid) const {
 }
 
 std::string Cgroups::container_path(std::string_view uid, std::string_view container) const {
-  return join({pod_path(uid), "/", container});
+  const auto named = container_groups_.find(container_key(uid, container));
+  return join({pod_path(uid), "/", named == container_groups_.end() ? container : named->second});
+}
+
+void Cgroups::name_container(std::string_view uid, std::string_view container, std::string group) {
+  container_groups_[container_key(uid, container)] = std::move(group);
 }
 
 bool Cgroups::had_oom_kill(const std::string& path) const {
@@ -219,6 +229,8 @@ std::vector<std::string> Cgroups::roots() const {
 
 void Cgroups::remove_pod(std::string_view uid) {
   const std::string group = pod_path(uid);
+  std::erase_if(container_groups_,
+                [uid](const auto& entry) { return entry.first.starts_with(uid); });
   if (pods_.erase(std::string(uid)) > 0) update_burstable();
   for (const std::string& root : roots()) {
     const std::string pod = root + group;

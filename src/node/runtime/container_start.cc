@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/sort.h"
+#include "node/cri/cri_pod.h"
 #include "node/image/lower_directories.h"
 #include "node/log_links.h"
 #include "node/pod/environment.h"
@@ -376,7 +377,7 @@ Result<> Starter::write_bundle(const std::string& directory,
 }  // namespace
 
 Result<PreparedContainer> prepare_container(const StartContext& context) {
-  return Starter(context).run();
+  return context.around.options.cri ? prepare_cri_container(context) : Starter(context).run();
 }
 
 Result<> write_pod_files(Surroundings& around,

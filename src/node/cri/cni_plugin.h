@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A CRI runtime creates no sandbox without a CNI plugin that reports an address. Ours only reports
+// the one that the agent has chosen. The agent connects the namespace afterwards, as for crun, so
+// that NetworkPolicy is in force before the Pod's first packet.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "json/tree.h"
+#include "port/disk.h"
+#include "port/links.h"
+
+namespace coracle::node {
+
+// `settings` is the member "cni" of containerd's configuration; without it CNI's default
+// directories are used. Files that are up to date are not written.
+Result<> install_cni_plugin(port::Disk& disk,
+                            json::Node settings,
+                            const std::string& run_directory);
+
+// What the plugin will answer for a Pod.
+Result<> save_cni_result(port::Disk& disk,
+                         const std::string& pod_run_directory,
+                         const std::vector<port::PodAddress>& addresses);
+
+}  // namespace coracle::node

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Calls of CRI v1. Field numbers in this folder are those of k8s.io/cri-api's api.proto.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/bytes.h"
+#include "grpc/client.h"
+#include "port/disk.h"
+#include "port/host_namespaces.h"
+
+namespace coracle::node {
+
+struct CriPorts {
+  port::Clock& clock;
+  port::Disk& disk;
+  port::Network& network;
+  port::HostNamespaces& host;
+};
+
+using CriCall = std::unique_ptr<grpc::Call>;
+
+inline constexpr Duration kCriTimeout = minutes(2);  // the kubelet's runtimeRequestTimeout
+
+// Labels of sandboxes and containers. The first one tells this node's from those of other clients.
+inline constexpr std::string_view kOwnerLabel = "coracle.io/run-directory";
+inline constexpr std::string_view kPodUidLabel = "io.kubernetes.pod.uid";
+inline constexpr std::string_view kPodIpLabel = "coracle.io/pod-ip";  // empty with hostNetwork
+inline constexpr std::string_view kContainerLabel = "coracle.io/container";  // "<name>-<attempt>"
+inline constexpr std::string_view kTerminalLabel = "coracle.io/tty";
+
+// The encoded RunPodSandboxRequest in a sandbox's directory, and the ContainerConfig in a bundle.
+inline constexpr const char* kSandboxRequestFile = "/cri-sandbox.pb";
+inline constexpr const char* kContainerConfigFile = "/cri-container.pb";
+
+// Whether the runtime may have carried out a call that failed.
+inline bool is_outcome_unknown(const grpc::Status& status) {
+  return status.code == grpc::StatusCode::kUnavailable ||
+         status.code == grpc::StatusCode::kDeadlineExceeded ||
+         status.code == grpc::StatusCode::kCanceled;
+}
+
+class CriClient {
+ public:
+  CriClient(const CriPorts& ports, const std::string& socket, grpc::ChannelListener& listener)
+      : channel_(ports.clock, ports.network, {.server = {socket, 0}, .listener = &listener}) {}
+
+  template <class Done>
+  CriCall runtime(std::string_view method,
+                  const grpc::Writer& request,
+                  Done done,
+                  Duration timeout = kCriTimeout) {
+    return channel_.call(join({"/runtime.v1.RuntimeService/", method}), request, timeout,
+                         std::move(done));
+  }
+  template <class Done>
+  CriCall images(std::string_view method,
+                 const grpc::Writer& request,
+                 Done done,
+                 Duration timeout = kCriTimeout) {
+    return channel_.call(join({"/runtime.v1.ImageService/", method}), request, timeout,
+                         std::move(done));
+  }
+
+ private:
+  grpc::Channel channel_;
+};
+
+}  // namespace coracle::node

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/cri/cri_commands.h"
+
+#include "http/url.h"
+#include "json/tree.h"
+#include "node/cri/spdy_client.h"
+
+namespace coracle::node {
+
+namespace {
+
+constexpr size_t kUpgradeHeadBytesMax = size_t{16} << 10;
+constexpr size_t kStatusBytesMax = size_t{1} << 20;  // it quotes the command
+
+class SyncCommand final : public port::Command {
+ public:
+  explicit SyncCommand(CriCall call) : call_(std::move(call)) {}
+  void send(std::string) override {}
+  void close_input() override {}
+  size_t queued() const override { return 0; }
+  void resize(uint16_t, uint16_t) override {}
+  void pause_output(bool) override {}
+
+ private:
+  CriCall call_;
+};
+
+grpc::Writer command_request(const CriCommand& command) {
+  grpc::Writer request;
+  request.text(1, command.runtime_id);
+  for (const std::string& word : command.words)
+    request.item(2, word);
+  return request;
+}
+
+// The Status object that ends a session of v4.channel.k8s.io.
+port::CommandEnd command_end(json::Node status) {
+  if (status["status"].string() == "Success") return {};
+  for (const json::Node cause : status["details"]["causes"]) {
+    if (cause["reason"].string() == "ExitCode")
+      return {true, static_cast<int>(parse_signed(cause["message"].string()).value_or(1)), {}};
+  }
+  // The session that reports this failure adds the prefix again.
+  constexpr std::string_view kPrefix =
+      "Internal error occurred: error executing command in container: ";
+  std::string_view message = status["message"].string();
+  if (message.starts_with(kPrefix)) message.remove_prefix(kPrefix.size());
+  return {false, 0, std::string(message)};
+}
+
+// It speaks SPDY because the WebSocket protocols of containerd 1.6 cannot close stdin.
+class StreamingCommand final : public port::Command, port::StreamEvents, SpdyClientEvents {
+ public:
+  StreamingCommand(CriClient& client,
+                   port::Network& network,
+                   const CriCommand& command,
+                   port::CommandEvents& events);
+
+  void send(std::string bytes) override;
+  void close_input() override;
+  size_t queued() const override { return unsent_.size() + (stream_ ? stream_->queued() : 0); }
+  void resize(uint16_t columns, uint16_t rows) override;
+  void pause_output(bool paused) override;
+
+ private:
+  enum StreamId : uint32_t { kStatus = 1, kStdin = 3, kStdout = 5, kStderr = 7, kResize = 9 };
+  void connect(port::Network& network, std::string_view location);
+  void on_connected() override { stream_->send(std::exchange(upgrade_, {})); }
+  void on_bytes(std::string_view bytes) override;
+  void on_drained() override { events_.on_input_taken(); }
+  void on_closed(std::string_view why) override;
+  void open_streams();
+  void on_stream_accepted() override;
+  void on_stream_data(uint32_t stream, std::string_view bytes) override;
+  void on_frame_out(std::string frame) override { stream_->send(std::move(frame)); }
+  void write(const std::string& frames);
+  void finish(const port::CommandEnd& end);
+
+  port::CommandEvents& events_;
+  const bool has_input_;
+  const bool has_terminal_;
+  CriCall call_;
+  std::unique_ptr<port::Stream> stream_;
+  SpdyClient spdy_{*this};
+  std::string upgrade_;  // the request, and then the head of the response
+  std::string unsent_;   // frames that wait until the server has accepted all streams
+  std::string status_;
+  size_t unaccepted_ = 0;
+  bool is_upgraded_ = false;
+  bool is_paused_ = false;
+  bool is_over_ = false;
+};
+
+StreamingCommand::StreamingCommand(CriClient& client,
+                                   port::Network& network,
+                                   const CriCommand& command,
+                                   port::CommandEvents& events)
+    : events_(events),
+      has_input_(command.input),
+      has_terminal_(command.terminal) {
+  grpc::Writer request = command_request(command);
+  const bool is_attach = command.words.empty();
+  if (is_attach)  // stdin, tty, stdout, stderr
+    request.flag(2, has_input_).flag(3, has_terminal_).flag(4, true).flag(5, !has_terminal_);
+  else  // tty, stdin, stdout, stderr
+    request.flag(3, has_terminal_).flag(4, has_input_).flag(5, true).flag(6, !has_terminal_);
+  call_ = client.runtime(is_attach ? "Attach" : "Exec", request,
+                         [this, &network](const grpc::Status& status, grpc::Message reply) {
+                           if (!status.ok()) return finish({false, 0, status.text()});
+                           connect(network, reply.text(1));
+                         });
+}
+
+void StreamingCommand::connect(port::Network& network, std::string_view location) {
+  const Result<http::Url> url = http::parse_url(location);
+  if (!url || url->tls)
+    return finish({false, 0, "the runtime's streaming server must use plain HTTP, not TLS"});
+  upgrade_ = join({"POST ", url->target, " HTTP/1.1\r\nHost: ", url->authority(),
+                   "\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\nContent-Length: 0\r\n",
+                   "X-Stream-Protocol-Version: v4.channel.k8s.io\r\n\r\n"});
+  stream_ = network.connect({url->host, url->port}, *this);
+  stream_->pause_reading(is_paused_);
+}
+
+void StreamingCommand::on_bytes(std::string_view bytes) {
+  std::string received;
+  if (!is_upgraded_) {
+    upgrade_ += bytes;
+    const size_t end = upgrade_.find("\r\n\r\n");
+    if (end == std::string::npos && upgrade_.size() < kUpgradeHeadBytesMax) return;
+    if (end == std::string::npos || !upgrade_.starts_with("HTTP/1.1 101"))
+      return finish(
+          {false, 0,
+           "the runtime's streaming server answered " + upgrade_.substr(0, upgrade_.find('\r'))});
+    received.swap(upgrade_);
+    bytes = std::string_view(received).substr(end + 4);
+    open_streams();
+  }
+  if (!spdy_.receive(bytes)) return finish({false, 0, "the runtime sent an invalid SPDY frame"});
+  if (status_.empty()) return;
+  json::Tree tree;
+  if (const Result<json::Node> status = tree.parse(status_)) finish(command_end(*status));
+}
+
+void StreamingCommand::open_streams() {
+  is_upgraded_ = true;
+  const auto open = [this](StreamId id, std::string_view type) {
+    ++unaccepted_;
+    stream_->send(spdy_.open_stream(id, "streamtype", type));
+  };
+  open(kStatus, "error");
+  if (has_input_) open(kStdin, "stdin");
+  open(kStdout, "stdout");
+  if (has_terminal_)
+    open(kResize, "resize");
+  else
+    open(kStderr, "stderr");
+}
+
+void StreamingCommand::on_stream_accepted() {
+  if (unaccepted_ == 0 || --unaccepted_ > 0 || unsent_.empty()) return;
+  stream_->send(std::exchange(unsent_, {}));
+  if (queued() == 0) events_.on_input_taken();
+}
+
+void StreamingCommand::on_stream_data(uint32_t stream, std::string_view bytes) {
+  if (stream == kStdout || stream == kStderr) events_.on_output(stream == kStderr, bytes);
+  if (stream == kStatus && status_.size() < kStatusBytesMax) status_ += bytes;
+}
+
+void StreamingCommand::on_closed(std::string_view why) {
+  finish({false, 0, join({"the connection to the runtime's streaming server ended: ", why})});
+}
+
+void StreamingCommand::finish(const port::CommandEnd& end) {
+  is_over_ = true;
+  unsent_.clear();
+  stream_.reset();
+  events_.on_command_over(end);
+}
+
+void StreamingCommand::write(const std::string& frames) {
+  if (is_over_) return;
+  if (is_upgraded_ && unaccepted_ == 0)
+    stream_->send(frames);
+  else
+    unsent_ += frames;
+}
+
+void StreamingCommand::send(std::string bytes) {
+  if (has_input_) write(SpdyClient::data_frames(kStdin, bytes));
+}
+
+void StreamingCommand::close_input() {
+  if (has_input_) write(SpdyClient::end_frame(kStdin));
+}
+
+void StreamingCommand::resize(uint16_t columns, uint16_t rows) {
+  if (!has_terminal_) return;
+  write(SpdyClient::data_frames(kResize, join({R"({"Width":)", std::to_string(columns),
+                                               R"(,"Height":)", std::to_string(rows), "}\n"})));
+}
+
+void StreamingCommand::pause_output(bool paused) {
+  is_paused_ = paused;
+  if (stream_ != nullptr) stream_->pause_reading(paused);
+}
+
+}  // namespace
+
+std::unique_ptr<port::Command> cri_exec_sync(CriClient& client,
+                                             const CriCommand& command,
+                                             port::CommandEvents& events) {
+  return std::make_unique<SyncCommand>(client.runtime(
+      "ExecSync", command_request(command),
+      [&events](const grpc::Status& status, grpc::Message reply) {
+        if (!status.ok()) return events.on_command_over({false, 0, status.text()});
+        events.on_output(false, reply.text(1));
+        events.on_output(true, reply.text(2));
+        events.on_command_over({true, static_cast<int>(reply.number(3)), {}});
+      },
+      Duration{}));
+}
+
+std::unique_ptr<port::Command> cri_stream(CriClient& client,
+                                          port::Network& network,
+                                          const CriCommand& command,
+                                          port::CommandEvents& events) {
+  return std::make_unique<StreamingCommand>(client, network, command, events);
+}
+
+}  // namespace coracle::node

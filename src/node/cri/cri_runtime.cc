@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/cri/cri_runtime.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "json/tree.h"
+#include "node/cri/cni_plugin.h"
+#include "node/cri/cri_images.h"
+#include "node/cri/cri_sandbox.h"
+#include "node/network/pod_network.h"
+
+namespace coracle::node {
+
+namespace {
+
+constexpr Duration kRelistPeriod = seconds(1);
+constexpr Duration kStatusPeriod = seconds(10);
+constexpr Duration kPollTimeout = seconds(30);  // a runtime that hangs counts as down after this
+
+// Of <data>/pods/<uid>/sandbox.
+std::string uid_of_directory(std::string_view directory) {
+  const std::vector<std::string_view> parts = split(directory, '/');
+  return std::string(parts[parts.size() - 2]);
+}
+
+}  // namespace
+
+CriRuntime::CriRuntime(const CriPorts& ports, const std::string& socket, std::string run_directory)
+    : ports_(ports),
+      socket_(socket),
+      run_directory_(std::move(run_directory)),
+      client_(ports, socket, *this),
+      timer_(ports.clock.timer(*this)) {
+  poll_within({});
+}
+
+void CriRuntime::serve_node(CriImages& images, NetworkedPods& node) {
+  images_ = &images;
+  node_ = &node;
+}
+
+// --- Sandboxes
+
+Result<std::unique_ptr<port::Sandbox>> CriRuntime::create(const port::SandboxOptions& options,
+                                                          port::SandboxEvents& events) {
+  const std::string uid = uid_of_directory(options.directory);
+  release_mounts(uid);
+  for (const port::SandboxMount& mount : options.mounts) {
+    // "bind" and "peer" prepare Bidirectional volumes in the shim's mount namespace.
+    Result<> made;
+    if (mount.type == "tmpfs")
+      made = ports_.host.mount_tmpfs(mount.target, mount.options);
+    else if (mount.type == "peer")
+      made = ports_.disk.remove_directory(mount.target);
+    else if (mount.type != "bind")
+      made = fail(Code::kBadRequest, mount.type + " mounts are not supported with a CRI runtime");
+    if (made) continue;
+    release_mounts(uid);
+    return made.error();
+  }
+  refresh_images();  // one may have been imported a moment ago
+  return add(std::make_unique<CriSandbox>(*this, uid, options.directory,
+                                          CriSandbox::Origin::kCreated, events));
+}
+
+Result<std::unique_ptr<port::Sandbox>> CriRuntime::adopt(const std::string& directory,
+                                                         port::SandboxEvents& events) {
+  return add(std::make_unique<CriSandbox>(*this, uid_of_directory(directory), directory,
+                                          CriSandbox::Origin::kAdopted, events));
+}
+
+std::unique_ptr<port::Sandbox> CriRuntime::add(std::unique_ptr<CriSandbox> sandbox) {
+  sandboxes_.push_back(sandbox.get());
+  poll_within(kRelistPeriod);
+  return sandbox;
+}
+
+const CriSandbox* CriRuntime::find(std::string_view uid) const {
+  const auto found = std::ranges::find(sandboxes_, uid, &CriSandbox::uid);
+  return found == sandboxes_.end() ? nullptr : *found;
+}
+
+// Outside the Pod's directories: removing those recursively must never reach into a volume.
+std::string CriRuntime::sub_path_directory(std::string_view uid) const {
+  return join({run_directory_, "/subpaths/", uid});
+}
+
+void CriRuntime::release_sub_paths(const std::string& directory) {
+  Result<> released = ports_.host.unmount_below(directory);
+  if (released) released = ports_.disk.remove_tree(directory);
+  if (!released)
+    LOG(kWarn, "node: cannot release a subPath mount", kv("error", released.error().message));
+}
+
+void CriRuntime::release_mounts(std::string_view uid) {
+  release_sub_paths(sub_path_directory(uid));
+  const Result<> released = ports_.host.unmount_below(join({run_directory_, "/pods/", uid}));
+  if (!released)
+    LOG(kWarn, "node: cannot unmount a Pod's volumes", kv("error", released.error().message));
+}
+
+void CriRuntime::refresh_images() {
+  if (images_ != nullptr && is_connected_) images_->refresh();
+}
+
+// --- Polling: Version after each connect, Status every ten seconds, then the two lists.
+
+void CriRuntime::poll_within(Duration time) {
+  const Mono at = ports_.clock.now() + time;
+  if (timer_->armed() && poll_at_ <= at) return;
+  poll_at_ = at;
+  timer_->arm(at);
+}
+
+template <class Next>
+void CriRuntime::ask(std::string_view method, const grpc::Writer& request, Next next) {
+  poll_ = client_.runtime(
+      method, request,
+      [this, method, next = std::move(next)](const grpc::Status& status,
+                                             grpc::Message reply) mutable {
+        poll_.reset();
+        if (status.ok()) return next(reply);
+        const bool lacks_cri = status.code == grpc::StatusCode::kUnimplemented;
+        on_disconnected(join({method, ": ", status.message,
+                              lacks_cri ? "; enable the runtime's CRI v1 service" : ""}));
+      },
+      kPollTimeout);
+}
+
+void CriRuntime::on_disconnected(std::string_view why) {
+  poll_.reset();
+  is_connected_ = false;
+  set_problem(join({"container runtime is down: unix://", socket_, ": ", why}));
+  poll_within(kRelistPeriod);
+}
+
+void CriRuntime::on_alarm(port::Timer&) {
+  if (poll_ != nullptr) return;
+  if (!is_connected_) return ask("Version", {}, [this](grpc::Message r) { take_version(r); });
+  if (!problem_.empty() || ports_.clock.now() >= status_at_) return check_status();
+  list_sandboxes();
+}
+
+void CriRuntime::take_version(grpc::Message reply) {
+  name_ = reply.text(2);                     // runtime_name
+  std::string_view version = reply.text(3);  // runtime_version
+  if (version.starts_with('v')) version.remove_prefix(1);
+  version_ = join({name_, "://", version});
+  if (node_ != nullptr) node_->on_network_status();
+  check_status();
+}
+
+void CriRuntime::check_status() {
+  ask("Status", grpc::Writer().flag(1, !is_connected_ || !problem_.empty()),  // verbose
+      [this](grpc::Message reply) {
+        status_at_ = ports_.clock.now() + kStatusPeriod;
+        has_groups_policy_ = reply.message(4).flag(1);  // features.supplemental_groups_policy
+        set_problem(status_problem(reply));
+        is_connected_ = true;
+        refresh_images();
+        list_sandboxes();
+      });
+}
+
+std::string CriRuntime::status_problem(grpc::Message reply) {
+  if (images_ != nullptr && (!is_connected_ || !problem_.empty())) {
+    // Only containerd publishes its configuration.
+    json::Tree tree;
+    const Result<json::Node> parsed = tree.parse(reply.lookup(2, "config"));  // info
+    const json::Node config = parsed ? *parsed : json::Node();
+    images_->keep(config["sandboxImage"].string());
+    const json::Node handlers = config["containerd"];
+    if (handlers["runtimes"][handlers["defaultRuntimeName"].string()]["options"]["SystemdCgroup"]
+            .boolean())
+      return "the systemd cgroup driver is not supported; set SystemdCgroup = false in the "
+             "configuration of containerd";
+    const Result<> installed = install_cni_plugin(ports_.disk, config["cni"], run_directory_);
+    if (!installed) return "cannot install the CNI plugin: " + installed.error().message;
+  }
+  for (const grpc::Message& condition : reply.message(1).messages(1)) {  // status.conditions
+    const std::string_view type = condition.text(1);
+    if (condition.flag(2) || (type != "RuntimeReady" && type != "NetworkReady")) continue;
+    return join({"container runtime ", type == "NetworkReady" ? "network " : "", "not ready: ",
+                 type, "=false reason:", condition.text(3), " message:", condition.text(4)});
+  }
+  return {};
+}
+
+void CriRuntime::list_sandboxes() {
+  const grpc::Writer filter = grpc::Writer().entry(3, kOwnerLabel, run_directory_);
+  ask("ListPodSandbox", grpc::Writer().message(1, filter), [this](grpc::Message reply) {
+    std::set<std::string, std::less<>> running;
+    for (const grpc::Message& sandbox : reply.messages(1)) {
+      if (sandbox.number(3) == 0) running.emplace(sandbox.text(1));  // SANDBOX_READY
+      if (find(sandbox.lookup(5, kPodUidLabel)) == nullptr) remove_orphan(sandbox);
+    }
+    list_containers(std::move(running));
+  });
+}
+
+void CriRuntime::list_containers(std::set<std::string, std::less<>> running) {
+  grpc::Writer filter;
+  filter.message(2, grpc::Writer().number(1, 1));  // state: CONTAINER_RUNNING
+  filter.entry(4, kOwnerLabel, run_directory_);
+  ask("ListContainers", grpc::Writer().message(1, filter),
+      [this, running = std::move(running)](grpc::Message reply) mutable {
+        for (const grpc::Message& container : reply.messages(1))
+          running.emplace(container.text(1));
+        for (CriSandbox* sandbox : sandboxes_)
+          sandbox->on_relist(running);
+        const bool is_idle = sandboxes_.empty() && problem_.empty() && orphan_removal_ == nullptr;
+        poll_within(is_idle ? kStatusPeriod : kRelistPeriod);
+      });
+}
+
+// A sandbox of this node whose Pod has no directory any more.
+void CriRuntime::remove_orphan(grpc::Message sandbox) {
+  if (orphan_removal_ != nullptr) return;
+  orphan_removal_ = client_.runtime("RemovePodSandbox", grpc::Writer().text(1, sandbox.text(1)),
+                                    [this, uid = std::string(sandbox.lookup(5, kPodUidLabel))](
+                                        const grpc::Status& status, grpc::Message) {
+                                      orphan_removal_.reset();
+                                      const bool is_uid = !uid.empty() && uid.find_first_of("/.") ==
+                                                                              std::string::npos;
+                                      if (status.ok() && is_uid && find(uid) == nullptr)
+                                        release_mounts(uid);
+                                    });
+}
+
+void CriRuntime::set_problem(std::string problem) {
+  if (problem == problem_) return;
+  problem_ = std::move(problem);
+  if (node_ == nullptr) return;
+  if (problem_.empty())
+    LOG(kInfo, "node: container runtime is ready", kv("version", version_));
+  else
+    LOG(kWarn, "node: container runtime is not ready", kv("error", problem_));
+  node_->on_network_status();
+}
+
+}  // namespace coracle::node

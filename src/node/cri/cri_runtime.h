@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The connection to a CRI runtime, and its sandboxes. CRI as containerd 1.6 serves it has no
+// events, so the running sandboxes and containers are listed every second, as the kubelet does.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "node/cri/cri_client.h"
+#include "port/sandbox.h"
+
+namespace coracle::node {
+
+class CriImages;
+class CriSandbox;
+class NetworkedPods;
+
+class CriRuntime final : public port::Sandboxes, grpc::ChannelListener, port::Alarm {
+ public:
+  CriRuntime(const CriPorts& ports, const std::string& socket, std::string run_directory);
+  // Without this call it only adopts and stops Pods. `node` hears when problem() or version()
+  // change.
+  void serve_node(CriImages& images, NetworkedPods& node);
+
+  // The directory is <data>/pods/<uid>/sandbox; for create() it holds kSandboxRequestFile.
+  Result<std::unique_ptr<port::Sandbox>> create(const port::SandboxOptions& options,
+                                                port::SandboxEvents& events) override;
+  Result<std::unique_ptr<port::Sandbox>> adopt(const std::string& directory,
+                                               port::SandboxEvents& events) override;
+
+  const std::string& problem() const { return problem_; }  // why the node is not Ready, or empty
+  const std::string& name() const { return name_; }        // "containerd"; empty before it answers
+  const std::string& version() const { return version_; }  // "containerd://1.6.20"; likewise
+  bool has_groups_policy() const { return has_groups_policy_; }
+  const CriSandbox* find(std::string_view uid) const;
+
+  // --- For its sandboxes
+  const CriPorts& ports() const { return ports_; }
+  CriClient& client() { return client_; }
+  const std::string& run_directory() const { return run_directory_; }
+  bool is_connected() const { return is_connected_; }
+  void poll_within(Duration time);
+  void refresh_images();
+  void remove(CriSandbox& sandbox) { std::erase(sandboxes_, &sandbox); }
+  std::string sub_path_directory(std::string_view uid) const;
+  void release_sub_paths(const std::string& directory);
+  void release_mounts(std::string_view uid);
+
+ private:
+  void on_disconnected(std::string_view why) override;
+  void on_alarm(port::Timer& timer) override;
+  template <class Next>
+  void ask(std::string_view method, const grpc::Writer& request, Next next);
+  void take_version(grpc::Message reply);
+  void check_status();
+  std::string status_problem(grpc::Message reply);
+  void list_sandboxes();
+  void list_containers(std::set<std::string, std::less<>> running);
+  void remove_orphan(grpc::Message sandbox);
+  void set_problem(std::string problem);
+  std::unique_ptr<port::Sandbox> add(std::unique_ptr<CriSandbox> sandbox);
+
+  const CriPorts ports_;
+  const std::string socket_;
+  const std::string run_directory_;
+  CriClient client_;
+  std::unique_ptr<port::Timer> timer_;
+  CriImages* images_ = nullptr;
+  NetworkedPods* node_ = nullptr;
+  std::vector<CriSandbox*> sandboxes_;
+  CriCall poll_;
+  CriCall orphan_removal_;
+  Mono poll_at_;
+  Mono status_at_;
+  std::string name_;
+  std::string version_;
+  std::string problem_;
+  bool is_connected_ = false;
+  bool has_groups_policy_ = false;
+};
+
+}  // namespace coracle::node

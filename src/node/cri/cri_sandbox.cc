@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/cri/cri_sandbox.h"
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "json/tree.h"
+#include "node/cri/cri_commands.h"
+#include "node/cri/cri_runtime.h"
+
+namespace coracle::node {
+
+int64_t pid_of_status(grpc::Message reply) {
+  json::Tree tree;
+  const Result<json::Node> info = tree.parse(reply.lookup(2, "info"));
+  return info ? (*info)["pid"].integer() : 0;
+}
+
+CriSandbox::CriSandbox(CriRuntime& runtime,
+                       std::string uid,
+                       std::string directory,
+                       Origin origin,
+                       port::SandboxEvents& events)
+    : runtime_(runtime),
+      uid_(std::move(uid)),
+      directory_(std::move(directory)),
+      events_(events),
+      needs_creation_(origin == Origin::kCreated),
+      needs_container_list_(origin == Origin::kAdopted) {
+  schedule();
+}
+
+CriSandbox::~CriSandbox() {
+  runtime_.ports().clock.cancel_turn_end(*this);
+  runtime_.remove(*this);
+}
+
+void CriSandbox::schedule() {
+  runtime_.ports().clock.at_turn_end(*this);
+}
+
+void CriSandbox::on_relist(const std::set<std::string, std::less<>>& running) {
+  // The lists may be older than this sandbox or container, so only its own status decides.
+  if (is_announced_ && !running.contains(id_)) needs_status_ = true;
+  is_paused_ = false;
+  for (auto& [id, container] : containers_) {
+    container.is_paused = false;
+    if (container.record.phase != port::ContainerPhase::kRunning) continue;
+    if (running.contains(container.runtime_id))
+      rotate_log(container);
+    else
+      container.needs_status = true;
+  }
+  schedule();
+}
+
+void CriSandbox::on_turn_end() {
+  if (is_over_ || !runtime_.is_connected()) return;
+  advance_containers();
+  if (call_ == nullptr && !is_paused_) advance();
+}
+
+template <class Next>
+void CriSandbox::call(std::string_view method, const grpc::Writer& request, Next next) {
+  call_ = runtime_.client().runtime(
+      method, request, [this, method, next](const grpc::Status& status, grpc::Message reply) {
+        call_.reset();
+        schedule();
+        is_paused_ = !succeeded(method, status);
+        if (!is_paused_) next(reply);
+      });
+}
+
+// NotFound counts as a success with an empty reply.
+bool CriSandbox::succeeded(std::string_view method, const grpc::Status& status) {
+  if (status.ok() || status.code == grpc::StatusCode::kNotFound) return true;
+  if (runtime_.is_connected() && std::exchange(last_error_, status.message) != status.message)
+    LOG(kWarn, "node: a call to the container runtime failed and will be repeated",
+        kv("call", method), kv("uid", uid_), kv("error", status.message));
+  return false;
+}
+
+void CriSandbox::advance() {
+  if (needs_list_) return list();
+  if (!stale_ids_.empty())
+    return call("RemovePodSandbox", grpc::Writer().text(1, stale_ids_.back()),
+                [this](grpc::Message) { stale_ids_.pop_back(); });
+  if (!id_.empty() && needs_container_list_) return list_containers();
+  if (!why_lost_.empty()) return advance_end();
+  if (needs_creation_) return create();
+  if (needs_status_) return inspect();
+  if (!is_announced_) announce();
+}
+
+void CriSandbox::list() {
+  grpc::Writer filter;
+  filter.entry(3, kOwnerLabel, runtime_.run_directory()).entry(3, kPodUidLabel, uid_);
+  call("ListPodSandbox", grpc::Writer().message(1, filter), [this](grpc::Message reply) {
+    needs_list_ = false;
+    for (const grpc::Message& sandbox : reply.messages(1)) {
+      stale_ids_.emplace_back(sandbox.text(1));
+      if (!needs_creation_ && (id_.empty() || sandbox.number(3) == 0))  // SANDBOX_READY
+        id_ = sandbox.text(1);
+    }
+    std::erase(stale_ids_, id_);
+    if (!needs_creation_ && id_.empty()) lose("the runtime has no sandbox for the Pod");
+  });
+}
+
+void CriSandbox::create() {
+  if (!runtime_.problem().empty()) return;
+  const Result<std::string> saved =
+      runtime_.ports().disk.read_file(directory_ + kSandboxRequestFile);
+  if (!saved) return lose(saved.error().message);
+  const grpc::Message request(*saved);
+  call_ = runtime_.client().runtime(
+      "RunPodSandbox", grpc::Writer().item(1, request.text(1)).text(2, request.text(2)),
+      [this](const grpc::Status& status, grpc::Message reply) {
+        call_.reset();
+        schedule();
+        needs_creation_ = false;
+        id_ = reply.text(1);
+        needs_list_ = id_.empty();  // a failure may leave a sandbox behind
+        if (id_.empty()) lose(status.text());
+      },
+      kCriTimeout * 2);  // as the kubelet: it may pull the sandbox image
+}
+
+void CriSandbox::inspect() {
+  needs_status_ = true;
+  call("PodSandboxStatus", grpc::Writer().text(1, id_).flag(2, !is_announced_),
+       [this](grpc::Message reply) {
+         needs_status_ = false;
+         if (const Result<> usable = take_status(reply); !usable) lose(usable.error().message);
+       });
+}
+
+Result<> CriSandbox::take_status(grpc::Message reply) {
+  const grpc::Message status = reply.message(1);
+  if (!reply.has(1) || status.number(3) != 0)
+    return fail(Code::kUnavailable, "the runtime's sandbox has stopped");
+  if (is_announced_) return {};
+  pid_ = pid_of_status(reply);
+  const std::string_view wanted = status.lookup(7, kPodIpLabel);
+  if (wanted.empty()) return {};
+  const grpc::Message network = status.message(5);
+  if (network.text(1) != wanted && network.message(2).text(1) != wanted)  // ip, additional_ips
+    return fail(Code::kConflict,
+                join({"another CNI plugin gave the Pod the address ", network.text(1),
+                      "; remove the runtime's network configurations but 00-coracle.conflist"}));
+  // These copy the network namespace when the sandbox starts, which is before it is connected.
+  json::Tree tree;
+  const Result<json::Node> info = tree.parse(reply.lookup(2, "info"));
+  const std::string_view type = info ? (*info)["runtimeType"].string() : "";
+  if (type.find("kata") != std::string_view::npos || type.find("runsc") != std::string_view::npos)
+    return fail(Code::kBadRequest, join({"the runtime ", type, " is not supported"}));
+  // With a wrong process, the agent would configure the node's own eth0.
+  port::Disk& disk = runtime_.ports().disk;
+  const Result<port::FileStat> own = disk.stat("/proc/self/ns/net");
+  const Result<port::FileStat> its = disk.stat(join({"/proc/", std::to_string(pid_), "/ns/net"}));
+  if (own && its && own->inode != its->inode) return {};
+  return fail(Code::kUnavailable,
+              "the runtime names no process in the Pod's network namespace; it must run in the "
+              "same PID namespace as coracle, and keep a pause container");
+}
+
+// After an adoption, and after a CreateContainer whose outcome is unknown.
+void CriSandbox::list_containers() {
+  call("ListContainers", grpc::Writer().message(1, grpc::Writer().text(3, id_)),
+       [this](grpc::Message reply) {
+         needs_container_list_ = false;
+         for (const grpc::Message& listed : reply.messages(1)) {
+           const std::string id(listed.lookup(8, kContainerLabel));
+           if (id.empty() || (is_announced_ && !containers_.contains(id))) continue;
+           CriContainer& container = containers_[id];
+           if (!container.runtime_id.empty() || container.call != nullptr) continue;
+           container.record.id = id;
+           container.runtime_id = listed.text(1);
+           container.has_terminal = !listed.lookup(8, kTerminalLabel).empty();
+           container.needs_status = true;
+         }
+       });
+}
+
+// The Pod must hear of all its containers right after on_ready().
+void CriSandbox::announce() {
+  if (std::ranges::any_of(containers_, [](const auto& c) { return c.second.needs_status; })) return;
+  is_announced_ = true;
+  events_.on_ready();
+  for (const auto& [id, container] : containers_)
+    events_.on_container(container.record);
+  schedule();
+}
+
+void CriSandbox::lose(std::string why) {
+  if (why_lost_.empty()) why_lost_ = std::move(why);
+  schedule();
+}
+
+// The exit codes are read between the stop and the removal.
+void CriSandbox::advance_end() {
+  for (const auto& [id, container] : containers_) {
+    if (is_stopped_ && (container.call != nullptr || container.needs_status)) return;
+  }
+  if (!id_.empty() && !is_stopped_) {
+    return call("StopPodSandbox", grpc::Writer().text(1, id_), [this](grpc::Message) {
+      is_stopped_ = true;
+      for (auto& [id, container] : containers_)
+        container.needs_status = !container.runtime_id.empty() && !container.is_over();
+    });
+  }
+  if (!id_.empty())
+    return call("RemovePodSandbox", grpc::Writer().text(1, id_),
+                [this](grpc::Message) { id_.clear(); });
+  is_over_ = true;
+  runtime_.release_mounts(uid_);
+  for (const auto& [id, container] : containers_) {
+    if (container.is_over() && !container.wants_removal) events_.on_container(container.record);
+  }
+  containers_.clear();
+  const std::string why = why_lost_;
+  events_.on_lost(why);  // this may destroy the sandbox
+}
+
+// --- Streams
+
+Result<const CriContainer*> CriSandbox::running(const std::string& id) const {
+  if (!runtime_.is_connected()) return fail(Code::kUnavailable, runtime_.problem());
+  const CriContainer* found = container(id);
+  if (found != nullptr && !found->runtime_id.empty()) return found;
+  return fail(Code::kUnavailable, "the container is not running");
+}
+
+Result<std::unique_ptr<port::Command>> CriSandbox::run(const port::CommandOptions& options,
+                                                       port::CommandEvents& events) {
+  const CriContainer* found = TRY(running(options.id));
+  json::Tree tree;
+  const json::Node process = TRY(tree.parse(options.process));
+  CriCommand command{found->runtime_id, {}, options.input, options.terminal};
+  for (const json::Node word : process["args"])
+    command.words.emplace_back(word.string());
+  // Of the two calls, only ExecSync kills its process when it is cancelled.
+  if (options.kill_descendants) return cri_exec_sync(runtime_.client(), command, events);
+  return cri_stream(runtime_.client(), runtime_.ports().network, command, events);
+}
+
+Result<std::unique_ptr<port::Command>> CriSandbox::attach(const std::string& id,
+                                                          bool input,
+                                                          port::CommandEvents& events) {
+  const CriContainer* found = TRY(running(id));
+  return cri_stream(runtime_.client(), runtime_.ports().network,
+                    {found->runtime_id, {}, input, found->has_terminal}, events);
+}
+
+std::unique_ptr<port::Stream> CriSandbox::connect(const port::Endpoint& to,
+                                                  port::StreamEvents& events) {
+  const CriPorts& ports = runtime_.ports();
+  Result<std::unique_ptr<port::Stream>> stream = ports.host.connect_in(pid_, to, events);
+  if (stream) return std::move(*stream);
+  // A failure must arrive as on_closed(), and no socket is ever created at this path.
+  return ports.network.connect_local(directory_ + "/stopped", events);
+}
+
+}  // namespace coracle::node
