@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The bootable images on emulated boards, which share a bridge in namespaces of their own. Usage: run.sh BUILD [CASE...]
 # A case is tests/boot/<what-happens>/case.sh, or in tests/NAME with SUITE=NAME. It names its images in a line "# boards: BOARD...",
-# where BOARD-rauc is the variant with A/B updates.
+# where BOARD-rauc is the variant with A/B updates. Debian packages in a line "# packages: ..." are unpacked into build/debian/boot-tests.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
@@ -13,12 +13,14 @@ SUITE=${SUITE:-boot}
 select_cases "$SUITE" "$TOP/tests/$SUITE" "${@:2}"
 
 obtain_parts() {  # while there is a network
-  local name image
+  local name image packages
   "$TOP/tools/clients.sh" kubectl
   for image in $(for name in "${CASES[@]}"; do sed -n 's/^# boards: //p' "$TOP/tests/$SUITE/$name/case.sh"; done | xargs -n 1 | sort -u); do
     "$TOP/tools/boot/deps.sh" "$([ "$image" = qemu-x86_64 ] && echo qemu-system-x86 || echo qemu-system-arm)"
     PARTS=${PARTS:-only} run_builder "$image"
   done
+  read -ra packages <<< "$(for name in "${CASES[@]}"; do sed -n 's/^# packages: //p' "$TOP/tests/$SUITE/$name/case.sh"; done | xargs)"
+  [ ${#packages[@]} = 0 ] || "$TOP/tools/debian_unpack.sh" bookworm amd64 "$TOP/build/debian/boot-tests" "${packages[@]}"
 }
 
 if [ -z "${CORACLE_INSIDE:-}" ]; then

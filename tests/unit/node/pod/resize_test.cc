@@ -117,5 +117,34 @@ TEST_F(ResizeTest, CountsWhatOthersHaveNotWhatTheyAskFor) {
   EXPECT_EQ(condition(), "");
 }
 
+// Both wait for the same CPU. The less important Pod asks first, and looks again first.
+TEST_F(ResizeTest, GivesFreeRoomToTheMoreImportantPod) {
+  file("/sys/fs/cgroup/cgroup.controllers", "cpu memory\n");
+  run_container();
+  const auto ask = [&](std::string_view name, std::string_view priority, std::string_view cpu) {
+    cluster_.put(api::kPod,
+                 join({"metadata: {namespace: default, name: ", name, ", uid: ", name,
+                       "}\nspec: {nodeName: gw-1, priority: ", priority,
+                       ", containers: [{name: c, image: busybox, resources: {requests: {cpu: ", cpu,
+                       "}}}]}"}));
+    make_group(join({"coracle/burstable/pod", name, "/c-0"}));
+    run(seconds(3));
+  };
+  const auto given = [&](std::string_view name) {
+    const json::Node pod = cluster_.state().get(api::kPod, "default", name)->parse(tree_);
+    return std::string(
+        pod["status"]["containerStatuses"].at(0)["allocatedResources"]["cpu"].string());
+  };
+  ask("large", "0", "1500m");
+  ask("low", "1", "100m");
+  ask("high", "2", "100m");
+  ask("low", "1", "1200m");
+  ask("high", "2", "1200m");
+  ASSERT_EQ(given("low") + " " + given("high"), "100m 100m");
+  cluster_.remove(api::kPod, "default", "large", 0);
+  run(seconds(30));
+  EXPECT_EQ(given("low") + " " + given("high"), "100m 1200m");
+}
+
 }  // namespace
 }  // namespace coracle::node

@@ -87,6 +87,19 @@ TEST_F(ClaimsTest, APodWaitsUntilItsClaimIsBoundAndThenHasItsDirectory) {
   EXPECT_NE(config().find("\"source\":\"/data/storage/pv-1\""), std::string::npos) << config();
 }
 
+TEST_F(ClaimsTest, OnRootMismatchLeavesTheFilesOfADirectoryThatFits) {
+  port::Disk& disk = machine_.disk();
+  ASSERT_TRUE(disk.make_directories("/data/storage/pv-1"));
+  ASSERT_TRUE(disk.write_file("/data/storage/pv-1/file", "", 0600));
+  const Result<std::unique_ptr<port::Tree>> tree = disk.tree("/data/storage/pv-1");
+  ASSERT_TRUE(tree && (*tree)->set_owner(".", 0, 3000) && (*tree)->set_mode(".", 02777));
+  cluster_.put(api::kPersistentVolume, kVolume);
+  cluster_.put(api::kPersistentVolumeClaim, kClaim);
+  begin(replaced(kClaiming, "fsGroup: 3000", "fsGroup: 3000, fsGroupChangePolicy: OnRootMismatch"));
+  ASSERT_TRUE(phase_becomes("Running"));
+  EXPECT_EQ(disk.stat("/data/storage/pv-1/file")->mode, 0600u);
+}
+
 TEST_F(ClaimsTest, AClaimThatIsBeingDeletedStaysForThePodThatHasIt) {
   cluster_.put(api::kPersistentVolumeClaim, kClaim);
   cluster_.put(api::kPersistentVolume, kVolume);
