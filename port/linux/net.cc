@@ -5,6 +5,7 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -16,6 +17,11 @@ namespace coracle::port_linux {
 namespace {
 
 constexpr int kBacklog = 256;
+
+ino_t inode_of(const std::string& path) {
+  struct stat status {};
+  return ::lstat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+}
 
 port::Endpoint tcp_peer(const uv_tcp_t& tcp) {
   sockaddr_storage address{};
@@ -71,7 +77,8 @@ class LoopListener : public port::Listener {
     core_->listener = this;
   }
   ~LoopListener() override {
-    if (!unlink_path_.empty()) ::unlink(unlink_path_.c_str());
+    // Another process may have replaced the socket with its own.
+    if (!unlink_path_.empty() && inode_of(unlink_path_) == inode_) ::unlink(unlink_path_.c_str());
   }
   port::Endpoint local() const override { return local_; }
   Result<> listen_tcp(const port::Endpoint& at);
@@ -89,6 +96,7 @@ class LoopListener : public port::Listener {
   port::Acceptor& acceptor_;
   port::Endpoint local_;
   std::string unlink_path_;
+  ino_t inode_ = 0;
 };
 
 Result<> LoopListener::listen_tcp(const port::Endpoint& at) {
@@ -108,6 +116,7 @@ Result<> LoopListener::listen_local(const std::string& path) {
   Fd fd = TRY(bind_local(address).with(join({"listen on ", path})));
   local_ = {path, 0};
   unlink_path_ = path;
+  inode_ = inode_of(path);
   int error = uv_pipe_open(&core_->pipe, fd.get());
   if (error == 0) {
     static_cast<void>(fd.release());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "client/needs.h"
 
+#include "api/device/claims.h"
+#include "api/device/kinds.h"
 #include "api/pod/claims.h"
 
 namespace coracle::client {
@@ -49,6 +51,12 @@ void add_needs(json::Node pod, std::set<api::Key>& needs) {
     collector.volume(volume);
   for (const std::string& claim : api::claims_of(pod))
     collector.claim(claim);
+  for (const json::Node entry : spec["resourceClaims"]) {
+    const std::string_view claim = api::resource_claim_name(pod, entry);
+    if (claim.empty()) continue;
+    needs.insert({&api::kResourceClaimKind, std::string(pod["metadata"]["namespace"].string()),
+                  std::string(claim)});
+  }
   for (const char* list : {"containers", "initContainers", "ephemeralContainers"}) {
     for (const json::Node container : spec[list])
       collector.container(container);

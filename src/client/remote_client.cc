@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/device/kinds.h"
 #include "api/network/agent_link.h"
 #include "api/servers_annotation.h"
 #include "base/bytes.h"
@@ -32,7 +33,8 @@ constexpr std::string_view kLeases = "kube-node-lease";
 
 // A server of release 0.1.0 does not let nodes watch these.
 bool is_optional(const Selection& selection) {
-  return selection.kind == &api::kNetworkPolicy || selection.kind == &api::kServiceCIDR;
+  return selection.kind == &api::kNetworkPolicy || selection.kind == &api::kServiceCIDR ||
+         selection.kind == &api::kResourceSlice;
 }
 
 // Such a server also sends the whole Node.
@@ -62,7 +64,7 @@ const std::vector<const api::Kind*>& kinds_kept() {
   static const std::vector<const api::Kind*> kKinds = {
       &api::kNode,          &api::kService,          &api::kEndpointSlice,         &api::kSecret,
       &api::kConfigMap,     &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod,
-      &api::kNetworkPolicy, &api::kServiceCIDR};
+      &api::kNetworkPolicy, &api::kServiceCIDR,      &api::kResourceClaimKind};
   return kKinds;
 }
 
@@ -112,6 +114,7 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
   follow({&api::kEndpointSlice, {}, {}, {}, {}});
   follow({&api::kPersistentVolume, {}, {}, {}, {}});
   follow({&api::kLease, std::string(kLeases), options_.node_name, {}, kLeaseEvery});
+  if (options_.has_devices) follow({&api::kResourceSlice, {}, {}, options_.node_name, {}});
   Selection pods{&api::kPod, {}, {}, options_.node_name, {}};
   if (!is_metered()) pods.bookmarks = kPodBookmarks;
   follow(std::move(pods));
@@ -297,6 +300,7 @@ void RemoteClient::on_turn_end() {
   if (complete_ || listener_ == nullptr || !held_.empty()) return;
   complete_ = std::ranges::all_of(base_, [](const auto& each) {
     const Reflector& reflector = each->reflector;
+    if (reflector.selection().kind == &api::kResourceSlice) return reflector.answered();
     return reflector.complete() || (is_optional(reflector.selection()) && reflector.is_forbidden());
   });
   if (complete_) listener_->on_complete();
@@ -474,9 +478,11 @@ void RemoteClient::on_absent(const api::Key& key) {
 
 void RemoteClient::plan_save(const api::Change& change) {
   const api::Kind& kind = change.after->kind();
-  if (&kind == &api::kLease || options_.memory_path.empty()) return;
+  if (&kind == &api::kLease || &kind == &api::kResourceSlice || options_.memory_path.empty())
+    return;
   const bool soon = &kind == &api::kPod || &kind == &api::kSecret || &kind == &api::kConfigMap ||
                     &kind == &api::kPersistentVolumeClaim || &kind == &api::kNetworkPolicy ||
+                    &kind == &api::kResourceClaimKind ||
                     (&kind == &api::kNode && change.after->name() == options_.node_name);
   if (&kind == &api::kPod || &kind == &api::kNode) {
     if (is_same_work(change)) return;

@@ -8,6 +8,7 @@
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "config/device_settings.h"
 #include "node/cri/runtime_choice.h"
 #include "node/eviction/pressure.h"
 #include "node/network/overlap.h"
@@ -193,6 +194,7 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
   Layout layout;
   layout.node_name = TRY(find_node_name(config, disk));
   TRY(check_labels(config.node_label));
+  TRY(device_options(config));
   TRY(node::parse_thresholds(config.eviction_hard).with("eviction-hard"));
   TRY(node::parse_runtime_endpoint(config.container_runtime_endpoint));
   TRY(find_node_ip(config, disk, links, layout));

@@ -215,6 +215,13 @@ constexpr Option kOptions[] = {
     OptionRow("allowed-unsafe-sysctls", "NAME,...", &Config::allowed_unsafe_sysctls)
         .of(kDaemons)
         .help("further sysctls that Pods may set; a name may end with *"),
+    OptionRow("device", "NAME=PATTERN", &Config::device)
+        .of(kDaemons)
+        .help("device files that Pods can request, such as serial=/dev/ttyUSB*"),
+    OptionRow("device-plugin-dir", "DIR", &Config::device_plugin_dir)
+        .of(kDaemons)
+        .computed_default("/var/lib/kubelet/device-plugins")
+        .help("where device plugins register, or none"),
     OptionRow("private-registry", "FILE", &Config::private_registry)
         .of(kDaemons | kImage)
         .default_value(kDefaultRegistriesFile)

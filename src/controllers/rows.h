@@ -37,6 +37,7 @@ extern const Controller kVolumeBindingController;
 extern const Controller kVolumeProtectionController;
 extern const Controller kLocalPathController;
 extern const Controller kEphemeralVolumeController;
+extern const Controller kResourceClaimController;
 extern const Controller kCertificateController;
 extern const Controller kLoadBalancerController;
 extern const Controller kLoadBalancerPoolController;

@@ -40,6 +40,7 @@ constexpr const Controller* kControllers[] = {
     &kLocalPathController,
     &kVolumeProtectionController,
     &kEphemeralVolumeController,
+    &kResourceClaimController,
     &kCertificateController,
     &kLoadBalancerController,
     &kLoadBalancerPoolController,

@@ -74,7 +74,8 @@ Result<> AgentDaemon::start() {
                                    identity_.servers,
                                    is_server_ ? "" : config_.data_dir + "/memory",
                                    {std::string(cluster::kInstanceHeader), instance()},
-                                   api::agent_heartbeat(config_.metered)});
+                                   api::agent_heartbeat(config_.metered),
+                                   !config_.device.empty()});
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
   if (!memory && memory.error().code != Code::kNotFound)

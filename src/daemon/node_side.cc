@@ -5,12 +5,14 @@
 #include "api/node_labels.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "config/device_settings.h"
 #include "config/image_settings.h"
 #include "config/node_taints.h"
 #include "config/pod_settings.h"
 #include "control/runtime_version.h"
 #include "daemon/cri_components.h"
 #include "node/cri/runtime_choice.h"
+#include "node/device/devices.h"
 
 namespace coracle::daemon {
 
@@ -82,6 +84,13 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   chosen.runtime = &crun_;
   if (cri_) chosen.cri = &cri_->runtime;
   chosen.monitor_data_disk = true;
+  node::DeviceOptions devices = TRY(device_options(config_));
+  devices.node_name = layout.node_name;
+  port::FileWatcher* const files = devices.patterns.empty() ? nullptr : &machine_.files();
+  devices_ = std::make_unique<node::Devices>(
+      node::DevicePorts{ports.clock, ports.disk, ports.network, ports.workers, files}, clients.node,
+      std::move(devices));
+  chosen.devices = devices_.get();
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   agent_ = std::make_unique<node::Agent>(clients.node, ports, std::move(chosen));
   if (cri_) {

@@ -56,6 +56,7 @@ class NodeSide final {
   port_linux::Crun crun_{config_.crun};
   std::unique_ptr<CriComponents> cri_;
   std::unique_ptr<NodeNetwork> network_;
+  std::unique_ptr<node::Devices> devices_;
   std::unique_ptr<node::Agent> agent_;
 };
 

@@ -10,6 +10,8 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/admission.h"
+#include "node/device/agent_devices.h"
+#include "node/device/devices.h"
 #include "node/machine.h"
 #include "node/pod/status.h"
 #include "node/runtime/container_start.h"
@@ -87,6 +89,8 @@ Result<> Agent::start() {
                        around_.node_ip, problem_});
   TRY(adopt_all());
   take_all();
+  if (options_.devices != nullptr)
+    options_.devices->start(make_device_host(pods_, around_.host, registration_));
   forget_absent_pods();
   wait_for_quorum();
   remove_orphans();

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "node/cri/cri_runtime.h"
+#include "node/device/devices.h"
 #include "node/network/pod_network.h"
 
 namespace coracle::node {
@@ -96,6 +97,7 @@ void put_resources(json::Node status, const NodeFacts& facts) {
   for (const json::Node other : capacity) {
     if (other.key().find('/') != std::string_view::npos) left.set(other.key(), other);
   }
+  if (options.devices != nullptr) options.devices->put_resources(capacity, left);
 }
 
 void put_images(json::Node status, const Images& images) {

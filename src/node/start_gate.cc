@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/tooth.h"
 #include "node/agent.h"
+#include "node/device/devices.h"
 
 namespace coracle::node {
 
@@ -66,6 +67,7 @@ void Agent::confirm() {
   }
   take_all();
   forget_absent_pods();
+  if (options_.devices != nullptr) options_.devices->schedule();
 }
 
 void Agent::forget_absent_pods() {

@@ -78,14 +78,17 @@ std::vector<PodName> Scheduler::hide_nominees(const Attempt& attempt) {
 }
 
 void Scheduler::place(const Attempt& attempt, const std::string& node) {
-  const bool ready =
-      attempt.shape.needs.claims.empty() || prepare_volumes(attempt, *board_.node(node));
+  std::optional<Reserving> claims;
+  if (!attempt.shape.resource_claims.empty()) claims = allocate_claims(attempt, *board_.node(node));
+  const bool ready = !claims && (attempt.shape.needs.claims.empty() ||
+                                 prepare_volumes(attempt, *board_.node(node)));
   // Counts at once: the next pod sees it. It is nobody's guest any more.
   dismiss(attempt.name, node);
   board_.place(
       {attempt.name, node, &attempt.shape, rfc3339(clock_.wall()), false, attempt.what.version});
   help(kPodPlaced);
   retry_due_ = true;  // there may be room for more
+  if (claims) reserve_next(std::move(*claims));
   if (ready) bind(attempt.name, attempt.what.uid, node);
 }
 
@@ -122,6 +125,7 @@ void Scheduler::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (const auto verdict = verdicts_.extract(token); verdict && !answer)
     try_again(verdict.mapped());
   if (!queue_.empty()) clock_.at_turn_end(*this);
+  if (on_claim_answer(token, answer)) return;
   if (on_volume_answer(token, answer) || on_eviction_answer(token, answer)) return;
   const auto found = bindings_.find(token);
   if (found == bindings_.end()) {
@@ -224,6 +228,7 @@ void Scheduler::fail(const Attempt& attempt, const Choice& choice) {
       evict(attempt, preemption);
     }
   }
+  if (verdict.node.empty()) release_claims(attempt);
   // The node that is made free may be lost meanwhile.
   if (!verdict.node.empty()) stuck.helped_by |= kPodGone | kNodeTaints | kNodeGone;
   stuck.helps_seen = helps_;  // room that it gave up itself is for others

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/device/claims.h"
 #include "api/pod/claims.h"
 #include "api/skim.h"
 #include "base/bytes.h"
@@ -45,6 +46,8 @@ std::string shape_key(json::Node pod, std::string_view controller) {
     add(spec[field]);
   for (const std::string& claim : api::claims_of(pod))
     key += join({claim, "\n"});
+  for (const json::Node entry : spec["resourceClaims"])
+    key += join({"/", api::resource_claim_name(pod, entry), "\n"});
   return key;
 }
 
@@ -138,6 +141,7 @@ void Board::remove_node(const std::string& name) {
 }
 
 void Board::clear() {
+  devices_ = {};
   nodes_.clear();
   by_id_.clear();
   order_.clear();
@@ -184,6 +188,11 @@ Shape& Board::shape_of(json::Node pod) {
   shape->labels = root["labels"];
   shape->needs = read_needs(pod);
   shape->needs.node_name.clear();  // where it is, once it is placed
+  for (const json::Node entry : pod["spec"]["resourceClaims"]) {
+    const std::string_view claim = api::resource_claim_name(pod, entry);
+    if (std::ranges::count(shape->resource_claims, claim) == 0)
+      shape->resource_claims.emplace_back(claim);
+  }
   Shape& made = *shape;
   by_ns_[made.ns].push_back(&made);
   shapes_.emplace(std::move(key), std::move(shape));

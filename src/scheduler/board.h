@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "scheduler/device_inventory.h"
 #include "scheduler/needs.h"
 
 namespace coracle::scheduler {
@@ -40,7 +41,8 @@ struct Shape {
   std::unique_ptr<json::Tree> tree;
   json::Node labels;  // inside tree
   PodNeeds needs;
-  std::string controller;                                        // "ReplicaSet/web" or empty
+  std::vector<std::string> resource_claims;  // an empty name: not yet made from its template
+  std::string controller;                    // "ReplicaSet/web" or empty
   mutable std::optional<api::LabelSelector> controller_selects;  // read once: it hardly changes
   // Of the Services that select it, as of Board::services_age_.
   mutable std::vector<api::LabelSelector> served_by;
@@ -130,6 +132,8 @@ class Board {
   std::vector<api::LabelSelector> family_selectors(const Shape& shape) const;
   void forget_services() { ++services_age_; }  // one has changed
   const api::State* state() const { return state_; }
+  const DeviceInventory& devices() const { return devices_; }
+  DeviceInventory& devices() { return devices_; }
   // Any pod demands to be away from others (required podAntiAffinity).
   bool has_aloof_pods() const { return aloof_pods_ > 0; }
   // Any pod has affinity or anti-affinity at all.
@@ -144,6 +148,7 @@ class Board {
   void sweep();
 
   const api::State* state_;
+  DeviceInventory devices_;
   std::map<std::string, BoardNode, std::less<>> nodes_;
   std::unordered_map<uint32_t, BoardNode*> by_id_;
   mutable std::vector<BoardNode*> order_;  // empty: made when next asked for

@@ -65,15 +65,21 @@ class Chooser {
   }
 
   // What keeps the pod off all nodes alike.
-  bool is_hopeless() const { return survey_.volumes() && !survey_.volumes()->problem().empty(); }
+  std::string_view problem() const {
+    if (survey_.volumes() && !survey_.volumes()->problem().empty())
+      return survey_.volumes()->problem();
+    return survey_.devices() ? survey_.devices()->problem() : std::string_view();
+  }
+  bool is_hopeless() const { return !problem().empty(); }
 
   Choice done(size_t nodes) {
     choice_.reasons.nodes = nodes;
     choice_.helped_by = refused_.helped_by;
     if (is_hopeless()) {
-      choice_.message = join({"0/", std::to_string(nodes),
-                              " nodes are available: ", survey_.volumes()->problem(), "."});
-      choice_.helped_by = kVolumes;
+      choice_.message =
+          join({"0/", std::to_string(nodes), " nodes are available: ", problem(), "."});
+      choice_.helped_by = kVolumes | (survey_.devices() ? uint32_t{kDevices} : 0);
+      choice_.worth_trying.clear();
     } else if (fitting_.empty())
       choice_.message = choice_.reasons.text();
     else

@@ -109,6 +109,23 @@ void inter_pod_affinity(const Survey& survey, const NodeOffer& node, Refused& re
     refuse(refused, {"node(s) didn't satisfy existing pods anti-affinity rules"});
 }
 
+// Of an extended resource whose devices claims can have too.
+void shared_devices(const Survey& survey, const NodeOffer& node, Refused& refused) {
+  if (!survey.board().devices().has_slices()) return;
+  for (const auto& [name, amount] : survey.needs().requests.extended) {
+    if (amount <= 0) continue;
+    const std::string_view why = lacks_devices(survey.board(), node, name, amount);
+    if (!why.empty()) refuse(refused, {why, name}, why != kInsufficient);
+  }
+}
+
+void dynamic_resources(const Survey& survey, const NodeOffer& node, Refused& refused) {
+  if (survey.devices() == nullptr) return;
+  PodDevices::Allocations made;
+  const std::string_view why = survey.devices()->allocate(node, made);
+  if (!why.empty()) refuse(refused, {why}, true);
+}
+
 constexpr uint32_t kNeighbours = kNodeAdded | kNodeLabels | kPodGone | kPodPlaced | kPodRelabelled;
 
 constexpr Filter kFilters[] = {
@@ -124,6 +141,9 @@ constexpr Filter kFilters[] = {
     {"VolumeZone", volume_zone, kNodeAdded | kNodeLabels | kVolumes},
     {"PodTopologySpread", pod_topology_spread, kNeighbours | kNodeTaints | kNodeGone | kPodEnding},
     {"InterPodAffinity", inter_pod_affinity, kNeighbours | kOther},
+    {"SharedDevices", shared_devices, kNodeAdded | kPodGone | kDevices},
+    {"DynamicResources", dynamic_resources,
+     kNodeAdded | kNodeLabels | kPodGone | kPodEnding | kDevices},
 };
 
 }  // namespace

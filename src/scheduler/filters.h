@@ -24,6 +24,7 @@ enum Help : uint32_t {
   kVolumes = 1u << 8,  // claims, volumes, classes, attachments and their limits
   kNodeGone = 1u << 9,
   kPodEnding = 1u << 10,  // keeps its room, but counts no more when pods are spread
+  kDevices = 1u << 11,    // ResourceClaims, ResourceSlices and DeviceClasses
   kAnyHelp = 0xffff'ffffu,
 };
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/apply/unmanaged.h"
+#include "api/device/kinds.h"
 #include "api/pod/allocated.h"
 #include "api/pod/pod_phase.h"
 #include "api/skim.h"
@@ -141,7 +142,7 @@ const Profile* Scheduler::profile_of(json::Node pod) const {
 void Scheduler::start() {
   if (started_) return;
   started_ = true;
-  informer_.start({&api::kNode, &api::kPod});
+  informer_.start({&api::kNode, &api::kResourceSlice, &api::kResourceClaimKind, &api::kPod});
 }
 
 void Scheduler::stop() {
@@ -153,6 +154,7 @@ void Scheduler::stop() {
   volume_timer_->disarm();
   preparing_.clear();
   volume_calls_.clear();
+  reserving_.clear();
   queued_.clear();
   queue_.clear();
   stuck_.clear();
@@ -191,6 +193,9 @@ void Scheduler::on_change(const api::Change& change) {
   else if (kind == &api::kPersistentVolume || kind == &api::kStorageClass ||
            kind == &api::kCSINode || kind == &api::kVolumeAttachment)
     help(kVolumes);
+  else if (kind == &api::kResourceSlice || kind == &api::kResourceClaimKind ||
+           kind == &api::kDeviceClass)
+    see_devices(change);
   else if (kind == &api::kEvent && std::exchange(telling_, false) && !bound_.empty())
     clock_.at_turn_end(*this);
   if (kind == &api::kPod) count_pending(queue_.size(), stuck_.size());
@@ -217,6 +222,11 @@ void Scheduler::see_node(const api::Change& change) {
   if (by != 0) help(by);
 }
 
+void Scheduler::see_devices(const api::Change& change) {
+  if (&change.after->kind() != &api::kDeviceClass) board_.devices().see(change);
+  help(kDevices);
+}
+
 void Scheduler::forget(const PodName& name) {
   if (board_.release(name)) help(kPodGone);
   dequeue(name);
@@ -235,6 +245,8 @@ void Scheduler::see_pod(const api::Object& object) {
   const bool gated = pod["spec"]["schedulingGates"].size() > 0;
   if (profile_of(pod) == nullptr || gated || board_.placed(name) != nullptr) return;
   Candidate what = read(object, pod);
+  // Its status changes when the claims are made from their templates.
+  if (std::ranges::count(what.shape->resource_claims, std::string()) > 0) return;
   // A pod that waits for the cluster to change is looked at again only when it asks for less.
   if (const auto stuck = stuck_.find(name); stuck != stuck_.end()) {
     if (stuck->second.what.shape == what.shape) {

@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -73,6 +74,13 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
     Mono until;
     size_t unanswered = 0;  // calls
   };
+  struct Reserving {  // placed, but its ResourceClaims are not all reserved for it
+    PodName name;
+    Candidate what;
+    std::string node;
+    std::map<std::string, std::string> allocations;  // to be written, by claim
+    std::set<std::string> written;                   // no write is tried twice
+  };
   struct Stuck {  // a pod that fitted nowhere when last looked at
     uint32_t attempts = 0;
     Mono not_before;
@@ -100,6 +108,7 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void see_node(const api::Change& change);
+  void see_devices(const api::Change& change);
   void see_pod(const api::Object& pod);
   bool is_own_binding(const api::Change& change) const;
   void see_placed(const PodName& name, const api::Object& object, json::Node pod);
@@ -122,6 +131,14 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   void give_up(const PodName& name, Error error);
   void end_overdue();
   void await_deadline();
+
+  // --- claims_ready.cc: pods whose ResourceClaims are being written
+  Reserving allocate_claims(const Attempt& attempt, const BoardNode& node);
+  Result<std::optional<api::Call>> claim_call(Reserving& pod, const std::string& name);
+  void reserve_next(Reserving pod);
+  void end_reserving(const Reserving& pod, Result<> outcome);
+  bool on_claim_answer(uint64_t token, const Result<api::ObjectRef>& answer);
+  void release_claims(const Attempt& attempt);
 
   // --- attempt.cc: what is done
   void schedule(const Waiting& next);
@@ -151,7 +168,7 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   api::EventRecorder& events_by(std::string_view profile);
   api::EventRecorder& events_of(const api::Object& pod);
 
-  static constexpr size_t kHelps = 11;  // bits of Help
+  static constexpr size_t kHelps = 12;  // bits of Help
 
   api::Client& client_;
   port::Clock& clock_;
@@ -173,6 +190,7 @@ class Scheduler final : api::Informed, api::Caller, port::TurnEnd, port::Alarm {
   std::deque<std::pair<PodName, std::string>> bound_;  // and where; not told of yet
   std::map<PodName, Preparing> preparing_;
   std::map<uint64_t, PodName> volume_calls_;
+  std::map<uint64_t, Reserving> reserving_;  // by the token of the call under way
   uint64_t next_token_ = 1;
   size_t under_way_ = 0;  // calls
   size_t overdue_ = 0;    // of them from before stop(): no others go out until they are answered

@@ -16,6 +16,7 @@ Survey::Survey(const Board& board, const Shape& pod, const Profile* profile)
   }
   count_terms();
   if (!pod.needs.claims.empty()) volumes_ = std::make_unique<PodVolumes>(board, pod);
+  if (!pod.resource_claims.empty()) devices_ = std::make_unique<PodDevices>(board, pod);
 }
 
 bool Survey::counts_for(const Spread& spread, const NodeOffer& node) const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "scheduler/board.h"
+#include "scheduler/pod_devices.h"
 #include "scheduler/profile.h"
 #include "scheduler/volumes.h"
 
@@ -41,6 +42,7 @@ class Survey {
 
   const Profile* profile() const { return profile_; }           // null: the default one
   const PodVolumes* volumes() const { return volumes_.get(); }  // null: it has none
+  const PodDevices* devices() const { return devices_.get(); }  // null: it has no claims
 
   enum class Spreading : uint8_t { kFine, kTooMany, kNoLabel };
   Spreading spreading(const NodeOffer& node) const;
@@ -93,6 +95,7 @@ class Survey {
   const Shape& pod_;
   const Profile* profile_;
   std::unique_ptr<PodVolumes> volumes_;
+  std::unique_ptr<PodDevices> devices_;
   std::vector<HardSpread> hard_;
   std::vector<Census> near_;  // by term of needs().near
   std::vector<Census> far_;

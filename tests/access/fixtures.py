@@ -32,6 +32,7 @@ def pod_spec(name):
     token = {"serviceAccountToken": {"path": "token", "audience": "vault"}}
     return {
         "nodeName": name, "serviceAccountName": name, "tolerations": [{"operator": "Exists"}], "imagePullSecrets": [{"name": "pull"}],
+        "resourceClaims": [{"name": "c", "resourceClaimName": name}],
         "containers": [{**CONTAINER, "envFrom": [{"secretRef": {"name": "env-from"}}, {"configMapRef": {"name": "env-from"}}]}],
         "initContainers": [{**CONTAINER, "name": "i", "env": [
             {"name": "A", "valueFrom": {"secretKeyRef": {"name": "env", "key": "k"}}},

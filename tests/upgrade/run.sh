@@ -9,7 +9,7 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 export RELEASED
 names=(a-live-cluster-is-upgraded an-agent-of-the-release-keeps-its-labels former-members-of-the-release-are-fenced
   one-server-is-rolled-back one-of-three-is-rolled-back tunnels-pass-servers-of-the-release running-pods-pass-between-releases
-  running-pods-of-the-release-are-adopted)
+  running-pods-of-the-release-are-adopted devices-outlast-an-upgrade-and-its-reversal)
 [ $# = 1 ] || names=("${@:2}")
 [ "${2:-}" != fixture ] || names=(the-release-writes-the-fixture)
 SUITE=upgrade SERVERS=1 AGENTS='' exec "$top/tests/cluster/run.sh" "$1" "${names[@]}"

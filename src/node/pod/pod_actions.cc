@@ -233,6 +233,7 @@ void PodActor::start_container(size_t index, json::Node pod) {
   const int64_t attempt = state.ended ? state.attempt + 1 : state.attempt;
   const Place here = place();
   const std::string id = join({state.name, "-", std::to_string(attempt)});
+  if (!has_devices(state, pod, spec.node, id)) return;
   Result<PreparedContainer> start =
       prepare_container({around_, pod, spec, record_, *image, ensured.images, here, tokens_.all(),
                          id, attempt, sandbox_->pid(), sandbox_->first_pid()});

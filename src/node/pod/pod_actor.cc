@@ -311,6 +311,7 @@ void PodActor::step() {
   }
   if (may_write) track_running(pod);
   refresh_volumes(pod);
+  report_to_devices(pod);
   save();
   if (pod && !record_.gone && !blocked_) write_status(pod);
   set_timer();

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/writer.h"
+#include "node/device/bundle_devices.h"
 #include "node/pod/spec.h"
 #include "node/runtime/capabilities.h"
 #include "node/runtime/seccomp.h"
@@ -284,6 +285,7 @@ void Config::resources() {
   out_.member("allow", privileged());
   out_.member("access", "rwm");
   out_.end_object();
+  write_device_rules(b_.devices, out_);
   out_.end_array();
   if (wanted.memory_bytes > 0) {
     out_.key("memory");

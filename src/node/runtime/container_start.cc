@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/sort.h"
 #include "node/cri/cri_pod.h"
+#include "node/device/bundle_devices.h"
 #include "node/image/lower_directories.h"
 #include "node/log_links.h"
 #include "node/pod/environment.h"
@@ -104,6 +105,7 @@ class Starter {
   const std::string& uid_;
   const uint32_t first_host_id_;
   std::string bundle_;  // in the run directory
+  const ContainerDevices devices_ = devices_of(around_.options, uid_, c_.container.name());
   LayerStack root_;
   std::vector<port::SandboxMount> pins_;  // what the sandbox mounts for the container, in order
   bool recursive_read_only_ = false;
@@ -113,8 +115,9 @@ Result<PreparedContainer> Starter::run() {
   const json::Node container = c_.container.node;
   port::Disk& disk = around_.ports.disk;
   const VolumeContext volumes = volume_context();
-  const Variables variables =
+  Variables variables =
       TRY(pod_variables(around_.client.state(), c_.pod, container, c_.place, &volumes));
+  add_device_variables(devices_, variables);
   root_ = TRY(open_image(c_.image));
   const AccountFiles accounts = read_accounts(root_);
   const ProcessUser user = TRY(process_user(c_.pod, container, c_.image, accounts));
@@ -236,6 +239,7 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
     all.push_back(std::move(bind));
   }
   add_log_mount(around_, all);
+  add_device_mounts(devices_, all);
   TRY(add_image_volumes(all));
   TRY(check_recursive_read_only(all));
   for (BindMount& bind : all) {
@@ -355,9 +359,7 @@ Result<> Starter::write_bundle(const std::string& directory,
       .arguments = std::move(arguments),
       .environment = std::move(environment),
       .binds = TRY(binds(variables)),
-      .devices = container["securityContext"]["privileged"].boolean()
-                     ? host_devices(around_.ports.disk)
-                     : std::vector<Device>(),
+      .devices = device_files(devices_, around_.ports.disk, container, user),
       .sandbox_pid = c_.sandbox_pid,
       .target_pid = TRY(target_pid()),
       .cgroup_path = around_.cgroups.container_path(uid_, c_.id),

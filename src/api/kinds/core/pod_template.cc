@@ -61,9 +61,8 @@ constexpr Field kPodResourceClaimFields[] = {
     text("resourceClaimName", 3).about("Claim that is used."),
     text("resourceClaimTemplateName", 4).about("Template that a claim is made from."),
 };
-constexpr Message kPodResourceClaim{
-    "io.k8s.api.core.v1.PodResourceClaim", kPodResourceClaimFields,
-    "PodResourceClaim refers to a claim of devices; not supported by Coracle yet."};
+constexpr Message kPodResourceClaim{"io.k8s.api.core.v1.PodResourceClaim", kPodResourceClaimFields,
+                                    "PodResourceClaim refers to a claim of devices."};
 
 constexpr Field kPodSchedulingGroupFields[] = {
     text("podGroupName", 1).about("Name of the group."),
@@ -160,8 +159,7 @@ constexpr Field kPodSpecFields[] = {
     list("resourceClaims", 39, kPodResourceClaim)
         .keyed_by("name")
         .retaining_keys()
-        .must(not_yet)
-        .about("Not supported by Coracle yet."),
+        .about("Claims of devices that must be allocated before the Pod starts."),
     object("resources", 40, kResourceRequirements)
         .about("CPU and memory of all containers together."),
     text("hostnameOverride", 41)

@@ -167,8 +167,7 @@ constexpr Field kResourceRequirementsFields[] = {
         .about("What is set aside for the container, by resource; limits if absent."),
     list("claims", 3, kResourceClaim)
         .map_keys("name")
-        .must(not_yet)
-        .about("Not supported by Coracle yet."),
+        .about("The entries of the Pod's resourceClaims whose devices the container gets."),
 };
 
 constexpr Field kContainerFields[] = {

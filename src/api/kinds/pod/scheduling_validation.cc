@@ -4,6 +4,7 @@
 
 #include "api/kinds/checks.h"
 #include "api/kinds/pod/pod_validation.h"
+#include "api/kinds/resource/pod_claims.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 
@@ -153,6 +154,7 @@ void check_spreading(json::Node constraints, std::string_view path, Errors& erro
 }  // namespace
 
 void check_scheduling(json::Node spec, std::string_view path, Errors& errors) {
+  check_pod_claims(spec, path, errors);
   check_labels(spec["nodeSelector"], field(path, "nodeSelector"), errors);
   size_t index = 0;
   for (json::Node toleration : spec["tolerations"])

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Puts a container's devices into its OCI bundle.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "json/writer.h"
+#include "node/device/container_devices.h"
+#include "node/options.h"
+#include "node/pod/environment.h"
+#include "node/runtime/devices.h"
+#include "node/runtime/users.h"
+#include "node/volume/volumes.h"
+
+namespace coracle::node {
+
+// Of the container that is being started.
+ContainerDevices devices_of(const AgentOptions& options,
+                            std::string_view pod_uid,
+                            std::string_view container);
+
+// As with the kubelet, the container's own variables and mounts win.
+void add_device_variables(const ContainerDevices& devices, Variables& variables);
+void add_device_mounts(const ContainerDevices& devices, std::vector<BindMount>& mounts);
+// A privileged container also gets all devices of the host.
+std::vector<Device> device_files(const ContainerDevices& devices,
+                                 port::Disk& disk,
+                                 json::Node container,
+                                 const ProcessUser& user);
+// Items of linux.resources.devices.
+void write_device_rules(const std::vector<Device>& files, json::Writer& out);
+
+}  // namespace coracle::node
