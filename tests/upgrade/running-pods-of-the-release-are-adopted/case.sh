@@ -3,7 +3,7 @@
 # A Pod that the release started keeps its process and its control group, gets the limits of a Pod, and can be resized and deleted.
 # The release in turn adopts a Pod whose record has the newer members.
 own_hosts 6
-export KUBECONFIG=$WORK/h6/data/admin.kubeconfig
+export KUBECONFIG=$WORK/h6/kubeconfig
 host 6 "$RELEASED" image load "$WORK/demo.tar" --data-dir "$WORK/h6/data"
 released start_server 6
 run() {  # run NAME SECONDS
