@@ -145,6 +145,30 @@ void write_socket_rules(json::Writer& out) {
   }
 }
 
+// The runtime skips a call that it does not know, and a number that is none. Empty: the rule is
+// sound.
+std::string seccomp_rule_problem(json::Node rule) {
+  if (rule["includes"].size() > 0 || rule["excludes"].size() > 0)
+    return "Docker's includes and excludes are not supported";
+  if (!rule["names"].is_array()) return "a rule has no list of names";
+  for (const json::Node call : rule["names"]) {
+    const std::string_view name = call.string();
+    if (name.empty() ||
+        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") != std::string_view::npos)
+      return join({json::write(call), " is not the name of a system call"});
+  }
+  const auto is_wrong = [](json::Node number) {
+    return number && !number.is_null() && !number.is_number();
+  };
+  if (is_wrong(rule["errnoRet"])) return "errnoRet must be a number";
+  for (const json::Node argument : rule["args"]) {
+    if (is_wrong(argument["index"]) || is_wrong(argument["value"]) ||
+        is_wrong(argument["valueTwo"]))
+      return "index, value and valueTwo must be numbers";
+  }
+  return {};
+}
+
 }  // namespace
 
 json::Node seccomp_profile(json::Node pod, json::Node container) {
@@ -204,9 +228,8 @@ Result<std::string> localhost_seccomp(port::Disk& disk,
     if (profile["defaultAction"].string().empty())
       return fail(Code::kBadRequest, join({failure, ": ", path, " has no defaultAction"}));
     for (const json::Node rule : profile["syscalls"]) {
-      if (rule["includes"].size() > 0 || rule["excludes"].size() > 0)
-        return fail(Code::kBadRequest,
-                    join({failure, ": Docker's includes and excludes are not supported"}));
+      const std::string problem = seccomp_rule_problem(rule);
+      if (!problem.empty()) return fail(Code::kBadRequest, join({failure, ": ", problem}));
     }
     return json::write(profile);
   }

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "node/pod/env_file.h"
 #include "node/runtime/bundle.h"
+#include "node/runtime/seccomp.h"
 #include "node/runtime/users.h"
 #include "tests/unit/node/agent_fixture.h"
 
@@ -123,6 +124,23 @@ TEST_F(PodFieldsTest, AnEphemeralContainerJoinsTheProcessesOfItsTarget) {
       machine_.disk().read_file(sandboxes_.only().starts.back().bundle + "/config.json", 1 << 20);
   ASSERT_TRUE(config);
   EXPECT_NE(config->find("/proc/1000/ns/pid"), std::string::npos);
+}
+
+TEST_F(PodFieldsTest, ASeccompRuleThatTheRuntimeWouldSkipIsRefused) {
+  port::Disk& disk = machine_.disk();
+  ASSERT_TRUE(disk.make_directories("/data/seccomp"));
+  const auto loads = [&](std::string_view rule) {
+    EXPECT_TRUE(disk.write_file(
+        "/data/seccomp/p",
+        join({R"({"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [)", rule, "]}"}), 0600));
+    return localhost_seccomp(disk, "/data", "p").has_value();
+  };
+  EXPECT_TRUE(
+      loads(R"({"names": ["_llseek"], "errnoRet": 13, "args": [{"index": 0, "value": 8}]})"));
+  EXPECT_FALSE(loads(R"({"names": [" mkdir "]})"));
+  EXPECT_FALSE(loads(R"({"name": "mkdir"})"));
+  EXPECT_FALSE(loads(R"({"names": ["mkdir"], "errnoRet": "13"})"));
+  EXPECT_FALSE(loads(R"({"names": ["mkdir"], "args": [{"index": 0, "value": "8"}]})"));
 }
 
 TEST(SeLinuxOptions, MakeTheLabelOfTheProcess) {
