@@ -10,7 +10,9 @@ namespace {
 node::CgroupLimits limits_in_force(const node::ContainerState& state) {
   json::Tree tree;
   const Result<json::Node> resources = tree.parse(state.resources);
-  return resources ? node::container_limits(*resources) : node::CgroupLimits();
+  const json::Node container = tree.detached_object();
+  if (resources) container.set("resources", *resources);
+  return node::container_limits({}, container);
 }
 
 // Summed, since memory.stat is the most expensive file of a group.
