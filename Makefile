@@ -37,6 +37,7 @@
 #   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
 #   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
+#   make foreign-test      run two agents under upstream's control plane (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
 #   make image-test        boot the images of all boards in QEMU: alone, as a cluster, and through an A/B update (CASES="a b")
 #   make power-cut-test    cut the power of an emulated board while it writes and pulls (POWER_CUTS=200, SEED=n)
@@ -122,6 +123,10 @@ large-store-test: coracle
 
 field-test: coracle
 	@SUITE=field tests/cluster/run.sh $(BUILD) $(CASES)
+
+.PHONY: foreign-test
+foreign-test: coracle
+	@tests/foreign/run.sh $(BUILD) $(CASES)
 
 damage-test: coracle
 	@SAMPLE=all SEED=$(SEED) SERVERS=1 AGENTS= tests/cluster/run.sh $(BUILD) one-damaged-file-is-rebuilt-or-named a-damaged-file-comes-from-the-other-servers

@@ -62,6 +62,16 @@ void fill_request(Request& request, api::Call&& call) {
   request.deletion.uid = std::move(call.expected_uid);
 }
 
+void make_apply(Request& request, std::string field_manager) {
+  request.verb = Verb::kPatch;
+  request.patch_type = PatchType::kApply;
+  request.options.field_manager = std::move(field_manager);
+  request.options.force = true;
+  if (request.kind->stored_as == nullptr) return;
+  request.twin = request.kind;
+  request.kind = request.kind->stored_as;
+}
+
 }  // namespace
 
 class LocalClient::Calls final {
@@ -74,7 +84,8 @@ class LocalClient::Calls final {
   ~Calls();
 
   Parts& parts() { return parts_; }
-  void submit(api::Call call, api::Caller& caller, uint64_t token);
+  // With a field manager, it is a server-side apply.
+  void submit(api::Call call, api::Caller& caller, uint64_t token, std::string field_manager = {});
   void forget(api::Caller& caller);
 
  private:
@@ -117,12 +128,16 @@ LocalClient::Calls::~Calls() {
   }
 }
 
-void LocalClient::Calls::submit(api::Call call, api::Caller& caller, uint64_t token) {
+void LocalClient::Calls::submit(api::Call call,
+                                api::Caller& caller,
+                                uint64_t token,
+                                std::string field_manager) {
   auto* exchange = new InProcess(*this, &caller, token);
   running_.push_back(*exchange);
   exchange->request.user = user_;
   exchange->request.for_leader = for_leader_;
   fill_request(exchange->request, std::move(call));
+  if (!field_manager.empty()) make_apply(exchange->request, std::move(field_manager));
   parts_.pipeline.start_trusted(*exchange);
 }
 
@@ -155,6 +170,12 @@ void LocalClient::unsubscribe(api::Feed& feed) {
 }
 void LocalClient::submit(api::Call call, api::Caller& caller, uint64_t token) {
   calls_->submit(std::move(call), caller, token);
+}
+void LocalClient::apply(api::Call call,
+                        std::string field_manager,
+                        api::Caller& caller,
+                        uint64_t token) {
+  calls_->submit(std::move(call), caller, token, std::move(field_manager));
 }
 void LocalClient::forget(api::Caller& caller) {
   calls_->forget(caller);

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/client.h"
+#include "api/manifest/applier.h"
 #include "apiserver/server.h"
 
 namespace coracle::apiserver {
@@ -20,7 +20,7 @@ struct LocalUser {
   bool for_leader = false;          // what it plans is void once another member leads
 };
 
-class LocalClient final : public api::Client {
+class LocalClient final : public api::ApplyingClient {
  public:
   LocalClient(ApiServer& server, LocalUser user);
   ~LocalClient();
@@ -31,6 +31,10 @@ class LocalClient final : public api::Client {
   void subscribe(api::Feed& feed) override;
   void unsubscribe(api::Feed& feed) override;
   void submit(api::Call call, api::Caller& caller, uint64_t token) override;
+  void apply(api::Call call,
+             std::string field_manager,
+             api::Caller& caller,
+             uint64_t token) override;
   void forget(api::Caller& caller) override;
 
  private:

@@ -232,7 +232,7 @@ Result<Next> default_stage(Parts&, Exchange& exchange) {
 Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (!writes_object(request)) return Next::kGoOn;
-  if (!request.http.path.empty() && request.user.node().empty())
+  if ((request.applied || !request.http.path.empty()) && request.user.node().empty())
     api::settle_zero_values(*request.kind->message, request.object, request.old);
   track_update(parts, request);
   return Next::kGoOn;

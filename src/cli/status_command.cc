@@ -166,7 +166,7 @@ Result<int> run_status(const Arguments& arguments) {
     if (standing) static_cast<void>(show_objects(machine, config));  // the only server still reads
     return writable.error();
   }
-  if (is_agent && !machine.disk().stat(config.kubeconfig)) return show_agent(machine, config);
+  if (is_agent && !has_admin_kubeconfig(machine.disk(), config)) return show_agent(machine, config);
   if (const std::string warning = daemon_warning(machine.disk(), config); !warning.empty())
     print(join({"warning: ", warning, "\n\n"}));
   if (standing) {

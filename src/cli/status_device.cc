@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/startup/daemon_status.h"
 #include "port/linux/service/pid_file_owner.h"
 #include "port/linux/service/supervisor.h"
@@ -16,6 +17,10 @@ Result<> AbsentDaemon::explain(const Config& config, const Result<>& asked) cons
   if (asked && is_explained()) print_error(join({"warning: ", message, "\n"}));
   if (asked || (!is_explained() && config.kubeconfig != config.write_kubeconfig)) return asked;
   return fail(Code::kUnavailable, message);
+}
+
+bool has_admin_kubeconfig(port::Disk& disk, const Config& config) {
+  return disk.stat(config.kubeconfig) && !cluster::has_kubelet_credentials(disk, config.data_dir);
 }
 
 AbsentDaemon find_why_absent(port_linux::Machine& machine, const Config& config) {

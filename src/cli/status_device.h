@@ -24,6 +24,9 @@ struct AbsentDaemon {
 // For a daemon that does not listen on its control socket.
 AbsentDaemon find_why_absent(port_linux::Machine& machine, const Config& config);
 
+// Whether the kubeconfig exists and is not the one that this agent joins with.
+bool has_admin_kubeconfig(port::Disk& disk, const Config& config);
+
 // What a daemon that runs wants its operator to know. May be empty.
 std::string daemon_warning(port::Disk& disk, const Config& config);
 // That warning as an error, if it is of a server that cannot write its store.

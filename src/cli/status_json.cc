@@ -176,7 +176,7 @@ Result<int> print_status_json(port_linux::Machine& machine, const Config& config
     return writable.error();
   }
   // As for the text form, a kubeconfig is enough where no server runs.
-  if (is_agent && !machine.disk().stat(config.kubeconfig)) {
+  if (is_agent && !has_admin_kubeconfig(machine.disk(), config)) {
     TRY(add_local_agent(machine, config, report));
     print_json(report);
     TRY(check_local_agent(report));

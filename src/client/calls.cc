@@ -226,6 +226,7 @@ void Calls::ended(Running& running, Result<api::ObjectRef> result) {
   if (running.sent && running.call.key.kind == &api::kLease)
     witness_.on_sign_of_life(result || (result.error().code != Code::kUnavailable &&
                                         result.error().code != Code::kTimeout));
+  if (!result && result.error().code == Code::kUnauthorized) witness_.on_unauthorized();
   // A deletion tells the last state; whether the object is gone, the watch knows.
   if (running.call.verb != api::CallVerb::kDelete) {
     if (result && *result) witness_.on_stored(*result);

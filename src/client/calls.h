@@ -19,6 +19,7 @@ class Witness {
   virtual void on_stored(const api::ObjectRef& object) = 0;
   virtual void on_absent(const api::Key& key) = 0;
   virtual void on_sign_of_life(bool taken) = 0;  // a Lease; not taken: the server has no quorum
+  virtual void on_unauthorized() = 0;
 
  protected:
   ~Witness() = default;

@@ -95,8 +95,10 @@ void PolicyPeers::run() {
   if (reflectors_.empty()) {
     Reflected& self = *this;
     for (const api::Kind* kind : {&api::kNamespace, &api::kPod}) {
-      reflectors_.push_back(std::make_unique<Reflector>(
-          context_.clock, self, Selection{kind, {}, {}, {}, {}, api::kNetworkViewType}));
+      Selection selection{kind, {}, {}, {}, {}};
+      selection.is_foreign = context_.is_foreign;
+      if (!context_.is_foreign) selection.accept = api::kNetworkViewType;
+      reflectors_.push_back(std::make_unique<Reflector>(context_.clock, self, selection));
     }
   }
   std::optional<Mono> next;
@@ -129,6 +131,11 @@ void PolicyPeers::on_unchanged(Reflector&, const api::Object& object) {
 // Most changes of a Pod leave its view as it was, and are not worth a write to flash.
 void PolicyPeers::on_object(Reflector&, api::ObjectRef object) {
   seen_.insert(key_of_peer(*object));
+  if (context_.is_foreign) {
+    Result<api::ObjectRef> view = api::make_object(
+        object->kind(), api::network_view(object->kind(), object->text()), object->version());
+    if (view) object = std::move(*view);
+  }
   const api::ObjectRef known = cache_.get(object->kind(), object->ns(), object->name());
   if (known && known->text() == object->text()) return;
   publish(cache_.remove_replaced(*object));

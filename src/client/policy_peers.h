@@ -22,6 +22,7 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
     port::Clock& clock;
     port::Disk& disk;
     port::Lane& lane;
+    bool is_foreign = false;  // the server sends whole objects
   };
 
   PolicyPeers(const Context& context, std::string path);

@@ -17,7 +17,10 @@ namespace {
 
 constexpr Duration kPauseFirst = milliseconds(250);
 constexpr Duration kPauseMax = seconds(10);
-constexpr Duration kLivedLong = seconds(1);  // its end is no failure
+// kube-apiserver's Node authorizer learns of a Pod a moment after its node does.
+constexpr Duration kAuthorizerLag = seconds(2);
+constexpr Duration kForbiddenPauseMax = minutes(1);  // until a foreign server's RBAC is changed
+constexpr Duration kLivedLong = seconds(1);          // its end is no failure
 // When a backup is restored versions jump by more (store/backup/backup.cc): a server that is so far
 // behind has the store from before.
 constexpr uint64_t kBehindMax = uint64_t{1} << 31;
@@ -26,11 +29,14 @@ constexpr size_t kLineBytesMax = limits::kBodyBytesMax + 64 * 1024;
 }  // namespace
 
 std::string Reflector::query() const {
-  std::string query = "watch=1&allowWatchBookmarks=true&timeoutSeconds=86400";
+  std::string query =
+      paging_ ? "limit=20" : "watch=1&allowWatchBookmarks=true&timeoutSeconds=86400";
   std::string fields;
   if (!selection_.name.empty()) fields = "metadata.name=" + selection_.name;
   if (!selection_.node.empty()) fields = "spec.nodeName=" + selection_.node;
   if (!fields.empty()) query += "&fieldSelector=" + http::percent_encode(fields);
+  if (paging_)
+    return next_page_.empty() ? query : query + "&continue=" + http::percent_encode(next_page_);
   if (listing_) query += "&sendInitialEvents=true&resourceVersionMatch=NotOlderThan";
   const uint64_t least = version_ > kBehindMax ? version_ - kBehindMax : 0;
   const uint64_t from = listing_ ? least : version_;
@@ -42,6 +48,7 @@ void Reflector::run(http::Channel& channel) {
   if (running_) return;
   // A list that broke off is taken from its beginning.
   if (!complete_ || polled()) listing_ = true;
+  paging_ = selection_.is_foreign && listing_ && !polled();
   running_ = true;
   bad_ = false;
   status_ = 0;
@@ -57,12 +64,12 @@ void Reflector::run(http::Channel& channel) {
     request.query = query();
   }
   request.headers = {{"accept", std::string(selection_.accept)}};
-  if (!polled()) {
+  if (!polled() && !selection_.is_foreign) {
     request.headers.push_back(
         {std::string(api::kAgentWatchHeader), std::to_string(selection_.bookmarks.seconds())});
     if (listing_) request.headers.push_back({std::string(api::kKnownHeader), offer_known()});
   }
-  if (listing_) reflected_.on_list_begins(*this);
+  if (listing_ && next_page_.empty()) reflected_.on_list_begins(*this);
   channel.send(std::move(request), *this);
 }
 
@@ -92,14 +99,15 @@ void Reflector::take_unchanged(std::string_view text) {
 
 void Reflector::on_head(int status, const std::vector<http::Header>&) {
   status_ = status;
-  ahead_ = status == 504;
+  ahead_ = status == 504 && !selection_.is_foreign;
   unauthorized_ = status == 401;
   if (status == 200) refusal_.clear();
 }
 
 void Reflector::on_body(std::string_view bytes) {
-  if (polled()) {
-    if (rest_.size() + bytes.size() <= kLineBytesMax) rest_ += bytes;
+  if (polled() || paging_) {
+    if (rest_.size() + bytes.size() <= (paging_ ? limits::kJsonBytesMax : kLineBytesMax))
+      rest_ += bytes;
     return;
   }
   while (!bytes.empty() && !bad_) {
@@ -125,8 +133,37 @@ void Reflector::on_body(std::string_view bytes) {
 
 void Reflector::on_end() {
   if (polled() && (status_ == 200 || status_ == 404)) take_read();
+  if (paging_ && status_ == 200) take_page();
   stop({});
   if (polled() && !bad_) due_ = clock_.now() + selection_.every;
+  if (paging_ && status_ == 200 && !bad_) {
+    pause_ = {};
+    due_ = clock_.now();
+  }
+}
+
+void Reflector::take_page() {
+  const std::string text = std::exchange(rest_, {});
+  json::Tree tree;
+  const Result<json::Node> page = tree.parse(text);
+  const json::Node metadata = page ? (*page)["metadata"] : json::Node();
+  const uint64_t version = parse_unsigned(metadata["resourceVersion"].string()).value_or(0);
+  bad_ = version == 0;
+  if (bad_) return;
+  for (const json::Node item : (*page)["items"])
+    take_event("ADDED", item);
+  if (bad_) return;
+  next_page_ = metadata["continue"].string();
+  if (next_page_.empty()) complete_list(version);
+}
+
+void Reflector::complete_list(uint64_t version) {
+  version_ = version;
+  listing_ = false;
+  complete_ = true;
+  refused_ = false;
+  pause_ = {};
+  reflected_.on_list_complete(*this, version_);
 }
 
 void Reflector::take_read() {
@@ -184,22 +221,18 @@ void Reflector::take_bookmark(json::Node object) {
   }
   if (metadata["annotations"]["k8s.io/initial-events-end"].string() != "true") return;
   take_unchanged(metadata["annotations"][api::kUnchangedAnnotation].string());
-  version_ = version;
-  listing_ = false;
-  complete_ = true;
-  refused_ = false;
-  pause_ = {};
-  reflected_.on_list_complete(*this, version_);
+  complete_list(version);
 }
 
 void Reflector::take_error(json::Node status) {
   const int64_t code = status["code"].integer();
-  if (code == 410) {
-    listing_ = true;
-    return;
-  }
+  // 504: the version is beyond the server's, whose etcd was restored.
+  if (code == 410 || (code == 504 && selection_.is_foreign)) return list_again();
   bad_ = true;
-  refused_ = true;
+  refused_ = !selection_.is_foreign || pause_ >= kAuthorizerLag;
+  if (selection_.is_foreign && code == 403 && refusal_.empty() && selection_.name.empty())
+    LOG(kWarn, "client: the node's RBAC rules lack a permission",
+        kv("error", status["message"].string()));
   refusal_ = status["message"].string();
   // Every list would say the same.
   if (code == 401 && selection_.kind == &api::kNode)
@@ -215,7 +248,8 @@ void Reflector::stop(std::string_view) {
   if (const std::string rest = std::exchange(rest_, {}); status_ != 200 && !rest.empty())
     take_line(rest);
   const bool lived = !bad_ && clock_.now() - began_ >= kLivedLong;
-  pause_ = lived ? Duration{} : std::clamp(pause_ * 2, kPauseFirst, kPauseMax);
+  const Duration most = selection_.is_foreign && is_forbidden() ? kForbiddenPauseMax : kPauseMax;
+  pause_ = lived ? Duration{} : std::clamp(pause_ * 2, kPauseFirst, most);
   due_ = clock_.now() + pause_;
   reflected_.on_stopped(*this);
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Follows one list of objects by a watch that begins with the list itself (sendInitialEvents) and
 // goes on from the last resourceVersion when it is cut off; 410 Expired begins anew. A list names
-// what is already known by digests, and the server sends only the rest.
+// what is already known by digests, and the server sends only the rest. A foreign server is asked
+// for pages and then watched, which every version of Kubernetes can do.
 #pragma once
 
 #include <string>
@@ -22,6 +23,7 @@ struct Selection {
   std::string_view accept = "application/json";
   Duration bookmarks = {};  // how often; 0: never, and a watch that was cut off may have to list
   std::string_view own_node = {};  // of Nodes: all others come as api::node_view()
+  bool is_foreign = false;         // the server is not Coracle's
   bool covers(const api::Object& object) const {
     return &object.kind() == kind && (ns.empty() || object.ns() == ns) &&
            (name.empty() || object.name() == name);
@@ -65,11 +67,14 @@ class Reflector final : http::ClientEvents {
   bool answered() const { return complete_ || refused_; }
   uint64_t version() const { return version_; }
   void remember(uint64_t version) { version_ = version; }  // of what was known before the start
-  void list_again() { listing_ = true; }                   // at the next run()
+  void list_again() {                                      // at the next run()
+    listing_ = true;
+    next_page_.clear();
+  }
   const std::string& refusal() const {
     return refusal_;
   }  // the server's last message, if it said no
-  bool is_forbidden() const { return status_ == 403; }
+  bool is_forbidden() const { return status_ == 403 || (selection_.is_foreign && status_ == 404); }
   bool unauthorized() const { return unauthorized_; }
   bool unavailable() const { return status_ == 503; }  // the server's last answer
   bool ahead() const { return ahead_; }                // of the server
@@ -83,6 +88,8 @@ class Reflector final : http::ClientEvents {
   std::string offer_known();
   void take_unchanged(std::string_view text);
   void take_read();
+  void take_page();
+  void complete_list(uint64_t version);
   void take_line(std::string_view line);
   void take_event(std::string_view type, json::Node object, std::string stored_text = {});
   void take_bookmark(json::Node object);
@@ -96,9 +103,11 @@ class Reflector final : http::ClientEvents {
   std::string rest_;                     // of a line not yet whole
   std::vector<api::ObjectRef> offered_;  // while a list is under way
   std::string refusal_;
+  std::string next_page_;  // the continue token
   uint64_t version_ = 0;
   int status_ = 0;
   bool listing_ = false;
+  bool paging_ = false;  // the request under way is for a page
   bool running_ = false;
   bool complete_ = false;
   bool refused_ = false;

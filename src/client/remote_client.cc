@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
+#include "client/foreign.h"
 #include "client/memory.h"
 #include "client/needs.h"
 
@@ -112,7 +113,7 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
   follow({&api::kServiceCIDR, {}, {}, {}, {}});
   follow({&api::kService, {}, {}, {}, {}});
   follow({&api::kEndpointSlice, {}, {}, {}, {}});
-  follow({&api::kPersistentVolume, {}, {}, {}, {}});
+  if (!options_.is_foreign) follow({&api::kPersistentVolume, {}, {}, {}, {}});
   follow({&api::kLease, std::string(kLeases), options_.node_name, {}, kLeaseEvery});
   if (options_.has_devices) follow({&api::kResourceSlice, {}, {}, options_.node_name, {}});
   Selection pods{&api::kPod, {}, {}, options_.node_name, {}};
@@ -131,6 +132,7 @@ RemoteClient::~RemoteClient() {
 
 void RemoteClient::follow(Selection selection) {
   Reflected& self = *this;
+  selection.is_foreign = options_.is_foreign;
   base_.push_back(std::make_unique<Followed>(ports_.clock, self, std::move(selection)));
 }
 
@@ -168,6 +170,10 @@ void RemoteClient::tell(std::optional<api::Change> change) {
     feeds_[i]->on_change(*change);
   plan_save(*change);
   const api::Object& object = *change->after;
+  if (options_.is_foreign) {
+    needs_changed_ = needs_changed_ || &object.kind() == &api::kPersistentVolumeClaim;
+    return;
+  }
   if (&object.kind() == &api::kEndpointSlice && object.ns() == "default" &&
       object.name() == "kubernetes" && change->type != api::ChangeType::kDeleted)
     learn_servers(object);
@@ -247,7 +253,8 @@ void RemoteClient::on_link_down() {
   listener_->on_connection(false);
 }
 
-void RemoteClient::on_stopped(Reflector&) {
+void RemoteClient::on_stopped(Reflector& from) {
+  if (from.unauthorized()) on_unauthorized();
   show_held();
   ports_.clock.at_turn_end(*this);
 }
@@ -281,6 +288,7 @@ void RemoteClient::leave_if_useless() {
                            });
   if (!unavailable && !outdated) useful_ = now;
   const bool untried = unavailable && servers_left_ + 1 < link_.servers().size();
+  if (options_.is_foreign && now - useful_ < kPatienceMost) return;  // then perhaps another backend
   if (channel_ == nullptr || now - useful_ < (untried ? kPatienceUntried : patience_)) return;
   ++servers_left_;
   if (!untried) patience_ = std::min(patience_ * 2, kPatienceMost);
@@ -326,6 +334,7 @@ void RemoteClient::on_unchanged(Reflector& from, const api::Object& object) {
 
 void RemoteClient::on_object(Reflector& from, api::ObjectRef object) {
   followed_of(from).seen.insert({std::string(object->ns()), std::string(object->name())});
+  if (options_.is_foreign) object = adapt_foreign(object);
   tell(cache_.remove_replaced(*object));
   if (&object->kind() == &api::kPod) return take_pod(std::move(object));
   if (&object->kind() == &api::kNode && object->name() != options_.node_name)
@@ -421,6 +430,7 @@ void RemoteClient::settle_needs() {
   std::set<api::Key> wanted;
   for (const auto& [pod, needs] : needs_)
     wanted.insert(needs.begin(), needs.end());
+  if (options_.is_foreign) add_bound_volumes(cache_, wanted);
   for (auto at = needed_.begin(); at != needed_.end();) {
     if (wanted.contains(at->first)) {
       ++at;
@@ -434,9 +444,13 @@ void RemoteClient::settle_needs() {
     if (needed_.contains(key)) continue;
     Reflected& self = *this;
     const bool beyond = base_.size() + needed_.size() >= kWatchesMax;
-    auto made = std::make_unique<Followed>(
-        ports_.clock, self,
-        Selection{key.kind, key.ns, key.name, {}, beyond ? kListedEvery : Duration{}});
+    // kube-apiserver lets a node watch only these two kinds, and get the others.
+    const bool may_watch =
+        !options_.is_foreign || key.kind == &api::kSecret || key.kind == &api::kConfigMap;
+    Selection selection{key.kind, key.ns, key.name, {}, {}};
+    if (beyond || !may_watch) selection.every = kListedEvery;
+    selection.is_foreign = options_.is_foreign;
+    auto made = std::make_unique<Followed>(ports_.clock, self, std::move(selection));
     Reflector& reflector = made->reflector;
     reflector.remember(cache_.version());
     needed_.emplace(key, std::move(made));
@@ -457,7 +471,7 @@ void RemoteClient::on_stored(const api::ObjectRef& object) {
       return;
     if (object->version() <= each->reflector.version()) return;
     tell(cache_.remove_replaced(*object));
-    return tell(cache_.put(object));
+    return tell(cache_.put(options_.is_foreign ? adapt_foreign(object) : object));
   }
 }
 

@@ -35,6 +35,7 @@ struct RemoteOptions {
   http::Header mark;         // of every request; may be empty
   Duration heartbeat = {};   // of the node; pings are sent only if heartbeats stay away
   bool has_devices = false;  // it follows its ResourceSlices
+  bool is_foreign = false;   // the server is an ordinary kube-apiserver
 };
 
 struct Connection {
@@ -49,6 +50,7 @@ class RemoteListener {
   virtual void on_complete() = 0;           // once: all was listed
   virtual void on_connection(bool up) = 0;  // to any server
   virtual void on_servers(const std::vector<port::Endpoint>& servers) = 0;
+  virtual void on_credentials_refused() {}  // a request was answered with 401
 
  protected:
   ~RemoteListener() = default;
@@ -70,7 +72,8 @@ class RemoteClient final : public api::Client,
   Result<> remember();
   void use_tls(std::shared_ptr<const http::TlsClientContext> tls) { link_.use_tls(std::move(tls)); }
   void start(RemoteListener& listener);
-  http::Channel* channel() const { return channel_; }  // null while the link is down
+  void reconnect(std::string_view why) { link_.leave(why); }  // only while the link is up
+  http::Channel* channel() const { return channel_; }         // null while the link is down
   bool complete() const { return complete_; }
   Connection connection() const;
   bool was_rejected() const { return link_.was_rejected(); }
@@ -106,6 +109,7 @@ class RemoteClient final : public api::Client,
   void on_stored(const api::ObjectRef& object) override;
   void on_absent(const api::Key& key) override;
   void on_sign_of_life(bool taken) override;
+  void on_unauthorized() override { listener_->on_credentials_refused(); }
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
 

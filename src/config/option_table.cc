@@ -139,7 +139,7 @@ constexpr Option kOptions[] = {
         .help("free address of the servers' LAN at which a healthy server serves the API; the same "
               "on all servers"),
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
-        .of(kServer | kCheck)
+        .of(kDaemons | kCheck)
         .default_value("10.42.0.0/16")
         .help("Pod network; for dual stack, 10.42.0.0/16,fd42::/48"),
     OptionRow("node-cidr", "CIDR[,CIDR]", &Config::node_cidr)
@@ -147,15 +147,15 @@ constexpr Option kOptions[] = {
         .computed_default("the first /24 of cluster-cidr")
         .help("Pod network of the first server, inside cluster-cidr"),
     OptionRow("service-cidr", "CIDR[,CIDR]", &Config::service_cidr)
-        .of(kServer | kStop | kCheck)
+        .of(kDaemons | kStop | kCheck)
         .default_value("10.43.0.0/16")
         .help("Service network; for dual stack, 10.43.0.0/16,fd43::/112"),
     OptionRow("cluster-dns", "IPV4", &Config::cluster_dns)
-        .of(kServer)
+        .of(kDaemons)
         .default_value("10.43.0.10")
         .help("address of the cluster DNS, inside service-cidr"),
     OptionRow("cluster-domain", "DOMAIN", &Config::cluster_domain)
-        .of(kServer)
+        .of(kDaemons)
         .default_value("cluster.local")
         .help("DNS domain of the cluster"),
     OptionRow("bridge", "NAME", &Config::bridge)
@@ -230,6 +230,14 @@ constexpr Option kOptions[] = {
         .of(kDaemons | kImage)
         .default_value("/usr/lib/coracle/images")
         .help("read-only image store in the firmware, written by `coracle image unpack`"),
+    OptionRow("firmware-manifests", "DIR", &Config::firmware_manifests)
+        .of(kServer)
+        .default_value("/usr/lib/coracle/manifests")
+        .help("manifests that the server applies, besides those in <data-dir>/manifests"),
+    OptionRow("pod-manifest-path", "DIR", &Config::pod_manifest_path)
+        .of(kDaemons)
+        .default_value("/etc/coracle/pods")
+        .help("manifests of this node's static Pods"),
     OptionRow("image-gc-high-threshold", "PERCENT", &Config::image_gc_high_threshold)
         .of(kDaemons)
         .default_value("85")
@@ -297,9 +305,14 @@ constexpr Option kOptions[] = {
         .help("URL of a server: the one to join if `join` is not set, and the one to put into a "
               "kubeconfig"),
     OptionRow("kubeconfig", "FILE", &Config::kubeconfig)
-        .of(kMember | kToken | kKubeconfig | kStatus)
+        .of(kAgent | kMember | kToken | kKubeconfig | kStatus)
         .computed_default("<data-dir>/admin.kubeconfig")
-        .help("kubeconfig for requests to the API"),
+        .help("kubeconfig for requests to the API; an agent joins an ordinary Kubernetes with it, "
+              "and only then reads cluster-cidr, service-cidr, cluster-dns and cluster-domain"),
+    OptionRow("rotate-server-certificates", &Config::rotate_server_certificates)
+        .of(kAgent)
+        .persistent()
+        .help("with kubeconfig: request the certificate of port 10250 from the cluster"),
     OptionRow("join", "HOST[:PORT],...", &Config::join)
         .of(kDaemons)
         .accumulates()

@@ -12,6 +12,9 @@ namespace {
 
 std::string agent_remedy(const AgentFacts& facts) {
   if (facts.problem.empty() || facts.problem.starts_with(cluster::kCopyRefusal)) return {};
+  if (facts.has_foreign_server)
+    return "check the kubeconfig's token, the node's RBAC rules and `kubectl get csr,nodes`; Pods "
+           "keep running, and this agent keeps trying";
   const std::string rejoin =
       "`coracle agent --join SERVER --token TOKEN` with a new token from `coracle token create`";
   if (facts.is_refused) return "stop this agent and run " + rejoin;

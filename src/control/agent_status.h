@@ -18,6 +18,7 @@ struct AgentFacts {
   bool is_refused = false;  // its certificate or instance is not accepted
   std::string problem;      // why the server is of no use; empty if it is
   std::string data_dir;
+  bool has_foreign_server = false;
 };
 
 // JSON: {"agent": {name, server, connected, problem, remedy}, "node": Node, "pods": [Pod]}. The

@@ -65,40 +65,28 @@ Result<> AgentDaemon::start() {
   time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(),
                                                  machine_.disk(), *unpack_lane_);
   time_->start_as_agent();
-  if (!is_server_) TRY(know_identity());
-  TRY(apply_identity());
+  if (!is_server_ && !machine_.disk().stat(config_.data_dir + "/memory"))
+    standalone_ = StandaloneNode::start(machine_, config_, *unpack_lane_);
+  const bool is_foreign = !is_server_ && cluster::joins_by_kubeconfig(config_, machine_.disk());
+  client::RemoteOptions options = TRY(is_foreign ? read_kubeconfig() : read_identity());
   const client::RemotePorts ports{machine_.clock(), machine_.network(), machine_.random(),
                                   machine_.disk(), *unpack_lane_};
-  client_ = std::make_unique<client::RemoteClient>(
-      ports, client::RemoteOptions{layout_.node_name,
-                                   identity_.servers,
-                                   is_server_ ? "" : config_.data_dir + "/memory",
-                                   {std::string(cluster::kInstanceHeader), instance()},
-                                   api::agent_heartbeat(config_.metered),
-                                   !config_.device.empty()});
+  options.has_devices = !config_.device.empty();
+  client_ = std::make_unique<client::RemoteClient>(ports, std::move(options));
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
-  if (!memory && memory.error().code != Code::kNotFound)
+  if (!memory && memory.error().code != Code::kNotFound) {
     LOG(kWarn, "daemon: cannot read the offline cache", kv("error", memory.error().message));
+    if (!standalone_) standalone_ = StandaloneNode::start(machine_, config_, *unpack_lane_);
+  }
   policy_peers_ = std::make_unique<client::PolicyPeers>(
-      client::PolicyPeers::Context{*client_, machine_.clock(), machine_.disk(), *unpack_lane_},
+      client::PolicyPeers::Context{*client_, machine_.clock(), machine_.disk(), *unpack_lane_,
+                                   is_foreign},
       config_.data_dir + "/policy-peers");
-  tunnel_ = std::make_unique<nodeapi::AgentTunnel>(
-      nodeapi::AgentTunnel::Context{client_->state(), machine_.clock(), machine_.network()},
-      layout_.node_name);
   node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
-  cluster::RenewalListener& renewals = *this;
-  renewal_ = std::make_unique<cluster::CertificateRenewal>(machine_.clock(), machine_.network(),
-                                                           machine_.random(), renewals);
-  if (config_.metered) renewal_->check_seldom();
-  TRY(use_certificate());
-  cluster::AgentRotation::Owner& owner = *this;
-  rotation_ = std::make_unique<cluster::AgentRotation>(*client_, machine_.clock(),
-                                                       layout_.node_name, owner);
-  look_ = machine_.clock().timer(*this);
-  look_later(kLookFirst);
   client_->subscribe(*this);
-  client_->start(*this);
+  if (is_foreign) TRY(listen_for_logs(foreign_->serving_tls()));
+  TRY(is_foreign ? connect_to_foreign() : connect_to_servers());
   warnings_ = cluster::warn_about_skipped_keys(*client_, machine_.clock(), config_);
   patience_->arm(machine_.clock().now() + kPatience);
   address_watch_ = std::make_unique<AddressWatch>(
@@ -110,12 +98,45 @@ Result<> AgentDaemon::start() {
   machine_.watch_signals(*this);
   time_->listen(*this);
   LOG(kInfo, "daemon: agent started", kv("node", layout_.node_name),
-      kv("servers", identity_.servers.size()));
+      kv("servers", is_foreign ? size_t{1} : identity_.servers.size()));
   port_linux::notify_supervisor("READY=1");
   return {};
 }
 
+Result<> AgentDaemon::connect_to_servers() {
+  tunnel_ = std::make_unique<nodeapi::AgentTunnel>(
+      nodeapi::AgentTunnel::Context{client_->state(), machine_.clock(), machine_.network()},
+      layout_.node_name);
+  cluster::RenewalListener& renewals = *this;
+  renewal_ = std::make_unique<cluster::CertificateRenewal>(machine_.clock(), machine_.network(),
+                                                           machine_.random(), renewals);
+  if (config_.metered) renewal_->check_seldom();
+  TRY(use_certificate());
+  cluster::AgentRotation::Owner& owner = *this;
+  rotation_ = std::make_unique<cluster::AgentRotation>(*client_, machine_.clock(),
+                                                       layout_.node_name, owner);
+  look_ = machine_.clock().timer(*this);
+  look_later(kLookFirst);
+  client_->start(*this);
+  return {};
+}
+
+void AgentDaemon::end_with(Error error) {
+  failure_ = std::move(error);
+  machine_.stop();
+}
+
 // --- Who we are
+
+Result<client::RemoteOptions> AgentDaemon::read_identity() {
+  if (!is_server_) TRY(know_identity());
+  TRY(apply_identity());
+  return client::RemoteOptions{layout_.node_name,
+                               identity_.servers,
+                               is_server_ ? "" : config_.data_dir + "/memory",
+                               {std::string(cluster::kInstanceHeader), instance()},
+                               api::agent_heartbeat(config_.metered)};
+}
 
 void AgentDaemon::use_identity(cluster::AgentIdentity identity) {
   identity_ = std::move(identity);
@@ -195,15 +216,15 @@ Result<> AgentDaemon::use_certificate() {
   tls.ignore_dates = true;
   client_->use_tls(TRY(http::make_tls_client(tls, machine_.random()).with("cannot configure TLS")));
   renewal_->watch(identity_, is_server_ ? "" : layout_.node_ip.text());
-  return listen_for_logs();
+  http::TlsServerOptions serving;
+  serving.certificate_pem = identity_.own.certificate_pem;
+  serving.key_pem = identity_.own.key_pem;
+  serving.client_ca_pem = identity_.authority_pem;
+  serving.ignore_dates = true;  // of client certificates, only that of the servers counts
+  return listen_for_logs(serving);
 }
 
-Result<> AgentDaemon::listen_for_logs() {
-  http::TlsServerOptions tls;
-  tls.certificate_pem = identity_.own.certificate_pem;
-  tls.key_pem = identity_.own.key_pem;
-  tls.client_ca_pem = identity_.authority_pem;
-  tls.ignore_dates = true;  // of client certificates, only that of the servers counts
+Result<> AgentDaemon::listen_for_logs(const http::TlsServerOptions& tls) {
   auto context = TRY(http::make_tls_server(tls, machine_.random()).with("cannot configure TLS"));
   if (log_server_ != nullptr) {
     log_server_->use_tls(std::move(context));
@@ -211,11 +232,13 @@ Result<> AgentDaemon::listen_for_logs() {
   }
   log_site_ = std::make_unique<nodeapi::LogSite>(
       *client_, machine_.clock(),
-      nodeapi::AuthOptions{layout_.node_name, nodeapi::ClientCertificates::kServersOnly});
+      nodeapi::AuthOptions{layout_.node_name, foreign_
+                                                  ? nodeapi::ClientCertificates::kAllReviewed
+                                                  : nodeapi::ClientCertificates::kServersOnly});
   log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
   log_server_->use_tls(std::move(context));
   TRY(log_server_->listen(machine_.network(), {config_.bind_address, api::kAgentPort}));
-  return tunnel_->serve_kubelet_by(*log_server_);
+  return tunnel_ ? tunnel_->serve_kubelet_by(*log_server_) : Result<>();
 }
 
 Result<> AgentDaemon::on_renewed(std::string_view answer) {
@@ -249,6 +272,7 @@ void AgentDaemon::on_change(const api::Change& change) {
 
 void AgentDaemon::on_links_changed() {
   node_->on_links_changed();
+  if (standalone_) standalone_->on_links_changed();
   address_watch_->check();
 }
 
@@ -259,13 +283,19 @@ void AgentDaemon::on_address_changed() {
 
 void AgentDaemon::on_connection(bool up) {
   policy_peers_->use_channel(client_->channel());
-  tunnel_->use_channel(client_->channel());
   connected_ = up;
+  if (foreign_) return;
+  tunnel_->use_channel(client_->channel());
   beacon_.reset();
   look_->disarm();
   if (!up) look_later(kLookFirst);
   if (!up && client_->was_rejected()) renewal_->check_now();  // the cluster time may have stepped
   if (up) rotation_->check();
+}
+
+void AgentDaemon::on_time_step(Duration) {
+  if (foreign_) return foreign_->on_time_step();
+  renewal_->check_now();
 }
 
 void AgentDaemon::look_later(Duration pause) {
@@ -309,13 +339,12 @@ void AgentDaemon::try_to_start_node() {
   const api::ObjectRef own = client_->state().get(api::kNode, {}, layout_.node_name);
   json::Tree tree;
   const auto pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+  if (own && !pods && foreign_ && !std::exchange(lacks_pod_cidr_, true))
+    LOG(kInfo, "daemon: waiting for the Node's spec.podCIDR");
   if (!pods) return own ? void() : ask_for_node();
   started_ = true;
   patience_->disarm();
-  const Result<> begun = start_node(*pods);
-  if (begun) return;
-  failure_ = begun.error();
-  machine_.stop();
+  if (const Result<> begun = start_node(*pods); !begun) end_with(begun.error());
 }
 
 // It was there when this device joined; somebody has deleted it since.
@@ -335,12 +364,14 @@ void AgentDaemon::on_answer(uint64_t, Result<api::ObjectRef> answer) {
 }
 
 Result<> AgentDaemon::start_node(const Networks& pods) {
+  if (foreign_) TRY(check_foreign_networks(pods));
+  standalone_.reset();
   layout_.node_cidr = pods;
   TRY(node_->set_up_links(layout_));
   TRY(node_->start(layout_, {*client_, *client_, *policy_peers_, *this},
-                   {false, client_->complete()}));
+                   {false, client_->complete(), foreign_ != nullptr}));
   if (client_->complete()) node_->agent()->confirm();
-  if (!config_.disable_image_sharing)
+  if (!config_.disable_image_sharing && !foreign_)
     log_site_->share_images(make_image_site(machine_, *client_, *node_->agent(), layout_.node_name,
                                             identity_.authority_pem, identity_.own));
   images_.open(node_->agent()->images());
@@ -359,11 +390,24 @@ Result<std::string> AgentDaemon::health() {
 }
 
 std::string AgentDaemon::clock_status() {
-  const std::optional<Wall> known = renewal_->cluster_time();
+  const std::optional<Wall> known = renewal_ ? renewal_->cluster_time() : std::nullopt;
   if (!known) return cluster::clock_status_text(machine_.clock().trusted(), time_->problem());
   const std::string problem = cluster::describe_clock_difference(machine_.clock().wall(), *known);
   if (!problem.empty()) renewal_->check_now();  // the cluster time may have been the wrong one
   return cluster::clock_status_text(*known, problem);
+}
+
+std::string AgentDaemon::status() {
+  client::Connection now = client_->connection();
+  if (foreign_ && (!foreign_->has_client_certificate() || now.is_refused))
+    now.problem = foreign_->problem();
+  else if (lacks_pod_cidr_ && !started_ && now.problem.empty())
+    now.problem =
+        "the Node has no spec.podCIDR; kube-controller-manager needs --allocate-node-cidrs";
+  const control::AgentFacts facts{layout_.node_name,  now.server,  now.is_up,
+                                  now.is_refused,     now.problem, config_.data_dir,
+                                  foreign_ != nullptr};
+  return control::agent_status(facts, client_->state());
 }
 
 void AgentDaemon::on_command(uint64_t token, const std::vector<std::string>& words) {
@@ -371,13 +415,9 @@ void AgentDaemon::on_command(uint64_t token, const std::vector<std::string>& wor
     return control_.answer(token, health());
   if (!words.empty() && words[0] == "reboot")
     return control_.answer(token, std::string());  // no lock
-  if (words.size() == 1 && words[0] == control::kAgentStatusCommand) {
-    const client::Connection now = client_->connection();
-    const control::AgentFacts facts{layout_.node_name, now.server,  now.is_up,
-                                    now.is_refused,    now.problem, config_.data_dir};
-    return control_.answer(token, control::agent_status(facts, client_->state()));
-  }
-  if (images_.take(token, words) || stops_.take(token, words, node_->agent())) return;
+  if (words.size() == 1 && words[0] == control::kAgentStatusCommand)
+    return control_.answer(token, status());
+  if (images_.take(token, words) || stops_.take(token, words, agent())) return;
   if (words.size() == 1 && words[0] == "clock") return control_.answer(token, clock_status());
   control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToAgent)));
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A running agent: a node whose servers are elsewhere. Joins once, knows its servers from then on,
-// and starts its pods from what it remembers when none of them can be reached.
+// and starts its pods from what it remembers when none of them can be reached. With a kubeconfig,
+// its server is an ordinary kube-apiserver (foreign_agent.cc).
 #pragma once
 
 #include <memory>
@@ -13,6 +14,7 @@
 #include "cluster/agent_rotation.h"
 #include "cluster/beacon.h"
 #include "cluster/certificate_renewal.h"
+#include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/node_warnings.h"
 #include "cluster/time/cluster_time.h"
 #include "config/config.h"
@@ -21,6 +23,7 @@
 #include "control/image_control.h"
 #include "control/stop_control.h"
 #include "daemon/node_side.h"
+#include "daemon/standalone_node.h"
 #include "http/server.h"
 #include "nodeapi/log_site.h"
 #include "nodeapi/tunnel/agent_tunnel.h"
@@ -36,6 +39,7 @@ class AgentDaemon final : port_linux::SignalEvents,
                           client::RemoteListener,
                           cluster::RenewalListener,
                           cluster::AgentRotation::Owner,
+                          cluster::KubeletCredentials::Listener,
                           api::Feed,
                           cluster::BeaconListener,
                           api::Caller,
@@ -56,6 +60,8 @@ class AgentDaemon final : port_linux::SignalEvents,
   bool moved() const { return moved_; }          // to another address: to be started anew
 
  private:
+  Result<client::RemoteOptions> read_identity();
+  Result<> connect_to_servers();
   Result<> know_identity();
   Result<> apply_identity();
   Result<std::string> health();
@@ -66,12 +72,23 @@ class AgentDaemon final : port_linux::SignalEvents,
   void look_for_servers();
   void on_found(uint64_t member, const port::Endpoint& server) override;
   Result<> use_certificate();
-  Result<> listen_for_logs();
+  Result<> listen_for_logs(const http::TlsServerOptions& tls);
+  std::string status();
+  void end_with(Error error);
   Result<> start_node(const Networks& pods);
   void try_to_start_node();
+  node::Agent* agent() { return standalone_ ? standalone_->agent() : node_->agent(); }
   void ask_for_node();
 
-  void on_time_step(Duration) override { renewal_->check_now(); }
+  // --- With a kubeconfig (foreign_agent.cc)
+  Result<client::RemoteOptions> read_kubeconfig();
+  Result<> connect_to_foreign();
+  Result<> check_foreign_networks(const Networks& pods) const;
+  void on_client_certificate() override;
+  void on_serving_certificate() override;
+  void on_credentials_refused() override;
+
+  void on_time_step(Duration step) override;
   void on_signal(int signal) override;
   void on_links_changed() override;
   void on_address_changed() override;
@@ -101,6 +118,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   bool remembered_ = false;
   bool patience_over_ = false;  // no server answered in time
   bool asked_ = false;
+  bool lacks_pod_cidr_ = false;
   bool connected_ = false;
   bool started_ = false;
   bool moved_ = false;
@@ -113,10 +131,12 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<client::RemoteClient> client_;
   std::unique_ptr<client::PolicyPeers> policy_peers_;
+  std::unique_ptr<cluster::KubeletCredentials> foreign_;  // instead of tunnel_, renewal_, rotation_
   std::unique_ptr<nodeapi::AgentTunnel> tunnel_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   std::unique_ptr<cluster::AgentRotation> rotation_;
+  std::unique_ptr<StandaloneNode> standalone_;  // until the node starts, if nothing is remembered
   std::unique_ptr<NodeSide> node_;
   std::unique_ptr<nodeapi::LogSite> log_site_;
   std::unique_ptr<http::Server> log_server_;

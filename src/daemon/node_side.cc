@@ -3,6 +3,7 @@
 
 #include "api/network/agent_link.h"
 #include "api/node_labels.h"
+#include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "config/device_settings.h"
@@ -92,13 +93,36 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
       std::move(devices));
   chosen.devices = devices_.get();
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
-  agent_ = std::make_unique<node::Agent>(clients.node, ports, std::move(chosen));
+  start_static_pods(layout, clients.node);
+  agent_ = std::make_unique<node::Agent>(*static_pods_, ports, std::move(chosen));
+  agent_->use_static_pods(*static_pods_);
   if (cri_) {
     agent_->images().use_runtime(cri_->images);
     cri_->runtime.serve_node(cri_->images, *agent_);
   }
-  TRY(network_->start(clients.node, clients.proxy, clients.policy_peers, clients.health, *agent_));
+  // The proxy only reads, and must know the host ports of static Pods that have no mirror.
+  api::Client& peers =
+      &clients.policy_peers == &clients.proxy ? *static_pods_ : clients.policy_peers;
+  TRY(network_->start(clients.node, *static_pods_, peers, clients.health, *agent_));
   return agent_->start().with("cannot start the node agent");
+}
+
+void NodeSide::start_static_pods(const Layout& layout, api::Client& client) {
+  node_name_ = layout.node_name;
+  client_ = &client;
+  static_pods_ = std::make_unique<node::StaticPods>(
+      node::StaticPods::Context{client, machine_.clock(), machine_.disk(), machine_.random(),
+                                unpack_lane_, machine_.files(), *this},
+      node::StaticPods::Options{
+          {config_.pod_manifest_path, node_name_, apiserver::referenced_resource},
+          config_.data_dir,
+          join({layout.node_cidr.four.text(), " ", layout.cluster_dns.text()})});
+}
+
+void NodeSide::on_static_pod_problem(std::string_view reason, const std::string& message) {
+  LOG(kWarn, "node: problem with a static Pod", kv("error", message));
+  if (!warnings_) warnings_ = std::make_unique<cluster::NodeWarnings>(*client_, machine_.clock());
+  warnings_->add(node_name_, reason, message);
 }
 
 void NodeSide::on_links_changed() {
@@ -126,6 +150,8 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   options.taints = TRY(node_taints_json(config_.node_taint));
   options.is_confirmed = role.is_confirmed;
   if (!role.is_server) options.remote_heartbeat = api::agent_heartbeat(config_.metered);
+  options.has_foreign_server = role.has_foreign_server;
+  if (role.has_foreign_server) options.remote_heartbeat = node::kKubeletHeartbeat;
   if (role.is_server) options.labels.emplace_back("node-role.kubernetes.io/control-plane", "true");
   for (const std::string& label : config_.node_label) {
     const size_t equals = label.find('=');  // make_layout has looked at them

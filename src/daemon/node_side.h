@@ -8,10 +8,12 @@
 
 #include "api/client.h"
 #include "base/result.h"
+#include "cluster/node_warnings.h"
 #include "config/config.h"
 #include "config/layout.h"
 #include "daemon/node_network.h"
 #include "node/agent.h"
+#include "node/static_pod/static_pods.h"
 #include "port/linux/machine.h"
 #include "port/linux/sandbox/crun.h"
 
@@ -29,9 +31,10 @@ struct NodeClients {
 struct NodeRole {
   bool is_server = false;
   bool is_confirmed = true;  // the state is not only remembered; see node::AgentOptions
+  bool has_foreign_server = false;
 };
 
-class NodeSide final {
+class NodeSide final : node::StaticPods::Listener {
  public:
   // Before the machine runs: it may run it, to ask the runtime for its version.
   NodeSide(port_linux::Machine& machine, const Config& config, port::Lane& unpack_lane);
@@ -48,6 +51,8 @@ class NodeSide final {
   Result<> choose_runtime();
   Layout as_served(const Layout& layout) const;
   Result<node::AgentOptions> options(const Layout& layout, NodeRole role) const;
+  void start_static_pods(const Layout& layout, api::Client& client);
+  void on_static_pod_problem(std::string_view reason, const std::string& message) override;
 
   port_linux::Machine& machine_;
   const Config& config_;
@@ -55,6 +60,10 @@ class NodeSide final {
   const std::string runtime_version_;
   port_linux::Crun crun_{config_.crun};
   std::unique_ptr<CriComponents> cri_;
+  std::string node_name_;
+  api::Client* client_ = nullptr;
+  std::unique_ptr<cluster::NodeWarnings> warnings_;
+  std::unique_ptr<node::StaticPods> static_pods_;  // the client of the next two
   std::unique_ptr<NodeNetwork> network_;
   std::unique_ptr<node::Devices> devices_;
   std::unique_ptr<node::Agent> agent_;

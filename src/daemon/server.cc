@@ -22,6 +22,7 @@
 #include "config/release.h"
 #include "control/health.h"
 #include "daemon/image_sharing.h"
+#include "daemon/standalone_node.h"
 #include "pki/join_token.h"
 #include "pki/kubeconfig.h"
 #include "store/backup/fence.h"
@@ -102,6 +103,9 @@ Result<> Server::start() {
                                                  machine_.disk(), *unpack_lane_);
   TRY(cluster::check_for_former_cluster(machine_, machine_.datagrams(), config_));
   const bool is_first_start = !cluster::has_server_state(machine_.disk(), config_.data_dir);
+  std::unique_ptr<StandaloneNode> standalone;
+  if (is_first_start && !config_.join.empty())
+    standalone = StandaloneNode::start(machine_, config_, *unpack_lane_);
   std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
   pool_ = TRY(read_address_pool(config_, &layout_));
@@ -115,6 +119,7 @@ Result<> Server::start() {
                                                       machine_.disk(), *time_);
   rollback_->start(is_new ? cluster::DataFormat::kUnrecorded : format, *store_);
   if (is_new) catch_up();
+  standalone.reset();
   store_->subscribe(*this);
   TRY(start_api());
   if (!config_.disable_agent) TRY(serve_logs());
@@ -123,6 +128,10 @@ Result<> Server::start() {
   TRY(start_credentials());
   start_search(is_first_start);
   warnings_ = cluster::warn_about_skipped_keys(*join_client_, machine_.clock(), config_);
+  manifests_ = std::make_unique<cluster::ManifestApplier>(
+      cluster::ManifestApplier::Context{*store_, *join_client_, machine_.clock(), machine_.disk(),
+                                        machine_.workers(), machine_.files()},
+      config_, layout_.node_name);
   TRY(write_kubeconfig());
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
@@ -545,6 +554,7 @@ void Server::on_address_changed() {
 void Server::stop() {
   if (farewell_) farewell_->disarm();
   api_vip_.reset();
+  manifests_->stop();
   http_->stop_accepting();
   api_->stop();
   leader_->stop();

@@ -15,6 +15,7 @@
 #include "cluster/join/join_site.h"
 #include "cluster/join/join_token_correction.h"
 #include "cluster/join/member_admission.h"
+#include "cluster/manifests/manifest_applier.h"
 #include "cluster/node_warnings.h"
 #include "cluster/recovery/rollback_copy.h"
 #include "cluster/recovery/store_mending.h"
@@ -162,6 +163,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<control::CredentialHandler> credentials_;
   std::unique_ptr<control::RebootHandler> reboots_;
   std::unique_ptr<cluster::ServerNode> own_node_;
+  std::unique_ptr<cluster::ManifestApplier> manifests_;
 };
 
 }  // namespace coracle::daemon

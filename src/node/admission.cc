@@ -7,6 +7,7 @@
 #include "api/pod/allocated.h"
 #include "api/pod/host_ports.h"
 #include "api/pod/node_terms.h"
+#include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "node/eviction/preemption.h"
 #include "node/pod/spec.h"
@@ -101,6 +102,28 @@ Refusal refusal(const api::Object& pod, json::Node node, const Neighbours& neigh
   if (!api::tolerates_node(spec, node, "NoExecute"))
     return failed("TaintToleration", "node(s) had taints that the pod didn't tolerate");
   return admitted;
+}
+
+Refusal unsupported_fields(const api::Object& pod) {
+  json::Tree tree;
+  const json::Node root = pod.parse(tree);
+  root.remove("status");
+  std::string fields;
+  const auto add = [&](std::string_view field) {
+    fields += join({fields.empty() ? "" : ", ", field});
+  };
+  const Result<std::vector<std::string>> unknown = api::check_fields(api::kPod, root);
+  if (!unknown) return {"UnsupportedField", unknown.error().message};
+  for (const std::string& each : *unknown) {
+    if (each.find("\"spec.") != std::string::npos) add(each);
+  }
+  if (const Result<> valid = api::validate_create(api::kPod, root); !valid) {
+    for (const Cause& cause : valid.error().causes) {
+      if (cause.message.find("not supported by Coracle") != std::string::npos) add(cause.field);
+    }
+  }
+  if (fields.empty()) return {};
+  return {"UnsupportedField", "this node runs Coracle, which does not support " + fields};
 }
 
 }  // namespace coracle::node

@@ -27,4 +27,7 @@ struct Neighbours {
 // `node`: as the API knows it; null for one that is not registered yet.
 Refusal refusal(const api::Object& pod, json::Node node, const Neighbours& neighbours);
 
+// For a Pod that Coracle's API server has not validated: the fields that it would have refused.
+Refusal unsupported_fields(const api::Object& pod);
+
 }  // namespace coracle::node

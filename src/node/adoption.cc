@@ -6,6 +6,7 @@
 #include "node/agent.h"
 #include "node/log_links.h"
 #include "node/runtime/links.h"
+#include "node/static_pod/static_manifests.h"
 
 namespace coracle::node {
 
@@ -30,10 +31,15 @@ void Agent::adopt_directory(const std::string& uid) {
   const api::State& state = client_.state();
   const api::ObjectRef pod = state.get(api::kPod, record->ns, record->name);
   const bool is_unreadable = !pod && !state.lacks(api::kPod, record->ns, record->name);
+  if (pod && is_static_uid(uid) && !text) {
+    // It has its directory, with its manifest, before it is admitted.
+    const Result<std::vector<std::string>> files = ports_.disk.list(around_.pod_directory(uid));
+    if (files && files->size() == 1) return;
+  }
   auto actor = std::make_unique<PodActor>(around_, std::move(*record));
   if (pod && pod->uid() == uid && is_ours(*pod))
     actor->see(pod);
-  else if (is_unreadable || !options_.is_confirmed)
+  else if (!is_static_uid(uid) && (is_unreadable || !options_.is_confirmed))
     actor->spare();
   else
     actor->lose();

@@ -15,6 +15,7 @@
 #include "node/machine.h"
 #include "node/pod/status.h"
 #include "node/runtime/container_start.h"
+#include "node/static_pod/static_pods.h"
 #include "node/volume/claims.h"
 
 namespace coracle::node {
@@ -197,6 +198,14 @@ PodActor* Agent::find(std::string_view uid) const {
   return at == pods_.end() ? nullptr : at->second.get();
 }
 
+Result<PodActor*> Agent::running(const api::Object& pod) const {
+  PodActor* actor = find(pod.uid());
+  if (actor == nullptr && static_pods_ != nullptr) actor = find(static_pods_->uid_behind(pod));
+  if (actor != nullptr) return actor;
+  return fail(Code::kNotFound,
+              join({"pod \"", pod.name(), "\" not found on node \"", options_.node_name, "\""}));
+}
+
 void Agent::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   if (&object.kind() == &api::kPod) {
@@ -274,7 +283,8 @@ bool uses_node(const PodActor& pod) {
 }  // namespace
 
 void Agent::reject_unfit(const api::Object& pod, json::Node root, PodRecord& record) {
-  Refusal refused{"Evicted", evictor_.refusal(root)};
+  Refusal refused = options_.has_foreign_server ? unsupported_fields(pod) : Refusal();
+  if (refused.message.empty()) refused = {"Evicted", evictor_.refusal(root)};
   if (refused.message.empty()) {
     Neighbours neighbours{{}, options_.pods_max};
     for (const auto& [uid, actor] : pods_) {
@@ -345,10 +355,7 @@ Result<int64_t> attempt_of(json::Node pod,
 Result<std::unique_ptr<api::LogStream>> Agent::open(const api::Object& pod,
                                                     const api::LogOptions& options,
                                                     api::LogSink& sink) {
-  const PodActor* actor = find(pod.uid());
-  if (actor == nullptr)
-    return fail(Code::kNotFound,
-                join({"pod \"", pod.name(), "\" not found on node \"", options_.node_name, "\""}));
+  const PodActor* actor = TRY(running(pod));
   const PodRecord& record = actor->record();
   const ContainerState* state = record.find(options.container);
   if (state == nullptr)

@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::string_view kLeaseNamespace = "kube-node-lease";
 constexpr int64_t kLeaseSeconds = 3600;  // of what is written: signs of life come in between
+constexpr int64_t kKubeletLeaseSeconds = 40;
 constexpr Duration kLeaseEvery = seconds(10);
 constexpr Duration kLeaseRetry = seconds(1);
 constexpr Duration kReportEvery = minutes(30);
@@ -35,7 +36,7 @@ Duration until_next_half_hour(Wall now) {
 }
 
 std::string heartbeat_seconds(const AgentOptions& options) {
-  if (options.remote_heartbeat.ns == 0) return {};
+  if (options.remote_heartbeat.ns == 0 || options.has_foreign_server) return {};
   return std::to_string(options.remote_heartbeat.seconds());
 }
 
@@ -287,8 +288,9 @@ void Registration::renew_lease() {
   const json::Node spec = lease.object("spec");
   const Wall now = clock_.wall();
   spec.set("holderIdentity", options_.node_name);
-  if (!stored || renewed_in_ != half_hour(now)) {
-    spec.set("leaseDurationSeconds", kLeaseSeconds);
+  if (!stored || renewed_in_ != half_hour(now) || options_.has_foreign_server) {
+    spec.set("leaseDurationSeconds",
+             options_.has_foreign_server ? kKubeletLeaseSeconds : kLeaseSeconds);
     spec.set("renewTime", rfc3339_micro(now));
     renewed_in_ = half_hour(now);
   }

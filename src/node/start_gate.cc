@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // When the agent may start a Pod. After a restart the client's state may be older than what this
 // node has already acted on, so nothing starts until a quorum confirms that state. If none does in
-// time, only the Pods that the node was running start.
+// time, only the Pods that the node was running start. Static Pods never wait.
 #include <algorithm>
 #include <vector>
 
@@ -9,6 +9,7 @@
 #include "base/tooth.h"
 #include "node/agent.h"
 #include "node/device/devices.h"
+#include "node/static_pod/static_manifests.h"
 
 namespace coracle::node {
 
@@ -79,8 +80,8 @@ void Agent::forget_absent_pods() {
 }
 
 bool Agent::may_admit(const api::Object& pod) const {
-  return options_.is_confirmed || running_.uids().contains(std::string(pod.uid())) ||
-         bites(Tooth::kDeletedPodRevived);
+  return options_.is_confirmed || is_static_uid(pod.uid()) ||
+         running_.uids().contains(std::string(pod.uid())) || bites(Tooth::kDeletedPodRevived);
 }
 
 StartPermit Agent::start_permit(const PodRecord& record) const {
@@ -96,7 +97,7 @@ StartPermit Agent::start_permit(const PodRecord& record) const {
   }
   if (replaces_live_pod && !bites(Tooth::kPodsKeyedByName)) return StartPermit::kWait;
   if (options_.is_confirmed) return StartPermit::kGranted;
-  if (bites(Tooth::kDeletedPodRevived)) return StartPermit::kOffline;
+  if (is_static_uid(record.uid) || bites(Tooth::kDeletedPodRevived)) return StartPermit::kOffline;
   return offline_ && running_.uids().contains(record.uid) ? StartPermit::kOffline
                                                           : StartPermit::kWait;
 }

@@ -8,6 +8,7 @@
 #include "pki/der.h"
 #include "pki/digest.h"
 #include "pki/mbedtls.h"
+#include "pki/signing_request.h"
 
 namespace coracle::pki {
 namespace {
@@ -298,6 +299,27 @@ Result<CertificateFacts> read_certificate(std::string_view pem) {
   facts.not_after = wall(chain.crt.valid_to);
   read_names(chain.crt, facts.names);
   return facts;
+}
+
+Result<std::string> make_signing_request(const CertificateOptions& options,
+                                         std::string_view key_pem,
+                                         port::Random& random) {
+  constexpr auto kExtensionRequestOid = "\x2a\x86\x48\x86\xf7\x0d\x01\x09\x0e"sv;
+  Key key;
+  TRY(parse_private_key(key, key_pem, random));
+  const std::string public_key = TRY(public_key_der(key));
+  std::string attributes;
+  if (const std::string names = alternative_names(options); !names.empty()) {
+    const std::string wanted =
+        der::sequence({extension(kSubjectAltName, Criticality::kOptional, names)});
+    attributes = der::sequence({oid(kExtensionRequestOid), der::element(der::kSet, wanted)});
+  }
+  const std::string body =
+      der::sequence({der::element(der::kInteger, "\0"sv), distinguished_name(options), public_key,
+                     der::element(der::constructed(0), attributes)});
+  const std::string signature = TRY(sign(key, body, random));
+  return pem("CERTIFICATE REQUEST", der::sequence({body, der::sequence({oid(kEcdsaWithSha256)}),
+                                                   der::bit_string(signature)}));
 }
 
 }  // namespace coracle::pki

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Certificate signing requests (PKCS #10, RFC 2986) that others made: EC and RSA keys.
+// Certificate signing requests (PKCS #10, RFC 2986). Those of others may have EC or RSA keys.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "pki/certificate.h"
 
 namespace coracle::pki {
 
@@ -27,5 +28,10 @@ struct SigningRequest {
 
 // Whoever made it has the private key: the signature is checked.
 Result<SigningRequest> read_signing_request(std::string_view pem);
+
+// PEM, with the names of `options`. Defined in certificate.cc, which encodes names.
+Result<std::string> make_signing_request(const CertificateOptions& options,
+                                         std::string_view key_pem,
+                                         port::Random& random);
 
 }  // namespace coracle::pki

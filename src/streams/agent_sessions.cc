@@ -12,6 +12,15 @@ bool truth(std::string_view text) {
   return !(text == "0" || text == "false" || text == "False");
 }
 
+// kube-apiserver names the streams differently when it asks a kubelet.
+void read_kubelet_streams(std::string_view query, api::PodCommand& command) {
+  for (const auto& [name, value] : http::parse_query(query)) {
+    if (name == "input") command.input = truth(value);
+    if (name == "output") command.output = truth(value);
+    if (name == "error") command.error = truth(value) && !command.terminal;
+  }
+}
+
 }  // namespace
 
 api::PodCommand read_command(std::string_view query) {
@@ -81,6 +90,7 @@ Result<> AgentSessions::begin(api::PodStreams& pods,
   } else {
     if (parts.size() != 5) return fail(Code::kNotFound, "path not found");
     api::PodCommand command = read_command(request.query);
+    read_kubelet_streams(request.query, command);
     command.container = std::string(parts[4]);
     if (parts[1] == "attach") command.words.clear();
     open->keep(TRY(open_command(place, std::move(command))));

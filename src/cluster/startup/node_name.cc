@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "cluster/agent_identity.h"
 #include "cluster/checked_json.h"
+#include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/network_files.h"
 #include "config/layout.h"
 #include "pki/certificate.h"
@@ -100,7 +101,7 @@ bool has_server_state(port::Disk& disk, const std::string& data_dir) {
 }
 
 bool has_agent_state(port::Disk& disk, const std::string& data_dir) {
-  return static_cast<bool>(disk.stat(agent_identity_path(data_dir)));
+  return disk.stat(agent_identity_path(data_dir)) || has_kubelet_credentials(disk, data_dir);
 }
 
 Result<std::string> choose_node_name(const Config& config,

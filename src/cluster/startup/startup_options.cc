@@ -2,6 +2,7 @@
 #include "cluster/startup/startup_options.h"
 
 #include "base/bytes.h"
+#include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/join/join_addresses.h"
 #include "cluster/network_files.h"
 #include "cluster/startup/admin_kubeconfig.h"
@@ -71,7 +72,13 @@ Result<> join_by_server_option(Config& config, port::Disk& disk) {
 }
 
 // One file serves the servers and the agents of a fleet, so these are no errors.
-void warn_about_unused_keys(Config& config) {
+void warn_about_unused_keys(Config& config, port::Disk& disk) {
+  if (config.role == "agent" && config.kubeconfig != config.write_kubeconfig &&
+      !joins_by_kubeconfig(config, disk))
+    config.warnings.push_back(join(
+        {"\"kubeconfig\" has no effect on an agent of Coracle's servers; to join another control "
+         "plane, remove the option join and ",
+         config.data_dir, "/agent.json"}));
   const uint16_t running = config.role == "server" ? kServer : kAgent;
   for (const auto& [key, path] : config.key_sources) {
     const uint16_t commands = find_option(key)->commands;
@@ -101,7 +108,7 @@ Result<> resolve_startup_options(std::string_view command, Config& config, port:
   }
   if (config.join.empty() && !config.server.empty())
     skip_on_error(join_by_server_option(config, disk));
-  warn_about_unused_keys(config);
+  warn_about_unused_keys(config, disk);
   return is_first_start ? refuse_skipped_keys(config) : Result<>();
 }
 

@@ -101,7 +101,7 @@ std::string Evictor::refusal(json::Node pod) const {
   add(pressure_.memory(), "MemoryPressure");
   add(pressure_.storage(), "DiskPressure");
   add(pressure_.process_ids(), "PIDPressure");
-  if (conditions.empty() || pod["spec"]["priority"].integer() >= kSystemCritical) return {};
+  if (conditions.empty() || is_critical_pod(pod)) return {};
   const bool only_memory = conditions == "MemoryPressure";
   if (only_memory && (qos_of(pod) != Qos::kBestEffort || tolerates_memory_pressure(pod))) return {};
   return join({"The node had condition: [", conditions, "]. "});
@@ -268,9 +268,9 @@ void Evictor::evict(const Shortage& shortage, const Footprints& footprints) {
     if (!(for_storage ? may_be_evicted_for_storage(*pod) : may_be_evicted(*pod))) continue;
     json::Tree tree;
     const json::Node root = pod->object()->parse(tree);
-    candidates.push_back({uid, root["spec"]["priority"].integer(),
-                          usage_of(shortage, pod->record(), footprint_of(uid)),
-                          requests_of(root, shortage.signal)});
+    candidates.push_back(
+        {uid, is_critical_pod(root) ? kSystemCritical : root["spec"]["priority"].integer(),
+         usage_of(shortage, pod->record(), footprint_of(uid)), requests_of(root, shortage.signal)});
   }
   if (for_storage) spare_small_users(shortage.signal, candidates);
   const Candidate* first = first_to_go(candidates);

@@ -138,6 +138,10 @@ Result<> NetworkReconciler::repair_bridge(const port::NetworkState& state) {
   Result<> made = ports_.links.ensure_bridge(options_.bridge, bridge_addresses(options_.node_cidr));
   const port::LinkState* bridge = link_named(state, options_.bridge);
   if (!made && (bridge == nullptr || made.error().code == Code::kConflict)) return made;
+  const Cidr provisional = bridge_addresses({kProvisionalPodRange, {}}).front();
+  if (made && bridge != nullptr && std::ranges::count(bridge->addresses, provisional) > 0 &&
+      !options_.node_cidr.around(provisional.address))
+    TRY(ports_.host.remove_address(options_.bridge, provisional));
   uint32_t mtu = options_.mtu != 0 ? options_.mtu : uplink_mtu(state, options_.node_ip);
   if (mtu == 0 && bridge == nullptr) return made;
   if (mtu == 0) mtu = bridge->mtu;

@@ -9,14 +9,6 @@ namespace coracle::node {
 
 // --- Agent
 
-Result<PodActor*> Agent::running(const api::Object& pod) const {
-  PodActor* actor = find(pod.uid());
-  if (actor == nullptr)
-    return fail(Code::kNotFound,
-                join({"pod \"", pod.name(), "\" not found on node \"", options_.node_name, "\""}));
-  return actor;
-}
-
 Result<> Agent::check(const api::Object& pod, const api::PodCommand& command) const {
   const PodActor* actor = TRY(running(pod));
   if (actor->runs(command.container)) return {};

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/manifests/manifest_objects.h"
+
+#include <algorithm>
+
+#include "api/crd/custom_kinds.h"
+#include "api/skim.h"
+#include "base/bytes.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr std::string_view kManifestAnnotation = "coracle.io/manifest";
+constexpr std::string_view kPruneAnnotation = "coracle.io/prune";
+
+std::string_view annotation_of(const api::Object& object, std::string_view name) {
+  return api::skim(object.text(), {"metadata", "annotations", name});
+}
+
+api::Key key_in(const api::Kind& kind, const std::string& ns, const std::string& name) {
+  if (!kind.namespaced) return {&kind, {}, name};
+  return {&kind, ns.empty() ? "default" : ns, name};
+}
+
+// In any version that is served. The kind is null if there is none, and then no object either.
+api::Key resolve_id(const ManifestObjectId& id) {
+  for (const api::Kind* kind : api::all_kinds()) {
+    if (kind->group == id.group && kind->name == id.kind) return key_in(*kind, id.ns, id.name);
+  }
+  for (const api::CustomKind* kind : api::custom_kinds()) {
+    if (kind->served && kind->group == id.group && kind->name == id.kind)
+      return key_in(*kind, id.ns, id.name);
+  }
+  return {};
+}
+
+// The object, and the Namespace and CustomResourceDefinition whose deletion would delete it.
+void protect(const api::Key& key, std::set<api::Key>& needed) {
+  if (key.kind == nullptr) return;
+  needed.insert(key);
+  if (!key.ns.empty()) needed.insert({&api::kNamespace, {}, key.ns});
+  if (key.kind->is_custom)
+    needed.insert({&api::kCustomResourceDefinition, {}, api::group_resource(*key.kind)});
+}
+
+}  // namespace
+
+int apply_rank(const api::ManifestObject& object) {
+  if (has_word("Namespace CustomResourceDefinition", ' ', object.kind)) return 0;
+  if (has_word("ServiceAccount ConfigMap Secret Service PriorityClass RuntimeClass StorageClass "
+               "LimitRange ResourceQuota NetworkPolicy Role ClusterRole RoleBinding "
+               "ClusterRoleBinding",
+               ' ', object.kind))
+    return 1;
+  return object.kind.ends_with("WebhookConfiguration") || object.kind == "APIService" ? 3 : 2;
+}
+
+Result<api::Call> apply_call(const api::State& state,
+                             const std::string& file,
+                             const api::ManifestObject& object) {
+  const api::Kind* kind = api::find_kind_by_name(object.api_version, object.kind);
+  if (kind == nullptr || (kind->is_custom && !api::custom(*kind)->served))
+    return fail(Code::kNotFound, join({"no matches for kind \"", object.kind, "\" in version \"",
+                                       object.api_version, "\""}));
+  api::Call call;
+  call.key = key_in(*kind, object.ns, object.name);
+  const api::ObjectRef stored = state.get(api::stored_kind(*kind), call.key.ns, call.key.name);
+  if (stored && stored->deleting())
+    return fail(Code::kConflict, "an earlier object of that name is still being deleted");
+  json::Tree tree;
+  const json::Node body = TRY(tree.parse(object.json));
+  const json::Node metadata = body["metadata"];
+  if (const json::Node given = metadata["annotations"];
+      given && !given.is_null() && !given.is_object())
+    return fail(Code::kBadRequest, "metadata.annotations must be a map");
+  metadata["annotations"].remove(kManifestAnnotation);
+  if (!stored || !annotation_of(*stored, kManifestAnnotation).empty())
+    metadata.object("annotations").set(kManifestAnnotation, std::string_view(file));
+  call.body = json::write(body);
+  return call;
+}
+
+PrunePlan plan_prune(const api::State& state,
+                     const ManifestRecords& records,
+                     const std::string& file,
+                     const std::set<ManifestObjectId>& kept) {
+  std::set<api::Key> dropped;
+  for (const ManifestObjectId& id : records.find(file)->second.objects) {
+    if (!kept.contains(id)) dropped.insert(resolve_id(id));
+  }
+  dropped.erase(api::Key());
+  PrunePlan plan;
+  std::set<api::Key> needed;
+  for (const auto& [name, record] : records) {
+    if (dropped.empty() || record.digest.empty()) continue;
+    for (const ManifestObjectId& id : name == file ? kept : record.objects) {
+      const api::Key key = resolve_id(id);
+      protect(key, needed);
+      if (name != file && dropped.contains(key)) plan.other_files.insert(name);
+    }
+  }
+  for (const api::Key& key : dropped) {
+    const api::ObjectRef stored = state.get(*key.kind, key.ns, key.name);
+    if (needed.contains(key) || !stored || stored->deleting() ||
+        annotation_of(*stored, kManifestAnnotation).empty() ||
+        annotation_of(*stored, kPruneAnnotation) == "false")
+      continue;
+    api::Call& call = plan.deletions.emplace_back();
+    call.verb = api::CallVerb::kDelete;
+    call.key = key;
+    call.expected_uid = stored->uid();
+    call.propagation = api::Propagation::kBackground;
+  }
+  // A webhook without its Service could refuse the other deletions.
+  std::ranges::partition(plan.deletions, [](const api::Call& call) {
+    return call.key.kind->name.ends_with("WebhookConfiguration");
+  });
+  return plan;
+}
+
+}  // namespace coracle::cluster

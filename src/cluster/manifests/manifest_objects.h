@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The requests that apply and prune the objects of manifest files.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "api/manifest/manifest_file.h"
+#include "cluster/manifests/manifest_record.h"
+
+namespace coracle::cluster {
+
+// Lower ranks are applied first: what other objects live in, then what Pods need, then the rest,
+// and last the webhooks, which could refuse the very objects that serve them.
+int apply_rank(const api::ManifestObject& object);
+
+// An object that the request creates is marked, and only marked objects are ever pruned.
+Result<api::Call> apply_call(const api::State& state,
+                             const std::string& file,
+                             const api::ManifestObject& object);
+
+struct PrunePlan {
+  std::vector<api::Call> deletions;
+  std::set<std::string> other_files;  // they define one of the dropped objects, too
+};
+
+// For the objects that the record of `file` has beyond `kept`.
+PrunePlan plan_prune(const api::State& state,
+                     const ManifestRecords& records,
+                     const std::string& file,
+                     const std::set<ManifestObjectId>& kept);
+
+}  // namespace coracle::cluster

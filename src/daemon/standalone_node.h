@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Runs the static Pods of a device that has never reached a server, and so knows neither its Pod
+// range nor the cluster's DNS address. It uses provisional ones until then.
+// Destroying it stops no Pod: the real node agent adopts them, and replaces those whose addresses
+// have changed.
+#pragma once
+
+#include <memory>
+
+#include "client/cache.h"
+#include "daemon/node_side.h"
+#include "port/file_watch.h"
+
+namespace coracle::daemon {
+
+class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents, port::Alarm {
+ public:
+  // Before the machine runs. Null if the data directory has Pods of a cluster, whose network must
+  // stay as it is.
+  static std::unique_ptr<StandaloneNode> start(port_linux::Machine& machine,
+                                               const Config& config,
+                                               port::Lane& lane);
+  node::Agent* agent() { return node_ ? node_->agent() : nullptr; }
+  void on_links_changed() {
+    if (node_) node_->on_links_changed();
+  }
+
+ private:
+  StandaloneNode(port_linux::Machine& machine, Config config, port::Lane& lane);
+  Result<> start_node();
+
+  const api::State& state() const override { return nothing_; }
+  void subscribe(api::Feed&) override {}
+  void unsubscribe(api::Feed&) override {}
+  // Requests stay unanswered, so that nobody repeats them or logs their failure.
+  void submit(api::Call, api::Caller&, uint64_t) override {}
+  void forget(api::Caller&) override {}
+  bool is_healthy() override { return false; }
+  void on_files_changed() override;
+  void on_alarm(port::Timer& timer) override;
+
+  port_linux::Machine& machine_;
+  const Config config_;
+  client::Cache nothing_;
+  std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<port::FileWatch> watch_;  // until there is a manifest
+  std::unique_ptr<NodeSide> node_;
+};
+
+}  // namespace coracle::daemon

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// An api::Client that shows the static Pods of this node in place of their mirror Pods, and passes
+// everything else through. The node agent and the proxy therefore treat a static Pod like any
+// other: its status is written here, and when its file changes it is deleted gracefully and a
+// successor with a new UID appears. None of this needs a server.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "api/client.h"
+#include "node/static_pod/mirror_pods.h"
+#include "node/static_pod/static_record.h"
+#include "port/clock.h"
+#include "port/file_watch.h"
+#include "port/random.h"
+
+namespace coracle::node {
+
+class StaticPods final : public api::Client,
+                         api::State,
+                         api::Feed,
+                         MirrorPods::Source,
+                         port::FileEvents,
+                         port::TurnEnd,
+                         port::Alarm {
+ public:
+  class Listener {
+   public:
+    // Once for each problem, until it has been absent.
+    virtual void on_static_pod_problem(std::string_view reason, const std::string& message) = 0;
+
+   protected:
+    ~Listener() = default;
+  };
+  struct Context {
+    api::Client& client;
+    port::Clock& clock;
+    port::Disk& disk;
+    port::Random& random;
+    port::Lane& lane;
+    port::FileWatcher& files;
+    Listener& listener;
+  };
+  struct Options {
+    StaticSource source;
+    std::string data_directory;
+    std::string network;  // a Pod that was started with another one is replaced
+  };
+
+  // Reads the directory, so the state is complete afterwards.
+  StaticPods(const Context& context, Options options);
+  ~StaticPods();
+  StaticPods(const StaticPods&) = delete;
+  StaticPods& operator=(const StaticPods&) = delete;
+
+  // The UID of the static Pod that `mirror` stands for; empty if there is none.
+  std::string_view uid_behind(const api::Object& mirror) const;
+
+  const api::State& state() const override { return *this; }
+  void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
+  void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
+  void submit(api::Call call, api::Caller& caller, uint64_t token) override;
+  void forget(api::Caller& caller) override;
+
+ private:
+  struct Instance {
+    StaticRecord record;
+    api::ObjectRef pod;
+  };
+  struct LocalCall {
+    api::Call call;
+    api::Caller* caller;  // null once forgotten
+    uint64_t token;
+  };
+  struct Restart {  // of a Pod that has failed as a whole
+    Duration back_off;
+    std::optional<Mono> at;
+  };
+
+  api::ObjectRef get(const api::Kind& kind,
+                     std::string_view ns,
+                     std::string_view name) const override;
+  bool lacks(const api::Kind& kind, std::string_view ns, std::string_view name) const override;
+  void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override;
+  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override {
+    context_.client.state().list_owned_by(uid, visitor);
+  }
+  uint64_t version() const override { return context_.client.state().version(); }
+  bool hides(const api::Object& pod) const;
+
+  void on_change(const api::Change& change) override;
+  api::ObjectRef static_pod(const PodName& name) const override;
+  void on_mirror_refused(const std::string& message) override;
+  void on_files_changed() override;
+  void on_turn_end() override;
+  void on_alarm(port::Timer&) override { reconcile(); }
+
+  void reconcile();
+  bool is_outdated(const PodName& name, const StaticRecord& record) const;
+  std::string network_of(const StaticManifest& manifest) const;
+  void create(const PodName& name, const StaticManifest& manifest);
+  void add(const PodName& name, StaticRecord record);
+  void begin_deletion(const PodName& name, Instance& instance);
+  Result<api::ObjectRef> execute(const api::Call& call);
+  void plan_restart(const PodName& name, json::Node pod);
+  void store(const PodName& name, Instance& instance, json::Node pod);
+  void publish(const api::Change& change);
+
+  Context context_;
+  const Options options_;
+  StaticRecords records_;
+  StaticManifests wanted_;
+  std::vector<std::string> problems_;  // of the last scan
+  std::map<PodName, Instance> instances_;
+  std::map<PodName, Restart> restarts_;
+  std::vector<api::Feed*> feeds_;
+  std::vector<LocalCall> calls_;
+  uint64_t last_version_ = 0;
+  MirrorPods mirrors_;
+  std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<port::FileWatch> watch_;
+};
+
+}  // namespace coracle::node

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// <data>/pods/<uid>/static.json: the manifest that a static Pod was started from. With it the Pod
+// keeps its UID when the daemon restarts, and starts although its file has become unreadable.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "base/time.h"
+#include "node/static_pod/static_manifests.h"
+#include "port/disk.h"
+
+namespace coracle::node {
+
+struct StaticRecord {
+  std::string uid;
+  std::string created;  // RFC 3339
+  std::string network;  // the node's Pod range and DNS address; empty if the Pod uses neither
+  StaticManifest manifest;
+};
+
+class StaticRecords {
+ public:
+  StaticRecords(port::Disk& disk, port::Lane& lane, const std::string& data_directory)
+      : disk_(disk),
+        lane_(lane),
+        directory_(data_directory + "/pods") {}
+
+  // Without those that are damaged: their Pods start again under a new UID.
+  std::map<PodName, StaticRecord> read_all() const;
+  void write(const StaticRecord& record);  // the lane makes it durable; a failure is logged
+  void remove(const std::string& uid);
+
+ private:
+  port::Disk& disk_;
+  port::Lane& lane_;
+  const std::string directory_;
+};
+
+}  // namespace coracle::node

@@ -1,0 +1,61 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+. "$TOP/tests/cluster/static_pods.sh"
+last=${SERVERS##* }
+manifests=$WORK/h$last/data/manifests
+map() { printf 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s, namespace: %s}\ndata: {%s}\n---\n' "$1" "$NS" "$2"; }
+data() { kn get configmap "$1" -o 'jsonpath={.data}'; }
+maps() { kn get configmaps --field-selector metadata.name!=kube-root-ca.crt -o 'jsonpath={.items[*].metadata.name}'; }
+states() { k -n kube-system get configmaps -l coracle.io/manifest-record -o 'jsonpath={.items[*].data.state}'; }
+kn create configmap mine --from-literal=own=1 > /dev/null
+
+# An object sorts before its namespace and its definition, and one has an older API version.
+mkdir -p "$manifests/types"
+cat > "$manifests/a.yaml" << YAML
+apiVersion: example.com/v1
+kind: Sensor
+metadata: {name: door, namespace: $NS-made}
+spec: {pin: 4}
+---
+apiVersion: autoscaling/v1
+kind: HorizontalPodAutoscaler
+metadata: {name: web, namespace: $NS}
+spec: {maxReplicas: 3, targetCPUUtilizationPercentage: 70, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}
+YAML
+cat > "$manifests/types/sensor.yml" << YAML
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: sensors.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {plural: sensors, kind: Sensor}
+  versions:
+  - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
+---
+{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "$NS-made"}}
+YAML
+{ map one 'a: "1", b: "2"'; map two ''; map mine 'c: "3"'; } > "$manifests/maps.yaml"
+eventually_equal 10 "applied applied applied" states
+equal "the custom object" "$(k -n "$NS-made" get sensor door -o 'jsonpath={.spec.pin}')" 4
+equal "the autoscaler" "$(kn get hpa.v2.autoscaling web -o 'jsonpath={.spec.metrics[0].resource.target.averageUtilization}')" 70
+equal "an object that was there" "$(data mine)" '{"c":"3","own":"1"}'
+
+# An unreadable file removes nothing, not even what another file drops: the object may have moved.
+two=$(kn get configmap two -o 'jsonpath={.metadata.uid}')
+{ map two ''; echo "a: b: c"; } > "$manifests/moved.yaml"
+map one 'a: "5"' > "$manifests/maps.yaml"
+eventually 10 has_warning InvalidManifest "$manifests/moved.yaml: line 6: invalid YAML"
+eventually_equal 5 '{"a":"5"}' data one
+{ map two ''; map typo '' | sed 's/^data/dta/'; } > "$manifests/moved.yaml"
+eventually 10 has_warning FailedApplyManifest "$manifests/moved.yaml: line 6: cannot apply ConfigMap \"typo\""
+map two '' > "$manifests/moved.yaml"
+eventually_equal 10 "applied applied applied applied" states
+equal "the object that moved" "$(kn get configmap two -o 'jsonpath={.metadata.uid}')" "$two"
+
+# Only what the files have made is pruned.
+rm -r "$manifests"
+eventually_equal 10 "" states
+equal "ConfigMaps" "$(maps)" mine
+equal "autoscalers" "$(kn get hpa -o name)" ""
+eventually_equal 10 "" k get --ignore-not-found -o name crd/sensors.example.com "namespace/$NS-made"
