@@ -119,6 +119,7 @@ TEST(Calls, AreGivenUpWhenTheirOwnPatienceEnds) {
     void on_stored(const api::ObjectRef&) override {}
     void on_absent(const api::Key&) override {}
     void on_sign_of_life(bool) override {}
+    void on_unauthorized() override {}
   } nobody;
   struct Answered final : api::Caller {
     void on_answer(uint64_t token, Result<api::ObjectRef>) override { tokens.push_back(token); }
