@@ -161,7 +161,8 @@ void write_resource(json::Writer& out, const ServedResource& resource) {
   write_strings(out, "verbs", resource.verbs);
   write_strings(out, "shortNames", resource.short_names);
   write_strings(out, "categories", resource.categories);
-  if (resource.kind != nullptr && !resource.is_subresource())
+  if (resource.kind != nullptr && !resource.is_subresource() &&
+      has_word(resource.verbs, ',', "create"))
     out.member("storageVersionHash", std::string_view(storage_version_hash(*resource.kind)));
   out.end_object();
 }

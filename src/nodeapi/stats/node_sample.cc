@@ -7,12 +7,17 @@ namespace coracle::nodeapi {
 
 namespace {
 
-node::CgroupLimits limits_in_force(const node::ContainerState& state) {
+node::CgroupLimits limits_in_force(const node::PodRecord& record,
+                                   const node::ContainerState& state) {
   json::Tree tree;
   const Result<json::Node> resources = tree.parse(state.resources);
   const json::Node container = tree.detached_object();
   if (resources) container.set("resources", *resources);
-  return node::container_limits({}, container);
+  json::Tree pod_tree;
+  const json::Node pod = tree.detached_object();
+  if (!record.resources.empty() && pod_tree.parse(record.resources))
+    pod.object("spec").set("resources", pod_tree.root());
+  return node::container_limits(pod, container);
 }
 
 // Summed, since memory.stat is the most expensive file of a group.
@@ -42,7 +47,7 @@ NodeSample sample_node(const node::Surroundings& around, const node::PodActors& 
     for (const node::ContainerState& state : record.containers) {
       if (state.run != node::RunState::kRunning) continue;
       const std::string path = around.cgroups.container_path(uid, state.id());
-      const node::CgroupLimits limits = limits_in_force(state);
+      const node::CgroupLimits limits = limits_in_force(record, state);
       containers.push_back(
           {&state, path, limits, kernel.container(path, limits.cpu_limit_millis > 0)});
     }

@@ -11,7 +11,7 @@ namespace {
 class KernelStatsTest : public testing::Test {
  protected:
   void put(const std::string& path, std::string_view text) {
-    ASSERT_TRUE(disk.make_directories(path.substr(0, path.rfind('/'))));
+    ASSERT_TRUE(disk.make_directories(path.substr(0, path.rfind('/')), 0700));
     ASSERT_TRUE(disk.write_file(path, text, 0600));
   }
   void SetUp() override { put("/sys/dev/block/179:2/uevent", "MAJOR=179\nDEVNAME=mmcblk0p2\n"); }
