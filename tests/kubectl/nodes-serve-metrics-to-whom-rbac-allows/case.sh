@@ -27,6 +27,10 @@ spec:
     volumeMounts: [{name: scratch, mountPath: /scratch}, {name: data, mountPath: /data}]
 END
 
+lease_version() { k -n kube-system get lease kube-scheduler -o 'jsonpath={.metadata.resourceVersion}'; }
+eventually 10 lease_version
+first_version=$(lease_version)
+
 account() {  # account NAME RESOURCE [NODE]: prints the token of one that may get the resource
   kn create serviceaccount "$1" > /dev/null
   k create clusterrole "$NS-$1" --verb=get --resource="$2" ${3:+--resource-name=$3} > /dev/null
@@ -81,6 +85,7 @@ refuses NotFound k get componentstatus etcd-9
 refuses MethodNotAllowed k delete --raw /api/v1/componentstatuses/scheduler
 holders() { k -n kube-system get lease kube-scheduler kube-controller-manager -o 'jsonpath={.items[*].spec.holderIdentity}'; }
 equal Leases "$(holders)" "node-1 node-1"
+equal "the Lease is not renewed" "$(lease_version)" "$first_version"
 k -n kube-system delete lease kube-scheduler > /dev/null
 eventually_equal 20 "node-1 node-1" holders
 k delete clusterrole,clusterrolebinding "$NS"-{scraper,proxy,other} > /dev/null
