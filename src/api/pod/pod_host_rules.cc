@@ -66,6 +66,8 @@ void check_mirror_annotation(json::Node pod, json::Node old, Errors& errors) {
   if (!old) {
     if (now && pod["spec"]["nodeName"].string().empty())
       errors.invalid(kPath, now, "must set spec.nodeName if mirror pod annotation is set");
+    if (now && pod["spec"]["resourceClaims"].size() > 0)
+      errors.forbidden("spec.resourceClaims", "static pods do not support resource claims");
   } else if (before && !json::equal(now, before)) {
     errors.forbidden(kPath, "may not remove or update mirror pod annotation");
   } else if (now && !before) {

@@ -7,6 +7,7 @@
 #include "node/cri/cri_messages.h"
 #include "node/cri/cri_pod.h"
 #include "node/cri/cri_runtime.h"
+#include "node/device/bundle_devices.h"
 #include "node/log_links.h"
 #include "node/runtime/bundle.h"
 #include "node/runtime/run_directory.h"
@@ -40,6 +41,7 @@ class CriContainerConfig {
   Result<> add_process(const Variables& variables);
   Result<std::vector<BindMount>> binds(const VolumeContext& volumes, const Variables& variables);
   Result<> add_mounts(std::vector<BindMount> binds);
+  void add_devices();
   Result<> add_linux(json::Node oci, const ProcessUser& user);
   Result<grpc::Writer> security_context(json::Node oci, const ProcessUser& user) const;
   void add_user(grpc::Writer& context, const ProcessUser& user) const;
@@ -55,6 +57,7 @@ class CriContainerConfig {
   port::Disk& disk_;
   const std::string& uid_;
   const json::Node spec_;
+  const ContainerDevices devices_ = devices_of(around_.options, uid_, c_.container.name());
   grpc::Writer config_;
   port::ContainerStart start_;
 };
@@ -70,8 +73,9 @@ Result<PreparedContainer> CriContainerConfig::prepare() {
                               around_.ports.clock.wall(),
                               around_.options.data_directory,
                               around_.options.cri->ports().host.own_pid()};  // it sees all volumes
-  const Variables variables =
+  Variables variables =
       TRY(pod_variables(around_.client.state(), c_.pod, spec_, c_.place, &volumes));
+  add_device_variables(devices_, variables);
   const ProcessUser user = TRY(checked_user());
   start_.id = c_.id;
   start_.terminal = spec_["tty"].boolean();
@@ -79,7 +83,9 @@ Result<PreparedContainer> CriContainerConfig::prepare() {
       TRY(prepare_bundle_directory(disk_, {volumes.data_directory, volumes.run_directory}, c_.id));
   TRY(add_process(variables));
   std::vector<BindMount> mounts = TRY(binds(volumes, variables));
+  add_device_mounts(devices_, mounts);
   TRY(add_mounts(std::move(mounts)));
+  add_devices();
   static_cast<void>(around_.cgroups.configure_pod(uid_, c_.pod, c_.place.memory_bytes));
   const std::string oci =
       oci_config({.pod = c_.pod,
@@ -181,6 +187,17 @@ Result<> CriContainerConfig::add_mounts(std::vector<BindMount> binds) {
     config_.message(7, mount);
   }
   return {};
+}
+
+void CriContainerConfig::add_devices() {
+  for (const ContainerDevices::Node& node : devices_.nodes) {
+    config_.message(8, grpc::Writer()
+                           .text(1, node.container_path)
+                           .text(2, node.host_path)
+                           .text(3, node.permissions));
+  }
+  for (const auto& [key, value] : devices_.annotations)
+    config_.entry(10, key, value);
 }
 
 Result<> CriContainerConfig::add_linux(json::Node oci, const ProcessUser& user) {

@@ -6,7 +6,7 @@ new_device_host
 for bad in serial 'serial=dev/x' 'a b=/dev/x' 'serial=/dev/tty{USB,ACM}*'; do
   refuses 'device: invalid value' host 6 "$CORACLE" agent --data-dir "$WORK/h6/data" --join "$(address "$via")" --token "$token" --device "$bad"
 done
-start() { start_device_agent --device "serial=$DEV/ttyUSB[0-9]" --device "other=$DEV/by-id/*"; }
+start() { start_device_agent --device "serial=$DEV/ttyUSB[0-9]" --device "other=$DEV/by-id/*" --pod-manifest-path "$WORK/h6/pods"; }
 plug 0 1 AAAA; plug 1 2 BBBB; plug 2 3 CCCC
 start
 eventually_equal 20 3 allocatable coracle.io/serial
@@ -19,6 +19,19 @@ kd delete pod shares
 serial_pod first; has_device first 0
 serial_pod second; has_device second 1
 kd delete pod first
+
+echo 'the leader dies while a claim is allocated, and the next one knows what is taken'
+old_leader=$(leader)
+new_claim again CCCC
+new_claim free AAAA
+claim_pod across 'resourceClaimName: free'
+kill_daemon "$old_leader"
+start_server "$old_leader"
+settle
+claim_pod again 'resourceClaimName: again'
+has_device across 0
+eventually 20 pod_says again 'cannot allocate all claims'
+kd delete pod again across
 
 echo 'a restart of the daemon, with a damaged file'
 kill_daemon 6
@@ -76,8 +89,23 @@ new_claim f 'x" || device.attributes["coracle.io"].colour == "red'
 claim_pod fails 'resourceClaimName: f'
 eventually 10 pod_says fails 'no such key: colour'
 
-echo 'without the option, the slices go'
+echo 'a static Pod has an adapter, and a claim gets another'
 kd delete pods --all
+eventually_equal 10 '' taints AAAA
+mkdir -p "$WORK/h6/pods"
+cat > "$WORK/h6/pods/static.yaml" << END
+{apiVersion: v1, kind: Pod, metadata: {name: static, namespace: $NS}, spec: {terminationGracePeriodSeconds: 0, containers: [{name: main,
+  image: coracle.local/demo:1, command: [sh, -c, 'echo got \$CORACLE_DEVICE_SERIAL; exec sleep 999'], resources: {limits: {coracle.io/serial: 1}}}]}}
+END
+has_device static-h6 0
+new_claim a AAAA
+claim_pod beside 'resourceClaimName: a'
+has_device beside 1
+kd delete pod beside
+rm "$WORK/h6/pods/static.yaml"
+eventually_equal 20 '' kd get pods -o name
+
+echo 'without the option, the slices go'
 stop_daemon 6
 start_device_agent
 eventually_equal 20 '' kd get resourceslices -o name
