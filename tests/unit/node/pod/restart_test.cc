@@ -84,7 +84,7 @@ TEST_F(RestartTest, WhatARebootDiscardsIsInTheRunDirectory) {
   start();
   run(seconds(5));
   EXPECT_TRUE(container_state()["running"]);
-  EXPECT_EQ(status()["containerStatuses"][0]["restartCount"].integer(), 1);
+  EXPECT_EQ(status()["containerStatuses"].at(0)["restartCount"].integer(), 1);
   EXPECT_TRUE(disk.stat(directory() + "/etc/hosts"));
 }
 
