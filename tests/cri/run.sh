@@ -16,7 +16,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
   enter_world "$0" "$@"
 fi
 export TOP BUILD_DIR
-enter_world test-cri
+enter_world "test-${WORK_NAME:-cri}"
 . "$TOP/tests/images/registry.sh"
 . "$TOP/tests/cri/containerd.sh"
 export CORACLE_CONTAINER_RUNTIME_ENDPOINT=unix://$CONTAINERD_SOCKET

@@ -45,6 +45,10 @@ grpc::Writer linux_sandbox_config(Surroundings& around, json::Node pod, const st
   context.message(9, {});  // seccomp: RuntimeDefault, as the kubelet
   grpc::Writer config;
   config.text(1, around.cgroups.pod_path(uid)).message(2, context);  // cgroup_parent
+  if (!pod["spec"]["hostNetwork"].boolean()) {  // as the shim sets them; the Pod's own win
+    config.entry(3, "net.ipv4.ip_unprivileged_port_start", "0");
+    config.entry(3, "net.ipv4.ping_group_range", "0 2147483647");
+  }
   for (const json::Node sysctl : security["sysctls"])
     config.entry(3, dotted_sysctl(sysctl["name"].string()), sysctl["value"].string());
   return config;

@@ -39,7 +39,7 @@ refuses "ctr --namespace k8s.io images import" "$CORACLE" image load "$WORK/demo
 # The policy holds for the first packet of a new Pod.
 for name in open closed; do
   kn run $name --image=coracle.local/demo:1 --labels name=$name --restart=Never --command -- \
-    sh -c "timeout 5 nc -z $(pod_field plain .status.podIP) 80"
+    sh -c "timeout 10 wget -qO- http://$(pod_field plain .status.podIP)/passwd || exit 1"
 done
 eventually_equal 20 Succeeded pod_field open .status.phase
 eventually_equal 20 Failed pod_field closed .status.phase

@@ -31,10 +31,11 @@ uid=$(kn get pod web -o 'jsonpath={.metadata.uid}')
 limit_of() { cat "/sys/fs/cgroup/memory/$CGROUP_PARENT/burstable/pod$uid/$1/memory.limit_in_bytes" 2> /dev/null || cat "/sys/fs/cgroup/$CGROUP_PARENT/burstable/pod$uid/$1/memory.max"; }
 main() { kn get pod web -o "jsonpath={.status.containerStatuses[?(@.name==\"$1\")].$2}"; }
 resize() { kn patch pod web --subresource=resize -p "{\"spec\":{\"containers\":[{\"name\":\"$1\",\"resources\":$2}]}}"; }
-equal before "$(limit_of main-0)" 33554432
+group=$(main main containerID | sed 's|^crun://.*|main-0|; s|^containerd://||')
+equal before "$(limit_of "$group")" 33554432
 resize main '{"limits":{"cpu":"200m","memory":"48Mi"}}'
 eventually_equal 10 48Mi main main resources.limits.memory
-equal after "$(limit_of main-0)" 50331648
+equal after "$(limit_of "$group")" 50331648
 equal 'not started again' "$(main main restartCount)" 0
 equal allocated "$(main main allocatedResources.memory)" 16Mi
 generation_of() { kn get pod web -o "jsonpath={$1}"; }

@@ -67,7 +67,8 @@ metadata: {name: too-large}
 spec:
   restartPolicy: Never
   containers:
-  - {name: main, image: "coracle.local/demo:1", command: [sh, -c, "tail /dev/zero"], resources: {limits: {memory: 16Mi}}}
+  # containerd watches for OOM kills only a moment after the start.
+  - {name: main, image: "coracle.local/demo:1", command: [sh, -c, "sleep 3; tail /dev/zero"], resources: {limits: {memory: 16Mi}}}
 Y
 state() { kn get pod "$1" -o "jsonpath={.status.containerStatuses[0].$2}"; }
 eventually_equal 10 Succeeded kn get pod steps -o 'jsonpath={.status.phase}'
@@ -81,8 +82,8 @@ contains "init loop" "$(kn get pod stuck)" Init:CrashLoopBackOff
 equal "init log" "$(kn logs stuck -c prepare)" "no luck"
 equal initialized "$(kn get pod stuck -o 'jsonpath={.status.conditions[?(@.type=="Initialized")].status}')" False
 
-eventually_equal 20 CrashLoopBackOff state crashes state.waiting.reason
-message=$(state crashes state.waiting.message)  # a slow machine sees a later one
+backs_off() { message=$(state crashes state.waiting.message) && [[ $message == back-off* ]]; }  # a slow machine sees a later one
+eventually 20 backs_off
 contains message "${message/#back-off [248]0s/back-off 10s}" "back-off 10s restarting failed container=main pod=crashes_$NS("
 equal last "$(state crashes lastState.terminated.exitCode)/$(state crashes lastState.terminated.reason)/$(state crashes lastState.terminated.message)" "5/Error/the end"
 contains event "$(kn get events --field-selector involvedObject.name=crashes)" "Back-off restarting failed container main in pod crashes_$NS("
