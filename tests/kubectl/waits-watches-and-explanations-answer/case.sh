@@ -20,7 +20,7 @@ contains "get all" "$(k -n default get all)" service/kubernetes
 contains recursive "$(k explain pods --recursive)" 'creationTimestamp	<string>'
 refuses 'field "none" does not exist' k explain pods.none
 contains "by OpenAPI v2" "$(k explain pods.spec.containers --output=plaintext-openapiv2)" "RESOURCE: containers <[]Object>"
-refuses "the server doesn't have a resource type" k explain deviceclasses
+refuses "the server doesn't have a resource type" k explain devicetaintrules
 refuses 'not found' kn wait --for=condition=Ready pod/none --timeout=120s
 kn wait --for=delete pod/none --timeout=120s
 refuses 'timed out waiting for the condition' kn wait --for=jsonpath='{.data.a}'=b configmap/second --timeout=1s
