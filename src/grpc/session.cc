@@ -2,7 +2,6 @@
 #include "grpc/session.h"
 
 #include <algorithm>
-#include <cstring>
 
 #include "base/bytes.h"
 
@@ -192,7 +191,7 @@ ssize_t Session::read_body(nghttp2_session* http2,
   Rpc* rpc = session.find(id);
   if (rpc == nullptr) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   const size_t size = std::min(capacity, rpc->unsent.size() - rpc->sent);
-  std::memcpy(out, rpc->unsent.data() + rpc->sent, size);
+  std::copy_n(rpc->unsent.data() + rpc->sent, size, out);
   rpc->sent += size;
   if (rpc->sent < rpc->unsent.size()) return static_cast<ssize_t>(size);
   std::string().swap(rpc->unsent);

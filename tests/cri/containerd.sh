@@ -53,7 +53,8 @@ derive_image() {
 
 import_test_images() {
   "$TOP/tools/demo_image.sh" "$WORK/demo.tar"
-  derive_image coracle.local/pause:1 '"Cmd":["sleep","2147483647"]' "$WORK/pause.tar"
+  # Through busybox, so that a case that looks for its own sleep does not find this one.
+  derive_image coracle.local/pause:1 '"Cmd":["busybox","sleep","2147483647"]' "$WORK/pause.tar"
   ctr images import "$WORK/demo.tar"
   ctr images import "$WORK/pause.tar"
 }

@@ -163,7 +163,7 @@ Image CriImages::read_image(grpc::Message listed) const {
 
 void CriImages::on_list(const grpc::Status& status, grpc::Message reply) {
   list_call_.reset();
-  const auto is_due = [this, listing = listings_](const Pull& pull, Pull::Stage stage) {
+  const auto is_due = [listing = listings_](const Pull& pull, Pull::Stage stage) {
     return pull.stage == stage && pull.listing <= listing;
   };
   const auto read_all = [&] {

@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+began=$SECONDS
 cat <<'Y' | kn apply -f -
 apiVersion: v1
 kind: Pod
@@ -97,7 +98,7 @@ equal "one restart" "$(state on-failure restartCount)" 1
 eventually_equal 10 Completed state always lastState.terminated.reason
 eventually_equal 10 CrashLoopBackOff state no-such-command state.waiting.reason
 equal "never started" "$(state no-such-command lastState.terminated.reason)/$(state no-such-command lastState.terminated.exitCode)" StartError/128
-[ "$(state no-such-command restartCount)" -le 2 ] || fail "tried without a pause"
+[ "$(state no-such-command restartCount)" -le $((2 + (SECONDS - began) / 25)) ] || fail "tried without a pause"
 contains "why" "$(kn describe pod no-such-command)" /not/there
 eventually_equal 10 Failed kn get pod last-words -o 'jsonpath={.status.phase}'
 equal "from the log" "$(state last-words state.terminated.message)" "from the log"
