@@ -355,7 +355,7 @@ if(TARGET coracle)
   file(GLOB bench_sources CONFIGURE_DEPENDS tests/bench/*.cc)
   unity(coracle_bench bench_sources)
   add_executable(coracle_bench EXCLUDE_FROM_ALL ${bench_sources})
-  target_link_libraries(coracle_bench PRIVATE http pki json port_linux base)
+  target_link_libraries(coracle_bench PRIVATE api grpc http pki json port_linux base)
 endif()
 
 # Agents by the hundred, as servers see them.

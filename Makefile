@@ -44,7 +44,7 @@
 #   make beside            send the same requests to Coracle and to upstream's control plane, and compare the results
 #
 # Measure
-#   make bench             benchmarks, compared with other systems: build/bench/report.json and report.md
+#   make bench             benchmarks beside upstream's programs: build/bench/report.md (ROWS="a b": those rows)
 #   make bench-images      only the benchmarks that pull images
 #   make bench-traffic     what an idle agent sends and receives, by default and with --metered (TRAFFIC_SECONDS=3600)
 #   make flash             what three idle servers write to their flash; takes four minutes
@@ -59,6 +59,7 @@ MEMBERS_WORLDS ?= 500
 SECONDS_EACH ?= 20
 ROOM ?=
 CASES ?=
+ROWS ?=
 CROSS ?=
 BOARD ?=
 UPDATES ?=
@@ -172,7 +173,7 @@ fuzz: deps
 	@tools/fuzz.sh $(SECONDS_EACH)
 
 bench: coracle
-	@tools/bench.sh $(BUILD)
+	@tools/bench.sh $(BUILD) $(ROWS)
 
 bench-traffic: coracle
 	@AGENTS= SUITE=traffic tests/cluster/run.sh $(BUILD)

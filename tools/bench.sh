@@ -1,17 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make bench`: loads a server of its own over TLS, beside the peers that this machine has, three times in one go, and
-# writes build/bench/report.json and report.md. Refuses to report from a machine that is busy with something else
-# (less than 85 % idle beforehand) unless BENCH_FORCE=1. BENCH_RUNS and BENCH_SCALE (percent of the operations) make it
-# shorter.
+# `make bench`: measures Coracle and its peers (tools/peers.sh) in turn, three times, and writes report.json, report.md and
+# report.svg to build/bench. Usage: bench.sh BUILD [ROW...], where a ROW is a name in the report or its first parts, such as
+# write.create.c64 or node.start. Refuses a machine that is less than 85 % idle, unless BENCH_FORCE=1. BENCH_RUNS and BENCH_SCALE
+# (percent of the operations) make it shorter; BENCH_NO_BUILD=1 takes the clients in BUILD as they are.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/.." && pwd)
 BUILD_DIR=$(cd "$TOP/$1" && pwd)
 RUNS=${BENCH_RUNS:-3}
 SCALE=${BENCH_SCALE:-100}
-KUBE_APISERVER=${KUBE_APISERVER:-$TOP/build/upstream/kube-apiserver}
-RELEASED=$("$TOP/tools/released.sh")
-export RELEASED
+"$TOP/tools/bench/report.py" --check-rows "${@:2}"
+PEERS=$("$TOP/tools/peers.sh")
+export BENCH_ROWS=${*:2} PEERS KUBE_PROXY=${KUBE_PROXY:-$PEERS/kube-proxy}
+. "$TOP/tools/bench/upstream.sh"
 . "$TOP/tests/kubectl/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 
@@ -24,9 +25,12 @@ idle_percent() {  # over three seconds
 }
 
 if [ -z "${CORACLE_INSIDE:-}" ]; then
-  ninja -C "$BUILD_DIR" coracle_bench coracle_sched_bench coracle_herd > /dev/null
-  "$TOP/tools/image_tools.sh" peers
-  export KUBE_PROXY=${KUBE_PROXY:-$("$TOP/tools/peers.sh")/kube-proxy}
+  [ -n "${BENCH_NO_BUILD:-}" ] || ninja -C "$BUILD_DIR" coracle_bench coracle_sched_bench coracle_herd > /dev/null
+  "$TOP/tools/image_tools.sh" peers cni
+  if [[ $# = 1 || $* == *" release"* ]]; then
+    RELEASED=$("$TOP/tools/released.sh")
+    export RELEASED
+  fi
   BENCH_IDLE=$(idle_percent)
   export BENCH_IDLE
   if [ "$BENCH_IDLE" -lt 85 ] && [ "${BENCH_FORCE:-}" != 1 ]; then
@@ -42,17 +46,19 @@ export RESULTS=$WORK/lines.jsonl SCALE
 
 bench_idle_node() {
   local cpu seconds=60
+  start_anew
   stop_server
-  note node.boot "$(boot_ms)" ms
+  note server.boot "$(boot_ms)" ms
   TARGET=$KUBECONFIG TARGET_PID=$(cat "$WORK/server.pid")
   sleep 5
-  note node.rss "$(mebibytes "$(rss "$TARGET_PID")")" MiB
+  note server.rss "$(mebibytes "$(rss "$TARGET_PID")")" MiB
   cpu=$(ticks "$TARGET_PID")
   sleep $seconds
-  note node.idle "$(core_percent $(($(ticks "$TARGET_PID") - cpu)) $seconds)" "% of a core"
+  note server.idle "$(core_percent $(($(ticks "$TARGET_PID") - cpu)) $seconds)" "% of a core"
 }
 
 bench_pods() {
+  start_anew
   k create namespace bench > /dev/null
   "$TOP/tools/demo_image.sh" "$WORK/demo.tar"
   "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/data" --run-dir "$WORK/run" > /dev/null
@@ -61,7 +67,7 @@ bench_pods() {
   k -n bench run idle --image=coracle.local/demo:1 --restart=Never -- sleep 100000 > /dev/null
   k -n bench wait --for=condition=Ready pod/idle --timeout=20s > /dev/null
   for pid in $(pgrep -x coracle-shim); do total=$((total + $(pss "$pid"))) shims=$((shims + 1)); done
-  note node.rss.pod "$(awk -v k=$total -v n=$shims 'BEGIN {printf "%.3f", k / 1024 / n}')" MiB
+  note pod.memory "$(awk -v k=$total -v n=$shims 'BEGIN {printf "%.3f", k / 1024 / n}')" MiB
   k -n bench delete pod idle --grace-period=0 --force > /dev/null 2>&1
 }
 
@@ -77,27 +83,28 @@ bench_scrape() {
 }
 
 bench_api() {
+  k create namespace bench > /dev/null
+  [ -z "${PEER:-}" ] || k -n bench create serviceaccount default > /dev/null  # upstream runs without controllers here
+  eventually 20 k -n bench get serviceaccount default
   k create namespace bench-watch > /dev/null  # alone: what a watch costs must not hang on what else there is
   "$BUILD_DIR/coracle_bench" --workload print-pod --bytes 6700 | k -n bench create -f - > /dev/null
   k -n bench-watch create configmap watched --from-literal=sent=0 > /dev/null
-  measure write.create.c1 create-pods 1 "$(scaled 1000)"
-  measure write.create.c16 create-pods 16 "$(scaled 1600)"
-  measure write.create.c64 create-pods 64 "$(scaled 3200)"
-  measure write.configmap.c1 create-configmaps 1 "$(scaled 1000)" --bytes 1024
-  measure write.configmap.c16 create-configmaps 16 "$(scaled 2000)" --bytes 1024
-  measure write.configmap.c64 create-configmaps 64 "$(scaled 7000)" --bytes 1024
+  local clients listed=/api/v1/namespaces/bench/configmaps as=(--encoding "${ENCODING:-json}")
+  local -A pods=([1]=1000 [16]=1600 [64]=3200 [256]=3200) maps=([1]=1000 [16]=2000 [64]=7000 [256]=7000)
+  if is_wanted list; then
+    measure list.fill create-configmaps 64 "$(scaled 10000)" --bytes 1024
+    row list.10k get 1 5 --path $listed "${as[@]}"
+    row list.four get 4 8 --path $listed "${as[@]}"
+  fi
+  if is_wanted write.{apply,update,merge}; then measure write.fill apply 16 100; fi  # what those change
   for clients in $CLIENTS; do
-    measure read.get.c$clients get $clients "$(scaled 5000)" --path /api/v1/namespaces/bench/pods/read
-    measure write.apply.c$clients apply $clients "$(scaled 2000)"  # the first makes what the others change
-    measure write.update.c$clients update $clients "$(scaled 2000)"
-    measure write.merge.c$clients merge $clients "$(scaled 2000)"
+    row "write.create.c$clients" create-pods "$clients" "$(scaled "${pods[$clients]}")" "${as[@]}"
+    row "write.configmap.c$clients" create-configmaps "$clients" "$(scaled "${maps[$clients]}")" --bytes 1024 "${as[@]}"
+    row "read.get.c$clients" get "$clients" "$(scaled 5000)" --path /api/v1/namespaces/bench/pods/read "${as[@]}"
+    for verb in apply update merge; do row "write.$verb.c$clients" $verb "$clients" "$(scaled 2000)" "${as[@]}"; done
   done
-  measure write.status.c1 patch-status 1 "$(scaled 1000)"
-  measure list.10k get 1 5 --path /api/v1/namespaces/bench/configmaps
-  measure list.mem get 4 8 --path /api/v1/namespaces/bench/configmaps
-  measure write.create.c256 create-pods 256 "$(scaled 3200)"
-  measure write.configmap.c256 create-configmaps 256 "$(scaled 7000)" --bytes 1024
-  measure watch.fan1k watch 1000 "$(scaled 50)"
+  row write.status.c1 patch-status 1 "$(scaled 1000)" "${as[@]}"
+  [ -n "${ENCODING:-}" ] || row watch.fan1k watch 1000 "$(scaled 50)"
 }
 
 # 100 kinds of others with 1,000 objects each; then what a client asks first of a server that just started with them.
@@ -126,12 +133,11 @@ deploy() {
     k create -f - > /dev/null
 }
 
-# The scheduler alone; then through the store, over 1,000 nodes that are only told of: a Deployment that is scaled to 1,000,
+# Through the store, over 1,000 nodes that are only told of: a Deployment that is scaled to 1,000,
 # and 2,000 Pods that wait for another one.
 bench_scheduler() {
   local waiting
   waiting=$(scaled 2000)
-  "$BUILD_DIR/coracle_sched_bench" >> "$RESULTS"
   python3 - << 'END' > "$WORK/nodes.json"
 import json
 ready = [{"type": "Ready", "status": "True", "reason": "Told", "message": "",
@@ -142,57 +148,64 @@ print(json.dumps({"apiVersion": "v1", "kind": "List", "items": [
 END
   k create namespace bench-sched > /dev/null
   k create -f "$WORK/nodes.json" > /dev/null
+  eventually 20 k -n bench-sched get serviceaccount default
   deploy many 0 '{"nodeSelector": {"told": "yes"}}'
-  measure sched.1k roll-out 1 1000
+  row sched.1k roll-out 1 "$(scaled 1000)"
+  is_wanted sched.bind || return 0
   deploy waiting "$waiting" '{"affinity": {"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
     {"topologyKey": "told", "labelSelector": {"matchLabels": {"app": "awaited"}}}]}}}'
-  k -n bench-sched wait --for=jsonpath='{.status.replicas}'="$waiting" deployment/waiting --timeout=30s > /dev/null
+  k -n bench-sched wait --for=jsonpath='{.status.replicas}'="$waiting" deployment/waiting --timeout=300s > /dev/null
   sleep 11  # a Pod that fitted nowhere is not tried again for up to 10 s
   measure sched.bind bind 1 "$waiting"
 }
 
-# etcd alone, with the server's certificate: what its JSON gateway takes, and no API server before it.
-bench_etcd() {
-  command -v etcd > /dev/null || return 0
-  etcd --data-dir "$WORK/etcd" --listen-client-urls https://127.0.0.1:2379 --advertise-client-urls https://127.0.0.1:2379 \
-    --listen-peer-urls http://127.0.0.1:2380 --cert-file "$WORK/data/pki/server.crt" --key-file "$WORK/data/pki/server.key" \
-    > "$WORK/etcd.log" 2>&1 &
-  TARGET_PID=$!
-  TARGET=$WORK/etcd.kubeconfig
-  sed 's/:6443/:2379/' "$KUBECONFIG" > "$TARGET"
-  for _ in $(seq 1 100); do
-    grep -q 'serving client requests\|serving client traffic' "$WORK/etcd.log" && break
-    sleep 0.1
-  done
-  for clients in $CLIENTS; do measure etcd.put.c$clients put-etcd $clients "$(scaled $((1000 + clients * 30)))" --bytes 1024; done
-  kill "$TARGET_PID" && wait "$TARGET_PID" 2> /dev/null || true
-  rm -rf "$WORK/etcd"
-}
-
 start_anew() {
+  stop_server 2> /dev/null
   rm -rf "$WORK/data" "$KUBECONFIG"
   start_server
   TARGET=$KUBECONFIG TARGET_PID=$(cat "$WORK/server.pid")
 }
 
-# Upstream's API server before an etcd of its own, if there is one (tools/upstream_apiserver.sh), with the same certificates:
-# the same requests from the same clients.
-bench_upstream() {
-  local pki=$WORK/data/pki pids=() KUBECONFIG=$KUBECONFIG PEER=upstream.
-  [ -x "$KUBE_APISERVER" ] && command -v etcd > /dev/null || return 0
-  etcd --data-dir "$WORK/etcd" > "$WORK/etcd.log" 2>&1 &
-  pids+=($!)
-  "$KUBE_APISERVER" --etcd-servers=http://127.0.0.1:2379 --bind-address=127.0.0.1 --advertise-address=172.30.0.1 --secure-port=6443 \
-    --client-ca-file="$pki/ca.crt" --tls-cert-file="$pki/server.crt" --tls-private-key-file="$pki/server.key" --authorization-mode=RBAC \
-    --service-account-issuer=https://bench --service-account-key-file="$pki/server.key" \
-    --service-account-signing-key-file="$pki/server.key" --service-cluster-ip-range=10.43.0.0/16 \
-    --endpoint-reconciler-type=none --disable-admission-plugins=ServiceAccount > "$WORK/upstream.log" 2>&1 &
-  pids+=($!)
-  TARGET=$KUBECONFIG TARGET_PID=$!
-  for _ in $(seq 1 300); do k get --raw /readyz > /dev/null 2>&1 && break; sleep 0.2; done
-  k create namespace bench > /dev/null && bench_api
-  kill "${pids[@]}" && wait "${pids[@]}" 2> /dev/null || true
+# etcd alone, with the server's certificate.
+bench_etcd() {
+  start_anew
+  stop_server
   rm -rf "$WORK/etcd"
+  start_tls_etcd "$WORK/etcd" "$WORK/data/pki" 127.0.0.1
+  TARGET=$WORK/etcd.kubeconfig TARGET_PID=$!
+  sed 's/:6443/:2379/' "$KUBECONFIG" > "$TARGET"
+  eventually 20 etcd_get 127.0.0.1 /health
+  for clients in $CLIENTS; do
+    PEER=etcd. row write.configmap.c$clients put-etcd $clients "$(scaled $((1000 + clients * 30)))" --bytes 1024
+  done
+  stop_upstream
+}
+
+start_upstream_alone() {
+  start_upstream_api "$WORK/data/pki" 172.30.0.1 --endpoint-reconciler-type=none --disable-admission-plugins=TaintNodesByCondition
+  TARGET=$KUBECONFIG TARGET_PID=$!
+}
+
+bench_api_of_both() {
+  start_anew
+  bench_api
+  stop_server
+  start_upstream_alone
+  PEER=upstream. bench_api
+  stop_upstream
+  start_upstream_alone
+  PEER=protobuf. ENCODING=protobuf bench_api
+  stop_upstream
+}
+
+bench_scheduler_of_both() {
+  start_anew
+  bench_scheduler
+  stop_server
+  start_upstream_alone
+  start_upstream_controllers "$WORK/data/pki" --controllers '*,-node-lifecycle-controller'  # nobody renews these nodes
+  PEER=upstream. bench_scheduler
+  stop_upstream
 }
 
 # Does a create cost more where there are more objects? The same beside 1,000, 10,000 and (at full scale) 100,000.
@@ -226,6 +239,7 @@ bench_large() {
 
 # What others wait while the server is flooded with bad requests.
 bench_flood() {
+  start_anew
   k create namespace flood > /dev/null
   (cd "$TOP/tests/kubectl/bad-input-is-answered-exactly" &&
     WORK=$WORK NS=flood RESULTS=$RESULTS PYTHONDONTWRITEBYTECODE=1 python3 flood.py "$(cat "$WORK/server.pid")" > "$WORK/flood.log") ||
@@ -234,6 +248,7 @@ bench_flood() {
 
 # apart PART SCRIPT: in namespaces of its own, as its hosts have the addresses that this one has.
 apart() {
+  stop_server 2> /dev/null
   CORACLE_INSIDE=$CORACLE_INSIDE-$1 RUN=$run BENCH_SCALE=$SCALE unshare -m -u -n -p -f --kill-child --mount-proc \
     "$TOP/tools/$2" "$BUILD_DIR" ||
     echo "{\"name\":\"$1\",\"failed\":1,\"failure\":\"$2 ended early\"}" >> "$RESULTS"
@@ -241,32 +256,32 @@ apart() {
 
 : > "$RESULTS"
 cp "$BUILD_DIR/coracle" "$WORK/stripped" && strip "$WORK/stripped"
-note node.size "$(awk -v b="$(stat -c %s "$WORK/stripped")" 'BEGIN {printf "%.2f", b / 1048576}')" MiB
+note server.size "$(awk -v b="$(stat -c %s "$WORK/stripped")" 'BEGIN {printf "%.2f", b / 1048576}')" MiB
 for run in $(seq 1 "$RUNS"); do
   echo "bench: run $run of $RUNS"
-  rm -rf "$WORK/data"
-  start_server
-  bench_idle_node
-  bench_pods
-  bench_scrape
-  bench_api
-  bench_flood
-  bench_scheduler
-  stop_server  # with 1,000 nodes that nobody renews; the peer has the machine to itself
-  bench_etcd
-  bench_upstream
-  bench_growth
-  stop_server
-  bench_large
-  bench_customs
-  apart store bench_store.sh
-  apart leader bench_leader.sh
-  apart ha bench_ha.sh
-  apart release bench_release.sh
-  apart images bench_images.sh
-  apart network bench_network.sh
+  if is_wanted server.{boot,rss,idle}; then bench_idle_node; fi
+  if is_wanted pod scrape; then bench_pods; fi
+  if is_wanted scrape; then bench_scrape; fi
+  if is_wanted write read list watch; then bench_api_of_both; fi
+  if is_wanted write.configmap; then bench_etcd; fi
+  if is_wanted flood; then bench_flood; fi
+  if is_wanted sched.{1k,bind}; then bench_scheduler_of_both; fi
+  if is_wanted sched.{plain,owned,spread,anti-affinity,preemption}; then "$BUILD_DIR/coracle_sched_bench" >> "$RESULTS"; fi
+  if is_wanted growth; then bench_growth; fi
+  if is_wanted large; then bench_large; fi
+  if is_wanted customs discovery openapi; then bench_customs; fi
+  if is_wanted node; then apart node bench/node.sh; fi
+  if is_wanted cost storm; then apart costs bench/costs.sh; fi
+  if is_wanted flash.{one,many}; then apart store bench_store.sh; fi
+  if is_wanted flash.{job,crash} && [ "$run" = 1 ]; then apart pod-flash bench/pod_flash.sh; fi  # it counts bytes, for 17 minutes
+  if is_wanted leader namespaces; then apart leader bench_leader.sh; fi
+  if is_wanted ha; then apart ha bench_ha.sh; fi
+  if is_wanted release; then apart release bench_release.sh; fi
+  if is_wanted image; then apart images bench_images.sh; fi
+  if is_wanted services policies; then apart network bench_network.sh; fi
 done
-"$TOP/tools/bench_report.py" "$RESULTS" "$WORK" --idle "$BENCH_IDLE" --runs "$RUNS" --scale "$SCALE" \
-  --peer "$(command -v etcd > /dev/null && etcd --version | head -n 1 || true)"
+stop_server 2> /dev/null
+"$TOP/tools/bench/report.py" "$RESULTS" "$WORK" --idle "$BENCH_IDLE" --runs "$RUNS" --scale "$SCALE" \
+  --peer "$("$PEERS/kube-apiserver" --version), etcd $("$PEERS/etcd" --version | sed -n 's/^etcd Version: //p')"
 rm -rf "$WORK/data" "$WORK/stripped"
 cat "$WORK/report.md"

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The part of bench.sh with three servers, each on a test host of its own (tests/cluster/hosts.sh), and then three members
 # of etcd on the same hosts: all share this machine's cores and its one device. Reads are linearizable with both.
-# Usage, inside namespaces of its own: bench_ha.sh BUILD, with RESULTS, SCALE and RUN (which one this is) set.
+# Usage, inside namespaces of its own: bench_ha.sh BUILD, with PEERS, RESULTS, SCALE and RUN (which one this is) set.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
@@ -13,6 +13,7 @@ BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 export TOP BUILD_DIR
 enter_world bench-ha
 . "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/upstream.sh"
 ip link del lan0
 export SERVERS="1 2 3" AGENTS=""
 stop_server() { for n in $SERVERS; do crash "$n"; done; }  # at the end, called by the world
@@ -28,8 +29,8 @@ bench_idle() {
   sleep $seconds
   for n in $SERVERS; do
     pid=$(process_of "$n" coracle)
-    note node.idle.ha "$(core_percent $(($(ticks "$pid") - cpu[$n])) $seconds)" "% of a core"
-    note node.rss.ha "$(mebibytes "$(rss "$pid")")" MiB
+    note ha.idle "$(core_percent $(($(ticks "$pid") - cpu[$n])) $seconds)" "% of a core"
+    note ha.rss "$(mebibytes "$(rss "$pid")")" MiB
   done
 }
 
@@ -37,15 +38,15 @@ bench_writes() {
   local clients read=/api/v1/namespaces/bench/configmaps/read
   ks 1 create namespace bench > /dev/null
   aim "$(leader)" 6443 coracle
-  measure write.ha.c1 create-configmaps 1 "$(scaled 1000)" --bytes 1024
-  measure write.ha.c16 create-configmaps 16 "$(scaled 2000)" --bytes 1024
-  measure write.ha.c64 create-configmaps 64 "$(scaled 7000)" --bytes 1024
-  measure write.ha.c256 create-configmaps 256 "$(scaled 7000)" --bytes 1024
+  row ha.write.c1 create-configmaps 1 "$(scaled 1000)" --bytes 1024
+  row ha.write.c16 create-configmaps 16 "$(scaled 2000)" --bytes 1024
+  row ha.write.c64 create-configmaps 64 "$(scaled 7000)" --bytes 1024
+  row ha.write.c256 create-configmaps 256 "$(scaled 7000)" --bytes 1024
   ks 1 -n bench create configmap read --from-literal=content="$(printf '%01000d' 0)" > /dev/null
-  for clients in $CLIENTS; do measure read.ha.c$clients get $clients "$(scaled $((10000 + clients * 300)))" --path "$read"; done
+  for clients in $CLIENTS; do row ha.read.c$clients get $clients "$(scaled $((10000 + clients * 300)))" --path "$read"; done
   aim "$(one_other_than "$(leader)")" 6443 coracle
-  measure write.follower.c1 create-configmaps 1 "$(scaled 1000)" --bytes 1024
-  measure write.follower.c64 create-configmaps 64 "$(scaled 4000)" --bytes 1024
+  row ha.follower.c1 create-configmaps 1 "$(scaled 1000)" --bytes 1024
+  row ha.follower.c64 create-configmaps 64 "$(scaled 4000)" --bytes 1024
 }
 
 # kill -9 of the leader, five times, while a client that knows all three servers writes one object after another.
@@ -68,11 +69,7 @@ bench_failover() {
   stop_writers 10000  # nothing that was acknowledged is lost
 }
 
-# Member N says of itself that it leads.
-etcd_leads() {
-  curl -ks --max-time 2 -d '{}' "https://$(address "$1"):2379/v3/maintenance/status" |
-    python3 -c 'import json, sys; told = json.load(sys.stdin); sys.exit(told["leader"] != told["header"]["member_id"])' 2> /dev/null
-}
+etcd_leads() { etcd_get "$(address "$1")" /metrics | grep -x "etcd_server_is_leader 1" > /dev/null; }  # etcd_leads N
 etcd_leader() {
   local n
   for n in $SERVERS; do etcd_leads "$n" && echo "$n" && return 0; done
@@ -80,32 +77,29 @@ etcd_leader() {
 }
 # Clients speak TLS with the servers' certificates, members TLS among each other, as ours do; no API server before them.
 bench_etcd() {
-  command -v etcd > /dev/null || return 0
   local n clients members=()
   for n in $SERVERS; do members+=("h$n=https://$(address "$n"):2380"); done
   for n in $SERVERS; do
-    host "$n" etcd --name "h$n" --data-dir "$WORK/h$n/etcd" --cert-file "$WORK/h$n/data/pki/server.crt" \
-      --key-file "$WORK/h$n/data/pki/server.key" --listen-client-urls "https://$(address "$n"):2379" \
-      --advertise-client-urls "https://$(address "$n"):2379" --listen-peer-urls "https://$(address "$n"):2380" \
-      --initial-advertise-peer-urls "https://$(address "$n"):2380" --peer-auto-tls --initial-cluster-state new \
-      --initial-cluster "$(IFS=","; echo "${members[*]}")" < /dev/null > "$WORK/h$n/etcd.log" 2>&1 &
+    ON_HOST=$n start_tls_etcd "$WORK/h$n/etcd" "$WORK/h$n/data/pki" "$(address "$n")" --name "h$n" --peer-auto-tls \
+      --listen-peer-urls "https://$(address "$n"):2380" --initial-advertise-peer-urls "https://$(address "$n"):2380" \
+      --initial-cluster "$(IFS=","; echo "${members[*]}")"
     disown $!
   done
   eventually 20 etcd_leader
   aim "$(etcd_leader)" 2379 etcd
-  for clients in $CLIENTS; do measure etcd.ha.put.c$clients put-etcd $clients "$(scaled $((1000 + clients * 30)))" --bytes 1024; done
-  curl -ks -d "{\"key\":\"$(printf read | base64)\",\"value\":\"$(printf '%01000d' 0 | base64 -w 0)\"}" \
-    "https://$(address "$(etcd_leader)"):2379/v3/kv/put" > /dev/null
-  for clients in $CLIENTS; do measure etcd.ha.get.c$clients get-etcd $clients "$(scaled $((2000 + clients * 100)))"; done
+  for clients in $CLIENTS; do
+    PEER=etcd. row ha.write.c$clients put-etcd $clients "$(scaled $((1000 + clients * 30)))" --bytes 1024
+    PEER=etcd. row ha.read.c$clients get-etcd $clients "$(scaled $((10000 + clients * 300)))" --bytes 1000
+  done
 }
 
 make_switch
 bring_up
 settle
-[ "$RUN" -gt 1 ] || bench_idle  # three servers are three samples of one minute
+if is_wanted ha.{idle,rss} && [ "$RUN" = 1 ]; then bench_idle; fi  # three servers are three samples of one minute
 bench_writes
-bench_failover
+if is_wanted ha.failover; then bench_failover; fi
 for n in $SERVERS; do stop_daemon "$n"; done
-bench_etcd
+if is_wanted ha.{write,read}; then bench_etcd; fi
 stop_server
 rm -rf "$WORK"/h*/data "$WORK"/h*/etcd

@@ -32,6 +32,18 @@ measure() {
   "$BUILD_DIR/coracle_bench" --kubeconfig "$TARGET" --server-pid "$TARGET_PID" --device "$DEVICE" --name "$name" --workload "$workload" \
     --clients "$clients" --operations "$operations" "$@" >> "$RESULTS" || echo "bench: $name: see $RESULTS" >&2
 }
+# is_wanted PREFIX...: whether BENCH_ROWS, if it is set, names a row or a group of rows that begins with one of these
+is_wanted() {
+  local prefix row
+  [ -n "${BENCH_ROWS:-}" ] || return 0
+  for prefix; do
+    for row in $BENCH_ROWS; do
+      [[ $row. != "$prefix".* && $prefix. != "$row".* ]] || return 0
+    done
+  done
+  return 1
+}
+row() { if is_wanted "$1"; then measure "$@"; fi; }  # as measure
 note() { printf '{"name":"%s","value":%s,"unit":"%s"}\n' "$1" "$2" "$3" >> "$RESULTS"; }  # note NAME VALUE UNIT
 
 # For test hosts (tests/cluster/hosts.sh).

@@ -123,6 +123,6 @@ for part in ${parts:-three-servers pods lease}; do
   for_each_build remove_cluster
 done
 if [ "$RESULTS" = "$OWN_RESULTS" ]; then
-  "$TOP/tools/bench_report.py" "$RESULTS" "$WORK" --runs "$ROUNDS" --scale "$SCALE"
+  "$TOP/tools/bench/report.py" "$RESULTS" "$WORK" --runs "$ROUNDS" --scale "$SCALE"
   sed -n '/^Beside the last release/,$p' "$WORK/report.md"
 fi

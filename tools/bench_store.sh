@@ -8,6 +8,8 @@ TOP=$(cd "$(dirname "$0")/.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
+. "$TOP/tools/bench/upstream.sh"
+PEERS=$("$TOP/tools/peers.sh")
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
 export TOP BUILD_DIR
 enter_world bench-store
@@ -43,12 +45,10 @@ written flash.many ours_stop ours_start create-configmaps 64 "$(scaled 20000)" -
 ours_stop
 umount "$WORK/data"
 
-command -v etcd > /dev/null || exit 0
 etcd_start() {
-  etcd --data-dir "$WORK/etcd/data" --listen-client-urls https://127.0.0.1:2379 --advertise-client-urls https://127.0.0.1:2379 \
-    --listen-peer-urls http://127.0.0.1:2380 --cert-file "$WORK/server.crt" --key-file "$WORK/server.key" > "$WORK/etcd.log" 2>&1 &
+  start_tls_etcd "$WORK/etcd/data" "$WORK" 127.0.0.1
   TARGET_PID=$!
-  eventually 10 grep -q 'serving client requests\|serving client traffic' "$WORK/etcd.log"
+  eventually 10 etcd_get 127.0.0.1 /health
 }
 etcd_stop() {
   kill "$TARGET_PID" && wait "$TARGET_PID" 2> /dev/null || true

@@ -4,21 +4,22 @@
 //   coracle_bench --kubeconfig F [--server-pid N] [--device 8:0] --name write.create.c1 --workload
 //   create-pods
 //                 [--clients 1] [--operations 100] [--bytes 2600] [--pause-ms 0] [--image I]
-//                 [--path /api] [--accept application/json] [--kinds 1]
+//                 [--path /api] [--accept application/json] [--kinds 1] [--encoding protobuf]
 //
-// Workloads: kLoops below, and watch, start-pods, bind and roll-out. Objects are made in namespace
-// "bench", which exists; `get` reads what --path names; patch-status wants a Pod "read" in it,
-// get-etcd a key "read"; patches and updates go to what `apply` made; create-customs takes --kinds
-// in turn; watch wants a ConfigMap "watched" with data.sent: "0" in namespace "bench-watch",
-// roll-out a Deployment "many" without Pods in "bench-sched", bind one "waiting" whose
-// Pods want to be near one with the label app=awaited. print-pod and print-kinds print what kubectl
-// makes beforehand.
+// Workloads: kLoops below, and put-etcd, get-etcd, watch, start-pods, bind and roll-out. Objects
+// are made in namespace "bench", which exists; `get` reads what --path names; patch-status wants a
+// Pod "read" in it, patches and updates go to what `apply` made; create-customs takes --kinds in
+// turn; watch wants a ConfigMap "watched" with data.sent: "0" in namespace "bench-watch", roll-out
+// a Deployment "many" without Pods in "bench-sched", bind one "waiting" whose Pods want to be near
+// one with the label app=awaited. print-pod and print-kinds print what kubectl makes beforehand.
 #include <cstdio>
 
 #include <unistd.h>
 
+#include "api/protobuf/protobuf_answer.h"
 #include "base/bytes.h"
 #include "json/tree.h"
+#include "tests/bench/etcd_load.h"
 #include "tests/bench/watching.h"
 
 namespace coracle::bench {
@@ -26,6 +27,7 @@ namespace coracle::bench {
 namespace {
 
 constexpr std::string_view kNamespace = "/api/v1/namespaces/bench/";
+constexpr std::string_view kProtobufType = "application/vnd.kubernetes.protobuf";
 
 struct Wanted {
   std::string kubeconfig;
@@ -34,6 +36,7 @@ struct Wanted {
   std::string image = "coracle.local/demo:1";
   std::string path = "/version";
   std::string accept = "application/json";
+  std::string encoding = "json";
   size_t bytes = 2600;
   size_t kinds = 1;
   LoadOptions load;
@@ -184,16 +187,6 @@ http::Request get(const Wanted& wanted, size_t) {
   return made;
 }
 
-http::Request put_etcd(const Wanted& wanted, size_t index) {
-  return request("POST", "/v3/kv/put",
-                 join({R"({"key":")", base64("bench/" + unique_name(index)), R"(","value":")",
-                       base64(std::string(wanted.bytes, 'x')), "\"}"}));
-}
-
-http::Request get_etcd(const Wanted&, size_t) {
-  return request("POST", "/v3/kv/range", join({R"({"key":")", base64("read"), "\"}"}));
-}
-
 struct Loop {
   std::string_view workload;
   http::Request (*make)(const Wanted& wanted, size_t index);
@@ -205,18 +198,31 @@ constexpr Loop kLoops[] = {{"create-pods", create_pod},
                            {"update", update},
                            {"merge", merge},
                            {"patch-status", patch_status},
-                           {"get", get},
-                           {"put-etcd", put_etcd},
-                           {"get-etcd", get_etcd}};
+                           {"get", get}};
 
 class Making final : public Requests {
  public:
   Making(const Loop& loop, const Wanted& wanted) : loop_(loop), wanted_(wanted) {}
-  http::Request make(size_t index) override { return loop_.make(wanted_, index); }
+  http::Request make(size_t index) override {
+    return encoded_.empty() ? loop_.make(wanted_, index) : std::move(encoded_[index]);
+  }
+  // Beforehand, because the client shares its cores with the server. Patches stay JSON.
+  Result<> encode_as_protobuf() {
+    for (size_t i = 0; i < wanted_.load.operations; ++i) {
+      http::Request& made = encoded_.emplace_back(loop_.make(wanted_, i));
+      for (http::Header& header : made.headers) {
+        if (header.value != "application/json") continue;
+        header.value = kProtobufType;
+        if (header.name == "content-type") made.body = TRY(api::protobuf_answer(made.body));
+      }
+    }
+    return {};
+  }
 
  private:
   const Loop& loop_;
   const Wanted& wanted_;
+  std::vector<http::Request> encoded_;
 };
 
 struct TextFlag {
@@ -228,6 +234,7 @@ constexpr TextFlag kTexts[] = {{"--kubeconfig", &Wanted::kubeconfig},
                                {"--workload", &Wanted::workload},
                                {"--image", &Wanted::image},
                                {"--path", &Wanted::path},
+                               {"--encoding", &Wanted::encoding},
                                {"--accept", &Wanted::accept}};
 
 Result<> set_flag(Wanted& wanted, std::string_view flag, std::string_view value) {
@@ -267,9 +274,13 @@ Result<Measurement> measure(port_linux::Machine& machine, Wanted& wanted) {
   if (workload == "roll-out") return run_roll_out(machine, target, wanted.load);
   if (workload == "bind") return run_binds(machine, target, wanted.load);
   if (workload == "start-pods") return run_pod_starts(machine, target, wanted.load, wanted.image);
+  if (workload == "put-etcd" || workload == "get-etcd")
+    return run_etcd_load(machine, target, wanted.load,
+                         workload == "put-etcd" ? EtcdCall::kPut : EtcdCall::kGet, wanted.bytes);
   for (const Loop& loop : kLoops) {
     if (loop.workload != workload) continue;
     Making making(loop, wanted);
+    if (wanted.encoding == "protobuf") TRY(making.encode_as_protobuf());
     return run_load(machine, target, wanted.load, making);
   }
   return fail(Code::kBadRequest, join({"unknown workload ", workload}));
