@@ -55,6 +55,14 @@ std::string certified_node_name(port::Disk& disk, const std::string& data_dir) {
   return facts->names[1];
 }
 
+// Static Pods, whose UIDs have no dashes, also run on a device that has never joined.
+bool has_run_in_a_cluster(port::Disk& disk, const std::string& data_dir) {
+  const Result<std::vector<std::string>> uids = disk.list(data_dir + "/pods");
+  const auto is_of_api = [](const std::string& uid) { return uid.find('-') != std::string::npos; };
+  return uids && (uids->empty() || std::ranges::any_of(*uids, is_of_api) ||
+                  disk.stat(data_dir + "/memory"));
+}
+
 // Empty on a new device. A saved name alone does not count: the card of a device that never joined
 // may have been copied for a fleet.
 std::string former_node_name(port::Disk& disk, const std::string& data_dir) {
@@ -63,7 +71,7 @@ std::string former_node_name(port::Disk& disk, const std::string& data_dir) {
   if (const auto agent = read_agent_identity(disk, agent_identity_path(data_dir)))
     return agent->node_name;
   if (has_server_state(disk, data_dir)) return certified_node_name(disk, data_dir);
-  return disk.stat(data_dir + "/pods") ? saved : std::string();
+  return has_run_in_a_cluster(disk, data_dir) ? saved : std::string();
 }
 
 // Release 0.1.0 read `node-name: 0042` as a number, and named the node 34.

@@ -37,7 +37,8 @@ eventually 10 has_warning InvalidStaticPod "$pods/site.yaml: line 5: invalid YAM
 eventually 10 has_warning InvalidStaticPod "$pods/secret.yaml: line 1: static Pods may not reference secrets"
 version=$(mirror .metadata.resourceVersion)
 kill_daemon 6
-start_agent 6 --pod-manifest-path "$pods"
+# An agent that has joined Coracle's servers stays with them, whatever these options say.
+start_agent 6 --pod-manifest-path "$pods" --kubeconfig "$KUBECONFIG" --cluster-cidr 10.9.0.0/16
 eventually_equal 10 one kn logs web-h6
 equal "the process" "$(web_pids 6)" "$process"
 equal "the mirror's version" "$(mirror .metadata.resourceVersion)" "$version"
