@@ -27,7 +27,7 @@ CASES = {
     "server --node-name ": "",
     "server --data-dir v": "volumes",
     "server --config v": "v1.tar volumes",
-    "agent --cluster-d": "",
+    "agent --cluster-r": "",
     "image load v": "v1.tar volumes",
     "image rm v": "",
     "backup v": "v1.tar verify volumes",
