@@ -113,7 +113,7 @@ PrunePlan plan_prune(const api::State& state,
     call.propagation = api::Propagation::kBackground;
   }
   // A webhook without its Service could refuse the other deletions.
-  std::ranges::partition(plan.deletions, [](const api::Call& call) {
+  std::partition(plan.deletions.begin(), plan.deletions.end(), [](const api::Call& call) {
     return call.key.kind->name.ends_with("WebhookConfiguration");
   });
   return plan;

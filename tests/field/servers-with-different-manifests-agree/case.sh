@@ -64,3 +64,25 @@ rm -r "$WORK/h3/data/manifests"
 expect "app=2 only-2=2 "
 rm -r "$WORK"/h[123]/firmware
 expect ""
+
+# A follower loses power in the middle of a file, and the leader with it. The follower completes it later.
+first=$(leader)
+follower=$(other_than "$first" | tail -n 1)  # never h1, which kubectl asks
+mkdir "$WORK/h$follower/firmware"
+for i in $(seq 1 400); do map "m$i" 1; done > "$WORK/many.yaml"
+slow "$follower" 1mbit
+mv "$WORK/many.yaml" "$WORK/h$follower/firmware"
+count() { kn get configmaps -o name | grep -c /m || true; }
+eventually 10 kn get configmap m1
+crash "$follower"
+crash "$first"
+boot "$first"
+start "$first"
+eventually 20 is_ready 1
+eventually_equal 20 pending records .data.state
+boot "$follower"
+start "$follower"
+eventually_equal 30 applied records .data.state
+equal "ConfigMaps" "$(count)" 400
+rm -r "$WORK/h$follower/firmware"
+expect ""
