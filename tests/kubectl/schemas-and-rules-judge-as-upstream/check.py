@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Corners of schemas and rules. Each expected answer is that of kube-apiserver 1.34."""
+import json
 import os
 from typing import Any
 
@@ -88,6 +89,10 @@ for text, cost in COSTS:  # a rule may cost ten million for all items together
     checks.answer(f"{text} within the budget", define(fits, "?dryRun=All"), 201)
     checks.answer(f"{text} above the budget", define(exceeds, "?dryRun=All"), 422, "Invalid", "estimated rule cost exceeds budget")
 checks.answer("eleven such rules", define({f"field{at}": fits["spec"] for at in range(11)}), 422, "Invalid", "total for entire")
+kept = {"type": "object", "additionalProperties": False, "default": {}, "maxProperties": 0}
+answer = define({"spec": {**kept, "description": "", "nullable": False, "required": [], "items": None, "$ref": None}}, "?dryRun=All")
+checks.answer("null and empty keywords", answer, 201)
+checks.that("are left out", json.dumps(kept, separators=(",", ":")) in answer.body.decode(), answer.message)
 checks.answer("the definition", define({"template": RESOURCE, **{f"field{at}": row[0] for at, row in enumerate(VALUES)}}), 201)
 checks.that("it is served", api_client.until(60, lambda: api.request("GET", PROBES).status == 200))
 for at, (schema, good, bad) in enumerate(VALUES):

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // CustomResourceDefinition. Its schemas are kept as free JSON and judged by structural.cc. Whether
 // names are accepted depends on other definitions: admission decides (apiserver).
+#include "api/crd/schema_zero_values.h"
 #include "api/crd/structural.h"
 #include "api/kind.h"
 #include "api/kinds/admissionregistration/webhook_configuration.h"
@@ -374,6 +375,7 @@ constinit const Kind kCustomResourceDefinition{.group = "apiextensions.k8s.io",
                                                .has_status = true,
                                                .bumps_generation = true,
                                                .fill_defaults = fill_defaults,
+                                               .prepare = remove_schema_zero_values,
                                                .validate = validate,
                                                .validate_update = validate_update,
                                                .validate_status = validate_status,

@@ -96,7 +96,7 @@ void align_sources(json::Node spec) {
   const json::Node reference = spec["dataSourceRef"];
   if (source && !reference) spec.set("dataSourceRef", source);
   if (!reference || source || !reference["namespace"].string().empty()) return;
-  spec.set("dataSource", reference);
+  spec.set("dataSource", reference).remove("namespace");
 }
 
 void prepare(json::Node claim, json::Node old) {
