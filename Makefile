@@ -42,6 +42,7 @@
 #   make image-test        boot the images of all boards in QEMU: alone, as a cluster, and through an A/B update (CASES="a b")
 #   make power-cut-test    cut the power of an emulated board while it writes and pulls (POWER_CUTS=200, SEED=n)
 #   make beside            send the same requests to Coracle and to upstream's control plane, and compare the results
+#   make client-go-test    a program built with Debian's client-go, in JSON and protobuf
 #
 # Measure
 #   make bench             benchmarks beside upstream's programs: build/bench/report.md (ROWS="a b": those rows)
@@ -134,6 +135,10 @@ damage-test: coracle
 
 beside: coracle
 	@tests/beside/run.sh $(BUILD)
+
+client-go-test: coracle
+	@tests/client-go/run.sh $(BUILD)
+.PHONY: client-go-test
 
 mbedtls3-tests: configure
 	@tests/mbedtls3/run.sh $(BUILD)

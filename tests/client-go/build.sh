@@ -1,0 +1,13 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Builds the program in this directory with Debian 13's Go and client-go, which are unpacked below build, and prints its path.
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+work=$(realpath -m "$here/../../build/client-go")
+"$here/../../tools/debian_unpack.sh" trixie "$(dpkg --print-architecture)" "$work/root" golang-1.24-go golang-k8s-client-go-dev >&2
+export GOROOT=$work/root/usr/lib/go-1.24 GOPATH=$work/root/usr/share/gocode GOCACHE=$work/cache
+export GO111MODULE=off GOTOOLCHAIN=local GOFLAGS='' CGO_ENABLED=0 GOGC=800
+# Without optimization it builds in half the time.
+cd "$here"
+flock "$work/lock" "$GOROOT/bin/go" build -gcflags='all=-N -l -dwarf=false' -ldflags='-s -w' -o "$work/client" . >&2
+echo "$work/client"
