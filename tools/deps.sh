@@ -13,7 +13,7 @@ if [ "$(id -u)" = 0 ] || [ "${1:-}" = --tests ]; then
 clang-14 clang-format-14 clang-tidy-14 libclang-rt-14-dev shellcheck flake8 mypy git dpkg-dev init-system-helpers xz-utils"
 fi
 if [ "${1:-}" = --tests ]; then
-  packages="$packages python3-grpcio python3-protobuf zsh fish mandoc groff-base musl-tools"
+  packages="$packages python3-grpcio python3-protobuf python3-yaml zsh fish mandoc groff-base musl-tools"
   command -v node > /dev/null || packages="$packages nodejs npm"
 fi
 [ "${1:-}" != --only ] || packages=$(shift; echo "$*")

@@ -8,7 +8,7 @@ BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/lib.sh"
 PROGRAMS=$("$TOP/tools/peers.sh" 1.34)
 if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
-  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers
+  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers zero-values
   require_root beside $(($# - 1))
   status=0
   basename -s .sh "${@:2}" | xargs -n 1 -P 4 "$0" "$1" | tee "$TOP/build/beside.log" || status=$?
@@ -17,7 +17,11 @@ if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
   close_report beside
   exit $status
 fi
-[ -n "${CORACLE_INSIDE:-}" ] || enter_world "$0" "$@"
+if [ -z "${CORACLE_INSIDE:-}" ]; then
+  [ "$2" != zero-values ] || GO_CLIENT=$("$TOP/tests/client-go/build.sh")
+  export GO_CLIENT
+  enter_world "$0" "$@"
+fi
 export TOP BUILD_DIR NS=$2
 enter_world "test-beside/$NS"
 start_server
@@ -28,7 +32,12 @@ pki=$WORK/data/pki
 sed 's/:6443/:7443/' "$KUBECONFIG" > "$WORK/upstream.kubeconfig"
 # As near to 1.36 as 1.34 can be, and without dynamic resources.
 gates=--feature-gates=MaxUnavailableStatefulSet=true,DeploymentReplicaSetTerminatingReplicas=true,PodTopologyLabelsAdmission=true
-gates+=,ClearingNominatedNodeNameAfterBinding=true,DynamicResourceAllocation=false
+gates+=,ClearingNominatedNodeNameAfterBinding=true
+if [ "$NS" = zero-values ]; then  # as many fields as possible
+  gates+=,ImageVolume=true,ContainerRestartRules=true,EnvFiles=true,HostnameOverride=true,HPAConfigurableTolerance=true,ResourceHealthStatus=true
+else
+  gates+=,DynamicResourceAllocation=false
+fi
 upstream etcd --data-dir /run/etcd
 upstream kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --secure-port 7443 --advertise-address 172.30.0.1 \
   --client-ca-file "$pki/ca.crt" --tls-cert-file "$pki/server.crt" --tls-private-key-file "$pki/server.key" --authorization-mode RBAC \
@@ -37,6 +46,10 @@ upstream kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.
 eventually 30 k --kubeconfig "$WORK/upstream.kubeconfig" get --raw /readyz
 if [ "$NS" = field-managers ]; then  # needs no controllers
   python3 -B "$TOP/tests/beside/field_managers.py"
+  exit
+fi
+if [ "$NS" = zero-values ]; then
+  python3 -B "$TOP/tests/beside/zero_values.py" "$GO_CLIENT" ${KINDS:+"$KINDS"}
   exit
 fi
 both=("$gates" --kubeconfig "$WORK/upstream.kubeconfig" --leader-elect=false --secure-port 0 --kube-api-qps 500 --kube-api-burst 500)
