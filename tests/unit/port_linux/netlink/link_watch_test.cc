@@ -18,6 +18,9 @@ class LinkWatchTest : public HostTest, protected LinkEvents {
     ASSERT_TRUE(
         run_shell("echo 0 > /proc/sys/net/ipv4/ip_forward; ip link add here up type bridge"));
     ASSERT_TRUE(port_.machine.watch_links(*this));
+    // Notifications of nftables begin with our first table.
+    ASSERT_TRUE(port_.machine.packet_filter().apply(
+        {*parse_cidr("10.45.0.0/16"), *parse_cidr("10.42.0.0/16"), {}, "here"}));
     EXPECT_TRUE(is_told()) << "of what was before";
   }
   bool is_told(Duration limit = seconds(20)) {
