@@ -47,19 +47,11 @@ inline constexpr std::string_view kYaml = "application/yaml";
 // True if the client prefers aggregated discovery (apidiscovery.k8s.io/v2, APIGroupDiscoveryList).
 bool accepts_aggregated_discovery(const Request& request);
 
-// The schema that custom resources are completed with which are older than it: parsed once for all
-// rows of an answer.
-struct Completion {
-  json::Tree tree;
-  json::Node schema;
-};
-
 // One object as the store or the ring holds it.
 struct View {
   const api::Kind* kind = nullptr;
-  std::string_view text;             // normal form
-  uint64_t version = 0;              // 0: not stored (dry run), left out
-  Completion* completion = nullptr;  // shared with others of its kind
+  std::string_view text;  // normal form
+  uint64_t version = 0;   // 0: not stored (dry run), left out
 };
 
 void append_object(std::string& out, const View& view);

@@ -156,8 +156,6 @@ struct Request {
   bool patched = false;  // by a policy or a webhook
   std::vector<Hearer> hearers;
   Arena owners;                            // the fields of `managed` and `translated`
-  json::Tree schema;                       // of a custom kind, for `owned`
-  api::FieldType owned;                    // how the object's fields are owned
   std::vector<api::ManagedEntry> managed;  // of the object, as far as the body decides
   std::vector<TranslatedEntry> translated;
   bool applied = false;         // by server-side apply

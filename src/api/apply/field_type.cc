@@ -165,7 +165,7 @@ bool FieldType::element_of(json::Node value, std::string& text) const {
   return text.size() > 4;
 }
 
-FieldType object_type(const Kind& kind, json::Tree&) {
+FieldType object_type(const Kind& kind) {
   return {nullptr, kind.message, nullptr, false, parsed_schema(kind)};
 }
 

@@ -34,8 +34,9 @@ struct FieldType {
   // an item without its keys.
   bool element_of(json::Node value, std::string& text) const;
 };
-// That of whole objects of a kind. `room` takes the schema of a custom one, and has to stay.
-FieldType object_type(const Kind& kind, json::Tree& room);
+// That of whole objects of a kind. For a custom one it is valid only until the caller returns to
+// the event loop (api/crd/schema_cache.h).
+FieldType object_type(const Kind& kind);
 
 // The members of an object, or the items of a list that have elements, by their names. Few are
 // walked, many sorted once, so that no object makes this quadratic.

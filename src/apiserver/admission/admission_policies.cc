@@ -230,8 +230,7 @@ class AdmissionPolicies::Judgement {
       if (!done && done.error().message.ends_with("the test failed")) return {};
       TRY(std::move(done).with("JSON Patch"));
     } else {
-      json::Tree schema;
-      const api::FieldType type = api::object_type(*request_.kind, schema);
+      const api::FieldType type = api::object_type(*request_.kind);
       const std::string whole = api::list_atomics(type, changes);
       if (!whole.empty()) {
         return coracle::fail(Code::kInvalid,

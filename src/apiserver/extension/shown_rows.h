@@ -21,7 +21,6 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
   Result<Read> next(store::Rows::Row& row);
   uint64_t version() const { return rows_->version(); }
 
-  Completion completion;  // for those who show them
   ~ShownRows();
 
  private:

@@ -96,11 +96,6 @@ Error missing_manager() {
   return errors.to_error("PatchOptions.meta.k8s.io", "");
 }
 
-// Not kept in the request, which may wait for a webhook while the schema is freed.
-api::FieldType field_type_of(Request& request) {
-  return api::object_type(*request.kind, request.schema);
-}
-
 // What kubectl applied by itself before does not stand in the way of its server-side apply, as far
 // as nobody has changed it since (managedfields/internal/lastappliedmanager.go).
 api::FieldSet last_applied(Request& request) {
@@ -110,8 +105,8 @@ api::FieldSet last_applied(Request& request) {
   if (text.empty() || !tree.parse(text)) return {};
   Arena& arena = request.owners;
   return api::subtract(
-      arena, api::fields_of(arena, field_type_of(request), tree.root()),
-      api::fields_changed(arena, field_type_of(request), tree.root(), request.old));
+      arena, api::fields_of(arena, api::object_type(*request.kind), tree.root()),
+      api::fields_changed(arena, api::object_type(*request.kind), tree.root(), request.old));
 }
 
 void write_sorted(json::Writer& out, json::Node value) {
@@ -205,11 +200,12 @@ Entries entries_before(Request& request) {
                        std::string(rest["metadata"]["creationTimestamp"].string()),
                        fields});
   };
-  api::FieldSet others = api::fields_changed(request.owners, field_type_of(request), rest, {});
+  api::FieldSet others =
+      api::fields_changed(request.owners, api::object_type(*request.kind), rest, {});
   if (const json::Node text = rest["metadata"]["annotations"][kLastApplied]) {
     json::Tree applied;
     const api::FieldSet all = others;
-    others = api::fields_changed(request.owners, field_type_of(request), rest,
+    others = api::fields_changed(request.owners, api::object_type(*request.kind), rest,
                                  applied_by_client(request, text.string(), applied));
     add("kubectl-client-side-apply", api::subtract(request.owners, all, others));
   }
@@ -280,9 +276,9 @@ Result<> settle_conflicts(Request& request, Entries& others) {
   if (others.empty()) return {};
   Arena& arena = request.owners;
   const api::FieldSet changed =
-      api::fields_changed(arena, field_type_of(request), request.object, request.old);
+      api::fields_changed(arena, api::object_type(*request.kind), request.object, request.old);
   const api::FieldSet removed =
-      api::fields_removed(arena, field_type_of(request), request.object, request.old);
+      api::fields_removed(arena, api::object_type(*request.kind), request.object, request.old);
   std::vector<Conflict> conflicts;
   for (api::ManagedEntry& entry : others) {
     const api::FieldSet left = api::subtract(arena, entry.fields, changed);
@@ -340,7 +336,7 @@ Result<> decode_applied(Parts& parts, Request& request) {
   TRY(parse_applied(request));
   TRY(start_object(parts, request));
   const json::Node applied = request.body;
-  const api::FieldType type = field_type_of(request);
+  const api::FieldType type = api::object_type(*request.kind);
   Arena& arena = request.owners;
   const Result<api::FieldSet> fields = api::fields_applied(arena, type, applied);
   if (!fields) return not_typed(request, fields.error().message);
@@ -443,10 +439,10 @@ void track_update(Parts& parts, Request& request) {
   if ((entries.empty() && !starts) || request.subresource == api::Subresource::kBinding) return;
   Arena& arena = request.owners;
   api::FieldSet changed =
-      api::fields_changed(arena, field_type_of(request), request.object, request.old);
+      api::fields_changed(arena, api::object_type(*request.kind), request.object, request.old);
   if (request.creating() && request.kind->has_status) changed = without_status(arena, changed);
   const api::FieldSet removed =
-      api::fields_removed(arena, field_type_of(request), request.object, request.old);
+      api::fields_removed(arena, api::object_type(*request.kind), request.object, request.old);
   if (changed.empty() && removed.empty()) return;
   api::ManagedEntry own = own_entry(request, "Update");
   take_own(entries, own);

@@ -51,9 +51,8 @@ class Translation final : public Pending, public Conversion::Taker {
     Texts rests;
     for (const TranslatedEntry& each : entries_) {
       json::Tree tree;
-      json::Tree schema;
       const json::Node rest = *tree.parse(each.object);
-      api::prune_fields(api::object_type(*each.version, schema), rest, each.stored.fields, {});
+      api::prune_fields(api::object_type(*each.version), rest, each.stored.fields, {});
       rests.push_back(api::normal_text(*each.version, rest));
     }
     convert(std::move(rests));
@@ -88,8 +87,7 @@ class Translation final : public Pending, public Conversion::Taker {
   void take(const Texts& rests) {
     const api::ObjectRef& recalled = exchange_.request.recalled;
     json::Tree tree;
-    json::Tree schema;
-    const api::FieldType type = api::object_type(spoken_, schema);
+    const api::FieldType type = api::object_type(spoken_);
     const json::Node object = (recalled ? recalled : stored_)->parse(tree);
     for (size_t at = 0; at < entries_.size(); ++at) {
       json::Tree rest;

@@ -173,7 +173,7 @@ bool Watcher::send_row(const store::Rows::Row& row) {
     if (agent->is_reduced(name)) return send_view("ADDED", agent->view(row.text), row.version);
   }
   std::string event;
-  const View view{&exchange_.request.spoken(), row.text, row.version, &rows_->completion};
+  const View view{&exchange_.request.spoken(), row.text, row.version};
   append_event(event, "ADDED", view, terms_.format, watches_.clock_.wall(), !columns_sent_);
   columns_sent_ = true;
   return send(event);

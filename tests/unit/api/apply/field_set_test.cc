@@ -94,8 +94,7 @@ struct Difference {
 
 Difference difference(std::string_view before, std::string_view after) {
   Arena arena;
-  json::Tree schema;
-  const FieldType type = object_type(kPod, schema);
+  const FieldType type = object_type(kPod);
   json::Tree old_tree;
   json::Tree tree;
   const json::Node old = *old_tree.parse(before);
