@@ -30,7 +30,7 @@ eventually_equal 10 7 pod_field job .status.containerStatuses[0].state.terminate
 # The daemon starts while the runtime is away.
 kill_containerd
 kill -9 "$(cat "$WORK/server.pid")"
-eventually 10 test ! -e "/proc/$(cat "$WORK/server.pid")/exe"
+eventually 10 flock -n "$WORK/coracle.pid" true
 launch_server
 eventually_equal 20 False node_ready status
 start_containerd
