@@ -16,5 +16,9 @@ kn wait --for=condition=Ready pod/copy --timeout=120s
 contains "after a restart" "$(kn exec copy -c debugger -- ps)" "sleep 7001"
 
 # On a node, in its namespaces.
-contains "on a node" "$(echo 'ps; exit' | timeout 120 "$KUBECTL" -n "$NS" debug node/node-1 -i -q --image=$image --profile=general -- sh)" "coracle server"
+mkfifo "$WORK/debug-input"
+exec {input}<> "$WORK/debug-input"  # it stays open: attach ends shortly after its input does
+echo 'ps; exit' >&$input
+contains "on a node" "$(timeout 120 "$KUBECTL" -n "$NS" debug node/node-1 -i -q --image=$image --profile=general -- sh <&$input)" "coracle server"
+exec {input}>&-
 kn delete pod web copy --grace-period=0 --force
