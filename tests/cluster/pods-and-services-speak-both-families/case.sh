@@ -69,7 +69,7 @@ port=$(get service/local '{.spec.ports[0].nodePort}')
 for at in "$(address "$here")" "[fd30::$here]"; do
   eventually_equal 10 page page "http://$at:$port/"
   equal "page from the node" "$(host "$here" curl -s -m 3 "http://$at:$port/")" page
-  curl -s -m 3 "http://$at:$port/" && fail "$at answered" || equal "from outside" $? 7
+  curl -s -m 20 "http://$at:$port/" && fail "$at answered" || equal "from outside to $at" $? 7
 done
 types() { kf get endpointslices -l "kubernetes.io/service-name=$1" -o 'jsonpath={.items[*].addressType}' | tr ' ' '\n' | sort | paste -sd' '; }
 eventually_equal 10 "IPv4 IPv6" types both
