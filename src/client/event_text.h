@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A Coracle server sends an object's stored text with the resourceVersion inserted. Cutting that
-// out again is cheaper than writing the text anew from a tree.
+// out is cheaper than serializing the tree.
 #pragma once
 
 #include <string>

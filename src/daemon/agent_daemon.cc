@@ -372,8 +372,9 @@ Result<> AgentDaemon::start_node(const Networks& pods) {
                    {false, client_->complete(), foreign_ != nullptr}));
   if (client_->complete()) node_->agent()->confirm();
   if (!config_.disable_image_sharing && !foreign_)
-    log_site_->share_images(make_image_site(machine_, *client_, *node_->agent(), layout_.node_name,
-                                            identity_.authority_pem, identity_.own));
+    log_site_->share_images(make_image_handler(machine_, *client_, *node_->agent(),
+                                               layout_.node_name, identity_.authority_pem,
+                                               identity_.own));
   images_.open(node_->agent()->images());
   log_site_->open(*node_->agent());
   LOG(kInfo, "daemon: node started", kv("pods", pods.text()),

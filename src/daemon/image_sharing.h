@@ -5,20 +5,20 @@
 #include <string>
 
 #include "node/agent.h"
-#include "nodeapi/image_site.h"
+#include "nodeapi/image_handler.h"
 #include "port/linux/machine.h"
 
 namespace coracle::daemon {
 
 // `ca_pem` and `certificate` outlive the site.
-inline std::unique_ptr<nodeapi::ImageSite> make_image_site(
+inline std::unique_ptr<nodeapi::ImageHandler> make_image_handler(
     port_linux::Machine& machine,
     api::Client& client,
     node::Agent& agent,
     const std::string& node_name,
     const std::string& ca_pem,
     const pki::KeyAndCertificate& certificate) {
-  return std::make_unique<nodeapi::ImageSite>(nodeapi::ImageSite::Context{
+  return std::make_unique<nodeapi::ImageHandler>(nodeapi::ImageHandler::Context{
       client,
       {machine.clock(), machine.disk(), machine.random(), machine.workers()},
       machine.host_network(),

@@ -468,9 +468,9 @@ Result<> Server::start_node() {
   usages_->use_local(node_->agent());
   api_->use_pod_streams(node_->agent());
   if (!config_.disable_image_sharing)
-    log_site_->share_images(make_image_site(machine_, *node_client_, *node_->agent(),
-                                            layout_.node_name, identity_.ca_bundle,
-                                            identity_.kubelet_client));
+    log_site_->share_images(make_image_handler(machine_, *node_client_, *node_->agent(),
+                                               layout_.node_name, identity_.ca_bundle,
+                                               identity_.kubelet_client));
   images_.open(node_->agent()->images());
   log_site_->open(*node_->agent());
   return {};

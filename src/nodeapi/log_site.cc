@@ -5,7 +5,7 @@
 #include "base/limits.h"
 #include "cluster/status_answer.h"
 #include "node/agent.h"
-#include "nodeapi/image_site.h"
+#include "nodeapi/image_handler.h"
 #include "nodeapi/stats/node_pages.h"
 
 namespace coracle::nodeapi {
@@ -85,12 +85,12 @@ LogSite::LogSite(api::Client& client, port::Clock& clock, AuthOptions options)
       sessions_(clock) {}
 LogSite::~LogSite() = default;
 
-void LogSite::share_images(std::unique_ptr<ImageSite> images) {
+void LogSite::share_images(std::unique_ptr<ImageHandler> images) {
   images_ = std::move(images);
 }
 
 void LogSite::on_request(http::Request&& request, http::Response& response) {
-  if (images_ != nullptr && ImageSite::takes(request.path))
+  if (images_ != nullptr && ImageHandler::takes(request.path))
     return images_->on_request(std::move(request), response);
   auth_.check(std::move(request), response);
 }

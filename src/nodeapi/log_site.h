@@ -21,7 +21,7 @@ class Agent;
 
 namespace coracle::nodeapi {
 
-class ImageSite;
+class ImageHandler;
 class NodePages;
 
 class LogSite final : public http::Site, KubeletAuth::Listener {
@@ -33,7 +33,7 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   LogSite& operator=(const LogSite&) = delete;
 
   void open(node::Agent& agent) { agent_ = &agent; }
-  void share_images(std::unique_ptr<ImageSite> images);
+  void share_images(std::unique_ptr<ImageHandler> images);
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
@@ -53,7 +53,7 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   KubeletAuth auth_;
   std::unique_ptr<NodePages> pages_;
   streams::AgentSessions sessions_;
-  std::unique_ptr<ImageSite> images_;
+  std::unique_ptr<ImageHandler> images_;
   std::map<http::Response*, std::unique_ptr<Tail>> tails_;
 };
 

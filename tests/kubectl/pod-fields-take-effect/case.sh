@@ -12,7 +12,7 @@ inside() { kn exec "$1" -c main -- sh -c "$2"; }                                
 field() { kn get pod "$1" -o "jsonpath={$2}"; }                                                         # field POD PATH
 has() { [[ $(field "$1" "$2") == *"$3"* ]]; }
 idle='exec sleep 9999'
-work='volumeMounts: [{name: work, mountPath: /work}]'
+work='volumeMounts: [{name: work, mountPath: /shared}]'
 work_volume='volumes: [{name: work, emptyDir: {}}]'
 from_file() { echo "{name: $1, valueFrom: {fileKeyRef: {volumeName: work, path: $2, key: $1${3:+, $3}}}}"; }  # ... KEY PATH [FIELD]
 on_42() { echo "restartPolicy: Never, restartPolicyRules: [{action: $1, exitCodes: {operator: In, values: [42]}}]"; }
@@ -29,8 +29,8 @@ kn create service clusterip linked --tcp=80
     readinessGates: [{conditionType: example.com/gate}], securityContext: {runAsUser: 5, runAsGroup: 6, fsGroup: 7, supplementalGroups: [8]}" \
     "$(container main "$idle")" "$(container second 'exec sleep 8888')"
   pod full "hostname: a, subdomain: b, setHostnameAsFQDN: true, hostIPC: true,
-    initContainers: [$(container write 'cp /plain/env /work; ln -s /etc/passwd /work/link' \
-      'volumeMounts: [{name: work, mountPath: /work}, {name: outer, mountPath: /plain}]')],
+    initContainers: [$(container write 'cp /plain/env /shared; ln -s /etc/passwd /shared/link' \
+      'volumeMounts: [{name: work, mountPath: /shared}, {name: outer, mountPath: /plain}]')],
     volumes: [{name: work, emptyDir: {medium: Memory}}, {name: outer, hostPath: {path: $outer}}]" \
     "$(container main "$idle" "env: [$(from_file SECOND env), $(from_file NONE absent 'optional: true')],
       volumeMounts: [{name: outer, mountPath: /plain, readOnly: true}, {name: outer, mountPath: /whole, readOnly: true, recursiveReadOnly: Enabled}]")" \
@@ -40,10 +40,10 @@ kn create service clusterip linked --tcp=80
     "$(container main "$idle" 'env: [{name: LIMIT, valueFrom: {resourceFieldRef: {resource: limits.memory}}}]')" \
     "$(container small "$idle" 'resources: {limits: {memory: 8Mi}}')"
   pod again "restartPolicy: Always, $work_volume" \
-    "$(container main '[ -e /work/ran ] && exit 3; touch /work/ran; exit 42' "$work, $(on_42 Restart)")"
-  pod together "restartPolicy: Never, $work_volume, initContainers: [$(container init 'echo init >> /work/log' "$work")]" \
-    "$(container main "echo main >> /work/log; $idle" "$work")" \
-    "$(container trigger "[ -e /work/ran ] && $idle; until grep -q main /work/log; do sleep 0.1; done; touch /work/ran; exit 42" \
+    "$(container main '[ -e /shared/ran ] && exit 3; touch /shared/ran; exit 42' "$work, $(on_42 Restart)")"
+  pod together "restartPolicy: Never, $work_volume, initContainers: [$(container init 'echo init >> /shared/log' "$work")]" \
+    "$(container main "echo main >> /shared/log; $idle" "$work")" \
+    "$(container trigger "[ -e /shared/ran ] && $idle; until grep -q main /shared/log; do sleep 0.1; done; touch /shared/ran; exit 42" \
       "$work, $(on_42 RestartAllContainers)")"
   pod probed 'restartPolicy: Never' "$(container main 'echo > /www/index.html; exec httpd -f -p 80 -h /www -r r -c /conf/httpd' \
     "volumeMounts: [{name: conf, mountPath: /conf}], readinessProbe: {periodSeconds: 1, successThreshold: 2,
@@ -91,7 +91,7 @@ equal "limits after a resize" "$(limit .) $(limit main-0) $(limit small-0)" "$((
 
 eventually_equal 20 Failed field again .status.phase
 equal "a restart rule" "$(field again '.status.containerStatuses[0].restartCount}{" "}{..state.terminated.exitCode')" "1 3"
-eventually_equal 20 $'init\nmain\ninit\nmain' inside together 'cat /work/log'
+eventually_equal 20 $'init\nmain\ninit\nmain' inside together 'cat /shared/log'
 eventually_equal 10 RestartingAllContainers field together '.status.containerStatuses[0].lastState.terminated.reason'
 
 eventually_equal 10 OutOfhugepages-2Mi field huge .status.reason

@@ -17,7 +17,7 @@
 
 namespace coracle::nodeapi {
 
-class ImageSite final : public http::Site, node::PeerDirectory, api::Caller {
+class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
  public:
   struct Context {
     api::Client& client;  // has the Nodes, and may create reviews
@@ -29,10 +29,10 @@ class ImageSite final : public http::Site, node::PeerDirectory, api::Caller {
     const pki::KeyAndCertificate& certificate;
   };
 
-  explicit ImageSite(Context context);
-  ~ImageSite();
-  ImageSite(const ImageSite&) = delete;
-  ImageSite& operator=(const ImageSite&) = delete;
+  explicit ImageHandler(Context context);
+  ~ImageHandler();
+  ImageHandler(const ImageHandler&) = delete;
+  ImageHandler& operator=(const ImageHandler&) = delete;
 
   static bool takes(std::string_view path) { return path.starts_with(node::kPeerImagesPath); }
   void on_request(http::Request&& request, http::Response& response) override;

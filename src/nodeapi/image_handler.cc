@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "nodeapi/image_site.h"
+#include "nodeapi/image_handler.h"
 
 #include <utility>
 
@@ -63,16 +63,18 @@ std::optional<node::ImagePeer> image_peer(json::Node node, const port::NetworkSt
 }  // namespace
 
 // One layer on its way. Its stream belongs to the job that is reading it.
-class ImageSite::Transfer {
+class ImageHandler::Transfer {
  public:
-  Transfer(ImageSite& site, http::Response& response, std::unique_ptr<node::ByteSource> stream)
-      : site_(site),
+  Transfer(ImageHandler& handler,
+           http::Response& response,
+           std::unique_ptr<node::ByteSource> stream)
+      : handler_(handler),
         response_(response),
         stream_(std::move(stream)) {}
 
   void read_more() {
     if (stream_ != nullptr && response_.backlog() < limits::kSendBufferBytesMax)
-      site_.lane_.submit(std::make_unique<ReadJob>(*this));
+      handler_.lane_.submit(std::make_unique<ReadJob>(*this));
   }
 
  private:
@@ -103,7 +105,7 @@ class ImageSite::Transfer {
         return transfer_.read_more();
       }
       if (!got_) LOG(kWarn, "nodeapi: cannot send a layer", kv("error", got_.error().message));
-      transfer_.site_.transfers_.erase(&response);
+      transfer_.handler_.transfers_.erase(&response);
       response.finish();
     }
 
@@ -113,23 +115,23 @@ class ImageSite::Transfer {
     Result<size_t> got_{size_t{0}};
   };
 
-  ImageSite& site_;
+  ImageHandler& handler_;
   http::Response& response_;
   std::unique_ptr<node::ByteSource> stream_;
   node::BoundJobs jobs_;
 };
 
-ImageSite::ImageSite(Context context)
+ImageHandler::ImageHandler(Context context)
     : context_(std::move(context)),
       lane_(context_.ports.clock, context_.ports.workers, "image-send") {
   context_.images.use_peers(*this);
 }
 
-ImageSite::~ImageSite() {
+ImageHandler::~ImageHandler() {
   context_.client.forget(*this);
 }
 
-node::PeerAccess ImageSite::peer_access() {
+node::PeerAccess ImageHandler::peer_access() {
   node::PeerAccess access{context_.node_name, {}, {}};
   access.tls.ca_pem = context_.ca_pem;
   access.tls.certificate_pem = context_.certificate.certificate_pem;
@@ -145,12 +147,12 @@ node::PeerAccess ImageSite::peer_access() {
   return access;
 }
 
-void ImageSite::on_request(http::Request&& request, http::Response& response) {
+void ImageHandler::on_request(http::Request&& request, http::Response& response) {
   const Result<> begun = authorize(request, response);
   if (!begun) cluster::answer_status(response, begun.error());
 }
 
-Result<> ImageSite::authorize(const http::Request& request, http::Response& response) {
+Result<> ImageHandler::authorize(const http::Request& request, http::Response& response) {
   const http::PeerIdentity& peer = request.peer;
   const bool is_server = peer.common_name == api::kServersAsClient;
   if (!peer.verified || (!is_server && api::certified_node(peer.common_name).empty()))
@@ -181,7 +183,7 @@ Result<> ImageSite::authorize(const http::Request& request, http::Response& resp
   return {};
 }
 
-void ImageSite::on_answer(uint64_t token, Result<api::ObjectRef> review) {
+void ImageHandler::on_answer(uint64_t token, Result<api::ObjectRef> review) {
   const Question question = std::move(reviewed_.extract(token).mapped());
   if (question.response == nullptr) return;
   json::Tree tree;
@@ -198,7 +200,7 @@ void ImageSite::on_answer(uint64_t token, Result<api::ObjectRef> review) {
   if (!answered) cluster::answer_status(*question.response, answered.error());
 }
 
-Result<> ImageSite::answer(const Question& question) {
+Result<> ImageHandler::answer(const Question& question) {
   http::Response& response = *question.response;
   response.vouch();
   const node::ImageOffer offer = context_.images.offer(question.reference, question.id);
@@ -227,12 +229,12 @@ Result<> ImageSite::answer(const Question& question) {
   return {};
 }
 
-void ImageSite::on_drained(http::Response& response) {
+void ImageHandler::on_drained(http::Response& response) {
   const auto found = transfers_.find(&response);
   if (found != transfers_.end()) found->second->read_more();
 }
 
-void ImageSite::on_gone(http::Response& response) {
+void ImageHandler::on_gone(http::Response& response) {
   transfers_.erase(&response);
   for (auto& [token, question] : reviewed_) {
     if (question.response == &response) question.response = nullptr;
