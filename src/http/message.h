@@ -2,6 +2,7 @@
 // What a server and a client exchange, whatever the version of HTTP.
 #pragma once
 
+#include <array>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,7 @@ struct PeerIdentity {
   std::string common_name;
   std::vector<std::string> organizations;  // in certificate order
   std::string serial;                      // hex
+  std::array<char, 32> fingerprint = {};   // SHA-256 of the certificate
 };
 
 struct Request {

@@ -452,7 +452,9 @@ PeerIdentity TlsSession::peer() const {
   }
   if (!printable) return {};  // names with control characters name nobody
   identity.serial = hex(view(peer->serial));
-  identity.verified = true;
+  identity.verified =
+      mbedtls_md(mbedtls_md_info_from_type(MBEDTLS_MD_SHA256), peer->raw.p, peer->raw.len,
+                 reinterpret_cast<unsigned char*>(identity.fingerprint.data())) == 0;
   return identity;
 }
 
