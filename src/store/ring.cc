@@ -50,15 +50,20 @@ void Ring::trim(Mono now) {
   const auto other_bytes = [](const Resource& resource) {
     return std::pair(resource.bytes - resource.recent_bytes, resource.bytes);
   };
+  const auto recent_weight = [this, now](Resource& resource) -> uint64_t {
+    if (resource.recent_bytes == 0) return 0;
+    const Duration age = std::min(now - oldest_of(resource).at, bounds_.recent_age);
+    return uint64_t{resource.recent_bytes} * static_cast<uint64_t>(1 + age.ms());
+  };
   while (!changes_.empty()) {
     const Kept& front = changes_.front();
     const bool old = bytes_ > bounds_.bytes / 4 && now - front.at > bounds_.age_min;
     if (!front.change.after || old || changes_.size() > bounds_.changes) {
       pop_front();
     } else if (bytes_ - recent_bytes_ > bounds_.bytes) {
-      evict_from(std::ranges::max_element(resources_, {}, other_bytes));
+      evict(oldest_of(*std::ranges::max_element(resources_, {}, other_bytes)));
     } else if (recent_bytes_ > bounds_.recent_bytes) {
-      evict_from(std::ranges::max_element(resources_, {}, &Resource::recent_bytes));
+      evict(oldest_of(*std::ranges::max_element(resources_, {}, recent_weight)));
     } else {
       break;
     }
@@ -80,11 +85,11 @@ void Ring::evict(Kept& kept) {
   kept.change.before = kept.change.after = {};
 }
 
-void Ring::evict_from(std::vector<Resource>::iterator resource) {
-  const auto index = static_cast<size_t>(resource - resources_.begin());
-  for (uint64_t& at = resource->oldest = std::max(resource->oldest, first_);; ++at) {
+Ring::Kept& Ring::oldest_of(Resource& resource) {
+  const auto index = static_cast<size_t>(&resource - resources_.data());
+  for (uint64_t& at = resource.oldest = std::max(resource.oldest, first_);; ++at) {
     Kept& kept = changes_[static_cast<size_t>(at - first_)];
-    if (kept.resource == index && kept.change.after) return evict(kept);
+    if (kept.resource == index && kept.change.after) return kept;
   }
 }
 

@@ -8,6 +8,8 @@
 //
 // Recent changes of small objects have a separate, larger bound. Clients list, work for some
 // seconds and then watch from the list's version; one rollout writes the usual bound in that time.
+// At this bound a resource's bytes are weighted by the age of its oldest change: a new burst
+// displaces the earlier bursts of other resources, but not the few changes of a quiet one.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +31,7 @@ class Ring {
     size_t bytes = limits::kRingBytesMax;
     size_t changes = limits::kRingChangesMax;
     Duration age_min = limits::kRingAgeMin;
-    Duration recent_age = seconds(75);  // what upstream's watch cache keeps at least
+    Duration recent_age = seconds(45);  // so that a burst's memory is free again within a minute
     size_t recent_bytes = size_t{6} * 1024 * 1024;
     size_t recent_change_bytes = size_t{48} * 1024;  // a larger change never counts as recent
   };
@@ -66,7 +68,7 @@ class Ring {
   size_t resource_of(const api::Kind& kind);
   void evict(Kept& kept);
   void end_recent(Kept& kept);
-  void evict_from(std::vector<Resource>::iterator resource);
+  Kept& oldest_of(Resource& resource);  // which must have a change
   void pop_front();
 
   Bounds bounds_;

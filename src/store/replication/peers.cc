@@ -122,8 +122,8 @@ bool ReplicatedStore::vouch(std::string_view node) {
   if (parts_.clock.now() >= next_scrub_ && !stopped()) {
     next_scrub_ = parts_.clock.now() + kScrubEvery;
     state_.scrub(kScrubRows);
-    state_.trim_history();
   }
+  state_.trim_history();
   for (const std::string& key : state_.take_damaged()) {
     static_cast<void>(tell_leader({Word::About::kRowDamaged, key}));
     desk_.tell_damaged(key);

@@ -12,10 +12,9 @@ namespace {
 struct History {
   History() { ring.start(0); }
   void write(const api::Kind& kind, size_t count, size_t bytes) {
-    const std::string text =
-        join({R"({"kind":")", kind.name,
-              R"(","apiVersion":"v1","metadata":{"name":"n","annotations":{"a":")",
-              std::string(bytes, 'x'), "\"}}}"});
+    const std::string text = join(
+        {R"({"kind":")", kind.name, R"(","apiVersion":")", api::group_version(kind),
+         R"(","metadata":{"name":"n","annotations":{"a":")", std::string(bytes, 'x'), "\"}}}"});
     for (size_t i = 0; i < count; ++i) {
       ++version;
       ring.push({api::ChangeType::kAdded, version, {}, *api::make_object(kind, text, version)},
@@ -60,6 +59,21 @@ TEST(Ring, RecentChangesHaveABoundThatTheLargestResourcePaysFor) {
   EXPECT_TRUE(history.reaches(0, api::kNode));
   EXPECT_FALSE(history.reaches(0, api::kNamespace));
   EXPECT_LE(history.ring.bytes(), history.bounds.bytes + history.bounds.recent_bytes);
+}
+
+TEST(Ring, ANewBurstDisplacesEarlierSmallerBurstsButNotAQuietResource) {
+  History history;
+  history.write(api::kNode, 5, 4000);
+  history.write(api::kPersistentVolume, 400, 4000);
+  history.write(api::kStorageClass, 400, 4000);
+  history.now = history.now + seconds(20);
+  for (int step = 0; step < 8; ++step) {
+    history.now = history.now + milliseconds(200);
+    history.write(api::kNamespace, 100, 4000);
+  }
+  EXPECT_TRUE(history.reaches(0, api::kNamespace));
+  EXPECT_TRUE(history.reaches(0, api::kNode));
+  EXPECT_FALSE(history.reaches(0, api::kPersistentVolume));
 }
 
 TEST(Ring, LargeChangesNeverCountAsRecent) {
