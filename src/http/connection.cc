@@ -42,7 +42,7 @@ void Connection::on_bytes(std::string_view bytes) {
   if (!is_whole_hello(hello_)) return;
   greeted_ = true;
   waiting_->pause_reading(true);
-  around_.owner.on_hello();
+  around_.owner.on_handshake_input();
 }
 
 void Connection::start(std::shared_ptr<const TlsServerContext> tls) {
@@ -52,7 +52,7 @@ void Connection::start(std::shared_ptr<const TlsServerContext> tls) {
   SecureEvents& events = *this;
   secure_ = std::make_unique<SecureStream>(clock(), std::move(session), events);
   const std::string hello = std::exchange(hello_, {});
-  secure_->accept(std::move(waiting_), hello);
+  secure_->accept_stepwise(std::move(waiting_), hello);
 }
 
 void Connection::stop() {

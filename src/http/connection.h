@@ -34,7 +34,7 @@ class Connection;
 // What a connection tells its server.
 class ConnectionOwner {
  public:
-  virtual void on_hello() = 0;
+  virtual void on_handshake_input() = 0;
   virtual void on_handshake_over() = 0;
   virtual void on_retired() = 0;
 
@@ -56,11 +56,13 @@ class Connection final : private SecureEvents, private port::StreamEvents, priva
   Connection& operator=(const Connection&) = delete;
 
   void start(std::shared_ptr<const TlsServerContext> tls);  // takes a handshake slot
+  void step_handshake() { secure_->step_handshake(); }      // while has_handshake_input()
   void stop();
   void drop();  // at once, without telling the peer
 
   bool is_waiting() const { return greeted_ && secure_ == nullptr && !retired_; }
   bool is_shaking_hands() const { return secure_ != nullptr && protocol_ == nullptr && !retired_; }
+  bool has_handshake_input() const { return is_shaking_hands() && secure_->has_handshake_input(); }
   bool is_stranger() const { return protocol_ != nullptr && !known_ && !retired_; }
   bool is_trusted_by(const TlsServerContext& tls) const {
     return secure_ == nullptr || secure_->tls().is_trusted_by(tls);
@@ -84,6 +86,7 @@ class Connection final : private SecureEvents, private port::StreamEvents, priva
  private:
   void on_bytes(std::string_view bytes) override;        // until start()
   void on_closed(std::string_view) override { drop(); }  // until start()
+  void on_handshake_input() override { around_.owner.on_handshake_input(); }
   void on_open() override;
   void on_plain(std::string_view bytes) override { protocol_->receive(bytes); }
   void on_turn() override { protocol_->turn(); }

@@ -13,8 +13,9 @@ namespace {
 
 // While others wait, a handshake that does not get on gives up its slot.
 constexpr Duration kHandshakePatience = seconds(3);
-// A handshake computes for milliseconds, and heartbeats wait for the end of the turn.
-constexpr Duration kHandshakeTimePerTurn = milliseconds(5);
+// A public-key operation takes longer than this, and everything else waits for the end of the turn.
+constexpr Duration kHandshakeTimePerTurn = nanoseconds(500'000);
+constexpr Duration kHandshakePauseMax = milliseconds(50);
 // After so long in the queue, a client may give up before its handshake ends.
 constexpr Duration kQueueTimeMax = seconds(1);
 
@@ -33,7 +34,7 @@ class Server::State final : public port::Acceptor,
   ~State() { around_.clock.cancel_turn_end(*this); }
 
   void on_accept(std::unique_ptr<port::Stream> stream) override;
-  void on_hello() override { around_.clock.at_turn_end(*this); }
+  void on_handshake_input() override { around_.clock.at_turn_end(*this); }
   void on_handshake_over() override { around_.clock.at_turn_end(*this); }
   void on_retired() override { around_.clock.at_turn_end(*this); }
   void on_turn_end() override;
@@ -47,7 +48,8 @@ class Server::State final : public port::Acceptor,
 
  private:
   Connection* next_waiting() const;
-  void start_waiting();
+  Connection* next_to_step();
+  void step_handshakes();
   bool make_room_for(const std::string& address);
   bool drop_unknown(const std::string* address);
   bool drop_surplus(const std::string& newcomer);
@@ -141,34 +143,45 @@ Connection* Server::State::next_waiting() const {
   return next;
 }
 
-// Gives free handshake slots to those who wait. Only the wall clock advances within a turn.
-void Server::State::start_waiting() {
-  const Wall end = around_.clock.wall() + kHandshakeTimePerTurn;
-  size_t busy = count(&Connection::is_shaking_hands);
-  Connection* next = next_waiting();
-  for (; next != nullptr && busy < limits::kHandshakesMax; ++busy, next = next_waiting()) {
-    if (around_.clock.wall() > end) {
-      next_turn_->arm(around_.clock.now() + milliseconds(1));
-      break;
-    }
-    next->start(tls);
+// A handshake that has begun goes before a new one.
+Connection* Server::State::next_to_step() {
+  for (const auto& each : connections_) {
+    if (each->has_handshake_input()) return each.get();
   }
-  const bool someone_waits = next != nullptr;
-  drop_strangers_above(limits::kStrangersMax);
-  if (!someone_waits) return patience_->disarm();
-  if (!patience_->armed()) patience_->arm(around_.clock.now() + kHandshakePatience);
+  if (count(&Connection::is_shaking_hands) >= limits::kHandshakesMax) return nullptr;
+  Connection* next = next_waiting();
+  if (next != nullptr) next->start(tls);
+  return next;
+}
+
+// A request needs several turns. So that it does not wait for a public-key operation in each, many
+// handshakes take only half of the time. Only the wall clock advances within a turn.
+void Server::State::step_handshakes() {
+  const Wall began = around_.clock.wall();
+  while (Connection* next = next_to_step()) {
+    next->step_handshake();
+    const Duration spent = around_.clock.wall() - began;
+    if (spent < kHandshakeTimePerTurn) continue;
+    const bool are_many = count(&Connection::is_shaking_hands) + count(&Connection::is_waiting) > 2;
+    const Duration wait = are_many ? std::min(spent, kHandshakePauseMax) * 2 : Duration{};
+    return next_turn_->arm(around_.clock.now() + wait);
+  }
 }
 
 void Server::State::on_turn_end() {
   std::erase_if(connections_, [](const auto& each) { return each->is_retired(); });
-  start_waiting();
+  if (!next_turn_->armed()) step_handshakes();
+  drop_strangers_above(limits::kStrangersMax);
+  if (next_waiting() == nullptr) return patience_->disarm();
+  if (!patience_->armed()) patience_->arm(around_.clock.now() + kHandshakePatience);
 }
 
 void Server::State::on_alarm(port::Timer& timer) {
   if (&timer == next_turn_.get()) return around_.clock.at_turn_end(*this);
   const Mono patience_began = around_.clock.now() + kHandshakePatience * -1;
   for (const auto& each : connections_) {
-    if (each->is_shaking_hands() && each->started() <= patience_began) each->drop();
+    const bool waits_for_client = each->is_shaking_hands() && !each->has_handshake_input();
+    if (waits_for_client && each->started() <= patience_began) each->drop();
   }
   around_.clock.at_turn_end(*this);
 }

@@ -30,6 +30,19 @@ void SecureStream::accept(std::unique_ptr<port::Stream> stream, std::string_view
   if (!ended_ && !paused_) stream_->pause_reading(false);
 }
 
+void SecureStream::accept_stepwise(std::unique_ptr<port::Stream> stream, std::string_view early) {
+  stepwise_ = true;
+  stream_ = std::move(stream);
+  stream_->listen_to(*this);
+  on_bytes(early);
+}
+
+void SecureStream::step_handshake() {
+  pump();
+  tls_->keep_rest();
+  if (!ended_ && !paused_ && !has_handshake_input()) stream_->pause_reading(false);
+}
+
 void SecureStream::connect(port::Network& network, const port::Endpoint& to) {
   stream_ = network.connect(to, *this);
 }
@@ -84,13 +97,19 @@ void SecureStream::on_bytes(std::string_view bytes) {
   if (ended_ || finishing_) return;
   if (tls_ == nullptr) return events_.on_plain(bytes);
   tls_->receive(bytes);
+  if (stepwise_ && !open_) {
+    tls_->keep_rest();
+    stream_->pause_reading(true);  // bounds what is kept
+    return events_.on_handshake_input();
+  }
   pump();
   tls_->keep_rest();
 }
 
 void SecureStream::pump() {
   const bool was_open = open_;
-  open_ = tls_->handshake() == TlsSession::State::kOpen || was_open;
+  const TlsSession::State state = stepwise_ ? tls_->handshake_one_record() : tls_->handshake();
+  open_ = state == TlsSession::State::kOpen || was_open;
   if (tls_->output_bytes() > 0) wake();
   if (open_ && !was_open) events_.on_open();
   if (open_) read_plain();

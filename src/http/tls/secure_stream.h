@@ -21,6 +21,7 @@ class SecureEvents {
   virtual void on_turn() = 0;                         // last chance of this turn to write
   virtual void on_sent() = 0;                         // unsent() fell to 0
   virtual void on_ended(std::string_view why) = 0;    // at most once; no other event follows
+  virtual void on_handshake_input() {}                // only after accept_stepwise()
 
  protected:
   ~SecureEvents() = default;
@@ -36,6 +37,11 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
 
   // `early`: what the stream has brought so far; its reading is paused.
   void accept(std::unique_ptr<port::Stream> stream, std::string_view early);
+  // As accept(), but the handshake computes only in step_handshake(), which the owner calls while
+  // has_handshake_input().
+  void accept_stepwise(std::unique_ptr<port::Stream> stream, std::string_view early);
+  bool has_handshake_input() const { return !ended_ && tls_->has_handshake_input(); }
+  void step_handshake();
   void connect(port::Network& network, const port::Endpoint& to);
 
   void write(std::string_view bytes);
@@ -69,6 +75,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   std::unique_ptr<port::Timer> stall_;  // while the peer does not take what was sent
   size_t stalled_at_ = 0;
   std::string why_;
+  bool stepwise_ = false;
   bool open_ = false;
   bool paused_ = false;
   bool has_input_ = false;  // held back while paused

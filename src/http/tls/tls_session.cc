@@ -127,6 +127,7 @@ struct TlsSession::Core {
   std::string kept;  // input of earlier events
   size_t kept_taken = 0;
   std::string_view fresh;  // input of this event
+  size_t reads_left = SIZE_MAX;
   std::string output;
   std::string why;
   std::string validity_limit;  // that a certificate of the peer violates
@@ -150,6 +151,8 @@ int TlsSession::Core::put(void* self, const unsigned char* bytes, size_t count) 
 int TlsSession::Core::take(void* self, unsigned char* out, size_t room) {
   Core& core = *static_cast<Core*>(self);
   char* to = reinterpret_cast<char*>(out);
+  if (core.reads_left == 0) return MBEDTLS_ERR_SSL_WANT_READ;
+  if (core.reads_left != SIZE_MAX) core.reads_left--;
   if (core.kept_taken < core.kept.size()) {
     const size_t count = core.kept.copy(to, room, core.kept_taken);
     core.kept_taken += count;
@@ -363,6 +366,18 @@ TlsSession::State TlsSession::handshake() {
   core.check_peer();
   if (core.client != nullptr && core.client->single_use) core.client->settings.release_anchors();
   return core.state;
+}
+
+// mbedTLS reads a record's header, then its body, and never ahead.
+TlsSession::State TlsSession::handshake_one_record() {
+  core_->reads_left = 2;
+  const State state = handshake();
+  core_->reads_left = SIZE_MAX;
+  return state;
+}
+
+bool TlsSession::has_handshake_input() const {
+  return core_->state == State::kHandshaking && core_->kept_taken < core_->kept.size();
 }
 
 size_t TlsSession::read(char* out, size_t bytes) {

@@ -46,6 +46,8 @@ class TlsSession {
       std::string_view cipher);  // borrowed until keep_rest(), which must follow in the same event
   void keep_rest();
   State handshake();                     // as far as the input goes
+  State handshake_one_record();          // which costs at most two public-key operations
+  bool has_handshake_input() const;      // kept, and not yet read by the handshake
   size_t read(char* out, size_t bytes);  // 0: needs more input, or state() changed
   void write(std::string_view plain);    // only when open
   void close();                          // close_notify

@@ -36,7 +36,7 @@ class TestClock final : public port::Clock {
   };
 
   Mono now() const override { return now_; }
-  Wall wall() const override { return wall_; }
+  Wall wall() const override { return wall_ = wall_ + time_per_reading; }
   std::unique_ptr<port::Timer> timer(port::Alarm& alarm) override {
     return std::make_unique<TestTimer>(*this, alarm);
   }
@@ -68,12 +68,14 @@ class TestClock final : public port::Clock {
   }
   void set_wall(Wall wall) { wall_ = wall; }
 
+  Duration time_per_reading;  // of the wall clock: a slow processor
+
  private:
   std::vector<TestTimer*> timers_;
   std::vector<port::TurnEnd*> ends_;
   std::vector<port::TurnEnd*> running_;
   Mono now_{1};
-  Wall wall_{};
+  mutable Wall wall_{};
 };
 
 class TestNetwork final : public port::Network {
