@@ -15,16 +15,13 @@
 #include "cluster/recovery/cluster_reset.h"
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/store_mending.h"
-#include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/node_name.h"
-#include "cluster/time/clock_problem.h"
 #include "config/image_settings.h"
 #include "config/release.h"
 #include "control/health.h"
 #include "daemon/image_sharing.h"
 #include "daemon/standalone_node.h"
 #include "pki/join_token.h"
-#include "pki/kubeconfig.h"
 #include "store/backup/fence.h"
 
 namespace coracle::daemon {
@@ -36,7 +33,6 @@ constexpr int kHangUp = 1;
 constexpr Duration kForEver = seconds(int64_t{30} * 365 * 86'400);
 
 constexpr raft::NodeId kFounder = 1;
-constexpr Duration kLookEvery = minutes(60);
 constexpr Duration kFarewell = seconds(1);
 
 Result<uint64_t> store_size_of(std::string_view text) {
@@ -144,22 +140,6 @@ Result<> Server::start() {
   TRY(machine_.watch_links(*this));
   LOG(kInfo, "daemon: started", kv("node", layout_.node_name), kv("api", layout_.local_url));
   port_linux::notify_supervisor("READY=1");
-  return {};
-}
-
-Result<> Server::load_identity() {
-  identity_options_ = {
-      config_.data_dir + "/pki", layout_.server_names, layout_.server_addresses, {}};
-  identity_options_.life = certificate_life_;
-  const bool is_first = identity_.ca_pem.empty();
-  identity_options_.creation =
-      is_first ? cluster::key_creation(machine_.disk(), config_) : cluster::Creation::kNothing;
-  // Before what may fail: it is tried again.
-  renewal_->arm(machine_.clock().now() +
-                std::min(kLookEvery, Duration{identity_options_.life.ns / 6}));
-  identity_ = TRY(cluster::load_or_make_identity(identity_options_, machine_.disk(),
-                                                 machine_.random(), machine_.clock().trusted())
-                      .with("cannot load the keys and certificates"));
   return {};
 }
 
@@ -333,19 +313,6 @@ Result<> Server::serve_https() {
   return {};
 }
 
-// Also again, whenever a part was renewed: connections made from then on use it.
-Result<> Server::use_certificates() {
-  http::TlsServerOptions tls;
-  tls.certificate_pem = identity_.server.certificate_pem;
-  tls.key_pem = identity_.server.key_pem;
-  tls.client_ca_pem = identity_.ca_bundle;
-  tls.extensions = kubeconfigs_.get();
-  const auto context = TRY(http::make_tls_server(tls, machine_.random()).with("tls"));
-  http_->use_tls(context);
-  if (log_server_ != nullptr) log_server_->use_tls(context);
-  return {};
-}
-
 // Other servers ask here for the logs of this node's pods; one on loopback only itself, which may
 // find the port taken by another server of this machine.
 Result<> Server::serve_logs() {
@@ -362,34 +329,6 @@ Result<> Server::serve_logs() {
   return {};
 }
 
-void Server::renew() {
-  const Result<> renewed = reload_identity();
-  if (!renewed)
-    LOG(kError, "daemon: cannot renew the certificates", kv("error", renewed.error().message));
-}
-
-void Server::on_time_step(Duration step) {
-  kubeconfigs_->check();
-  renew();
-  if (time_->has_stepped_from_estimate())
-    join_tokens_->on_date_learned(machine_.clock().trusted(), step);
-}
-
-Result<> Server::reload_identity() {
-  TRY(load_identity());
-  vault_.use_secret(identity_.service_account_key);
-  TRY(use_certificates());
-  TRY(peers_->renew(identity_, identity_options_));
-  logs_->use_client(identity_.ca_bundle, identity_.kubelet_client);
-  api_->use_keys(identity_.token_keys, identity_.ca_bundle);
-  if (leader_bundle_ != identity_.ca_bundle) {
-    make_leader_side();
-    leader_->start();
-  }
-  records_->check();
-  return write_kubeconfig();
-}
-
 // The controllers publish the bundle and sign with its first CA.
 void Server::make_leader_side() {
   leader_.reset();
@@ -402,14 +341,6 @@ void Server::make_leader_side() {
                                                        config_.load_balancer == "nodes",
                                                        config_.disable_agent,
                                                        pool_});
-}
-
-void Server::renew_pod_tokens() {
-  if (node_ && node_->agent() != nullptr) node_->agent()->renew_tokens();
-}
-
-bool Server::is_renewing_pod_tokens() const {
-  return node_ && node_->agent() != nullptr && node_->agent()->is_renewing_tokens();
 }
 
 Result<> Server::start_credentials() {
@@ -492,16 +423,6 @@ void Server::on_turn_end() {
   machine_.stop();
 }
 
-Result<> Server::write_kubeconfig() {
-  pki::KubeconfigOptions options;
-  options.server = layout_.local_url;
-  options.ca_pem = identity_.ca_bundle;
-  options.certificate_pem = identity_.admin.certificate_pem;
-  options.key_pem = identity_.admin.key_pem;
-  return cluster::write_admin_kubeconfig(machine_.disk(), config_, pki::kubeconfig(options))
-      .with("write-kubeconfig");
-}
-
 void Server::on_signal(int signal) {
   if (signal == kHangUp) return;  // nothing is read again yet; a hang-up must not end the daemon
   LOG(kInfo, "daemon: stopping; Pods keep running", kv("signal", signal));
@@ -563,43 +484,6 @@ void Server::stop() {
   if (!closed)
     LOG(kError, "daemon: cannot close the store cleanly", kv("error", closed.error().message));
   machine_.stop();
-}
-
-Result<std::string> Server::health() {
-  TRY(control::check_member_health(*store_));
-  if (config_.disable_agent) return std::string();
-  TRY(control::check_node_health(*store_, layout_.node_name,
-                                 control::read_boot_id(machine_.disk())));
-  return std::string();
-}
-
-void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
-  if (words.size() == 1 && words[0] == control::kHealthCommand)
-    return control_.answer(token, health());
-  if (config_.disable_agent && control::is_image_command(words))
-    return control_.answer(
-        token, fail(Code::kConflict, "this server runs with disable-agent and has no images"));
-  if (stops_.take(token, words, node_ ? node_->agent() : nullptr)) return;
-  const bool taken = images_.take(token, words) || members_->take(token, words) ||
-                     backups_.take(token, words) || credentials_->take(token, words) ||
-                     reboots_->take(token, words);
-  if (taken) return;
-  if (words.size() == 1 && words[0] == "api-vip")
-    return control_.answer(token, api_vip_url(config_));
-  if (words.size() == 1 && words[0] == "clock")
-    return control_.answer(
-        token, cluster::clock_status_text(machine_.clock().trusted(), time_->problem()));
-  if (words.size() != 2 || words[0] != "secrets" || words[1] != "rotate")
-    return control_.answer(token, fail(Code::kBadRequest, std::string(control::kUnknownToServer)));
-  // Servers may disagree about the key that wraps the new one.
-  const cluster::RotationPhase phase = cluster::find_rotation_record(*store_).phase;
-  if (phase == cluster::RotationPhase::kDistributing || phase == cluster::RotationPhase::kSwitching)
-    return control_.answer(token, fail(Code::kConflict,
-                                       "cannot rotate the Secrets key during a CA rotation; see "
-                                       "`coracle certificate status`"));
-  Result<> asked = vault_.renew();
-  if (!asked) return control_.answer(token, std::move(asked).error());
-  control_.answer(token, std::string("Secrets are encrypted with a new key from now on\n"));
 }
 
 }  // namespace coracle::daemon
