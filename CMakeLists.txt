@@ -108,7 +108,7 @@ find_library(MBEDCRYPTO mbedcrypto REQUIRED)
 
 # What every request passes through many times: 4 KiB buy a twentieth of its steps. Measure before adding to this list.
 set(hot_sources
-  src/base/arena.cc src/json/extent.cc src/json/scanner.cc src/json/item.cc src/json/tree.cc src/json/write.cc
+  src/base/arena.cc src/base/search.cc src/json/extent.cc src/json/scanner.cc src/json/item.cc src/json/tree.cc src/json/write.cc
   src/api/skim.cc src/api/schema/fields.cc src/api/schema/defaults.cc src/api/schema/validation.cc src/api/object.cc src/http/head.cc src/store/disk/pack.cc
   src/client/cache.cc src/proxy/service_proxy.cc src/proxy/slice_index.cc
   src/pki/sha256_x86.cc src/api/apply/apply.cc src/api/apply/field_set.cc src/api/apply/field_type.cc)

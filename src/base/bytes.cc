@@ -6,6 +6,8 @@
 #include <charconv>
 #include <cstring>
 
+#include "base/crc32c_x86.h"
+
 namespace coracle {
 
 namespace {
@@ -93,6 +95,10 @@ std::optional<std::string> decode64(std::string_view text, const char* alphabet)
 }  // namespace
 
 [[gnu::flatten]] uint32_t crc32c(std::string_view bytes, uint32_t seed) {
+#if defined(__x86_64__)
+  static const bool kHasInstruction = has_crc32c_instruction();
+  if (kHasInstruction) return crc32c_by_instruction(bytes, seed);
+#endif
   static const CrcTables kTables = make_crc_tables();  // 8 KiB that no flash needs to hold
   uint32_t crc = ~seed;
   const char* at = bytes.data();
@@ -230,10 +236,12 @@ std::string join(std::initializer_list<std::string_view> parts) {
   size_t size = 0;
   for (const std::string_view part : parts)
     size += part.size();
-  std::string out;
-  out.reserve(size);
-  for (const std::string_view part : parts)
-    out += part;
+  std::string out(size, '\0');
+  char* to = out.data();
+  for (const std::string_view part : parts) {
+    if (!part.empty()) std::memcpy(to, part.data(), part.size());
+    to += part.size();
+  }
   return out;
 }
 
