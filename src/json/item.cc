@@ -4,31 +4,32 @@
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
-#include <new>
 #include <string>
 
 namespace coracle::json {
 
-// cJSON's invariant for siblings: next ends with null, and the first child's prev is the last
-// child.
+namespace {
 
-// Each member by itself: `Item{}` is `rep stos` where code has to be small, slower than all the
-// rest.
-Item* new_item(Arena& arena, int type) {
-  Item* item = new (arena.allocate(sizeof(Item))) Item;
-  item->next = item->prev = item->child = nullptr;
-  item->type = type;
-  item->valuestring = item->string = nullptr;
-  item->valueint = 0;
-  item->valuedouble = 0;
-  item->key_size = item->text_size = 0;
+char* copy_behind(Item* item, std::string_view text) {
+  char* const to = reinterpret_cast<char*>(item + 1);
+  if (!text.empty()) std::memcpy(to, text.data(), text.size());
+  to[text.size()] = '\0';
+  return to;
+}
+
+}  // namespace
+
+Item* new_text(Arena& arena, std::string_view text) {
+  Item* item = new_item(arena, cJSON_String, text.size() + 1);
+  item->valuestring = copy_behind(item, text);
+  item->text_size = static_cast<uint32_t>(text.size());
   return item;
 }
 
-Item* new_text(Arena& arena, std::string_view text) {
-  Item* item = new_item(arena, cJSON_String);
-  item->valuestring = const_cast<char*>(arena.copy(text).data());
-  item->text_size = static_cast<uint32_t>(text.size());
+Item* new_member(Arena& arena, int type, std::string_view name) {
+  Item* item = new_item(arena, type, name.size() + 1);
+  item->string = copy_behind(item, name);
+  item->key_size = static_cast<uint32_t>(name.size());
   return item;
 }
 
@@ -83,17 +84,6 @@ void take_value(Item* to, const Item* from) {
   to->text_size = from->text_size;
 }
 
-void link_last(Item* parent, Item* child) {
-  child->next = nullptr;
-  if (parent->child == nullptr) {
-    parent->child = child;
-  } else {
-    child->prev = parent->child->prev;
-    child->prev->next = child;
-  }
-  parent->child->prev = child;
-}
-
 void link_before(Item* parent, Item* successor, Item* child) {
   if (successor == nullptr) return link_last(parent, child);
   child->next = successor;
@@ -115,17 +105,6 @@ void unlink(Item* parent, Item* child) {
     (child->next != nullptr ? child->next : parent->child)->prev = child->prev;
   }
   child->next = child->prev = nullptr;
-}
-
-Item* find_child(const Item* object, std::string_view name) {
-  if (name.data() == nullptr) name = "";  // memcmp takes none
-  for (Item* child = object->first(); child != nullptr; child = child->following()) {
-    if (child->key_size == name.size() && *child->string == *name.data() &&
-        std::memcmp(child->string, name.data(), name.size()) == 0) {
-      return child;
-    }
-  }
-  return nullptr;
 }
 
 }  // namespace coracle::json

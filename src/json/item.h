@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <cstring>
+#include <new>
 #include <string_view>
 
 #include <cJSON.h>
@@ -37,7 +39,7 @@ struct Inside {
   static Arena& arena(Tree* tree) { return tree->arena_; }
 };
 
-Item* new_item(Arena& arena, int type);
+Item* new_member(Arena& arena, int type, std::string_view name);
 Item* new_text(Arena& arena, std::string_view text);
 Item* new_number(Arena& arena, double value);
 Item* new_integer(Arena& arena, int64_t value);   // has its digits as text if a double is not exact
@@ -45,9 +47,44 @@ Item* new_double(Arena& arena, double value);     // an integer if it is written
 Item* copy_item(Arena& arena, const Item* from);  // deep; without key and siblings
 void name_item(Arena& arena, Item* item, std::string_view name);
 void take_value(Item* to, const Item* from);  // `to` keeps its key and siblings
-void link_last(Item* parent, Item* child);
 void link_before(Item* parent, Item* successor, Item* child);
 void unlink(Item* parent, Item* child);
-Item* find_child(const Item* object, std::string_view name);
+
+// Each member by itself: `Item{}` is `rep stos` where code has to be small, slower than all the
+// rest.
+inline Item* new_item(Arena& arena, int type, size_t bytes_behind = 0) {
+  Item* item = new (arena.allocate(sizeof(Item) + bytes_behind)) Item;
+  item->next = item->prev = item->child = nullptr;
+  item->type = type;
+  item->valuestring = item->string = nullptr;
+  item->valueint = 0;
+  item->valuedouble = 0;
+  item->key_size = item->text_size = 0;
+  return item;
+}
+
+// cJSON's invariant for siblings: next ends with null, and the first child's prev is the last
+// child.
+inline void link_last(Item* parent, Item* child) {
+  child->next = nullptr;
+  if (parent->child == nullptr) {
+    parent->child = child;
+  } else {
+    child->prev = parent->child->prev;
+    child->prev->next = child;
+  }
+  parent->child->prev = child;
+}
+
+inline Item* find_child(const Item* object, std::string_view name) {
+  if (name.data() == nullptr) name = "";  // memcmp takes none
+  for (Item* child = object->first(); child != nullptr; child = child->following()) {
+    if (child->key_size == name.size() && *child->string == *name.data() &&
+        std::memcmp(child->string, name.data(), name.size()) == 0) {
+      return child;
+    }
+  }
+  return nullptr;
+}
 
 }  // namespace coracle::json

@@ -2,7 +2,7 @@
 #include "json/scanner.h"
 
 #include <algorithm>
-#include <array>
+#include <bit>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "json/lookup.h"
 #include "json/utf8.h"
+#include "json/words.h"
 
 namespace coracle::json {
 
@@ -26,15 +27,12 @@ constexpr uint64_t kIntegerMax = uint64_t{1} << 53;
 bool is_digit(char c) {
   return c >= '0' && c <= '9';
 }
-// Bytes that a string holds as they are. A table, because most of the time of a parse goes by here.
-constexpr auto kPlain = [] {
-  std::array<bool, 256> plain{};
-  for (size_t byte = 0x20; byte < 0x80; ++byte)
-    plain[byte] = byte != '"' && byte != '\\';
-  return plain;
-}();
-bool is_plain(char c) {  // char is unsigned on ARM
-  return kPlain[static_cast<unsigned char>(c)];
+// The first byte that a string does not hold as it is. Reads up to seven bytes behind it.
+[[gnu::always_inline]] inline char* skip_plain(char* at) {
+  for (;; at += 8) {
+    if (const uint64_t found = special_bytes(load_word(at)))
+      return at + std::countr_zero(found) / 8;
+  }
 }
 // Keys with different marks differ. Objects are small: most have a mark for each key, and nobody
 // needs to compare them pair by pair.
@@ -79,7 +77,9 @@ Scanner::Scanner(Arena& arena, std::string_view text, ParseNotes* notes)
       original_(text),
       notes_(notes) {
   if (text.size() > limits::kJsonBytesMax) text = {};
-  start_ = at_ = const_cast<char*>(arena.copy(text).data());
+  start_ = at_ = static_cast<char*>(arena.allocate(text.size() + 8));
+  if (!text.empty()) std::memcpy(start_, text.data(), text.size());
+  std::memset(start_ + text.size(), 0, 8);
   end_ = start_ + text.size();
 }
 
@@ -257,15 +257,25 @@ Item* Scanner::string_value() {
 }
 
 // At the opening quote; afterwards behind the closing one, which has become the string's NUL.
-bool Scanner::text(char*& begin, uint32_t& size) {
-  char* to = begin = ++at_;
+inline bool Scanner::text(char*& begin, uint32_t& size) {
+  char* const first = at_ + 1;
+  char* const end = skip_plain(first);
+  begin = first;
+  at_ = end;
+  if (*end != '"') return escaped_text(first, size);
+  size = static_cast<uint32_t>(end - first);
+  at_ = end + 1;
+  *end = '\0';
+  return true;
+}
+
+// The rest of a string that is plain from `begin` up to here.
+[[gnu::noinline]] bool Scanner::escaped_text(char* begin, uint32_t& size) {
+  char* to = at_;
   for (;;) {
     const char* run = at_;
-    char* end = at_;  // not at_ itself: what is written through a char* may be a member
-    while (is_plain(*end))
-      end++;
-    at_ = end;
-    const auto plain = static_cast<size_t>(end - run);
+    at_ = skip_plain(at_);
+    const auto plain = static_cast<size_t>(at_ - run);
     if (to != run) std::memmove(to, run, plain);
     to += plain;
     if (*at_ == '"') break;
@@ -337,7 +347,8 @@ bool Scanner::code_unit(uint32_t& unit) {
   return true;
 }
 
-void Scanner::skip_space() {
+inline void Scanner::skip_space() {
+  if (*at_ > ' ') return;  // as nearly always
   while (*at_ == ' ' || *at_ == '\n' || *at_ == '\r' || *at_ == '\t')
     at_++;
 }

@@ -62,6 +62,7 @@ class Scanner {
   Item* string_value();
   Item* member(Item* object);
   bool text(char*& begin, uint32_t& size);
+  bool escaped_text(char* begin, uint32_t& size);
   bool escape(char*& to);
   bool code_unit(uint32_t& unit);
   bool enter(const Item* container);

@@ -21,9 +21,7 @@ Item* slot(Node object, std::string_view name) {
   Item* parent = Inside::item(object);
   if (parent == nullptr || !parent->is(cJSON_Object)) return nullptr;
   if (Item* found = find_child(parent, name)) return found;
-  Arena& arena = Inside::arena(Inside::tree(object));
-  Item* made = new_item(arena, cJSON_NULL);
-  name_item(arena, made, name);
+  Item* made = new_member(Inside::arena(Inside::tree(object)), cJSON_NULL, name);
   link_last(parent, made);
   return made;
 }
@@ -128,7 +126,11 @@ Node Node::at(size_t index) const {
 }
 
 size_t Node::size() const {
-  return static_cast<size_t>(cJSON_GetArraySize(item_));
+  if (item_ == nullptr) return 0;
+  size_t children = 0;
+  for (const cJSON* child = item_->child; child != nullptr; child = child->next)
+    ++children;
+  return children;
 }
 
 Node Node::first() const {
@@ -208,9 +210,7 @@ Node Node::object(std::string_view name) const {
 
 Node append_object_member(Node object, std::string_view name) {
   if (!object.is_object()) return {};
-  Item* made = new_item(arena_of(object), cJSON_Object);
-  name_item(arena_of(object), made, name);
-  return push(object, made);
+  return push(object, new_member(arena_of(object), cJSON_Object, name));
 }
 
 Node Node::array(std::string_view name) const {

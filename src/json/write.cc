@@ -11,6 +11,7 @@
 
 #include "json/item.h"
 #include "json/utf8.h"
+#include "json/words.h"
 
 namespace coracle::json {
 
@@ -172,10 +173,10 @@ void put_number(Pieces& out, double value) {
   }
 }
 
-void put_string(Pieces& out, std::string_view text, bool keeps_nul = false) {
+[[gnu::noinline]] void put_escaped(Pieces& out, std::string_view text, bool keeps_nul) {
   const char* at = text.data();
   const char* const end = at + text.size();
-  // Nearly all are short and have no escapes but those of quotes: copied while they are looked at.
+  // Many are short and have no escapes but those of quotes: copied while they are looked at.
   if (char* to = out.room(2 * text.size() + 2); to != nullptr) {
     *to++ = '"';
     for (; at != end; ++at) {
@@ -194,6 +195,8 @@ void put_string(Pieces& out, std::string_view text, bool keeps_nul = false) {
   }
   while (at != end) {
     const char* const run = at;
+    while (end - at >= 8 && escaped_bytes(load_word(at)) == 0)
+      at += 8;
     while (at != end && kPlain[static_cast<unsigned char>(*at)])
       at++;
     if (at != run) out += std::string_view(run, at);
@@ -205,6 +208,41 @@ void put_string(Pieces& out, std::string_view text, bool keeps_nul = false) {
     }
   }
   out += '"';
+}
+
+// Copies the text, and says whether it can stand as it is. The last word overlaps the one before.
+[[gnu::always_inline]] inline bool copy_if_plain(char* to, std::string_view text) {
+  const char* const from = text.data();
+  const size_t size = text.size();
+  if (size >= 8) {
+    for (size_t at = 0; at < size - 8; at += 8) {
+      if (escaped_bytes(load_word(from + at)) != 0) return false;
+      std::memcpy(to + at, from + at, 8);
+    }
+    std::memcpy(to + size - 8, from + size - 8, 8);
+    return escaped_bytes(load_word(from + size - 8)) == 0;
+  }
+  if (size >= 4) {
+    uint32_t first = 0;
+    uint32_t last = 0;
+    std::memcpy(&first, from, 4);
+    std::memcpy(&last, from + size - 4, 4);
+    std::memcpy(to, &first, 4);
+    std::memcpy(to + size - 4, &last, 4);
+    return escaped_bytes(uint64_t{first} << 32 | last) == 0;
+  }
+  for (const char byte : text) {
+    if (!kPlain[static_cast<unsigned char>(byte)]) return false;
+    *to++ = byte;
+  }
+  return true;
+}
+
+void put_string(Pieces& out, std::string_view text, bool keeps_nul = false) {
+  char* const to = out.room(text.size() + 2);
+  if (to == nullptr || !copy_if_plain(to + 1, text)) return put_escaped(out, text, keeps_nul);
+  to[0] = to[text.size() + 1] = '"';
+  out.filled(to + text.size() + 2);
 }
 
 void write_scalar(Pieces& out, const Item* item) {
@@ -241,7 +279,14 @@ void write_item(Pieces& out, const Item* item) {
       put_string(out, child->key());
       out += ':';
     }
-    write_item(out, child);
+    if (child->is(cJSON_String)) {
+      put_string(out, child->text(), (child->type & kHoldsNul) != 0);
+    } else if (child->is(cJSON_Object) && child->child == nullptr) {  // most of managedFields
+      out += '{';
+      out += '}';
+    } else {
+      write_item(out, child);
+    }
   }
   out += object ? '}' : ']';
 }
