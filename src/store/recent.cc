@@ -4,11 +4,19 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
+
 namespace coracle::store {
 
 namespace {
 constexpr size_t kAnswersMax = 32;
 constexpr size_t kAnswerBytesMax = 4096;
+constexpr size_t kAbsentMax = 64;
+constexpr size_t kAbsentKeyBytesMax = 128;
+
+size_t absent_slot(std::string_view key) {
+  return crc32c(key) % kAbsentMax;
+}
 }  // namespace
 
 const Recent::Objects* Recent::find(std::string_view key) const {
@@ -37,7 +45,23 @@ bool Recent::is_repeated(std::string_view key) {
   return false;
 }
 
+bool Recent::is_absent(std::string_view key) const {
+  return !absent_.empty() && absent_[absent_slot(key)] == key;
+}
+
+void Recent::keep_absent(std::string_view key) {
+  if (key.size() > kAbsentKeyBytesMax) return;
+  absent_.resize(kAbsentMax);
+  absent_[absent_slot(key)] = key;
+}
+
+void Recent::clear() {
+  answers_.clear();
+  absent_.clear();
+}
+
 void Recent::forget(std::string_view key) {
+  if (is_absent(key)) absent_[absent_slot(key)].clear();
   std::erase_if(answers_, [key](const Answer& answer) { return key.starts_with(answer.key); });
 }
 

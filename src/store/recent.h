@@ -21,7 +21,11 @@ class Recent {
   const Objects* find(std::string_view key) const;
   void keep(std::string key, Objects objects);  // does nothing if that would be much
   void forget(std::string_view key);            // the object with this key is written
-  void clear() { answers_.clear(); }
+  // The same for keys that hold nothing: each create asks twice for its own, and each request for
+  // the record of its user, which most users lack.
+  bool is_absent(std::string_view key) const;
+  void keep_absent(std::string_view key);
+  void clear();
   // Counts a read. True from the third in a row of one key, as when clients poll an object.
   bool is_repeated(std::string_view key);
 
@@ -30,7 +34,8 @@ class Recent {
     std::string key;
     Objects objects;
   };
-  std::vector<Answer> answers_;  // in no order
+  std::vector<Answer> answers_;      // in no order
+  std::vector<std::string> absent_;  // by hash; empty until the first is kept
   size_t oldest_ = 0;
   std::string last_key_;
   bool repeated_ = false;

@@ -46,7 +46,8 @@ Result<> StateMachine::start(uint64_t version) {
 Result<uint64_t> StateMachine::look_up(const std::string& key) {
   auto known = looked_up_.find(key);
   if (known == looked_up_.end()) {
-    Result<std::optional<Stored>> found = view_.find(key);
+    Result<std::optional<Stored>> found = std::optional<Stored>();
+    if (!recent_.is_absent(key)) found = view_.find(key);
     if (!found && found.error().code == Code::kCorrupt) note_damaged(key);
     known = looked_up_.emplace(key, TRY(std::move(found))).first;
   }
@@ -136,7 +137,7 @@ void StateMachine::commit(const Mutation& mutation,
     if (is_sealed(mutation.text) || is_packed(mutation.text)) row.stored_text = mutation.text;
   }
   if (before) owners_.remove(*before->object, key);
-  if (row.stored.object) owners_.add(*row.stored.object, key);
+  if (row.has_owners) owners_.add(*row.stored.object, key);
   const size_t bytes_before = before ? before->object->text().size() : 0;
   const size_t bytes_after = row.stored.object ? row.stored.object->text().size() : 0;
   memtable_.put(key, std::move(row));
@@ -241,13 +242,17 @@ Result<api::ObjectRef> StateMachine::find(const api::Kind& kind,
   const bool often =
       std::ranges::find(kAskedOften, &kind) != std::end(kAskedOften) || recent_.is_repeated(key);
   if (const Recent::Objects* known = often ? recent_.find(key) : nullptr) return known->front();
+  if (recent_.is_absent(key)) return api::ObjectRef();
   Result<std::optional<Stored>> stored = view_.find(key);
   if (!stored) {
     if (stored.error().code == Code::kCorrupt) note_damaged(key);
     LOG(kError, "store: read failed", kv("error", stored.error().message));
     return std::move(stored).error();
   }
-  if (!*stored) return api::ObjectRef();
+  if (!*stored) {
+    recent_.keep_absent(key);
+    return api::ObjectRef();
+  }
   if (often) recent_.keep(std::move(key), {(*stored)->object});
   return (*stored)->object;
 }

@@ -144,12 +144,12 @@ Result<uint64_t> read_number(const SqliteDatabase& database, const char* sql) {
 }
 
 uint32_t checksum(const RowFields& row) {
-  std::string numbers;
-  put_u64(numbers, row.create_rev);
-  put_u64(numbers, row.mod_rev);
-  put_u64(numbers, row.revisions);
-  put_u32(numbers, row.flags);
-  return crc32c(row.value, crc32c(numbers, crc32c(row.key)));
+  const uint64_t values[] = {row.create_rev, row.mod_rev, row.revisions, row.flags};
+  char numbers[3 * sizeof(uint64_t) + sizeof row.flags];  // little-endian
+#pragma GCC unroll 28
+  for (size_t at = 0; at < sizeof numbers; ++at)
+    numbers[at] = static_cast<char>(values[at / 8] >> (at % 8 * 8));
+  return crc32c(row.value, crc32c({numbers, sizeof numbers}, crc32c(row.key)));
 }
 
 #define CORACLE_ROW_COLUMNS "key, create_rev, mod_rev, version, flags, crc, value"

@@ -2,6 +2,7 @@
 #include "store/disk/pack.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cstdint>
 #include <cstring>
@@ -36,6 +37,7 @@ struct Alphabet {
     uint16_t code = 0;
     uint16_t bits = 0;
   };
+  using Codes = std::array<Code, kSymbols>;
   struct Found {
     uint8_t symbol = 0;
     uint8_t bits = 0;
@@ -53,7 +55,7 @@ struct Alphabet {
     }
     whole = next == 1u << kCodeBitsMax;
   }
-  Code codes[kSymbols];
+  Codes codes;
   Found found[1u << kCodeBitsMax];  // by the next bits of the stream
   bool whole = false;
 };
@@ -64,45 +66,80 @@ constexpr Alphabet kDistances(kDistanceBits);
 static_assert(kAfter[0].whole && kAfter[1].whole && kAfter[2].whole && kAfter[3].whole);
 static_assert(kDistances.whole);
 
-constexpr uint32_t context_after(char last) {
-  if (last >= '0' && last <= '9') return 1;
-  if (last >= 'a' && last <= 'z') return 2;
-  return last >= 'A' && last <= 'Z' ? 3 : 0;
-}
-
-const Alphabet& alphabet_after(char last) {
-  return kAfter[context_after(last)];
-}
-
-// The four alphabets for reading, by context and the next bits of the stream. An entry also has the
-// context that follows: branching on each letter is mispredicted often enough to take most of the
-// time of a list.
-struct SymbolTable {
-  static constexpr uint32_t kBitsMask = 15;
-  static constexpr uint32_t kSymbolShift = 4;
-  static constexpr uint32_t kSymbolMask = 127;
-  static constexpr uint32_t kContextShift = 14;
-
-  consteval SymbolTable() {
-    uint16_t* entry = entries;
-    for (const Alphabet& alphabet : kAfter) {
-      for (const Alphabet::Found found : alphabet.found) {
-        const uint32_t symbol = found.symbol;
-        const uint32_t next =
-            symbol < kOtherByte ? context_after(static_cast<char>(' ' + symbol)) : 0;
-        *entry++ =
-            static_cast<uint16_t>(found.bits | symbol << kSymbolShift | next << kContextShift);
-      }
-    }
+// Which of the four alphabets follows a byte. A table, because a branch would be mispredicted.
+constexpr auto kContexts = [] {
+  std::array<uint8_t, 256> contexts{};
+  for (size_t byte = 0; byte < contexts.size(); ++byte) {
+    if (byte >= '0' && byte <= '9') contexts[byte] = 1;
+    if (byte >= 'a' && byte <= 'z') contexts[byte] = 2;
+    if (byte >= 'A' && byte <= 'Z') contexts[byte] = 3;
   }
-  uint16_t entries[std::size(kAfter) << kCodeBitsMax] = {};
+  return contexts;
+}();
+
+constexpr uint32_t context_after(char last) {
+  return kContexts[static_cast<uint8_t>(last)];
+}
+
+// The four alphabets for writing, without their tables for reading.
+constexpr auto kCodes = [] {
+  std::array<Alphabet::Codes, std::size(kAfter)> codes;
+  for (size_t context = 0; context < codes.size(); ++context)
+    codes[context] = kAfter[context].codes;
+  return codes;
+}();
+
+// What the next bits of the stream stand for: one or two printable bytes, or another symbol. Each
+// look-up waits for the one before it, so two bytes at a time are nearly twice as fast.
+struct Step {
+  uint8_t bits;
+  char bytes[2];  // if there are none, the first is the symbol
+  uint8_t more;   // the number of bytes, and the context that follows
+
+  constexpr uint32_t context() const { return more & 3u; }
+  constexpr uint32_t count() const { return more >> 2; }
 };
-constexpr SymbolTable kSymbolTable;
+constexpr uint32_t kStepBits = 11;
+
+consteval Step step_for(uint32_t context, uint32_t next_bits) {
+  const auto symbol_at = [](uint32_t after, uint32_t bits) {
+    return kAfter[after].found[bits % (1u << kStepBits) >> (kStepBits - kCodeBitsMax)];
+  };
+  const Alphabet::Found first = symbol_at(context, next_bits);
+  if (first.symbol >= kOtherByte) return {first.bits, {static_cast<char>(first.symbol), 0}, 0};
+  Step step{first.bits, {static_cast<char>(' ' + first.symbol), 0}, 0};
+  const Alphabet::Found second = symbol_at(context_after(step.bytes[0]), next_bits << first.bits);
+  const uint32_t bits = uint32_t{first.bits} + second.bits;
+  const uint32_t count = second.symbol < kOtherByte && bits <= kStepBits ? 2 : 1;
+  if (count == 2) {
+    step.bits = static_cast<uint8_t>(bits);
+    step.bytes[1] = static_cast<char>(' ' + second.symbol);
+  }
+  step.more = static_cast<uint8_t>(context_after(step.bytes[count - 1]) | count << 2);
+  return step;
+}
+
+template <uint32_t kContext>
+consteval std::array<Step, 1u << kStepBits> steps_after() {
+  std::array<Step, 1u << kStepBits> steps{};
+  for (uint32_t bits = 0; bits < steps.size(); ++bits)
+    steps[bits] = step_for(kContext, bits);
+  return steps;
+}
+// Each is a constant of its own: clang limits the steps of one evaluation.
+template <uint32_t kContext>
+constexpr auto kStepsAfter = steps_after<kContext>();
+constexpr std::array<Step, 1u << kStepBits> kSteps[] = {kStepsAfter<0>, kStepsAfter<1>,
+                                                        kStepsAfter<2>, kStepsAfter<3>};
 
 // The compiler makes one load of it.
 template <class Word, size_t... kAt>
 constexpr Word load(const char* from, std::index_sequence<kAt...>) {
   return (... | (Word{static_cast<uint8_t>(from[kAt])} << (8 * kAt)));
+}
+void store_big_endian(char* to, uint64_t word) {
+  if (std::endian::native == std::endian::little) word = __builtin_bswap64(word);
+  std::memcpy(to, &word, sizeof word);
 }
 constexpr uint32_t four_at(const char* from) {
   return load<uint32_t>(from, std::make_index_sequence<kMatchBytesMin>());
@@ -182,33 +219,27 @@ class Writer {
   void put(uint32_t value, uint32_t bits) {
     hold_ = hold_ << bits | value;
     held_ += bits;
-    if (held_ < 32) return;
-    held_ -= 32;
-    const uint32_t word = static_cast<uint32_t>(hold_ >> held_);
-    for (uint32_t shift = 32; shift > 0; ++at_)
-      *at_ = static_cast<char>(word >> (shift -= 8));
+    // Always stored, and kept only as far as it is whole bytes: there is no branch to mispredict.
+    store_big_endian(at_, hold_ << (64 - held_));
+    at_ += held_ / 8;
+    held_ %= 8;
   }
-  void put(const Alphabet& alphabet, uint32_t symbol) {
-    put(alphabet.codes[symbol].code, alphabet.codes[symbol].bits);
+  void put(const Alphabet::Codes& codes, uint32_t symbol) {
+    put(codes[symbol].code, codes[symbol].bits);
   }
   // A symbol tells the highest two bits and how many follow.
-  void put_number(const Alphabet& alphabet, uint32_t first, size_t number) {
+  void put_number(const Alphabet::Codes& codes, uint32_t first, size_t number) {
     const uint32_t value = static_cast<uint32_t>(number);
-    if (value < 4) return put(alphabet, first + value);
-    const uint32_t rest = static_cast<uint32_t>(std::bit_width(value)) - 2;
-    put(alphabet, first + 2 * rest + (value >> rest));
-    put(value & ((1u << rest) - 1), rest);
+    const uint32_t rest = static_cast<uint32_t>(std::bit_width(value | 2)) - 2;
+    const Alphabet::Code code = codes[first + 2 * rest + (value >> rest)];
+    put(uint32_t{code.code} << rest | (value & ((1u << rest) - 1)), code.bits + rest);
   }
-  void put_byte(const Alphabet& alphabet, char byte) {
-    if (byte >= ' ' && byte <= '~') return put(alphabet, static_cast<uint32_t>(byte - ' '));
-    put(alphabet, kOtherByte);
+  void put_byte(const Alphabet::Codes& codes, char byte) {
+    if (byte >= ' ' && byte <= '~') return put(codes, static_cast<uint32_t>(byte - ' '));
+    put(codes, kOtherByte);
     put(static_cast<uint8_t>(byte), 8);
   }
-  char* finish() {
-    for (hold_ <<= 8; held_ > 0; held_ -= std::min(held_, 8u))
-      *at_++ = static_cast<char>(hold_ >> held_);
-    return at_;
-  }
+  char* finish() const { return at_ + (held_ > 0 ? 1 : 0); }
 
  private:
   char* at_;
@@ -216,6 +247,22 @@ class Writer {
   uint64_t hold_ = 0;
   uint32_t held_ = 0;
 };
+
+// What a symbol of Writer::put_number() stands for.
+struct NumberRange {
+  uint16_t first;
+  uint16_t bits;  // that follow
+};
+constexpr auto kNumberRanges = [] {
+  std::array<NumberRange, kDistanceBits.size()> ranges{};
+  for (uint32_t symbol = 0; symbol < ranges.size(); ++symbol) {
+    const uint32_t rest = std::max(symbol / 2, 1u) - 1;
+    ranges[symbol] = {static_cast<uint16_t>((symbol - 2 * rest) << rest),
+                      static_cast<uint16_t>(rest)};
+  }
+  return ranges;
+}();
+static_assert(kSymbols - kFirstLength <= kNumberRanges.size());
 
 // Behind the end of its bytes it reads zeros.
 class Reader {
@@ -225,27 +272,23 @@ class Reader {
   // Makes at least 56 bits available: enough for a whole match.
   void fill() {
     hold_ |= next_word() >> held_;
-    taken_ += (63 - held_) / 8;
+    taken_ += (held_ ^ 63) / 8;
     held_ |= 56;
   }
-  uint32_t peek_code() {
-    if (held_ < kCodeBitsMax) fill();
-    return static_cast<uint32_t>(hold_ >> (64 - kCodeBitsMax));
-  }
+  // These need fill() first.
+  uint32_t peek(uint32_t bits) const { return static_cast<uint32_t>(hold_ >> 1 >> (63 - bits)); }
   void skip(uint32_t bits) {
     hold_ <<= bits;
     held_ -= bits;
   }
-  // These two need fill() first.
   uint32_t take(uint32_t bits) {
-    const auto value = static_cast<uint32_t>(hold_ >> (64 - bits));
+    const uint32_t value = peek(bits);
     skip(bits);
     return value;
   }
   size_t take_number(uint32_t symbol) {
-    if (symbol < 4) return symbol;
-    const uint32_t rest = symbol / 2 - 1;
-    return (2 + symbol % 2) << rest | take(rest);
+    const NumberRange range = kNumberRanges[symbol];
+    return size_t{range.first} + take(range.bits);
   }
   // What was taken is what there was, but for the zeros that fill the last byte.
   bool at_end() const { return taken_ - held_ / 8 == bytes_.size(); }
@@ -276,46 +319,74 @@ class Unpacker {
         end_(begin_ + out.size()) {}
 
   bool run() {
-    for (uint32_t context = 0; at_ < end_;) {
-      const uint32_t entry = kSymbolTable.entries[context << kCodeBitsMax | reader_.peek_code()];
-      reader_.skip(entry & SymbolTable::kBitsMask);
-      const uint32_t symbol = entry >> SymbolTable::kSymbolShift & SymbolTable::kSymbolMask;
-      if (symbol < kOtherByte) {
-        *at_++ = static_cast<char>(' ' + symbol);
-        context = entry >> SymbolTable::kContextShift;
-        continue;
-      }
+    while (at_ < end_) {
       reader_.fill();
+      const Step* step = nullptr;
+      if (end_ - at_ >= 2 * kStepsPerFill ? take_bytes(step) : take_byte(step)) continue;
+      reader_.skip(step->bits);
+      reader_.fill();
+      const auto symbol = static_cast<uint32_t>(step->bytes[0]);
       if (symbol == kOtherByte) {
         *at_++ = static_cast<char>(reader_.take(8));
+        context_ = context_after(at_[-1]);
       } else if (!copy(reader_.take_number(symbol - kFirstLength) + kMatchBytesMin)) {
         return false;
       }
-      context = context_after(at_[-1]);
     }
     return reader_.at_end();
   }
 
  private:
+  static constexpr ptrdiff_t kStepsPerFill = 56 / kStepBits;
+  static constexpr size_t kShortMatchBytes = 16;
+
+  // These two stop before a symbol that is no printable byte, and then return false.
+  bool take_bytes(const Step*& step) {
+#pragma GCC unroll 5
+    for (ptrdiff_t taken = 0; taken < kStepsPerFill; ++taken) {
+      step = &kSteps[context_][reader_.peek(kStepBits)];
+      if (step->count() == 0) return false;
+      reader_.skip(step->bits);
+      context_ = step->context();
+      const size_t count = step->count();
+      std::memcpy(at_, step->bytes, 2);
+      at_ += count;
+    }
+    return true;
+  }
+  bool take_byte(const Step*& step) {
+    step = &kSteps[context_][reader_.peek(kStepBits)];
+    if (step->count() == 0) return false;
+    reader_.skip(kCodes[context_][static_cast<size_t>(step->bytes[0] - ' ')].bits);
+    context_ = context_after(step->bytes[0]);
+    *at_++ = step->bytes[0];
+    return true;
+  }
+
   bool copy(size_t bytes) {
-    const Alphabet::Found found = kDistances.found[reader_.peek_code()];
+    const Alphabet::Found found = kDistances.found[reader_.peek(kCodeBitsMax)];
     reader_.skip(found.bits);
     const size_t distance = reader_.take_number(found.symbol) + 1;
     const size_t written = static_cast<size_t>(at_ - begin_);
-    if (bytes > static_cast<size_t>(end_ - at_)) return false;
+    const size_t room = static_cast<size_t>(end_ - at_);
+    if (bytes > room) return false;
     const char* from = at_ - std::min(distance, written);
+    size_t readable = distance;  // without what is written meanwhile
     if (distance > written) {
-      const size_t back = distance - written;  // from the end of the dictionary
-      if (back > kDictionary.size() || bytes > back) return false;
-      from = kDictionary.data() + kDictionary.size() - back;
+      readable = distance - written;  // from the end of the dictionary
+      if (readable > kDictionary.size() || bytes > readable) return false;
+      from = kDictionary.data() + kDictionary.size() - readable;
     }
-    if (from + bytes <= at_ || distance > written) {
+    if (bytes <= kShortMatchBytes && std::min(readable, room) >= kShortMatchBytes) {
+      std::memcpy(at_, from, kShortMatchBytes);  // one load and one store; the surplus is replaced
+    } else if (bytes <= readable) {
       std::memcpy(at_, from, bytes);
-      at_ += bytes;
-      return true;
+    } else {
+      for (size_t at = 0; at < bytes; ++at)  // it reads what it has just written
+        at_[at] = from[at];
     }
-    for (; bytes > 0; --bytes)  // it reads what it has just written
-      *at_++ = *from++;
+    context_ = context_after(from[bytes - 1]);
+    at_ += bytes;
     return true;
   }
 
@@ -323,6 +394,7 @@ class Unpacker {
   char* const begin_;
   char* at_;
   const char* const end_;
+  uint32_t context_ = 0;
 };
 
 Error damaged() {
@@ -335,7 +407,8 @@ bool is_packed(std::string_view text) {
   return text.size() > kHeadBytes && text[0] == kPacked;
 }
 
-std::string pack(std::string_view text) {
+// Flattened, as unpack() is, so that the state stays in registers.
+[[gnu::flatten]] std::string pack(std::string_view text) {
   if (text.size() < kBytesMin || text.size() > kBytesMax) return {};
   std::string out(text.size() - text.size() / 8, '\0');  // saving less is not worth its reading
   out[0] = kPacked;
@@ -346,17 +419,17 @@ std::string pack(std::string_view text) {
   Match match = matches.find(0);
   for (size_t at = 0; at < text.size();) {
     if (writer.full()) return {};
-    const Alphabet& alphabet = alphabet_after(at == 0 ? '\0' : text[at - 1]);
+    const Alphabet::Codes& codes = kCodes[at == 0 ? 0 : context_after(text[at - 1])];
     Match next;
     if (match.bytes > 0 && match.bytes < kMatchBytesGood) next = matches.find(at + 1);
     if (match.bytes == 0 || next.bytes > match.bytes) {
-      writer.put_byte(alphabet, text[at]);
+      writer.put_byte(codes, text[at]);
       matches.pass(at++);
       match = next.bytes > 0 ? next : matches.find(at);
       continue;
     }
-    writer.put_number(alphabet, kFirstLength, match.bytes - kMatchBytesMin);
-    writer.put_number(kDistances, 0, match.distance - 1);
+    writer.put_number(codes, kFirstLength, match.bytes - kMatchBytesMin);
+    writer.put_number(kDistances.codes, 0, match.distance - 1);
     const size_t end = at + match.bytes;
     // What lies deep in a long match can be found where it was copied from.
     for (const size_t indexed = std::min(end, at + kIndexedBytesMax); at < indexed; at += 2)
@@ -368,14 +441,17 @@ std::string pack(std::string_view text) {
   return out;
 }
 
-// Flattened, so that the state of the reader stays in registers.
-[[gnu::flatten]] Result<> unpack(std::string& text) {
-  if (!is_packed(text)) return damaged();
-  const auto byte = [&text](size_t at) { return size_t{static_cast<uint8_t>(text[at])}; };
+[[gnu::flatten]] Result<> unpack(std::string_view packed, std::string& text) {
+  if (!is_packed(packed)) return damaged();
+  const auto byte = [packed](size_t at) { return size_t{static_cast<uint8_t>(packed[at])}; };
   std::string out(byte(1) | byte(2) << 8, '\0');
-  if (!Unpacker(std::string_view(text).substr(kHeadBytes), out).run()) return damaged();
+  if (!Unpacker(packed.substr(kHeadBytes), out).run()) return damaged();
   text = std::move(out);
   return {};
+}
+
+Result<> unpack(std::string& text) {
+  return unpack(text, text);
 }
 
 }  // namespace coracle::store

@@ -15,5 +15,6 @@ namespace coracle::store {
 bool is_packed(std::string_view text);
 std::string pack(std::string_view text);  // empty: it does not pay
 Result<> unpack(std::string& text);       // kCorrupt: pack() did not make it
+Result<> unpack(std::string_view packed, std::string& text);
 
 }  // namespace coracle::store

@@ -48,6 +48,19 @@ TEST_F(StoreTest, ExpectationsAreHeldToTheVersion) {
   EXPECT_GT(bench.put("a", "3"), second);
 }
 
+TEST_F(StoreTest, AKeyThatWasAbsentIsFoundOnceItIsWritten) {
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_FALSE(bench.store->get(api::kConfigMap, "d", "a"));
+    const uint64_t version = bench.put("a", "1");
+    const auto again = bench.propose_put("a", "2", 0);
+    bench.settle(*again);
+    ASSERT_TRUE(again->error);
+    EXPECT_EQ(again->error->code, Code::kAlreadyExists);
+    EXPECT_TRUE(bench.store->get(api::kConfigMap, "d", "a"));
+    EXPECT_GT(bench.remove("a", version), version);
+  }
+}
+
 // Short answers are remembered; no write may leave an old one.
 TEST_F(StoreTest, WhatWasReadBeforeFollowsEveryWrite) {
   const auto listed = [this](std::string_view ns) {
