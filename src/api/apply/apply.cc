@@ -2,6 +2,7 @@
 #include "api/apply/apply.h"
 
 #include <algorithm>
+#include <optional>
 #include <tuple>
 
 #include "api/apply/field_type.h"
@@ -146,12 +147,17 @@ class Comparison {
 
   FieldSet members(
       const FieldType& type, json::Node value, json::Node other, bool there, bool top) {
-    Children others(arena_, type, other.is_object() ? other : json::Node());
+    std::optional<Children> others;
+    if (other.is_object()) others.emplace(arena_, type, other);
     FieldSteps steps(arena_, value.size());
-    for (const json::Node child : value) {
+    for (json::Node child = value.first(); child; child = child.next()) {
       const std::string_view name = child.key();
       if (top && is_unowned(name)) continue;
-      steps.add_member(name, this->value(type.member(name), child, others.find(name), there));
+      const json::Node before = others ? others->find(name) : json::Node();
+      if (!before && child.is_string())  // the type of a string does not matter
+        steps.add_member(name, {.member = true});
+      else
+        steps.add_member(name, this->value(type.member(name), child, before, there));
     }
     return steps.set();
   }

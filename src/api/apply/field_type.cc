@@ -43,9 +43,23 @@ constexpr std::string_view kAtomicMessages[] = {
     "rbac.v1.Subject",
 };
 
-// The table has the ends of definitions. Two of their letters rule out nearly all.
+constexpr uint64_t mark_of_end(std::string_view name) {
+  const auto from_end = [name](size_t back) {
+    return uint32_t{static_cast<uint8_t>(name[name.size() - back])};
+  };
+  return uint64_t{1} << (from_end(1) + 5 * from_end(2) + 11 * from_end(3)) % 64;
+}
+constexpr uint64_t kAtomicMarks = [] {
+  uint64_t marks = 0;
+  for (const std::string_view name : kAtomicMessages)
+    marks |= mark_of_end(name);
+  return marks;
+}();
+
+// The table has the ends of definitions. Their last letters rule out most at once.
 bool is_atomic(const Message& message) {
   const std::string_view definition = message.definition;
+  if (definition.size() < 3 || (kAtomicMarks & mark_of_end(definition)) == 0) return false;
   return std::ranges::any_of(kAtomicMessages, [definition](std::string_view end) {
     return definition.size() > end.size() && definition.back() == end.back() &&
            definition[definition.size() - end.size() - 1] == '.' && definition.ends_with(end);
@@ -83,6 +97,20 @@ Nature nature_by_schema(const FieldType& type, json::Node value) {
       !value.is_object() || type.schema["x-kubernetes-map-type"].string() == "atomic";
   if (whole) return Nature::kWhole;
   return type.schema["properties"] ? Nature::kStruct : Nature::kMap;
+}
+
+// Nearly all lists of built-in kinds have one key, whose name needs no escapes.
+bool element_by_one_key(const Field& field, json::Node item, std::string& text) {
+  const std::string_view key = field.keys();
+  if (key.empty() || key.find(',') != std::string_view::npos) return false;
+  const json::Node given = item[key];
+  if (!given) return false;
+  text.resize(key.size() + 6);
+  char* const behind = std::ranges::copy(key, std::copy_n("k:{\"", 4, text.data())).out;
+  std::copy_n("\":", 2, behind);
+  json::write_to(text, given);
+  text += '}';
+  return true;
 }
 
 }  // namespace
@@ -146,6 +174,7 @@ bool FieldType::element_of(json::Node value, std::string& text) const {
     json::write_to(text, value);
     return true;
   }
+  if (field != nullptr && element_by_one_key(*field, value, text)) return true;
   text = "k:{";
   for (std::string_view key = key_behind({}); !key.empty(); key = key_behind(key)) {
     json::Node given = value[key];

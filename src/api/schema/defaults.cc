@@ -28,7 +28,7 @@ class DefaultsWalk {
     FieldCursor fields(message);
     for (json::Node child : object) {
       const Field* field = fields.find(child.key());
-      if (field == nullptr) continue;
+      if (field == nullptr || field->type == Type::kString) continue;
       if (is_plain_zero(*field, child)) {
         if (field->default_json.empty()) object.remove_child(child);
       } else {

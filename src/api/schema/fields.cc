@@ -135,6 +135,8 @@ class FieldWalk {
       const Field* field = fields.find(child.key());
       if (field == nullptr) {
         TRY(unknown(object, child, place));
+      } else if (is_valid_text(*field, child)) {
+        continue;
       } else if (child.is_null()) {
         object.remove_child(child);
       } else {
@@ -149,6 +151,12 @@ class FieldWalk {
   std::vector<std::string> unknown_fields() && { return std::move(unknown_); }
 
  private:
+  // As most values are.
+  static bool is_valid_text(const Field& field, json::Node value) {
+    if (field.type != Type::kString || field.shape != Shape::kOne) return false;
+    const std::string_view text = value.string();
+    return !text.empty() && text.find('\0') == std::string_view::npos;
+  }
   // Payload may hold a NUL. Other strings become names, paths and arguments, which it would cut.
   static bool takes_nul(const Field& field) {
     return field.shape == Shape::kMap &&

@@ -30,6 +30,12 @@ bool is_empty(json::Node value) {
   return !value || (value.is_array() && !value.first());
 }
 
+// As most fields are: there is nothing to check.
+bool is_free_text(const Field& field) {
+  return field.type == Type::kString && field.shape == Shape::kOne && field.words.empty() &&
+         field.check == nullptr;
+}
+
 class SchemaRules {
  public:
   explicit SchemaRules(Errors& errors) : errors_(errors) {}
@@ -63,7 +69,7 @@ class SchemaRules {
       const Field* field = fields.find(child.key());
       if (field == nullptr) continue;
       missing -= field->is_required && !is_empty(child) ? 1 : 0;
-      value(*field, child, Place::field(&place, child.key()));
+      if (!is_free_text(*field)) value(*field, child, Place::field(&place, child.key()));
     }
     for (const Field& field : message.fields)
       missing += field.is_required ? 1 : 0;

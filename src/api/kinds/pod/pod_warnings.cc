@@ -187,6 +187,7 @@ void warn_of_pod(json::Node pod, std::string_view path, std::string& out) {
   warn_of_null_selectors(spec[kSpread], field(below, kSpread), {}, out);
   for (const std::string_view name : {"podAffinity", "podAntiAffinity"}) {
     const json::Node affinity = spec["affinity"][name];
+    if (!affinity) continue;
     const std::string at = field(below + ".affinity", name);
     warn_of_null_selectors(affinity[kRequired], field(at, kRequired), {}, out);
     warn_of_null_selectors(affinity[kPreferred], field(at, kPreferred), ".podAffinityTerm", out);

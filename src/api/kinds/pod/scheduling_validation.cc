@@ -159,13 +159,14 @@ void check_scheduling(json::Node spec, std::string_view path, Errors& errors) {
   size_t index = 0;
   for (json::Node toleration : spec["tolerations"])
     check_toleration(toleration, item(field(path, "tolerations"), index++), errors);
-  const json::Node affinity = spec["affinity"];
-  const std::string at = field(path, "affinity");
-  check_node_affinity(affinity["nodeAffinity"], field(at, "nodeAffinity"), errors);
-  check_pod_affinity(affinity["podAffinity"], field(at, "podAffinity"), errors);
-  check_pod_affinity(affinity["podAntiAffinity"], field(at, "podAntiAffinity"), errors);
-  check_spreading(spec["topologySpreadConstraints"], field(path, "topologySpreadConstraints"),
-                  errors);
+  if (const json::Node affinity = spec["affinity"]) {
+    const std::string at = field(path, "affinity");
+    check_node_affinity(affinity["nodeAffinity"], field(at, "nodeAffinity"), errors);
+    check_pod_affinity(affinity["podAffinity"], field(at, "podAffinity"), errors);
+    check_pod_affinity(affinity["podAntiAffinity"], field(at, "podAntiAffinity"), errors);
+  }
+  if (const json::Node constraints = spec["topologySpreadConstraints"])
+    check_spreading(constraints, field(path, "topologySpreadConstraints"), errors);
 }
 
 }  // namespace coracle::api

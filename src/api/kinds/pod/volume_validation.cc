@@ -79,7 +79,8 @@ void check_projections(json::Node projected, std::string_view path, Errors& erro
       if (source[kind]["name"].string().empty()) errors.required(field(field(at, kind), "name"));
       check_items(source[kind]["items"], field(field(at, kind), "items"), errors);
     }
-    check_downward_items(source["downwardAPI"]["items"], field(at, "downwardAPI.items"), errors);
+    if (const json::Node items = source["downwardAPI"]["items"])
+      check_downward_items(items, field(at, "downwardAPI.items"), errors);
     if (source["serviceAccountToken"])
       check_token(source["serviceAccountToken"], field(at, "serviceAccountToken"), errors);
   }
@@ -120,11 +121,14 @@ void check_source(json::Node volume, std::string_view path, Errors& errors) {
     errors.invalid(field(path, "hostPath.path"), host, "must not contain '..'");
   if (volume["secret"] && volume["secret"]["secretName"].string().empty())
     errors.required(field(path, "secret.secretName"));
-  check_items(volume["secret"]["items"], field(path, "secret.items"), errors);
+  if (const json::Node items = volume["secret"]["items"])
+    check_items(items, field(path, "secret.items"), errors);
   if (volume["configMap"] && volume["configMap"]["name"].string().empty())
     errors.required(field(path, "configMap.name"));
-  check_items(volume["configMap"]["items"], field(path, "configMap.items"), errors);
-  check_downward_items(volume["downwardAPI"]["items"], field(path, "downwardAPI.items"), errors);
+  if (const json::Node items = volume["configMap"]["items"])
+    check_items(items, field(path, "configMap.items"), errors);
+  if (const json::Node items = volume["downwardAPI"]["items"])
+    check_downward_items(items, field(path, "downwardAPI.items"), errors);
   check_projections(volume["projected"], field(path, "projected"), errors);
   const json::Node claim = volume["persistentVolumeClaim"];
   if (claim && claim["claimName"].string().empty())
