@@ -2,33 +2,12 @@
 #include "base/bytes.h"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cstring>
-
-#include "base/crc32c_x86.h"
 
 namespace coracle {
 
 namespace {
-
-using CrcTables = std::array<std::array<uint32_t, 256>, 8>;
-
-CrcTables make_crc_tables() {
-  CrcTables tables;
-  for (uint32_t i = 0; i < 256; ++i) {
-    uint32_t crc = i;
-    for (int bit = 0; bit < 8; ++bit)
-      crc = (crc >> 1) ^ ((crc & 1) != 0 ? 0x82F63B78u : 0u);
-    tables[0][i] = crc;
-  }
-  for (uint32_t i = 0; i < 256; ++i) {
-    for (size_t t = 1; t < 8; ++t) {
-      tables[t][i] = (tables[t - 1][i] >> 8) ^ tables[0][tables[t - 1][i] & 0xFF];
-    }
-  }
-  return tables;
-}
 
 constexpr char kHexDigits[] = "0123456789abcdef";
 constexpr char kBase64[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -93,28 +72,6 @@ std::optional<std::string> decode64(std::string_view text, const char* alphabet)
 }
 
 }  // namespace
-
-[[gnu::flatten]] uint32_t crc32c(std::string_view bytes, uint32_t seed) {
-#if defined(__x86_64__)
-  static const bool kHasInstruction = has_crc32c_instruction();
-  if (kHasInstruction) return crc32c_by_instruction(bytes, seed);
-#endif
-  static const CrcTables kTables = make_crc_tables();  // 8 KiB that no flash needs to hold
-  uint32_t crc = ~seed;
-  const char* at = bytes.data();
-  size_t left = bytes.size();
-  for (; left >= 8; left -= 8, at += 8) {
-    const uint64_t word = get_u64(at) ^ crc;
-    crc = 0;
-#pragma GCC unroll 8
-    for (size_t t = 0; t < 8; ++t)
-      crc ^= kTables[7 - t][word >> (8 * t) & 0xFF];
-  }
-  for (; left > 0; --left, ++at) {
-    crc = (crc >> 8) ^ kTables[0][(crc ^ static_cast<uint8_t>(*at)) & 0xFF];
-  }
-  return ~crc;
-}
 
 std::string hex(std::string_view bytes) {
   std::string out;

@@ -29,22 +29,12 @@ struct OneRow : RowSink {
 };
 
 struct SomeRows : RowSink {
-  SomeRows(const Memtable& memtable_in, const Vault* vault_in)
-      : memtable(memtable_in),
-        vault(vault_in) {}
-
-  // Rows that the memtable replaces stay as they are stored.
-  bool read_text(const RowFields& row, std::string& text) const {
-    const bool opens = vault != nullptr && row.intact && memtable.find(row.key) == nullptr;
-    if (opens && is_packed(row.value)) return static_cast<bool>(unpack(row.value, text));
-    text = row.value;
-    return opens ? static_cast<bool>(vault->open(row.key, text)) : row.intact;
-  }
   bool on_row(const RowFields& row) override {
     ViewRow& added = rows.emplace_back();
     added.key = row.key;
+    added.text = row.value;
     added.version = row.mod_rev;
-    added.intact = read_text(row, added.text);
+    added.intact = row.intact;
     added.create_rev = row.create_rev;
     added.revisions = row.revisions;
     added.flags = row.flags;
@@ -52,8 +42,6 @@ struct SomeRows : RowSink {
     full = bytes >= limits::kListChunkBytes || rows.size() >= kChunkRowsMax;
     return !full;
   }
-  const Memtable& memtable;
-  const Vault* vault;
   std::vector<ViewRow> rows;
   size_t bytes = 0;
   bool full = false;
@@ -90,9 +78,14 @@ Result<std::optional<Stored>> View::find(std::string_view key) const {
 
 // Rows of SQLite up to some key, then the memtable's rows over them, up to the same key or, if they
 // are many, less far.
-Result<Chunk> View::chunk(const std::string& after, const std::string& end) const {
-  SomeRows stored(memtable_, vault_);
+Result<Chunk> View::chunk(const std::string& after, const std::string& end, Packed packed) const {
+  SomeRows stored;
   TRY(reader_.scan(after, end, stored));
+  for (ViewRow& row : stored.rows) {
+    if (packed == Packed::kKeep && is_packed(row.text)) continue;
+    if (vault_ != nullptr && row.intact && memtable_.find(row.key) == nullptr)
+      row.intact = static_cast<bool>(vault_->open(row.key, row.text));
+  }
   Chunk chunk;
   chunk.last = !stored.full;
   chunk.reached = stored.full ? stored.rows.back().key : end;

@@ -48,7 +48,10 @@ class View {
 
   // Nothing: no such object. kCorrupt: its checksum or form is wrong.
   Result<std::optional<Stored>> find(std::string_view key) const;
-  Result<Chunk> chunk(const std::string& after, const std::string& end) const;
+  enum class Packed : uint8_t { kUnpack, kKeep };  // kKeep: the caller unpacks what it needs
+  Result<Chunk> chunk(const std::string& after,
+                      const std::string& end,
+                      Packed packed = Packed::kUnpack) const;
   Result<uint64_t> count(const std::string& after, const std::string& end) const;
 
  private:

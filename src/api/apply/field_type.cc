@@ -2,6 +2,7 @@
 #include "api/apply/field_type.h"
 
 #include <algorithm>
+#include <array>
 #include <span>
 
 #include "api/crd/schema_cache.h"
@@ -43,23 +44,24 @@ constexpr std::string_view kAtomicMessages[] = {
     "rbac.v1.Subject",
 };
 
-constexpr uint64_t mark_of_end(std::string_view name) {
-  const auto from_end = [name](size_t back) {
-    return uint32_t{static_cast<uint8_t>(name[name.size() - back])};
-  };
-  return uint64_t{1} << (from_end(1) + 5 * from_end(2) + 11 * from_end(3)) % 64;
+constexpr size_t kMarks = 1024;
+constexpr size_t mark_of_end(std::string_view name) {
+  size_t mark = 0;
+  for (const char letter : name.substr(name.size() - 4))
+    mark = mark * 31 + static_cast<uint8_t>(letter);
+  return mark % kMarks;
 }
-constexpr uint64_t kAtomicMarks = [] {
-  uint64_t marks = 0;
+constexpr auto kIsAtomicMark = [] {
+  std::array<bool, kMarks> marks{};
   for (const std::string_view name : kAtomicMessages)
-    marks |= mark_of_end(name);
+    marks[mark_of_end(name)] = true;
   return marks;
 }();
 
 // The table has the ends of definitions. Their last letters rule out most at once.
 bool is_atomic(const Message& message) {
   const std::string_view definition = message.definition;
-  if (definition.size() < 3 || (kAtomicMarks & mark_of_end(definition)) == 0) return false;
+  if (definition.size() < 4 || !kIsAtomicMark[mark_of_end(definition)]) return false;
   return std::ranges::any_of(kAtomicMessages, [definition](std::string_view end) {
     return definition.size() > end.size() && definition.back() == end.back() &&
            definition[definition.size() - end.size() - 1] == '.' && definition.ends_with(end);

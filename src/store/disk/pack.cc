@@ -444,14 +444,16 @@ bool is_packed(std::string_view text) {
 [[gnu::flatten]] Result<> unpack(std::string_view packed, std::string& text) {
   if (!is_packed(packed)) return damaged();
   const auto byte = [packed](size_t at) { return size_t{static_cast<uint8_t>(packed[at])}; };
-  std::string out(byte(1) | byte(2) << 8, '\0');
-  if (!Unpacker(packed.substr(kHeadBytes), out).run()) return damaged();
-  text = std::move(out);
+  text.resize(byte(1) | byte(2) << 8);
+  if (!Unpacker(packed.substr(kHeadBytes), text).run()) return damaged();
   return {};
 }
 
 Result<> unpack(std::string& text) {
-  return unpack(text, text);
+  std::string out;
+  TRY(unpack(text, out));
+  text = std::move(out);
+  return {};
 }
 
 }  // namespace coracle::store

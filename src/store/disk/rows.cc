@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "store/disk/pack.h"
 
 namespace coracle::store {
 namespace {
@@ -30,12 +31,14 @@ Result<bool> RowsAt::next(Row& row) {
     TRY(read_chunk());
   }
   const ViewRow& found = chunk_.rows[in_chunk_++];
-  if (!found.intact) {
+  const bool packed = is_packed(found.text);
+  if (!found.intact || (packed && !unpack(found.text, unpacked_))) {
     return fail(Code::kCorrupt,
                 join({"stored object ", found.key, " is damaged: its checksum does not match"}));
   }
   row.key = found.key;
-  row.text = found.object ? found.object->text() : std::string_view(found.text);
+  row.text =
+      found.object ? found.object->text() : std::string_view(packed ? unpacked_ : found.text);
   row.version = found.version;
   return true;
 }
@@ -55,7 +58,7 @@ Result<> RowsAt::catch_up() {
 
 Result<> RowsAt::read_chunk() {
   TRY(catch_up());
-  chunk_ = TRY(view_.chunk(cursor_, end_));
+  chunk_ = TRY(view_.chunk(cursor_, end_, View::Packed::kKeep));
   in_chunk_ = 0;
   cursor_ = chunk_.reached;
   if (!before_.empty()) correct(chunk_);

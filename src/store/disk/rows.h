@@ -39,6 +39,7 @@ class RowsAt : public Rows {
   size_t before_bytes_ = 0;
   Chunk chunk_;
   size_t in_chunk_ = 0;
+  std::string unpacked_;  // of the last row: a whole chunk would be up to ten times as large
 };
 
 }  // namespace coracle::store

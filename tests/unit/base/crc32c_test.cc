@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include "base/crc32c.h"
+
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
@@ -24,7 +26,9 @@ TEST(Crc32c, FollowsItsDefinitionAtEveryLengthAndAlignment) {
   for (uint32_t begin = 0; begin < 8; ++begin) {
     for (size_t size = 0; begin + size <= bytes.size(); ++size) {
       const std::string_view part = std::string_view(bytes).substr(begin, size);
-      EXPECT_EQ(crc32c(part, begin << 29), crc32c_bit_by_bit(part, begin << 29));
+      const uint32_t seed = begin << 29;
+      EXPECT_EQ(crc32c(part, seed), crc32c_bit_by_bit(part, seed));
+      EXPECT_EQ(crc32c_by_tables(part, seed), crc32c_bit_by_bit(part, seed));
     }
   }
 }
