@@ -31,6 +31,11 @@ struct OneRow : RowSink {
 struct SomeRows : RowSink {
   bool on_row(const RowFields& row) override {
     ViewRow& added = rows.emplace_back();
+    if (!spare.empty()) {
+      added.key.swap(spare.back().key);
+      if (spare.back().text.capacity() <= 2 * row.value.size()) added.text.swap(spare.back().text);
+      spare.pop_back();
+    }
     added.key = row.key;
     added.text = row.value;
     added.version = row.mod_rev;
@@ -42,6 +47,7 @@ struct SomeRows : RowSink {
     full = bytes >= limits::kListChunkBytes || rows.size() >= kChunkRowsMax;
     return !full;
   }
+  std::vector<ViewRow> spare;
   std::vector<ViewRow> rows;
   size_t bytes = 0;
   bool full = false;
@@ -78,8 +84,13 @@ Result<std::optional<Stored>> View::find(std::string_view key) const {
 
 // Rows of SQLite up to some key, then the memtable's rows over them, up to the same key or, if they
 // are many, less far.
-Result<Chunk> View::chunk(const std::string& after, const std::string& end, Packed packed) const {
+Result<Chunk> View::chunk(const std::string& after,
+                          const std::string& end,
+                          Packed packed,
+                          std::vector<ViewRow> spare) const {
   SomeRows stored;
+  stored.rows.reserve(spare.size());
+  stored.spare = std::move(spare);
   TRY(reader_.scan(after, end, stored));
   for (ViewRow& row : stored.rows) {
     if (packed == Packed::kKeep && is_packed(row.text)) continue;

@@ -49,9 +49,11 @@ class View {
   // Nothing: no such object. kCorrupt: its checksum or form is wrong.
   Result<std::optional<Stored>> find(std::string_view key) const;
   enum class Packed : uint8_t { kUnpack, kKeep };  // kKeep: the caller unpacks what it needs
+  // The memory of `spare`, the rows of an earlier chunk, is used again.
   Result<Chunk> chunk(const std::string& after,
                       const std::string& end,
-                      Packed packed = Packed::kUnpack) const;
+                      Packed packed = Packed::kUnpack,
+                      std::vector<ViewRow> spare = {}) const;
   Result<uint64_t> count(const std::string& after, const std::string& end) const;
 
  private:

@@ -89,11 +89,35 @@ constexpr auto kCodes = [] {
   return codes;
 }();
 
+// A symbol of a number tells its highest two bits and how many follow.
+constexpr uint32_t bits_behind(uint32_t symbol) {
+  return std::max(symbol / 2, 1u) - 1;
+}
+constexpr uint32_t least_number(uint32_t symbol) {
+  return (symbol - 2 * bits_behind(symbol)) << bits_behind(symbol);
+}
+
+struct DistanceRange {
+  uint8_t bits;
+  uint8_t bits_behind;
+  uint16_t least;
+};
+constexpr auto kDistanceRanges = [] {  // by the next bits of the stream
+  std::array<DistanceRange, std::size(kDistances.found)> ranges{};
+  for (size_t at = 0; at < ranges.size(); ++at) {
+    const Alphabet::Found found = kDistances.found[at];
+    ranges[at] = {found.bits, static_cast<uint8_t>(bits_behind(found.symbol)),
+                  static_cast<uint16_t>(least_number(found.symbol) + 1)};
+  }
+  return ranges;
+}();
+constexpr Alphabet::Codes kDistanceCodes = kDistances.codes;
+
 // What the next bits of the stream stand for: one or two printable bytes, or another symbol. Each
 // look-up waits for the one before it, so two bytes at a time are nearly twice as fast.
 struct Step {
   uint8_t bits;
-  char bytes[2];  // if there are none, the first is the symbol
+  char bytes[2];  // if there are none: the symbol, and how many bits belong to it
   uint8_t more;   // the number of bytes, and the context that follows
 
   constexpr uint32_t context() const { return more & 3u; }
@@ -106,7 +130,11 @@ consteval Step step_for(uint32_t context, uint32_t next_bits) {
     return kAfter[after].found[bits % (1u << kStepBits) >> (kStepBits - kCodeBitsMax)];
   };
   const Alphabet::Found first = symbol_at(context, next_bits);
-  if (first.symbol >= kOtherByte) return {first.bits, {static_cast<char>(first.symbol), 0}, 0};
+  if (first.symbol >= kOtherByte) {
+    const uint32_t behind =
+        first.symbol == kOtherByte ? 8 : bits_behind(first.symbol - kFirstLength);
+    return {first.bits, {static_cast<char>(first.symbol), static_cast<char>(behind)}, 0};
+  }
   Step step{first.bits, {static_cast<char>(' ' + first.symbol), 0}, 0};
   const Alphabet::Found second = symbol_at(context_after(step.bytes[0]), next_bits << first.bits);
   const uint32_t bits = uint32_t{first.bits} + second.bits;
@@ -227,7 +255,6 @@ class Writer {
   void put(const Alphabet::Codes& codes, uint32_t symbol) {
     put(codes[symbol].code, codes[symbol].bits);
   }
-  // A symbol tells the highest two bits and how many follow.
   void put_number(const Alphabet::Codes& codes, uint32_t first, size_t number) {
     const uint32_t value = static_cast<uint32_t>(number);
     const uint32_t rest = static_cast<uint32_t>(std::bit_width(value | 2)) - 2;
@@ -247,22 +274,6 @@ class Writer {
   uint64_t hold_ = 0;
   uint32_t held_ = 0;
 };
-
-// What a symbol of Writer::put_number() stands for.
-struct NumberRange {
-  uint16_t first;
-  uint16_t bits;  // that follow
-};
-constexpr auto kNumberRanges = [] {
-  std::array<NumberRange, kDistanceBits.size()> ranges{};
-  for (uint32_t symbol = 0; symbol < ranges.size(); ++symbol) {
-    const uint32_t rest = std::max(symbol / 2, 1u) - 1;
-    ranges[symbol] = {static_cast<uint16_t>((symbol - 2 * rest) << rest),
-                      static_cast<uint16_t>(rest)};
-  }
-  return ranges;
-}();
-static_assert(kSymbols - kFirstLength <= kNumberRanges.size());
 
 // Behind the end of its bytes it reads zeros.
 class Reader {
@@ -285,10 +296,6 @@ class Reader {
     const uint32_t value = peek(bits);
     skip(bits);
     return value;
-  }
-  size_t take_number(uint32_t symbol) {
-    const NumberRange range = kNumberRanges[symbol];
-    return size_t{range.first} + take(range.bits);
   }
   // What was taken is what there was, but for the zeros that fill the last byte.
   bool at_end() const { return taken_ - held_ / 8 == bytes_.size(); }
@@ -326,10 +333,12 @@ class Unpacker {
       reader_.skip(step->bits);
       reader_.fill();
       const auto symbol = static_cast<uint32_t>(step->bytes[0]);
+      const uint32_t behind = static_cast<uint32_t>(step->bytes[1]);
+      const uint32_t low = reader_.take(behind);
       if (symbol == kOtherByte) {
-        *at_++ = static_cast<char>(reader_.take(8));
+        *at_++ = static_cast<char>(low);
         context_ = context_after(at_[-1]);
-      } else if (!copy(reader_.take_number(symbol - kFirstLength) + kMatchBytesMin)) {
+      } else if (!copy(((symbol - kFirstLength - 2 * behind) << behind) + low + kMatchBytesMin)) {
         return false;
       }
     }
@@ -364,22 +373,20 @@ class Unpacker {
   }
 
   bool copy(size_t bytes) {
-    const Alphabet::Found found = kDistances.found[reader_.peek(kCodeBitsMax)];
-    reader_.skip(found.bits);
-    const size_t distance = reader_.take_number(found.symbol) + 1;
+    const DistanceRange& range = kDistanceRanges[reader_.peek(kCodeBitsMax)];
+    reader_.skip(range.bits);
+    const size_t distance = size_t{range.least} + reader_.take(range.bits_behind);
     const size_t written = static_cast<size_t>(at_ - begin_);
     const size_t room = static_cast<size_t>(end_ - at_);
-    if (bytes > room) return false;
-    const char* from = at_ - std::min(distance, written);
-    size_t readable = distance;  // without what is written meanwhile
-    if (distance > written) {
-      readable = distance - written;  // from the end of the dictionary
-      if (readable > kDictionary.size() || bytes > readable) return false;
-      from = kDictionary.data() + kDictionary.size() - readable;
-    }
-    if (bytes <= kShortMatchBytes && std::min(readable, room) >= kShortMatchBytes) {
+    const bool known = distance > written;  // it lies in the dictionary
+    const size_t back = distance - (known ? written : 0);
+    if (back > kDictionary.size() && known) return false;
+    const char* const from = (known ? kDictionary.data() + kDictionary.size() : at_) - back;
+    if (bytes <= kShortMatchBytes && std::min(back, room) >= kShortMatchBytes) {
       std::memcpy(at_, from, kShortMatchBytes);  // one load and one store; the surplus is replaced
-    } else if (bytes <= readable) {
+    } else if (bytes > room || (known && bytes > back)) {
+      return false;
+    } else if (bytes <= back) {
       std::memcpy(at_, from, bytes);
     } else {
       for (size_t at = 0; at < bytes; ++at)  // it reads what it has just written
@@ -429,7 +436,7 @@ bool is_packed(std::string_view text) {
       continue;
     }
     writer.put_number(codes, kFirstLength, match.bytes - kMatchBytesMin);
-    writer.put_number(kDistances.codes, 0, match.distance - 1);
+    writer.put_number(kDistanceCodes, 0, match.distance - 1);
     const size_t end = at + match.bytes;
     // What lies deep in a long match can be found where it was copied from.
     for (const size_t indexed = std::min(end, at + kIndexedBytesMax); at < indexed; at += 2)

@@ -58,8 +58,8 @@ Result<> RowsAt::catch_up() {
 
 Result<> RowsAt::read_chunk() {
   TRY(catch_up());
-  chunk_ = TRY(view_.chunk(cursor_, end_, View::Packed::kKeep));
   in_chunk_ = 0;
+  chunk_ = TRY(view_.chunk(cursor_, end_, View::Packed::kKeep, std::exchange(chunk_.rows, {})));
   cursor_ = chunk_.reached;
   if (!before_.empty()) correct(chunk_);
   return {};

@@ -74,6 +74,16 @@ TEST(Pack, KeepsEveryByteAndEveryLength) {
   }
 }
 
+// The last bytes are read one by one, and a list uses one buffer for all its rows.
+TEST(Pack, UnpacksEveryEndIntoAUsedBuffer) {
+  const std::string text = pod("a") + "9f1505b5985c2be0 ZQ-ax;" + pod("b").substr(0, 40) + "c6db2b";
+  std::string buffer(1000, '#');
+  for (size_t size = pod("a").size(); size <= text.size(); ++size) {
+    ASSERT_TRUE(unpack(pack(text.substr(0, size)), buffer)) << size;
+    ASSERT_EQ(buffer, text.substr(0, size));
+  }
+}
+
 // Rows and records have a checksum; still nothing that stands in them may lead astray.
 TEST(Pack, SurvivesAnyBytes) {
   const std::string packed = pack(pod("a"));
