@@ -157,8 +157,11 @@ class FieldWalk {
     const std::string_view text = value.string();
     return !text.empty() && text.find('\0') == std::string_view::npos;
   }
-  // Payload may hold a NUL. Other strings become names, paths and arguments, which it would cut.
+  // Payload and CEL may hold a NUL. Other strings become names, paths and arguments, which it would
+  // cut.
   static bool takes_nul(const Field& field) {
+    const std::string_view name = field.name;
+    if (name == "expression" || name.ends_with("Expression")) return true;
     return field.shape == Shape::kMap &&
            (field.name == "data" || field.name == "stringData" || field.name == "annotations");
   }

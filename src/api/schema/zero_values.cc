@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/schema/zero_values.h"
 
+#include "api/kinds/pod/volume_plugins.h"
+#include "api/pod/pull_policy.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -82,6 +84,14 @@ bool is_redundant(const Message& message, const Field* field, json::Node value) 
   return is_empty_text(value) && !keeps_empty_string(message, *field);
 }
 
+// Not among the ordinary defaults: a volume that an earlier release stored has none, and adding it
+// would roll the workload or make the Pod unwritable.
+void default_image_volume(json::Node volume, json::Node old) {
+  if (!volume["pullPolicy"].string().empty()) return;
+  if (!old["pullPolicy"] && json::equal(volume["reference"], old["reference"]) && old) return;
+  volume.set("pullPolicy", default_pull_policy(volume["reference"].string()));
+}
+
 void settle_items(const Field& field, json::Node items, json::Node old) {
   json::Node before = old.first();  // a list whose items have moved has changed anyway
   for (const json::Node item : items) {
@@ -103,6 +113,7 @@ bool is_struct_by_value(const Message& message, const Field& field) {
 }
 
 void settle_zero_values(const Message& message, json::Node object, json::Node old) {
+  if (&message == &kImageVolumeSource) default_image_volume(object, old);
   for (const json::Node value : object) {
     const bool nests = value.is_object() || value.is_array();
     if (!nests && !is_empty_text(value)) continue;

@@ -141,7 +141,17 @@ void make_selector(json::Node job) {
     label(labels, kUidLabel, uid);
     label(labels, kNameLabel, name);
   }
-  if (!spec["selector"]) spec.object("selector").object("matchLabels").set(kUidLabel, uid);
+  json::Tree tree;
+  const json::Node generated = tree.make_object();
+  for (const std::string_view key :
+       {std::string_view("controller-uid"), std::string_view(kUidLabel)})
+    generated.set(key, uid);
+  for (const std::string_view key : {std::string_view("job-name"), std::string_view(kNameLabel)})
+    generated.set(key, name);
+  // A selector that asks for other labels is refused as not generated.
+  const json::Node selector = spec.object("selector");
+  if (LabelSelector::from_object(selector).matches(generated))
+    selector.object("matchLabels").set(kUidLabel, uid);
 }
 
 void prepare(json::Node job, json::Node old) {

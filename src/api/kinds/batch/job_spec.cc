@@ -54,7 +54,7 @@ constexpr Message kPodFailurePolicy{"io.k8s.api.batch.v1.PodFailurePolicy",
 
 constexpr Field kSuccessPolicyRuleFields[] = {
     text("succeededIndexes", 1).about("Indexes that must succeed."),
-    int32("succeededCount", 2).must(positive).about("How many must succeed."),
+    int32("succeededCount", 2).must(not_negative).about("How many must succeed."),
 };
 constexpr Message kSuccessPolicyRule{"io.k8s.api.batch.v1.SuccessPolicyRule",
                                      kSuccessPolicyRuleFields};

@@ -246,6 +246,7 @@ void prepare(json::Node volume, json::Node old) {
   if (old) return;
   volume.remove("status");
   volume.object("status").set("phase", "Pending");
+  volume["status"].set("lastPhaseTransitionTime", volume["metadata"]["creationTimestamp"]);
 }
 
 // The members of the spec that Go embeds: one of them is the volume.

@@ -90,6 +90,16 @@ constexpr Column kColumns[] = {
     text_column("VolumeMode", mode_cell, true),
 };
 
+// api/persistentvolumeclaim EnforceDataSourceBackwardsCompatibility: other kinds than these two
+// count only in dataSourceRef.
+void drop_unknown_source(json::Node spec) {
+  const std::string_view kind = spec["dataSource"]["kind"].string();
+  const std::string_view group = spec["dataSource"]["apiGroup"].string();
+  const bool known = (kind == "PersistentVolumeClaim" && group.empty()) ||
+                     (kind == "VolumeSnapshot" && group == "snapshot.storage.k8s.io");
+  if (!known && !spec["dataSourceRef"]) spec.remove("dataSource");
+}
+
 // A claim without a data source has none in either form; with one, both forms say the same.
 void align_sources(json::Node spec) {
   const json::Node source = spec["dataSource"];
@@ -100,6 +110,8 @@ void align_sources(json::Node spec) {
 }
 
 void prepare(json::Node claim, json::Node old) {
+  if (!old["spec"]["dataSource"] && !old["spec"]["dataSourceRef"])
+    drop_unknown_source(claim["spec"]);
   align_sources(claim["spec"]);
   if (old) return;
   claim.remove("status");

@@ -28,7 +28,7 @@ constexpr Message kForNode{"io.k8s.api.discovery.v1.ForNode", kForNodeFields,
                            "ForNode names a node that should use an endpoint."};
 
 constexpr Field kForZoneFields[] = {
-    text("name", 1).required().about("Name of the zone."),
+    text("name", 1).listed().about("Name of the zone."),
 };
 constexpr Message kForZone{"io.k8s.api.discovery.v1.ForZone", kForZoneFields,
                            "ForZone names a zone that should use an endpoint."};

@@ -3,6 +3,7 @@
 #include "api/kinds/core/pod_template.h"
 #include "api/kinds/pod/pod_validation.h"
 #include "api/pod/pod_amounts.h"
+#include "api/pod/pull_policy.h"
 #include "api/quantity.h"
 
 namespace coracle::api {
@@ -20,7 +21,7 @@ bool is_latest(std::string_view image) {
 void default_container(json::Node container) {
   const std::string_view image = container["image"].string();
   if (container["imagePullPolicy"].string().empty() && !image.empty())
-    container.set("imagePullPolicy", is_latest(image) ? "Always" : "IfNotPresent");
+    container.set("imagePullPolicy", default_pull_policy(image));
 }
 
 void default_volume(json::Node volume) {
@@ -94,6 +95,10 @@ Sums sum_of(json::Node spec, std::string_view resource) {
 }
 
 }  // namespace
+
+std::string_view default_pull_policy(std::string_view image) {
+  return is_latest(image) ? "Always" : "IfNotPresent";
+}
 
 void default_pod(json::Node spec) {
   if (!spec.is_object()) return;

@@ -50,7 +50,7 @@ constexpr Message kCapacityRequestPolicy{"io.k8s.api.resource.v1.CapacityRequest
                                          kCapacityRequestPolicyFields};
 
 constexpr Field kDeviceCapacityFields[] = {
-    quantity("value", 1).required(),
+    quantity("value", 1).listed().otherwise("\"0\""),
     object("requestPolicy", 2, kCapacityRequestPolicy).must(not_yet),
 };
 constexpr Message kDeviceCapacity{"io.k8s.api.resource.v1.DeviceCapacity", kDeviceCapacityFields};
