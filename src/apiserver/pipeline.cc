@@ -9,11 +9,11 @@
 #include "api/monitoring/component_status.h"
 #include "api/schema/errors.h"
 #include "api/schema/processing.h"
-#include "api/schema/zero_values.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/admission_policies.h"
-#include "apiserver/admission/admission_variables.h"
+#include "apiserver/admission/connect_options.h"
 #include "apiserver/admission/quotas.h"
+#include "apiserver/admission/reviewed_object.h"
 #include "apiserver/admission/webhooks.h"
 #include "apiserver/auth/authenticator.h"
 #include "apiserver/auth/authorizer.h"
@@ -93,15 +93,6 @@ Result<Next> check_stage(Parts&, Exchange& exchange) {
   return Next::kGoOn;
 }
 
-// Streams into Pods are no writes, but webhooks may refuse them.
-Result<Next> connect_stage(Parts& parts, Exchange& exchange) {
-  Request& request = exchange.request;
-  if (request.kind == nullptr || !request.connects()) return Next::kGoOn;
-  request.body = stream_options(request);
-  TRY(parts.policies.judge(parts, request));
-  return parts.webhooks.connect(parts, exchange);
-}
-
 Result<Next> read_object(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (const std::string& wanted = request.options.resource_version; !wanted.empty()) {
@@ -139,13 +130,13 @@ Result<Next> read_stage(Parts& parts, Exchange& exchange) {
     return Next::kDone;
   }
   if (request.target == Target::kPage) return parts.pages.answer(exchange);
-  if (request.target == Target::kProxy) return proxy(parts, exchange);
-  if (request.target == Target::kReview) return Next::kGoOn;
+  if (request.target == Target::kProxy || request.target == Target::kReview) return Next::kGoOn;
   if (request.kind == &api::kComponentStatus) return answer_component_statuses(parts, exchange);
   if (request.target == Target::kUsage) return answer_usage(parts, exchange);
   const Subresource& row = subresource_row(request.subresource);
   if (request.subresource != api::Subresource::kNone) {
     TRY(check_subresource_verb(request));
+    if (request.connects()) return Next::kGoOn;
     if (request.verb == Verb::kGet && row.read != nullptr) return row.read(parts, exchange);
   }
   switch (request.verb) {
@@ -168,6 +159,7 @@ Result<Next> read_stage(Parts& parts, Exchange& exchange) {
 }
 
 bool deletes(const Request& request) {
+  if (request.target == Target::kProxy) return false;
   return request.verb == Verb::kDelete || request.verb == Verb::kDeleteCollection ||
          request.evicting;
 }
@@ -181,7 +173,9 @@ bool writes_object(const Request& request) {
 Result<Next> decode_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   request.object = {};
+  request.sent = {};
   request.old = {};
+  request.evicting = false;
   request.stored = {};
   request.about.reset();
   start_warnings(request);
@@ -189,12 +183,16 @@ Result<Next> decode_stage(Parts& parts, Exchange& exchange) {
   request.patched = false;
   request.hearers.clear();
   request.claims.clear();
-  if (request.target == Target::kReview) {
+  const Subresource& row = subresource_row(request.subresource);
+  if (request.connects()) {
+    decode_connect_options(request);
+  } else if (request.target == Target::kReview) {
     TRY(decode_review(request));
-  } else if (request.verb == Verb::kDelete || request.verb == Verb::kDeleteCollection) {
+  } else if (deletes(request)) {
     TRY(decode_delete(parts, request));
   } else {
-    TRY(subresource_row(request.subresource).decode(parts, request));
+    TRY(row.decode(parts, request));
+    if (row.narrow != nullptr) row.narrow(request);
   }
   return Next::kGoOn;
 }
@@ -205,17 +203,14 @@ Result<Next> admit_stage(Parts& parts, Exchange& exchange) {
   if (deletes(request) && request.verb != Verb::kDeleteCollection) {
     TRY(admit_delete(parts, request));
     TRY(load_stored(parts, request));
-    TRY(parts.policies.judge(parts, request));
   }
   return Next::kGoOn;
 }
 
-// What a write through /status carries along had its defaults when it was written; so had a Pod
-// that gets its node.
+// What a write through /status carries along had its defaults when it was written.
 Result<Next> default_stage(Parts&, Exchange& exchange) {
   Request& request = exchange.request;
-  if (!writes_object(request) || request.subresource == api::Subresource::kBinding)
-    return Next::kGoOn;
+  if (!writes_object(request)) return Next::kGoOn;
   const api::Kind& kind = *request.kind;
   const api::Field* status = kind.is_custom ? nullptr : kind.message->find("status");
   if (status == nullptr || !request.writes_status()) {
@@ -227,24 +222,24 @@ Result<Next> default_stage(Parts&, Exchange& exchange) {
   return Next::kGoOn;
 }
 
-// Coracle's components copy stored templates, which must stay as they are, and compare what they
-// wrote with what is stored.
 Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
-  if (!writes_object(request)) return Next::kGoOn;
-  if ((request.applied || !request.http.path.empty()) && request.user.node().empty())
-    api::settle_zero_values(*request.kind->message, request.object, request.old);
-  track_update(parts, request);
+  if (writes_object(request)) {
+    settle_zero_values(request, request.object);
+    track_update(parts, request);
+  } else if (request.verb == Verb::kCreate && !request.connects() && has_reviewers(parts)) {
+    track_body(parts, request, reviewed_type(request, requested_resource(request)));
+  }
   return Next::kGoOn;
 }
 
 bool is_judged(const Request& request) {
-  return request.target == Target::kObjects && request.verb != Verb::kDeleteCollection;
+  return request.verb != Verb::kDeleteCollection;
 }
 
 Result<Next> mutate_stage(Parts& parts, Exchange& exchange) {
   if (!is_judged(exchange.request)) return Next::kGoOn;
-  if (writes_object(exchange.request)) TRY(parts.policies.mutate(parts, exchange.request, false));
+  if (!deletes(exchange.request)) TRY(parts.policies.mutate(parts, exchange.request, false));
   return parts.webhooks.mutate(parts, exchange);
 }
 
@@ -252,17 +247,21 @@ Result<Next> mutate_stage(Parts& parts, Exchange& exchange) {
 // webhooks that want to are asked about the changes, once, in the order of the first time.
 Result<Next> repeat_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
-  if (!writes_object(request) || !request.patched) return Next::kGoOn;
-  const std::string before = api::normal_text(*request.kind, request.object);
-  TRY(admit(parts, request));
+  if (!request.patched) return Next::kGoOn;
+  json::Tree trees[2];
+  const json::Node before = reviewed_object(request, true, trees[0]);
+  if (writes_object(request)) TRY(admit(parts, request));
   TRY(parts.policies.mutate(parts, request, true));
-  if (api::normal_text(*request.kind, request.object) != before) outdate(request);
+  if (!json::equal(reviewed_object(request, true, trees[1]), before)) outdate(request);
   return parts.webhooks.repeat(parts, exchange);
 }
 
 Result<Next> prepare_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
+  if (const auto check = subresource_row(request.subresource).check_body; check != nullptr)
+    TRY(check(parts, request));
   if (!writes_object(request)) return Next::kGoOn;
+  if (request.patched && is_reviewed_as_sent(request)) TRY(admit(parts, request));
   if (request.creating()) identify_created(parts, request);
   if (request.kind == &api::kSecret) TRY(admit_account_secret(parts, request));  // needs the uid
   if (request.kind->prepare != nullptr && !request.writes_status()) {
@@ -314,8 +313,6 @@ Result<Next> validate_stage(Parts& parts, Exchange& exchange) {
     TRY(api::validate_create(kind, request.object));
   } else if (const auto rules = subresource_row(request.subresource).validate; rules != nullptr) {
     TRY(rules(request));
-  } else if (request.subresource == api::Subresource::kBinding) {
-    // Sets what no update may change (spec.nodeName); decode_binding has checked it.
   } else if (request.writes_status()) {
     TRY(api::validate_status_update(kind, request.object, request.old));
   } else {
@@ -327,12 +324,12 @@ Result<Next> validate_stage(Parts& parts, Exchange& exchange) {
   const bool stays = request.subresource == api::Subresource::kNone && !completes_deletion(request);
   if (&kind == &api::kService && stays)
     TRY(parts.addresses.fill(request.object, request.old, request.claims));
-  TRY(parts.policies.judge(parts, request));
   return Next::kGoOn;
 }
 
 Result<Next> judge_stage(Parts& parts, Exchange& exchange) {
   if (!is_judged(exchange.request)) return Next::kGoOn;
+  TRY(parts.policies.judge(parts, exchange.request));
   return parts.policies.judge_converted(parts, exchange);
 }
 
@@ -342,12 +339,16 @@ Result<Next> review_stage(Parts& parts, Exchange& exchange) {
 }
 
 Result<Next> accept_stage(Parts& parts, Exchange& exchange) {
-  if (writes_object(exchange.request)) TRY(admit_whole(parts, exchange.request));
+  Request& request = exchange.request;
+  if (const auto use = subresource_row(request.subresource).use_body; use != nullptr)
+    TRY(use(parts, request));
+  if (writes_object(request)) TRY(admit_whole(parts, request));
   return Next::kGoOn;
 }
 
 Result<Next> plan_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
+  if (request.target == Target::kProxy) return proxy(parts, exchange);
   if (request.target == Target::kReview) return answer_review(parts, exchange);
   if (request.verb == Verb::kDeleteCollection) return delete_collection(parts, exchange);
   if (const auto act = subresource_row(request.subresource).act; act != nullptr) {
@@ -363,29 +364,17 @@ struct Stage {
   Result<Next> (*run)(Parts& parts, Exchange& exchange);
 };
 constexpr Stage kStages[] = {
-    {"route", route_stage},
-    {"authenticate", authenticate_stage},
-    {"authorize", authorize_stage},
-    {"confirm", confirm_stage},
-    {"check", check_stage},
-    {"connect", connect_stage},
-    {"recall", recall},
-    {"read", read_stage},
-    {"owners", translate_owners},
-    {"decode", decode_stage},
-    {"default", default_stage},
-    {"track", track_stage},
-    {"admit", admit_stage},
-    {"mutate", mutate_stage},
-    {"repeat", repeat_stage},
-    {"prepare", prepare_stage},
-    {"validate", validate_stage},
-    {"judge", judge_stage},
-    {"review", review_stage},
-    {"accept", accept_stage},
-    {"plan", plan_stage},
-    {"convert", convert_written},
-    {"propose", propose},
+    {"route", route_stage},         {"authenticate", authenticate_stage},
+    {"authorize", authorize_stage}, {"confirm", confirm_stage},
+    {"check", check_stage},         {"recall", recall},
+    {"read", read_stage},           {"owners", translate_owners},
+    {"decode", decode_stage},       {"default", default_stage},
+    {"track", track_stage},         {"admit", admit_stage},
+    {"mutate", mutate_stage},       {"repeat", repeat_stage},
+    {"prepare", prepare_stage},     {"validate", validate_stage},
+    {"judge", judge_stage},         {"review", review_stage},
+    {"accept", accept_stage},       {"plan", plan_stage},
+    {"convert", convert_written},   {"propose", propose},
 };
 
 consteval size_t stage(std::string_view name) {

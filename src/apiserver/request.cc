@@ -17,6 +17,15 @@ bool User::in(std::string_view group) const {
   return std::ranges::find(groups, group) != groups.end();
 }
 
+std::vector<std::pair<std::string, std::string>> User::all_extra() const {
+  std::vector<std::pair<std::string, std::string>> all = extra;
+  if (certificate) {
+    all.emplace_back("authentication.kubernetes.io/credential-id",
+                     "X509SHA256=" + hex({certificate->data(), certificate->size()}));
+  }
+  return all;
+}
+
 std::string_view User::node() const {
   constexpr std::string_view kPrefix = "system:node:";
   const std::string_view text = name;

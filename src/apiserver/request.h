@@ -3,6 +3,7 @@
 // the pipeline fills in what the next ones read; nothing in it outlives the answer.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -41,7 +42,10 @@ struct User {
   std::string uid;
   std::vector<std::string> groups;
   std::vector<std::pair<std::string, std::string>> extra;
+  std::optional<std::array<char, 32>> certificate = {};  // its SHA-256, if the user has shown one
 
+  // `extra` and the credential-id of the certificate, which few requests need as text.
+  std::vector<std::pair<std::string, std::string>> all_extra() const;
   bool in(std::string_view group) const;
   std::string_view node() const;  // of "system:node:<name>" in system:nodes; else empty
 };
@@ -139,6 +143,7 @@ struct Request {
   json::Node body;  // patch, options or the body of a subresource
   json::Tree object_tree;
   json::Node object;  // the object to be written
+  json::Node sent;    // in object_tree, for mutating admission (admission/reviewed_object.h)
   json::Tree old_tree;
   json::Node old;  // the stored one; a null Node when one is created
   api::ObjectRef stored;
@@ -151,7 +156,8 @@ struct Request {
   bool for_leader = false;     // as in store::Proposal
   bool unconditional = false;  // no version was given: a lost race is run again
   bool generated_name = false;
-  bool evicting = false;  // an eviction: a delete by another name
+  bool evicting = false;       // an eviction: a delete by another name
+  bool of_collection = false;  // one delete of a deletecollection
   uint32_t attempts = 0;
   bool patched = false;  // by a policy or a webhook
   std::vector<Hearer> hearers;

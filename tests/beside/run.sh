@@ -8,7 +8,7 @@ BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/lib.sh"
 PROGRAMS=$("$TOP/tools/peers.sh" 1.34)
 if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
-  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers zero-values
+  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers zero-values admission
   require_root beside $(($# - 1))
   status=0
   basename -s .sh "${@:2}" | xargs -n 1 -P 4 "$0" "$1" | tee "$TOP/build/beside.log" || status=$?
@@ -38,14 +38,19 @@ if [ "$NS" = zero-values ]; then  # as many fields as possible
 else
   gates+=,DynamicResourceAllocation=false
 fi
+more=()
+if [ "$NS" = admission ]; then
+  gates+=,MutatingAdmissionPolicy=true
+  more=(--runtime-config admissionregistration.k8s.io/v1beta1=true)
+fi
 upstream etcd --data-dir /run/etcd
 upstream kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --secure-port 7443 --advertise-address 172.30.0.1 \
   --client-ca-file "$pki/ca.crt" --tls-cert-file "$pki/server.crt" --tls-private-key-file "$pki/server.key" --authorization-mode RBAC \
   --service-account-key-file "$pki/server.key" --service-account-signing-key-file "$pki/server.key" --service-account-issuer https://here \
-  --service-cluster-ip-range 10.43.0.0/16 "$gates"
+  --service-cluster-ip-range 10.43.0.0/16 "$gates" "${more[@]}"
 eventually 30 k --kubeconfig "$WORK/upstream.kubeconfig" get --raw /readyz
-if [ "$NS" = field-managers ]; then  # needs no controllers
-  python3 -B "$TOP/tests/beside/field_managers.py"
+if [ "$NS" = field-managers ] || [ "$NS" = admission ]; then  # need no controllers
+  python3 -B "$TOP/tests/beside/${NS/-/_}.py"
   exit
 fi
 if [ "$NS" = zero-values ]; then

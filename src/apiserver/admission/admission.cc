@@ -4,7 +4,6 @@
 #include <span>
 
 #include "api/cron.h"
-#include "api/schema/processing.h"
 #include "apiserver/admission/certificate_requests.h"
 #include "apiserver/admission/limit_ranger.h"
 #include "apiserver/admission/node_restriction.h"
@@ -186,44 +185,10 @@ Result<> run(std::span<const AdmissionRule> rules, Parts& parts, Request& reques
   return {};
 }
 
-// What neither webhooks nor policies decide: where the object is and what the server said about it.
-constexpr std::string_view kKept[] = {"name",
-                                      "namespace",
-                                      "uid",
-                                      "creationTimestamp",
-                                      "deletionTimestamp",
-                                      "deletionGracePeriodSeconds",
-                                      "generation",
-                                      "managedFields",
-                                      "resourceVersion"};
-
 }  // namespace
 
 Error internal_error(std::string_view why) {
   return fail(Code::kInternal, join({"Internal error occurred: ", why}));
-}
-
-Result<> take_patched(Request& request, json::Node patched, const api::Kind& as) {
-  if (!patched.is_object()) return internal_error("the result of the patch is not a JSON object");
-  const Result<std::vector<std::string>> unknown = api::check_fields(as, patched);
-  if (!unknown) return internal_error(unknown.error().message);
-  if (as.to_stored != nullptr) as.to_stored(patched, request.old);
-  const json::Node metadata = patched.object("metadata");
-  if (request.verb == Verb::kCreate && request.creating()) {  // no URL names it yet
-    request.object["metadata"].set("name", metadata["name"]);
-    request.name = metadata["name"].string();
-  }
-  for (const std::string_view name : kKept)
-    metadata.set(name, request.object["metadata"][name]);
-  if (request.writes_status()) {
-    request.object.set("status", patched["status"]);
-    request.object.set("metadata", metadata);
-  } else {
-    if (request.kind->has_status) patched.set("status", request.object["status"]);
-    request.object = request.object_tree.make_root(patched);
-  }
-  api::apply_defaults(*request.kind, request.object);
-  return {};
 }
 
 const Hearer* find_hearer(const Request& request, std::string_view name) {

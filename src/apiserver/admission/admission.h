@@ -14,9 +14,6 @@ Result<> admit_whole(Parts& parts, Request& request);
 // Deletes: namespaces that may not go, what a node may delete.
 Result<> admit_delete(Parts& parts, Request& request);
 
-// What a webhook or policy made of the object, in place of the one it was shown (of version `as`).
-Result<> take_patched(Request& request, json::Node patched, const api::Kind& as);
-
 // The object was changed: whoever wants to hear of it has to.
 void outdate(Request& request);
 const Hearer* find_hearer(const Request& request, std::string_view name);

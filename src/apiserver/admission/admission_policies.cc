@@ -11,8 +11,10 @@
 #include "api/kinds/checks.h"
 #include "api/selector.h"
 #include "apiserver/admission/admission.h"
+#include "apiserver/admission/admission_review.h"
 #include "apiserver/admission/admission_variables.h"
 #include "apiserver/admission/policy_rules.h"
+#include "apiserver/extension/conversion.h"
 #include "base/bytes.h"
 #include "json/merge.h"
 #include "json/writer.h"
@@ -25,17 +27,21 @@ class Scene {
   AdmissionVariables variables_;
 
  public:
-  Scene(Parts& parts,
-        const Request& request,
-        json::Node params,
-        Expressions& expressions,
-        const Seen* seen)
-      : variables_(parts, request, operation_judged(request), seen),
+  struct Subject {
+    Parts& parts;
+    Request& request;
+    const Inquiry& inquiry;
+    const Seen* seen;
+  };
+  Scene(const Subject& subject, json::Node params, Expressions& expressions)
+      : variables_(subject.parts, subject.request, subject.inquiry, subject.seen),
         evaluation(cel::kObjectCostMax, static_cast<api::AccessJudge*>(&variables_)),
         params_(params),
         expressions_(expressions) {
     variables_.bind(evaluation, params);
   }
+
+  json::Node object() const { return variables_.object(); }
 
   Result<bool> hold(json::Node conditions) {
     return variables_.hold(conditions, expressions_, params_);
@@ -112,6 +118,10 @@ class AdmissionPolicies::Judgement {
     if (!is_matched(parts_, request_, spec_["matchConstraints"]) ||
         (also && !is_matched(parts_, request_, also)))
       return;
+    inquiry_ = {
+        {}, operation_of(request_), version_matched(request_, spec_["matchConstraints"]), changes_};
+    if (inquiry_.as == nullptr) inquiry_.as = &requested_resource(request_);
+    if (changes_ && is_converted(*request_.kind, *inquiry_.as)) inquiry_.as = request_.kind;
     const json::Node ref = bound_["paramRef"];
     if (!spec_["paramKind"] || !ref) return evaluate({});
     const std::vector<api::ObjectRef> params = find_params(ref);
@@ -166,7 +176,7 @@ class AdmissionPolicies::Judgement {
   }
 
   void evaluate(json::Node params) {
-    Scene scene(parts_, request_, params, *expressions_, seen_);
+    Scene scene({parts_, request_, inquiry_, seen_}, params, *expressions_);
     const Result<bool> applies = scene.hold(spec_["matchConditions"]);
     if (!applies) return fail(applies.error().message);
     if (!*applies || (changes_ && !is_due(params))) return;
@@ -207,7 +217,7 @@ class AdmissionPolicies::Judgement {
   }
 
   void mutate(json::Node mutation, json::Node params) {
-    Scene scene(parts_, request_, params, *expressions_, nullptr);
+    Scene scene({parts_, request_, inquiry_, nullptr}, params, *expressions_);
     scene.define(spec_["variables"]);
     const bool patch = mutation["patchType"].string() == "JSONPatch";
     const std::string_view source =
@@ -216,13 +226,14 @@ class AdmissionPolicies::Judgement {
     if (made.failed()) return fail_expression(source, made);
     std::string text;
     cel::write_json(scene.evaluation, made, text);
-    if (const Result<> changed = change(patch, text); !changed) fail(changed.error().message);
+    if (const Result<> changed = change(scene.object(), patch, text); !changed)
+      fail(changed.error().message);
   }
 
-  Result<> change(bool patch, std::string_view text) {
+  Result<> change(json::Node shown, bool patch, std::string_view text) {
     json::Tree tree;
     json::Tree given;
-    const json::Node object = tree.make_root(request_.object);
+    const json::Node object = tree.make_root(shown);
     const json::Node changes = TRY(given.parse(text));
     if (patch) {
       Result<> done = json::json_patch(object, changes);
@@ -230,7 +241,7 @@ class AdmissionPolicies::Judgement {
       if (!done && done.error().message.ends_with("the test failed")) return {};
       TRY(std::move(done).with("JSON Patch"));
     } else {
-      const api::FieldType type = api::object_type(*request_.kind);
+      const api::FieldType type = reviewed_type(request_, *inquiry_.as);
       const std::string whole = api::list_atomics(type, changes);
       if (!whole.empty()) {
         return coracle::fail(Code::kInvalid,
@@ -242,9 +253,12 @@ class AdmissionPolicies::Judgement {
       TRY(api::fields_applied(arena, type, changes).with("error applying patch"));
       api::merge_applied(type, object, changes);
     }
-    if (json::equal(object, request_.object)) return {};
-    request_.patched = true;
-    return take_patched(request_, object, *request_.kind);
+    if (json::equal(object, shown)) return {};
+    // An object that cannot be taken fails the request, whatever the failurePolicy.
+    Result<bool> changed = take_patched(request_, {object, *inquiry_.as, patch});
+    if (!changed && !denied_) denied_ = std::move(changed).error();
+    if (changed && *changed) request_.patched = true;
+    return {};
   }
 
   void fail_expression(std::string_view source, const cel::Value& value) {
@@ -307,6 +321,7 @@ class AdmissionPolicies::Judgement {
   const Seen* const seen_;
   bool changes_ = false;  // the policy is a mutating one
   bool again_ = false;
+  Inquiry inquiry_;
   std::string_view policy_;
   std::string_view binding_;
   int64_t index_ = 0;  // of the validation at hand
@@ -350,10 +365,11 @@ AdmissionPolicies::Policies AdmissionPolicies::read(const api::Kind& policies,
 }
 
 Result<> AdmissionPolicies::apply(Parts& parts, Request& request, const Terms& terms) const {
+  if (terms.policies.empty() || request.target == Target::kReview) return {};
   // Nobody may lock themselves out.
-  const bool exempt = request.kind != nullptr && request.group == "admissionregistration.k8s.io" &&
-                      request.resource.find("admissionpolic") != std::string::npos;
-  if (terms.policies.empty() || exempt) return {};
+  if (request.group == "admissionregistration.k8s.io" &&
+      request.resource.find("admissionpolic") != std::string::npos)
+    return {};
   Judgement judgement(parts, request, terms.seen);
   for (const std::unique_ptr<Policy>& policy : terms.policies)
     judgement.run(*policy, terms.again);

@@ -23,6 +23,8 @@ class AdmissionPolicies final : api::Feed {
   AdmissionPolicies& operator=(const AdmissionPolicies&) = delete;
 
   void start();
+  bool any_mutates() const { return !mutating_.empty(); }
+  bool any_validates() const { return !validating_.empty(); }
   // Of a write the object is whole and valid; of a deletion what is stored is loaded.
   Result<> judge(Parts& parts, Request& request) const;
   // The same for those that know a custom resource in a version that a webhook has to make.

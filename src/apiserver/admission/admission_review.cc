@@ -5,8 +5,7 @@
 
 #include "api/discovery/resources.h"
 #include "api/schema/processing.h"
-#include "apiserver/format.h"
-#include "apiserver/resources/scale.h"
+#include "apiserver/rest/deletion.h"
 #include "base/bytes.h"
 #include "client/answer.h"
 #include "http/message.h"
@@ -14,8 +13,6 @@
 
 namespace coracle::apiserver {
 namespace {
-
-using Name = api::Subresource;
 
 bool deletes(const Inquiry& inquiry) {
   return inquiry.operation == "DELETE";
@@ -48,7 +45,7 @@ Triple kind_of(const Request& request, const api::Kind& as) {
 
 void write_coordinates(json::Writer& out, const Request& request, const api::Kind& as) {
   const std::string_view subresource = request.subresource_text;
-  const api::Kind& spoken = request.spoken();
+  const api::Kind& spoken = requested_resource(request);
   write_triple(out, "kind", "kind", kind_of(request, as));
   write_triple(out, "resource", "resource", {as.group, as.version, as.plural});
   if (!subresource.empty()) out.member("subResource", subresource);
@@ -71,18 +68,33 @@ void write_user(json::Writer& out, const User& user) {
   out.member("username", std::string_view(user.name));
   if (!user.uid.empty()) out.member("uid", std::string_view(user.uid));
   if (!user.groups.empty()) write_words(out, "groups", user.groups);
-  if (!user.extra.empty()) {
+  json::Tree tree;
+  const json::Node extra = tree.make_object();
+  for (const auto& [key, value] : user.all_extra())
+    extra.array(key).append(std::string_view(value));
+  if (extra.first()) {
     out.key("extra");
-    out.begin_object();
-    for (size_t at = 0; at < user.extra.size();) {  // equal keys stand side by side
-      const std::string& key = user.extra[at].first;
-      std::vector<std::string> values;
-      for (; at < user.extra.size() && user.extra[at].first == key; ++at)
-        values.push_back(user.extra[at].second);
-      write_words(out, key, values);
-    }
-    out.end_object();
+    out.raw(json::write(extra));
   }
+  out.end_object();
+}
+
+// With what upstream fills in before admission: a Pod's grace period, a Namespace's uid.
+void write_delete_options(json::Writer& out, const Request& request) {
+  DeleteOptions options = request.deletion;
+  if (request.kind == &api::kPod && !request.stored->deleting())
+    options.grace_seconds = pod_grace(options, request.old);
+  if (request.kind == &api::kNamespace && options.uid.empty()) options.uid = request.stored->uid();
+  if (options.orphan_dependents) out.member("orphanDependents", *options.orphan_dependents);
+  if (options.grace_seconds) out.member("gracePeriodSeconds", *options.grace_seconds);
+  if (!options.propagation.empty())
+    out.member("propagationPolicy", std::string_view(options.propagation));
+  if (options.uid.empty() && options.resource_version.empty()) return;
+  out.key("preconditions");
+  out.begin_object();
+  if (!options.uid.empty()) out.member("uid", std::string_view(options.uid));
+  if (!options.resource_version.empty())
+    out.member("resourceVersion", std::string_view(options.resource_version));
   out.end_object();
 }
 
@@ -102,66 +114,29 @@ void write_options(json::Writer& out, const Request& request, const Inquiry& inq
     out.member(name, std::string_view(value));
     break;
   }
-  if (deletes(inquiry) && request.deletion.orphan_dependents)
-    out.member("orphanDependents", *request.deletion.orphan_dependents);
-  if (deletes(inquiry) && request.deletion.grace_seconds)
-    out.member("gracePeriodSeconds", *request.deletion.grace_seconds);
-  if (deletes(inquiry) && !request.deletion.propagation.empty())
-    out.member("propagationPolicy", std::string_view(request.deletion.propagation));
+  if (deletes(inquiry)) write_delete_options(out, request);
   out.end_object();
-}
-
-std::string old_object(Parts& parts, const Request& request, const Inquiry& inquiry) {
-  if (!request.stored || inquiry.operation == "CREATE" || inquiry.operation == "CONNECT") return {};
-  if (!inquiry.old.empty()) return inquiry.old;
-  if (request.subresource == Name::kScale) return show_scale(parts, request, request.stored).text;
-  std::string text;
-  append_object(text, {inquiry.as, request.stored->text(), request.stored->version()});
-  return text;
 }
 
 }  // namespace
 
-bool carries_object(const Request& request) {
-  switch (request.subresource) {
-    case Name::kScale:
-    case Name::kBinding:
-    case Name::kEviction:
-    case Name::kToken:
-    case Name::kExec:
-    case Name::kAttach:
-    case Name::kPortForward:
-      return false;
-    default:
-      return request.target == Target::kObjects;
-  }
-}
-
 std::string_view operation_of(const Request& request) {
+  if (request.connects()) return "CONNECT";
   if (request.verb == Verb::kDelete) return "DELETE";
   if (request.verb == Verb::kCreate || request.creating()) return "CREATE";
   return "UPDATE";
 }
 
-Result<std::string> object_of(Parts& parts, const Request& request, const Inquiry& inquiry) {
-  if (deletes(inquiry)) return std::string();
-  if (request.subresource != Name::kScale && !carries_object(request))
-    return json::write(request.body);
-  const uint64_t version = request.stored ? request.stored->version() : 0;
-  const std::string text = api::normal_text(*request.kind, request.object);
-  if (request.subresource == Name::kScale)
-    return show_scale(parts, request, TRY(api::make_object(*request.kind, text, version))).text;
-  std::string out;
-  append_object(out, {inquiry.as, text, version});
-  return out;
+std::string_view reviewed_name(const Request& request) {
+  return request.of_collection ? std::string_view() : request.name;
 }
 
 void write_attributes(json::Writer& out, const Request& request, const Inquiry& inquiry) {
   out.member("uid", std::string_view(inquiry.uid));
   write_coordinates(out, request, *inquiry.as);
-  if (!request.name.empty()) out.member("name", std::string_view(request.name));
+  if (const std::string_view name = reviewed_name(request); !name.empty()) out.member("name", name);
   // Upstream tells the name of a Namespace twice.
-  const bool is_namespace = request.kind == &api::kNamespace;
+  const bool is_namespace = request.kind == &api::kNamespace && !request.generated_name;
   const std::string& ns = is_namespace ? request.name : request.ns;
   if (!ns.empty()) out.member("namespace", std::string_view(ns));
   out.member("operation", inquiry.operation);
@@ -170,10 +145,7 @@ void write_attributes(json::Writer& out, const Request& request, const Inquiry& 
   write_options(out, request, inquiry);
 }
 
-std::string write_review(Parts& parts,
-                         const Request& request,
-                         const Inquiry& inquiry,
-                         std::string_view object) {
+std::string write_review(Request& request, const Inquiry& inquiry, std::string_view object) {
   std::string text;
   json::Writer out(text);
   out.begin_object();
@@ -182,7 +154,7 @@ std::string write_review(Parts& parts,
   out.key("request");
   out.begin_object();
   write_attributes(out, request, inquiry);
-  const std::string old = old_object(parts, request, inquiry);
+  const std::string old = old_object_of(request, inquiry);
   out.key("object");
   out.raw(object.empty() ? "null" : object);
   out.key("oldObject");

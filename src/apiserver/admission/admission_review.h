@@ -5,31 +5,20 @@
 #include <string>
 #include <string_view>
 
+#include "apiserver/admission/reviewed_object.h"
 #include "apiserver/exchange.h"
 #include "apiserver/extension/outbound.h"
 #include "json/writer.h"
 
 namespace coracle::apiserver {
 
-struct Inquiry {
-  std::string uid;
-  std::string_view operation;     // CREATE, UPDATE, DELETE, CONNECT
-  const api::Kind* as = nullptr;  // the version of the resource that the webhook knows
-  std::string old = {};           // what is stored, in that version, if it had to be converted
-};
+std::string_view operation_of(const Request& request);  // CREATE, UPDATE, DELETE, CONNECT
+// The name that admission sees: none for the objects of a deletecollection.
+std::string_view reviewed_name(const Request& request);
 
-// Whether it is about the object itself, not a body of its own, as some subresources have.
-bool carries_object(const Request& request);
-std::string_view operation_of(const Request& request);
-
-// The object to be written, as the webhook sees it; empty for a deletion.
-Result<std::string> object_of(Parts& parts, const Request& request, const Inquiry& inquiry);
 // The members of an AdmissionRequest but for its objects. Policies see the same as `request`.
 void write_attributes(json::Writer& out, const Request& request, const Inquiry& inquiry);
-std::string write_review(Parts& parts,
-                         const Request& request,
-                         const Inquiry& inquiry,
-                         std::string_view object);
+std::string write_review(Request& request, const Inquiry& inquiry, std::string_view object);
 
 struct Verdict {
   json::Node response;  // of the tree that was given

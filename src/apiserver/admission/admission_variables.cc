@@ -4,74 +4,49 @@
 #include "api/crd/rules.h"
 #include "apiserver/admission/admission_review.h"
 #include "apiserver/auth/authorizer.h"
-#include "apiserver/resources/scale.h"
+#include "apiserver/extension/conversion.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
-json::Node stream_options(Request& request) {
-  using Name = api::Subresource;
-  const std::string_view kind = request.target == Target::kProxy       ? "ProxyOptions"
-                                : request.subresource == Name::kExec   ? "ExecOptions"
-                                : request.subresource == Name::kAttach ? "AttachOptions"
-                                                                       : "PortForwardOptions";
-  const json::Node options = request.body_tree.make_object();
-  options.set("kind", std::string_view(join({request.kind->name, kind})));
-  options.set("apiVersion", "v1");
-  if (request.target == Target::kProxy) return options;  // the query is for who is behind it
-  for (const auto& [name, value] : http::parse_query(request.http.query)) {
-    if (name == "command") {
-      options.array(name).append(std::string_view(value));
-    } else if (name == "ports") {
-      options.array(name).append(static_cast<int64_t>(parse_unsigned(value).value_or(0)));
-    } else if (name == "container") {
-      options.set(name, std::string_view(value));
-    } else {
-      options.set(name, value == "true" || value == "1");
-    }
-  }
-  return options;
-}
-
-std::string_view operation_judged(const Request& request) {
-  if (request.connects()) return "CONNECT";
-  return operation_of(request);
-}
 
 AdmissionVariables::AdmissionVariables(Parts& parts,
-                                       const Request& request,
-                                       std::string_view operation,
+                                       Request& request,
+                                       Inquiry inquiry,
                                        const Seen* seen)
     : parts_(parts),
-      request_(request),
-      object_(request.object),
-      old_(request.old) {
-  const Inquiry inquiry{{}, operation, seen == nullptr ? &request.spoken() : seen->kind};
+      request_(request) {
+  const bool whole = carries_object(request);
+  if (seen == nullptr && whole && is_converted(*request.kind, *inquiry.as))
+    inquiry.as = request.kind;  // only a conversion webhook could make the other version
   std::string text;
   json::Writer out(text);
   out.begin_object();
   write_attributes(out, request, inquiry);
+  for (const char* name : {"object", "oldObject"}) {  // they are variables of their own
+    out.key(name);
+    out.null();
+  }
   out.end_object();
   static_cast<void>(tree_.parse(text));
-  if (request.subresource == api::Subresource::kScale) {
-    const Result<std::string> scale = object_of(parts, request, inquiry);
-    if (scale && object_tree_.parse(*scale)) object_ = object_tree_.root();
-    if (old_tree_.parse(show_scale(parts, request, request.stored).text)) old_ = old_tree_.root();
-  } else if (!carries_object(request)) {  // options of a stream, an Eviction, a Binding
-    object_ = request.body;
-    old_ = {};
-  }
-  if (operation == "DELETE") {
-    object_ = {};
-    if (request.stored) old_ = request.stored->parse(old_tree_);
-  }
   if (seen != nullptr) {
     object_ = seen->object;
     old_ = seen->old;
+  } else if (whole && inquiry.as == request.kind) {
+    object_ = reviewed_object(request, inquiry.mutating, object_tree_);
+    old_ = request.old;
+  } else {
+    if (object_tree_.parse(object_of(request, inquiry))) object_ = object_tree_.root();
+    if (old_tree_.parse(old_object_of(request, inquiry))) old_ = old_tree_.root();
   }
-  const bool itself = request.kind == &api::kNamespace;
-  if (itself || request.ns.empty()) return;
-  if (const api::ObjectRef ns = parts.store.get(api::kNamespace, {}, request.ns); ns)
-    ns->parse(namespace_tree_);
+  if (request.kind == &api::kNamespace || request.ns.empty()) return;
+  const api::ObjectRef ns = parts.store.get(api::kNamespace, {}, request.ns);
+  if (!ns) return;
+  // apiserver pkg/admission/plugin/cel CreateNamespaceObject
+  const json::Node shown = ns->parse(namespace_tree_);
+  for (const char* name : {"kind", "apiVersion"})
+    shown.remove(name);
+  for (const char* name : {"managedFields", "ownerReferences"})
+    shown["metadata"].remove(name);
 }
 
 void AdmissionVariables::bind(cel::Evaluation& evaluation, json::Node params) const {
@@ -82,7 +57,7 @@ void AdmissionVariables::bind(cel::Evaluation& evaluation, json::Node params) co
   evaluation.bind("namespaceObject", evaluation.read(namespace_tree_.root()));
   evaluation.bind("params", evaluation.read(params));
   const Question asked = {std::string_view(),       request.group, request.resource,
-                          request.subresource_text, request.ns,    request.name};
+                          request.subresource_text, request.ns,    reviewed_name(request)};
   evaluation.bind("authorizer", api::authorizer_value(evaluation, asked));
 }
 

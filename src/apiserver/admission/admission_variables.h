@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "api/crd/admission_expressions.h"
+#include "apiserver/admission/reviewed_object.h"
 #include "apiserver/exchange.h"
 #include "cel/evaluation.h"
 
@@ -31,13 +32,11 @@ class Expressions {
 
 class AdmissionVariables final : public api::AccessJudge {
  public:
-  AdmissionVariables(Parts& parts,
-                     const Request& request,
-                     std::string_view operation,
-                     const Seen* seen = nullptr);
+  AdmissionVariables(Parts& parts, Request& request, Inquiry inquiry, const Seen* seen = nullptr);
   AdmissionVariables(const AdmissionVariables&) = delete;
   AdmissionVariables& operator=(const AdmissionVariables&) = delete;
 
+  json::Node object() const { return object_; }
   // `evaluation` must have been made with this as its context. `params` may be a null Node.
   void bind(cel::Evaluation& evaluation, json::Node params = {}) const;
   // Whether all matchConditions hold. One that is false outweighs one that fails.
@@ -55,10 +54,5 @@ class AdmissionVariables final : public api::AccessJudge {
   json::Node object_;
   json::Node old_;
 };
-
-std::string_view operation_judged(const Request& request);  // CREATE, UPDATE, DELETE, CONNECT
-
-// What the query of exec and its kin says, as their options: the object of CONNECT.
-json::Node stream_options(Request& request);
 
 }  // namespace coracle::apiserver

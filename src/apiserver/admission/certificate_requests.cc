@@ -34,7 +34,7 @@ void name_requestor(const User& user, json::Node spec) {
   if (!user.uid.empty()) spec.set("uid", std::string_view(user.uid));
   for (const std::string& group : user.groups)
     spec.array("groups").append(std::string_view(group));
-  for (const auto& [key, value] : user.extra)
+  for (const auto& [key, value] : user.all_extra())
     spec.object("extra").array(key).append(std::string_view(value));
 }
 
@@ -59,6 +59,7 @@ bool is_approved(const Parts& parts,
 Result<> settle_new(const Parts& parts, Request& request) {
   const json::Node spec = request.object.object("spec");
   name_requestor(request.user, spec);
+  request.object.remove("status");  // this runs again after a webhook's patch
   const auto pem = from_base64(spec["request"].string());
   const auto wanted = pki::read_signing_request(pem ? std::string_view(*pem) : std::string_view());
   if (!wanted) return {};  // validation says why

@@ -51,6 +51,10 @@ class AdmissionPolicies::Round final : public Pending, public Conversion::Taker 
     Seen seen{versions_.back()};
     if (request.object) seen.object = TRY(trees[0].parse(texts.front()));
     if (request.stored) seen.old = TRY(trees[1].parse(texts.back()));
+    for (const json::Node each : {seen.object, seen.old}) {
+      if (request.stored)
+        each["metadata"].set("resourceVersion", std::to_string(request.stored->version()));
+    }
     return policies_.apply(parts_, request, {policies_.validating_, false, &seen});
   }
 

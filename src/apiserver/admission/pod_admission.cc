@@ -219,8 +219,12 @@ Result<> admit_runtime_class(Parts& parts, Request& request) {
                              "] = ", given.string()}));
     selector.set(label.key(), label);
   }
-  for (const json::Node toleration : runtime["scheduling"]["tolerations"])
-    spec.array("tolerations").append(toleration);
+  for (const json::Node toleration : runtime["scheduling"]["tolerations"]) {
+    bool present = false;
+    for (const json::Node each : spec["tolerations"])
+      present = present || json::equal(each, toleration);
+    if (!present) spec.array("tolerations").append(toleration);
+  }
   return {};
 }
 

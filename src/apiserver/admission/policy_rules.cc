@@ -5,7 +5,6 @@
 #include "api/crd/custom_kinds.h"
 #include "api/selector.h"
 #include "apiserver/admission/admission_review.h"
-#include "apiserver/admission/admission_variables.h"
 #include "apiserver/extension/conversion.h"
 
 namespace coracle::apiserver {
@@ -37,7 +36,8 @@ bool names(json::Node rules,
   for (const json::Node rule : rules) {
     const std::string_view scope = rule["scope"].string("*");
     if (scope != "*" && (scope == "Namespaced") != kind.namespaced) continue;
-    if (rule["resourceNames"].size() > 0 && !lists(rule["resourceNames"], request.name)) continue;
+    if (rule["resourceNames"].size() > 0 && !lists(rule["resourceNames"], reviewed_name(request)))
+      continue;
     if (lists(rule["operations"], operation) && lists(rule["apiGroups"], kind.group) &&
         lists(rule["apiVersions"], kind.version) &&
         lists_resource(rule["resources"], kind.plural, request.subresource_text))
@@ -60,17 +60,20 @@ bool selects_namespace(Parts& parts, const Request& request, json::Node match) {
 bool selects_object(const Request& request, json::Node match) {
   const api::LabelSelector selector = api::LabelSelector::from_object(match["objectSelector"]);
   if (selector.empty()) return true;
+  if (request.connects()) return false;  // options have no labels
+  if (!carries_object(request)) {
+    const bool scales = request.subresource == api::Subresource::kScale;
+    return selector.matches(scales ? json::Node() : request.body["metadata"]["labels"]);
+  }
   for (const json::Node object : {request.object, request.old}) {
     if (object && selector.matches(object["metadata"]["labels"])) return true;
   }
-  json::Tree tree;
-  return !request.object && request.stored &&
-         selector.matches(request.stored->parse(tree)["metadata"]["labels"]);
+  return false;
 }
 
 bool names_any(json::Node match, std::string_view list, const Request& request) {
   const bool exact = match["matchPolicy"].string() == "Exact";
-  return version_named(match[list], request, operation_judged(request), exact) != nullptr;
+  return version_named(match[list], request, operation_of(request), exact) != nullptr;
 }
 
 }  // namespace
@@ -79,9 +82,9 @@ const api::Kind* version_named(json::Node rules,
                                const Request& request,
                                std::string_view operation,
                                bool exact) {
-  const api::Kind& spoken = request.spoken();
+  const api::Kind& spoken = requested_resource(request);
   if (names(rules, request, operation, spoken)) return &spoken;
-  if (exact) return nullptr;
+  if (exact || request.kind == nullptr || spoken.plural != request.kind->plural) return nullptr;
   if (names(rules, request, operation, *request.kind)) return request.kind;
   for (const api::Kind* twin : api::twin_kinds()) {
     if (twin->stored_as == request.kind && names(rules, request, operation, *twin)) return twin;
@@ -104,12 +107,15 @@ bool is_matched(Parts& parts, const Request& request, json::Node match) {
          !names_any(match, "excludeResourceRules", request) && is_selected(parts, request, match);
 }
 
+const api::Kind* version_matched(const Request& request, json::Node match) {
+  return version_named(match["resourceRules"], request, operation_of(request),
+                       match["matchPolicy"].string() == "Exact");
+}
+
 const api::Kind* version_to_make(const Request& request, json::Node spec) {
   if (request.kind == nullptr || !request.kind->is_custom || !carries_object(request))
     return nullptr;
-  const json::Node match = spec["matchConstraints"];
-  const api::Kind* as = version_named(match["resourceRules"], request, operation_judged(request),
-                                      match["matchPolicy"].string() == "Exact");
+  const api::Kind* as = version_matched(request, spec["matchConstraints"]);
   return as != nullptr && is_converted(*request.kind, *as) ? as : nullptr;
 }
 

@@ -17,6 +17,7 @@ bool is_selected(Parts& parts, const Request& request, json::Node match);
 
 // matchConstraints and matchResources of policies.
 bool is_matched(Parts& parts, const Request& request, json::Node match);
+const api::Kind* version_matched(const Request& request, json::Node match);  // null: none
 
 // The version of a custom resource that a policy names, if a webhook has to make it; else null.
 const api::Kind* version_to_make(const Request& request, json::Node spec);

@@ -11,6 +11,7 @@
 #include "apiserver/admission/policy_rules.h"
 #include "apiserver/auth/tokens.h"
 #include "apiserver/extension/conversion.h"
+#include "apiserver/extension/webhook_call.h"
 #include "apiserver/format.h"
 #include "apiserver/pipeline.h"
 #include "base/bytes.h"
@@ -27,6 +28,7 @@ class Webhooks::Round final : public Pending, public Conversion::Taker, Listener
         mutating_(terms.mutating),
         repeating_(terms.repeating) {
     inquiry_.operation = terms.operation;
+    inquiry_.mutating = terms.mutating;
   }
 
   // Asks the next one; false: there is none.
@@ -60,8 +62,9 @@ class Webhooks::Round final : public Pending, public Conversion::Taker, Listener
   Inquiry inquiry_;
   std::string url_;
   std::string sent_;  // the object as it was sent
-  std::unique_ptr<Outbound::Question> question_;
+  std::unique_ptr<WebhookCall> question_;
   std::unique_ptr<Conversion> conversion_;  // to the version it knows, or back
+  std::string version_;  // the resourceVersion of the object, which is not converted with it
   bool back_ = false;
 };
 
@@ -99,12 +102,13 @@ Result<bool> Webhooks::Round::advance() {
 
 // False: it does not want to hear of the request, or cannot be asked and does not matter.
 Result<bool> Webhooks::Round::ask() {
-  const Request& request = exchange_.request;
+  Request& request = exchange_.request;
+  inquiry_.old.clear();
   const bool exact = hook_["matchPolicy"].string() == "Exact";
   inquiry_.as = version_named(hook_["rules"], request, inquiry_.operation, exact);
   if (inquiry_.as == nullptr || !is_selected(parts_, request, hook_)) return false;
   if (const json::Node conditions = hook_["matchConditions"]; conditions.size() > 0) {
-    AdmissionVariables variables(parts_, request, inquiry_.operation);
+    AdmissionVariables variables(parts_, request, inquiry_);
     Expressions expressions;
     const Result<bool> hold = variables.hold(conditions, expressions);
     const bool matters = hook_["failurePolicy"].string() != "Ignore";
@@ -112,16 +116,19 @@ Result<bool> Webhooks::Round::ask() {
     if (!hold || !*hold) return false;
   }
   inquiry_.uid = make_uuid(parts_.random);
-  inquiry_.old.clear();
   back_ = false;
   if (carries_object(request) && is_converted(*request.kind, *inquiry_.as)) {
     Texts texts;
-    if (request.object) texts.push_back(api::normal_text(*request.kind, request.object));
+    json::Tree tree;
+    if (const json::Node object = reviewed_object(request, mutating_, tree); object) {
+      texts.push_back(api::normal_text(*request.kind, object));
+      version_ = object["metadata"]["resourceVersion"].string();
+    }
     if (request.stored) texts.emplace_back(request.stored->text());
     convert(std::move(texts), *inquiry_.as);
     return true;
   }
-  sent_ = TRY(object_of(parts_, request, inquiry_));
+  sent_ = object_of(request, inquiry_);
   return send();
 }
 
@@ -141,19 +148,21 @@ Result<bool> Webhooks::Round::take_converted(const Texts& texts) {
   if (back_) {
     json::Tree tree;
     const json::Node object = TRY(tree.parse(texts.front()));
+    if (!version_.empty()) object["metadata"].set("resourceVersion", version_);
     TRY(take_object(object, *request.kind));
     return advance();
   }
-  const uint64_t version = request.stored ? request.stored->version() : 0;
   sent_.clear();
-  if (request.object) append_object(sent_, {inquiry_.as, texts.front(), version});
-  if (request.stored) append_object(inquiry_.old, {inquiry_.as, texts.back(), version});
+  if (request.object)
+    append_object(sent_, {inquiry_.as, texts.front(), parse_unsigned(version_).value_or(0)});
+  if (request.stored)
+    append_object(inquiry_.old, {inquiry_.as, texts.back(), request.stored->version()});
   return TRY(send()) ? Result<bool>(true) : advance();
 }
 
 // False: it cannot be asked, and does not matter.
 Result<bool> Webhooks::Round::send() {
-  std::string review = write_review(parts_, exchange_.request, inquiry_, sent_);
+  std::string review = write_review(exchange_.request, inquiry_, sent_);
   HookCall call{hook_["clientConfig"],
                 std::clamp<int64_t>(hook_["timeoutSeconds"].integer(), 1, 30),
                 std::move(review),
@@ -215,8 +224,11 @@ Result<> Webhooks::Round::take(const Verdict& verdict) {
   // Libraries answer with an empty patch if there is nothing to change.
   const std::string_view changes = trim(verdict.patch);
   if (!changes.empty() && changes != "[]" && changes != "null") {
-    if (sent_.empty() || !carries_object(request))
-      return internal_error("only whole objects can be patched by webhooks");
+    if (sent_.empty()) {
+      return internal_error(
+          join({"admission webhook \"", hook_["name"].string(),
+                "\" attempted to modify the object, which is not supported for this operation"}));
+    }
     json::Tree object;
     json::Tree patch;
     const json::Node patched = TRY(object.parse(sent_));
@@ -224,8 +236,9 @@ Result<> Webhooks::Round::take(const Verdict& verdict) {
     if (!operations) return internal_error(operations.error().message);
     if (const Result<> done = json::json_patch(patched, *operations); !done)
       return internal_error(done.error().message);
-    if (is_converted(*request.kind, *inquiry_.as)) {
+    if (carries_object(request) && is_converted(*request.kind, *inquiry_.as)) {
       back_ = true;
+      version_ = patched["metadata"]["resourceVersion"].string();
       convert({api::normal_text(*inquiry_.as, patched)}, *request.kind);
       return {};
     }
@@ -238,9 +251,7 @@ Result<> Webhooks::Round::take(const Verdict& verdict) {
 // The webhook's object in place of the one it was sent.
 Result<> Webhooks::Round::take_object(json::Node patched, const api::Kind& as) {
   Request& request = exchange_.request;
-  const std::string before = api::normal_text(*request.kind, request.object);
-  TRY(take_patched(request, patched, as));
-  if (api::normal_text(*request.kind, request.object) != before) {
+  if (TRY(take_patched(request, {patched, as}))) {
     request.patched = true;
     outdate(request);
   }
@@ -273,10 +284,8 @@ void Webhooks::read(const api::Kind& kind) {
 
 Result<Next> Webhooks::begin(Parts& parts, Exchange& exchange, const Terms& terms) {
   // So that a broken webhook can always be repaired.
-  const api::Kind* kind = exchange.request.kind;
-  const bool exempt = kind == nullptr || kind == &api::kMutatingWebhookConfiguration ||
-                      kind == &api::kValidatingWebhookConfiguration;
-  if (terms.configurations.empty() || exempt) return Next::kGoOn;
+  if (terms.configurations.empty() || exchange.request.group == "admissionregistration.k8s.io")
+    return Next::kGoOn;
   auto round = std::make_unique<Round>(parts, exchange, terms);
   if (!TRY(round->advance())) return Next::kGoOn;
   exchange.pending = std::move(round);
@@ -284,7 +293,6 @@ Result<Next> Webhooks::begin(Parts& parts, Exchange& exchange, const Terms& term
 }
 
 Result<Next> Webhooks::mutate(Parts& parts, Exchange& exchange) {
-  if (exchange.request.connects()) return Next::kGoOn;  // a POST that starts a stream is no CREATE
   return begin(parts, exchange, {mutating_, operation_of(exchange.request), true});
 }
 
@@ -293,14 +301,7 @@ Result<Next> Webhooks::repeat(Parts& parts, Exchange& exchange) {
   return begin(parts, exchange, {mutating_, operation_of(exchange.request), true, true});
 }
 
-Result<Next> Webhooks::connect(Parts& parts, Exchange& exchange) {
-  Configurations all = mutating_;
-  all.insert(all.end(), validating_.begin(), validating_.end());
-  return begin(parts, exchange, {all, "CONNECT", true});
-}
-
 Result<Next> Webhooks::validate(Parts& parts, Exchange& exchange) {
-  if (exchange.request.connects()) return Next::kGoOn;
   return begin(parts, exchange, {validating_, operation_of(exchange.request), false});
 }
 

@@ -19,13 +19,13 @@ class Webhooks final : api::Feed {
   Webhooks& operator=(const Webhooks&) = delete;
 
   void start();
+  bool any_mutates() const { return !mutating_.empty(); }
+  bool any_validates() const { return !validating_.empty(); }
   // kDone: somebody is being asked, and the pipeline goes on by itself.
   Result<Next> mutate(Parts& parts, Exchange& exchange);
   // Once more those that want to hear of what was changed after them.
   Result<Next> repeat(Parts& parts, Exchange& exchange);
   Result<Next> validate(Parts& parts, Exchange& exchange);
-  // CONNECT: before a stream into a Pod begins. Webhooks of both kinds may refuse it.
-  Result<Next> connect(Parts& parts, Exchange& exchange);
 
  private:
   class Round;

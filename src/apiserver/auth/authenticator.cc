@@ -59,6 +59,7 @@ Result<> Authenticator::authenticate(Request& request) {
   if (peer.verified && !peer.common_name.empty()) {
     TRY(check_certificate(peer));
     user.name = peer.common_name;
+    user.certificate = peer.fingerprint;
     user.groups = peer.organizations;
     user.groups.emplace_back(kAuthenticated);
     return {};
@@ -74,6 +75,12 @@ Result<> Authenticator::authenticate(Request& request) {
   user.name = "system:anonymous";
   user.groups = {"system:unauthenticated"};
   return {};
+}
+
+std::string Authenticator::extra_key(std::string_view encoded) {
+  const auto pairs = http::parse_query(encoded);
+  const bool plain = pairs.size() != 1 || encoded.find_first_of("+&=") != std::string_view::npos;
+  return plain ? std::string(encoded) : pairs.front().first;
 }
 
 bool Authenticator::wants_impersonation(const Request& request) {
@@ -92,7 +99,7 @@ Result<> Authenticator::impersonate(Request& request) {
     if (header.name == "impersonate-uid") user.uid = header.value;
     constexpr std::string_view kExtra = "impersonate-extra-";
     if (header.name.starts_with(kExtra)) {
-      user.extra.emplace_back(header.name.substr(kExtra.size()), header.value);
+      user.extra.emplace_back(extra_key(header.name.substr(kExtra.size())), header.value);
     }
   }
   if (user.name.empty()) {

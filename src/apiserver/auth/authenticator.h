@@ -25,6 +25,7 @@ class Authenticator {
   // Applies Impersonate-* headers; the caller has checked that the user may.
   static bool wants_impersonation(const Request& request);
   static Result<> impersonate(Request& request);
+  static std::string extra_key(std::string_view encoded);  // of a header Impersonate-Extra-KEY
 
  private:
   Result<> check_certificate(const http::PeerIdentity& peer);

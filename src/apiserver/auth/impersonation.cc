@@ -30,6 +30,7 @@ Result<> impersonate(Parts& parts, Request& request) {
   for (const http::Header& header : request.http.headers) {
     if (!header.name.starts_with("impersonate-")) continue;
     Attributes asked;
+    std::string key;
     asked.verb = "impersonate";
     asked.name = header.value;
     const std::string_view value = header.value;
@@ -47,7 +48,8 @@ Result<> impersonate(Parts& parts, Request& request) {
       asked.group = "authentication.k8s.io";
       asked.resource = header.name == "impersonate-uid" ? "uids" : "userextras";
       if (header.name.starts_with(kExtra))
-        asked.subresource = std::string_view(header.name).substr(kExtra.size());
+        key = Authenticator::extra_key(header.name.substr(kExtra.size()));
+      asked.subresource = key;
     }
     if (!parts.authorizer.decide(request.user, asked).allowed)
       return may_not_impersonate(request, asked);

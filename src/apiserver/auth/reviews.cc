@@ -18,7 +18,7 @@ void write_user(json::Node into, const User& user) {
   if (!user.uid.empty()) into.set("uid", user.uid);
   for (const std::string& group : user.groups)
     into.array("groups").append(group);
-  for (const auto& [key, value] : user.extra)
+  for (const auto& [key, value] : user.all_extra())
     into.object("extra").array(key).append(value);
 }
 

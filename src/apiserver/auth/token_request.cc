@@ -54,6 +54,25 @@ Result<> read_bound(Parts& parts, const Request& request, json::Node reference, 
   return {};
 }
 
+void default_lifetime(json::Node body) {
+  const json::Node spec = body.object("spec");
+  if (!spec["expirationSeconds"]) spec.set("expirationSeconds", int64_t{kTokenSecondsDefault});
+}
+
+Result<> check_lifetime(int64_t wanted) {
+  api::Errors errors;
+  if (wanted < kTokenSecondsMin) {
+    errors.invalid("spec.expirationSeconds", wanted,
+                   "may not specify a duration less than 10 minutes");
+  }
+  if (wanted > kTokenSecondsMax) {
+    errors.invalid("spec.expirationSeconds", wanted,
+                   "may not specify a duration larger than 2^32 seconds");
+  }
+  if (errors.empty()) return {};
+  return errors.to_error("TokenRequest.authentication.k8s.io", "");
+}
+
 Result<TokenTerms> read_terms(Parts& parts, const Request& request) {
   const json::Node spec = request.body["spec"];
   TokenTerms terms;
@@ -64,18 +83,7 @@ Result<TokenTerms> read_terms(Parts& parts, const Request& request) {
     terms.audiences.emplace_back(audience.string());
   }
   if (terms.audiences.size() > 16) return fail(Code::kBadRequest, "too many audiences");
-  const int64_t wanted = spec["expirationSeconds"].integer(kTokenSecondsDefault);
-  api::Errors errors;
-  if (wanted < kTokenSecondsMin) {
-    errors.invalid("spec.expirationSeconds", wanted,
-                   "may not specify a duration less than 10 minutes");
-  }
-  if (wanted > kTokenSecondsMax) {
-    errors.invalid("spec.expirationSeconds", wanted,
-                   "may not specify a duration larger than 2^32 seconds");
-  }
-  if (!errors.empty()) return errors.to_error("TokenRequest.authentication.k8s.io", "");
-  terms.seconds = wanted;
+  terms.seconds = spec["expirationSeconds"].integer();
   TRY(read_bound(parts, request, spec["boundObjectRef"], terms));
   return terms;
 }
@@ -84,13 +92,33 @@ Result<TokenTerms> read_terms(Parts& parts, const Request& request) {
 
 Result<> decode_token_request(Parts&, Request& request) {
   TRY(accept_json(request));
-  return decode_body(request, {"authentication.k8s.io/v1", "TokenRequest", false});
+  TRY(decode_body(request, {"authentication.k8s.io/v1", "TokenRequest", false}));
+  if (!request.body) {
+    request.body = request.body_tree.make_object();
+    request.body.set("kind", "TokenRequest");
+    request.body.set("apiVersion", "authentication.k8s.io/v1");
+  }
+  default_lifetime(request.body);
+  return {};
+}
+
+// registry/core/serviceaccount/storage/token.go
+Result<> check_token_request(Parts& parts, Request& request) {
+  TRY(load_stored(parts, request));
+  TRY(admit_node_token(parts, request, request.body));
+  default_lifetime(request.body);  // a patch may have removed it
+  const json::Node spec = request.body["spec"];
+  if (spec["audiences"].size() == 0) spec.array("audiences").append(kIssuer);
+  const json::Node metadata = request.body.object("metadata");
+  metadata.set("name", request.name);
+  metadata.set("uid", request.stored->uid());
+  metadata.set("creationTimestamp", rfc3339(parts.clock.wall()));
+  request.body.remove("status");
+  return check_lifetime(spec["expirationSeconds"].integer());
 }
 
 Result<Next> answer_token_request(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
-  TRY(load_stored(parts, request));
-  TRY(admit_node_token(parts, request, request.body));
   const TokenTerms terms = TRY(read_terms(parts, request));
   json::Tree tree;
   const json::Node answer = tree.make_object();
@@ -103,7 +131,6 @@ Result<Next> answer_token_request(Parts& parts, Exchange& exchange) {
   const json::Node spec = answer.object("spec");
   for (const std::string& audience : terms.audiences)
     spec.array("audiences").append(audience);
-  if (terms.audiences.empty()) spec.array("audiences").append(kIssuer);
   spec.set("expirationSeconds", terms.seconds);
   if (const json::Node bound = request.body["spec"]["boundObjectRef"]; bound) {
     spec.set("boundObjectRef", bound);

@@ -7,6 +7,7 @@
 namespace coracle::apiserver {
 
 Result<> decode_token_request(Parts& parts, Request& request);
+Result<> check_token_request(Parts& parts, Request& request);
 Result<Next> answer_token_request(Parts& parts, Exchange& exchange);
 // Secrets of type kubernetes.io/service-account-token hold one that does not run out.
 Result<> admit_account_secret(Parts& parts, Request& request);

@@ -50,7 +50,7 @@ std::vector<http::Header> identity_of(const User& user) {
   if (!user.uid.empty()) headers.push_back({"x-remote-uid", user.uid});
   for (const std::string& group : user.groups)
     headers.push_back({"x-remote-group", group});
-  for (const auto& [key, value] : user.extra)
+  for (const auto& [key, value] : user.all_extra())
     headers.push_back({join({"x-remote-extra-", http::percent_encode(key)}), value});
   return headers;
 }

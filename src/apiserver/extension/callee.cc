@@ -32,10 +32,11 @@ std::optional<std::string> port_name(json::Node ports, std::string_view wanted) 
 // lately comes last: the Pods of a dead node stay ready until the node is given up.
 class Draw final : public api::Visitor {
  public:
-  Draw(Parts& parts, std::string port, std::string_view service)
+  Draw(Parts& parts, std::string port, const ServicePort& service)
       : parts_(parts),
         port_(std::move(port)),
-        service_(service) {}
+        service_(service.name),
+        except_(service.except) {}
 
   bool visit(const api::ObjectRef& object) override {
     if (object->text().find(service_) == std::string_view::npos) return true;
@@ -47,6 +48,7 @@ class Draw final : public api::Visitor {
 
   port::Endpoint chosen;
   std::string node;
+  size_t ready = 0;
 
  private:
   void take(json::Node slice) {
@@ -58,6 +60,8 @@ class Draw final : public api::Visitor {
     for (const json::Node each : slice["endpoints"]) {
       const std::string_view address = each["addresses"].at(0).string();
       if (!each["conditions"]["ready"].boolean(true) || !check_callable(address)) continue;
+      if (address == except_) continue;
+      ++ready;
       const int rank =
           (ip_family(address) == "IPv6" ? 0 : 2) + (parts_.outbound.failed_lately(address) ? 0 : 1);
       if (rank < best_rank_) continue;
@@ -71,6 +75,7 @@ class Draw final : public api::Visitor {
   Parts& parts_;
   const std::string port_;
   const std::string_view service_;
+  const std::string_view except_;
   uint64_t seen_ = 0;
   int best_rank_ = 0;
 };
@@ -98,11 +103,12 @@ Result<> find_backend(Parts& parts, const ServicePort& service, Callee& callee) 
       port_name(object->parse(tree)["spec"]["ports"], service.port);
   if (!port && !service.port.empty())
     return missing("no service port ", join({"\"", service.port, "\" found"}));
-  Draw draw(parts, port.value_or(""), service.name);
+  Draw draw(parts, port.value_or(""), service);
   parts.store.list(api::kEndpointSlice, service.ns, draw);
   if (draw.chosen.host.empty()) return missing("no endpoints available", {});
   callee.endpoint = std::move(draw.chosen);
   callee.node = std::move(draw.node);
+  callee.has_alternative = draw.ready > 1;
   return {};
 }
 

@@ -24,13 +24,15 @@ struct Callee {
   std::string authority_pem;  // whom to believe; empty: the cluster's CA and the system's
   bool proves = false;        // shows our own certificate
   std::shared_ptr<const http::TlsClientContext> tls = {};  // if all that is settled already
-  std::string node = {};  // where the endpoint is, if it is a Pod or a kubelet
+  std::string node = {};         // where the endpoint is, if it is a Pod or a kubelet
+  bool has_alternative = false;  // its Service has another ready endpoint
 };
 
 struct ServicePort {
   std::string_view ns;
   std::string_view name;
-  std::string_view port;  // a number or a name
+  std::string_view port;         // a number or a name
+  std::string_view except = {};  // an address that is not to be chosen
 };
 // One of the ready endpoints. 503 as upstream words it: no such port, no endpoints.
 Result<> find_backend(Parts& parts, const ServicePort& service, Callee& callee);

@@ -12,6 +12,7 @@
 
 #include "apiserver/exchange.h"
 #include "apiserver/extension/outbound.h"
+#include "apiserver/extension/webhook_call.h"
 
 namespace coracle::apiserver {
 
@@ -62,7 +63,7 @@ class Conversion final : Listener, port::TurnEnd {
   std::string uid_;          // of the review
   std::string_view review_;  // its apiVersion
   std::string url_;
-  std::unique_ptr<Outbound::Question> question_;
+  std::unique_ptr<WebhookCall> question_;
   Result<> outcome_;
 };
 

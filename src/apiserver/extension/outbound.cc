@@ -47,9 +47,19 @@ Result<std::unique_ptr<Outbound::Question>> Outbound::ask(Callee callee,
   return question;
 }
 
+Result<std::unique_ptr<Outbound::Question>> Outbound::ask_again(Callee callee,
+                                                                http::Request request,
+                                                                Duration patience,
+                                                                Listener& listener) {
+  auto question =
+      std::make_unique<Question>(*this, std::move(callee), std::move(request), patience, listener);
+  TRY(question->begin());
+  return question;
+}
+
 void Outbound::ask_next() {
   Question* next = waiting_.front();
-  if (next == nullptr) return;
+  if (next == nullptr || asking_ >= kQuestionsMax) return;
   next->unlink();
   --waiting_count_;
   if (const Result<> begun = next->begin(); !begun) next->end(begun.error().message);
@@ -135,8 +145,13 @@ bool Outbound::failed_lately(std::string_view address) const {
   return false;
 }
 
+void Outbound::forget_failure(const std::string& address) {
+  std::erase_if(failures_, [&address](const auto& each) { return each.first == address; });
+}
+
 void Outbound::note_failure(const std::string& address) {
   constexpr size_t kFailuresMax = 32;
+  forget_failure(address);
   if (failures_.size() == kFailuresMax) failures_.erase(failures_.begin());
   failures_.emplace_back(address, clock_.now());
 }
@@ -146,8 +161,7 @@ void Outbound::Question::end(std::string_view failure) {
   over_ = true;
   failure_ = failure;
   const std::string& host = callee_.endpoint.host;
-  std::erase_if(outbound_.failures_, [&host](const auto& each) { return each.first == host; });
-  if (!failure.empty()) outbound_.note_failure(host);
+  failure.empty() ? outbound_.forget_failure(host) : outbound_.note_failure(host);
   timer_->disarm();
   outbound_.clock_.at_turn_end(*this);
 }
@@ -155,29 +169,6 @@ void Outbound::Question::end(std::string_view failure) {
 void Outbound::Question::on_turn_end() {
   if (!failure_.empty()) return listener_.on_heard(fail(Code::kUnavailable, failure_));
   listener_.on_heard(std::move(heard_));
-}
-
-Result<std::unique_ptr<Outbound::Question>> ask_hook(Parts& parts,
-                                                     HookCall& call,
-                                                     Listener& listener) {
-  const json::Node service = call.client["service"];
-  const std::string port = std::to_string(service["port"].integer(443));
-  const std::string_view ns = service["namespace"].string();
-  const std::string_view name = service["name"].string();
-  http::Request question;
-  question.method = "POST";
-  question.query = join({"timeout=", std::to_string(call.timeout_s), "s"});
-  question.path = service["path"].string();
-  question.headers = {{"accept", "application/json"}, {"content-type", "application/json"}};
-  question.body = std::move(call.review);
-  call.url = service ? join({"https://", name, ".", ns, ".svc:", port, question.path})
-                     : std::string(call.client["url"].string());
-  call.url += join({"?", question.query});
-  Callee callee;
-  TRY(service ? find_service(parts, {ns, name, port}, callee)
-              : find_url(parts, call.client["url"].string(), callee));
-  callee.authority_pem = from_base64(call.client["caBundle"].string()).value_or("");
-  return parts.outbound.ask(callee, std::move(question), seconds(call.timeout_s), listener);
 }
 
 }  // namespace coracle::apiserver

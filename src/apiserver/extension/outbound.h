@@ -58,9 +58,15 @@ class Outbound final : port::TurnEnd {
                                         http::Request request,
                                         Duration patience,
                                         Listener& listener);
+  // Without waiting for a turn: only a Question that has had its turn is asked again, and once.
+  Result<std::unique_ptr<Question>> ask_again(Callee callee,
+                                              http::Request request,
+                                              Duration patience,
+                                              Listener& listener);
   void retire(std::unique_ptr<http::Client> client);  // also from inside its own events
   // Whether a call to this address got no answer within the last minute.
   bool failed_lately(std::string_view address) const;
+  void note_failure(const std::string& address);
 
  private:
   struct Line {
@@ -71,7 +77,7 @@ class Outbound final : port::TurnEnd {
   Result<Line> line_to(const Callee& callee);
   void give_back(Line line);
   void ask_next();
-  void note_failure(const std::string& address);
+  void forget_failure(const std::string& address);
 
   port::Clock& clock_;
   port::Random& random_;
@@ -100,6 +106,8 @@ class Outbound::Question final : public Link<Question>,
   Question(const Question&) = delete;
   Question& operator=(const Question&) = delete;
 
+  bool is_unanswered() const { return begun_ && !over_ && heard_.status == 0; }
+
  private:
   friend class Outbound;
   Result<> begin();
@@ -123,16 +131,5 @@ class Outbound::Question final : public Link<Question>,
   bool begun_ = false;
   bool over_ = false;
 };
-
-// A webhook as configurations and definitions name it.
-struct HookCall {
-  json::Node client;  // clientConfig
-  int64_t timeout_s = 10;
-  std::string review;
-  std::string url;  // told, as errors name it
-};
-Result<std::unique_ptr<Outbound::Question>> ask_hook(Parts& parts,
-                                                     HookCall& call,
-                                                     Listener& listener);
 
 }  // namespace coracle::apiserver

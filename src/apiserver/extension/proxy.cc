@@ -2,6 +2,7 @@
 #include "apiserver/extension/proxy.h"
 
 #include "api/ports.h"
+#include "apiserver/admission/connect_options.h"
 #include "apiserver/extension/forward.h"
 #include "base/bytes.h"
 #include "streams/relay.h"
@@ -81,11 +82,8 @@ Result<Next> proxy(Parts& parts, Exchange& exchange) {
       : request.kind == &api::kPod
           ? find_pod(parts, request, named, callee)
           : find_backend(parts, {request.ns, named.name, named.port}, callee));
-  const std::string_view path = request.http.path;
-  const std::string own = join({"/", request.resource, "/", request.name, "/proxy"});
-  const size_t end = path.find(own) + own.size();
-  forwarding.prefix = encode_path(path.substr(0, end));
-  forwarding.path = encode_path(path.substr(end));
+  forwarding.prefix = encode_path(proxy_prefix(request));
+  forwarding.path = encode_path(proxy_path(request));
   const std::string& method = request.http.method;
   const bool whole = !forwarding.path.empty();
   if (!whole) forwarding.path = "/";

@@ -2,31 +2,26 @@
 #include "apiserver/resources/pod_changes.h"
 
 #include "api/pod/pod_changes.h"
-#include "apiserver/rest/decode.h"
 
 namespace coracle::apiserver {
 namespace {
 
-// The Pod as stored; what the client sent is kept in `given`.
-Result<json::Node> start_over(Parts& parts, Request& request, json::Tree& given) {
-  TRY(decode_object(parts, request));
-  const json::Node spec = given.make_root(request.object["spec"]);
+// Goes back to the Pod as it is stored. Returns the spec that was sent, which stays in the tree.
+json::Node start_over(Request& request) {
+  const json::Node spec = request.object["spec"];
   request.object = request.object_tree.make_root(request.old);
   return spec;
 }
 
 }  // namespace
 
-Result<> decode_ephemeral_containers(Parts& parts, Request& request) {
-  json::Tree given;
-  const json::Node spec = TRY(start_over(parts, request, given));
+void narrow_to_ephemeral_containers(Request& request) {
+  const json::Node spec = start_over(request);
   request.object["spec"].set("ephemeralContainers", spec["ephemeralContainers"]);
-  return {};
 }
 
-Result<> decode_resize(Parts& parts, Request& request) {
-  json::Tree given;
-  const json::Node spec = TRY(start_over(parts, request, given));
+void narrow_to_resize(Request& request) {
+  const json::Node spec = start_over(request);
   for (const char* list : {"containers", "initContainers"}) {
     for (const json::Node container : request.object["spec"][list]) {
       for (const json::Node wanted : spec[list]) {
@@ -36,7 +31,6 @@ Result<> decode_resize(Parts& parts, Request& request) {
     }
   }
   request.object["spec"].set("resources", spec["resources"]);
-  return {};
 }
 
 Result<> validate_ephemeral_containers(const Request& request) {

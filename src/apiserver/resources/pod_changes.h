@@ -7,8 +7,8 @@
 
 namespace coracle::apiserver {
 
-Result<> decode_ephemeral_containers(Parts& parts, Request& request);
-Result<> decode_resize(Parts& parts, Request& request);
+void narrow_to_ephemeral_containers(Request& request);
+void narrow_to_resize(Request& request);
 Result<> validate_ephemeral_containers(const Request& request);
 Result<> validate_resize(const Request& request);
 

@@ -2,6 +2,7 @@
 #include "apiserver/resources/pod_stream.h"
 
 #include "api/pod/pod_streams.h"
+#include "apiserver/admission/connect_options.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/resources/pod_log.h"
 #include "apiserver/rest/decode.h"
@@ -32,7 +33,7 @@ class PodSession final : public Stream, streams::SessionOwner {
 
 // kubelet pkg/cri/streaming remotecommand NewOptions
 Result<api::PodCommand> checked_command(const Request& request) {
-  api::PodCommand command = streams::read_command(request.http.query);
+  api::PodCommand command = streams::read_command(stream_query(request));
   TRY(choose_container(request, command.container));
   const bool attaches = request.subresource == api::Subresource::kAttach;
   if (attaches) command.words.clear();
@@ -64,7 +65,8 @@ std::string target_at(const Request& request, std::string_view container) {
                                                                                 : "/exec/",
                              request.ns, "/", request.name});
   if (!forwards) target += join({"/", container});
-  return request.http.query.empty() ? target : join({target, "?", request.http.query});
+  const std::string query = stream_query(request);
+  return query.empty() ? target : join({target, "?", query});
 }
 
 Result<std::optional<streams::Agent>> remote_agent(Parts& parts, const Request& request) {
@@ -96,7 +98,7 @@ Result<Next> stream_pod(Parts& parts, Exchange& exchange) {
   const bool forwards = request.subresource == api::Subresource::kPortForward;
   api::PodCommand command;
   if (!forwards) command = TRY(checked_command(request));
-  const std::vector<uint16_t> ports = TRY(streams::read_ports(request.http.query));
+  const std::vector<uint16_t> ports = TRY(streams::read_ports(stream_query(request)));
   auto stream = std::make_unique<PodSession>(parts, exchange);
   if (const auto agent = TRY(remote_agent(parts, request))) {
     const streams::RelayPlace place{parts.clock, parts.agents->network_to(agent->node),

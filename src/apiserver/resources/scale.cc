@@ -7,6 +7,7 @@
 #include "api/schema/errors.h"
 #include "api/schema/processing.h"
 #include "api/selector.h"
+#include "apiserver/admission/reviewed_object.h"
 #include "apiserver/format.h"
 #include "apiserver/rest/decode.h"
 #include "apiserver/rest/managed_fields.h"
@@ -138,11 +139,37 @@ Result<> decode_scale(Parts& parts, Request& request) {
     TRY(decode_body(request, {"autoscaling/v1", "Scale"}));
     scale = request.body;
   }
+  request.object = request.object_tree.make_root(request.old);
+  if (has_mutators(parts)) request.sent = request.object_tree.detached(scale);
+  return set_scale(request, scale);
+}
+
+Result<> set_scale(Request& request, json::Node scale) {
   TRY(check_version(request, scale));
   const int64_t replicas = TRY(wanted_replicas(request, scale));
-  request.object = request.object_tree.make_root(request.old);
   set_at_path(request.object, request.kind->scale.spec_replicas, replicas);
   return {};
+}
+
+json::Node scale_of(const Request& request, json::Node object, json::Tree& tree) {
+  build_scale(tree.make_object(), *request.kind, object, request.stored->version());
+  return tree.root();
+}
+
+// apimachinery pkg/util/managedfields/scalehandler.go ToSubresource
+void show_scale_managers(const Request& request,
+                         std::vector<api::ManagedEntry> entries,
+                         json::Node scale) {
+  const api::FieldStep replicas{"f:replicas", {.member = true}};
+  const api::FieldStep spec{"f:spec", {&replicas, 1}};
+  for (api::ManagedEntry& entry : entries) {
+    const api::FieldSet* owned = &entry.fields;
+    for (const std::string_view step : split(request.kind->scale.spec_replicas, '.'))
+      owned = owned == nullptr ? nullptr : owned->find(join({"f:", step}));
+    entry.api_version = "autoscaling/v1";
+    entry.own(owned == nullptr ? api::FieldSet() : api::FieldSet{&spec, 1});
+  }
+  api::write_managed(scale.object("metadata"), std::move(entries));
 }
 
 Reply show_scale(Parts&, const Request& request, api::ObjectRef object) {

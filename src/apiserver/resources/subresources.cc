@@ -25,12 +25,16 @@ std::string resource_of(const Request& request, std::string_view subresource) {
   return join({qualified_resource(request.group, request.resource), "/", subresource});
 }
 
-// registry/core/pod/storage BindingREST.setPodHostAndAnnotations
 Result<> decode_binding(Parts& parts, Request& request) {
   TRY(decode_body(request, {"v1", "Binding"}));
   // POST bindings, the old form, names the Pod in the body alone.
+  if (request.name.empty()) request.name = std::string(request.body["metadata"]["name"].string());
+  copy_topology(parts, request.body["target"]["name"].string(), request.body);
+  return {};
+}
+
+Result<> check_binding(Parts& parts, Request& request) {
   const std::string_view named = request.body["metadata"]["name"].string();
-  if (request.name.empty()) request.name = std::string(named);
   if (!named.empty() && named != request.name) {
     return fail(Code::kBadRequest, "name in URL does not match name in Binding object");
   }
@@ -41,6 +45,12 @@ Result<> decode_binding(Parts& parts, Request& request) {
     errors.required("target.name");
     return errors.to_error("Binding", request.name);
   }
+  if (request.patched) copy_topology(parts, node, request.body);
+  return {};
+}
+
+// registry/core/pod/storage BindingREST.setPodNodeAndMetadata
+Result<> bind_pod(Parts& parts, Request& request) {
   TRY(load_stored(parts, request));
   const std::string resource = resource_of(request, "binding");
   if (request.stored->deleting()) {
@@ -65,28 +75,37 @@ Result<> decode_binding(Parts& parts, Request& request) {
                           ", UID in object meta: ", request.stored->uid()}));
   }
   request.object = request.object_tree.make_root(request.old);
-  request.object["spec"].set("nodeName", node);
-  for (const json::Node note : request.body["metadata"]["annotations"]) {
-    request.object["metadata"].object("annotations").set(note.key(), note);
+  request.object["spec"].set("nodeName", request.body["target"]["name"]);
+  for (const std::string_view map : {"annotations", "labels"}) {
+    for (const json::Node each : request.body["metadata"][map])
+      request.object["metadata"].object(map).set(each.key(), each);
   }
-  copy_topology(parts, node, request.object);
   request.object.object("status").remove("nominatedNodeName");
   api::set_pod_condition(request.object, {"PodScheduled", "True", {}, {}}, parts.clock.wall());
   request.success_code = 201;
-  return {};
+  return admit_node_write(parts, request);
 }
 
 // registry/core/pod/storage EvictionREST
 Result<> decode_eviction(Parts& parts, Request& request) {
   TRY(decode_body(request, {"policy/v1", "Eviction"}));
+  return admit_node_delete(parts, request);
+}
+
+Result<> check_eviction(Parts&, Request& request) {
   const std::string_view name = request.body["metadata"]["name"].string();
   if (!name.empty() && name != request.name) {
     return fail(Code::kBadRequest, "name in URL does not match name in Eviction object");
   }
+  return {};
+}
+
+// After admission: a webhook also hears of an eviction that a disruption budget refuses.
+Result<> evict_pod(Parts& parts, Request& request) {
   TRY(read_delete_options(request.body["deleteOptions"], request));
-  TRY(admit_node_delete(parts, request));  // before a disruption budget is charged
-  const api::ObjectRef pod = parts.store.get(api::kPod, request.ns, request.name);
-  if (pod) TRY(admit_eviction(parts.store, *pod, request.claims));
+  TRY(admit_node_delete(parts, request));  // the Pod may have been replaced meanwhile
+  TRY(load_stored(parts, request));
+  TRY(admit_eviction(parts.store, *request.stored, request.claims));
   request.evicting = true;
   request.success_code = 201;
   return {};
@@ -101,8 +120,7 @@ Reply show_success(Parts&, const Request& request, api::ObjectRef object) {
 }
 
 // registry/core/namespace/storage FinalizeREST: only spec.finalizers is taken
-Result<> decode_finalize(Parts& parts, Request& request) {
-  TRY(decode_object(parts, request));
+void narrow_to_finalizers(Request& request) {
   json::Tree tree;
   const json::Node finalizers = tree.make_root(request.object["spec"]["finalizers"]);
   for (const json::Node child : request.object) {
@@ -112,7 +130,6 @@ Result<> decode_finalize(Parts& parts, Request& request) {
   request.object.set("status", request.old["status"]);
   request.object.object("spec").set("finalizers", finalizers);
   if (finalizers.size() == 0) request.object["spec"].remove("finalizers");
-  return {};
 }
 
 Result<> decode_nothing(Parts&, Request&) {
@@ -130,18 +147,23 @@ constexpr Subresource kRows[] = {
     {Name::kNone, "", nullptr, decode_object, nullptr, nullptr},
     {Name::kStatus, "get,update,patch", nullptr, decode_object, nullptr, nullptr},
     {Name::kScale, "get,update,patch", read_scale, decode_scale, nullptr, show_scale},
-    {Name::kBinding, "create", nullptr, decode_binding, nullptr, show_success},
-    {Name::kEviction, "create", nullptr, decode_eviction, nullptr, show_success},
-    {Name::kToken, "create", nullptr, decode_token_request, answer_token_request, nullptr},
+    {Name::kBinding, "create", nullptr, decode_binding, nullptr, show_success, nullptr, nullptr,
+     check_binding, bind_pod},
+    {Name::kEviction, "create", nullptr, decode_eviction, nullptr, show_success, nullptr, nullptr,
+     check_eviction, evict_pod},
+    {Name::kToken, "create", nullptr, decode_token_request, answer_token_request, nullptr, nullptr,
+     nullptr, check_token_request},
     {Name::kLog, "get", read_pod_log, decode_nothing, nullptr, nullptr},
-    {Name::kFinalize, "update", nullptr, decode_finalize, nullptr, nullptr},
+    {Name::kFinalize, "update", nullptr, decode_object, nullptr, nullptr, nullptr,
+     narrow_to_finalizers},
     {Name::kApproval, "get,update,patch", nullptr, decode_object, nullptr, nullptr},
-    {Name::kExec, "create,get", stream_pod, keep_no_body, stream_pod, nullptr},
-    {Name::kAttach, "create,get", stream_pod, keep_no_body, stream_pod, nullptr},
-    {Name::kPortForward, "create,get", stream_pod, keep_no_body, stream_pod, nullptr},
-    {Name::kEphemeralContainers, "get,update,patch", nullptr, decode_ephemeral_containers, nullptr,
-     nullptr, validate_ephemeral_containers},
-    {Name::kResize, "get,update,patch", nullptr, decode_resize, nullptr, nullptr, validate_resize},
+    {Name::kExec, "create,get", nullptr, keep_no_body, stream_pod, nullptr},
+    {Name::kAttach, "create,get", nullptr, keep_no_body, stream_pod, nullptr},
+    {Name::kPortForward, "create,get", nullptr, keep_no_body, stream_pod, nullptr},
+    {Name::kEphemeralContainers, "get,update,patch", nullptr, decode_object, nullptr, nullptr,
+     validate_ephemeral_containers, narrow_to_ephemeral_containers},
+    {Name::kResize, "get,update,patch", nullptr, decode_object, nullptr, nullptr, validate_resize,
+     narrow_to_resize},
 };
 
 consteval bool every_subresource_has_its_row() {

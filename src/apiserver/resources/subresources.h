@@ -22,6 +22,12 @@ struct Subresource {
   Reply (*show)(Parts& parts, const Request& request, api::ObjectRef object);
   // Instead of the kind's rules for updates. May be null.
   Result<> (*validate)(const Request& request) = nullptr;
+  // Drops from request.object what the subresource does not write. May be null.
+  void (*narrow)(Request& request) = nullptr;
+  // Checks and completes request.body, between mutating and validating admission. May be null.
+  Result<> (*check_body)(Parts& parts, Request& request) = nullptr;
+  // Makes a write or a deletion of the admitted request.body. May be null.
+  Result<> (*use_body)(Parts& parts, Request& request) = nullptr;
 };
 
 const Subresource& subresource_row(api::Subresource which);

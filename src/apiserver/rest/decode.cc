@@ -6,6 +6,7 @@
 #include "api/bare_object.h"
 #include "api/schema/errors.h"
 #include "api/schema/processing.h"
+#include "apiserver/admission/reviewed_object.h"
 #include "apiserver/options.h"
 #include "apiserver/rest/managed_fields.h"
 #include "apiserver/rest/metadata.h"
@@ -197,16 +198,7 @@ Result<> settle_applied(Request& request, json::Node applied, const json::ParseN
 }
 
 Result<> check_place(const Request& request, json::Node metadata) {
-  const std::string_view ns = metadata["namespace"].string();
-  if (!request.kind->namespaced) {
-    metadata.remove("namespace");
-  } else if (ns.empty()) {
-    metadata.set("namespace", request.ns);
-  } else if (ns != request.ns) {
-    return fail(Code::kBadRequest,
-                "the namespace of the provided object does not match the namespace sent on the "
-                "request");
-  }
+  TRY(check_namespace(request, metadata));
   if (request.verb == Verb::kCreate) return {};
   const std::string_view name = metadata["name"].string();
   if (name.empty()) {
@@ -264,6 +256,20 @@ Result<> apply_json_patch(const Request& request, json::Node target) {
 }
 
 }  // namespace
+
+Result<> check_namespace(const Request& request, json::Node metadata) {
+  const std::string_view ns = metadata["namespace"].string();
+  if (!request.kind->namespaced) {
+    metadata.remove("namespace");
+  } else if (ns.empty()) {
+    metadata.set("namespace", request.ns);
+  } else if (ns != request.ns) {
+    return fail(Code::kBadRequest,
+                "the namespace of the provided object does not match the namespace sent on the "
+                "request");
+  }
+  return {};
+}
 
 Result<> read_patch_type(Request& request) {
   const bool in_process = request.http.path.empty();
@@ -370,6 +376,7 @@ Result<> decode_object(Parts& parts, Request& request) {
   }
   if (request.verb != Verb::kPatch) take_twin(request, request.object);
   if (!request.applied) note_managed(request);
+  if (has_mutators(parts)) keep_as_sent(request);
   return request.creating() ? settle_create(request) : settle_update(request);
 }
 
@@ -382,7 +389,6 @@ Result<> decode_body(Request& request, BodyKind expected) {
   request.body = TRY(parse_body(request, request.body_tree,
                                 {expected.api_version, expected.kind, message}, notes));
   TRY(api::check_fields(*message, request.body));
-  if (request.subresource == api::Subresource::kNone) return {};
   // Admission sees the body, and finds these whether the client sent them or not.
   request.body.set("kind", expected.kind);
   request.body.set("apiVersion", expected.api_version);

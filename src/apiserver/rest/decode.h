@@ -30,6 +30,8 @@ Result<> apply_patch(Request& request, json::Node target, json::MergeSchema sche
 // The stored object into request.stored and request.old; 404 if there is none.
 Result<> load_stored(Parts& parts, Request& request);
 
+// Gives the metadata the namespace of the URL; 400 if it names another.
+Result<> check_namespace(const Request& request, json::Node metadata);
 // Kind, place and fields of an applied configuration.
 Result<> check_applied(Request& request, json::Node applied, const json::ParseNotes& notes);
 // What is applied does not fit the schema.

@@ -57,15 +57,6 @@ void bump_generation(json::Node metadata) {
   if (generation > 0) metadata.set("generation", generation + 1);
 }
 
-// registry/core/pod/strategy.go CheckGracefulDelete
-int64_t pod_grace(const DeleteOptions& options, json::Node pod) {
-  int64_t period = pod["spec"]["terminationGracePeriodSeconds"].integer(0);
-  if (options.grace_seconds) period = *options.grace_seconds;
-  if (pod["spec"]["nodeName"].string().empty()) return 0;
-  if (api::has_ended(pod)) return 0;
-  return period < 0 ? 1 : period;
-}
-
 enum class Grace : uint8_t { kNone, kPending, kMarked };
 
 // Moves the deletion of a Pod that is being deleted already: only towards an earlier end.
@@ -145,6 +136,15 @@ bool plan_namespace(Parts& parts, Request& request) {
 }
 
 }  // namespace
+
+// registry/core/pod/strategy.go CheckGracefulDelete
+int64_t pod_grace(const DeleteOptions& options, json::Node pod) {
+  int64_t period = pod["spec"]["terminationGracePeriodSeconds"].integer(0);
+  if (options.grace_seconds) period = *options.grace_seconds;
+  if (pod["spec"]["nodeName"].string().empty()) return 0;
+  if (api::has_ended(pod)) return 0;
+  return period < 0 ? 1 : period;
+}
 
 Result<> plan_delete(Parts& parts, Request& request) {
   TRY(check_preconditions(request));

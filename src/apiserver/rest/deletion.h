@@ -11,6 +11,7 @@ namespace coracle::apiserver {
 
 // From request.stored, request.old and request.deletion; sets request.effect.
 Result<> plan_delete(Parts& parts, Request& request);
+int64_t pod_grace(const DeleteOptions& options, json::Node pod);  // in seconds
 // True if this update takes away the last thing that held back a deletion.
 bool completes_deletion(const Request& request);
 // Deletes of these kinds answer with the object, of others with a Status.

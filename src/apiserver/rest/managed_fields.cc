@@ -7,6 +7,7 @@
 
 #include "api/schema/errors.h"
 #include "api/schema/processing.h"
+#include "apiserver/admission/reviewed_object.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/resources/scale.h"
 #include "apiserver/rest/decode.h"
@@ -161,7 +162,7 @@ Entries stored_entries(Request& request) {
 }
 
 // Those whose fields are what they were stay as they were noted.
-void write_entries(const Request& request, Entries entries) {
+void write_entries(const Request& request, Entries entries, json::Node metadata) {
   for (api::ManagedEntry& entry : entries) {
     for (const TranslatedEntry& known : request.translated) {
       if (is_same_owner(entry, known.stored) && entry.time == known.stored.time &&
@@ -169,7 +170,7 @@ void write_entries(const Request& request, Entries entries) {
         entry = known.stored;
     }
   }
-  api::write_managed(request.object["metadata"], std::move(entries));
+  api::write_managed(metadata, std::move(entries));
 }
 
 // What kubectl itself applied last, with the defaults that it got then.
@@ -241,9 +242,7 @@ Result<> parse_applied(Request& request) {
   if (applied["metadata"]["managedFields"].size() > 0)
     return fail(Code::kBadRequest, "metadata.managedFields must be nil");
   if (request.subresource == api::Subresource::kScale) TRY(take_scale(request, applied));
-  TRY(check_applied(request, applied, notes));
-  cut_to_scope(request, applied);
-  return {};
+  return check_applied(request, applied, notes);
 }
 
 Result<> may_create(Parts& parts, const Request& request) {
@@ -307,6 +306,16 @@ void forget_hollow(Entries& entries) {
   std::erase_if(entries, [](const api::ManagedEntry& entry) { return entry.fields.empty(); });
 }
 
+bool are_valid_entries(json::Node entries) {
+  for (const json::Node entry : entries) {
+    const std::string_view operation = entry["operation"].string();
+    if ((operation != "Apply" && operation != "Update") ||
+        entry["fieldsType"].string() != "FieldsV1" || entry["apiVersion"].string().empty())
+      return false;
+  }
+  return true;
+}
+
 // More updaters than this become one, the oldest first (capmanagers.go).
 void cap_updaters(Arena& arena, Entries& entries) {
   size_t updaters = 0;
@@ -334,6 +343,9 @@ void cap_updaters(Arena& arena, Entries& entries) {
 
 Result<> decode_applied(Parts& parts, Request& request) {
   TRY(parse_applied(request));
+  if (has_mutators(parts) && carries_object(request))
+    request.sent = request.object_tree.detached(request.body);
+  cut_to_scope(request, request.body);
   TRY(start_object(parts, request));
   const json::Node applied = request.body;
   const api::FieldType type = api::object_type(*request.kind);
@@ -372,13 +384,7 @@ void note_managed(Request& request) {
       json::equal(given, request.old["metadata"]["managedFields"]))
     return;
   const bool resets = given.size() == 1 && !given.first().first();  // [{}]
-  for (const json::Node entry : given) {  // what cannot be read is ignored
-    const std::string_view operation = entry["operation"].string();
-    const bool valid = (operation == "Apply" || operation == "Update") &&
-                       entry["fieldsType"].string() == "FieldsV1" &&
-                       !entry["apiVersion"].string().empty();
-    if (!valid && !resets) return;
-  }
+  if (!resets && !are_valid_entries(given)) return;  // what cannot be read is ignored
   request.resets_managed = true;
   request.managed = api::read_managed(request.owners, request.object["metadata"]);
   forget_hollow(request.managed);
@@ -436,7 +442,7 @@ void track_update(Parts& parts, Request& request) {
   Entries& entries = request.managed;
   if (!request.resets_managed) entries = stored_entries(request);
   const bool starts = request.creating() && request.kind->write_class != api::WriteClass::kLazy;
-  if ((entries.empty() && !starts) || request.subresource == api::Subresource::kBinding) return;
+  if (entries.empty() && !starts) return;
   Arena& arena = request.owners;
   api::FieldSet changed =
       api::fields_changed(arena, api::object_type(*request.kind), request.object, request.old);
@@ -472,7 +478,39 @@ void settle_managed(Parts& parts, Request& request) {
       if (is_same_owner(entry, own)) entry.time = rfc3339(parts.clock.wall());
     }
   }
-  write_entries(request, std::exchange(request.managed, {}));
+  write_entries(request, std::exchange(request.managed, {}), metadata);
+}
+
+void show_managed(const Request& request, json::Node metadata) {
+  write_entries(request, request.managed, metadata);
+}
+
+// apiserver pkg/endpoints/handlers/fieldmanager/admission.go
+void take_patched_managed(Request& request, json::Node metadata, json::Node shown) {
+  const json::Node patched = metadata["managedFields"];
+  if (json::equal(patched, shown["managedFields"])) return;
+  if (!are_valid_entries(patched)) {
+    request.warnings.emplace_back(
+        ".metadata.managedFields was in an invalid state after admission; this could be caused by "
+        "an outdated mutating admission controller; please fix your requests: an entry needs an "
+        "apiVersion, the operation Apply or Update, and the fieldsType FieldsV1");
+    return;
+  }
+  request.managed = api::read_managed(request.owners, metadata);
+  forget_hollow(request.managed);
+  request.resets_managed = true;
+}
+
+void track_body(Parts& parts, Request& request, const api::FieldType& type) {
+  json::Tree tree;
+  const json::Node zero = tree.make_object();
+  for (const char* name : {"spec", "status"})
+    zero.object(name);
+  api::write_managed(
+      request.body.object("metadata"),
+      {{manager_of(request), "Update", std::string(request.body["apiVersion"].string()),
+        request.subresource_text, rfc3339(parts.clock.wall()),
+        api::fields_changed(request.owners, type, request.body, zero)}});
 }
 
 }  // namespace coracle::apiserver

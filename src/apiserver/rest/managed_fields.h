@@ -21,4 +21,12 @@ void track_update(Parts& parts, Request& request);
 // Writes metadata.managedFields of the object that is about to be stored.
 void settle_managed(Parts& parts, Request& request);
 
+// Writes the entries as they are before admission into the metadata of a copy of the object.
+void show_managed(const Request& request, json::Node metadata);
+// Takes the entries that admission made of those `shown`. Invalid ones give a warning instead.
+void take_patched_managed(Request& request, json::Node metadata, json::Node shown);
+// Makes the sender the manager of a body that is not stored, such as a Binding. Only admission sees
+// that.
+void track_body(Parts& parts, Request& request, const api::FieldType& type);
+
 }  // namespace coracle::apiserver

@@ -2,6 +2,7 @@
 #include "apiserver/rest/metadata.h"
 
 #include "api/schema/errors.h"
+#include "api/schema/zero_values.h"
 #include "apiserver/auth/tokens.h"
 #include "base/bytes.h"
 
@@ -15,9 +16,8 @@ std::string resource_of(const Request& request) {
 }
 
 // Fields that only the server sets: an update keeps the stored ones.
-constexpr std::string_view kSystemFields[] = {
-    "uid",        "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds",
-    "generation", "generateName"};
+constexpr std::string_view kSystemFields[] = {"uid", "creationTimestamp", "deletionTimestamp",
+                                              "deletionGracePeriodSeconds", "generation"};
 
 bool is_frame(std::string_view key) {
   return key == "kind" || key == "apiVersion" || key == "metadata";
@@ -123,6 +123,7 @@ Result<> settle_update(Request& request) {
   metadata.remove("selfLink");
   metadata.remove("resourceVersion");
   if (request.writes_status()) {
+    metadata.set("generateName", old["generateName"]);
     carry_all_but_status(*request.kind, object, request.old);
   } else if (request.kind->has_status) {
     object.set("status", request.old["status"]);
@@ -158,10 +159,15 @@ bool wants_otherwise(const Request& request) {
 
 }  // namespace
 
+// Coracle's components copy stored templates, which must stay as they are, and compare what they
+// wrote with what is stored.
+void settle_zero_values(const Request& request, json::Node object) {
+  if ((request.applied || !request.http.path.empty()) && request.user.node().empty())
+    api::settle_zero_values(*request.kind->message, object, request.old);
+}
+
 void settle_generation(Request& request) {
   if (!request.kind->bumps_generation || request.creating() || request.writes_status()) return;
-  // Whoever asked for a Pod did not ask for a node (registry/core/pod/storage assignPod).
-  if (request.subresource == api::Subresource::kBinding) return;
   if (!wants_otherwise(request)) return;
   const json::Node metadata = request.object["metadata"];
   metadata.set("generation", request.old["metadata"]["generation"].integer() + 1);

@@ -19,6 +19,8 @@ void identify_created(Parts& parts, Request& request);
 // System fields from the stored object, version and uid checked; status or everything but status
 // carried over.
 Result<> settle_update(Request& request);
+// After defaults: api::settle_zero_values(), for the clients that need it.
+void settle_zero_values(const Request& request, json::Node object);
 // After defaults: generation follows the spec.
 void settle_generation(Request& request);
 

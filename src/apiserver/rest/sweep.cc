@@ -17,6 +17,7 @@ namespace coracle::apiserver {
 namespace {
 
 constexpr size_t kInFlightMax = 32;
+constexpr size_t kWarningsMax = 32;
 
 class Sweep final : public Stream {
  public:
@@ -113,6 +114,7 @@ void Sweep::remove(std::string_view key) {
   request.resource = sweep.resource;
   request.ns = std::string(stored.ns);
   request.name = std::string(stored.name);
+  request.of_collection = true;
   request.user = sweep.user;
   request.deletion = sweep.deletion;
   request.options.dry_run = sweep.options.dry_run;
@@ -121,6 +123,11 @@ void Sweep::remove(std::string_view key) {
 
 void Sweep::done(const One& one, const Error* why) {
   if (why != nullptr && why->code != Code::kNotFound && !error_) error_ = *why;
+  std::vector<std::string>& warnings = exchange_.request.warnings;
+  for (const std::string& warning : one.request.warnings) {
+    if (warnings.size() < kWarningsMax && std::ranges::find(warnings, warning) == warnings.end())
+      warnings.push_back(warning);
+  }
   std::erase_if(in_flight_, [&one](const auto& each) { return each.get() == &one; });
   if (!filling_) settle(fill());
 }

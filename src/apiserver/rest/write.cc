@@ -26,7 +26,7 @@ Error already_exists(const Request& request) {
 // used again at once is still in the caches. That there was an old object is remembered.
 void forget_trees(Request& request) {
   const bool creating = request.creating();
-  request.body = request.object = request.old = {};
+  request.body = request.object = request.sent = request.old = {};
   for (json::Tree* tree : {&request.body_tree, &request.object_tree, &request.old_tree}) {
     std::destroy_at(tree);
     std::construct_at(tree);

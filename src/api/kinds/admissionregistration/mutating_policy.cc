@@ -81,7 +81,7 @@ constexpr Column kPolicyColumns[] = {
 
 // Nothing is left to be changed of what is deleted.
 void check_operations(json::Node match, std::string_view path, Errors& errors) {
-  constexpr std::string_view kOperations = "*|CREATE|UPDATE";
+  constexpr std::string_view kOperations = "*|CREATE|UPDATE|CONNECT";
   for (const json::Node rule : match["resourceRules"]) {
     for (const json::Node each : rule["operations"]) {
       if (!is_one_of(each.string(), kOperations))

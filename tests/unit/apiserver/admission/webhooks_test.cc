@@ -27,7 +27,7 @@ TEST(Webhooks, ChangeWhatIsWrittenInOrderOfTheirNames) {
   EXPECT_EQ(other.asked, (std::vector<std::string>{"/a", "/b"}));
   other.answers = {{"/b", patch_answer(R"([{"op":"add","path":"/metadata/name","value":"b"}])")}};
   auto updated = bench.merge(join({kMaps, "/renamed"}), R"({"data":{"w":"1"}})");
-  EXPECT_EQ(updated->json()["metadata"]["name"].string(), "renamed");  // the URL names it
+  EXPECT_EQ(updated->status, 422) << updated->body;  // the URL names it
   EXPECT_NE(other.last.find(R"("kind":"UpdateOptions")"), std::string::npos);
 }
 
