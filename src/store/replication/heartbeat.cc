@@ -4,11 +4,13 @@
 #include <algorithm>
 
 #include "api/skim.h"
+#include "base/search.h"
 
 namespace coracle::store {
 namespace {
 
 constexpr std::string_view kHeartbeats[] = {R"("lastHeartbeatTime":)", R"("time":)"};
+constexpr std::string_view kCrashLoop = R"("reason":"CrashLoopBackOff")";
 
 bool only_heartbeats_differ(std::string_view a, std::string_view b) {
   if (a.size() != b.size()) return false;
@@ -41,7 +43,10 @@ bool is_heartbeat(const api::Object& before, std::string_view text) {
 }
 
 bool may_wait(const api::Kind& kind, const api::ObjectRef& before, std::string_view text) {
-  return kind.write_class == api::WriteClass::kLazy || (before && is_heartbeat(*before, text));
+  if (kind.write_class == api::WriteClass::kLazy) return true;
+  if (&kind == &api::kPod && before)
+    return contains(before->text(), kCrashLoop) || contains(text, kCrashLoop);
+  return before && is_heartbeat(*before, text);
 }
 
 }  // namespace coracle::store

@@ -15,7 +15,8 @@ bool has_heartbeats(const api::Kind& kind);
 // times. Such a write waits for a shared sync. `text` is empty for a deletion.
 bool is_heartbeat(const api::Object& before, std::string_view text);
 
-// Whether the row may stay out of the database for hours. `before` may be null.
+// Whether the row may stay out of the database for hours, because it will soon change again:
+// Events, Leases, heartbeats and Pods in a crash loop. `before` may be null.
 bool may_wait(const api::Kind& kind, const api::ObjectRef& before, std::string_view text);
 
 }  // namespace coracle::store

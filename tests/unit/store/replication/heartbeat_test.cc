@@ -24,6 +24,10 @@ TEST(Heartbeat, WaitsIfOnlyItsTimesAreNew) {
   EXPECT_FALSE(may_wait(api::kNode, {}, node("10:30", "True", "10:30"))) << "a new one";
   EXPECT_TRUE(may_wait(api::kLease, {}, "{}"));
   EXPECT_FALSE(may_wait(api::kConfigMap, {}, "{}"));
+  const api::ObjectRef pod = *api::make_object(
+      api::kPod, R"({"kind":"Pod","apiVersion":"v1","metadata":{"name":"a","namespace":"d"}})", 1);
+  EXPECT_TRUE(may_wait(api::kPod, pod, R"({"waiting":{"reason":"CrashLoopBackOff"}})"));
+  EXPECT_FALSE(may_wait(api::kPod, pod, R"({"waiting":{"reason":"ContainerCreating"}})"));
 }
 
 }  // namespace
