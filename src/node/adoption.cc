@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "node/agent.h"
+#include "node/disk/record_file.h"
 #include "node/log_links.h"
 #include "node/runtime/links.h"
 #include "node/static_pod/static_manifests.h"
@@ -25,7 +26,7 @@ Result<> Agent::adopt_all() {
 
 void Agent::adopt_directory(const std::string& uid) {
   const Result<std::string> text =
-      ports_.disk.read_file(around_.pod_directory(uid) + "/record.json");
+      read_pod_record(ports_.disk, around_.pod_directory(uid), around_.pod_run_directory(uid));
   Result<PodRecord> record = text ? parse_record(*text) : Result<PodRecord>(text.error());
   if (!record || record->uid != uid) record = torn_record(uid);
   const api::State& state = client_.state();

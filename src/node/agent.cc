@@ -12,6 +12,7 @@
 #include "node/admission.h"
 #include "node/device/agent_devices.h"
 #include "node/device/devices.h"
+#include "node/log_buffers.h"
 #include "node/machine.h"
 #include "node/pod/status.h"
 #include "node/runtime/container_start.h"
@@ -56,6 +57,8 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
       offline_timer_(ports.clock.timer(*this)) {}
 
 Agent::~Agent() {
+  for (const auto& [uid, actor] : pods_)
+    actor->flush_record();
   if (started_) client_.unsubscribe(*this);
   ports_.clock.cancel_turn_end(*this);
 }
@@ -364,7 +367,8 @@ Result<std::unique_ptr<api::LogStream>> Agent::open(const api::Object& pod,
   json::Tree tree;
   const int64_t attempt = TRY(attempt_of(pod.parse(tree), record, *state, options.previous));
   const LogInstance instance{record.uid, state->name, attempt};
-  LogReader reader(ports_.disk, log_path(around_, record.uid, state->name, attempt), options);
+  LogReader reader(ports_.disk, log_path(around_, record.uid, state->name, attempt), options,
+                   log_buffer(around_, record.uid, state->name, attempt));
   TRY(reader.open());
   const LogLife& life = *this;
   return std::unique_ptr<api::LogStream>(std::make_unique<LogTail>(

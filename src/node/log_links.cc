@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/log_buffers.h"
 
 namespace coracle::node {
 
@@ -86,7 +87,9 @@ Result<> make_links(const Surroundings& around, port::Tree& links, const PodReco
   const bool has_logs = TRY(move_logs(around, record.uid));
   if (!has_logs) return {};
   const std::string pod_link = join({record.ns, "_", record.name, "_", record.uid});
-  TRY(ensure_link(links, join({all_logs_directory(around), "/", record.uid}), "pods/" + pod_link));
+  std::string logs = log_buffers_directory(around, record.uid);
+  if (!around.ports.disk.stat(logs)) logs = join({all_logs_directory(around), "/", record.uid});
+  TRY(ensure_link(links, logs, "pods/" + pod_link));
   ContainerLinks wanted;
   for (const ContainerState& state : record.containers) {
     const auto add = [&](int64_t attempt, std::string_view runtime_id) {
@@ -108,7 +111,9 @@ void remove_link_of(const Surroundings& around,
                     const std::string& pod_link,
                     std::string_view uid) {
   const Result<std::string> target = links.read_link("pods/" + pod_link);
-  if (!target || *target != join({all_logs_directory(around), "/", uid})) return;
+  if (!target || (*target != join({all_logs_directory(around), "/", uid}) &&
+                  *target != join({all_log_buffers_directory(around), "/", uid})))
+    return;
   if (set_container_links(around, links, pod_link, {}))
     static_cast<void>(links.remove("pods/" + pod_link));
 }
@@ -128,6 +133,7 @@ std::string bare_container_id(const PodRecord& record,
 }
 
 void link_logs(const Surroundings& around, const PodRecord& record) {
+  update_log_buffers(around, record);
   const Result<std::unique_ptr<port::Tree>> links = open_link_directory(around);
   if (!links || record.torn) return;
   if (const Result<> made = make_links(around, **links, record); !made)
@@ -137,6 +143,7 @@ void link_logs(const Surroundings& around, const PodRecord& record) {
 
 void remove_pod_logs(const Surroundings& around, const std::string& uid) {
   const AgentPorts& ports = around.ports;
+  static_cast<void>(ports.disk.remove_tree(log_buffers_directory(around, uid)));
   remove_later(ports.unpack, ports.disk, around.pod_directory(uid) + "/logs");
   remove_later(ports.unpack, ports.disk, join({all_logs_directory(around), "/", uid}));
   const Result<std::unique_ptr<port::Tree>> links = open_link_directory(around);
@@ -152,10 +159,11 @@ void remove_orphaned_logs(const Surroundings& around) {
     const Result<port::FileStat> found = disk.stat(around.pod_directory(uid));
     return !found && found.error().code == Code::kNotFound;
   };
-  const Result<std::vector<std::string>> uids = disk.list(all_logs_directory(around));
-  for (const std::string& uid : uids ? *uids : std::vector<std::string>()) {
-    if (is_gone(uid))
-      remove_later(around.ports.unpack, disk, join({all_logs_directory(around), "/", uid}));
+  for (const std::string& all : {all_logs_directory(around), all_log_buffers_directory(around)}) {
+    const Result<std::vector<std::string>> uids = disk.list(all);
+    for (const std::string& uid : uids ? *uids : std::vector<std::string>()) {
+      if (is_gone(uid)) remove_later(around.ports.unpack, disk, join({all, "/", uid}));
+    }
   }
   const Result<std::unique_ptr<port::Tree>> links = open_link_directory(around);
   if (!links) return;
@@ -167,21 +175,22 @@ void remove_orphaned_logs(const Surroundings& around) {
 
 void add_log_mount(const Surroundings& around, std::vector<BindMount>& binds) {
   const std::string& root = around.options.log_link_directory;
-  const std::string logs = all_logs_directory(around);
   const auto has_links = [&](const BindMount& bind) {
     const std::string path = join({without_last_slash(bind.source), "/", bind.sub_path});
     const std::string_view whole = without_last_slash(path);
     return whole == root || whole == root + "/pods" || whole == root + "/containers";
   };
-  // No mount point can be made in there.
-  const auto is_in_the_way = [&](const BindMount& bind) {
-    const std::string target = join({without_last_slash(bind.target), "/"});
-    return target == logs + "/" || (bind.read_only && logs.starts_with(target));
-  };
-  if (root.empty() || std::ranges::none_of(binds, has_links) ||
-      std::ranges::any_of(binds, is_in_the_way) || !around.ports.disk.make_directories(logs, 0750))
-    return;
-  binds.push_back({logs, logs, true});
+  if (root.empty() || std::ranges::none_of(binds, has_links)) return;
+  for (const std::string& logs : {all_logs_directory(around), all_log_buffers_directory(around)}) {
+    // No mount point can be made in there.
+    const auto is_in_the_way = [&](const BindMount& bind) {
+      const std::string target = join({without_last_slash(bind.target), "/"});
+      return target == logs + "/" || (bind.read_only && logs.starts_with(target));
+    };
+    if (std::ranges::none_of(binds, is_in_the_way) &&
+        around.ports.disk.make_directories(logs, 0750))
+      binds.push_back({logs, logs, true});
+  }
 }
 
 }  // namespace coracle::node

@@ -8,7 +8,8 @@
 //
 // <data>/logs holds nothing but logs, so that a container that mounts /var/log can be given it.
 // Where /var/log is not writable, <data>/pods/<uid>/logs remains a directory. No failure here keeps
-// a Pod from running.
+// a Pod from running. <run>/logs/<uid> takes the place of <data>/logs/<uid> where it exists
+// (log_buffers.h).
 #pragma once
 
 #include <vector>
@@ -31,7 +32,7 @@ void link_logs(const Surroundings& around, const PodRecord& record);
 void remove_pod_logs(const Surroundings& around, const std::string& uid);
 // At the start: the logs and links of Pods whose directory is gone.
 void remove_orphaned_logs(const Surroundings& around);
-// Adds <data>/logs, read-only, to the mounts of a container that mounts the links.
+// Adds <data>/logs and <run>/logs, read-only, to the mounts of a container that mounts the links.
 void add_log_mount(const Surroundings& around, std::vector<BindMount>& binds);
 
 }  // namespace coracle::node

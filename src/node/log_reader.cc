@@ -31,24 +31,32 @@ std::optional<CriLine> parse_line(std::string_view line) {
 
 }  // namespace
 
-LogReader::LogReader(port::Disk& disk, std::string path, const api::LogOptions& options)
+LogReader::LogReader(port::Disk& disk,
+                     std::string path,
+                     const api::LogOptions& options,
+                     std::string buffer)
     : disk_(disk),
       path_(std::move(path)),
+      buffer_(std::move(buffer)),
       timestamps_(options.timestamps),
       since_(options.since),
       tail_(options.tail_lines),
       left_(options.limit_bytes) {}
 
 std::string LogReader::path_of(size_t file) const {
-  return file == 0 ? path_ : path_ + "." + std::to_string(file);
+  const std::string& newest = buffer_.empty() ? path_ : buffer_;
+  return file == 0 ? newest : newest + "." + std::to_string(file);
 }
 
 Result<> LogReader::open() {
-  if (tail_) return seek_tail(*tail_);
+  return tail_ ? seek_tail(*tail_) : open_oldest(0);
+}
+
+Result<> LogReader::open_oldest(uint64_t offset) {
   size_t oldest = 0;
   while (oldest < limits::kLogFilesMax && disk_.stat(path_of(oldest + 1)))
     ++oldest;
-  return open_file(oldest, 0);
+  return open_file(oldest, offset);
 }
 
 Result<> LogReader::open_file(size_t file, uint64_t offset) {
@@ -119,6 +127,12 @@ Result<bool> LogReader::read(std::string& out, size_t bytes_max) {
 
 // At the end of a file: is there a newer one?
 Result<bool> LogReader::next_file() {
+  if (!buffer_.empty()) {
+    if (is_log_buffer(disk_, buffer_)) return false;
+    buffer_.clear();
+    TRY(open_oldest(offset_));
+    return file_ != nullptr;
+  }
   if (index_ == 0 && (file_ == nullptr || !rotated())) return false;
   const size_t number = number_now();
   if (number == 0) return false;
@@ -173,6 +187,14 @@ void LogReader::put(std::string_view text, std::string& out) {
     *left_ -= static_cast<int64_t>(text.size());
   }
   out += text;
+}
+
+bool is_log_buffer(port::Disk& disk, const std::string& path) {
+  const size_t slash = path.rfind('/');
+  const Result<std::unique_ptr<port::Tree>> directory = disk.tree(path.substr(0, slash));
+  if (!directory) return false;
+  const Result<port::FileStat> found = (*directory)->stat(path.substr(slash + 1));
+  return found && found->type == port::FileType::kFile;
 }
 
 std::string tail_text(port::Disk& disk, const std::string& path, int64_t lines, size_t bytes_max) {

@@ -18,7 +18,11 @@ namespace coracle::node {
 
 class LogReader {
  public:
-  LogReader(port::Disk& disk, std::string path, const api::LogOptions& options);
+  // `buffer` is where the log is until it moves to `path` (log_buffers.h); it may be empty.
+  LogReader(port::Disk& disk,
+            std::string path,
+            const api::LogOptions& options,
+            std::string buffer = {});
 
   Result<> open();  // finds where to begin
   // Appends formatted text to `out`, about `bytes_max` at most. False: nothing more for now.
@@ -29,6 +33,7 @@ class LogReader {
   std::string path_of(size_t file) const;  // 0: the newest
   Result<> open_file(size_t file, uint64_t offset);
   Result<> seek_tail(int64_t lines);
+  Result<> open_oldest(uint64_t offset);
   Result<bool> next_file();
   size_t number_now();
   bool rotated();
@@ -37,6 +42,7 @@ class LogReader {
 
   port::Disk& disk_;
   std::string path_;
+  std::string buffer_;
   bool timestamps_;
   std::optional<Wall> since_;
   std::optional<int64_t> tail_;
@@ -47,6 +53,9 @@ class LogReader {
   std::string rest_;       // of a line that is not complete yet
   bool mid_line_ = false;  // the last one was partial
 };
+
+// False once the log has left it.
+bool is_log_buffer(port::Disk& disk, const std::string& path);
 
 // The last lines of a log as text, for termination messages.
 std::string tail_text(port::Disk& disk, const std::string& path, int64_t lines, size_t bytes_max);

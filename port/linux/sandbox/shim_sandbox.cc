@@ -21,7 +21,7 @@ namespace {
 constexpr Duration kTryAgain = milliseconds(100);
 constexpr size_t kTriesMax = 300;
 constexpr const char* kLeftoverFiles[] = {"shim", "shim.sock"};
-constexpr const char* kLeftoverTrees[] = {"c", "crun"};
+constexpr const char* kLeftoverTrees[] = {"c", "crun", "kept"};
 
 void add_field(std::string& record, std::string_view field) {
   record.append(field);

@@ -94,6 +94,21 @@ void start_crun(Container& container) {
   fail_start(container);
 }
 
+LogBuffer find_log_buffer(Record mounts) {
+  while (mounts.more()) {
+    const char* type = mounts.field();
+    const char* path = mounts.field();
+    const char* link = mounts.field();
+    const char* limits = mounts.field();
+    if (!same(type, "buffer")) continue;
+    const char* seconds = limits;
+    while (*seconds != '\0' && *seconds++ != ',') {
+    }
+    return {path, link, parse_number(limits), static_cast<long>(parse_number(seconds))};
+  }
+  return {};
+}
+
 void prepare(Container& container, const char* log_path, uint64_t bytes_max, uint32_t files_max) {
   Path directory;
   put_path(directory, container, "");
@@ -103,7 +118,7 @@ void prepare(Container& container, const char* log_path, uint64_t bytes_max, uin
         .cause(directory.cut() ? -ENAMETOOLONG : error);
     return fail_start(container);
   }
-  if (!container.log.open(log_path, bytes_max, files_max)) {
+  if (!container.log.open(log_path, bytes_max, files_max, find_log_buffer(container.mounts))) {
     container.message.put("cannot open ").put(log_path);
     return fail_start(container);
   }

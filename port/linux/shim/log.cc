@@ -27,12 +27,41 @@ const char* find_newline(const char* at, const char* end) {
   return at;
 }
 
+long monotonic_seconds() {
+  constexpr long kMonotonic = 1;
+  __kernel_timespec now{};
+#if defined(__NR_clock_gettime64)
+  sys(__NR_clock_gettime64, kMonotonic, &now);
+#else
+  sys(__NR_clock_gettime, kMonotonic, &now);
+#endif
+  return static_cast<long>(now.tv_sec);
+}
+
+void copy_bytes(const char* path, int to, uint64_t bytes) {
+  const int from = sys_open(path, O_RDONLY);
+  char room[2048];
+  while (bytes > 0) {
+    const long got = sys_read(from, room, bytes < sizeof room ? size_t(bytes) : sizeof room);
+    if (got <= 0 || sys_write(to, room, static_cast<size_t>(got)) != got) break;
+    bytes -= static_cast<uint64_t>(got);
+  }
+  sys_close(from);
+}
+
 }  // namespace
 
-bool Log::open(const char* path, uint64_t bytes_max, uint32_t files_max) {
+bool Log::open(const char* path, uint64_t bytes_max, uint32_t files_max, const LogBuffer& buffer) {
   path_ = path;
   bytes_max_ = bytes_max;
   files_max_ = files_max;
+  if (buffer.path != nullptr) fd_ = sys_open(buffer.path, O_WRONLY | O_TRUNC | O_APPEND);
+  if (fd_ >= 0) {
+    buffer_ = buffer;
+    opened_at_ = monotonic_seconds();
+    return true;
+  }
+  if (buffer.path != nullptr) sys_unlink(buffer.path);
   fd_ = sys_open(path, O_WRONLY | O_CREAT | O_APPEND | O_LARGEFILE, 0640);
   if (fd_ < 0) return false;
   const long end = sys(__NR_lseek, fd_, 0L, 2);
@@ -59,17 +88,47 @@ void Log::add(const char* stream, char tag, const char* text, size_t bytes) {
     return;
   }
   const Vector parts[] = {{head.text(), head.size()}, {text, bytes}, {"\n", 1}};
-  const long written = sys_writev(fd_, parts, 3);
-  if (written > 0) size_ += static_cast<uint64_t>(written);
-  if (bytes_max_ > 0 && size_ >= bytes_max_) rotate();
+  write(parts, 3, total);
 }
 
 void Log::flush() {
   if (write_used == 0) return;
-  const long written = sys_write(fd_, write_room, write_used);
+  const Vector all = {write_room, write_used};
+  write(&all, 1, write_used);
   write_used = 0;
+}
+
+void Log::write(const Vector* parts, int count, size_t bytes) {
+  if (buffer_.path != nullptr) {
+    if (size_ + bytes <= buffer_.bytes_max &&
+        sys_writev(fd_, parts, count) == static_cast<long>(bytes)) {
+      size_ += bytes;
+      return;
+    }
+    if (!leave_buffer()) return;
+  }
+  const long written = sys_writev(fd_, parts, count);
   if (written > 0) size_ += static_cast<uint64_t>(written);
   if (bytes_max_ > 0 && size_ >= bytes_max_) rotate();
+}
+
+long Log::age() {
+  if (buffer_.path == nullptr) return 0;
+  const long left = buffer_.seconds_max - (monotonic_seconds() - opened_at_);
+  if (left > 0) return left;
+  return leave_buffer() ? 0 : buffer_.seconds_max;
+}
+
+// The copy is whole before the buffer goes, so a reader can go on at the same offset.
+bool Log::leave_buffer() {
+  const int file = sys_open(path_, O_WRONLY | O_CREAT | O_TRUNC | O_APPEND | O_LARGEFILE, 0640);
+  if (file < 0) return false;
+  copy_bytes(buffer_.path, file, size_);
+  if (sys_rename(buffer_.link, buffer_.path) != 0) sys_unlink(buffer_.path);
+  sys_close(fd_);
+  fd_ = file;
+  buffer_.path = nullptr;
+  return true;
 }
 
 // path.1 is the newest of the old ones. Readers that hold the old file go on reading it.

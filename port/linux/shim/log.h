@@ -10,16 +10,29 @@ namespace coracle::shim {
 
 constexpr size_t kLinePartMax = 16 * 1024;
 
+struct Vector;
+
+// A file in memory that takes the log until it is too large or too old. Then its content moves to
+// the log's own path, and the symlink `link` replaces it.
+struct LogBuffer {
+  const char* path = nullptr;  // null: there is none
+  const char* link = nullptr;
+  uint64_t bytes_max = 0;
+  long seconds_max = 0;
+};
+
 class Log {
  public:
-  bool open(const char* path,
-            uint64_t bytes_max,
-            uint32_t files_max);  // `path` must outlive the log
+  // The paths must outlive the log.
+  bool open(const char* path, uint64_t bytes_max, uint32_t files_max, const LogBuffer& buffer);
   void close();
   void add(const char* stream, char tag, const char* text, size_t bytes);
   void flush();
+  long age();  // leaves a buffer that is too old; returns the seconds that it has left, or 0
 
  private:
+  void write(const Vector* parts, int count, size_t bytes);
+  bool leave_buffer();
   void rotate();
 
   int fd_ = -1;
@@ -27,6 +40,8 @@ class Log {
   uint64_t size_ = 0;
   uint64_t bytes_max_ = 0;
   uint32_t files_max_ = 1;
+  LogBuffer buffer_;
+  long opened_at_ = 0;  // seconds of the monotonic clock
 };
 
 // One end of a pipe from a container. The rest of an unfinished line waits in memory that exists

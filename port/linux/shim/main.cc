@@ -10,6 +10,7 @@
 //   prints /proc/self/status: the program of the container that `coracle check` starts.
 // README.md tells the whole story.
 #include "port/linux/shim/enter.h"
+#include "port/linux/shim/kept_layer.h"
 #include "port/linux/shim/mounts.h"
 #include "port/linux/shim/node_programs.h"
 #include "port/linux/shim/runtime.h"
@@ -133,6 +134,7 @@ bool set_up(const Words& words, Writer& message) {
   sys(__NR_prctl, PR_SET_CHILD_SUBREAPER, 1L, 0L, 0L, 0L);
   sys_mkdir("c", 0700);
   sys_mkdir("crun", 0700);
+  sys_mkdir(kKeptDirectory, 0700);
   for (long i = 8; i + 3 < words.count; i += 4) {
     if (same(words.word(i), "peer") || same(words.word(i), "nfs") || same(words.word(i), "userns"))
       continue;

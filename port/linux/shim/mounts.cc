@@ -3,6 +3,7 @@
 
 #include <linux/stat.h>
 
+#include "port/linux/shim/kept_layer.h"
 #include "port/linux/shim/node_programs.h"
 #include "port/linux/shim/runtime.h"
 #include "port/linux/shim/syscall.h"
@@ -122,6 +123,16 @@ bool is_staged(const char* type) {
 }
 
 long mount_one(const char* type, const char* source, const char* target, const char* options) {
+  if (same(type, "buffer")) return 0;  // the log's
+  if (same(type, "stamp")) {
+    write_stamp(source, target);
+    return 0;
+  }
+  if (same(type, "layer")) {
+    const long error = mount_one("overlay", source, target, options);
+    wait_for_next_tick();
+    return error;
+  }
   if (same(type, "subpath") || same(type, "subdir"))
     return bind_beneath(source, options, target, same(type, "subdir"));
   if (is_staged(type)) return stage_tree(source, target, same(type, "idmap"));
@@ -170,8 +181,11 @@ void undo_mounts(Record mounts, unsigned made) {
         walk.field();
     }
     const char* type = walk.field();
-    walk.field();
+    const char* source = walk.field();
     const char* target = walk.field();
+    if (same(type, "stamp") && same(walk.field(), "sync")) sync_file_system(source);
+    if (same(type, "stamp")) check_stamp(source, target);
+    if (same(type, "stamp") || same(type, "buffer") || same(type, "layer")) continue;
     if (sys_unmount(target, kDetach | kNoFollow) == 0 && is_staged(type) && sys_unlink(target) != 0)
       sys_unlink(target, 0x200);  // AT_REMOVEDIR
   }

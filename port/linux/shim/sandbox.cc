@@ -4,6 +4,7 @@
 
 #include "port/linux/shim/connection.h"
 #include "port/linux/shim/container.h"
+#include "port/linux/shim/kept_layer.h"
 #include "port/linux/shim/runtime.h"
 #include "port/linux/shim/syscall.h"
 
@@ -22,10 +23,13 @@ Container* find(const char* id) {
   return nullptr;
 }
 
-// A start that is repeated (the daemon was restarted in between) changes nothing.
+// A start that is repeated (the daemon was restarted in between) changes nothing. If that
+// container is being removed, the daemon hears of it again, or it would wait for ever.
 void start(Record record, const char* bytes, size_t count) {
   Record peek = record;
-  if (ending || find(peek.field()) != nullptr || container_count == kContainersMax) return;
+  Container* known = find(peek.field());
+  if (known != nullptr && known->forget) known->changed = true;
+  if (ending || known != nullptr || container_count == kContainersMax) return;
   Container* container = start_container(record, bytes, count);
   if (container == nullptr) return;
   container->next = containers;
@@ -115,6 +119,7 @@ void let_go() {
   sys_unlink("shim.sock");
   sys_unlink("c", 0x200);
   sys_unlink("crun", 0x200);
+  sys_unlink(kKeptDirectory, 0x200);
   sys_exit(0);
 }
 
@@ -148,8 +153,20 @@ void pump() {
   }
 }
 
+// Returns the seconds until the next log buffer is too old; 0 if there is none.
+long age_logs() {
+  long least = 0;
+  for (Container* c = containers; c != nullptr; c = c->next) {
+    const long left = c->log.age();
+    if (left > 0 && (least == 0 || left < least)) least = left;
+  }
+  return least;
+}
+
 void turn(int signals) {
-  if (sys(__NR_ppoll, polls, fill_polls(signals), 0L, 0L, sizeof(uint64_t)) < 0) return;
+  PollWait limit{age_logs(), 0};
+  PollWait* const wait = limit.seconds > 0 ? &limit : nullptr;
+  if (sys(__NR_ppoll, polls, fill_polls(signals), wait, 0L, sizeof(uint64_t)) < 0) return;
   pump();
   if (polls[0].revents != 0) {
     char discarded[512];

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Writes a small JSON file that changes often and is never synced.
+// Writes a small JSON file that changes often and is rarely synced.
 #pragma once
 
 #include <cstdint>
@@ -19,5 +19,21 @@ Result<> write_record_file(port::Disk& disk,
                            const std::string& path,
                            std::string text,
                            Writeback writeback);
+
+// Makes the record in this directory of a Pod durable, on the lane.
+void sync_record_later(port::Lane& lane, port::Disk& disk, std::string directory);
+
+// A deferred record lies in the Pod's run directory, and replaces only the record on the data disk
+// that has this checksum: release 0.1.0 may have written another since.
+uint32_t record_checksum(std::string_view text);
+Result<> defer_record(port::Disk& disk,
+                      const std::string& run_directory,
+                      uint32_t replaced_checksum,
+                      std::string_view text);
+void remove_deferred_record(port::Disk& disk, const std::string& run_directory);
+// The newer of the two.
+Result<std::string> read_pod_record(port::Disk& disk,
+                                    const std::string& data_directory,
+                                    const std::string& run_directory);
 
 }  // namespace coracle::node

@@ -54,7 +54,7 @@ void add_parts(const Surroundings& around,
   for (const ContainerState& state : record.containers) {
     for (const char* written : {"/upper", "/volumes"})
       parts.push_back({record.uid, state.name,
-                       bundle_path(around, record.uid, state.id()) + written,
+                       bundle_path(around, record.uid, state.directory()) + written,
                        state.alive() ? &Footprint::containers : &Footprint::exited});
     parts.push_back({record.uid, state.name, join({own, "/logs/", state.name})});
   }

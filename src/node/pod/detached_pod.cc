@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "node/disk/record_file.h"
 #include "node/image/stop_signal.h"
 #include "node/pod/decide.h"
 #include "node/pod/spec.h"
@@ -54,7 +55,7 @@ DetachedPod::DetachedPod(const DetachedPodPorts& ports,
 
 // Without a record no container is known, and the sandbox ends at once.
 void DetachedPod::load() {
-  if (const auto text = ports_.disk.read_file(directory_ + "/record.json")) {
+  if (const auto text = read_pod_record(ports_.disk, directory_, run_directory_)) {
     if (Result<PodRecord> record = parse_record(*text)) record_ = std::move(*record);
   }
   if (const auto text = ports_.disk.read_file(directory_ + kShutdownSpecFile)) {
@@ -162,8 +163,9 @@ Result<std::unique_ptr<port::Command>> DetachedPod::run_in(size_t container,
                                                            port::CommandEvents& events) {
   port::CommandOptions options;
   options.id = record_.containers[container].id();
-  options.process = TRY(
-      joining_process(ports_.disk, join({directory_, "/containers/", options.id}), words, false));
+  const std::string bundle =
+      join({directory_, "/containers/", record_.containers[container].directory()});
+  options.process = TRY(joining_process(ports_.disk, bundle, words, false));
   if (ports_.disk.stat(run_directory_)) options.scratch_directory = run_directory_;
   return sandbox_->run(options, events);
 }

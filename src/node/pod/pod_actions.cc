@@ -8,11 +8,13 @@
 #include "base/log.h"
 #include "node/cri/cri_pod.h"
 #include "node/image/stop_signal.h"
+#include "node/log_buffers.h"
 #include "node/log_links.h"
 #include "node/network/pod_network.h"
 #include "node/pod/detached_pod.h"
 #include "node/pod/pod_actor.h"
 #include "node/pod/pod_files.h"
+#include "node/pod/status.h"
 #include "node/runtime/container_start.h"
 #include "node/runtime/links.h"
 #include "node/runtime/run_directory.h"
@@ -230,7 +232,7 @@ void PodActor::start_container(size_t index, json::Node pod) {
   }
   if (ensured.state == EnsuredImages::State::kFailed) return refuse_image(state, ensured);
   const Image* image = ensured.images.find(state.image)->second;
-  const int64_t attempt = state.ended ? state.attempt + 1 : state.attempt;
+  const int64_t attempt = state.ended ? restart_count(pod, state) + 1 : state.attempt;
   const Place here = place();
   const std::string id = join({state.name, "-", std::to_string(attempt)});
   if (!has_devices(state, pod, spec.node, id)) return;
@@ -238,20 +240,7 @@ void PodActor::start_container(size_t index, json::Node pod) {
       prepare_container({around_, pod, spec, record_, *image, ensured.images, here, tokens_.all(),
                          id, attempt, sandbox_->pid(), sandbox_->first_pid()});
   if (!start) return refuse_start(state, "CreateContainerConfigError", start.error().message);
-  if (state.ended) {
-    if (!state.interrupted)
-      state.back_off =
-          state.back_off.ns == 0 ? kBackOffFirst : std::min(state.back_off * 2, kBackOffMax);
-    state.before = std::move(state.ended);
-    remove_later(around_.ports.unpack, around_.ports.disk,
-                 bundle_path(around_, record_.uid, state.id()));
-    static_cast<void>(
-        around_.ports.disk.remove(termination_path(around_, record_.uid, state.id())));
-    for (const std::string_view suffix :
-         {"", ".1", ".2", ".3"})  // the logs of the attempt before the last
-      static_cast<void>(around_.ports.disk.remove(
-          log_path(around_, record_.uid, state.name, attempt - 2) + std::string(suffix)));
-  }
+  retire_container(state, start->layer.empty() ? id : start->layer);
   ContainerState fresh;
   fresh.name = state.name;
   fresh.run = RunState::kStarting;
@@ -263,6 +252,7 @@ void PodActor::start_container(size_t index, json::Node pod) {
   fresh.stop_signal = image->stop_signal;
   fresh.resources = resources_text(spec.node);
   fresh.user = std::move(start->user);
+  fresh.layer = std::move(start->layer);
   fresh.recursive_read_only = start->recursive_read_only;
   fresh.before = std::move(state.before);
   fresh.back_off = state.back_off;
@@ -270,6 +260,7 @@ void PodActor::start_container(size_t index, json::Node pod) {
   if (!is_starting()) starting_since_ = around_.ports.clock.now();
   state = std::move(fresh);
   save();
+  if (state.layer.empty() && state.before) remove_old_logs(around_, record_.uid, state);
   link_logs(around_, record_);
   images_.record_start(pod, spec.node, ensured.images);
   if (!parse_stop_signal(state.stop_signal))
@@ -279,6 +270,24 @@ void PodActor::start_container(size_t index, json::Node pod) {
          state.name);
   event("Created", "Container created", state.name);
   sandbox_->start(start->start);
+}
+
+// Before the next attempt takes its place.
+void PodActor::retire_container(ContainerState& state, const std::string& next_directory) {
+  port::Disk& disk = around_.ports.disk;
+  if (!state.layer.empty() && state.layer != next_directory)
+    remove_bundle_later(
+        around_.ports.unpack, disk,
+        {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)}, state.layer);
+  if (!state.ended) return;
+  if (!state.interrupted)
+    state.back_off =
+        state.back_off.ns == 0 ? kBackOffFirst : std::min(state.back_off * 2, kBackOffMax);
+  state.before = std::move(state.ended);
+  if (state.id() != next_directory)
+    remove_later(around_.ports.unpack, disk, bundle_path(around_, record_.uid, state.id()));
+  if (state.layer.empty())
+    static_cast<void>(disk.remove(termination_path(around_, record_.uid, state.id())));
 }
 
 void PodActor::back_off_start(ContainerState& state,

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/disk/record_file.h"
+#include "node/log_buffers.h"
 #include "node/pod/restart_rules.h"
 #include "node/runtime/container_start.h"
 #include "node/volume/volumes.h"
@@ -91,7 +92,7 @@ PodActor::~PodActor() {
 // --- Inputs
 
 void PodActor::see(api::ObjectRef pod) {
-  pod_ = std::move(pod);
+  const bool is_first = !std::exchange(pod_, std::move(pod));
   volumes_dirty_ = true;  // labels and annotations may be files
   json::Tree tree;
   const json::Node seen = pod_->parse(tree);
@@ -103,6 +104,8 @@ void PodActor::see(api::ObjectRef pod) {
     recall_start();
   }
   align(record_, seen);
+  if (is_first && record_.phase < Phase::kEnded)
+    recall_runs(record_, seen, around_.ports.clock.wall());
   schedule();
   if (!std::exchange(spared_, false)) return;
   take_readiness(seen["status"]);
@@ -313,6 +316,7 @@ void PodActor::step() {
   refresh_volumes(pod);
   report_to_devices(pod);
   save();
+  sync_unreported_run(pod);
   if (pod && !record_.gone && !blocked_) write_status(pod);
   set_timer();
   if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_) around_.host.on_pod_over();
@@ -424,22 +428,21 @@ bool PodActor::perform(const Action& action, json::Node pod) {
 // did.
 void PodActor::save() {
   if (record_.phase == Phase::kRemoved || record_.foreign || record_.name.empty()) return;
-  if (around_.host.disk_blocks_callers()) return;
-  std::string text = record_text(record_);
-  if (text == saved_) return;
-  const std::string path = around_.pod_directory(record_.uid) + "/record.json";
-  port::Disk& disk = around_.ports.disk;
-  Result<> written = disk.make_directories(around_.pod_directory(record_.uid), 0711);
-  // After a power cut, the record must show that a Pod has run, and that it has ended.
-  const bool is_urgent = record_.phase == Phase::kRunning || record_.phase == Phase::kEnded;
-  const bool is_new_phase = std::exchange(saved_phase_, record_.phase) != record_.phase;
-  if (written)
-    written = write_record_file(disk, path, text,
-                                is_urgent && is_new_phase ? Writeback::kNow : Writeback::kLater);
-  if (!written)
-    LOG(kError, "node: cannot write the pod record", kv("error", written.error().message));
-  else
-    saved_ = std::move(text);
+  if (!around_.host.disk_blocks_callers()) writer_.save(pod_);
+}
+
+// After a power cut, the record or the Pod's status must show that it has run.
+void PodActor::sync_unreported_run(json::Node pod) {
+  if (!report_by_) return;
+  if (pod["status"]["phase"].string("Pending") != "Pending" || record_.gone)
+    return report_by_.reset();
+  if (around_.ports.clock.now() < *report_by_) return wake(*report_by_);
+  report_by_.reset();
+  sync_record_later(around_.ports.unpack, around_.ports.disk, around_.pod_directory(record_.uid));
+}
+
+void PodActor::flush_record() {
+  if (record_.phase != Phase::kRemoved && !around_.host.disk_blocks_callers()) writer_.flush();
 }
 
 void PodActor::wake(Mono at) {
@@ -449,6 +452,9 @@ void PodActor::wake(Mono at) {
 void PodActor::set_timer() {
   for (const ContainerState& state : record_.containers) {
     if (state.hook_until) wake(*state.hook_until);
+    if (state.layer.empty() || !state.alive() || !state.running_since) continue;
+    const Mono recovered = *state.running_since + kLogBufferAgeMax;  // its record is due then
+    if (recovered > around_.ports.clock.now()) wake(recovered);
   }
   if (confirm_by_) wake(*confirm_by_);
   const bool live = record_.phase == Phase::kNew || record_.phase == Phase::kRunning;

@@ -18,6 +18,7 @@
 #include "node/pod/decide.h"
 #include "node/pod/pod_images.h"
 #include "node/pod/record.h"
+#include "node/pod/record_writer.h"
 #include "node/pod/spec.h"
 #include "node/probe/hook.h"
 #include "node/probe/probe.h"
@@ -67,6 +68,7 @@ class PodActor final : public StoppablePod,
   void evict(const std::string& message, Logs logs);  // ends it as Failed, at once
   void preempt();                                     // ends it as Failed, within its grace period
   void remove_logs();                                 // of one that has ended
+  void flush_record();                                // before the daemon exits
   const PodRecord& record() const { return record_; }
   const api::ObjectRef& object() const { return pod_; }
   const std::vector<std::unique_ptr<Probe>>& probes() const { return probes_; }
@@ -125,6 +127,7 @@ class PodActor final : public StoppablePod,
   void track_running(json::Node pod);
   bool waits_for_sync();
   void save();
+  void sync_unreported_run(json::Node pod);
   void wake(Mono at);
   void set_timer();
 
@@ -134,6 +137,7 @@ class PodActor final : public StoppablePod,
   void fail_sandbox(std::string_view reason, const std::string& message);
   bool try_sandbox(json::Node pod);
   void start_container(size_t index, json::Node pod);
+  void retire_container(ContainerState& state, const std::string& next_directory);
   void refuse_image(ContainerState& state, const EnsuredImages& failure);
   void back_off_start(ContainerState& state, std::string_view reason, const std::string& message);
   void refuse_start(ContainerState& state, std::string_view reason, const std::string& message);
@@ -165,6 +169,7 @@ class PodActor final : public StoppablePod,
   void container_ready(size_t index, json::Node pod);
   void container_running(size_t index, const port::ContainerRecord& now);
   void container_over(size_t index, const port::ContainerRecord& now);
+  void remove_layer(const ContainerState& state);
   void lose_container(size_t index);
   void lose_containers();
   std::string termination_message(const ContainerSpec& spec,
@@ -186,6 +191,7 @@ class PodActor final : public StoppablePod,
   // --- Status and volumes (pod_actor.cc)
   void write_status(json::Node pod);
   bool is_starting() const;
+  Mono status_not_before() const;
   void refresh_volumes(json::Node pod);
   Place place() const;
   void event(std::string_view reason, const std::string& message, std::string_view container = {});
@@ -211,8 +217,7 @@ class PodActor final : public StoppablePod,
   bool are_claims_durable_ = false;
   Logs logs_at_end_ = Logs::kKeep;
   bool has_room_ = false;  // in them, at the last one
-  std::string saved_;      // the record's text on disk
-  Phase saved_phase_ = record_.phase;
+  RecordWriter writer_{around_, record_};
   bool ending_ = false;        // the sandbox was told to end
   bool sandbox_over_ = false;  // on_lost came; the handle is freed at the end of the turn
   bool adopting_ = false;
@@ -223,6 +228,7 @@ class PodActor final : public StoppablePod,
   std::vector<std::string>
       unconfirmed_;  // ids that the record calls alive and the shim has not named yet
   std::optional<Mono> confirm_by_;
+  std::optional<Mono> report_by_;  // of a Pod that is never restarted: else its record is synced
   bool volumes_dirty_ = false;
   Mono volumes_not_before_;   // after a failure
   std::string volumes_lack_;  // as last told

@@ -6,10 +6,12 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/cri/cri_pod.h"
+#include "node/log_buffers.h"
 #include "node/log_reader.h"
 #include "node/pod/pod_actor.h"
 #include "node/pod/restart_rules.h"
 #include "node/runtime/container_start.h"
+#include "node/runtime/kept_layer.h"
 #include "node/runtime/run_directory.h"
 #include "node/start_metrics.h"
 
@@ -20,6 +22,7 @@ namespace {
 constexpr size_t kMessageBytesMax = 4096;     // upstream MaxContainerTerminationMessageLength
 constexpr size_t kLogMessageBytesMax = 2048;  // ...LogLength
 constexpr int64_t kLogMessageLinesMax = 80;
+constexpr Duration kReportWithin = milliseconds(500);
 constexpr Duration kPostStartMax = minutes(24 * 60);  // upstream sets no limit at all
 constexpr int kStartErrorExit = 128;                  // as containerd reports it
 
@@ -37,14 +40,19 @@ void PodActor::on_container(const port::ContainerRecord& now) {
     if (now.phase == port::ContainerPhase::kRunning) return container_running(i, now);
     if (now.phase == port::ContainerPhase::kStarting) return;
     container_over(i, now);
-    // At once: most of what a short-lived container wrote then never reaches the flash.
-    return remove_bundle_later(
-        around_.ports.unpack, around_.ports.disk,
-        {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)}, now.id);
+    return remove_layer(state);
   }
   if (sandbox_ == nullptr) return;
   sandbox_->kill(now.id);
   sandbox_->forget(now.id);
+}
+
+// At once: most of what a short-lived container wrote then never reaches the flash.
+void PodActor::remove_layer(const ContainerState& state) {
+  const PodDirectories own{around_.pod_directory(record_.uid),
+                           around_.pod_run_directory(record_.uid)};
+  if (state.layer.empty() || !KeptLayer(around_.ports.disk, own, state.layer).is_empty())
+    remove_bundle_later(around_.ports.unpack, around_.ports.disk, own, state.directory());
 }
 
 void PodActor::container_running(size_t index, const port::ContainerRecord& now) {
@@ -58,6 +66,8 @@ void PodActor::container_running(size_t index, const port::ContainerRecord& now)
   const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
   const std::vector<ContainerSpec> specs = containers_of(pod);
   count_container_start(record_, specs, index, around_.ports.clock.now());
+  if (pod && restart_policy(pod) == RestartPolicy::kNever && !report_by_)
+    report_by_ = around_.ports.clock.now() + kReportWithin;
   const bool has_hook = index < specs.size() && specs[index].node["lifecycle"]["postStart"];
   if (!has_hook) return container_ready(index, pod);
   start_hook(index, HookType::kPostStart, specs[index].node, kPostStartMax);
@@ -138,12 +148,12 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
 std::string PodActor::termination_message(const ContainerSpec& spec,
                                           const ContainerState& state,
                                           bool failed) {
-  const std::string path = termination_path(around_, record_.uid, state.id());
+  const std::string path = termination_path(around_, record_.uid, state.directory());
   std::string message;
   if (Result<std::unique_ptr<port::File>> file =
           around_.ports.disk.open(path, port::OpenMode::kRead)) {
-    message.resize(kMessageBytesMax);
     const Result<uint64_t> size = (*file)->size();
+    message.resize(size && *size == 0 ? 0 : kMessageBytesMax);  // a read would set its atime
     const uint64_t from = size && *size > kMessageBytesMax ? *size - kMessageBytesMax : 0;
     const Result<size_t> got = (*file)->read_at(from, message.data(), message.size());
     message.resize(got ? *got : 0);
@@ -151,7 +161,8 @@ std::string PodActor::termination_message(const ContainerSpec& spec,
   const bool use_log =
       failed && spec.node["terminationMessagePolicy"].string() == "FallbackToLogsOnError";
   if (!message.empty() || !use_log) return message;
-  const std::string log = log_path(around_, record_.uid, state.name, state.attempt);
+  std::string log = log_buffer(around_, record_.uid, state.name, state.attempt);
+  if (log.empty()) log = log_path(around_, record_.uid, state.name, state.attempt);
   return tail_text(around_.ports.disk, log, kLogMessageLinesMax, kLogMessageBytesMax);
 }
 

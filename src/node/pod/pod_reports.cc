@@ -16,6 +16,7 @@ constexpr uint64_t kStatusCall = 1;
 constexpr uint64_t kDeleteCall = 2;
 constexpr Duration kCallRetryMax = seconds(30);
 constexpr Duration kQuietStart = milliseconds(250);
+constexpr Duration kQuietRestart = seconds(1);  // a kubelet looks at its containers no more often
 
 }  // namespace
 
@@ -37,8 +38,7 @@ void PodActor::write_status(json::Node pod) {
     if (record_.final_stored && !was_final) schedule();
     return;
   }
-  const Mono earliest =
-      std::max(call_not_before_, is_starting() ? starting_since_ + kQuietStart : Mono{});
+  const Mono earliest = status_not_before();
   if (around_.ports.clock.now() < earliest) return wake(earliest);
   api::Call call;
   call.verb = api::CallVerb::kMergePatch;
@@ -58,6 +58,15 @@ bool PodActor::is_starting() const {
          std::ranges::any_of(record_.containers, [](const ContainerState& state) {
            return state.run == RunState::kStarting;
          });
+}
+
+// In a crash loop, a container that exits at once is not reported as running.
+Mono PodActor::status_not_before() const {
+  const bool is_retrying = std::ranges::any_of(record_.containers, [](const ContainerState& state) {
+    return state.alive() && !state.layer.empty();
+  });
+  if (!is_retrying && !is_starting()) return call_not_before_;
+  return std::max(call_not_before_, starting_since_ + (is_retrying ? kQuietRestart : kQuietStart));
 }
 
 void PodActor::delete_object() {

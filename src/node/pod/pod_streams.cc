@@ -44,9 +44,10 @@ Result<std::unique_ptr<port::Command>> PodActor::run(const api::PodCommand& comm
   if (!runs(command.container))
     return fail(Code::kBadRequest, join({"container not found (\"", command.container, "\")"}));
   port::CommandOptions options;
-  options.id = record_.find(command.container)->id();
+  const ContainerState& state = *record_.find(command.container);
+  options.id = state.id();
   options.process =
-      TRY(joining_process(around_.ports.disk, bundle_path(around_, record_.uid, options.id),
+      TRY(joining_process(around_.ports.disk, bundle_path(around_, record_.uid, state.directory()),
                           command.words, command.terminal));
   options.input = command.input;
   options.terminal = command.terminal;
@@ -65,7 +66,8 @@ Result<std::unique_ptr<port::Command>> PodActor::run_in(size_t container,
   port::CommandOptions options;
   options.id = record_.containers[container].id();
   options.process = TRY(joining_process(
-      around_.ports.disk, bundle_path(around_, record_.uid, options.id), words, false));
+      around_.ports.disk,
+      bundle_path(around_, record_.uid, record_.containers[container].directory()), words, false));
   options.kill_descendants = true;
   options.scratch_directory = around_.pod_run_directory(record_.uid);
   return sandbox_->run(options, events);

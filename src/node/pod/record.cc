@@ -129,6 +129,7 @@ void write_state(json::Writer& out, const ContainerState& state) {
   out.member("stopSignal", std::string_view(state.stop_signal));
   if (!state.resources.empty()) out.member("resources", std::string_view(state.resources));
   if (!state.user.empty()) out.member("user", std::string_view(state.user));
+  if (!state.layer.empty()) out.member("layer", std::string_view(state.layer));
   if (state.recursive_read_only) out.member("recursiveReadOnly", true);
   out.member("started", std::string_view(rfc3339_nano(state.started)));
   out.member("pid", state.pid);
@@ -175,6 +176,7 @@ ContainerState read_state(json::Node from) {
   state.stop_signal = from["stopSignal"].string();
   state.resources = from["resources"].string();
   state.user = from["user"].string();
+  state.layer = from["layer"].string();
   state.recursive_read_only = from["recursiveReadOnly"].boolean();
   state.started = read_time(from["started"]);
   state.pid = from["pid"].integer();

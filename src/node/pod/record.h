@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What the agent knows of one pod beside its API object: the phase of its own work and the state of
-// every container. Written to <data>/pods/<uid>/record.json after each change, so that a new daemon
-// goes on where the old one stopped. It is not synced: after a power cut the sandbox is gone too,
-// and a torn record counts as none.
+// every container. Written to <data>/pods/<uid>/record.json after each change (record_writer.h), so
+// that a new daemon goes on where the old one stopped. It is not synced: after a power cut the
+// sandbox is gone too, and a torn record counts as none.
 #pragma once
 
 #include <cstdint>
@@ -70,6 +70,7 @@ struct ContainerState {
   std::string resources;    // in force, as JSON; empty: as in the spec
   std::string runtime_id;   // "containerd://<id>" with a CRI runtime; otherwise empty
   std::string user;         // status.user.linux, as JSON; empty: not known
+  std::string layer;        // in a crash loop: the name of its KeptLayer
   bool recursive_read_only = false;  // its mounts that ask for that have it
   Wall started;
   int64_t pid = 0;
@@ -97,6 +98,7 @@ struct ContainerState {
 
   bool alive() const { return run == RunState::kStarting || run == RunState::kRunning; }
   std::string id() const { return name + "-" + std::to_string(attempt); }
+  std::string directory() const { return layer.empty() ? id() : layer; }  // of its bundle
 };
 
 // A change of cpu or memory that is not through: a condition of the pod.

@@ -53,4 +53,25 @@ void reset_containers(PodRecord& record, json::Node pod, Mono now) {
   }
 }
 
+void recall_runs(PodRecord& record, json::Node pod, Wall now) {
+  for (const ContainerSpec& spec : containers_of(pod)) {
+    ContainerState& state = *record.find(spec.name());
+    if (state.run != RunState::kWaiting || state.ended || state.before ||
+        restart_policy(pod, spec.node) != RestartPolicy::kNever)
+      continue;
+    for (const json::Node known : pod["status"]["containerStatuses"]) {
+      const json::Node ended = known["state"]["terminated"];
+      const json::Node run = ended ? ended : known["state"]["running"];
+      if (known["name"].string() != state.name || !run) continue;
+      state.run = RunState::kTerminated;
+      Termination& end = state.ended.emplace();
+      end.exit_code = ended ? static_cast<int>(ended["exitCode"].integer()) : kUnknownExit;
+      end.reason = ended ? ended["reason"].string() : kUnknownReason;
+      end.message = ended ? ended["message"].string() : kUnknownMessage;
+      end.started = parse_rfc3339(run["startedAt"].string()).value_or(now);
+      end.finished = parse_rfc3339(run["finishedAt"].string()).value_or(now);
+    }
+  }
+}
+
 }  // namespace coracle::node

@@ -70,6 +70,18 @@ Waiting waiting_of(json::Node pod, const PodRecord& record, const ContainerState
   return {has_init && !is_initialized(pod, record) ? "PodInitializing" : "ContainerCreating", ""};
 }
 
+int64_t restart_count(json::Node pod, const ContainerState& state) {
+  int64_t count = state.attempt;
+  if (!state.ended && !state.before) return count;
+  for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
+    for (const json::Node known : pod["status"][list]) {
+      if (known["name"].string() == state.name)
+        count = std::max(count, known["restartCount"].integer());
+    }
+  }
+  return count;
+}
+
 // --- Container statuses
 
 namespace {
@@ -157,7 +169,7 @@ void put_container(json::Node list,
   row.set("name", spec.name());
   put_state(row, context.pod, context.record, at);
   row.set("ready", is_ready(spec, at));
-  row.set("restartCount", at.attempt);
+  row.set("restartCount", restart_count(context.pod, at));
   row.set("image", spec.node["image"].string());
   row.set("imageID", at.image_ref.empty() ? at.image_id : at.image_ref);
   const bool was_made = at.run != RunState::kWaiting && at.run != RunState::kStarting;

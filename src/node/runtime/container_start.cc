@@ -9,12 +9,14 @@
 #include "node/cri/cri_pod.h"
 #include "node/device/bundle_devices.h"
 #include "node/image/lower_directories.h"
+#include "node/log_buffers.h"
 #include "node/log_links.h"
 #include "node/pod/environment.h"
 #include "node/pod/pod_files.h"
 #include "node/runtime/app_armor.h"
 #include "node/runtime/bundle.h"
 #include "node/runtime/isolation.h"
+#include "node/runtime/kept_layer.h"
 #include "node/runtime/run_directory.h"
 #include "node/runtime/seccomp.h"
 #include "node/runtime/user_namespace.h"
@@ -77,11 +79,14 @@ bool has_recursive_read_only(std::string_view kernel_version) {
 
 class Starter {
  public:
-  explicit Starter(const StartContext& context)
+  // `layer` names a KeptLayer, which is new if it is the container's ID. It may be empty.
+  Starter(const StartContext& context, std::string layer)
       : c_(context),
         around_(context.around),
         uid_(context.record.uid),
-        first_host_id_(first_host_id(context.pod, context.record)) {}
+        first_host_id_(first_host_id(context.pod, context.record)),
+        layer_(std::move(layer)),
+        directory_(layer_.empty() ? context.id : layer_) {}
   Result<PreparedContainer> run();
 
  private:
@@ -95,7 +100,12 @@ class Starter {
   Result<LayerStack> open_image(const Image& image) const;
   Result<> add_image_volumes(std::vector<BindMount>& all);
   Result<int64_t> target_pid() const;
+  bool reuses_layer() const { return directory_ != c_.id; }
+  PodDirectories directories() const {
+    return {around_.pod_directory(uid_), around_.pod_run_directory(uid_)};
+  }
   Result<> mount_root(const std::string& bundle);
+  Result<> keep_layer(const std::vector<BindMount>& all);
   Result<> write_bundle(const std::string& bundle,
                         const Variables& variables,
                         const ProcessUser& user);
@@ -104,7 +114,9 @@ class Starter {
   Surroundings& around_;
   const std::string& uid_;
   const uint32_t first_host_id_;
-  std::string bundle_;  // in the run directory
+  const std::string layer_;
+  const std::string directory_;  // the name of the bundle
+  std::string bundle_;           // in the run directory
   const ContainerDevices devices_ = devices_of(around_.options, uid_, c_.container.name());
   LayerStack root_;
   std::vector<port::SandboxMount> pins_;  // what the sandbox mounts for the container, in order
@@ -125,9 +137,13 @@ Result<PreparedContainer> Starter::run() {
     const port::RuntimeFeatures features = TRY(runtime->features());
     TRY(check_isolation(features, c_.pod, container, user));
   }
-  bundle_ = TRY(prepare_bundle_directory(
-      disk, {around_.pod_directory(uid_), around_.pod_run_directory(uid_)}, c_.id));
-  TRY(mount_root(bundle_path(around_, uid_, c_.id)));
+  if (reuses_layer()) {
+    bundle_ = join({directories().run, "/bundles/", layer_});
+    TRY(disk.remove_tree(bundle_ + "/sub"));
+  } else {
+    bundle_ = TRY(prepare_bundle_directory(disk, directories(), c_.id));
+    TRY(mount_root(bundle_path(around_, uid_, c_.id)));
+  }
   TRY(write_bundle(bundle_, variables, user));
   port::ContainerStart start;
   start.id = c_.id;
@@ -139,7 +155,7 @@ Result<PreparedContainer> Starter::run() {
   start.input = container["stdin"].boolean();
   start.terminal = container["tty"].boolean();
   TRY(disk.make_directories(start.log_path.substr(0, start.log_path.rfind('/')), 0755));
-  return PreparedContainer{std::move(start), user_status(user), recursive_read_only_};
+  return PreparedContainer{std::move(start), user_status(user), recursive_read_only_, layer_};
 }
 
 VolumeContext Starter::volume_context() const {
@@ -184,6 +200,9 @@ Result<std::string> Starter::lower_option(const Image& image, std::string_view m
     layers.insert(layers.begin(),
                   TRY(mount_point_layer(around_.ports.disk, around_.options.data_directory, root_,
                                         c_.container.node)));
+  if (mount.empty() && !layer_.empty())
+    layers.insert(layers.begin(),
+                  KeptLayer(around_.ports.disk, directories(), layer_).mount_point_directory());
   for (size_t i = 0; first_host_id_ > 0 && i < layers.size(); ++i) {
     const std::string layer = layers[i];
     if (layer.starts_with(kStagingDirectory)) continue;  // an overlay takes each directory once
@@ -205,12 +224,35 @@ Result<> Starter::mount_root(const std::string& bundle) {
   }
   const std::string lower = TRY(lower_option(c_.image, ""));
   port::SandboxMount mount{
-      "overlay", "overlay", bundle_ + "/rootfs",
+      layer_.empty() ? "overlay" : "layer", "overlay", bundle_ + "/rootfs",
       join({"lowerdir=", lower, ",upperdir=", bundle, "/upper,workdir=", bundle, "/work"})};
   if (may_be_volatile(c_.pod, around_.machine.kernel_version)) mount.options += ",volatile";
+  if (!layer_.empty()) mount.options += ",noatime";
   if (mount.options.size() > kMountOptionBytesMax)
     return fail(Code::kTooLarge, "the image has too many layers for one overlay mount");
   pins_.push_back(std::move(mount));
+  return {};
+}
+
+Result<> Starter::keep_layer(const std::vector<BindMount>& all) {
+  port::Disk& disk = around_.ports.disk;
+  std::string source;  // an image that was removed and loaded again has other directories
+  for (const std::string& path : around_.images.store().layer_paths(c_.image)) {
+    const port::FileStat found = TRY(disk.stat(path));
+    source += join(
+        {path, " ", std::to_string(found.inode), " ", std::to_string(found.modified.ns), "\n"});
+  }
+  const std::vector<std::string> mount_points = missing_mount_points(
+      disk, root_, all, c_.container.node["workingDir"].string(c_.image.work_directory));
+  KeptLayer layer(disk, directories(), layer_);
+  if (!reuses_layer()) TRY(layer.create(source, mount_points));
+  if (!layer.matches(source, mount_points))
+    return fail(Code::kConflict, "the writable layer does not fit the container");
+  layer.add_stamps(pins_);
+  // Without room in the run directory, the log is on the data disk from the start.
+  const std::string name(c_.container.name());
+  if (Result<port::SandboxMount> buffer = prepare_log_buffer(around_, uid_, name, c_.attempt))
+    pins_.push_back(std::move(*buffer));
   return {};
 }
 
@@ -228,8 +270,8 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
   const std::string_view message =
       container["terminationMessagePath"].string("/dev/termination-log");
   if (!message.empty()) {
-    const std::string path = termination_path(around_, uid_, c_.id);
-    TRY(write_open_file(around_.ports.disk, path, {}, 0666));
+    const std::string path = termination_path(around_, uid_, directory_);
+    if (!reuses_layer()) TRY(write_open_file(around_.ports.disk, path, {}, 0666));
     all.push_back({path, std::string(message)});
   }
   const VolumeContext volumes = volume_context();
@@ -251,6 +293,7 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
   sort(all, [](const BindMount& a, const BindMount& b) {
     return depth_of(a.target) < depth_of(b.target);
   });
+  if (!layer_.empty()) TRY(keep_layer(all));
   return all;
 }
 
@@ -293,7 +336,7 @@ Result<> Starter::pin_image(BindMount& bind) {
 // lasts as long as the container, as with containerd. It is a second mount of the container's own
 // directory, so nothing is copied.
 Result<> Starter::add_image_volumes(std::vector<BindMount>& all) {
-  const std::string bundle = bundle_path(around_, uid_, c_.id);
+  const std::string bundle = bundle_path(around_, uid_, directory_);
   const bool read_only = c_.container.node["securityContext"]["readOnlyRootFilesystem"].boolean();
   for (const std::string& volume : c_.image.volumes) {
     const std::optional<LayerStack::Entry> found = root_.resolve(volume);
@@ -376,10 +419,28 @@ Result<> Starter::write_bundle(const std::string& directory,
   return around_.ports.disk.write_file(directory + "/config.json", oci_config(bundle), 0600);
 }
 
+// It has waited for a back-off, and its last run was short.
+bool is_in_crash_loop(const ContainerState& state) {
+  if (!state.ended || state.back_off.ns == 0) return false;
+  return state.ended->started.ns == 0 ||
+         state.ended->finished - state.ended->started < kLogBufferAgeMax;
+}
+
 }  // namespace
 
 Result<PreparedContainer> prepare_container(const StartContext& context) {
-  return context.around.options.cri ? prepare_cri_container(context) : Starter(context).run();
+  const Surroundings& around = context.around;
+  if (around.options.cri) return prepare_cri_container(context);
+  port::Disk& disk = around.ports.disk;
+  const ContainerState& state = *context.record.find(context.container.name());
+  const PodDirectories pod{around.pod_directory(context.record.uid),
+                           around.pod_run_directory(context.record.uid)};
+  if (!is_in_crash_loop(state) || !may_keep_layer(disk, pod, context.pod, context.container.node))
+    return Starter(context, {}).run();
+  if (!state.layer.empty() && KeptLayer(disk, pod, state.layer).is_unchanged()) {
+    if (Result<PreparedContainer> reused = Starter(context, state.layer).run()) return reused;
+  }
+  return Starter(context, context.id).run();
 }
 
 Result<> write_pod_files(Surroundings& around,

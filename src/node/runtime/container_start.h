@@ -37,6 +37,7 @@ struct PreparedContainer {
   port::ContainerStart start;
   std::string user;  // as in ContainerState
   bool recursive_read_only = false;
+  std::string layer = {};  // as in ContainerState
 };
 
 // The error's message is that of CreateContainerConfigError.

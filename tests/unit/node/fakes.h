@@ -90,6 +90,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
   void list_owned_by(std::string_view, api::Visitor&) const override {}
   uint64_t version() const override { return version_; }
 
+  bool is_unreachable = false;  // calls wait
   size_t statuses_written = 0;
   std::vector<std::string> events;  // "Reason: message"
   std::string damaged;              // name of an object that is there and cannot be read
@@ -121,6 +122,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
       feed->on_change(change);
   }
   void on_turn_end() override {
+    if (is_unreachable) return;
     std::vector<Pending> calls;
     calls.swap(calls_);
     for (Pending& pending : calls) {

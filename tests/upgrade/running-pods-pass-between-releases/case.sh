@@ -27,6 +27,19 @@ start_server 6
 restart_pod old 0
 run_pod new
 equal "sandbox" "$(host 6 realpath "$WORK/h6/data/pods/$(ks 6 get pod new -o 'jsonpath={.metadata.uid}')/sandbox" | cut -d/ -f2)" run
+# Its fourth container runs in the writable layer of the third, and its record is not on the data disk yet.
+mkdir "$WORK/h6/input"
+ks 6 run looped --image coracle.local/demo:1 --overrides '{"spec": {"volumes": [{"name": "input", "hostPath": {"path": "'"$WORK"'/h6/input"}}],
+  "containers": [{"name": "main", "image": "coracle.local/demo:1", "command": ["sh", "-c", "[ ! -e /input/run ] || sleep 3600"],
+    "volumeMounts": [{"name": "input", "mountPath": "/input"}]}]}}'
+eventually_equal 60 "2 CrashLoopBackOff" ks 6 get pod looped -o 'jsonpath={.status.containerStatuses[0].restartCount} {..waiting.reason}'
+touch "$WORK/h6/input/run"
+check_pod looped 3
+stop_daemon 6
+released start_server 6
+check_pod looped 3
+stop_daemon 6
+start_server 6
 kill_daemon 6
 released start_server 6
 check_pod old 1
@@ -36,8 +49,10 @@ boot 6
 released start_server 6
 check_pod new 2
 check_pod old 2
+check_pod looped 4
 crash 6
 boot 6
 start_server 6
 check_pod new 3
 check_pod old 3
+check_pod looped 5

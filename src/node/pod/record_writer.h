@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Saves a Pod's record. A change that is only one more round of a crash loop is deferred: it goes
+// to the run directory, where the next daemon finds it, and reaches the data disk with the next
+// other change, or after six hours. So do the logs of that round.
+#pragma once
+
+#include <string>
+
+#include "api/object.h"
+#include "node/pod/record.h"
+#include "node/surroundings.h"
+
+namespace coracle::node {
+
+class RecordWriter {
+ public:
+  RecordWriter(Surroundings& around, const PodRecord& record)
+      : around_(around),
+        record_(record),
+        saved_phase_(record.phase) {}
+
+  void save(const api::ObjectRef& pod);  // `pod` may be null
+  void flush();                          // what was deferred
+
+ private:
+  struct Loops {
+    std::string key;  // the record without what may be deferred; empty: nothing may
+    bool is_any_alive = false;
+  };
+  Loops find_loops(const api::ObjectRef& pod) const;
+  bool is_looping(json::Node pod, size_t container) const;
+  bool write_to_disk(const std::string& text);
+  void link_kept_layers();
+
+  Surroundings& around_;
+  const PodRecord& record_;
+  std::string saved_;  // the last text, wherever it went
+  Phase saved_phase_;
+  bool is_deferred_ = false;
+  uint32_t disk_checksum_ = 0;  // of the text on the data disk
+  std::string disk_key_;
+  Mono flush_at_;
+};
+
+}  // namespace coracle::node
