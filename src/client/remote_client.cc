@@ -494,6 +494,12 @@ void RemoteClient::plan_save(const api::Change& change) {
   const api::Kind& kind = change.after->kind();
   if (&kind == &api::kLease || &kind == &api::kResourceSlice || options_.memory_path.empty())
     return;
+  if (&kind == &api::kPod && unsaved_pods_.take(change, ports_.clock.now())) {
+    if (const std::optional<Mono> due = unsaved_pods_.due()) save_by(*due);
+    return;
+  }
+  if ((&kind == &api::kSecret || &kind == &api::kConfigMap) && !is_needed_offline(*change.after))
+    return;
   const bool soon = &kind == &api::kPod || &kind == &api::kSecret || &kind == &api::kConfigMap ||
                     &kind == &api::kPersistentVolumeClaim || &kind == &api::kNetworkPolicy ||
                     &kind == &api::kResourceClaimKind ||
@@ -501,7 +507,21 @@ void RemoteClient::plan_save(const api::Change& change) {
   if (&kind == &api::kPod || &kind == &api::kNode) {
     if (is_same_work(change)) return;
   }
-  const Mono at = std::max(ports_.clock.now() + (soon ? kSaveSoon : kSaveLater), save_earliest_);
+  is_save_needed_ = true;
+  save_by(ports_.clock.now() + (soon ? kSaveSoon : kSaveLater));
+}
+
+// For a Pod that is still held, the object is saved when that Pod is.
+bool RemoteClient::is_needed_offline(const api::Object& object) const {
+  const api::Key key{&object.kind(), std::string(object.ns()), std::string(object.name())};
+  return std::ranges::any_of(needs_, [&](const auto& pod) {
+    return pod.second.contains(key) && !unsaved_pods_.contains(pod.first) &&
+           cache_.get(api::kPod, pod.first.first, pod.first.second);
+  });
+}
+
+void RemoteClient::save_by(Mono at) {
+  at = std::max(at, save_earliest_);
   if (save_->armed() && save_at_ <= at) return;  // steady changes must not postpone it for ever
   save_later(at);
 }
@@ -514,6 +534,12 @@ void RemoteClient::save_later(Mono at) {
 void RemoteClient::save() {
   // Before the first list is whole it would forget what it knows.
   if (!complete_ || saving_ != nullptr) return save_later(ports_.clock.now() + seconds(1));
+  if (!std::exchange(is_save_needed_, false)) {
+    const std::optional<Mono> due = unsaved_pods_.due();
+    if (!due) return;
+    if (*due > ports_.clock.now()) return save_later(*due);
+  }
+  unsaved_pods_.clear();
   std::string text = memory_text(cache_, kinds_kept());
   const uint32_t sum = crc32c(text);
   if (sum == saved_sum_) return;
@@ -528,7 +554,8 @@ void RemoteClient::saved(bool written) {
   saving_ = nullptr;
   if (written) return;
   saved_sum_ = 0;
-  if (!save_->armed()) save_later(ports_.clock.now() + kSaveAgain);
+  is_save_needed_ = true;
+  save_by(ports_.clock.now() + kSaveAgain);
 }
 
 }  // namespace coracle::client

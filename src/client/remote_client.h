@@ -16,6 +16,7 @@
 #include "client/calls.h"
 #include "client/link.h"
 #include "client/reflector.h"
+#include "client/unsaved_pods.h"
 #include "port/disk.h"
 
 namespace coracle::client {
@@ -124,6 +125,8 @@ class RemoteClient final : public api::Client,
   void tell(std::optional<api::Change> change);
   void learn_servers(const api::Object& slice);
   void plan_save(const api::Change& change);
+  bool is_needed_offline(const api::Object& object) const;
+  void save_by(Mono at);
   void save_later(Mono at);
   void save();
   void saved(bool written);
@@ -146,6 +149,8 @@ class RemoteClient final : public api::Client,
   std::unique_ptr<port::Timer> retry_;
   std::unique_ptr<port::Timer> save_;
   SaveJob* saving_ = nullptr;  // under way
+  UnsavedPods unsaved_pods_;
+  bool is_save_needed_ = false;  // apart from those
   Mono save_at_;
   Mono save_earliest_;
   uint32_t saved_sum_ = 0;

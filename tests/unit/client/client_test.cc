@@ -7,6 +7,7 @@
 #include "client/memory.h"
 #include "client/needs.h"
 #include "client/paths.h"
+#include "client/unsaved_pods.h"
 #include "port/sim/world.h"
 
 namespace coracle::client {
@@ -72,6 +73,38 @@ TEST(Cache, ListsANamespaceInOrder) {
   api::for_each(cache, api::kPod, "d", [&](const api::ObjectRef& each) { names += each->name(); });
   api::for_each(cache, api::kPod, "e", [&](const api::ObjectRef& each) { names += each->name(); });
   EXPECT_EQ(names, "abc");
+}
+
+api::Change pod_change(api::ChangeType type, std::string_view yaml) {
+  json::Tree tree;
+  const json::Node root = *tree.parse_yaml(yaml);
+  root.object("metadata").set("name", "a");
+  root.object("metadata").set("namespace", "d");
+  const api::ObjectRef pod = *api::seal(api::kPod, root, 1);
+  return {type, 1, pod, pod};
+}
+
+TEST(UnsavedPods, AreThoseThatNoOfflineStartNeeds) {
+  UnsavedPods pods;
+  for (const char* yaml :
+       {"spec: {restartPolicy: OnFailure}",
+        "spec: {restartPolicy: Never, initContainers: [{name: i}]}",
+        "spec: {restartPolicy: Never, containers: [{name: c, restartPolicy: Always}]}"})
+    EXPECT_FALSE(pods.take(pod_change(api::ChangeType::kAdded, yaml), {})) << yaml;
+  EXPECT_TRUE(pods.take(pod_change(api::ChangeType::kAdded, "spec: {restartPolicy: Never}"), {}));
+  EXPECT_EQ(pods.due(), Mono{} + minutes(1));
+  EXPECT_TRUE(pods.take(pod_change(api::ChangeType::kModified, "status: {phase: Succeeded}"), {}));
+  EXPECT_FALSE(pods.due());
+  EXPECT_TRUE(pods.take(pod_change(api::ChangeType::kDeleted, "spec: {}"), {}));
+  EXPECT_FALSE(pods.contains({"d", "a"}));
+}
+
+TEST(UnsavedPods, TheDeletionOfOneThatWasSavedIsSaved) {
+  UnsavedPods pods;
+  pods.take(pod_change(api::ChangeType::kAdded, "spec: {restartPolicy: Never}"), {});
+  pods.clear();
+  EXPECT_FALSE(
+      pods.take(pod_change(api::ChangeType::kDeleted, "spec: {restartPolicy: Never}"), {}));
 }
 
 TEST(Needs, AreAllThatAPodNames) {
