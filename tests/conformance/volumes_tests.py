@@ -190,7 +190,7 @@ for who, user in (("root", 0), ("non-root", 1001)):
 @replays("[sig-storage] EmptyDir volumes volume on default medium should have the correct mode", {})
 @replays("[sig-storage] EmptyDir volumes volume on tmpfs should have the correct mode", {"medium": "Memory"})
 def empty_mode(t, fields):
-    equal("mode", t.output(t.pod("stat -c %a /one", **mounted({"one": {"emptyDir": fields}}))), "777\n")
+    equal("permissions", t.output(t.pod("stat -c %a /one", **mounted({"one": {"emptyDir": fields}})))[-4:], "777\n")
 
 
 @replays("[sig-storage] EmptyDir volumes pod should support shared volumes between containers")

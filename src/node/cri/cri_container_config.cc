@@ -146,9 +146,9 @@ Result<std::vector<BindMount>> CriContainerConfig::binds(const VolumeContext& vo
   }
   std::vector<BindMount> all = TRY(container_volumes(volumes, spec_, variables));
   add_log_mount(around_, all);
-  const auto add = [&all](const std::string& source, std::string_view target) {
+  const auto add = [&](const std::string& source, std::string_view target) {
     if (std::ranges::find(all, target, &BindMount::target) == all.end())
-      all.push_back({source, std::string(target)});
+      all.push_back({source, std::string(target), is_read_only_pod_file(spec_, target)});
   };
   for (const std::string_view file : {"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"})
     add(join({volumes.data_directory, file}), file);
@@ -239,13 +239,13 @@ Result<grpc::Writer> CriContainerConfig::security_context(json::Node oci,
   return context;
 }
 
-// Without any of these fields the runtime applies the image's USER. A group needs a user.
+// The image's USER is named, too: containerd looks up the groups of no other user.
 void CriContainerConfig::add_user(grpc::Writer& context, const ProcessUser& user) const {
   const bool has_group = static_cast<bool>(security("runAsGroup"));
   const bool is_name = !c_.image.user.empty() && !parse_unsigned(c_.image.user);
-  if (security("runAsUser") || (has_group && !is_name))
+  if (security("runAsUser") || !is_name)
     context.message(5, grpc::Writer().number(1, user.uid));
-  else if (has_group)
+  else
     context.text(6, c_.image.user);
   if (has_group) context.message(12, grpc::Writer().number(1, user.gid));
   context.packed(8, {user.groups.begin(), user.groups.end()});

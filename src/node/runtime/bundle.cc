@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <string_view>
 
 #include "api/pod/pod_amounts.h"
@@ -44,6 +45,13 @@ constexpr std::array<BaseMount, 6> kBaseMounts = {{
 }};
 
 using Strings = std::vector<std::string>;
+
+bool has_volume_at(json::Node container, std::string_view path) {
+  for (const json::Node mount : container["volumeMounts"]) {
+    if (mount["mountPath"].string() == path) return true;
+  }
+  return false;
+}
 
 class Config {
  public:
@@ -180,8 +188,16 @@ void Config::mounts() {
     mount(base.target, base.type, base.type, options);
   }
   for (const BindMount& bind : b_.binds) {
-    Strings options = {"rbind", bind.propagation, bind.read_only ? "ro" : "rw"};
+    const bool is_pod_file = !has_volume_at(b_.container, bind.target);
+    const bool read_only =
+        bind.read_only || (is_pod_file && is_read_only_pod_file(b_.container, bind.target));
+    Strings options = {"rbind", bind.propagation, read_only ? "ro" : "rw"};
+    if (is_pod_file && bind.target == "/dev/shm" && !b_.pod["spec"]["hostIPC"].boolean())
+      options.insert(options.end(), {"nosuid", "nodev", "noexec"});
     if (bind.recursive_read_only) options.emplace_back("rro");
+    for (const std::string_view flag : split(bind.restrictions, ',')) {
+      if (!flag.empty()) options.emplace_back(flag);
+    }
     mount(bind.target, "bind", bind.source, options);
   }
   out_.end_array();
@@ -286,6 +302,9 @@ void Config::resources() {
   out_.member("access", "rwm");
   out_.end_object();
   write_device_rules(b_.devices, out_);
+  // runc allows /dev/net/tun, and VPN clients rely on it. It is of no use without this capability.
+  if (std::ranges::count(capabilities_, "NET_ADMIN") > 0)
+    out_.raw(R"({"allow":true,"type":"c","major":10,"minor":200,"access":"rwm"})");
   out_.end_array();
   if (wanted.memory_bytes > 0) {
     out_.key("memory");
@@ -346,10 +365,33 @@ int64_t shared_memory_request(json::Node pod) {
          static_cast<int64_t>(spec["containers"].size() + spec["initContainers"].size());
 }
 
+int64_t memory_request(json::Node container) {
+  const json::Node resources = container["resources"];
+  return api::quantity_value(
+             resources["requests"]["memory"].string(resources["limits"]["memory"].string()))
+      .value_or(0);
+}
+
+// A sidecar counts at least as the smallest main container, so that it is not killed before all.
+int64_t counted_memory_request(json::Node pod, json::Node container) {
+  int64_t smallest = std::numeric_limits<int64_t>::max();
+  bool is_sidecar = false;
+  for (const ContainerSpec& each : containers_of(pod)) {
+    if (each.name() == container["name"].string()) is_sidecar = each.sidecar;
+    if (!each.init && !each.ephemeral) smallest = std::min(smallest, memory_request(each.node));
+  }
+  return std::max(memory_request(container), is_sidecar ? smallest : 0);
+}
+
 }  // namespace
 
 std::string oci_config(const Bundle& bundle) {
   return Config(bundle).write();
+}
+
+bool is_read_only_pod_file(json::Node container, std::string_view path) {
+  return container["securityContext"]["readOnlyRootFilesystem"].boolean() &&
+         (path == "/etc/hostname" || path == "/etc/resolv.conf");
 }
 
 bool has_seccomp_filter(json::Node pod, json::Node container) {
@@ -366,11 +408,8 @@ int64_t oom_score_adjust(json::Node pod,
       pod["spec"]["priorityClassName"].string() == "system-node-critical") {
     score = -997;
   } else if (qos == Qos::kBurstable) {  // upstream pkg/kubelet/qos/policy.go
-    const json::Node resources = container["resources"];
-    const std::string_view asked =
-        resources["requests"]["memory"].string(resources["limits"]["memory"].string());
     const int64_t bytes =
-        api::capped_sum(api::quantity_value(asked).value_or(0), shared_memory_request(pod));
+        api::capped_sum(counted_memory_request(pod, container), shared_memory_request(pod));
     const double share =
         memory_capacity > 0 ? static_cast<double>(bytes) / static_cast<double>(memory_capacity) : 0;
     score = std::clamp<int64_t>(1000 - static_cast<int64_t>(1000 * share), 3, 999);

@@ -41,6 +41,9 @@ struct Bundle {
 
 std::string oci_config(const Bundle& bundle);
 
+// Whether the container gets the Pod's /etc/hosts, /etc/hostname or /etc/resolv.conf read-only.
+bool is_read_only_pod_file(json::Node container, std::string_view path);
+
 // Without a profile a container is unconfined, as upstream without seccompDefault.
 bool has_seccomp_filter(json::Node pod, json::Node container);
 

@@ -3,30 +3,9 @@
 
 #include "base/bytes.h"
 #include "node/pod/spec.h"
+#include "node/volume/mount_table.h"
 
 namespace coracle::node {
-namespace {
-
-constexpr size_t kMountTableBytesMax = 4 * 1024 * 1024;
-
-// The mount point that `path` is on, if no mount event reaches it or leaves it; else empty.
-std::string_view private_mount_of(std::string_view mountinfo, std::string_view path) {
-  const std::string inside = join({path, "/"});
-  std::string_view nearest;
-  bool is_private = false;
-  for (const std::string_view line : split(mountinfo, '\n')) {
-    const std::vector<std::string_view> fields = split(line, ' ');
-    if (fields.size() < 7) continue;
-    const std::string_view point = fields[4];
-    if (point.size() < nearest.size() || (point != "/" && !inside.starts_with(join({point, "/"}))))
-      continue;
-    nearest = point;
-    is_private = !fields[6].starts_with("shared:") && !fields[6].starts_with("master:");
-  }
-  return is_private ? nearest : std::string_view();
-}
-
-}  // namespace
 
 bool is_mounted_with(json::Node pod, json::Node volume, std::string_view propagation) {
   for (const ContainerSpec& container : containers_of(pod)) {
@@ -67,11 +46,9 @@ std::vector<std::string> propagation_problems(const VolumeContext& context) {
     if (!volume["hostPath"] || (!is_mounted_with(context.pod, volume, "HostToContainer") &&
                                 !is_mounted_with(context.pod, volume, "Bidirectional")))
       continue;
-    const Result<std::string> table =
-        context.disk.read_file("/proc/self/mountinfo", kMountTableBytesMax);
-    if (!table) break;
-    const std::string_view point = private_mount_of(*table, volume["hostPath"]["path"].string());
-    if (point.empty()) continue;
+    const auto mount = mount_of(context.disk, volume["hostPath"]["path"].string());
+    if (!mount || !mount->is_private) continue;
+    const std::string& point = mount->point;
     problems.push_back(
         join({"Mounts do not propagate for volume \"", volume["name"].string(), "\", because ",
               point, " is a private mount. Run `mount --make-rshared ", point,

@@ -11,6 +11,7 @@
 #include "node/runtime/cgroup_limits.h"
 #include "node/runtime/users.h"
 #include "node/volume/claims.h"
+#include "node/volume/mount_table.h"
 #include "node/volume/nfs.h"
 #include "node/volume/projection.h"
 #include "node/volume/propagation.h"
@@ -34,13 +35,16 @@ json::Node find_volume(json::Node pod, std::string_view name) {
   return {};
 }
 
-Result<> make_open_directory(const VolumeContext& context, const std::string& path) {
+// `mode` may add the sticky bit, which upstream's volumes in memory have from tmpfs.
+Result<> make_open_directory(const VolumeContext& context,
+                             const std::string& path,
+                             uint32_t mode = 0777) {
   if (context.disk.stat(path)) return {};
   TRY(context.disk.make_directories(path, 0755));
   const std::unique_ptr<port::Tree> tree = TRY(context.disk.tree(path));
   const auto group = fs_group(context.pod);
   if (group) TRY(tree->set_owner(".", 0, *group));
-  return tree->set_mode(".", group ? 02777 : 0777);
+  return tree->set_mode(".", group ? mode | 02000 : mode);
 }
 
 struct HostPathType {
@@ -90,7 +94,7 @@ Result<> prepare_one(const VolumeContext& context, json::Node volume) {
   if (is_projection(volume)) {
     const AtomicFiles files = TRY(project(context, volume));
     const std::string path = volume_path(context.run_directory, volume);
-    TRY(make_open_directory(context, path));
+    TRY(make_open_directory(context, path, volume["configMap"] ? 0777 : 01777));
     const Result<bool> written = write_atomically(context.disk, path, files, context.now);
     return written ? Result<>() : Result<>(written.error());
   }
@@ -200,7 +204,7 @@ std::vector<port::SandboxMount> memory_volumes(const VolumeContext& context) {
   const auto group = fs_group(context.pod);
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
     if (!is_memory(volume)) continue;
-    std::string options = group ? join({"mode=2777,gid=", std::to_string(*group)}) : "mode=0777";
+    std::string options = group ? join({"mode=3777,gid=", std::to_string(*group)}) : "mode=1777";
     const std::string_view limit = volume["emptyDir"]["sizeLimit"].string();
     int64_t bytes = context.place.memory_bytes;
     for (const int64_t bound :
@@ -346,6 +350,18 @@ std::string propagation_of(json::Node mount) {
   return propagation == "Bidirectional" ? "rshared" : "rprivate";
 }
 
+// As with runc, a writable volume keeps the restrictions that the node has mounted it with. Not so
+// the data directory: whether a Pod can run its own files must not depend on that.
+std::string restrictions_of(const VolumeContext& context,
+                            json::Node volume,
+                            const BindMount& bind) {
+  if (bind.read_only || (!volume["hostPath"] && !is_claim(volume))) return {};
+  if (is_claim(volume) && bind.source.starts_with(context.node_directory + "/")) return {};
+  const std::optional<NodeMount> mount = mount_of(
+      context.disk, join({volume["hostPath"]["path"].string(bind.source), "/", bind.sub_path}));
+  return mount ? mount_restrictions(mount->options) : std::string();
+}
+
 }  // namespace
 
 Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,
@@ -380,6 +396,8 @@ Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,
                       std::move(source->sub_path), source->is_file, std::string(image),
                       mount["recursiveReadOnly"].string("Disabled") != "Disabled",
                       nfs.has_value()});
+    mounts.back().restrictions = nfs ? mount_restrictions(nfs->mount.options)
+                                     : restrictions_of(context, volume, mounts.back());
   }
   return mounts;
 }

@@ -78,6 +78,8 @@ struct BindMount {
   bool recursive_read_only = false;
   bool is_remote = false;  // only the sandbox may look into it
   bool is_mapped = false;  // its owners are already those of the Pod's user namespace
+  // Some of nosuid, nodev and noexec, comma-separated. crun clears those that a bind does not name.
+  std::string restrictions = {};
 };
 // A container's volumeMounts. The error is the message of CreateContainerConfigError.
 Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,

@@ -15,7 +15,7 @@ waits_for() { [[ $(waiting "$1") == *"$2"* ]]; }
 
 media=$WORK/$NS-media
 mkdir -p "$media" "$media-private" "$WORK/data/seccomp/team"
-mount -t tmpfs media "$media"
+mount -t tmpfs -o nosuid,noexec media "$media"
 trap 'umount -R "$media"' EXIT
 mount --make-shared "$media"
 mkdir "$media/stick" "$media/from-pod" "$media/real"
@@ -25,7 +25,7 @@ echo '{"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [{"names": ["mkdir", "mkdi
   > "$WORK/data/seccomp/team/no-mkdir.json"
 volume="volumes: [{name: media, hostPath: {path: $media}}, {name: absent, configMap: {name: absent, optional: true}}]"
 
-pod idle 'securityContext: {capabilities: {drop: [all], add: [net_admin]}, runAsUser: 0, runAsGroup: 7},
+pod idle 'securityContext: {capabilities: {drop: [all], add: [net_admin]}, runAsUser: 0, runAsGroup: 7, readOnlyRootFilesystem: true},
   volumeMounts: [{name: media, mountPath: /media, mountPropagation: HostToContainer}, {name: media, mountPath: /sub, subPath: link/file},
     {name: absent, mountPath: /absent, subPath: key}]' "$volume"
 pod busy 'resources: {requests: {cpu: 250m}, limits: {memory: 32Mi}}, volumeMounts: [{name: ram, mountPath: /ram}]' \
@@ -57,6 +57,10 @@ equal "the primary group" "$(inside idle 'grep Groups /proc/self/status' | xargs
 equal "a masked file" "$(inside idle 'wc -c < /proc/interrupts')" 0
 equal "a subPath through a link" "$(inside idle 'cat /sub')" linked
 equal "a subPath of an absent ConfigMap" "$(inside idle 'stat -c %F /absent')" directory
+for target in /media /sub; do contains "the node's options of $target" "$(inside idle "grep ' $target ' /proc/mounts")" nosuid,noexec; done
+contains "/dev/shm" "$(inside idle 'grep " /dev/shm " /proc/mounts')" nosuid,nodev,noexec
+refuses "Read-only" inside idle 'echo >> /etc/resolv.conf'
+equal "the mode of a volume in memory" "$(inside busy 'stat -c %a /ram')" 1777
 equal "a sysctl with slashes" "$(inside busy 'cat /proc/sys/net/ipv4/tcp_fin_timeout')" 7
 
 refuses "not permitted" inside busy 'unshare -U true'

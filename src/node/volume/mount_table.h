@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The node's mounts, from /proc/self/mountinfo.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "port/disk.h"
+
+namespace coracle::node {
+
+struct NodeMount {
+  std::string point;        // escaped as in mountinfo
+  std::string options;      // of the mount, not of its file system
+  bool is_private = false;  // no mount event reaches it or leaves it
+};
+
+// The mount that `path` is on, once its symbolic links are followed.
+std::optional<NodeMount> mount_of(port::Disk& disk, std::string_view path);
+
+// Which of nosuid, nodev and noexec are among these comma-separated options, in the same form.
+std::string mount_restrictions(std::string_view options);
+
+}  // namespace coracle::node
