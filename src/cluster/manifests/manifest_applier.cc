@@ -321,9 +321,23 @@ void ManifestApplier::on_answer(uint64_t, Result<api::ObjectRef> answer) {
     if (read_manifest_record(context_.store, step.file).version != written_over_)
       return run_steps();
   }
+  if (step.action == Action::kApply && begin_replacement(step, answer.error())) return run_steps();
   fail_step(step, answer.error());
   if (is_record || code == Code::kUnavailable || code == Code::kTimeout) steps_.clear();
   run_steps();
+}
+
+// The next pass creates the new object.
+bool ManifestApplier::begin_replacement(const Step& step, const Error& refusal) {
+  const ManifestFile& file = scan_.files[step.file];
+  if (read_manifest_record(context_.store, step.file).digest != file.digest) return false;
+  std::optional<api::Call> deletion =
+      replacing_deletion(context_.store, file.objects[step.object], refusal);
+  if (!deletion) return false;
+  LOG(kInfo, "cluster: replacing an object", kv("file", step.file), kv("reason", refusal.message));
+  has_failed_ = progress_[step.file].has_failed = true;
+  steps_.push_front({Action::kDelete, step.file, 0, std::move(*deletion)});
+  return true;
 }
 
 void ManifestApplier::fail_step(const Step& step, const Error& error) {

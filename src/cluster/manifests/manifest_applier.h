@@ -81,6 +81,7 @@ class ManifestApplier final : api::Feed,
   bool finish(const std::string& file);
   bool write(const ManifestRecord& record);
   bool needs_objects();
+  bool begin_replacement(const Step& step, const Error& refusal);
   void fail_step(const Step& step, const Error& error);
   void report(std::string_view reason, const std::string& message);
   std::string own_digest(const std::string& file) const;

@@ -44,6 +44,28 @@ void protect(const api::Key& key, std::set<api::Key>& needed) {
     needed.insert({&api::kCustomResourceDefinition, {}, api::group_resource(*key.kind)});
 }
 
+std::optional<api::Call> pruning_deletion(const api::State& state, const api::Key& key) {
+  const api::ObjectRef stored = state.get(*key.kind, key.ns, key.name);
+  if (!stored || stored->deleting() || annotation_of(*stored, kManifestAnnotation).empty() ||
+      annotation_of(*stored, kPruneAnnotation) == "false")
+    return std::nullopt;
+  api::Call call;
+  call.verb = api::CallVerb::kDelete;
+  call.key = key;
+  call.expected_uid = stored->uid();
+  call.propagation = api::Propagation::kBackground;
+  return call;
+}
+
+// Upstream's messages, which no reason code tells from those about invalid values.
+bool is_about_immutability(const Cause& cause) {
+  for (const std::string_view words : {"field is immutable", "may not change fields",
+                                       "may not be changed", "cannot change", "updates to "}) {
+    if (cause.message.find(words) != std::string::npos) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 int apply_rank(const api::ManifestObject& object) {
@@ -81,6 +103,22 @@ Result<api::Call> apply_call(const api::State& state,
   return call;
 }
 
+std::optional<api::Call> replacing_deletion(const api::State& state,
+                                            const api::ManifestObject& object,
+                                            const Error& refusal) {
+  const api::Kind* kind = api::find_kind_by_name(object.api_version, object.kind);
+  const bool holds_no_state =
+      kind != nullptr && !kind->is_custom &&
+      has_word(
+          "Pod Job Deployment DaemonSet ResourceClaimTemplate RoleBinding ClusterRoleBinding "
+          "PriorityClass RuntimeClass StorageClass",
+          ' ', object.kind);
+  if (!holds_no_state || refusal.code != Code::kInvalid || refusal.causes.empty() ||
+      !std::ranges::all_of(refusal.causes, is_about_immutability))
+    return std::nullopt;
+  return pruning_deletion(state, key_in(*kind, object.ns, object.name));
+}
+
 PrunePlan plan_prune(const api::State& state,
                      const ManifestRecords& records,
                      const std::string& file,
@@ -101,16 +139,8 @@ PrunePlan plan_prune(const api::State& state,
     }
   }
   for (const api::Key& key : dropped) {
-    const api::ObjectRef stored = state.get(*key.kind, key.ns, key.name);
-    if (needed.contains(key) || !stored || stored->deleting() ||
-        annotation_of(*stored, kManifestAnnotation).empty() ||
-        annotation_of(*stored, kPruneAnnotation) == "false")
-      continue;
-    api::Call& call = plan.deletions.emplace_back();
-    call.verb = api::CallVerb::kDelete;
-    call.key = key;
-    call.expected_uid = stored->uid();
-    call.propagation = api::Propagation::kBackground;
+    std::optional<api::Call> call = pruning_deletion(state, key);
+    if (call && !needed.contains(key)) plan.deletions.push_back(std::move(*call));
   }
   // A webhook without its Service could refuse the other deletions.
   std::partition(plan.deletions.begin(), plan.deletions.end(), [](const api::Call& call) {

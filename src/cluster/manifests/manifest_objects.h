@@ -2,6 +2,7 @@
 // The requests that apply and prune the objects of manifest files.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -19,6 +20,12 @@ int apply_rank(const api::ManifestObject& object);
 Result<api::Call> apply_call(const api::State& state,
                              const std::string& file,
                              const api::ManifestObject& object);
+
+// The deletion that must come before `object`, if `refusal` only says that fields are immutable,
+// and the stored object could be pruned and holds nothing but what its file says.
+std::optional<api::Call> replacing_deletion(const api::State& state,
+                                            const api::ManifestObject& object,
+                                            const Error& refusal);
 
 struct PrunePlan {
   std::vector<api::Call> deletions;

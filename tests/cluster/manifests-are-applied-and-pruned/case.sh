@@ -53,6 +53,28 @@ map two '' > "$manifests/moved.yaml"
 eventually_equal 10 "applied applied applied applied" states
 equal "the object that moved" "$(kn get configmap two -o 'jsonpath={.metadata.uid}')" "$two"
 
+# A change of an immutable field replaces a Job, unless its new version is invalid, and never a claim.
+immutable() {  # immutable WORD RESTART_POLICY
+  cat << YAML > "$manifests/immutable.yaml"
+{apiVersion: batch/v1, kind: Job, metadata: {name: once, namespace: $NS}, spec: {template: {spec: {restartPolicy: $2,
+  nodeSelector: {absent: label}, containers: [{name: main, image: "$1"}]}}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data, namespace: $NS}, spec: {storageClassName: $1,
+  accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}
+YAML
+}
+job_image() { kn get job once -o 'jsonpath={.spec.template.spec.containers[0].image}'; }
+claim_class() { kn get pvc data -o 'jsonpath={.spec.storageClassName}{.metadata.deletionTimestamp}'; }
+immutable first Never
+eventually_equal 10 first claim_class
+immutable invalid Always
+eventually 10 has_warning FailedApplyManifest 'cannot apply Job "once"'
+equal "the Job after an invalid change" "$(job_image)" first
+immutable second Never
+eventually_equal 10 second job_image
+eventually 10 has_warning FailedApplyManifest 'cannot apply PersistentVolumeClaim "data"'
+equal "the claim" "$(claim_class)" first
+
 # Only what the files have made is pruned.
 rm -r "$manifests"
 eventually_equal 10 "" states
