@@ -8,7 +8,7 @@ BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 . "$TOP/tests/kubectl/lib.sh"
 PROGRAMS=$("$TOP/tools/peers.sh" 1.34)
 if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
-  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers zero-values admission
+  [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers zero-values admission node
   require_root beside $(($# - 1))
   status=0
   basename -s .sh "${@:2}" | xargs -n 1 -P 4 "$0" "$1" | tee "$TOP/build/beside.log" || status=$?
@@ -17,6 +17,7 @@ if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
   close_report beside
   exit $status
 fi
+[ "$2" != node ] || exec "$TOP/tests/beside/node/run.sh" "$1"
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   [ "$2" != zero-values ] || GO_CLIENT=$("$TOP/tests/client-go/build.sh")
   export GO_CLIENT
