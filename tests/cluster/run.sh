@@ -17,11 +17,12 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
   require_root "$SUITE" ${#CASES[@]}
   "$TOP/tools/clients.sh"
   ! cases_need promtool || "$TOP/tools/prometheus.sh" || echo "Prometheus is missing" >&2
+  ! cases_need containerd || "$TOP/tools/image_tools.sh" peers cni || echo "containerd is missing" >&2
   CLIENT_NODE=$("$TOP/tools/client_node.sh")  # no network in there
   export CLIENT_NODE
   enter_world "$0" "$@"
 fi
-PATH=$PATH:$TOP/build/prometheus/usr/bin
+PATH=$PATH:$TOP/build/prometheus/usr/bin:$TOP/build/image-tools/bin
 HELM=${HELM:-$(command -v "$TOP/build/clients/helm" helm | head -n 1 || true)}
 export TOP BUILD_DIR HELM
 enter_world "test-${WORK_NAME:-$SUITE}"

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash disable=SC2154
+# Sourced by a case: starts six Pods on the hosts $server and $agent, and runs matrix.py.
+# The case removes the Pods, the policies and the routes of protocol 99.
+ks 1 create namespace "$NS-b"
+for n in $server $agent; do
+  read -r four six <<< "$(ks 1 get node "h$n" -o 'jsonpath={.spec.podCIDRs[*]}')"
+  ip route replace "$four" via "$(address "$n")" proto 99
+  ip route replace "$six" via "fd30::$n" proto 99
+  eventually_equal 15 "fd30::$n" ks 1 get node "h$n" -o 'jsonpath={.status.addresses[1].address}'
+done
+pod() {  # pod NAME NAMESPACE NODE PORT_NAMED_WEB [SCRIPT]
+  cat << YAML
+---
+{apiVersion: v1, kind: Pod, metadata: {name: $1, namespace: $2, labels: {matrix: $1}}, spec: {nodeName: h$3, terminationGracePeriodSeconds: 0,
+  containers: [{name: main, image: "coracle.local/demo:1", command: [sh, -c, "${5:-exec sleep 9999}"],
+                ports: [{name: web, containerPort: $4}, {name: log, containerPort: 90, protocol: UDP}]}]}}
+YAML
+}
+for each in "s1 $NS $server 80" "s2 $NS $server 81" "s3 $NS-b $server 90" "a1 $NS $agent 81" "a2 $NS-b $agent 80" "a3 $NS-b $agent 80"; do
+  read -r name namespace node port <<< "$each"
+  pod "$name" "$namespace" "$node" "$port"
+  cat << YAML
+---
+{apiVersion: v1, kind: Service, metadata: {name: $name, namespace: $namespace, labels: {matrix: $name}},
+ spec: {selector: {matrix: $name}, ipFamilyPolicy: RequireDualStack, ports: [{name: a, port: 80}, {name: b, port: 81}, {name: c, port: 90},
+        {name: d, port: 80, protocol: UDP}, {name: e, port: 90, protocol: UDP}]}}
+YAML
+done | ks 1 create -f -
+ks 1 wait --for=condition=Ready pod -A -l matrix --timeout=60s
+(
+  ulimit -n 4096
+  python3 "$TOP/tests/cluster/network-policies-match-a-model/matrix.py" "${SEED:-1}" "${SEEDS:-6}" "$KUBECTL" --server "https://$(address 1):6443"
+)
