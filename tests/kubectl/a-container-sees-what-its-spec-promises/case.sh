@@ -114,6 +114,8 @@ has 'ram tmpfs 8192'; has 'sub r'; has ram-full; has configmap-read-only; has ho
 has 'tier="edge"'; has 'note="two words"'; has $'\n67108864\n'; has 'both red ann seen'
 has '"aud":["vault"]'; has "system:serviceaccount:$NS:default"; has "account $NS -----BEGIN CERTIFICATE----- 2"
 has "$(kn get pod seen -o 'jsonpath={.status.podIP}')"$'\tseen'
+token_claim() { sed -n "/vault/s/.*\"$1\":\([0-9]*\).*/\1/p" <<< "$out"; }
+equal "the token's life" $(($(token_claim exp) - $(token_claim iat))) 900
 equal "host files" "$(cat "$WORK/host/there/back" "$WORK/host/new/one/new")" $'back\nnew'
 message=$(kn get pod seen -o 'jsonpath={.status.containerStatuses[0].state.terminated.message}')
 equal message "${#message} ${message: -9}" "4095 2000"$'\n'"done"

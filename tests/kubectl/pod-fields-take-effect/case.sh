@@ -53,10 +53,11 @@ kn create service clusterip linked --tcp=80
   pod armored 'securityContext: {appArmorProfile: {type: Localhost, localhostProfile: not-loaded}}' "$(container main "$idle")"
   pod csi 'volumes: [{name: v, csi: {driver: example.com}}]' "$(container main "$idle")"
   pod reader 'restartPolicy: Never' "$(container main 'while read -r line; do echo got $line; done' 'stdin: true')"
+  pod once 'restartPolicy: Never' "$(container main cat 'stdin: true, stdinOnce: true')"
 } > "$WORK/$NS.yaml"
 kn create configmap httpd --from-literal=httpd=/:a:b
 kn create -f "$WORK/$NS.yaml"
-kn wait --for=condition=ContainersReady pod/{named,pooled,probed,reader} --timeout=120s
+kn wait --for=condition=ContainersReady pod/{named,pooled,probed,reader,once} --timeout=120s
 
 equal "hostnameOverride" "$(inside named 'hostname; tail -n 1 /etc/hosts | cut -f2-' | xargs)" "other.example other.example"
 contains "shareProcessNamespace" "$(inside named ps)" "sleep 8888"
@@ -103,6 +104,8 @@ eventually 10 warned long "is too long (64 characters is the max"
 echo one | timeout 120 "$KUBECTL" -n "$NS" attach -i reader
 echo two | timeout 120 "$KUBECTL" -n "$NS" attach -i reader
 eventually_equal 10 $'got one\ngot two' kn logs reader
+echo only | timeout 120 "$KUBECTL" -n "$NS" attach -i once
+eventually_equal 10 Succeeded field once .status.phase
 
 kn create quota memory --hard=limits.memory=64Mi
 eventually_equal 10 48Mi kn get quota memory -o 'jsonpath={.status.used.limits\.memory}'

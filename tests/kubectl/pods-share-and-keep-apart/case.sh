@@ -17,7 +17,7 @@ spec:
   restartPolicy: Never
   hostNetwork: true
   hostPID: true
-  containers: [{name: main, image: "coracle.local/demo:1", command: [sh, -c, "ip -o addr show lan0; ls /proc | grep -c '^[0-9]'; hostname; cat /etc/hostname; echo name=$HOSTNAME; echo $IP"], env: [{name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]}]
+  containers: [{name: main, image: "coracle.local/demo:1", command: [sh, -c, "ip -o addr show lan0; readlink /proc/self/ns/pid; hostname; cat /etc/hostname; echo name=$HOSTNAME; echo $IP"], env: [{name: IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}]}]
 ---
 apiVersion: v1
 kind: Pod
@@ -68,6 +68,7 @@ for name in pair host confined privileged; do eventually_equal 15 Succeeded kn g
 equal pair "$(kn logs pair -c client | sed '2s/^[2-6]$/few/' | tr '\n' ' ')" "shared few pair "
 host=$(kn logs host)
 contains "the host's address" "$host" 172.30.0.1/24; contains "the host's name" "$host" $'coracle-test\ncoracle-test\nname=coracle-test'
+contains "the host's processes" "$host" "$(readlink /proc/self/ns/pid)"
 equal "pod address" "$(kn get pod host -o 'jsonpath={.status.podIP}')" 172.30.0.1
 confined=$(kn logs confined)
 equal ids "$(echo "$confined" | head -n 6 | tr '\n' ';')" "1000;2000;2000 3000 4000;3000;3000;read-only;"
@@ -80,6 +81,7 @@ contains privileged "$(kn logs privileged)" mounted
 kn wait --for=condition=Ready pod/limited --timeout=120s
 seen=$(kn logs limited)
 for word in chosen $'10.9.8.7\tother\tanother.example' "chosen.sub.$NS.svc.cluster.local" "nameserver 192.0.2.53" "search a.example" "options ndots:2" null; do contains limited "$seen" "$word"; done
+lacks "dnsPolicy: None" "$seen" "nameserver 10.43.0.10"
 pid=$(pgrep -f 'sleep 77777')
 find_limit() {  # in the group of the process or of a parent: v1 and v2 names
   local line path

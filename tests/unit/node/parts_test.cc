@@ -81,8 +81,13 @@ spec:
   containers:
   - name: web
     resources: {limits: {cpu: 1500m}}
-    envFrom: [{prefix: M_, configMapRef: {name: map}}]
+    envFrom:
+    - {prefix: M_, configMapRef: {name: map}}
+    - {prefix: S_, secretRef: {name: hidden}}
+    - {prefix: GONE_, secretRef: {name: none, optional: true}}
     env:
+    - {name: GONE_KEY, valueFrom: {secretKeyRef: {name: hidden, key: x, optional: true}}}
+    - {name: OTHER, valueFrom: {resourceFieldRef: {containerName: other, resource: limits.cpu}}}
     - {name: URL, value: "http://$(MY_DB_SERVICE_HOST):$(MY_DB_SERVICE_PORT_SQL)/$(NOPE)/$$(M_ONE)"}
     - {name: SECRET, valueFrom: {secretKeyRef: {name: hidden, key: key}}}
     - {name: GONE, valueFrom: {configMapKeyRef: {name: none, key: x, optional: true}}}
@@ -90,10 +95,12 @@ spec:
     - {name: APP, valueFrom: {fieldRef: {fieldPath: "metadata.labels['app']"}}}
     - {name: CPU, valueFrom: {resourceFieldRef: {resource: limits.cpu}}}
     - {name: MEM, valueFrom: {resourceFieldRef: {resource: limits.memory, divisor: 1Mi}}}
+  - {name: other, resources: {limits: {cpu: "7"}}}
 )yaml");
-  for (const char* line : {"M_ONE=1\n", "M_TWO=2\n", "MY_DB_PORT_5432_TCP=tcp://10.43.0.7:5432\n",
-                           "URL=http://10.43.0.7:5432/$(NOPE)/$(M_ONE)\n", "SECRET=secret\n",
-                           "IP=10.42.3.2\n", "APP=x\n", "CPU=2\n", "MEM=1024\n"})
+  for (const char* line :
+       {"M_ONE=1\n", "M_TWO=2\n", "MY_DB_PORT_5432_TCP=tcp://10.43.0.7:5432\n",
+        "URL=http://10.43.0.7:5432/$(NOPE)/$(M_ONE)\n", "SECRET=secret\n", "IP=10.42.3.2\n",
+        "APP=x\n", "CPU=2\n", "MEM=1024\n", "S_key=secret\n", "OTHER=7\n"})
     EXPECT_NE(text.find(line), std::string::npos) << line << "in\n" << text;
   EXPECT_EQ(text.find("GONE"), std::string::npos);
 }
@@ -109,6 +116,8 @@ TEST_F(PartsTest, EnvironmentNamesWhatIsMissing) {
   EXPECT_EQ(variables(with("{configMapKeyRef: {name: map, key: nope}}")),
             "couldn't find key nope in ConfigMap default/map");
   EXPECT_EQ(variables(with("{secretKeyRef: {name: nope, key: x}}")), "secret \"nope\" not found");
+  EXPECT_EQ(variables("spec: {containers: [{name: web, envFrom: [{secretRef: {name: nope}}]}]}"),
+            "secret \"nope\" not found");
 }
 
 TEST_F(PartsTest, ArgumentsFollowKubernetesRules) {
@@ -143,10 +152,12 @@ TEST_F(PartsTest, UsersAreLookedUpAndRootIsRefusedWhenAsked) {
   EXPECT_EQ(named->gid, 44u);
   EXPECT_EQ(named->groups, (std::vector<uint32_t>{7, 8, 99}));
   EXPECT_EQ(named->home, "/srv");
-  EXPECT_EQ(
-      user("spec: {containers: [{name: c, securityContext: {runAsUser: 1234, runAsGroup: 5}}]}")
-          ->gid,
-      5u);
+  const Result<ProcessUser> own = user(
+      "spec: {securityContext: {runAsUser: 1, runAsGroup: 2}, containers: [{name: c, "
+      "securityContext: {runAsUser: 1234, runAsGroup: 5}}]}");
+  ASSERT_TRUE(own);
+  EXPECT_EQ(own->uid, 1234u);
+  EXPECT_EQ(own->gid, 5u);
   const Result<ProcessUser> unverified = user(
       "metadata: {name: p, namespace: ns, uid: u}\nspec: {containers: [{name: c, "
       "securityContext: {runAsNonRoot: true}}]}");
@@ -220,6 +231,23 @@ TEST_F(PartsTest, OomScoresFollowTheClassAndNeverGoBelowTheDaemon) {
   EXPECT_EQ(score("{limits: {cpu: \"1\", memory: 1Gi}}", -999), -997);
   EXPECT_EQ(score("{limits: {cpu: \"1\", memory: 1Gi}}", 0), 0);
   EXPECT_EQ(score("{requests: {memory: 512Mi}}", 0), 500);
+  const json::Node root = pod(R"(
+spec:
+  initContainers: [{name: sidecar, restartPolicy: Always}, {name: init}]
+  containers: [{name: a, resources: {requests: {memory: 256Mi}}},
+               {name: b, resources: {requests: {memory: 512Mi}}}])");
+  EXPECT_EQ(oom_score_adjust(root, containers_of(root)[0].node, int64_t{1} << 30, 0), 750);
+  EXPECT_EQ(oom_score_adjust(root, containers_of(root)[1].node, int64_t{1} << 30, 0), 999);
+}
+
+TEST_F(PartsTest, TheTunDeviceNeedsNetAdmin) {
+  const auto allows_tun = [this](std::string_view added) {
+    return config(join({"spec: {containers: [{name: c, securityContext: {capabilities: {add: [",
+                        added, "]}}}]}"}))
+               .find(R"("major":10,"minor":200)") != std::string::npos;
+  };
+  EXPECT_TRUE(allows_tun("NET_ADMIN"));
+  EXPECT_FALSE(allows_tun("SYS_TIME"));
 }
 
 TEST_F(PartsTest, UnsafeSysctlsAreNamed) {
@@ -269,7 +297,7 @@ spec:
   EXPECT_EQ(disk_.stat("/data/p/volumes/e")->gid, 70u);
   const auto mounts = memory_volumes(volumes(root));
   ASSERT_EQ(mounts.size(), 1u);
-  EXPECT_EQ(mounts[0].options, "mode=2777,gid=70,size=1048576");
+  EXPECT_EQ(mounts[0].options, "mode=3777,gid=70,size=1048576");
 }
 
 TEST_F(PartsTest, SubPathsStayInTheVolume) {
@@ -379,6 +407,7 @@ class ProbeTest : public ::testing::Test,
   }
   void on_bytes(std::string_view bytes) override {
     request_ += bytes;
+    received_ += bytes;
     if (request_.ends_with("\r\n\r\n") || grpc_) stream_->send(answer_);
   }
   void on_closed(std::string_view) override { request_.clear(); }
@@ -400,6 +429,7 @@ class ProbeTest : public ::testing::Test,
   std::vector<std::string> words_;
   std::unique_ptr<port::Stream> stream_;
   std::string request_;
+  std::string received_;  // over all connections
   std::string answer_ = "HTTP/1.1 200 OK\r\n\r\n";
   std::string verdicts_;
   std::string why_;
@@ -455,6 +485,30 @@ TEST_F(ProbeTest, FollowsRedirectsThatStayAtItsHost) {
   redirect(join({"http://", machine_.address(), ":81?e"}));
   world_.run_for(seconds(1));
   EXPECT_TRUE(why_.starts_with(join({"Get \"http://", machine_.address(), ":81/?e\": "}))) << why_;
+}
+
+TEST_F(ProbeTest, ConnectsToTheHostThatItNames) {
+  json::Tree tree;
+  const json::Node container = *tree.parse_yaml(
+      join({"{readinessProbe: {tcpSocket: {port: 81, host: ", machine_.address(), "}}}"}));
+  const auto open = machine_.network().listen({machine_.address(), 81}, *this);
+  ASSERT_TRUE(open);
+  ProbeListener& listener = *this;
+  const Probe probe(container, {place(), ProbeType::kReadiness, "192.0.2.9"}, listener);
+  world_.run_for(seconds(2));
+  EXPECT_EQ(verdicts_, "+") << why_;
+}
+
+TEST_F(ProbeTest, WaitsForItsTimeout) {
+  json::Tree tree;
+  const json::Node container = *tree.parse_yaml(
+      "{readinessProbe: {exec: {command: [slow]}, timeoutSeconds: 7, failureThreshold: 1}}");
+  ProbeListener& listener = *this;
+  const Probe probe(container, {place(), ProbeType::kReadiness, "10.0.0.1"}, listener);
+  world_.run_for(milliseconds(6500));
+  EXPECT_EQ(verdicts_, "");
+  world_.run_for(seconds(2));
+  EXPECT_EQ(verdicts_, "-");
 }
 
 TEST_F(ProbeTest, RunsACommandAndKeepsToItsTime) {
@@ -523,7 +577,8 @@ TEST_F(ProbeTest, AsksAGrpcHealthService) {
   Probe probe(container, {place(), ProbeType::kReadiness, machine_.address()}, listener);
   world_.run_for(milliseconds(900));
   EXPECT_EQ(verdicts_, "+") << why_;
-  EXPECT_TRUE(request_.empty() || request_.starts_with("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+  EXPECT_TRUE(received_.starts_with("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"));
+  EXPECT_NE(received_.find("\x0a\x04shop"), std::string::npos) << "the service, as field 1";
   answer_ = answer(2);
   world_.run_for(seconds(1));
   EXPECT_EQ(verdicts_, "+-");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // No field of a Pod is accepted and ignored. Each field below PodSpec is refused by its name, or
-// tests/golden/pod_fields.txt names the test of its effect. That test must exist and use the field.
+// tests/golden/pod_fields.txt names the test of its effect. That test must exist, and use the field
+// outside its comments. Whether it asserts the effect is for the reviewer of a new line to check.
 #include <fstream>
 #include <iterator>
 #include <map>
@@ -18,6 +19,14 @@ namespace {
 std::string file_below_tests(std::string_view path) {
   std::ifstream in(join({"tests/", path}));
   return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
+}
+
+std::string without_comments(std::string_view text) {
+  std::string code;
+  for (const std::string_view line : split(text, '\n')) {
+    if (!trim(line).starts_with('#') && !trim(line).starts_with("//")) code += join({line, "\n"});
+  }
+  return code;
 }
 
 bool uses_word(std::string_view text, std::string_view word) {
@@ -55,7 +64,7 @@ class PodSpecWalk {
       used_.insert(key);
       if (!tests_.contains(key))
         ADD_FAILURE() << name << " is neither refused nor has a test";
-      else if (!uses_word(file_below_tests(tests_[key]), field.name))
+      else if (!uses_word(without_comments(file_below_tests(tests_[key])), field.name))
         ADD_FAILURE() << "tests/" << tests_[key] << " is missing or does not use " << name;
       if (field.message != nullptr && !is_whole) walk(*field.message);
     }

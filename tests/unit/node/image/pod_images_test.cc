@@ -69,6 +69,20 @@ TEST_F(PodImagesTest, PoliciesDecideWhetherTheRegistryIsAsked) {
   EXPECT_FALSE(agent_->images().free_all()) << "the older one still runs";
 }
 
+TEST_F(PodImagesTest, AnImageVolumeHasItsOwnPolicy) {
+  registry_.put("library/data", "1", TestImage({tar_entry("f", "data")}));
+  const auto volume = [](std::string_view policy) {
+    return join({"volumes: [{name: v, image: {reference: 'data:1', pullPolicy: ", policy, "}}], "});
+  };
+  const std::string_view mounting = "IfNotPresent, volumeMounts: [{name: v, mountPath: /v}]";
+  put_pod("never", mounting, volume("Never"));
+  EXPECT_EQ(state_of("never"), "ErrImageNeverPull");
+  EXPECT_EQ(events_with("Successfully pulled image \"data:1\""), 0u);
+  put_pod("first", mounting, volume("IfNotPresent"));
+  EXPECT_EQ(state_of("first"), "running");
+  EXPECT_EQ(events_with("Successfully pulled image \"data:1\""), 1u);
+}
+
 TEST_F(PodImagesTest, ALoadedImageNeedsNoRegistryWhateverThePolicy) {
   load(layout_archive(app_, "app:1"));
   put_pod("always", "Always");

@@ -126,6 +126,17 @@ TEST_F(PodFieldsTest, AnEphemeralContainerJoinsTheProcessesOfItsTarget) {
   EXPECT_NE(config->find("/proc/1000/ns/pid"), std::string::npos);
 }
 
+TEST_F(PodFieldsTest, AnNfsVolumeIsMountedFromItsServerAndReadOnlyIfAsked) {
+  add("web", "",
+      "volumes: [{name: a, nfs: {server: nas, path: /a}}, "
+      "{name: b, nfs: {server: nas, path: /b, readOnly: true}}]");
+  std::string mounts;
+  for (const port::SandboxMount& mount : sandboxes_.only().options.mounts) {
+    if (mount.type == "nfs") mounts += join({mount.source, " ", mount.options, "; "});
+  }
+  EXPECT_EQ(mounts, "nas:/a rw; nas:/b ro; ");
+}
+
 TEST_F(PodFieldsTest, ASeccompRuleThatTheRuntimeWouldSkipIsRefused) {
   port::Disk& disk = machine_.disk();
   ASSERT_TRUE(disk.make_directories("/data/seccomp"));
@@ -149,16 +160,22 @@ TEST(SeLinuxOptions, MakeTheLabelOfTheProcess) {
       "spec: {securityContext: {seLinuxOptions: {user: u, role: r, type: t, level: l}}}");
   const Image image;
   const ProcessUser user;
-  const std::string config = oci_config({.pod = pod,
-                                         .container = {},
-                                         .image = image,
-                                         .user = user,
-                                         .arguments = {},
-                                         .environment = {},
-                                         .binds = {},
-                                         .cgroup_path = {},
-                                         .selinux = true});
-  EXPECT_NE(config.find(R"("selinuxLabel":"u:r:t:l")"), std::string::npos);
+  const auto config = [&](json::Node container) {
+    return oci_config({.pod = pod,
+                       .container = container,
+                       .image = image,
+                       .user = user,
+                       .arguments = {},
+                       .environment = {},
+                       .binds = {},
+                       .cgroup_path = {},
+                       .selinux = true});
+  };
+  EXPECT_NE(config({}).find(R"("selinuxLabel":"u:r:t:l")"), std::string::npos);
+  json::Tree other;
+  EXPECT_NE(config(*other.parse_yaml("securityContext: {seLinuxOptions: {type: own}}"))
+                .find(R"("selinuxLabel":"system_u:system_r:own:s0")"),
+            std::string::npos);
 }
 
 TEST(SupplementalGroups, StrictLeavesOutThoseOfTheImage) {
