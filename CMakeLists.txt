@@ -8,6 +8,7 @@ option(CORACLE_TESTS "build the tests" ON)
 option(CORACLE_FUZZ "libFuzzer targets, fuzz_<name> from tests/fuzz/<name>.cc; needs clang++" OFF)
 option(CORACLE_SANITIZE "address and undefined-behaviour sanitizers" OFF)
 option(CORACLE_UNITY "compile several files as one, in half the time; needs python3" ON)
+option(CORACLE_STATIC_CXX_RUNTIME "link the used parts of libstdc++ and libgcc into coracle, if the toolchain has their archives" ON)
 option(CORACLE_WERROR "warnings are errors; off for compilers that nobody here has tried" ON)
 set(CORACLE_VERSION "0.1.0" CACHE STRING "version printed by `coracle version`")
 
@@ -209,8 +210,22 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
   file(GLOB daemon_sources CONFIGURE_DEPENDS src/daemon/*.cc)
   unity(coracle daemon_sources)
   add_executable(coracle ${daemon_sources})
-  target_link_libraries(coracle PRIVATE cli control nodeapi cluster config apiserver streams peer client store controllers scheduler proxy node
-    api http pki json raft port_linux base)
+  # The linker lays out code in this order, and the kernel maps 64 KiB or more around each page that is used. What only a server
+  # runs therefore comes last, where an agent never maps it.
+  target_link_libraries(coracle PRIVATE cli control nodeapi cluster config streams client proxy node api http pki json port_linux base
+    apiserver peer store controllers scheduler raft)
+  # Of the compiler's runtime only operator new and parts of the containers are used, 80 KiB. The shared libraries take 1.1 MiB of RSS.
+  if(CORACLE_STATIC_CXX_RUNTIME AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CORACLE_SANITIZE)
+    include(CheckCXXSourceCompiles)
+    set(CMAKE_REQUIRED_LINK_OPTIONS -pie -static-libstdc++ -static-libgcc)
+    set(CMAKE_REQUIRED_FLAGS -fPIE)
+    check_cxx_source_compiles("#include <string>\nint main(int, char** v) { return std::string(*v).empty(); }" HAS_STATIC_CXX_RUNTIME)
+    unset(CMAKE_REQUIRED_FLAGS)
+    unset(CMAKE_REQUIRED_LINK_OPTIONS)
+    if(HAS_STATIC_CXX_RUNTIME)
+      target_link_options(coracle PRIVATE -static-libstdc++ -static-libgcc)
+    endif()
+  endif()
   target_precompile_headers(coracle REUSE_FROM base)
   execute_process(COMMAND ${CMAKE_COMMAND} -E env TZ=UTC git --git-dir=.git log -1 --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%H|%cd
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE source ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)

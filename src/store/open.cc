@@ -293,19 +293,23 @@ Result<> remove_database(port::Disk& disk, const std::string& path) {
 }
 
 namespace {
-Vault no_vault;  // never changes
+// Not a global: its constructor would make every agent map the store's code.
+Vault& no_vault() {
+  static Vault vault;  // never changes
+  return vault;
 }
+}  // namespace
 
 Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
                                           port::Clock& clock,
                                           port::Disk& disk,
                                           port::Lane& log_lane,
                                           port::Lane& state_lane) {
-  return open_store(options, no_vault, clock, disk, log_lane, state_lane);
+  return open_store(options, no_vault(), clock, disk, log_lane, state_lane);
 }
 
 Result<> restore_store(const StoreOptions& options, port::Disk& disk, const std::string& file) {
-  return restore_store(options, no_vault, disk, file);
+  return restore_store(options, no_vault(), disk, file);
 }
 
 Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
