@@ -45,6 +45,13 @@ api::Call release_call(const Parsed& object, std::string_view owner_uid) {
   return merge_patch_call(object, json::write(tree.root()));
 }
 
+bool matches_labels(const api::LabelSelector& selector, const api::Object& object) {
+  json::Tree tree;
+  const Result<json::Node> labels =
+      tree.parse(api::skim_value(object.text(), {"metadata", "labels"}));
+  return selector.matches(labels ? *labels : json::Node());
+}
+
 std::string name_suffix(std::string_view uid, uint64_t version, size_t index) {
   uint64_t hash = fnv1a(join({std::to_string(version), "/", std::to_string(index)}), fnv1a(uid));
   hash ^= hash >> 32;
@@ -106,21 +113,14 @@ bool has_controller(const api::Object& object) {
 std::vector<Parsed> controlled_by(const api::State& state,
                                   const api::Kind& kind,
                                   std::string_view ns,
-                                  std::string_view uid) {
-  struct Collect final : api::Visitor {
-    bool visit(const api::ObjectRef& object) override {
-      found.push_back(object);
-      return true;
-    }
-    std::vector<api::ObjectRef> found;
-  } collect;
-  state.list_owned_by(uid, collect);
+                                  std::string_view uid,
+                                  bool (*is_wanted)(const api::Object&)) {
   std::vector<Parsed> controlled;
-  for (const api::ObjectRef& object : collect.found) {
-    if (&object->kind() != &kind || object->ns() != ns) continue;
+  for_each_owned(state, kind, ns, uid, [&](const api::ObjectRef& object) {
+    if (is_wanted != nullptr && !is_wanted(*object)) return;
     Parsed parsed = parse(object);
     if (is_controlled_by(parsed.node, uid)) controlled.push_back(std::move(parsed));
-  }
+  });
   return controlled;
 }
 
@@ -129,15 +129,21 @@ std::vector<Parsed> claim(const Now& now,
                           const Parsed& owner,
                           const api::LabelSelector& selector,
                           api::Plan& plan,
-                          bool (*may_adopt)(const api::Object& owner, const api::Object& orphan)) {
+                          bool (*may_adopt)(const api::Object& owner, const api::Object& orphan),
+                          bool (*is_settled)(const api::Object&)) {
   std::vector<Parsed> claimed;
   const bool owner_deleting = owner.ref->deleting();
-  for (Parsed& held : controlled_by(now.state, kind, owner.ref->ns(), owner.ref->uid())) {
-    if (selector.matches(held.node["metadata"]["labels"]))
-      claimed.push_back(std::move(held));
-    else if (!owner_deleting)
-      plan.calls.push_back(release_call(held, owner.ref->uid()));
-  }
+  for_each_owned(
+      now.state, kind, owner.ref->ns(), owner.ref->uid(), [&](const api::ObjectRef& object) {
+        if (is_settled != nullptr && is_settled(*object) && matches_labels(selector, *object))
+          return;
+        Parsed held = parse(object);
+        if (!is_controlled_by(held.node, owner.ref->uid())) return;
+        if (selector.matches(held.node["metadata"]["labels"]))
+          claimed.push_back(std::move(held));
+        else if (!owner_deleting)
+          plan.calls.push_back(release_call(held, owner.ref->uid()));
+      });
   if (owner_deleting) return claimed;
   for (const api::ObjectRef& orphan : now.census.orphans(now.state, kind, owner.ref->ns())) {
     if (orphan->deleting() || (may_adopt != nullptr && !may_adopt(*owner.ref, *orphan))) continue;

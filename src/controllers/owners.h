@@ -33,11 +33,34 @@ bool is_controlled_by(json::Node object, std::string_view uid);
 // The same without parsing: stored text is compact.
 bool has_controller(const api::Object& object);
 
-// The objects of `kind` in this namespace that `uid` controls. Reads no others.
+// One at a time, the objects of `kind` in this namespace that name `uid` as an owner.
+template <class F>
+void for_each_owned(const api::State& state,
+                    const api::Kind& kind,
+                    std::string_view ns,
+                    std::string_view uid,
+                    F&& f) {
+  auto select = [&](const api::ObjectRef& object) {
+    if (&object->kind() == &kind && object->ns() == ns) f(object);
+  };
+  struct Each final : api::Visitor {
+    explicit Each(decltype(select)& g) : g_(g) {}
+    bool visit(const api::ObjectRef& object) override {
+      g_(object);
+      return true;
+    }
+    decltype(select)& g_;
+  } each(select);
+  state.list_owned_by(uid, each);
+}
+
+// The objects of `kind` in this namespace that `uid` controls. Reads no others. A parsed Pod takes
+// about 35 KiB, so `is_wanted` (null: all) selects by the text first.
 std::vector<Parsed> controlled_by(const api::State& state,
                                   const api::Kind& kind,
                                   std::string_view ns,
-                                  std::string_view uid);
+                                  std::string_view uid,
+                                  bool (*is_wanted)(const api::Object&) = nullptr);
 
 // {"apiVersion":..,"kind":..,"name":..,"uid":..,"controller":true,"blockOwnerDeletion":true} into
 // `array`.
@@ -46,14 +69,16 @@ void append_controller_reference(json::Node array, const api::Object& owner);
 // The objects of `kind` in the owner's namespace that the owner controls and its selector matches.
 // Orphans that match are adopted and controlled ones that no longer match are released: those calls
 // are added to the plan, and such objects are not returned before the API shows the change.
-// `may_adopt` (null: anything) says which orphans are wanted.
+// `may_adopt` (null: anything) says which orphans are wanted. Those for which `is_settled` holds
+// are released like the others, but neither parsed nor returned.
 std::vector<Parsed> claim(const Now& now,
                           const api::Kind& kind,
                           const Parsed& owner,
                           const api::LabelSelector& selector,
                           api::Plan& plan,
                           bool (*may_adopt)(const api::Object& owner,
-                                            const api::Object& orphan) = nullptr);
+                                            const api::Object& orphan) = nullptr,
+                          bool (*is_settled)(const api::Object&) = nullptr);
 
 // A write of `node` back through `subresource`, guarded by the version it was read at.
 api::Call merge_patch_call(const Parsed& object, std::string body);

@@ -14,6 +14,9 @@ namespace coracle::controllers {
 namespace {
 
 constexpr size_t kKeysPerTurn = 64;  // other inputs get their share of the loop
+// A call for a Pod holds about 30 KiB until it is answered. A controller with this many starts no
+// further plan, and no round of a plan has more. Other controllers do not wait for it.
+constexpr size_t kCallsMax = 64;
 constexpr Duration kFirstRetry = milliseconds(10);
 constexpr Duration kLastRetry = seconds(60);
 constexpr uint32_t kDoublingsMax = 13;
@@ -107,10 +110,11 @@ void Runner::stop() {
     overdue_ += run.sent - run.answered;
   overdue_below_ = next_token_;
   timer_->disarm();
-  for (const Task& task : queue_)
+  for (const Task& task : queued_)
     queue_depths.subtract({task.controller->name});
   queue_.clear();
   queued_.clear();
+  loads_.clear();
   running_.clear();
   running_tasks_.clear();
   failures_.clear();
@@ -164,15 +168,32 @@ void Runner::on_turn_end() {
   // What a plan would not know yet, it would do once more.
   if (!informer_.synced() || overdue_ > 0) return;
   const api::TurnBudget budget(clock_);
-  for (size_t i = 0; i < kKeysPerTurn && !queue_.empty(); ++i) {
-    Task task = std::move(queue_.front());
-    queue_.pop_front();
-    queued_.erase(task);
-    queue_depths.subtract({task.controller->name});
-    run(std::move(task));
+  for (size_t i = 0; i < kKeysPerTurn; ++i) {
+    std::optional<Task> task = take_task();
+    if (!task) return;
+    queued_.erase(*task);
+    queue_depths.subtract({task->controller->name});
+    run(std::move(*task));
     if (budget.is_spent()) break;
   }
-  if (!queue_.empty()) clock_.at_turn_end(*this);
+  if (!queued_.empty()) clock_.at_turn_end(*this);
+}
+
+std::optional<Runner::Task> Runner::take_task() {
+  const auto pop = [](auto& tasks) {
+    Task task = std::move(tasks.front());
+    tasks.pop_front();
+    return task;
+  };
+  for (auto& [controller, load] : loads_) {
+    if (load.calls < kCallsMax && !load.held.empty()) return pop(load.held);
+  }
+  while (!queue_.empty()) {
+    Load& load = loads_[queue_.front().controller];
+    if (load.calls < kCallsMax) return pop(queue_);
+    load.held.push_back(pop(queue_));
+  }
+  return std::nullopt;
 }
 
 void Runner::run(Task task) {
@@ -218,7 +239,7 @@ void Runner::apply(Task task, api::Plan plan) {
   next_token_ += plan.calls.size();
   Run& run = running_[number];
   run.task = task;
-  run.batch = plan.slow_start ? 1 : plan.calls.size();
+  run.batch = plan.slow_start ? 1 : kCallsMax;
   run.plan = std::move(plan);
   running_tasks_[std::move(task)] = number;
   send_round(number);
@@ -227,7 +248,8 @@ void Runner::apply(Task task, api::Plan plan) {
 void Runner::send_round(uint64_t number) {
   Run& run = running_.find(number)->second;
   const size_t end = std::min(run.sent + run.batch, run.plan.calls.size());
-  run.batch *= 2;
+  run.batch = std::min(run.batch * 2, kCallsMax);
+  loads_[run.task.controller].calls += end - run.sent;
   // The verb and name stay behind for the answer; only the body travels.
   while (run.sent < end) {
     api::Call& call = run.plan.calls[run.sent];
@@ -249,12 +271,14 @@ void Runner::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   Run& run = found->second;
   const auto call = static_cast<size_t>(token - found->first);
   if (call >= run.sent) return;
+  Load& load = loads_[run.task.controller];
+  if (--load.calls < kCallsMax && !load.held.empty()) clock_.at_turn_end(*this);
   if (answer)
     note_success(run, call);
   else
     note_failure(run, call, answer.error());
   if (++run.answered < run.sent) return;
-  if (!run.failed && run.sent < run.plan.calls.size()) {
+  if (!(run.failed && run.plan.slow_start) && run.sent < run.plan.calls.size()) {
     send_round(found->first);
     return;
   }

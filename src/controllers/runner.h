@@ -4,6 +4,7 @@
 #pragma once
 
 #include <deque>
+#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -47,7 +48,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void stop();
   void heard_of(std::string_view node);  // it lives, though its Lease was not written
   bool idle() const {
-    return informer_.synced() && overdue_ == 0 && queue_.empty() && running_.empty();
+    return informer_.synced() && overdue_ == 0 && queued_.empty() && running_.empty();
   }  // nothing to do now; delayed keys may wait
 
  private:
@@ -66,6 +67,10 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
     bool failed = false;
     bool woken = false;  // changed meanwhile: look again
   };
+  struct Load {            // of one controller
+    size_t calls = 0;      // without an answer
+    std::list<Task> held;  // taken from the queue while it had too many
+  };
   struct Failure {
     uint32_t times = 0;
     std::optional<Refusal> refusal;
@@ -82,6 +87,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void wake(const Controller& controller, const News& news);
   void enqueue(const Controller& controller, const Keys& keys);
   void enqueue(Task task);
+  std::optional<Task> take_task();
   void run(Task task);
   void apply(Task task, api::Plan plan);
   void send_round(uint64_t number);
@@ -100,7 +106,8 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   api::Informer informer_;
   Chronicle chronicle_;
   std::deque<Task> queue_;
-  std::set<Task> queued_;
+  std::set<Task> queued_;  // also those that are held
+  std::map<const Controller*, Load> loads_;
   std::map<uint64_t, Run> running_;
   std::map<Task, uint64_t> running_tasks_;
   std::map<Task, Failure> failures_;

@@ -3,6 +3,7 @@
 // pkg/controller/job/job_controller.go, syncJob).
 #include <algorithm>
 
+#include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/rows.h"
@@ -18,7 +19,15 @@ bool is_true(json::Node job, std::string_view condition) {
   return find_condition(job["status"], condition)["status"].string() == "True";
 }
 
+bool may_be_held(const api::Object& pod) {
+  return contains(pod.text(), kJobFinalizer);
+}
+
 }  // namespace
+
+bool is_counted_success(const api::Object& pod) {
+  return !may_be_held(pod) && api::skim(pod.text(), {"status", "phase"}) == "Succeeded";
+}
 
 bool is_finished_job(json::Node job) {
   return is_true(job, "Complete") || is_true(job, "Failed");
@@ -46,13 +55,13 @@ api::Plan JobRun::plan() {
   if (!manager.empty() && manager != kOwnName) return {};
   if (is_finished_job(job_.node)) {
     for (const Parsed& pod :
-         controlled_by(now_.state, api::kPod, job_.ref->ns(), job_.ref->uid())) {
+         controlled_by(now_.state, api::kPod, job_.ref->ns(), job_.ref->uid(), may_be_held)) {
       if (has_finalizer(pod.node, kJobFinalizer)) plan_.calls.push_back(release_job_pod(pod));
     }
     return std::move(plan_);
   }
   const auto selector = api::LabelSelector::from_object(spec()["selector"]);
-  pods_ = claim(now_, api::kPod, job_, selector, plan_);
+  pods_ = claim(now_, api::kPod, job_, selector, plan_, nullptr, is_counted_success);
   if (!plan_.calls.empty()) return std::move(plan_);
   plan_.slow_start = true;
   count();
@@ -264,10 +273,6 @@ Result<api::Plan> plan_job(const Now& now, const api::Key& key) {
   return JobRun(now, parse(object)).plan();
 }
 
-bool may_be_held(const api::Object& pod) {
-  return contains(pod.text(), kJobFinalizer);
-}
-
 void wake_orphan(const News& change, const api::State& state, Keys& keys) {
   const api::Object& object = *change.after;
   if (change.type == api::ChangeType::kDeleted || !may_be_held(object)) return;
@@ -281,9 +286,8 @@ void wake_orphan(const News& change, const api::State& state, Keys& keys) {
 void wake_pods_of_gone_job(const News& change, const api::State& state, Keys& keys) {
   if (change.type != api::ChangeType::kDeleted) return wake_itself(change, state, keys);
   const api::Object& job = *change.after;
-  for (const Parsed& pod : controlled_by(state, api::kPod, job.ns(), job.uid()))
-    if (may_be_held(*pod.ref))
-      keys.insert({&api::kPod, std::string(job.ns()), std::string(pod.ref->name())});
+  for (const Parsed& pod : controlled_by(state, api::kPod, job.ns(), job.uid(), may_be_held))
+    keys.insert({&api::kPod, std::string(job.ns()), std::string(pod.ref->name())});
 }
 
 constexpr Watch kWatches[] = {

@@ -202,20 +202,39 @@ bool JobRun::rule_matches(json::Node rule, json::Node pod, std::string& why) {
   return false;
 }
 
+// Of this index, or of any.
+std::optional<Wall> JobRun::last_success(std::optional<int64_t> index) const {
+  if (!last_successes_) {
+    std::map<int64_t, Wall>& by_index = last_successes_.emplace();
+    for_each_owned(now_.state, api::kPod, job_.ref->ns(), job_.ref->uid(),
+                   [&](const api::ObjectRef& object) {
+                     const Parsed pod = parse(object);
+                     const auto at = end_of(pod.node, now_.wall);
+                     if (!at || pod.node["status"]["phase"].string() != "Succeeded" ||
+                         !is_controlled_by(pod.node, job_.ref->uid()))
+                       return;
+                     Wall& last = by_index.try_emplace(index_of(pod), *at).first->second;
+                     last = std::max(last, *at);
+                   });
+  }
+  std::optional<Wall> last;
+  for (const auto& [own, at] : *last_successes_) {
+    if (!index || own == *index) last = std::max(last.value_or(at), at);
+  }
+  return last;
+}
+
 // 10 s after a failure, doubled with every one that follows without a success between.
 Duration JobRun::rest_after_failure(std::optional<int64_t> index) const {
-  std::optional<Wall> success;
   std::optional<Wall> last;
   std::vector<Wall> failures;
   for (const Parsed& pod : pods_) {
     if (index && index_of(pod) != *index) continue;
     const auto at = end_of(pod.node, now_.wall);
-    if (!at) continue;
-    if (pod.node["status"]["phase"].string() == "Succeeded")
-      success = std::max(success.value_or(*at), *at);
-    else if (has_failed(pod))
-      failures.push_back(*at);
+    if (at && has_failed(pod)) failures.push_back(*at);
   }
+  if (failures.empty()) return {};
+  const std::optional<Wall> success = last_success(index);
   int64_t streak = 0;
   for (const Wall at : failures) {
     if (success && at < *success) continue;

@@ -6,6 +6,7 @@
 // becomes part of the counters. The status goes out before anything else of a plan.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -26,6 +27,8 @@ inline constexpr std::string_view kJobIndexIgnored =
 
 // Complete or Failed.
 bool is_finished_job(json::Node job);
+// Succeeded, and without the finalizer. A Job may have thousands, and needs only their end times.
+bool is_counted_success(const api::Object& pod);
 api::Call release_job_pod(const Parsed& pod);
 
 class JobRun {
@@ -75,6 +78,7 @@ class JobRun {
   Match match_policy(const Parsed& pod) const;
   static Verdict fail_by(const Match& match, const Parsed& pod);
   static bool rule_matches(json::Node rule, json::Node pod, std::string& why);
+  std::optional<Wall> last_success(std::optional<int64_t> index) const;
   Duration rest_after_failure(std::optional<int64_t> index) const;
 
   // --- job_pods.cc: pods that are to run
@@ -102,7 +106,8 @@ class JobRun {
   Parsed next_;        // the Job as it will be written
   json::Node status_;  // of next_
   api::Plan plan_;
-  std::vector<Parsed> pods_;
+  std::vector<Parsed> pods_;                                       // without the counted successes
+  mutable std::optional<std::map<int64_t, Wall>> last_successes_;  // by index; read when needed
   std::vector<const Parsed*> active_;
   int64_t terminating_ = 0;
   IndexSet completed_;

@@ -276,6 +276,28 @@ TEST_F(RunnerRuns, DoesABoundedAmountOfWorkATurn) {
   EXPECT_LE(*std::max_element(client_.rounds.begin(), client_.rounds.end()), 128u);
 }
 
+TEST_F(RunnerRuns, BoundsTheCallsOfOneControllerWithoutDelayingOthers) {
+  put("replicaset d/web replicas=400");
+  runner_.start();
+  settle();
+  ASSERT_EQ(count(api::kPod), 400u);
+  EXPECT_LE(*std::max_element(client_.rounds.begin(), client_.rounds.end()), 64u);
+
+  client_.submitted.clear();
+  client_.hold = true;
+  cluster_.remove(*cluster_.get(api::kReplicaSet, "d", "web"));
+  client_.tell();
+  settle();
+  EXPECT_EQ(client_.submitted.size(), 64u);
+  put("namespace other");
+  settle();
+  EXPECT_EQ(creates(api::kServiceAccount), 1u);
+  client_.release();
+  settle();
+  EXPECT_EQ(count(api::kPod), 0u);
+  EXPECT_TRUE(runner_.idle());
+}
+
 TEST_F(RunnerRuns, SleepsWhenNothingIsToBeDone) {
   runner_.start();
   put("namespace d");
