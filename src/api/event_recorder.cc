@@ -26,20 +26,36 @@ std::string_view cut(std::string_view text, size_t most) {
   return text.substr(0, most);
 }
 
-// What was said about an object, once or more often.
+struct Pending {  // what an event needs while a call is under way
+  uint64_t token = 0;
+  std::string ns;
+  std::string object_name;
+  std::string create;  // its JSON up to the fields that change
+  bool stale = false;  // counted up since that call
+};
+
+// What was said about an object, once or more often. Between calls it owns no allocation: a
+// thousand small ones would each keep a page of a burst's heap resident.
 struct Remembered {
   size_t identity = 0;  // equal for equal events
-  uint64_t token = 0;   // of the call under way
   uint64_t used = 0;
-  Key key;             // of the Event object
-  std::string create;  // while a call is under way: its JSON up to the fields that change
+  uint64_t suffix = 0;  // of the Event's name
   int64_t count = 0;
   Wall first;
   Wall last;
   bool stored = false;
-  bool busy = false;   // a call is under way
-  bool stale = false;  // counted up since that call
+  std::unique_ptr<Pending> pending;
 };
+
+std::string name_of(const Remembered& event) {
+  std::string suffix;
+  for (int shift = 56; shift >= 0; shift -= 8)
+    suffix += static_cast<char>(event.suffix >> shift & 0xff);
+  std::string_view base = std::string_view(event.pending->object_name).substr(0, kNameBaseMax);
+  while (base.ends_with('.') || base.ends_with('-'))
+    base.remove_suffix(1);
+  return join({base, ".", hex(suffix)});
+}
 
 // What the events of an object cost: each takes it kRefill to make up for.
 struct Debt {
@@ -76,39 +92,47 @@ class EventRecorder::State {
               std::string_view field_path) {
     message = cut(message, kMessageMax);
     if (!allows(about.uid())) return;
-    const size_t identity =
-        mark_of(join({about.uid(), "\n", type, "\n", reason, "\n", field_path, "\n", message}));
+    const size_t identity = mark_of(join({about.uid(), "\n", about.ns(), "\n", about.name(), "\n",
+                                          type, "\n", reason, "\n", field_path, "\n", message}));
     Remembered* event = find(identity);
-    if (event == nullptr) event = make(about, identity);
+    if (event == nullptr) event = make(identity);
     if (event == nullptr) return;
-    event->create = describe(about, type, reason, message, field_path);
     event->used = ++turn_;
     event->count++;
     event->last = clock.wall();
-    event->stale = true;
+    if (event->pending) {
+      event->pending->stale = true;
+      return;
+    }
+    event->pending = std::make_unique<Pending>();
+    event->pending->ns = about.ns().empty() ? "default" : about.ns();
+    event->pending->object_name = about.name();
+    event->pending->create = describe(about, type, reason, message, field_path);
     send(*event);
   }
 
   void on_answer(uint64_t token, const Result<ObjectRef>& answer) {
-    const auto event = std::ranges::find_if(
-        remembered_, [&](const Remembered& each) { return each.busy && each.token == token; });
+    const auto event = std::ranges::find_if(remembered_, [&](const Remembered& each) {
+      return each.pending && each.pending->token == token;
+    });
     if (event == remembered_.end()) return;
-    event->busy = false;
     if (answer) {
       event->stored = true;
     } else if (event->stored && answer.error().code == Code::kNotFound) {
       // Expired since: say it again under a new name.
       event->stored = false;
-      event->stale = true;
-      event->key.name = name_of(event->key.name.substr(0, event->key.name.rfind('.')));
+      event->pending->stale = true;
+      event->suffix = next_suffix();
     } else {
-      LOG(kDebug, "api: event dropped", kv("event", event->key.name),
+      LOG(kDebug, "api: event dropped", kv("event", name_of(*event)),
           kv("error", answer.error().message));
       forget(remembered_, *event);
       return;
     }
-    send(*event);
-    if (!event->busy) event->create = {};
+    if (event->pending->stale)
+      send(*event);
+    else
+      event->pending.reset();
   }
 
   Client& client;
@@ -142,20 +166,18 @@ class EventRecorder::State {
 
   // Null if every remembered event waits for an answer: then there is more to say than the server
   // takes.
-  Remembered* make(const Object& about, size_t identity) {
+  Remembered* make(size_t identity) {
     if (remembered_.size() >= kRememberedMax) {
       Remembered* oldest = nullptr;
       for (Remembered& each : remembered_) {
-        if (!each.busy && (oldest == nullptr || each.used < oldest->used)) oldest = &each;
+        if (!each.pending && (oldest == nullptr || each.used < oldest->used)) oldest = &each;
       }
       if (oldest == nullptr) return nullptr;
       forget(remembered_, *oldest);
     }
     Remembered event;
     event.identity = identity;
-    event.key.kind = &kEvent;
-    event.key.ns = about.ns().empty() ? "default" : about.ns();
-    event.key.name = name_of(about.name());
+    event.suffix = next_suffix();
     event.first = clock.wall();
     remembered_.push_back(std::move(event));
     return &remembered_.back();
@@ -163,18 +185,11 @@ class EventRecorder::State {
 
   // Names sort as events happened, as client-go's do: lists and `kubectl describe` rely on it. The
   // lowest bits tell recorders apart that speak of one object at one moment.
-  std::string name_of(std::string_view object_name) {
+  uint64_t next_suffix() {
     constexpr uint64_t kLowBits = 0x3ff;
     const auto now = static_cast<uint64_t>(std::max(clock.wall().ns, int64_t{0}));
     stamp_ = std::max(stamp_ + kLowBits + 1, now) & ~kLowBits;
-    const uint64_t mark = stamp_ | (random.next() & kLowBits);
-    std::string suffix;
-    for (int shift = 56; shift >= 0; shift -= 8)
-      suffix += static_cast<char>(mark >> shift & 0xff);
-    std::string_view base = object_name.substr(0, kNameBaseMax);
-    while (base.ends_with('.') || base.ends_with('-'))
-      base.remove_suffix(1);
-    return join({base, ".", hex(suffix)});
+    return stamp_ | (random.next() & kLowBits);
   }
 
   // The members that stay as they are, without the closing brace.
@@ -210,12 +225,12 @@ class EventRecorder::State {
   }
 
   std::string creation(const Remembered& event) const {
-    std::string text = event.create;
+    std::string text = event.pending->create;
     text += R"(,"kind":"Event","apiVersion":"v1","metadata":)";
     json::Writer metadata(text);
     metadata.begin_object();
-    metadata.member("name", event.key.name);
-    metadata.member("namespace", event.key.ns);
+    metadata.member("name", name_of(event));
+    metadata.member("namespace", event.pending->ns);
     metadata.end_object();
     text += join({R"(,"firstTimestamp":")", rfc3339(event.first), R"(","lastTimestamp":")",
                   rfc3339(event.last), R"(","count":)", std::to_string(event.count), "}"});
@@ -223,12 +238,10 @@ class EventRecorder::State {
   }
 
   void send(Remembered& event) {
-    if (event.busy || !event.stale) return;
-    event.busy = true;
-    event.stale = false;
-    event.token = ++tokens_;
+    event.pending->stale = false;
+    event.pending->token = ++tokens_;
     Call call;
-    call.key = event.key;
+    call.key = {&kEvent, event.pending->ns, name_of(event)};
     if (event.stored) {
       call.verb = CallVerb::kMergePatch;
       call.body = join({R"({"count":)", std::to_string(event.count), R"(,"lastTimestamp":")",
@@ -237,7 +250,7 @@ class EventRecorder::State {
       call.verb = CallVerb::kCreate;
       call.body = creation(event);
     }
-    client.submit(std::move(call), caller, event.token);
+    client.submit(std::move(call), caller, event.pending->token);
   }
 
   std::vector<Remembered> remembered_;

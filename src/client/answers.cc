@@ -23,7 +23,7 @@ void Answers::on_turn_end() {
   for (Answer& each : telling_) {
     if (each.caller != nullptr) each.caller->on_answer(each.token, std::move(each.result));
   }
-  telling_ = {};
+  std::vector<Answer>().swap(telling_);  // assigning {} would keep the capacity
 }
 
 }  // namespace coracle::client
