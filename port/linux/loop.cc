@@ -32,7 +32,10 @@ void Loop::on_idle(uv_idle_t* handle) noexcept {
 }
 
 void Loop::on_prepare(uv_prepare_t* handle) noexcept {
-  static_cast<Loop*>(handle->data)->run_turn_ends();
+  Loop* loop = static_cast<Loop*>(handle->data);
+  loop->run_turn_ends();
+  const bool stays_awake = uv_is_active(reinterpret_cast<uv_handle_t*>(&loop->idle_)) != 0;
+  if (!stays_awake && loop->sleep_listener_ != nullptr) loop->sleep_listener_->before_sleep();
 }
 
 void Loop::on_check(uv_check_t* handle) noexcept {

@@ -27,6 +27,14 @@ class Deferred : public Link<Deferred> {
   ~Deferred() = default;
 };
 
+class SleepListener {
+ public:
+  virtual void before_sleep() = 0;  // the loop has nothing more to do
+
+ protected:
+  ~SleepListener() = default;
+};
+
 class Loop {
  public:
   Loop();
@@ -39,6 +47,7 @@ class Loop {
   uv_loop_t* uv() { return &uv_; }
   Mono now() const { return {static_cast<int64_t>(uv_now(&uv_)) * 1'000'000}; }
 
+  void set_sleep_listener(SleepListener* listener) { sleep_listener_ = listener; }
   void defer(Deferred& what);
   void at_turn_end(port::TurnEnd& what);
   void cancel_turn_end(port::TurnEnd& what);
@@ -65,6 +74,7 @@ class Loop {
   size_t deferred_now_ = 0;
   std::vector<port::TurnEnd*> turn_ends_;
   std::vector<port::TurnEnd*> turn_ends_running_;
+  SleepListener* sleep_listener_ = nullptr;
   uint64_t turns_ = 0;
   std::array<char, 64 * 1024> buffer_;
 };

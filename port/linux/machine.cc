@@ -23,6 +23,7 @@
 #include "port/linux/random.h"
 #include "port/linux/sandbox/sandbox.h"
 #include "port/linux/service/inotify_watcher.h"
+#include "port/linux/service/memory_trimmer.h"
 #include "port/linux/worker.h"
 
 namespace coracle::port_linux {
@@ -47,6 +48,7 @@ struct Machine::Parts {
   LoopFrameNetwork frames{loop};
   std::array<UvHandle<uv_signal_t>, 3> signals;
   std::unique_ptr<LinkWatch> link_watch;
+  std::unique_ptr<MemoryTrimmer> trimmer;
 };
 
 Machine::Machine(const MachineOptions& options) {
@@ -142,6 +144,11 @@ Result<> Machine::watch_links(LinkEvents& events) {
       TRY(LinkWatch::open(parts_->loop, parts_->clock, parts_->packet_filter.session(), events));
   parts_->tunnel.listen(parts_->link_watch.get());
   return {};
+}
+
+void Machine::trim_memory_when_quiet() {
+  parts_->trimmer.reset();  // the loop has one listener
+  parts_->trimmer = std::make_unique<MemoryTrimmer>(parts_->loop, parts_->clock);
 }
 
 void Machine::run() {

@@ -42,6 +42,7 @@ Result<Ending> run_once(port_linux::Machine& machine,
   watchdog.set_ready();
   node::fill_start_reserve(machine.disk(), config.data_dir);
   cluster::remove_daemon_status(machine.disk(), config.run_dir);
+  machine.trim_memory_when_quiet();
   machine.run();
   return Ending{daemon.failure(), daemon.moved()};
 }

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Returns memory to the kernel when the process is quiet. free() returns only the top of the heap,
+// so one late allocation would keep all of a burst resident. An idle process is not woken for this.
+#pragma once
+
+#include <memory>
+
+#include "port/clock.h"
+#include "port/linux/loop.h"
+
+namespace coracle::port_linux {
+
+// Unmaps the read-only segments of the program and its libraries. Their pages stay in the page
+// cache and are mapped again when they are used; the others are then the first to be reclaimed.
+void unmap_read_only_segments();
+
+class MemoryTrimmer final : SleepListener, port::Alarm {
+ public:
+  MemoryTrimmer(Loop& loop, port::Clock& clock);
+  MemoryTrimmer(const MemoryTrimmer&) = delete;
+  MemoryTrimmer& operator=(const MemoryTrimmer&) = delete;
+  ~MemoryTrimmer();
+
+ private:
+  void before_sleep() override;
+  void on_alarm(port::Timer&) override {}  // the loop is about to sleep again after it
+  void begin_interval(Duration length);
+
+  Loop& loop_;
+  std::unique_ptr<port::Timer> timer_;  // armed only after a busy interval
+  Mono busy_at_;
+  Mono interval_start_;
+  Mono interval_end_;
+  Duration cpu_time_at_start_;
+  bool is_starting_ = true;
+};
+
+}  // namespace coracle::port_linux

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "port/linux/service/memory_trimmer.h"
+
+#include <algorithm>
+#include <cstring>
+#include <memory>
+#include <vector>
+
+#include <fcntl.h>
+#include <gtest/gtest.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "port/linux/os_error.h"
+#include "tests/unit/port_linux/linux_port.h"
+
+namespace coracle::port_linux {
+namespace {
+
+// An emulator's addresses are not the kernel's, and sanitizers have their own allocator.
+#if defined(__x86_64__) && defined(__GLIBC__) && !defined(__SANITIZE_ADDRESS__)
+
+constexpr size_t kPageBytes = 4096;
+
+bool is_mapped(const volatile void* address) {
+  const Fd pagemap(::open("/proc/self/pagemap", O_RDONLY | O_CLOEXEC));
+  uint64_t entry = 0;
+  const auto offset = static_cast<off_t>(reinterpret_cast<uintptr_t>(address) / kPageBytes * 8);
+  EXPECT_EQ(::pread(pagemap.get(), &entry, sizeof entry, offset), 8);
+  return entry >> 63 != 0;
+}
+
+TEST(MemoryTrimmer, ReturnsFreePagesBetweenLiveBlocks) {
+  LinuxPort port;
+  constexpr size_t kBlockBytes = 32 * 1024;
+  std::vector<std::unique_ptr<char[]>> blocks(128);
+  for (auto& block : blocks) {
+    block.reset(new char[kBlockBytes]);
+    std::memset(block.get(), 'x', kBlockBytes);
+  }
+  std::ranges::sort(blocks);
+  std::vector<const char*> freed;
+  freed.reserve(blocks.size());
+  for (size_t i = 0; i < blocks.size(); i += 2) {
+    freed.push_back(blocks[i].get() + kBlockBytes / 2);
+    blocks[i].reset();
+  }
+  ASSERT_GT(std::ranges::count_if(freed, is_mapped), 48);
+  port.machine.trim_memory_when_quiet();
+  struct Check final : port::Alarm {  // seldom, or the process would be busy
+    explicit Check(Machine& own) : machine(own) {}
+    void on_alarm(port::Timer&) override { machine.stop(); }
+    Machine& machine;
+  } check(port.machine);
+  const auto timer = port.clock().timer(check);
+  for (int i = 0; i < 300 && std::ranges::count_if(freed, is_mapped) >= 16; ++i) {
+    timer->arm(port.clock().now() + milliseconds(200));
+    port.machine.run();
+  }
+  EXPECT_LT(std::ranges::count_if(freed, is_mapped), 16);
+  EXPECT_EQ(blocks.back()[kBlockBytes / 2], 'x');
+}
+
+// As a text relocation or a breakpoint would. The child keeps the change from other tests.
+TEST(MemoryTrimmer, KeepsModifiedPagesOfReadOnlySegments) {
+  alignas(kPageBytes) static constexpr char kConstant[3 * kPageBytes] = {1};
+  const pid_t child = ::fork();
+  if (child == 0) {
+    char* const page = const_cast<char*>(kConstant) + kPageBytes;
+    volatile char* const byte = page;
+    if (::mprotect(page, kPageBytes, PROT_READ | PROT_WRITE) != 0) ::_exit(2);
+    *byte = 7;
+    if (::mprotect(page, kPageBytes, PROT_READ) != 0) ::_exit(2);
+    unmap_read_only_segments();
+    ::_exit(*byte == 7 ? 0 : 1);
+  }
+  int status = -1;
+  ASSERT_EQ(::waitpid(child, &status, 0), child);
+  EXPECT_EQ(status, 0);
+}
+
+TEST(MemoryTrimmer, UnmapsLibraryCodeThatIsUsedAgainLater) {
+  const auto* code = reinterpret_cast<const void*>(&uv_version);
+  const unsigned version = uv_version();
+  ASSERT_TRUE(is_mapped(code));
+  unmap_read_only_segments();
+  EXPECT_FALSE(is_mapped(code));
+  EXPECT_EQ(uv_version(), version);
+}
+
+#endif
+
+}  // namespace
+}  // namespace coracle::port_linux
