@@ -332,8 +332,8 @@ class Unpacker {
       if (end_ - at_ >= 2 * kStepsPerFill ? take_bytes(step) : take_byte(step)) continue;
       reader_.skip(step->bits);
       reader_.fill();
-      const auto symbol = static_cast<uint32_t>(step->bytes[0]);
-      const uint32_t behind = static_cast<uint32_t>(step->bytes[1]);
+      const uint32_t symbol = static_cast<uint8_t>(step->bytes[0]);
+      const uint32_t behind = static_cast<uint8_t>(step->bytes[1]);
       const uint32_t low = reader_.take(behind);
       if (symbol == kOtherByte) {
         *at_++ = static_cast<char>(low);
