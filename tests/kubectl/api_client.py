@@ -209,8 +209,9 @@ class Checks:
 
 
 def resident_kib(pid):
+    """Without code, which is mapped as it is used."""
     with open(f"/proc/{pid}/status", encoding="ascii") as status:
-        return int(re.search(r"VmRSS:\s+(\d+)", status.read()).group(1))
+        return int(re.search(r"RssAnon:\s+(\d+)", status.read()).group(1))
 
 
 def until(seconds, condition):

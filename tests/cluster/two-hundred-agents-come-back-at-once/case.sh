@@ -17,7 +17,7 @@ said=$WORK/$CASE.herd
 herd=$!
 now_ms() { echo $(($(date +%s%N) / 1000000)); }
 mark() { ks "$1" -n default annotate service herd --overwrite "mark=$2"; }
-rss() { awk '/^VmRSS/ {print $2}' "/proc/$(pgrep -x coracle --ns "$(cat "$WORK/h$1/init")" --nslist pid)/status"; }
+rss() { awk '/^RssAnon/ {print $2}' "/proc/$(pgrep -x coracle --ns "$(cat "$WORK/h$1/init")" --nslist pid)/status"; }
 begin=$(now_ms)
 eventually 60 grep -q '^complete' "$said"
 echo "$count agents have listed everything after $(($(now_ms) - begin)) ms"
