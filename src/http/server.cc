@@ -2,6 +2,8 @@
 #include "http/server.h"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "base/log.h"
@@ -14,8 +16,9 @@ namespace {
 // While others wait, a handshake that does not get on gives up its slot.
 constexpr Duration kHandshakePatience = seconds(3);
 // A public-key operation takes longer than this, and everything else waits for the end of the turn.
-constexpr Duration kHandshakeTimePerTurn = nanoseconds(500'000);
-constexpr Duration kHandshakePauseMax = milliseconds(50);
+constexpr Duration kHandshakeTimePerTurnMin = nanoseconds(500'000);
+constexpr Duration kHandshakeTimePerTurnMax = milliseconds(100);
+constexpr Duration kHandshakePauseMax = milliseconds(20);
 // After so long in the queue, a client may give up before its handshake ends.
 constexpr Duration kQueueTimeMax = seconds(1);
 
@@ -60,6 +63,7 @@ class Server::State final : public port::Acceptor,
   Connection::Surroundings around_;
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<port::Timer> next_turn_;
+  std::optional<Wall> resume_at_;  // when handshakes that were interrupted should go on
   std::vector<std::unique_ptr<Connection>> connections_;  // in order of arrival
 };
 
@@ -155,16 +159,21 @@ Connection* Server::State::next_to_step() {
 }
 
 // A request needs several turns. So that it does not wait for a public-key operation in each, many
-// handshakes take only half of the time. Only the wall clock advances within a turn.
+// handshakes take only half of the time. Where other work makes the turns long, they take as long
+// as they were delayed, or they would starve. Only the wall clock advances within a turn.
 void Server::State::step_handshakes() {
   const Wall began = around_.clock.wall();
+  const Duration delay = began - std::exchange(resume_at_, std::nullopt).value_or(began);
+  const Duration allowed = std::clamp(delay, kHandshakeTimePerTurnMin, kHandshakeTimePerTurnMax);
   while (Connection* next = next_to_step()) {
     next->step_handshake();
     const Duration spent = around_.clock.wall() - began;
-    if (spent < kHandshakeTimePerTurn) continue;
+    if (spent < allowed) continue;
     const bool are_many = count(&Connection::is_shaking_hands) + count(&Connection::is_waiting) > 2;
-    const Duration wait = are_many ? std::min(spent, kHandshakePauseMax) * 2 : Duration{};
-    return next_turn_->arm(around_.clock.now() + wait);
+    const Duration pause =
+        are_many ? std::clamp(spent - delay, Duration{}, kHandshakePauseMax) : Duration{};
+    resume_at_ = began + spent + pause;
+    return next_turn_->arm(around_.clock.now() + (pause.ns > 0 ? spent + pause : pause));
   }
 }
 

@@ -55,5 +55,12 @@ TEST(HandshakePacing, AHandshakeThatWaitsForTheServerKeepsItsSlot) {
   EXPECT_EQ(slow.open(), slow.peers.size());
 }
 
+TEST(HandshakePacing, LongTurnsOfOtherWorkDoNotStarveHandshakes) {
+  SlowHandshakes slow(40);
+  for (int turn = 0; turn < 40; turn++)
+    slow.pass(milliseconds(200));
+  EXPECT_EQ(slow.open(), slow.peers.size());
+}
+
 }  // namespace
 }  // namespace coracle::http
