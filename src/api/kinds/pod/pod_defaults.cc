@@ -97,7 +97,7 @@ Sums sum_of(json::Node spec, std::string_view resource) {
 }  // namespace
 
 std::string_view default_pull_policy(std::string_view image) {
-  return is_latest(image) ? "Always" : "IfNotPresent";
+  return !image.empty() && is_latest(image) ? "Always" : "IfNotPresent";
 }
 
 void default_pod(json::Node spec) {
