@@ -13,7 +13,7 @@ void Ring::start(uint64_t version) {
   first_ = end() + 1;
   changes_.clear();
   resources_.clear();
-  bytes_ = recent_bytes_ = 0;
+  bytes_ = recent_bytes_ = peak_bytes_ = 0;
 }
 
 size_t Ring::resource_of(const api::Kind& kind) {
@@ -68,6 +68,65 @@ void Ring::trim(Mono now) {
       break;
     }
   }
+  peak_bytes_ = std::max(peak_bytes_, bytes_);
+  const bool is_quiet = recent_bytes_ < bounds_.bytes / 16;
+  if (is_quiet && peak_bytes_ > bounds_.bytes && peak_bytes_ > bytes_ + bounds_.bytes / 2)
+    end_burst(now);
+}
+
+// The resources of the burst have lost a part of their history anyway. They now give up what would
+// go when it is old.
+void Ring::end_burst(Mono now) {
+  while (bytes_ - changes_.size() * sizeof(Kept) > bounds_.bytes / 4) {
+    Kept& oldest = oldest_of(*std::ranges::max_element(resources_, {}, &Resource::bytes));
+    if (now - oldest.at <= bounds_.recent_age) break;  // watchers may not have read it yet
+    evict(oldest);
+  }
+  while (!changes_.empty() && !changes_.front().change.after)
+    pop_front();
+  compact();
+  peak_bytes_ = bytes_;
+}
+
+// What remains of a burst is spread over the heap that the burst needed, and keeps several times
+// its size resident. All of it is freed before it is allocated again, or it would go into the gaps.
+void Ring::compact() {
+  struct Saved {
+    const api::Kind* kind;
+    uint64_t version;
+    size_t length;
+  };
+  std::vector<Kept> all(std::make_move_iterator(changes_.begin()),
+                        std::make_move_iterator(changes_.end()));
+  std::deque<Kept>().swap(changes_);
+  std::vector<std::pair<const api::Object*, api::ObjectRef*>> uses;
+  for (Kept& kept : all) {
+    for (api::ObjectRef* use : {&kept.change.before, &kept.change.after}) {
+      if (*use && !(*use)->kind().is_custom) uses.emplace_back(&**use, use);
+    }
+  }
+  std::ranges::sort(uses);  // changes share objects
+  std::vector<Saved> saved;
+  std::string texts;
+  texts.reserve(bytes_);
+  for (size_t i = 0; i < uses.size(); ++i) {
+    if (const api::Object* object = uses[i].first; i == 0 || object != uses[i - 1].first) {
+      saved.push_back({&object->kind(), object->version(), object->text().size()});
+      texts += object->text();
+    }
+    *uses[i].second = {};
+  }
+  api::ObjectRef copy;
+  for (size_t i = 0, next = 0, at = 0; i < uses.size(); ++i) {
+    if (i == 0 || uses[i].first != uses[i - 1].first) {
+      const Saved& object = saved[next++];
+      copy =
+          api::make_object(*object.kind, texts.substr(at, object.length), object.version).value();
+      at += object.length;
+    }
+    *uses[i].second = copy;
+  }
+  changes_.assign(std::make_move_iterator(all.begin()), std::make_move_iterator(all.end()));
 }
 
 void Ring::end_recent(Kept& kept) {

@@ -33,13 +33,43 @@ struct History {
 
 TEST(Ring, KeepsABurstOfSmallChangesWhileItIsRecent) {
   History history;
+  history.write(api::kNode, 20, 4000);
   history.write(api::kNamespace, 1000, 4000);
   history.ring.trim(history.now + history.bounds.recent_age);
   EXPECT_TRUE(history.reaches(0, api::kNamespace));
   history.ring.trim(history.now + history.bounds.recent_age + seconds(1));
   EXPECT_FALSE(history.reaches(0, api::kNamespace));
-  EXPECT_TRUE(history.reaches(600, api::kNamespace));
-  EXPECT_LE(history.ring.bytes(), history.bounds.bytes);
+  EXPECT_TRUE(history.reaches(940, api::kNamespace));
+  EXPECT_TRUE(history.reaches(0, api::kNode));
+  EXPECT_LE(history.ring.bytes(), history.bounds.bytes / 3);
+}
+
+TEST(Ring, CopiesWhatRemainsOfABurstAndKeepsObjectsShared) {
+  History history;
+  std::vector<api::ObjectRef> objects(1);
+  for (uint64_t version = 1; version <= 1000; ++version) {
+    const std::string text =
+        join({R"({"kind":"Node","apiVersion":"v1","metadata":{"name":"n","annotations":{"a":")",
+              std::string(4000 + version, 'x'), "\"}}}"});
+    objects.push_back(*api::make_object(api::kNode, text, version));
+    history.ring.push({api::ChangeType::kModified, version, objects[version - 1], objects[version]},
+                      history.now);
+  }
+  history.ring.trim(history.now + history.bounds.recent_age + seconds(1));
+  Position position;
+  position.version = 950;
+  position.sequence = history.ring.sequence_after(950);
+  api::ObjectRef previous;
+  for (uint64_t version = 951; version <= 1000; ++version) {
+    api::Change change;
+    ASSERT_EQ(history.ring.read(position, change), RingRead::kChange);
+    EXPECT_NE(&*change.after, &*objects[version]);
+    EXPECT_EQ(change.after->text(), objects[version]->text());
+    EXPECT_EQ(change.after->version(), version);
+    EXPECT_EQ(change.before->version(), version - 1);
+    EXPECT_TRUE(!previous || &*change.before == &*previous);
+    previous = change.after;
+  }
 }
 
 TEST(Ring, OlderChangesOfOtherResourcesGoBeforeRecentOnes) {
