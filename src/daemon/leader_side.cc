@@ -136,6 +136,7 @@ void LeaderSide::on_change(const api::Change& change) {
   if (api::is_record(object.kind(), object.ns(), object.name())) has_agent_.clear();
   const bool is_own_lease = &object.kind() == &api::kLease && object.ns() == "kube-system" &&
                             std::ranges::find(kLeases, object.name()) != std::end(kLeases);
+  if (is_own_lease) holds_leases_ = false;
   if (leading_ && is_own_lease && !holds_lease(object.name()) && !poll_->armed())
     poll_->arm(clock_.now() + kRetryAfter);
   if (&object.kind() == &api::kNamespace && object.name() == "kube-system")
@@ -160,7 +161,7 @@ void LeaderSide::on_turn_end() {
     controllers_.start();
     scheduler_.start();
     published_.clear();
-    keeps_endpoints_ = false;
+    keeps_endpoints_ = holds_leases_ = false;
     first_commit_ = store_.membership().standing().commit;
   }
   if (!leads && leading_) {
@@ -239,10 +240,12 @@ void LeaderSide::publish_servers() {
   }
   if (ready.empty()) ready = std::move(agentless);
   if (ready.empty()) return;
-  std::string slice = slice_body(ready, all_hosts);
-  if (slice == published_) return;
-  published_ = slice;
-  write(api::kEndpointSlice, "default", "kubernetes", std::move(slice));
+  std::string servers = all_hosts;
+  for (const port::Endpoint& server : ready)
+    servers += join({" ", cluster::endpoint_text(server)});
+  if (servers == published_) return;
+  published_ = std::move(servers);
+  write(api::kEndpointSlice, "default", "kubernetes", slice_body(ready, all_hosts));
   write(api::kEndpoints, "default", "kubernetes", endpoints_body(ready));
 }
 
@@ -254,7 +257,8 @@ bool LeaderSide::holds_lease(std::string_view name) const {
 }
 
 void LeaderSide::publish_leases() {
-  if (writes_pending_ > 0 || !store_.get(api::kNamespace, {}, "kube-system")) return;
+  if (holds_leases_ || writes_pending_ > 0 || !store_.get(api::kNamespace, {}, "kube-system"))
+    return;
   for (const std::string_view lease : kLeases) {
     if (holds_lease(lease)) continue;
     if (clock_.now() < leases_not_before_) {
@@ -263,6 +267,7 @@ void LeaderSide::publish_leases() {
     }
     publish_leader(lease);
   }
+  holds_leases_ = writes_pending_ == 0;
   if (writes_pending_ > 0) leases_not_before_ = clock_.now() + kRetryAfter;
 }
 

@@ -82,7 +82,8 @@ class LeaderSide final : store::StandingListener,
   scheduler::Scheduler scheduler_;
   std::unique_ptr<port::Timer> poll_;
   cluster::ServerReadiness readiness_;
-  std::string published_;         // the EndpointSlice as last submitted; empty: to be written again
+  std::string published_;         // the servers as last submitted; empty: to be written again
+  bool holds_leases_ = false;     // known since they last changed
   Mono publish_not_before_;       // after a failure
   bool keeps_endpoints_ = false;  // it has had other members while it led
   raft::Term announced_ = 0;      // in the log

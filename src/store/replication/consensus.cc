@@ -112,8 +112,10 @@ void ReplicatedStore::on_alarm(port::Timer& timer) {
 
 void ReplicatedStore::arm_tick() {
   if (alone() || stopped() || tick_timer_->armed()) return;
-  state_.slices().listen(*this, parts_.options.timing.tick);
-  tick_timer_->arm(parts_.clock.now() + parts_.options.timing.tick);
+  const Timing& timing = parts_.options.timing;
+  state_.slices().listen(*this, timing.tick);
+  // A leader wakes only for its heartbeats; keep_heartbeat_interval() gives the ticks in between.
+  tick_timer_->arm(parts_.clock.now() + timing.tick * (leads() ? timing.heartbeat_ticks : 1));
 }
 
 // Such a member cannot vote, not even for itself, and a vote that it has given is still being
