@@ -72,7 +72,6 @@ void unmap_read_only_segments() {
 MemoryTrimmer::MemoryTrimmer(Loop& loop, port::Clock& clock)
     : loop_(loop),
       timer_(clock.timer(*this)) {
-  busy_at_ = loop_.now();
   begin_interval(kInterval);
   timer_->arm(interval_end_);
   loop_.set_sleep_listener(this);
@@ -92,7 +91,7 @@ void MemoryTrimmer::begin_interval(Duration length) {
 void MemoryTrimmer::before_sleep() {
   if (loop_.now() < interval_end_) return;
   if ((process_cpu_time() - cpu_time_at_start_) * kBusyDivisor > loop_.now() - interval_start_) {
-    busy_at_ = loop_.now();
+    if (!is_starting_) idle_from_ = loop_.now() + kIdleAfter;
     begin_interval(kInterval);
     return timer_->arm(interval_end_);
   }
@@ -101,7 +100,7 @@ void MemoryTrimmer::before_sleep() {
 #endif
   // Symbol tables, relocations and the code of the start are not needed again.
   if (std::exchange(is_starting_, false)) unmap_read_only_segments();
-  begin_interval(loop_.now() - busy_at_ < kIdleAfter ? kInterval : kIdleInterval);
+  begin_interval(loop_.now() < idle_from_ ? kInterval : kIdleInterval);
 }
 
 }  // namespace coracle::port_linux

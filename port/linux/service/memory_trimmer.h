@@ -28,7 +28,7 @@ class MemoryTrimmer final : SleepListener, port::Alarm {
 
   Loop& loop_;
   std::unique_ptr<port::Timer> timer_;  // armed only after a busy interval
-  Mono busy_at_;
+  Mono idle_from_;
   Mono interval_start_;
   Mono interval_end_;
   Duration cpu_time_at_start_;
