@@ -41,7 +41,10 @@ report shim.size $((($(stat -c %s "$BUILD_DIR/coracle-shim") + 1023) / 1024))
 start_server; stop_server  # the second start is the warm one
 if [ $timed ]; then report node.boot "$(boot_ms)"; else start_server; fi
 server=$(cat "$WORK/server.pid")
-report node.rss "$(settled_rss "$server")"
+# The daemon unmaps its code after the start. A heartbeat of the node and a client map again what an idle server uses.
+sleep 12
+k get nodes > /dev/null
+report node.rss "$(rss "$server")"
 if [ $timed ]; then
   sync -f "$WORK/data"  # what the start wrote may still be in the journal's open transaction, or in the page cache
   cpu=$(ticks "$server") wakes=$(switches "$server") sectors=$(sectors)
