@@ -23,10 +23,6 @@ constexpr Duration kLeaseEvery = minutes(24 * 60);  // a heartbeat notices that 
 // Within the servers' history. Only the list of Pods is costly for a server, which scans all.
 constexpr Duration kPodBookmarks = minutes(4);
 constexpr Duration kPingAfterHeartbeat = seconds(3);
-constexpr Duration kSaveSoon = milliseconds(200);  // what decides about Pods
-constexpr Duration kSaveGapMin = seconds(2);
-constexpr Duration kSaveLater = seconds(60);
-constexpr Duration kSaveAgain = seconds(10);       // where the disk had no room
 constexpr Duration kPatienceFirst = seconds(6);    // with a server that is of no use
 constexpr Duration kPatienceUntried = seconds(1);  // while another server may have a quorum
 constexpr Duration kPatienceMost = minutes(1);
@@ -46,54 +42,7 @@ api::ObjectRef slim_node(const api::ObjectRef& node) {
   return node;
 }
 
-bool is_same_work(const api::Change& change) {
-  if (change.type != api::ChangeType::kModified) return false;
-  json::Tree before_tree;
-  json::Tree after_tree;
-  const json::Node before = change.before->parse(before_tree);
-  const json::Node after = change.after->parse(after_tree);
-  for (const char* part : {"spec", "data", "subsets"}) {
-    if (!json::equal(before[part], after[part])) return false;
-  }
-  for (const char* part : {"labels", "annotations", "deletionTimestamp"}) {
-    if (!json::equal(before["metadata"][part], after["metadata"][part])) return false;
-  }
-  return true;
-}
-
-const std::vector<const api::Kind*>& kinds_kept() {
-  static const std::vector<const api::Kind*> kKinds = {
-      &api::kNode,          &api::kService,          &api::kEndpointSlice,         &api::kSecret,
-      &api::kConfigMap,     &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod,
-      &api::kNetworkPolicy, &api::kServiceCIDR,      &api::kResourceClaimKind};
-  return kKinds;
-}
-
 }  // namespace
-
-// One at a time: the lane may be busy with an image for minutes, and each holds the whole text.
-class RemoteClient::SaveJob final : public port::Job {
- public:
-  SaveJob(RemoteClient& client, std::string text)
-      : client_(&client),
-        disk_(client.ports_.disk),
-        path_(client.options_.memory_path),
-        text_(std::move(text)) {}
-  void run() override { written_ = disk_.replace_file(path_, text_, 0600); }
-  void done() override {
-    if (!written_)
-      LOG(kError, "client: cannot write the offline cache", kv("error", written_.error().message));
-    if (client_ != nullptr) client_->saved(static_cast<bool>(written_));
-  }
-  void forget_client() { client_ = nullptr; }
-
- private:
-  RemoteClient* client_;
-  port::Disk& disk_;
-  const std::string path_;
-  const std::string text_;
-  Result<> written_;
-};
 
 RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
     : ports_(ports),
@@ -126,7 +75,7 @@ bool RemoteClient::is_metered() const {
 }
 
 RemoteClient::~RemoteClient() {
-  if (saving_ != nullptr) saving_->forget_client();
+  detach_save_job();
   ports_.clock.cancel_turn_end(*this);
 }
 
@@ -486,76 +435,6 @@ void RemoteClient::on_sign_of_life(bool taken) {
 
 void RemoteClient::on_absent(const api::Key& key) {
   if (key.kind == &api::kLease) tell(cache_.remove(key, 0));
-}
-
-// --- Memory
-
-void RemoteClient::plan_save(const api::Change& change) {
-  const api::Kind& kind = change.after->kind();
-  if (&kind == &api::kLease || &kind == &api::kResourceSlice || options_.memory_path.empty())
-    return;
-  if (&kind == &api::kPod && unsaved_pods_.take(change, ports_.clock.now())) {
-    if (const std::optional<Mono> due = unsaved_pods_.due()) save_by(*due);
-    return;
-  }
-  if ((&kind == &api::kSecret || &kind == &api::kConfigMap) && !is_needed_offline(*change.after))
-    return;
-  const bool soon = &kind == &api::kPod || &kind == &api::kSecret || &kind == &api::kConfigMap ||
-                    &kind == &api::kPersistentVolumeClaim || &kind == &api::kNetworkPolicy ||
-                    &kind == &api::kResourceClaimKind ||
-                    (&kind == &api::kNode && change.after->name() == options_.node_name);
-  if (&kind == &api::kPod || &kind == &api::kNode) {
-    if (is_same_work(change)) return;
-  }
-  is_save_needed_ = true;
-  save_by(ports_.clock.now() + (soon ? kSaveSoon : kSaveLater));
-}
-
-// For a Pod that is still held, the object is saved when that Pod is.
-bool RemoteClient::is_needed_offline(const api::Object& object) const {
-  const api::Key key{&object.kind(), std::string(object.ns()), std::string(object.name())};
-  return std::ranges::any_of(needs_, [&](const auto& pod) {
-    return pod.second.contains(key) && !unsaved_pods_.contains(pod.first) &&
-           cache_.get(api::kPod, pod.first.first, pod.first.second);
-  });
-}
-
-void RemoteClient::save_by(Mono at) {
-  at = std::max(at, save_earliest_);
-  if (save_->armed() && save_at_ <= at) return;  // steady changes must not postpone it for ever
-  save_later(at);
-}
-
-void RemoteClient::save_later(Mono at) {
-  save_at_ = at;
-  save_->arm(at);
-}
-
-void RemoteClient::save() {
-  // Before the first list is whole it would forget what it knows.
-  if (!complete_ || saving_ != nullptr) return save_later(ports_.clock.now() + seconds(1));
-  if (!std::exchange(is_save_needed_, false)) {
-    const std::optional<Mono> due = unsaved_pods_.due();
-    if (!due) return;
-    if (*due > ports_.clock.now()) return save_later(*due);
-  }
-  unsaved_pods_.clear();
-  std::string text = memory_text(cache_, kinds_kept());
-  const uint32_t sum = crc32c(text);
-  if (sum == saved_sum_) return;
-  saved_sum_ = sum;
-  save_earliest_ = ports_.clock.now() + kSaveGapMin;
-  auto job = std::make_unique<SaveJob>(*this, std::move(text));
-  saving_ = job.get();
-  ports_.lane.submit(std::move(job));
-}
-
-void RemoteClient::saved(bool written) {
-  saving_ = nullptr;
-  if (written) return;
-  saved_sum_ = 0;
-  is_save_needed_ = true;
-  save_by(ports_.clock.now() + kSaveAgain);
 }
 
 }  // namespace coracle::client

@@ -130,6 +130,7 @@ class RemoteClient final : public api::Client,
   void save_later(Mono at);
   void save();
   void saved(bool written);
+  void detach_save_job();
   void run_due();
   void list_all_again();
   bool is_metered() const;
