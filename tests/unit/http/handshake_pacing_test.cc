@@ -10,11 +10,11 @@ namespace {
 
 constexpr std::string_view kHello = "GET /hello HTTP/1.1\r\nHost: a\r\n\r\n";
 
-// Clients that connect at once to a server on which each step of a handshake fills a turn.
+// Clients that connect at once to a server on which each step of a handshake takes so long.
 struct SlowHandshakes {
-  explicit SlowHandshakes(size_t clients) {
+  SlowHandshakes(size_t clients, Duration step) {
     world.network.run();
-    world.clock.time_per_reading = milliseconds(2);
+    world.clock.time_per_reading = step;
     for (size_t i = 0; i < clients; i++)
       peers.push_back(std::make_unique<Peer>(world, alice()));
     world.network.run();
@@ -34,7 +34,7 @@ struct SlowHandshakes {
 };
 
 TEST(HandshakePacing, RequestsAreAnsweredBetweenTheRecordsOfOneHandshake) {
-  SlowHandshakes slow(1);
+  SlowHandshakes slow(1, milliseconds(200));
   Peer& client = *slow.peers[0];
   size_t answers = 0;  // before the new client's first
   for (bool asked = false; client.got.empty() && answers < 20; answers++) {
@@ -48,7 +48,7 @@ TEST(HandshakePacing, RequestsAreAnsweredBetweenTheRecordsOfOneHandshake) {
 }
 
 TEST(HandshakePacing, AHandshakeThatWaitsForTheServerKeepsItsSlot) {
-  SlowHandshakes slow(limits::kHandshakesMax + 1);
+  SlowHandshakes slow(limits::kHandshakesMax + 1, milliseconds(2));
   slow.pass(seconds(3));
   for (int turn = 0; turn < 100; turn++)
     slow.pass(milliseconds(50));
@@ -56,7 +56,7 @@ TEST(HandshakePacing, AHandshakeThatWaitsForTheServerKeepsItsSlot) {
 }
 
 TEST(HandshakePacing, LongTurnsOfOtherWorkDoNotStarveHandshakes) {
-  SlowHandshakes slow(40);
+  SlowHandshakes slow(40, milliseconds(2));
   for (int turn = 0; turn < 40; turn++)
     slow.pass(milliseconds(200));
   EXPECT_EQ(slow.open(), slow.peers.size());
