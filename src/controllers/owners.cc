@@ -129,8 +129,9 @@ std::vector<Parsed> claim(const Now& now,
                           const Parsed& owner,
                           const api::LabelSelector& selector,
                           api::Plan& plan,
-                          bool (*may_adopt)(const api::Object& owner, const api::Object& orphan),
-                          bool (*is_settled)(const api::Object&)) {
+                          ClaimFilters filters) {
+  const auto may_adopt = filters.may_adopt;
+  const auto is_settled = filters.is_settled;
   std::vector<Parsed> claimed;
   const bool owner_deleting = owner.ref->deleting();
   for_each_owned(

@@ -66,19 +66,22 @@ std::vector<Parsed> controlled_by(const api::State& state,
 // `array`.
 void append_controller_reference(json::Node array, const api::Object& owner);
 
+struct ClaimFilters {
+  // Which orphans are wanted; null: all.
+  bool (*may_adopt)(const api::Object& owner, const api::Object& orphan) = nullptr;
+  // Objects that are released like the others, but neither parsed nor returned.
+  bool (*is_settled)(const api::Object&) = nullptr;
+};
+
 // The objects of `kind` in the owner's namespace that the owner controls and its selector matches.
 // Orphans that match are adopted and controlled ones that no longer match are released: those calls
 // are added to the plan, and such objects are not returned before the API shows the change.
-// `may_adopt` (null: anything) says which orphans are wanted. Those for which `is_settled` holds
-// are released like the others, but neither parsed nor returned.
 std::vector<Parsed> claim(const Now& now,
                           const api::Kind& kind,
                           const Parsed& owner,
                           const api::LabelSelector& selector,
                           api::Plan& plan,
-                          bool (*may_adopt)(const api::Object& owner,
-                                            const api::Object& orphan) = nullptr,
-                          bool (*is_settled)(const api::Object&) = nullptr);
+                          ClaimFilters filters = {});
 
 // A write of `node` back through `subresource`, guarded by the version it was read at.
 api::Call merge_patch_call(const Parsed& object, std::string body);

@@ -256,8 +256,8 @@ class AdmissionPolicies::Judgement {
     if (json::equal(object, shown)) return {};
     // An object that cannot be taken fails the request, whatever the failurePolicy.
     Result<bool> changed = take_patched(request_, {object, *inquiry_.as, patch});
-    if (!changed && !denied_) denied_ = std::move(changed).error();
     if (changed && *changed) request_.patched = true;
+    if (!changed && !denied_) denied_ = std::move(changed).error();
     return {};
   }
 

@@ -61,7 +61,7 @@ api::Plan JobRun::plan() {
     return std::move(plan_);
   }
   const auto selector = api::LabelSelector::from_object(spec()["selector"]);
-  pods_ = claim(now_, api::kPod, job_, selector, plan_, nullptr, is_counted_success);
+  pods_ = claim(now_, api::kPod, job_, selector, plan_, {.is_settled = is_counted_success});
   if (!plan_.calls.empty()) return std::move(plan_);
   plan_.slow_start = true;
   count();

@@ -163,7 +163,7 @@ Result<api::Plan> plan_replicas(const Now& now, const api::Key& key) {
   if (!object) return plan;
   const Parsed set = parse(object);
   const auto selector = selector_of(set);
-  std::vector<Parsed> owned = claim(now, api::kPod, set, selector, plan, may_adopt);
+  std::vector<Parsed> owned = claim(now, api::kPod, set, selector, plan, {.may_adopt = may_adopt});
   if (!plan.calls.empty()) return plan;  // adoptions first: the next plan counts them
   const Duration rest = rest_after_rejection(now, owned);
   std::vector<Parsed> active;

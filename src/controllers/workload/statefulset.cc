@@ -34,7 +34,7 @@ Stateful::Stateful(const Now& now, Parsed set)
 
 api::Plan Stateful::plan() {
   const auto selector = api::LabelSelector::from_object(spec()["selector"]);
-  pods_ = claim(now_, api::kPod, set_, selector, plan_, is_member);
+  pods_ = claim(now_, api::kPod, set_, selector, plan_, {.may_adopt = is_member});
   if (!plan_.calls.empty()) return std::move(plan_);
   if (!set_.ref->deleting() && !revisions_.settle(plan_)) return std::move(plan_);
   sort_pods();
