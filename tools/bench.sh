@@ -51,10 +51,11 @@ bench_idle_node() {
   note server.boot "$(boot_ms)" ms
   TARGET=$KUBECONFIG TARGET_PID=$(cat "$WORK/server.pid")
   sleep 5
-  note server.rss "$(mebibytes "$(rss "$TARGET_PID")")" MiB
   cpu=$(ticks "$TARGET_PID")
   sleep $seconds
   note server.idle "$(core_percent $(($(ticks "$TARGET_PID") - cpu)) $seconds)" "% of a core"
+  k get nodes > /dev/null  # maps the code of a request, which the daemon unmapped after its start
+  note server.rss "$(mebibytes "$(rss "$TARGET_PID")")" MiB
 }
 
 bench_pods() {
