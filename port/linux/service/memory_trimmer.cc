@@ -90,8 +90,9 @@ void MemoryTrimmer::begin_interval(Duration length) {
 // A busy process would soon fault the same pages in again.
 void MemoryTrimmer::before_sleep() {
   if (loop_.now() < interval_end_) return;
+  const bool is_first = std::exchange(is_first_interval_, false);  // the start is no burst
   if ((process_cpu_time() - cpu_time_at_start_) * kBusyDivisor > loop_.now() - interval_start_) {
-    if (!is_starting_) idle_from_ = loop_.now() + kIdleAfter;
+    if (!is_first) idle_from_ = loop_.now() + kIdleAfter;
     begin_interval(kInterval);
     return timer_->arm(interval_end_);
   }

@@ -32,7 +32,8 @@ class MemoryTrimmer final : SleepListener, port::Alarm {
   Mono interval_start_;
   Mono interval_end_;
   Duration cpu_time_at_start_;
-  bool is_starting_ = true;
+  bool is_first_interval_ = true;
+  bool is_starting_ = true;  // until the first quiet interval
 };
 
 }  // namespace coracle::port_linux
