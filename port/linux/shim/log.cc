@@ -27,17 +27,6 @@ const char* find_newline(const char* at, const char* end) {
   return at;
 }
 
-long monotonic_seconds() {
-  constexpr long kMonotonic = 1;
-  __kernel_timespec now{};
-#if defined(__NR_clock_gettime64)
-  sys(__NR_clock_gettime64, kMonotonic, &now);
-#else
-  sys(__NR_clock_gettime, kMonotonic, &now);
-#endif
-  return static_cast<long>(now.tv_sec);
-}
-
 void copy_bytes(const char* path, int to, uint64_t bytes) {
   const int from = sys_open(path, O_RDONLY);
   char room[2048];

@@ -114,14 +114,27 @@ Writer& Writer::signed_number(int64_t value) {
   return number(value < 0 ? ~static_cast<uint64_t>(value) + 1 : static_cast<uint64_t>(value));
 }
 
-uint64_t wall_ns() {
+namespace {
+
+__kernel_timespec read_clock(long clock) {
   __kernel_timespec now{};
 #if defined(__NR_clock_gettime64)
-  sys(__NR_clock_gettime64, CLOCK_REALTIME, &now);
+  sys(__NR_clock_gettime64, clock, &now);
 #else
-  sys(__NR_clock_gettime, CLOCK_REALTIME, &now);
+  sys(__NR_clock_gettime, clock, &now);
 #endif
+  return now;
+}
+
+}  // namespace
+
+uint64_t wall_ns() {
+  const __kernel_timespec now = read_clock(CLOCK_REALTIME);
   return static_cast<uint64_t>(now.tv_sec) * 1000000000u + static_cast<uint64_t>(now.tv_nsec);
+}
+
+long monotonic_seconds() {
+  return static_cast<long>(read_clock(CLOCK_MONOTONIC).tv_sec);
 }
 
 // Days to year, month and day as in Howard Hinnant's "chrono-compatible low-level date algorithms".

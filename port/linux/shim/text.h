@@ -51,6 +51,7 @@ class Text : public Writer {
 };
 
 uint64_t wall_ns();
+long monotonic_seconds();
 void put_time(Writer& out, uint64_t wall_ns);  // 2026-01-02T15:04:05.123456789Z
 
 }  // namespace coracle::shim
