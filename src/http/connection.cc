@@ -7,6 +7,8 @@ namespace coracle::http {
 namespace {
 
 constexpr Duration kFinishTimeout = seconds(10);
+// A slow reader has megabytes before it in the socket buffers.
+constexpr Duration kKnownPeerFinishTimeout = seconds(600);
 constexpr size_t kHelloBytesMax = 4 * 1024;  // clients send 200 to 2,000
 constexpr size_t kRecordHeadBytes = 5;       // RFC 8446 5.1: type, version, length
 constexpr uint8_t kHandshakeRecord = 22;
@@ -78,7 +80,7 @@ void Connection::expire_never() {
 void Connection::finish() {
   if (secure_->finishing()) return;
   secure_->finish();
-  expire_after(kFinishTimeout);
+  expire_after(known_ ? kKnownPeerFinishTimeout : kFinishTimeout);
 }
 
 void Connection::on_open() {

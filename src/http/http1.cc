@@ -220,6 +220,7 @@ bool Http1::upgrade(std::span<const Header> headers, Upgraded& to) {
   keeps_alive_ = head_only_ = false;
   delimiter_ = Delimiter::kClose;
   upgraded_ = &to;
+  connection_.stream().let_peer_close();
   if (!pipelined_.empty()) connection_.stream().wake();
   return true;
 }

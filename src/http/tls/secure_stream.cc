@@ -130,7 +130,7 @@ void SecureStream::read_plain() {
   char buffer[kRecordBytes];
   has_input_ = false;
   while (!finishing_ && !ended_) {
-    if (paused_) {
+    if (paused_ && !closed_) {
       has_input_ = true;
       return;
     }
@@ -168,6 +168,10 @@ void SecureStream::send_output() {
 
 void SecureStream::flush() {
   send_output();
+  if (finishing_ && peer_closes_) {
+    stream_->pause_reading(false);
+    return stream_->end_sending();
+  }
   if (finishing_) return stream_->finish();
   if (stream_->queued() == 0) return on_drained();
   watch_for_stall();
@@ -194,8 +198,11 @@ void SecureStream::on_drained() {
   events_.on_sent();
 }
 
+// Input that a pause held back is the end of what the peer sent. It is at most one read.
 void SecureStream::on_closed(std::string_view why) {
   if (why_.empty()) why_ = why;
+  closed_ = true;
+  if (has_input_) read_plain();
   end(why_);
 }
 

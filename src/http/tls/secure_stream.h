@@ -48,8 +48,11 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   void send_now();          // what was written, before the turn ends; no event comes from inside
   size_t unsent() const;    // accepted by write() and not yet taken by the kernel
   void wake();              // on_turn() at the end of this turn
-  void pause(bool paused);  // no on_plain meanwhile
+  void pause(bool paused);  // no on_plain meanwhile, except just before on_ended
   void finish();            // says goodbye after everything written; on_ended follows
+  // Makes finish() leave it to the peer to close. A closed socket answers the peer's next ping with
+  // a reset, which destroys what the peer has not read yet.
+  void let_peer_close() { peer_closes_ = true; }
   bool finishing() const { return finishing_; }
   const TlsSession& tls() const { return *tls_; }
 
@@ -81,6 +84,8 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   bool has_input_ = false;  // held back while paused
   bool wrote_ = false;      // since the last on_sent
   bool finishing_ = false;
+  bool peer_closes_ = false;
+  bool closed_ = false;  // the transport
   bool ended_ = false;
 };
 

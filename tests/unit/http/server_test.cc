@@ -590,5 +590,59 @@ TEST(Server, AConnectionThatIsTakenOverGoesOnAfterManyEarlyBytes) {
   EXPECT_TRUE(sink.got.ends_with("late"));
 }
 
+// Pauses after each record, as a relay with a slow client does.
+struct PausingReader final : SecureEvents {
+  explicit PausingReader(World& world)
+      : stream(world.clock,
+               std::make_unique<TlsSession>(world.client_tls(), world.clock.trusted(), TlsTicket()),
+               *this) {
+    stream.connect(world.network, {"127.0.0.1", kPort});
+  }
+  void on_open() override {}
+  void on_plain(std::string_view bytes) override {
+    got += bytes;
+    stream.pause(true);
+  }
+  void on_turn() override {}
+  void on_sent() override {}
+  void on_ended(std::string_view) override { ended = true; }
+
+  std::string got;
+  bool ended = false;
+  SecureStream stream;
+};
+
+TEST(Server, APausedReaderGetsWhatCameBeforeTheClose) {
+  World world;
+  PausingReader reader(world);
+  world.network.run();
+  reader.stream.write("GET /exec HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+  world.network.run();
+  ASSERT_EQ(world.site.open.size(), 1u);
+  world.site.open[0]->answer(200, "text/plain", std::string(50'000, 'x') + "end");
+  world.network.run();
+  EXPECT_TRUE(reader.ended);
+  EXPECT_TRUE(reader.got.ends_with("end"));
+}
+
+TEST(Server, OnlyAKnownPeerMayTakeMinutesForTheLastBytes) {
+  for (const bool is_known : {false, true}) {
+    World world;
+    Peer peer(world, is_known ? alice() : Identity());
+    world.network.run();
+    peer.stream.write("GET /exec HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+    world.network.run();
+    ASSERT_EQ(world.site.open.size(), 1u);
+    world.network.stuck = true;
+    world.site.open[0]->answer(200, "text/plain", "end");
+    world.network.run();
+    world.clock.pass(seconds(120));
+    world.network.run();
+    world.network.stuck = false;
+    world.network.run();
+    EXPECT_EQ(peer.got.ends_with("end"), is_known);
+  }
+}
+
 }  // namespace
 }  // namespace coracle::http
