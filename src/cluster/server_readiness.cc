@@ -7,7 +7,10 @@ namespace coracle::cluster {
 
 namespace {
 
-// After the two election timeouts that make a member inactive; 5 s in all must not be exceeded.
+constexpr Duration kPollInterval = milliseconds(500);
+constexpr Duration kSteadyPollInterval = milliseconds(1500);  // while all are ready
+// After the two election timeouts that make a member inactive, and a poll interval; 5 s in all must
+// not be exceeded.
 constexpr Duration kLeaveDelay = seconds(1);
 constexpr Duration kReturnDelayFirst = seconds(1);
 constexpr Duration kReturnDelayMax = seconds(8);
@@ -61,6 +64,12 @@ void ServerReadiness::observe(const store::Standing& standing, Mono now) {
       server.left_at = now;
     }
   }
+}
+
+Duration ServerReadiness::poll_interval() const {
+  const bool is_steady = std::ranges::all_of(
+      servers_, [](const auto& each) { return each.second.ready && each.second.healthy; });
+  return is_steady ? kSteadyPollInterval : kPollInterval;
 }
 
 bool ServerReadiness::is_ready(raft::NodeId member) const {

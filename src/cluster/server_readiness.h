@@ -14,12 +14,11 @@ namespace coracle::cluster {
 
 class ServerReadiness {
  public:
-  static constexpr Duration kPollInterval = milliseconds(500);
-
   // Forgets everything; assume_ready() then says what the previous leader published.
   void reset() { servers_.clear(); }
   void assume_ready(raft::NodeId member) { servers_[member].ready = true; }
-  void observe(const store::Standing& standing, Mono now);  // at least every kPollInterval
+  void observe(const store::Standing& standing, Mono now);  // again after poll_interval()
+  Duration poll_interval() const;
   bool is_ready(raft::NodeId member) const;
 
  private:

@@ -181,8 +181,7 @@ void LeaderSide::on_turn_end() {
   if (company && !std::exchange(keeps_endpoints_, true)) recall_ready_servers();
   if (keeps_endpoints_) publish_servers();
   if (company && options_.is_agentless) hand_over_to_full_server();
-  if (company && !poll_->armed())
-    poll_->arm(clock_.now() + cluster::ServerReadiness::kPollInterval);
+  if (company && !poll_->armed()) poll_->arm(clock_.now() + readiness_.poll_interval());
 }
 
 bool LeaderSide::has_agent(const store::Member& member) {
@@ -227,8 +226,7 @@ void LeaderSide::recall_ready_servers() {
 void LeaderSide::publish_servers() {
   readiness_.observe(store_.membership().standing(), clock_.now());
   if (clock_.now() < publish_not_before_)
-    return poll_->arm(
-        std::min(publish_not_before_, clock_.now() + cluster::ServerReadiness::kPollInterval));
+    return poll_->arm(std::min(publish_not_before_, clock_.now() + readiness_.poll_interval()));
   std::string all_hosts;
   std::vector<port::Endpoint> ready;
   std::vector<port::Endpoint> agentless;  // they cannot call webhooks in Pods

@@ -200,16 +200,23 @@ class ReplicatedStore final : public Store,
   Result<> apply_committed();
   Result<> lead_alone();
 
-  // --- turns and time (consensus.cc)
-  void on_turn_end() override;
-  void on_alarm(port::Timer& timer) override;
+  // --- ticks (ticks.cc)
   void on_tick();
   void on_slice_end() override;
   void arm_tick();
+  void defer_ticks(const raft::Message& of_leader);
+  static bool is_plain_heartbeat(const raft::Message& message);
+  void note_activity();
+  bool may_skip_heartbeat() const;
   bool waits_for_disk() const;
   bool stalled() const;
   void note_progress();
   void keep_heartbeat_interval(Mono now);
+
+  // --- turns (consensus.cc)
+  void on_turn_end() override;
+  void on_alarm(port::Timer& timer) override;
+  void expire_requests(Mono now);
   void release_reads();
   bool sole_voter() const;
   bool alone() const;  // nobody else, not even a learner
@@ -291,6 +298,10 @@ class ReplicatedStore final : public Store,
   // The end of the log that was found at the start: an earlier process may have applied all of it.
   raft::Index recovered_end_ = 0;
   Mono last_tick_;
+  Mono tick_due_;
+  Mono active_at_;  // the last entry, read or change of leader
+  bool skips_heartbeat_ = false;
+  uint32_t deferred_ticks_ = 0;        // that the timer waits for, beyond the one at tick_due_
   Mono leader_known_at_;               // at the last tick with a leader, or the start
   std::optional<Mono> blocked_since_;  // committed entries wait for this member's disk
   raft::Index commit_asked_ = 0;       // to be made durable

@@ -93,6 +93,8 @@ struct Timing {
   Duration tick = milliseconds(125);
   uint32_t heartbeat_ticks = 2;
   uint32_t election_ticks = 6;
+
+  constexpr Duration heartbeat() const { return tick * heartbeat_ticks; }
 };
 inline constexpr Timing kSlowDisks = {};  // flash cards that stall now and then
 inline constexpr Timing kFastDisks = {milliseconds(10), 2, 10};

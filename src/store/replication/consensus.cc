@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Turns, time, and what raft wants done.
+// Turns, and what raft wants done.
 #include <algorithm>
 #include <utility>
 
@@ -12,8 +12,6 @@
 namespace coracle::store {
 namespace {
 
-// Longer than the slowest sync that a working card is expected to take.
-constexpr Duration kStallAfter = seconds(6);
 // After this long without a leader a read waits only briefly, so that requests do not pile up.
 constexpr Duration kElectionMax = seconds(4);
 constexpr Duration kShortReadWait = seconds(1);
@@ -110,74 +108,9 @@ void ReplicatedStore::on_alarm(port::Timer& timer) {
   parts_.clock.at_turn_end(*this);
 }
 
-void ReplicatedStore::arm_tick() {
-  if (alone() || stopped() || tick_timer_->armed()) return;
-  const Timing& timing = parts_.options.timing;
-  state_.slices().listen(*this, timing.tick);
-  // A leader wakes only for its heartbeats; keep_heartbeat_interval() gives the ticks in between.
-  tick_timer_->arm(parts_.clock.now() + timing.tick * (leads() ? timing.heartbeat_ticks : 1));
-}
-
-// Such a member cannot vote, not even for itself, and a vote that it has given is still being
-// written. A campaign would only cancel the election that is under way.
-bool ReplicatedStore::waits_for_disk() const {
-  return appender_->writing_for() >= parts_.options.timing.tick;
-}
-
-bool ReplicatedStore::stalled() const {
-  if (appender_->writing_for() >= kStallAfter) return true;
-  return blocked_since_ && parts_.clock.now() - *blocked_since_ >= kStallAfter * 2;
-}
-
-// A flush may need several syncs, so the state lane is given longer than the log.
-void ReplicatedStore::note_progress() {
-  if (applying_.empty() || !flusher_.busy()) return blocked_since_.reset();
-  if (!blocked_since_) blocked_since_ = parts_.clock.now();
-}
-
-// A busy loop delays ticks, while the followers' clocks run on. After a late tick the heartbeat is
-// due at once, and it does not wait for the rest of the turn.
-void ReplicatedStore::keep_heartbeat_interval(Mono now) {
-  const Timing& timing = parts_.options.timing;
-  const bool late = now - std::exchange(last_tick_, now) >= timing.tick * timing.heartbeat_ticks;
-  if (!late || !leads()) return;
-  for (uint32_t tick = 1; tick < timing.heartbeat_ticks && leads(); ++tick)
-    give({.kind = raft::Input::Kind::kTick});
-  pump();
-  arm_tick();
-}
-
-// Raft cannot be stepped from inside a read, so these bypass it. They carry no commit index and no
-// read number: all they do is to keep the followers from campaigning, and the leader from stepping
-// down for lack of a quorum.
-void ReplicatedStore::on_slice_end() {
-  Transport* transport = parts_.options.transport;
-  if (transport == nullptr || stopped()) return;
-  const raft::NodeId self = parts_.identity.member;
-  const raft::NodeId leader = core_->machine().leader();
-  for (const Member& member : members()) {
-    if (member.id == self || (leader != self && leader != member.id)) continue;
-    transport->send_now({.type = leader == self ? raft::MessageType::kHeartbeat
-                                                : raft::MessageType::kHeartbeatReply,
-                         .to = member.id,
-                         .from = self,
-                         .term = core_->machine().term()});
-  }
-}
-
-void ReplicatedStore::on_tick() {
-  if (stopped()) return;
-  const Mono now = parts_.clock.now();
+void ReplicatedStore::expire_requests(Mono now) {
   note_progress();
   if (core_->machine().leader() != raft::kNobody) leader_known_at_ = now;
-  if (leads() || !waits_for_disk()) give({.kind = raft::Input::Kind::kTick});
-  keep_heartbeat_interval(now);
-  // A learner never campaigns, so raft does not tell it that the leader is gone.
-  const uint32_t patience = 2 * parts_.options.timing.election_ticks;
-  if (!leads() && core_->machine().leader() != raft::kNobody && ++silent_ticks_ > patience) {
-    silent_ticks_ = 0;
-    give({.kind = raft::Input::Kind::kForgetLeader});
-  }
   proposer_.expire(now, stance());
   reads_.expire(now);
   desk_.expire(now);
@@ -186,12 +119,6 @@ void ReplicatedStore::on_tick() {
                                        "the disk of this server does not respond: it is unknown "
                                        "whether the write was stored"));
   }
-  if (leads()) hand_over_if_unfit();
-  if (stance() != Stance::kLeading) return;
-  for (MemberRequest& request : std::exchange(undecided_, {}))
-    take_change(std::move(request));
-  promote_who_caught_up();
-  if (vault_.lacks_keys() && all_speak(Dialect::kSealed)) make_key();
 }
 
 void ReplicatedStore::propose_batch() {
@@ -284,6 +211,8 @@ void ReplicatedStore::handle_soft(const raft::SoftState& soft) {
   undecided_.clear();
   seals_again_ = true;
   silent_ticks_ = 0;
+  note_activity();
+  if (std::exchange(deferred_ticks_, 0) > 0) tick_timer_->arm(tick_due_);
   reads_.ask_again();
   if (soft.leader != parts_.identity.member) desk_.leader_is(soft.leader);
   parts_.clock.at_turn_end(*this);
@@ -299,6 +228,7 @@ void ReplicatedStore::handle_message(raft::Message message) {
     case raft::MessageType::kSnapshot:
       return send_snapshot(std::move(message));
     default:
+      if (leads() && !is_plain_heartbeat(message)) note_activity();
       if (parts_.options.transport != nullptr) parts_.options.transport->send(std::move(message));
   }
 }

@@ -47,6 +47,9 @@ void ReplicatedStore::on_message(raft::NodeId from, raft::Message message) {
   if (message.type == raft::MessageType::kPropose) return take_proposal(std::move(message));
   if (from_leader(message.type)) silent_ticks_ = 0;
   if (leads()) heard_[from] = parts_.clock.now();
+  const raft::Machine& machine = core_->machine();
+  if (from_leader(message.type) && from == machine.leader() && message.term == machine.term())
+    defer_ticks(message);
   give({.kind = raft::Input::Kind::kMessage, .message = std::move(message)});
 }
 

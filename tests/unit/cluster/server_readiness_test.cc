@@ -14,7 +14,7 @@ class ServerReadinessTest : public ::testing::Test {
   // Returns how often member 2 left or returned.
   int run(Follower follower, Duration time) {
     int changes = 0;
-    for (const Mono end = now_ + time; now_ < end; now_ = now_ + ServerReadiness::kPollInterval) {
+    for (const Mono end = now_ + time; now_ < end; now_ = now_ + readiness_.poll_interval()) {
       if (follower == Follower::kKeepsUp) match_ = commit_;
       commit_ += 10;
       store::Standing standing;
@@ -44,6 +44,13 @@ TEST_F(ServerReadinessTest, ASilentServerLeavesAndReturnsWhenItHasCaughtUp) {
   EXPECT_EQ(run(Follower::kKeepsUp, seconds(3)), 1);
   EXPECT_TRUE(ready());
   EXPECT_TRUE(readiness_.is_ready(1));
+}
+
+TEST_F(ServerReadinessTest, PollsLessOftenOnlyWhileAllAreReady) {
+  run(Follower::kKeepsUp, seconds(10));
+  const Duration steady = readiness_.poll_interval();
+  run(Follower::kSilent, milliseconds(1));
+  EXPECT_LT(readiness_.poll_interval(), steady);
 }
 
 TEST_F(ServerReadinessTest, ASlowDiskStaysAndAHungOneLeaves) {
