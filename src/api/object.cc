@@ -6,6 +6,7 @@
 #include "api/crd/custom_kinds.h"
 #include "api/skim.h"
 #include "base/assert.h"
+#include "base/search.h"
 #include "json/writer.h"
 
 namespace coracle::api {
@@ -25,6 +26,8 @@ struct Identity {
   std::string_view name;
   std::string_view uid;
   bool deleting = false;
+  bool has_owners = false;
+  size_t metadata_end = 0;
 };
 
 bool read_member(Skimmer& skimmer, Identity& identity) {
@@ -35,6 +38,7 @@ bool read_member(Skimmer& skimmer, Identity& identity) {
   if (key == "uid") return skimmer.take_string(identity.uid);
   if (key == "resourceVersion") return false;
   if (key == "deletionTimestamp") identity.deleting = true;
+  if (key == "ownerReferences") identity.has_owners = skimmer.rest().starts_with("[{");
   return skimmer.skip_value();
 }
 
@@ -65,6 +69,7 @@ bool read_identity(const Kind& kind, std::string_view text, Identity& identity) 
   do {
     if (!read_member(skimmer, identity)) return false;
   } while (skimmer.take(','));
+  identity.metadata_end = text.size() - skimmer.rest().size();
   return skimmer.take('}');
 }
 
@@ -125,7 +130,14 @@ Result<ObjectRef> make_object(const Kind& kind, std::string text, uint64_t versi
   object->name_ = identity.name;
   object->uid_ = identity.uid;
   object->deleting_ = identity.deleting;
+  object->has_owners_ = identity.has_owners;
+  object->metadata_end_ = static_cast<uint32_t>(identity.metadata_end);
   return reference;
+}
+
+std::string_view node_of(const Object& pod) {
+  if (!contains(pod.after_metadata(), "\"nodeName\":\"")) return {};
+  return skim(pod.text(), {"spec", "nodeName"});
 }
 
 namespace {

@@ -28,7 +28,10 @@ class Object {
   std::string_view uid() const { return uid_; }
   bool deleting() const { return deleting_; }      // metadata.deletionTimestamp is set
   std::string_view text() const { return text_; }  // normal form, without resourceVersion
-  void write_to(std::string& out) const;           // with resourceVersion
+  // Spec, status and the like. A search there passes over managedFields, often half of the text.
+  std::string_view after_metadata() const { return text().substr(metadata_end_); }
+  bool has_owners() const { return has_owners_; }
+  void write_to(std::string& out) const;  // with resourceVersion
   json::Node parse(
       json::Tree& tree) const;  // with resourceVersion; stored text is well-formed by invariant
   std::string key() const { return storage_key(*kind_, ns_, name_); }
@@ -39,6 +42,7 @@ class Object {
   friend Result<ObjectRef> make_object(const Kind& kind, std::string text, uint64_t version);
   Object() = default;
   mutable uint32_t references_ = 0;
+  uint32_t metadata_end_ = 0;
   const Kind* kind_ = nullptr;
   uint64_t version_ = 0;
   std::string text_;
@@ -46,6 +50,7 @@ class Object {
   std::string_view name_;
   std::string_view uid_;
   bool deleting_ = false;
+  bool has_owners_ = false;
 };
 
 // Shared, nullable handle.
@@ -78,6 +83,8 @@ Result<ObjectRef> make_object(const Kind& kind, std::string text, uint64_t versi
 // The normal form of a tree: kind, apiVersion and metadata first, resourceVersion dropped.
 std::string normal_text(const Kind& kind, json::Node object);
 Result<ObjectRef> seal(const Kind& kind, json::Node object, uint64_t version);
+
+std::string_view node_of(const Object& pod);  // spec.nodeName
 
 // Appends `text` (normal form) with resourceVersion spliced in.
 void splice_version(std::string& out, std::string_view text, uint64_t version);

@@ -5,8 +5,6 @@
 #include <cstddef>
 #include <cstring>
 
-#include "base/search.h"
-
 namespace coracle::api {
 namespace {
 
@@ -124,11 +122,6 @@ std::string_view skim_value(std::string_view text, std::initializer_list<std::st
 std::string_view skim(std::string_view text, std::initializer_list<std::string_view> path) {
   const std::string_view value = skim_value(text, path);
   return value.starts_with('"') ? value.substr(1, value.size() - 2) : std::string_view();
-}
-
-std::string_view node_of(std::string_view pod) {
-  if (!contains(pod, "\"nodeName\":\"")) return {};
-  return skim(pod, {"spec", "nodeName"});
 }
 
 }  // namespace coracle::api

@@ -22,9 +22,9 @@ class Skimmer {
   bool skip_value();
   bool enter(std::string_view member);  // of the object that begins here: up to its value
   std::string_view take_value();        // its text
+  std::string_view rest() const { return text_.substr(at_); }
 
  private:
-  std::string_view rest() const { return text_.substr(at_); }
   void skip_literal();
 
   std::string_view text_;
@@ -36,7 +36,5 @@ std::string_view skim_value(std::string_view text, std::initializer_list<std::st
 // The word at a path such as {"status", "phase"}; empty if there is none. For what needs no
 // escapes.
 std::string_view skim(std::string_view text, std::initializer_list<std::string_view> path);
-// Where a Pod is. Everybody asks with every change of one.
-std::string_view node_of(std::string_view pod);
 
 }  // namespace coracle::api

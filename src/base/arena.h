@@ -3,6 +3,7 @@
 // whole.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <string_view>
@@ -23,10 +24,27 @@ class Arena {
   size_t bytes_used() const { return used_; }
 
  private:
+  void* add_block(size_t least);
+
   std::vector<std::unique_ptr<char[]>> blocks_;
   char* next_ = nullptr;
   size_t left_ = 0;
   size_t used_ = 0;
 };
+
+inline void* Arena::allocate(size_t bytes) {
+  constexpr size_t kAlign = alignof(std::max_align_t);
+  const size_t need = (std::max<size_t>(bytes, 1) + kAlign - 1) / kAlign * kAlign;
+  used_ += need;
+#ifdef __SANITIZE_ADDRESS__
+  // AddressSanitizer sees an access beyond an allocation only if that is a heap block of its own.
+  return blocks_.emplace_back(new char[std::max<size_t>(bytes, 1)]).get();
+#endif
+  if (need > left_) return add_block(need);
+  void* at = next_;
+  next_ += need;
+  left_ -= need;
+  return at;
+}
 
 }  // namespace coracle

@@ -74,11 +74,11 @@ std::optional<std::string> decode64(std::string_view text, const char* alphabet)
 }  // namespace
 
 std::string hex(std::string_view bytes) {
-  std::string out;
-  out.reserve(bytes.size() * 2);
+  std::string out(bytes.size() * 2, '\0');
+  char* to = out.data();
   for (const char c : bytes) {
-    out += kHexDigits[static_cast<uint8_t>(c) >> 4];
-    out += kHexDigits[static_cast<uint8_t>(c) & 15];
+    *to++ = kHexDigits[static_cast<uint8_t>(c) >> 4];
+    *to++ = kHexDigits[static_cast<uint8_t>(c) & 15];
   }
   return out;
 }
@@ -154,6 +154,7 @@ std::optional<int64_t> parse_signed(std::string_view text) {
 
 std::vector<std::string_view> split(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
+  parts.reserve(8);  // the segments of a path, mostly
   size_t from = 0;
   while (true) {
     const size_t at = text.find(separator, from);

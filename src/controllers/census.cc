@@ -32,8 +32,8 @@ size_t mark_of(std::string_view ns, json::Node label) {
 }  // namespace
 
 bool says_ended(const api::Object& pod) {
-  return contains(pod.text(), "\"phase\":\"Succeeded\"") ||
-         contains(pod.text(), "\"phase\":\"Failed\"");
+  return contains(pod.after_metadata(), "\"phase\":\"Succeeded\"") ||
+         contains(pod.after_metadata(), "\"phase\":\"Failed\"");
 }
 
 std::string zone_of(json::Node node) {

@@ -242,7 +242,7 @@ void wake_budgets_of(const api::Object& object, const api::State& state, Keys& k
 }
 
 void wake_for_pod(const News& change, const api::State& state, Keys& keys) {
-  if (contains(change.after->text(), kTarget) && !change.after->deleting())
+  if (contains(change.after->after_metadata(), kTarget) && !change.after->deleting())
     wake_itself(change, state, keys);
   if (!change.concerns_counters()) return;
   if (change.before) wake_budgets_of(*change.before, state, keys);

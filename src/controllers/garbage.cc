@@ -217,13 +217,9 @@ api::Key key_of(const api::Object& object) {
   return {&object.kind(), std::string(object.ns()), std::string(object.name())};
 }
 
-bool mentions_owners(const api::Object& object) {
-  return contains(object.text(), "\"ownerReferences\":[");
-}
-
 // Owners that are going may wait for this dependent.
 void wake_owners(const api::Object& dependent, const api::State& state, Keys& keys) {
-  if (!mentions_owners(dependent)) return;
+  if (!dependent.has_owners()) return;
   json::Tree tree;
   for (const json::Node reference : parse_head(dependent, tree)["metadata"]["ownerReferences"]) {
     const api::Kind* kind = kind_of(reference);
@@ -241,7 +237,7 @@ void wake(const News& change, const api::State& state, Keys& keys) {
   const bool deleted = change.type == api::ChangeType::kDeleted;
   if (!deleted && !object.deleting() && change.before && has_same_owners(*change.before, object))
     return;
-  if (!deleted && (mentions_owners(object) || object.deleting())) keys.insert(key_of(object));
+  if (!deleted && (object.has_owners() || object.deleting())) keys.insert(key_of(object));
   if (deleted || object.deleting()) {
     struct Wake final : api::Visitor {
       explicit Wake(Keys& woken) : keys(woken) {}

@@ -18,7 +18,7 @@ const T& once(std::optional<T>& known, Read read) {
 
 News::Owner owner_of(const api::ObjectRef& object) {
   constexpr std::string_view kControls = "\"controller\":true";
-  if (!object) return {};
+  if (!object || !object->has_owners()) return {};
   api::Skimmer skimmer(object->text());
   if (!skimmer.enter("metadata") || !skimmer.enter("ownerReferences") || !skimmer.take('['))
     return {};
@@ -42,12 +42,11 @@ const News::Owner& News::owner_before() const {
 }
 
 std::string_view News::node() const {
-  return once(node_, [this] { return api::node_of(after->text()); });
+  return once(node_, [this] { return api::node_of(*after); });
 }
 
 std::string_view News::node_before() const {
-  return once(node_before_,
-              [this] { return before ? api::node_of(before->text()) : std::string_view(); });
+  return once(node_before_, [this] { return before ? api::node_of(*before) : std::string_view(); });
 }
 
 bool News::has_ended() const {

@@ -176,7 +176,7 @@ Result<api::Plan> plan_resource_claims(const Now& now, const api::Key& key) {
 }
 
 bool names_resource_claims(const api::Object& pod) {
-  return contains(pod.text(), "\"resourceClaims\"");
+  return contains(pod.after_metadata(), "\"resourceClaims\"");
 }
 
 void wake_pod_and_claims(const News& change, const api::State&, Keys& keys) {

@@ -15,8 +15,7 @@ constexpr uint64_t kNanoPerMilli = 1'000'000;
 }  // namespace
 
 const PodUsage* UsageMetrics::of(std::string_view ns, std::string_view pod) {
-  if (const api::ObjectRef object = state_.get(api::kPod, ns, pod))
-    ask(api::node_of(object->text()));
+  if (const api::ObjectRef object = state_.get(api::kPod, ns, pod)) ask(api::node_of(*object));
   const auto found = heard_.find(join({ns, "/", pod}));
   return found == heard_.end() ? nullptr : &found->second.usage;
 }

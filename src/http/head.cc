@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "http/head.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "http/syntax.h"
@@ -20,11 +22,24 @@ bool HeadBuffer::refuse(int status, const char* why) {
 
 bool HeadBuffer::add(std::string_view& input) {
   while (!input.empty() && !refusal_) {
+    take_plain_run(input);
     const char c = input.front();
     input.remove_prefix(1);
     if (take(c)) return true;
   }
   return static_cast<bool>(refusal_);
+}
+
+// Leaves at least one byte to take(), which checks the limits.
+void HeadBuffer::take_plain_run(std::string_view& input) {
+  constexpr size_t kRunBytesMax = 256;
+  if (!text_.empty() && text_.back() == '\r') return;
+  const size_t most = std::min(input.size() - 1, kRunBytesMax);
+  size_t run = 0;
+  while (run<most&& static_cast<unsigned char>(input[run])> '\r')
+    ++run;
+  text_.append(input.data(), run);
+  input.remove_prefix(run);
 }
 
 // True when the head is complete or refused.

@@ -35,6 +35,7 @@ class HeadBuffer {
   void clear();
 
  private:
+  void take_plain_run(std::string_view& input);
   bool take(char c);
   bool refuse(int status, const char* why);
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// How a node lies in memory: a cJSON node with the sizes of its two strings behind it, so that
-// comparing keys and reading values never measures. Items live in the arena of their Tree: cJSON's
+// Making and linking items (item_layout.h). Items live in the arena of their Tree: cJSON's
 // allocating functions and cJSON_Delete must never see one. Only for src/json.
 #pragma once
 
@@ -8,8 +7,6 @@
 #include <cstring>
 #include <new>
 #include <string_view>
-
-#include <cJSON.h>
 
 #include "base/arena.h"
 #include "json/tree.h"
@@ -19,18 +16,6 @@ namespace coracle::json {
 // In the type of a string that was read with a NUL. It is written as it came; a NUL that code puts
 // into a string, as from a container's output, is written as U+FFFD.
 inline constexpr int kHoldsNul = 1 << 12;
-
-struct Item : cJSON {
-  uint32_t key_size;
-  uint32_t text_size;
-
-  std::string_view key() const { return {string, key_size}; }
-  std::string_view text() const { return {valuestring, text_size}; }
-  Item* first() const { return static_cast<Item*>(child); }
-  Item* following() const { return static_cast<Item*>(next); }
-  bool is(int wanted) const { return (type & 0xFF) == wanted; }
-  bool is_container() const { return is(cJSON_Object) || is(cJSON_Array); }
-};
 
 struct Inside {
   static Item* item(Node node) { return static_cast<Item*>(node.item_); }

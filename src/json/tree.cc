@@ -82,15 +82,6 @@ bool equal_objects(const Item* a, const Item* b) {
 
 }  // namespace
 
-bool Node::is_object() const {
-  return item_ != nullptr && Inside::item(*this)->is(cJSON_Object);
-}
-bool Node::is_array() const {
-  return item_ != nullptr && Inside::item(*this)->is(cJSON_Array);
-}
-bool Node::is_string() const {
-  return item_ != nullptr && Inside::item(*this)->is(cJSON_String);
-}
 bool Node::is_number() const {
   return item_ != nullptr && Inside::item(*this)->is(cJSON_Number);
 }
@@ -106,11 +97,6 @@ bool Node::is_integer() const {
   return Inside::item(*this)->text_size != 0 ||
          (std::fabs(item_->valuedouble) <= kIntegerMax &&
           std::trunc(item_->valuedouble) == item_->valuedouble);
-}
-
-std::string_view Node::key() const {
-  const Item* item = Inside::item(*this);
-  return item == nullptr || item->string == nullptr ? std::string_view() : item->key();
 }
 
 Node Node::operator[](std::string_view name) const {
@@ -131,18 +117,6 @@ size_t Node::size() const {
   for (const cJSON* child = item_->child; child != nullptr; child = child->next)
     ++children;
   return children;
-}
-
-Node Node::first() const {
-  return item_ == nullptr ? Node() : Inside::node(Inside::item(*this)->first(), tree_);
-}
-
-Node Node::next() const {
-  return item_ == nullptr ? Node() : Inside::node(Inside::item(*this)->following(), tree_);
-}
-
-std::string_view Node::string(std::string_view otherwise) const {
-  return is_string() ? Inside::item(*this)->text() : otherwise;
 }
 
 int64_t Node::integer(int64_t otherwise) const {

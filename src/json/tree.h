@@ -13,8 +13,7 @@
 
 #include "base/arena.h"
 #include "base/result.h"
-
-struct cJSON;
+#include "json/item_layout.h"
 
 namespace coracle::json {
 
@@ -115,9 +114,33 @@ class Node {
   friend class Tree;
   friend struct Inside;
   Node(cJSON* item, Tree* tree) : item_(item), tree_(tree) {}
+  const Item* item() const { return static_cast<const Item*>(item_); }
   cJSON* item_ = nullptr;
   Tree* tree_ = nullptr;
 };
+
+// A walk over a tree calls these several times for each node.
+inline bool Node::is_object() const {
+  return item_ != nullptr && item()->is(cJSON_Object);
+}
+inline bool Node::is_array() const {
+  return item_ != nullptr && item()->is(cJSON_Array);
+}
+inline bool Node::is_string() const {
+  return item_ != nullptr && item()->is(cJSON_String);
+}
+inline std::string_view Node::key() const {
+  return item_ == nullptr || item_->string == nullptr ? std::string_view() : item()->key();
+}
+inline std::string_view Node::string(std::string_view otherwise) const {
+  return is_string() ? item()->text() : otherwise;
+}
+inline Node Node::first() const {
+  return item_ == nullptr ? Node() : Node(item_->child, tree_);
+}
+inline Node Node::next() const {
+  return item_ == nullptr ? Node() : Node(item_->next, tree_);
+}
 
 class Node::Iterator {
  public:

@@ -193,7 +193,7 @@ std::vector<NetworkedPod> Agent::networked_pods() const {
 // --- Changes
 
 bool Agent::is_ours(const api::Object& pod) const {
-  return api::node_of(pod.text()) == options_.node_name;
+  return api::node_of(pod) == options_.node_name;
 }
 
 PodActor* Agent::find(std::string_view uid) const {

@@ -167,7 +167,7 @@ void Scheduler::tell_bound() {
 // back-off, whether something helps or not.
 void Scheduler::report_refused(const Binding& binding, const Error& error) {
   const api::ObjectRef object = client_.state().get(api::kPod, binding.pod.ns, binding.pod.name);
-  if (!object || object->uid() != binding.uid || !api::node_of(object->text()).empty()) return;
+  if (!object || object->uid() != binding.uid || !api::node_of(*object).empty()) return;
   if (board_.release(binding.pod)) help(kPodGone);
   if (object->deleting()) return;
   json::Tree tree;

@@ -88,7 +88,7 @@ Parts take_apart(std::string_view pod) {
 // Node agents tell of their Pods all the time. Of one that has its place only the end matters here,
 // and that it cannot grow as it was meant to.
 bool goes_on_in_place(const api::Change& change) {
-  if (!change.before || api::node_of(change.after->text()).empty()) return false;
+  if (!change.before || api::node_of(*change.after).empty()) return false;
   const Parts now = take_apart(change.after->text());
   const Parts before = take_apart(change.before->text());
   return now.head == before.head && now.tail == before.tail && !says_ended(now.status) &&
@@ -107,8 +107,8 @@ std::string start_of(json::Node pod) {
 
 // A Pod of another scheduler matters only once it has a node.
 bool waits_for_another(const api::Object& pod, const std::vector<Profile>& profiles) {
-  if (contains(pod.text(), R"("schedulerName":"default-scheduler")") ||
-      !api::node_of(pod.text()).empty())
+  if (contains(pod.after_metadata(), R"("schedulerName":"default-scheduler")") ||
+      !api::node_of(pod).empty())
     return false;
   const std::string_view name = api::skim(pod.text(), {"spec", "schedulerName"});
   return !name.empty() && std::ranges::find(profiles, name, &Profile::name) == profiles.end();
@@ -275,7 +275,7 @@ void Scheduler::see_pod(const api::Object& object) {
 bool Scheduler::is_own_binding(const api::Change& change) const {
   const Placed* placed = change.before ? board_.placed(name_of(*change.after)) : nullptr;
   return placed != nullptr && placed->version == change.before->version() &&
-         placed->node == api::node_of(change.after->text()) && !change.after->deleting();
+         placed->node == api::node_of(*change.after) && !change.after->deleting();
 }
 
 // It waits for nothing any more.

@@ -75,7 +75,7 @@ void Kubelet::detach() {
 }
 
 bool Kubelet::is_mine(const api::Object& pod) const {
-  return api::node_of(pod.text()) == name();
+  return api::node_of(pod) == name();
 }
 
 void Kubelet::set_timer() {

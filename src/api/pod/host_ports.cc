@@ -29,7 +29,7 @@ std::vector<HostPort> host_ports(json::Node pod_spec) {
 }
 
 bool may_have_host_ports(const Object& pod) {
-  return contains(pod.text(), "\"hostPort\"");
+  return contains(pod.after_metadata(), "\"hostPort\"");
 }
 
 std::vector<HostPort> host_ports(const Object& pod) {

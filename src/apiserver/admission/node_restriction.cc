@@ -331,7 +331,7 @@ Result<> admit_node_delete(Parts& parts, Request& request) {
   if (request.kind == &api::kResourceSlice) return check_slice_deletion(parts, request, node);
   if (request.kind != &api::kPod) return {};
   const api::ObjectRef pod = parts.store.get(api::kPod, request.ns, request.name);
-  if (!pod || api::node_of(pod->text()) == node) return {};  // 404 comes later
+  if (!pod || api::node_of(*pod) == node) return {};  // 404 comes later
   const bool evicts = request.subresource == api::Subresource::kEviction;
   return refuse(
       request, node,
@@ -355,7 +355,7 @@ Result<> admit_node_token(Parts& parts, const Request& request, json::Node body)
                                     ") does not match the UID in record. The object might have "
                                     "been deleted and then recreated"}));
   }
-  if (api::node_of(pod->text()) != node)
+  if (api::node_of(*pod) != node)
     return forbidden(request, "node requested token bound to a pod scheduled on a different node");
   return check_audience(parts, request, *pod, body["spec"]["audiences"]);
 }

@@ -138,7 +138,7 @@ bool is_own_slice(const Question& question) {
 
 bool is_own_pod(const Question& question) {
   const api::ObjectRef pod = question.state.get(api::kPod, question.asked.ns, question.asked.name);
-  return pod && api::node_of(pod->text()) == question.node;
+  return pod && api::node_of(*pod) == question.node;
 }
 
 bool is_own_image(const Question& question) {

@@ -14,7 +14,7 @@ void NodePods::start() {
   started_ = true;
   store_.subscribe(*this);
   api::for_each(store_, api::kPod, {},
-                [this](const api::ObjectRef& pod) { add(api::node_of(pod->text()), *pod); });
+                [this](const api::ObjectRef& pod) { add(api::node_of(*pod), *pod); });
 }
 
 void NodePods::add(std::string_view node, const api::Object& pod) {
@@ -25,7 +25,7 @@ void NodePods::add(std::string_view node, const api::Object& pod) {
 void NodePods::on_change(const api::Change& change) {
   const api::Object& pod = *change.after;
   if (&pod.kind() != &api::kPod) return;
-  const std::string_view node = api::node_of(pod.text());
+  const std::string_view node = api::node_of(pod);
   if (change.type != api::ChangeType::kDeleted) return add(node, pod);
   const auto found = names_.find(node);
   if (found == names_.end()) return;

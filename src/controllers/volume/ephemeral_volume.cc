@@ -55,7 +55,7 @@ Result<api::Plan> plan_ephemeral(const Now& now, const api::Key& key) {
 }
 
 void wake_pod(const News& change, const api::State&, Keys& keys) {
-  if (!contains(change.after->text(), "\"volumeClaimTemplate\"")) return;
+  if (!contains(change.after->after_metadata(), "\"volumeClaimTemplate\"")) return;
   keys.insert({&api::kPod, std::string(change.after->ns()), std::string(change.after->name())});
 }
 

@@ -67,9 +67,10 @@ Result<api::Plan> plan_protection(const Now& now, const api::Key& key) {
 }
 
 void wake_claims(const News& change, const api::State&, Keys& keys) {
-  const std::string_view text = change.after->text();
+  const std::string_view text = change.after->after_metadata();
   // Claims are let go of when a pod ends, not when it changes.
-  if (change.type == api::ChangeType::kModified && !contains(text, kShutDown)) return;
+  if (change.type == api::ChangeType::kModified && !contains(change.after->text(), kShutDown))
+    return;
   if (!contains(text, "\"persistentVolumeClaim\"") && !contains(text, kClaimTemplate)) return;
   json::Tree tree;
   for (std::string& claim : api::claims_of(change.after->parse(tree)))

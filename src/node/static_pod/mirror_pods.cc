@@ -50,12 +50,12 @@ std::string mirror_status_patch(json::Node mirror, json::Node pod) {
 }  // namespace
 
 bool is_mirror_of_node(const api::Object& pod, std::string_view node) {
-  return api::node_of(pod.text()) == node &&
+  return api::node_of(pod) == node &&
          !api::skim_value(pod.text(), {"metadata", "annotations", kMirrorAnnotation}).empty();
 }
 
 std::string_view mirrored_uid(const api::Object& pod, std::string_view node) {
-  if (api::node_of(pod.text()) != node) return {};
+  if (api::node_of(pod) != node) return {};
   return api::skim(pod.text(), {"metadata", "annotations", kMirrorAnnotation});
 }
 

@@ -55,7 +55,7 @@ void PolicyEnforcer::on_change(const api::Change& change) {
   }
   if (!has_peers_) return;
   const bool is_relabelled = &object.kind() == &api::kPod && change.before &&
-                             api::node_of(object.text()) == options_.node_name &&
+                             api::node_of(object) == options_.node_name &&
                              labels_text(*change.before) != labels_text(object);
   if (take_peer(object, is_gone) || is_relabelled) context_.clock.at_turn_end(*this);
 }
@@ -64,8 +64,7 @@ void PolicyEnforcer::on_change(const api::Change& change) {
 bool PolicyEnforcer::take_peer(const api::Object& object, bool is_gone) {
   if (&object.kind() == &api::kNamespace)
     return assign_or_erase(namespaces_, std::string(object.name()), labels_text(object), is_gone);
-  if (&object.kind() != &api::kPod || api::node_of(object.text()) == options_.node_name)
-    return false;
+  if (&object.kind() != &api::kPod || api::node_of(object) == options_.node_name) return false;
   PolicyPod pod = parse_policy_pod(object);
   const bool erases = is_gone || pod.addresses.empty();
   return assign_or_erase(remote_pods_, namespaced_name(object), std::move(pod), erases);

@@ -27,15 +27,21 @@ TEST(Skim, FindsTheNodeWhateverElseIsCalledSo) {
   constexpr std::string_view kLabels = R"(,"labels":{"nodeName":"label"})";
   constexpr std::string_view kNode = R"("nodeName":"n1")";
   constexpr std::string_view kSelector = R"("nodeSelector":{"nodeName":"wanted"})";
-  EXPECT_EQ(api::node_of(pod("", "")->text()), "");
-  EXPECT_EQ(api::node_of(pod("", kNode)->text()), "n1");
-  EXPECT_EQ(api::node_of(pod(kLabels, "")->text()), "");
-  EXPECT_EQ(api::node_of(pod(kLabels, kNode)->text()), "n1");
-  EXPECT_EQ(api::node_of(pod("", kSelector)->text()), "");
-  EXPECT_EQ(api::node_of(pod("", join({kSelector, ",", kNode}))->text()), "n1");
-  EXPECT_EQ(
-      api::node_of(pod("", R"("affinity":{"x":{"matchLabels":{"nodeName":"other"}}})")->text()),
-      "");
+  EXPECT_EQ(api::node_of(*pod("", "")), "");
+  EXPECT_EQ(api::node_of(*pod("", kNode)), "n1");
+  EXPECT_EQ(api::node_of(*pod(kLabels, "")), "");
+  EXPECT_EQ(api::node_of(*pod(kLabels, kNode)), "n1");
+  EXPECT_EQ(api::node_of(*pod("", kSelector)), "");
+  EXPECT_EQ(api::node_of(*pod("", join({kSelector, ",", kNode}))), "n1");
+  EXPECT_EQ(api::node_of(*pod("", R"("affinity":{"x":{"matchLabels":{"nodeName":"other"}}})")), "");
+}
+
+TEST(Skim, AnObjectKnowsWhereItsMetadataEndsAndWhetherItHasOwners) {
+  constexpr std::string_view kOwned = R"(,"ownerReferences":[{"uid":"o"}])";
+  EXPECT_EQ(pod(kOwned, R"("a":1)")->after_metadata(), R"(},"spec":{"a":1},"status":{}})");
+  EXPECT_TRUE(pod(kOwned, "")->has_owners());
+  EXPECT_FALSE(pod(R"(,"ownerReferences":[])", "")->has_owners());
+  EXPECT_FALSE(pod("", kOwned.substr(1))->has_owners());
 }
 
 TEST(Skim, TellsBindingsFromNews) {
