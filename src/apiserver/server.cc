@@ -3,7 +3,6 @@
 
 #include "api/crd/custom_kinds.h"
 #include "api/credential_records.h"
-#include "api/protobuf/protobuf_answer.h"
 #include "apiserver/admission/admission_policies.h"
 #include "apiserver/admission/quotas.h"
 #include "apiserver/admission/webhooks.h"
@@ -28,6 +27,7 @@
 #include "apiserver/resources/event_expiry.h"
 #include "apiserver/resources/heartbeat.h"
 #include "apiserver/resources/service_addresses.h"
+#include "apiserver/response.h"
 #include "apiserver/rest/watch.h"
 #include "apiserver/rest/write.h"
 #include "apiserver/status.h"
@@ -36,7 +36,6 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "cel/time_zones.h"
-#include "http/gzip.h"
 #include "port/disk.h"
 #include "streams/detached_sessions.h"
 #include "streams/relay.h"
@@ -44,21 +43,10 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr size_t kWarningBytesMax =
-    4096;  // of all Warning headers of an answer (upstream: the same)
-
 Networks configured_ranges(std::string_view text) {
   const std::optional<Networks> ranges = parse_networks(text);
   ASSERT(ranges.has_value());  // checked with the configuration
   return *ranges;
-}
-
-// apiserver pkg/endpoints/handlers/negotiation, isPrettyPrint
-bool is_for_people(const http::Request& request) {
-  const size_t asked = request.query.find("pretty=");
-  if (asked != std::string::npos) return request.query.find_first_of("1tT", asked + 7) == asked + 7;
-  const std::string_view agent = request.header("user-agent");
-  return agent.starts_with("curl") || agent.starts_with("Wget") || agent.starts_with("Mozilla/5.0");
 }
 
 // With Retry-After, client-go repeats a request ten times before it reports the error. Whoever
@@ -66,15 +54,6 @@ bool is_for_people(const http::Request& request) {
 bool passes_soon(const Error& error) {
   if (!error.causes.empty() && error.causes.front().reason == "DisruptionBudget") return false;
   return error.code == Code::kTooManyRequests || error.code == Code::kUnavailable;
-}
-
-std::string quoted_warning(std::string_view text) {
-  std::string out = "299 - \"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out += '\\';
-    out += static_cast<unsigned char>(c) < 0x20 ? ' ' : c;
-  }
-  return out + "\"";
 }
 
 // Whether a log, exec, attach, port-forward or proxy stream ends at a node that is revoked.
@@ -199,38 +178,8 @@ void ApiServer::State::HttpExchange::send(int status,
                                           std::string_view type,
                                           std::string_view body,
                                           std::vector<http::Header> headers) {
-  bool cached = false;
-  for (const http::Header& header : headers)
-    cached = cached || header.name == "cache-control";
-  if (!cached) headers.push_back({"cache-control", "no-cache, private"});
-  size_t bytes = 0;
-  for (const std::string& warning : request.warnings) {
-    bytes += warning.size();
-    if (bytes > kWarningBytesMax) break;
-    headers.push_back({"warning", quoted_warning(warning)});
-  }
   code = status;
-  Result<std::string> encoded = std::string();
-  const bool is_object = type == kJson && request.target != Target::kPage;
-  if (is_object) type = text_type(request);
-  json::Tree tree;
-  const bool is_short = body.size() <= limits::kListChunkBytes;  // the rest is JSON as it comes
-  if (type == kYaml && is_short && tree.parse(body)) encoded = json::write_yaml(tree.root());
-  if (type == kJson && is_short && is_for_people(request.http) && tree.parse(body))
-    encoded = json::write_pretty(tree.root()) + "\n";
-  if (is_object && wants_protobuf(request)) {
-    encoded = api::protobuf_answer(body);
-    if (encoded && !encoded->empty()) type = kProtobuf;
-  }
-  if (encoded && !encoded->empty()) body = *encoded;
-  std::string compressed;
-  if (body.size() > http::kGzipBytesMin &&
-      http::accepts_gzip(request.http.header("accept-encoding"))) {
-    body = compressed = http::gzip(body);
-    headers.push_back({"content-encoding", "gzip"});
-    headers.push_back({"vary", "Accept-Encoding"});
-  }
-  response_.answer(status, type, body, headers);
+  send_response(request, response_, status, type, body, std::move(headers));
   state_.end(*this);
 }
 

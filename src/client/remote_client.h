@@ -18,6 +18,7 @@
 #include "client/reflector.h"
 #include "client/unsaved_pods.h"
 #include "port/disk.h"
+#include "port/save_job.h"
 
 namespace coracle::client {
 
@@ -59,6 +60,7 @@ class RemoteListener {
 
 class RemoteClient final : public api::Client,
                            LinkEvents,
+                           port::SaveListener,
                            Reflected,
                            Witness,
                            port::TurnEnd,
@@ -90,7 +92,6 @@ class RemoteClient final : public api::Client,
 
  private:
   using Name = std::pair<std::string, std::string>;  // namespace, name
-  class SaveJob;
   struct Followed {
     Reflector reflector;
     std::set<Name> seen;  // of the list under way
@@ -129,7 +130,7 @@ class RemoteClient final : public api::Client,
   void save_by(Mono at);
   void save_later(Mono at);
   void save();
-  void saved(bool written);
+  void on_saved(const Result<>& outcome) override;
   void detach_save_job();
   void run_due();
   void list_all_again();
@@ -149,7 +150,7 @@ class RemoteClient final : public api::Client,
   Calls calls_;
   std::unique_ptr<port::Timer> retry_;
   std::unique_ptr<port::Timer> save_;
-  SaveJob* saving_ = nullptr;  // under way
+  port::SaveJob* saving_ = nullptr;  // under way
   UnsavedPods unsaved_pods_;
   bool is_save_needed_ = false;  // apart from those
   Mono save_at_;

@@ -43,31 +43,8 @@ const std::vector<const api::Kind*>& kinds_kept() {
 }  // namespace
 
 // One at a time: the lane may be busy with an image for minutes, and each holds the whole text.
-class RemoteClient::SaveJob final : public port::Job {
- public:
-  SaveJob(RemoteClient& client, std::string text)
-      : client_(&client),
-        disk_(client.ports_.disk),
-        path_(client.options_.memory_path),
-        text_(std::move(text)) {}
-  void run() override { written_ = disk_.replace_file(path_, text_, 0600); }
-  void done() override {
-    if (!written_)
-      LOG(kError, "client: cannot write the offline cache", kv("error", written_.error().message));
-    if (client_ != nullptr) client_->saved(static_cast<bool>(written_));
-  }
-  void forget_client() { client_ = nullptr; }
-
- private:
-  RemoteClient* client_;
-  port::Disk& disk_;
-  const std::string path_;
-  const std::string text_;
-  Result<> written_;
-};
-
 void RemoteClient::detach_save_job() {
-  if (saving_ != nullptr) saving_->forget_client();
+  if (saving_ != nullptr) saving_->detach();
 }
 
 void RemoteClient::plan_save(const api::Change& change) {
@@ -125,14 +102,17 @@ void RemoteClient::save() {
   if (sum == saved_sum_) return;
   saved_sum_ = sum;
   save_earliest_ = ports_.clock.now() + kSaveGapMin;
-  auto job = std::make_unique<SaveJob>(*this, std::move(text));
+  port::SaveListener& listener = *this;
+  auto job =
+      std::make_unique<port::SaveJob>(ports_.disk, options_.memory_path, std::move(text), listener);
   saving_ = job.get();
   ports_.lane.submit(std::move(job));
 }
 
-void RemoteClient::saved(bool written) {
+void RemoteClient::on_saved(const Result<>& outcome) {
   saving_ = nullptr;
-  if (written) return;
+  if (outcome) return;
+  LOG(kError, "client: cannot write the offline cache", kv("error", outcome.error().message));
   saved_sum_ = 0;
   is_save_needed_ = true;
   save_by(ports_.clock.now() + kSaveAgain);

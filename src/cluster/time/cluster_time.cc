@@ -47,29 +47,6 @@ SavedTime read_saved_time(const std::string& path, port::Disk& disk, Wall build_
 }  // namespace
 
 // One at a time: the lane may be busy with an image for minutes.
-class ClusterTime::SaveJob final : public port::Job {
- public:
-  SaveJob(ClusterTime& owner, std::string text)
-      : owner_(&owner),
-        disk_(owner.disk_),
-        path_(owner.path_),
-        text_(std::move(text)) {}
-  void run() override { outcome_ = disk_.replace_file(path_, text_, 0600); }
-  void done() override {
-    if (!outcome_)
-      LOG(kWarn, "daemon: cannot save the last known time", kv("error", outcome_.error().message));
-    if (owner_ != nullptr) owner_->saving_ = nullptr;
-  }
-  void forget_owner() { owner_ = nullptr; }
-
- private:
-  ClusterTime* owner_;
-  port::Disk& disk_;
-  const std::string path_;
-  const std::string text_;
-  Result<> outcome_;
-};
-
 ClusterTime::ClusterTime(const std::string& data_dir,
                          port::Clock& clock,
                          port::Disk& disk,
@@ -93,7 +70,7 @@ ClusterTime::ClusterTime(const std::string& data_dir,
 
 ClusterTime::~ClusterTime() {
   clock_.use_source(nullptr);
-  if (saving_ != nullptr) saving_->forget_owner();
+  if (saving_ != nullptr) saving_->detach();
 }
 
 void ClusterTime::start_as_agent() {
@@ -267,12 +244,19 @@ bool ClusterTime::is_save_due(Wall time) const {
   return store_ != nullptr && store_->version() != saved_version_ && age >= kSaveInterval;
 }
 
+void ClusterTime::on_saved(const Result<>& outcome) {
+  saving_ = nullptr;
+  if (!outcome)
+    LOG(kWarn, "daemon: cannot save the last known time", kv("error", outcome.error().message));
+}
+
 void ClusterTime::save() {
   expiries_.erase(expiries_.begin(), expiries_.upper_bound(*known_.estimate));
   saved_in_this_run_ = true;
   saved_ = Received{{std::nullopt, known_.estimate}, clock_.now()};
   if (store_ != nullptr) saved_version_ = store_->version();
-  auto job = std::make_unique<SaveJob>(*this, known_.text());
+  port::SaveListener& listener = *this;
+  auto job = std::make_unique<port::SaveJob>(disk_, path_, known_.text(), listener);
   saving_ = job.get();
   lane_.submit(std::move(job));
 }

@@ -14,6 +14,7 @@
 #include "cluster/time/saved_time.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/save_job.h"
 #include "store/store.h"
 
 namespace coracle::cluster {
@@ -34,7 +35,7 @@ class TimeStepListener {
   ~TimeStepListener() = default;
 };
 
-class ClusterTime final : port::TimeSource, port::Alarm {
+class ClusterTime final : port::TimeSource, port::Alarm, port::SaveListener {
  public:
   // Reads the saved time. Nothing is saved until one of the next two functions is called.
   ClusterTime(const std::string& data_dir, port::Clock& clock, port::Disk& disk, port::Lane& lane);
@@ -72,8 +73,6 @@ class ClusterTime final : port::TimeSource, port::Alarm {
     bool from_clock = false;
     bool has_majority = false;  // of reports; only then is it remembered
   };
-  class SaveJob;
-
   Wall cluster_time() const override;
   Wall corrected_wall() const override;
   void note_expiry(Wall at) override;
@@ -91,6 +90,7 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   void report();
   bool is_save_due(Wall time) const;
   void save();
+  void on_saved(const Result<>& outcome) override;
 
   const std::string path_;
   port::Clock& clock_;
@@ -122,7 +122,7 @@ class ClusterTime final : port::TimeSource, port::Alarm {
   uint64_t saved_version_ = 0;     // of the store at that time
   bool saved_in_this_run_ = false;
   std::set<Wall> expiries_;
-  SaveJob* saving_ = nullptr;
+  port::SaveJob* saving_ = nullptr;
 };
 
 // For commands that work while no daemon runs.

@@ -21,7 +21,6 @@ namespace {
 constexpr size_t kRoundsMax = 16;  // of deciding in one turn; more would be a bug, not work
 constexpr Duration kConfirmWithin = seconds(5);
 constexpr Duration kSyncWaitMax = seconds(2);  // a hung disk must not keep a deleted Pod running
-constexpr Duration kUpdateAgain = minutes(1);  // files of a running pod, e.g. on a full disk
 
 bool waits_for_image(const ContainerState& state) {
   return state.waiting_reason == "ErrImagePull" || state.waiting_reason == "ImagePullBackOff" ||
@@ -477,31 +476,6 @@ Place PodActor::place() const {
   return {options.node_name, around_.node_ip, on_host ? around_.node_ip : record_.ips(),
           around_.machine.cpus * 1000 - options.reserved_cpu_millis,
           around_.machine.memory_bytes - options.reserved_memory_bytes};
-}
-
-void PodActor::refresh_volumes(json::Node pod) {
-  if (!pod || record_.phase != Phase::kRunning) return;
-  const bool complete = tokens_.ensure(pod);
-  if (!volumes_dirty_ || !complete) return;
-  const Mono now = around_.ports.clock.now();
-  if (now < volumes_not_before_) return wake(volumes_not_before_);
-  const Place here = place();
-  const VolumeContext context{pod,
-                              around_.client.state(),
-                              around_.ports.disk,
-                              around_.pod_directory(record_.uid),
-                              around_.pod_run_directory(record_.uid),
-                              here,
-                              tokens_.all(),
-                              around_.ports.clock.wall(),
-                              around_.options.data_directory};
-  const Result<> updated = update_volumes(context);
-  volumes_dirty_ = !updated;
-  volumes_not_before_ = updated ? Mono{} : now + kUpdateAgain;
-  std::string why = updated ? std::string() : updated.error().message;
-  if (!updated) wake(volumes_not_before_);
-  if (!updated && why != volumes_lack_) warn("FailedMount", why);  // each event is a write to flash
-  volumes_lack_ = std::move(why);
 }
 
 void PodActor::on_ready() {

@@ -1,12 +1,40 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a pod's volumes need before it gets a sandbox; some of it takes a walk on the unpack lane.
+// What a pod's volumes need before it gets a sandbox, and their updates while it runs. Some of it
+// takes a walk on the unpack lane.
 #include "base/bytes.h"
 #include "node/log_links.h"
 #include "node/pod/pod_actor.h"
 #include "node/volume/claims.h"
 #include "node/volume/volume_quota.h"
+#include "node/volume/volumes.h"
 
 namespace coracle::node {
+
+void PodActor::refresh_volumes(json::Node pod) {
+  constexpr Duration kUpdateAgain = minutes(1);  // files of a running pod, e.g. on a full disk
+  if (!pod || record_.phase != Phase::kRunning) return;
+  const bool complete = tokens_.ensure(pod);
+  if (!volumes_dirty_ || !complete) return;
+  const Mono now = around_.ports.clock.now();
+  if (now < volumes_not_before_) return wake(volumes_not_before_);
+  const Place here = place();
+  const VolumeContext context{pod,
+                              around_.client.state(),
+                              around_.ports.disk,
+                              around_.pod_directory(record_.uid),
+                              around_.pod_run_directory(record_.uid),
+                              here,
+                              tokens_.all(),
+                              around_.ports.clock.wall(),
+                              around_.options.data_directory};
+  const Result<> updated = update_volumes(context);
+  volumes_dirty_ = !updated;
+  volumes_not_before_ = updated ? Mono{} : now + kUpdateAgain;
+  std::string why = updated ? std::string() : updated.error().message;
+  if (!updated) wake(volumes_not_before_);
+  if (!updated && why != volumes_lack_) warn("FailedMount", why);  // each event is a write to flash
+  volumes_lack_ = std::move(why);
+}
 
 // False: not now; the record says when to try again.
 bool PodActor::prepare(const VolumeContext& volumes) {
