@@ -42,7 +42,6 @@ const std::vector<const api::Kind*>& kinds_kept() {
 
 }  // namespace
 
-// One at a time: the lane may be busy with an image for minutes, and each holds the whole text.
 void RemoteClient::detach_save_job() {
   if (saving_ != nullptr) saving_->detach();
 }
@@ -90,6 +89,7 @@ void RemoteClient::save_later(Mono at) {
 
 void RemoteClient::save() {
   // Before the first list is whole it would forget what it knows.
+  // One at a time: the lane may be busy with an image for minutes, and each holds the whole text.
   if (!complete_ || saving_ != nullptr) return save_later(ports_.clock.now() + seconds(1));
   if (!std::exchange(is_save_needed_, false)) {
     const std::optional<Mono> due = unsaved_pods_.due();
