@@ -36,7 +36,7 @@ void HeadBuffer::take_plain_run(std::string_view& input) {
   if (!text_.empty() && text_.back() == '\r') return;
   const size_t most = std::min(input.size() - 1, kRunBytesMax);
   size_t run = 0;
-  while (run<most&& static_cast<unsigned char>(input[run])> '\r')
+  while (run < most && '\r' < static_cast<unsigned char>(input[run]))
     ++run;
   text_.append(input.data(), run);
   input.remove_prefix(run);

@@ -28,7 +28,7 @@ void ReplicatedStore::note_activity() {
   if (std::exchange(skips_heartbeat_, false) && tick_timer_->armed()) tick_timer_->arm(tick_due_);
 }
 
-// Not while a member is silent: a leader that is cut off must step down as early as ever.
+// Not while a member is silent: a leader that is cut off would step down twice as late.
 bool ReplicatedStore::may_skip_heartbeat() const {
   const Mono now = parts_.clock.now();
   if (!leads() || now - active_at_ < kLeaderIdleAfter || !all_speak(Dialect::kClocks)) return false;
