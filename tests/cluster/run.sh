@@ -22,7 +22,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
   export CLIENT_NODE
   enter_world "$0" "$@"
 fi
-PATH=$PATH:$TOP/build/prometheus/usr/bin:$TOP/build/image-tools/bin
+PATH=$TOP/build/prometheus/usr/bin:$TOP/build/image-tools/bin:$PATH  # the machine may have other versions
 HELM=${HELM:-$(command -v "$TOP/build/clients/helm" helm | head -n 1 || true)}
 export TOP BUILD_DIR HELM
 enter_world "test-${WORK_NAME:-$SUITE}"
