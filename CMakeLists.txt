@@ -210,11 +210,14 @@ endforeach()
 if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
   file(GLOB daemon_sources CONFIGURE_DEPENDS src/daemon/*.cc)
   unity(coracle daemon_sources)
-  add_executable(coracle ${daemon_sources})
+  add_library(daemon_objects OBJECT ${daemon_sources})
+  add_executable(coracle $<TARGET_OBJECTS:daemon_objects>)
   # The linker lays out code in this order, and the kernel maps 64 KiB or more around each page that is used. What only a server
   # runs therefore comes last, where an agent never maps it.
-  target_link_libraries(coracle PRIVATE cli control nodeapi cluster config streams client proxy node api http pki json port_linux base
+  set(daemon_libraries cli control nodeapi cluster config streams client proxy node api http pki json port_linux base
     apiserver peer store controllers scheduler raft)
+  target_link_libraries(daemon_objects PRIVATE ${daemon_libraries})
+  target_link_libraries(coracle PRIVATE ${daemon_libraries})
   # Of the compiler's runtime only operator new and parts of the containers are used, 80 KiB. The shared libraries take 1.1 MiB of RSS.
   if(CORACLE_STATIC_CXX_RUNTIME AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CORACLE_SANITIZE)
     include(CheckCXXSourceCompiles)
@@ -227,7 +230,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
       target_link_options(coracle PRIVATE -static-libstdc++ -static-libgcc)
     endif()
   endif()
-  target_precompile_headers(coracle REUSE_FROM base)
+  target_precompile_headers(daemon_objects REUSE_FROM base)
   execute_process(COMMAND ${CMAKE_COMMAND} -E env TZ=UTC git --git-dir=.git log -1 --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%H|%cd
     WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE source ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
   if(NOT source MATCHES "^([0-9a-f]+)[|](.+)$")  # not built from a checkout
@@ -303,6 +306,7 @@ if(CORACLE_TESTS)
 endif()
 
 if(CORACLE_TESTS)
+  include(tests/hooks/targets.cmake)
   include(tests/mbedtls3/targets.cmake)
 endif()
 

@@ -19,6 +19,15 @@ require_root() {
   exit 0
 }
 
+# The configuration, manifests and images of a Coracle that this machine runs must not reach the tests' daemons, nor its proxy settings.
+hide_own_installation() {
+  local folder
+  for folder in /etc/coracle /usr/lib/coracle /var/lib/coracle; do
+    [ ! -d $folder ] || mount -t tmpfs tmpfs $folder
+  done
+  unset {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY
+}
+
 enter_world() {  # enter_world SCRIPT ARGUMENTS...
   if [ -z "${CORACLE_INSIDE:-}" ]; then
     require_root "" 1
@@ -29,6 +38,7 @@ enter_world() {  # enter_world SCRIPT ARGUMENTS...
   umount -l /sys/fs/cgroup/unified 2>/dev/null || true  # Debian's crun refuses the hybrid layout
   mount -t tmpfs tmpfs /run
   mount -t tmpfs tmpfs /var/log
+  hide_own_installation
   hostname coracle-test
   ip link set lo up
   ip link add name lan0 type bridge
@@ -37,6 +47,8 @@ enter_world() {  # enter_world SCRIPT ARGUMENTS...
   export WORK=$TOP/build/$1
   rm -rf "$WORK"; mkdir -p "$WORK"
   export KUBECONFIG=$WORK/kubeconfig CORACLE=$BUILD_DIR/coracle HOME=$WORK CGROUP_PARENT=coracle-test-$CORACLE_INSIDE
+  # Measurements are of the shipped program. Builds for other libraries or processors have no test build.
+  [[ $1 != test-* ]] || [ ! -d "$BUILD_DIR/test-build" ] || CORACLE=$BUILD_DIR/test-build/coracle
   local found
   found=$("$TOP/tools/kubectl.sh") || exit 1
   mapfile -t KUBECTLS <<< "$found"
