@@ -134,7 +134,7 @@ void WebSocketReader::end_frame(WebSocketEvents& events) {
     stop();
     return events.on_close();
   }
-  if (is_control()) return;  // a pong that nobody asked for
+  if (is_control()) return events.on_pong();
   in_message_ = !final_;
   if (final_) events.on_message({}, true);
 }

@@ -28,7 +28,8 @@ class WebSocketEvents {
   // A part of a text or binary message; `ends` comes once for each, maybe with no bytes.
   virtual void on_message(std::string_view part, bool ends) = 0;
   virtual void on_ping(std::string_view payload) = 0;  // is answered with a pong of the same
-  virtual void on_close() = 0;                         // nothing follows
+  virtual void on_pong() {}
+  virtual void on_close() = 0;  // nothing follows
 
  protected:
   ~WebSocketEvents() = default;

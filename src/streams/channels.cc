@@ -2,6 +2,7 @@
 #include "streams/channels.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace coracle::streams {
 namespace {
@@ -11,27 +12,37 @@ constexpr uint16_t kGoodbye = 1000;     // RFC 6455 7.4.1
 constexpr std::array<std::string_view, kChannels> kStreamTypes = {"stdin", "stdout", "stderr",
                                                                   "error", "resize"};
 
-class WebSocketChannels final : public Channels, http::WebSocketEvents {
+// Until 2025 client-go began to read before it had created its streams, and discarded what arrived
+// for them (kubernetes/kubernetes#131203). A client that was not scheduled for a moment lost
+// output. Clients of v5 therefore get nothing until they have answered a ping, which shows that
+// they run, and a little longer. A message of their own shows at once that the streams exist.
+constexpr Duration kStreamCreationTime = milliseconds(25);
+constexpr Duration kPongTimeout = seconds(5);
+
+class WebSocketChannels final : public Channels, http::WebSocketEvents, port::Alarm {
  public:
-  WebSocketChannels(bool has_ends,
+  WebSocketChannels(bool is_v5,
                     const ChannelSet& wanted,
                     http::Response& response,
+                    port::Clock& clock,
                     ChannelEvents& events)
-      : has_ends_(has_ends),
+      : is_v5_(is_v5),
         wanted_(wanted),
         response_(response),
+        clock_(clock),
         events_(events) {}
 
-  // Upstream says with an empty message that the connection stands.
   void open() override {
-    Channel first = Channel::kStatus;
-    if (wanted_[2]) first = Channel::kError;
-    if (wanted_[1]) first = Channel::kOutput;
-    frame(first, {});
-    events_.on_channels_ready();
+    if (!is_v5_) return become_ready();
+    std::string out;
+    http::append_frame(out, http::Opcode::kPing, {});
+    response_.write(out);
+    timer_ = clock_.timer(*this);
+    timer_->arm(clock_.now() + kPongTimeout);
   }
   void on_bytes(std::string_view bytes) override {
     if (reader_.receive(bytes, *this)) return;
+    is_ready_ = true;  // The session ends, and nothing may be sent later.
     events_.on_channels_broken();
   }
   void send(Channel channel, std::string_view bytes) override {
@@ -43,6 +54,21 @@ class WebSocketChannels final : public Channels, http::WebSocketEvents {
   }
 
  private:
+  // Upstream says with an empty message that the connection stands.
+  void become_ready() {
+    if (std::exchange(is_ready_, true)) return;
+    if (timer_) timer_->disarm();
+    Channel first = Channel::kStatus;
+    if (wanted_[2]) first = Channel::kError;
+    if (wanted_[1]) first = Channel::kOutput;
+    frame(first, {});
+    events_.on_channels_ready();
+  }
+  void on_alarm(port::Timer&) override { become_ready(); }
+  void on_pong() override {
+    if (!is_ready_ && !std::exchange(has_pong_, true))
+      timer_->arm(clock_.now() + kStreamCreationTime);
+  }
   void frame(Channel channel, std::string_view bytes) {
     const char number = static_cast<char>(channel);
     std::string out;
@@ -50,6 +76,7 @@ class WebSocketChannels final : public Channels, http::WebSocketEvents {
     response_.write(out);
   }
   void on_message(std::string_view part, bool ends) override {
+    become_ready();
     if (!part.empty() && !in_message_) {
       in_message_ = true;
       number_ = static_cast<uint8_t>(part.front());
@@ -59,7 +86,7 @@ class WebSocketChannels final : public Channels, http::WebSocketEvents {
     if (ends) in_message_ = false;
   }
   void take(std::string_view part) {
-    if (number_ == kEndOfChannel && has_ends_) {
+    if (number_ == kEndOfChannel && is_v5_) {
       if (part.front() == 0) events_.on_channel_end(Channel::kInput);
     } else if (number_ == 0 || number_ == 4) {
       events_.on_channel(static_cast<Channel>(number_), part);
@@ -70,13 +97,20 @@ class WebSocketChannels final : public Channels, http::WebSocketEvents {
     http::append_frame(out, http::Opcode::kPong, {payload});
     response_.write(out);
   }
-  void on_close() override { events_.on_channels_broken(); }
+  void on_close() override {
+    become_ready();
+    events_.on_channels_broken();
+  }
 
-  const bool has_ends_;
+  const bool is_v5_;
   const ChannelSet wanted_;
   http::Response& response_;
+  port::Clock& clock_;
   ChannelEvents& events_;
   http::WebSocketReader reader_;
+  std::unique_ptr<port::Timer> timer_;
+  bool has_pong_ = false;
+  bool is_ready_ = false;
   bool in_message_ = false;
   uint8_t number_ = 0;
 };
@@ -159,10 +193,11 @@ class SpdyChannels final : public Channels, http::SpdyEvents {
 std::unique_ptr<Channels> make_channels(const Upgrade& upgrade,
                                         const ChannelSet& wanted,
                                         http::Response& response,
+                                        port::Clock& clock,
                                         ChannelEvents& events) {
   if (upgrade.way == Way::kSpdy) return std::make_unique<SpdyChannels>(wanted, response, events);
-  const bool has_ends = upgrade.protocol.starts_with("v5.");
-  return std::make_unique<WebSocketChannels>(has_ends, wanted, response, events);
+  const bool is_v5 = upgrade.protocol.starts_with("v5.");
+  return std::make_unique<WebSocketChannels>(is_v5, wanted, response, clock, events);
 }
 
 }  // namespace coracle::streams

@@ -43,6 +43,7 @@ using ChannelSet = std::array<bool, kChannels>;  // those that the request asked
 std::unique_ptr<Channels> make_channels(const Upgrade& upgrade,
                                         const ChannelSet& wanted,
                                         http::Response& response,
+                                        port::Clock& clock,
                                         ChannelEvents& events);
 
 }  // namespace coracle::streams

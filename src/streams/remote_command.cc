@@ -99,7 +99,8 @@ Result<> CommandSession::open() {
   TRY(place_.pods.check(*pod_, command_));
   status_as_json_ = has_status_objects(upgrade.protocol);
   ChannelEvents& events = *this;
-  channels_ = make_channels(upgrade, wanted_channels(upgrade.protocol), place_.response, events);
+  channels_ = make_channels(upgrade, wanted_channels(upgrade.protocol), place_.response,
+                            place_.clock, events);
   TRY(begin_upgrade(upgrade, place_.response, *channels_));
   timer_->arm(place_.clock.now() + kChannelsWithin);
   channels_->open();
@@ -124,6 +125,8 @@ void CommandSession::start() {
   if (output_paused_) running_->pause_output(true);
   take_size({});
   if (!early_.empty()) take_input(std::exchange(early_, {}));
+  // Input that the command took at once is followed by no event.
+  if (running_->queued() == 0) on_input_taken();
   if (input_over_) running_->close_input();
 }
 
