@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Files and worker lanes. Calls on Disk, File and Tree are synchronous and safe on any lane; slow
-// ones (anything that syncs, copies or unpacks) belong into a Job, never on the loop. Linux: the
-// file system. Sim: a disk in memory that loses unsynced writes at a power cut.
+// Files. Calls on Disk, File and Tree block, and are safe on any thread. After start-up they belong
+// in a job (port/jobs.h), unless the file is in memory, as in /proc, /sys and the run directory.
+// Linux: the file system. Sim: a disk in memory that loses unsynced writes at a power cut.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +39,7 @@ struct FileStat {
   uint64_t allocated = 0;  // bytes of the blocks that it occupies
   uint64_t inode = 0;
   uint32_t links = 1;
+  uint64_t file_system = 0;  // equal for the files of one file system
 };
 
 using Attributes = std::vector<std::pair<std::string, std::string>>;
@@ -135,22 +136,7 @@ class Disk {
       const = 0;  // name of the registered SQLite VFS that sees the same files
 };
 
-// A piece of work for a lane. run() is called on the lane's thread and touches only what the job
-// owns; done() is called on the loop afterwards, then the job is destroyed.
-class Job {
- public:
-  virtual ~Job() = default;
-  virtual void run() = 0;
-  virtual void done() = 0;
-};
-
-// Jobs of one lane run one after another, in order.
-class Lane {
- public:
-  virtual ~Lane() = default;
-  virtual void submit(std::unique_ptr<Job> job) = 0;
-  virtual size_t waiting() const = 0;  // submitted and not yet done
-  virtual void drain() = 0;  // blocks until all jobs ran and their done() was called; shutdown only
-};
+class JobQueue;
+using Lane = JobQueue;  // only for node/runtime/run_directory.h
 
 }  // namespace coracle::port

@@ -59,7 +59,7 @@ BANNED = {
     r"std::function\b": "an interface or a function pointer",
     r"std::regex\b": "a hand-written scanner",
     r"std::(cout|cerr|clog|ostringstream|stringstream|ifstream|ofstream)\b": "std::string and base/log.h",
-    r"std::thread\b": "a Lane of port/disk.h",
+    r"std::thread\b": "a JobQueue of port/jobs.h",
     r"co_(await|return|yield)\b": "a step(Input, Effects&) state machine",
     r"\.at\(\s*[\"']": "find or operator[]",
     r"std::sto(i|l|ll|ul|ull|f|d)\b": "base/bytes.h parse_unsigned",

@@ -8,7 +8,7 @@
 
 #include <poll.h>
 
-#include "port/worker.h"
+#include "port/jobs.h"
 
 namespace coracle::port_linux {
 

@@ -197,6 +197,7 @@ port::FileStat file_stat(const struct stat& from) {
   to.gid = from.st_gid;
   to.size = static_cast<uint64_t>(from.st_size);
   to.allocated = static_cast<uint64_t>(from.st_blocks) * 512;
+  to.file_system = from.st_dev;
   to.inode = from.st_ino;
   to.links = static_cast<uint32_t>(from.st_nlink);
   to.device_major = major(from.st_rdev);

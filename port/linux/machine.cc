@@ -13,7 +13,7 @@
 #include "port/linux/datagrams.h"
 #include "port/linux/disk.h"
 #include "port/linux/frames.h"
-#include "port/linux/lane.h"
+#include "port/linux/jobs.h"
 #include "port/linux/net.h"
 #include "port/linux/netlink/link_watch.h"
 #include "port/linux/netlink/links.h"
@@ -24,7 +24,6 @@
 #include "port/linux/sandbox/sandbox.h"
 #include "port/linux/service/inotify_watcher.h"
 #include "port/linux/service/memory_trimmer.h"
-#include "port/linux/worker.h"
 
 namespace coracle::port_linux {
 
@@ -35,13 +34,12 @@ struct Machine::Parts {
   Loop loop;
   LoopClock clock{loop};
   KernelRandom random;
-  LoopNetwork network{loop};
+  ThreadQueues queues{loop};
+  LoopNetwork network{loop, queues};
   LoopDatagramNetwork datagrams{loop};
-  RealDisk disk;
   InotifyWatcher files{loop, clock};
   LoopProcesses processes{loop};
   ShimSandboxes sandboxes;
-  ThreadWorkers workers{loop};
   RouteLinks links;
   NftPacketFilter packet_filter;
   VxlanTunnel tunnel{loop, packet_filter.tunnel_filter()};
@@ -55,7 +53,8 @@ Machine::Machine(const MachineOptions& options) {
   // A peer that went away shows as an error of write(2). libuv gives children the default back.
   ::signal(SIGPIPE, SIG_IGN);
 #ifdef __GLIBC__
-  ::mallopt(M_ARENA_MAX, 1);  // one heap for the loop and all lanes: less memory held back by each
+  ::mallopt(M_ARENA_MAX,
+            1);  // one heap for the loop and all job queues: less memory held back by each
   // Bodies and lists come and go as mappings of their own. Left to itself glibc raises its limit to
   // the largest body it has seen, and what the heap grew by then stays for ever.
   ::mallopt(M_MMAP_THRESHOLD, 64 * 1024);
@@ -81,7 +80,9 @@ port::DatagramNetwork& Machine::datagrams() {
   return parts_->datagrams;
 }
 port::Disk& Machine::disk() {
-  return parts_->disk;
+  // A job that hangs may outlive the machine, and even the destructors of static objects.
+  static RealDisk* const disk = new RealDisk;
+  return *disk;
 }
 port::FileWatcher& Machine::files() {
   return parts_->files;
@@ -113,12 +114,8 @@ port::HostNetwork& Machine::host_network() {
 port::Sandboxes& Machine::sandboxes() {
   return parts_->sandboxes;
 }
-port::Workers& Machine::workers() {
-  return parts_->workers;
-}
-
-std::unique_ptr<port::Lane> Machine::lane(const std::string& name) {
-  return std::make_unique<ThreadLane>(parts_->loop, name);
+port::JobQueues& Machine::queues() {
+  return parts_->queues;
 }
 
 namespace {

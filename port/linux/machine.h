@@ -11,13 +11,13 @@
 #include "port/clock.h"
 #include "port/datagrams.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "port/links.h"
 #include "port/net.h"
 #include "port/packet_filter.h"
 #include "port/process.h"
 #include "port/random.h"
 #include "port/sandbox.h"
-#include "port/worker.h"
 
 namespace coracle::port {
 class FileWatcher;
@@ -74,8 +74,7 @@ class Machine {
   port::FrameNetwork& frames();
   port::Redirect& redirect();
   port::Sandboxes& sandboxes();
-  port::Workers& workers();
-  std::unique_ptr<port::Lane> lane(const std::string& name);  // its thread's name, <= 15 characters
+  port::JobQueues& queues();
 
   void watch_signals(SignalEvents& events);  // once; without it signals have their usual effect
   Result<> watch_links(LinkEvents& events);  // once

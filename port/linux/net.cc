@@ -159,7 +159,7 @@ std::unique_ptr<port::Stream> LoopNetwork::connect(const port::Endpoint& to,
     stream->connect_to(reinterpret_cast<const sockaddr*>(&*address));
     return stream;
   }
-  if (resolver_ == nullptr) resolver_ = std::make_unique<ThreadLane>(loop_, "names");
+  if (resolver_ == nullptr) resolver_ = queues_.create("names", port::Priority::kNormal);
   resolver_->submit(std::make_unique<Lookup>(*stream, to));
   return stream;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
-#include "port/linux/lane.h"
+#include "port/jobs.h"
 #include "port/linux/loop.h"
 #include "port/net.h"
 
@@ -10,7 +10,7 @@ namespace coracle::port_linux {
 // connect() also takes the name of a host: the system's resolver is asked, one name after another.
 class LoopNetwork : public port::Network {
  public:
-  explicit LoopNetwork(Loop& loop) : loop_(loop) {}
+  LoopNetwork(Loop& loop, port::JobQueues& queues) : loop_(loop), queues_(queues) {}
   Result<std::unique_ptr<port::Listener>> listen(const port::Endpoint& at,
                                                  port::Acceptor& acceptor) override;
   std::unique_ptr<port::Stream> connect(const port::Endpoint& to,
@@ -22,7 +22,8 @@ class LoopNetwork : public port::Network {
 
  private:
   Loop& loop_;
-  std::unique_ptr<ThreadLane> resolver_;  // made for the first name
+  port::JobQueues& queues_;
+  std::unique_ptr<port::JobQueue> resolver_;  // made for the first name
 };
 
 }  // namespace coracle::port_linux

@@ -16,7 +16,7 @@
 
 #include "port/net.h"
 #include "port/sim/dice.h"
-#include "port/sim/lane.h"
+#include "port/sim/jobs.h"
 #include "port/sim/timeline.h"
 
 namespace coracle::port_sim {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A whole world from one seed: machines with clock, disk, lanes and random numbers, joined by a
-// network, all in one thread and in virtual time. The same seed gives the same run, bit for bit.
+// A whole world from one seed: machines with clock, disk, job queues and random numbers, joined by
+// a network, all in one thread and in virtual time. The same seed gives the same run, bit for bit.
 //
 //   World world(42);
 //   Machine& a = world.machine("a");
-//   ... build rooms on a.clock(), a.disk(), *a.lane() ...
+//   ... build rooms on a.clock(), a.disk(), a.queues() ...
 //   world.run_until([&] { return ready; }, seconds(10));
 //   a.disk().faults().power_off_at = a.disk().platter().operations() + 7;   // then: power_on()
 #pragma once
@@ -13,14 +13,14 @@
 #include <memory>
 #include <string>
 
+#include "port/jobs.h"
 #include "port/sim/clock.h"
 #include "port/sim/datagrams.h"
 #include "port/sim/dice.h"
 #include "port/sim/disk.h"
-#include "port/sim/lane.h"
+#include "port/sim/jobs.h"
 #include "port/sim/net.h"
 #include "port/sim/timeline.h"
-#include "port/sim/worker.h"
 
 namespace coracle::port_sim {
 
@@ -43,14 +43,12 @@ class Machine {
   port::Network& network() { return network_; }
   port::DatagramNetwork& datagrams() { return datagrams_; }
   port::Random& random() { return random_; }
-  std::unique_ptr<port::Lane> lane() {
-    return std::make_unique<SimLane>(timeline_, dice_, lane_latency);
-  }
-  SimWorkers& workers() { return workers_; }
+  SimQueues& queues() { return queues_; }
+  std::unique_ptr<port::JobQueue> create_queue() { return std::make_unique<SimQueue>(queues_); }
   uint32_t number() const { return number_; }
   const std::string& address() const { return address_; }
 
-  Latency lane_latency;
+  Latency job_latency;
 
  private:
   Timeline& timeline_;
@@ -62,7 +60,7 @@ class Machine {
   std::string address_;
   SimNetwork network_;
   SimDatagramNetwork datagrams_;
-  SimWorkers workers_{timeline_, dice_, lane_latency, random_};
+  SimQueues queues_{timeline_, dice_, job_latency, random_};
 };
 
 class World {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
 
@@ -109,8 +110,8 @@ Duration Link::pause() {
   };
   if (failures_ == 1) return was_up_ ? some_of(kSpread) : kSpread;
   if (failures_ % servers_.size() != 0) return milliseconds(10);
-  const size_t rounds = std::min<size_t>(failures_ / servers_.size(), 6);
-  const Duration most = std::min(kPauseFirst * (int64_t{1} << rounds), kPauseMax);
+  const auto rounds = static_cast<int64_t>(failures_ / servers_.size());
+  const Duration most = Backoff(kPauseFirst, kPauseMax).after(rounds + 1);
   return Duration{most.ns / 2} + some_of(Duration{most.ns / 2});
 }
 

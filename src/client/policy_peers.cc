@@ -4,6 +4,8 @@
 #include "api/pod/network_view.h"
 #include "base/log.h"
 #include "client/memory.h"
+#include "port/jobs.h"
+#include "port/save.h"
 
 namespace coracle::client {
 
@@ -16,25 +18,11 @@ api::Key key_of_peer(const api::Object& object) {
   return {&object.kind(), std::string(object.ns()), std::string(object.name())};
 }
 
-class SavePeersJob final : public port::Job {
- public:
-  SavePeersJob(port::Disk& disk, std::string path, std::string text)
-      : disk_(disk),
-        path_(std::move(path)),
-        text_(std::move(text)) {}
-  void run() override { written_ = disk_.replace_file(path_, text_, 0600); }
-  void done() override {
-    if (!written_)
-      LOG(kError, "client: cannot save the peers of NetworkPolicies",
-          kv("error", written_.error().message));
-  }
-
- private:
-  port::Disk& disk_;
-  std::string path_;
-  std::string text_;
-  Result<> written_;
-};
+void report_peers_saved(const Result<>& saved) {
+  if (!saved)
+    LOG(kError, "client: cannot save the peers of NetworkPolicies",
+        kv("error", saved.error().message));
+}
 
 }  // namespace
 
@@ -82,8 +70,9 @@ void PolicyPeers::on_stopped(Reflector&) {
 
 void PolicyPeers::on_alarm(port::Timer& timer) {
   if (&timer == run_.get()) return run();
-  context_.lane.submit(std::make_unique<SavePeersJob>(
-      context_.disk, path_, memory_text(cache_, {&api::kNamespace, &api::kPod})));
+  context_.job_queue.submit(port::make_save_job(context_.disk, path_,
+                                                memory_text(cache_, {&api::kNamespace, &api::kPod}),
+                                                report_peers_saved));
 }
 
 void PolicyPeers::run() {

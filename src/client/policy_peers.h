@@ -12,6 +12,7 @@
 #include "client/cache.h"
 #include "client/reflector.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::client {
 
@@ -21,7 +22,7 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
     api::Client& client;  // has the NetworkPolicies, and takes the writes
     port::Clock& clock;
     port::Disk& disk;
-    port::Lane& lane;
+    port::JobQueue& job_queue;
     bool is_foreign = false;  // the server sends whole objects
   };
 

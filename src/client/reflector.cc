@@ -15,8 +15,6 @@ namespace coracle::client {
 
 namespace {
 
-constexpr Duration kPauseFirst = milliseconds(250);
-constexpr Duration kPauseMax = seconds(10);
 // kube-apiserver's Node authorizer learns of a Pod a moment after its node does.
 constexpr Duration kAuthorizerLag = seconds(2);
 constexpr Duration kForbiddenPauseMax = minutes(1);  // until a foreign server's RBAC is changed
@@ -137,7 +135,7 @@ void Reflector::on_end() {
   stop({});
   if (polled() && !bad_) due_ = clock_.now() + selection_.every;
   if (paging_ && status_ == 200 && !bad_) {
-    pause_ = {};
+    backoff_.reset();
     due_ = clock_.now();
   }
 }
@@ -162,7 +160,7 @@ void Reflector::complete_list(uint64_t version) {
   listing_ = false;
   complete_ = true;
   refused_ = false;
-  pause_ = {};
+  backoff_.reset();
   reflected_.on_list_complete(*this, version_);
 }
 
@@ -176,7 +174,7 @@ void Reflector::take_read() {
   if (bad_) return;
   complete_ = true;
   refused_ = false;
-  pause_ = {};
+  backoff_.reset();
   reflected_.on_list_complete(*this, version_);
 }
 
@@ -229,7 +227,7 @@ void Reflector::take_error(json::Node status) {
   // 504: the version is beyond the server's, whose etcd was restored.
   if (code == 410 || (code == 504 && selection_.is_foreign)) return list_again();
   bad_ = true;
-  refused_ = !selection_.is_foreign || pause_ >= kAuthorizerLag;
+  refused_ = !selection_.is_foreign || backoff_.delay() >= kAuthorizerLag;
   if (selection_.is_foreign && code == 403 && refusal_.empty() && selection_.name.empty())
     LOG(kWarn, "client: the node's RBAC rules lack a permission",
         kv("error", status["message"].string()));
@@ -248,9 +246,13 @@ void Reflector::stop(std::string_view) {
   if (const std::string rest = std::exchange(rest_, {}); status_ != 200 && !rest.empty())
     take_line(rest);
   const bool lived = !bad_ && clock_.now() - began_ >= kLivedLong;
-  const Duration most = selection_.is_foreign && is_forbidden() ? kForbiddenPauseMax : kPauseMax;
-  pause_ = lived ? Duration{} : std::clamp(pause_ * 2, kPauseFirst, most);
-  due_ = clock_.now() + pause_;
+  if (lived)
+    backoff_.reset();
+  else if (selection_.is_foreign && is_forbidden())
+    backoff_.next(kForbiddenPauseMax);
+  else
+    backoff_.next();
+  due_ = clock_.now() + backoff_.delay();
   reflected_.on_stopped(*this);
 }
 

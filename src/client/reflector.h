@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "http/channel.h"
 
 namespace coracle::client {
@@ -116,7 +117,7 @@ class Reflector final : http::ClientEvents {
   bool bad_ = false;
   Mono began_;
   Mono due_;
-  Duration pause_;
+  Backoff backoff_{milliseconds(250), seconds(10)};
 };
 
 }  // namespace coracle::client

@@ -50,7 +50,7 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
       calls_(ports.clock, *this),
       retry_(ports.clock.timer(*this)),
       save_(ports.clock.timer(*this)),
-      patience_(kPatienceFirst),
+      patience_(kPatienceFirst * 2, kPatienceMost),
       link_(ports.clock, ports.network, ports.random, *this) {
   link_.use_servers(options_.servers);
   link_.use_mark(options_.mark);
@@ -75,7 +75,6 @@ bool RemoteClient::is_metered() const {
 }
 
 RemoteClient::~RemoteClient() {
-  detach_save_job();
   ports_.clock.cancel_turn_end(*this);
 }
 
@@ -238,9 +237,10 @@ void RemoteClient::leave_if_useless() {
   if (!unavailable && !outdated) useful_ = now;
   const bool untried = unavailable && servers_left_ + 1 < link_.servers().size();
   if (options_.is_foreign && now - useful_ < kPatienceMost) return;  // then perhaps another backend
-  if (channel_ == nullptr || now - useful_ < (untried ? kPatienceUntried : patience_)) return;
+  const Duration patience = std::max(patience_.delay(), kPatienceFirst);
+  if (channel_ == nullptr || now - useful_ < (untried ? kPatienceUntried : patience)) return;
   ++servers_left_;
-  if (!untried) patience_ = std::min(patience_ * 2, kPatienceMost);
+  if (!untried) patience_.next();
   link_.leave(outdated ? "the server has the state of the cluster before a backup was restored"
                        : "the server has no quorum");
 }
@@ -427,7 +427,7 @@ void RemoteClient::on_stored(const api::ObjectRef& object) {
 void RemoteClient::on_sign_of_life(bool taken) {
   alone_ = !taken;
   if (taken && !knows_too_little()) {
-    patience_ = kPatienceFirst;
+    patience_.reset();
     servers_left_ = 0;
   }
   ports_.clock.at_turn_end(*this);

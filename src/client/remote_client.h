@@ -12,13 +12,14 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "client/cache.h"
 #include "client/calls.h"
 #include "client/link.h"
 #include "client/reflector.h"
 #include "client/unsaved_pods.h"
 #include "port/disk.h"
-#include "port/save_job.h"
+#include "port/jobs.h"
 
 namespace coracle::client {
 
@@ -27,7 +28,7 @@ struct RemotePorts {
   port::Network& network;
   port::Random& random;
   port::Disk& disk;
-  port::Lane& lane;  // writes the memory
+  port::JobQueue& job_queue;  // writes the memory
 };
 
 struct RemoteOptions {
@@ -60,7 +61,6 @@ class RemoteListener {
 
 class RemoteClient final : public api::Client,
                            LinkEvents,
-                           port::SaveListener,
                            Reflected,
                            Witness,
                            port::TurnEnd,
@@ -130,8 +130,7 @@ class RemoteClient final : public api::Client,
   void save_by(Mono at);
   void save_later(Mono at);
   void save();
-  void on_saved(const Result<>& outcome) override;
-  void detach_save_job();
+  void on_saved(const Result<>& outcome);
   void run_due();
   void list_all_again();
   bool is_metered() const;
@@ -150,7 +149,7 @@ class RemoteClient final : public api::Client,
   Calls calls_;
   std::unique_ptr<port::Timer> retry_;
   std::unique_ptr<port::Timer> save_;
-  port::SaveJob* saving_ = nullptr;  // under way
+  port::JobHandle saving_;
   UnsavedPods unsaved_pods_;
   bool is_save_needed_ = false;  // apart from those
   Mono save_at_;
@@ -158,9 +157,9 @@ class RemoteClient final : public api::Client,
   uint32_t saved_sum_ = 0;
   bool needs_changed_ = false;
   bool complete_ = false;
-  bool alone_ = false;  // the server, without the others
-  Mono useful_;         // the server was, or is new
-  Duration patience_;
+  bool alone_ = false;       // the server, without the others
+  Mono useful_;              // the server was, or is new
+  Backoff patience_;         // with a server that is of no use
   size_t servers_left_ = 0;  // since one last took a sign of life
   http::Channel* channel_ = nullptr;
   Link link_;  // last: its channel points to the others

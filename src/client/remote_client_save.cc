@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "client/memory.h"
 #include "client/remote_client.h"
+#include "port/save.h"
 
 namespace coracle::client {
 namespace {
@@ -41,10 +42,6 @@ const std::vector<const api::Kind*>& kinds_kept() {
 }
 
 }  // namespace
-
-void RemoteClient::detach_save_job() {
-  if (saving_ != nullptr) saving_->detach();
-}
 
 void RemoteClient::plan_save(const api::Change& change) {
   const api::Kind& kind = change.after->kind();
@@ -89,8 +86,8 @@ void RemoteClient::save_later(Mono at) {
 
 void RemoteClient::save() {
   // Before the first list is whole it would forget what it knows.
-  // One at a time: the lane may be busy with an image for minutes, and each holds the whole text.
-  if (!complete_ || saving_ != nullptr) return save_later(ports_.clock.now() + seconds(1));
+  // One at a time: the disk may hang, and each holds the whole text.
+  if (!complete_ || saving_.is_pending()) return save_later(ports_.clock.now() + seconds(1));
   if (!std::exchange(is_save_needed_, false)) {
     const std::optional<Mono> due = unsaved_pods_.due();
     if (!due) return;
@@ -102,15 +99,12 @@ void RemoteClient::save() {
   if (sum == saved_sum_) return;
   saved_sum_ = sum;
   save_earliest_ = ports_.clock.now() + kSaveGapMin;
-  port::SaveListener& listener = *this;
-  auto job =
-      std::make_unique<port::SaveJob>(ports_.disk, options_.memory_path, std::move(text), listener);
-  saving_ = job.get();
-  ports_.lane.submit(std::move(job));
+  ports_.job_queue.submit(saving_,
+                          port::make_save_job(ports_.disk, options_.memory_path, std::move(text),
+                                              [this](const Result<>& saved) { on_saved(saved); }));
 }
 
 void RemoteClient::on_saved(const Result<>& outcome) {
-  saving_ = nullptr;
   if (outcome) return;
   LOG(kError, "client: cannot write the offline cache", kv("error", outcome.error().message));
   saved_sum_ = 0;

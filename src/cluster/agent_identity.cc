@@ -6,7 +6,7 @@
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "base/ip.h"
-#include "cluster/checked_json.h"
+#include "cluster/damaged_file.h"
 
 namespace coracle::cluster {
 
@@ -45,7 +45,7 @@ std::string agent_identity_path(const std::string& data_directory) {
 Result<AgentIdentity> read_agent_identity(port::Disk& disk, const std::string& path) {
   const std::string text = TRY(disk.read_file(path));
   json::Tree tree;
-  const json::Node root = TRY(parse_checked(tree, text, path, kRemedy));
+  const json::Node root = TRY(parse_checked_file(tree, text, path, kRemedy));
   AgentIdentity identity;
   identity.node_name = std::string(root["nodeName"].string());
   identity.own.key_pem = std::string(root["key"].string());
@@ -76,7 +76,7 @@ std::string agent_identity_text(const AgentIdentity& identity) {
   root.set("starts", static_cast<int64_t>(identity.starts));
   for (const port::Endpoint& server : identity.servers)
     root.array("servers").append(std::string_view(endpoint_text(server)));
-  return write_checked(root);
+  return json::write_checked(root);
 }
 
 Result<> take_join_answer(AgentIdentity& identity, json::Node answer) {

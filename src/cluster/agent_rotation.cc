@@ -12,8 +12,7 @@ namespace coracle::cluster {
 namespace {
 
 constexpr Duration kPoll = milliseconds(500);
-constexpr Duration kRetryFirst = seconds(3);
-constexpr Duration kRetryMax = minutes(10);
+constexpr Duration kAnnotationRetry = seconds(3);
 
 }  // namespace
 
@@ -52,8 +51,8 @@ void AgentRotation::on_alarm(port::Timer&) {
   if (bundle_pins(owner_.saved_ca_bundle()) != wanted) {
     const bool first = std::exchange(certificate_asked_for_, wanted) != wanted;
     if (first || clock_.now() >= ask_again_) {
-      pause_ = first ? kRetryFirst : std::min(pause_ * 2, kRetryMax);
-      ask_again_ = clock_.now() + pause_;
+      if (first) backoff_.reset();
+      ask_again_ = clock_.now() + backoff_.next();
       owner_.renew_certificate();
     }
     return timer_->arm(ask_again_);
@@ -67,7 +66,7 @@ void AgentRotation::on_alarm(port::Timer&) {
 
 void AgentRotation::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   reporting_ = false;
-  timer_->arm(clock_.now() + (answer ? kPoll : kRetryFirst));
+  timer_->arm(clock_.now() + (answer ? kPoll : kAnnotationRetry));
 }
 
 }  // namespace coracle::cluster

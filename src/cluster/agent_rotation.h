@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "port/clock.h"
 
 namespace coracle::cluster {
@@ -44,7 +45,7 @@ class AgentRotation final : api::Feed, api::Caller, port::Alarm {
   std::string certificate_asked_for_;  // pins
   std::string tokens_renewed_for_;     // likewise
   Mono ask_again_;
-  Duration pause_;
+  Backoff backoff_{seconds(3), minutes(10)};
   bool reporting_ = false;
 };
 

@@ -6,6 +6,7 @@
 
 #include "api/monitoring/certificate_metrics.h"
 #include "api/node_labels.h"
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "client/answer.h"
@@ -179,8 +180,7 @@ void CertificateRenewal::failed(std::string_view why) {
   if (renewing_ && !std::exchange(warned_, true))
     LOG(kWarn, "daemon: cannot renew the certificate; retrying", kv("error", why));
   ++attempts_;
-  const auto doublings = std::min<size_t>(attempts_, 8);
-  wait(std::min(kRetryFirst * (int64_t{1} << doublings), kRetryMax));
+  wait(Backoff(kRetryFirst, kRetryMax).after(static_cast<int64_t>(attempts_) + 1));
 }
 
 }  // namespace coracle::cluster

@@ -4,8 +4,8 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "cluster/checked_json.h"
 #include "cluster/network_files.h"
+#include "json/checksum.h"
 #include "json/tree.h"
 
 namespace coracle::cluster {
@@ -114,7 +114,7 @@ Result<bool> install_cluster_files(port::Disk& disk,
   // What this device was told when it joined a cluster would override the networks.
   TRY(disk.remove(data_dir + kNetworksCopyFile));
   TRY(disk.remove(data_dir + kJoinedFile));
-  TRY(disk.replace_file(data_dir + kFoundedFile, write_checked(networks), 0600));
+  TRY(disk.replace_file(data_dir + kFoundedFile, json::write_checked(networks), 0600));
   return replaced;
 }
 

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
-#include "cluster/checked_json.h"
+#include "cluster/damaged_file.h"
 #include "pki/bundle.h"
 #include "pki/integrity.h"
 #include "pki/join_token.h"
@@ -185,7 +185,7 @@ std::string load_chain(const Directory& in, const KeySet& keys) {
   if (!text) return {};
   json::Tree tree;
   const Result<json::Node> file =
-      parse_checked(tree, *text, path, "copy it from another server, or remove it");
+      parse_checked_file(tree, *text, path, "copy it from another server, or remove it");
   if (!file)
     LOG(kWarn, "cluster: cannot serve clients that trust only an earlier CA",
         kv("error", file.error().message));
@@ -218,7 +218,7 @@ std::string RotationKeys::text() const {
   write_set(root.object("to"), to);
   root.set("chain", chain);
   root.set("switched", switched);
-  return write_checked(root);
+  return json::write_checked(root);
 }
 
 Result<RotationKeys> parse_rotation_keys(std::string_view text, std::string_view path) {
@@ -226,7 +226,7 @@ Result<RotationKeys> parse_rotation_keys(std::string_view text, std::string_view
       "copy it from another server; if there is none, remove it and run `coracle certificate "
       "rotate-ca` again";
   json::Tree tree;
-  const json::Node root = TRY(parse_checked(tree, text, path, kCopy));
+  const json::Node root = TRY(parse_checked_file(tree, text, path, kCopy));
   RotationKeys keys{read_set(root["from"]), read_set(root["to"]),
                     std::string(root["chain"].string()), root["switched"].boolean()};
   if (keys.from.ca.key_pem.empty() || keys.to.ca.key_pem.empty())
@@ -278,7 +278,7 @@ Result<> save_shared_keys(const std::string& directory, const SharedKeys& keys, 
   if (!keys.chain.empty()) {
     json::Tree tree;
     tree.make_object().set("chain", keys.chain);
-    TRY(put_file(disk, join({directory, kChainFile}), write_checked(tree.root())));
+    TRY(put_file(disk, join({directory, kChainFile}), json::write_checked(tree.root())));
   }
   if (keys.rotation) return save_rotation_keys(directory, *keys.rotation, disk);
   const std::string path = join({directory, kRotationFile});

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
-#include "cluster/checked_json.h"
+#include "cluster/damaged_file.h"
 
 namespace coracle::cluster {
 
@@ -20,7 +20,7 @@ constexpr std::string_view kNetworksRemedy =
 
 Result<json::Node> read_networks_file(json::Tree& tree, port::Disk& disk, const std::string& path) {
   const std::string text = TRY(disk.read_file(path));
-  return parse_checked(tree, text, path, kNetworksRemedy);
+  return parse_checked_file(tree, text, path, kNetworksRemedy);
 }
 
 // Nodes, Pods and Services have their addresses already, so the options no longer count.
@@ -36,7 +36,7 @@ void take_option(std::string_view name, json::Node kept, std::string& own) {
 }
 
 Result<> write_if_changed(port::Disk& disk, const std::string& path, json::Node contents) {
-  const std::string text = write_checked(contents);
+  const std::string text = json::write_checked(contents);
   const Result<std::string> present = disk.read_file(path);
   return present && *present == text ? Result<>() : disk.replace_file(path, text, 0600);
 }

@@ -12,8 +12,6 @@ namespace {
 
 constexpr size_t kWarningsMax = 32;
 constexpr size_t kEventMessageBytesMax = 1024;
-constexpr Duration kEventPauseFirst = milliseconds(500);
-constexpr Duration kEventPauseMax = minutes(1);
 
 }  // namespace
 
@@ -52,9 +50,12 @@ void NodeWarnings::on_alarm(port::Timer&) {
 void NodeWarnings::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   const bool is_done = answer || answer.error().code == Code::kAlreadyExists ||
                        answer.error().code == Code::kInvalid;
-  pause_ = is_done ? Duration{} : std::clamp(pause_ * 2, kEventPauseFirst, kEventPauseMax);
+  if (is_done)
+    backoff_.reset();
+  else
+    backoff_.next();
   if (is_done) waiting_.pop_front();
-  if (!waiting_.empty()) retry_->arm(clock_.now() + pause_);
+  if (!waiting_.empty()) retry_->arm(clock_.now() + backoff_.delay());
 }
 
 std::unique_ptr<NodeWarnings> warn_about_skipped_keys(api::Client& client,

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "config/config.h"
 #include "port/clock.h"
 
@@ -35,7 +36,7 @@ class NodeWarnings final : api::Caller, port::Alarm {
   port::Clock& clock_;
   std::unique_ptr<port::Timer> retry_;
   std::deque<api::Call> waiting_;  // the first one is under way
-  Duration pause_;
+  Backoff backoff_{milliseconds(500), minutes(1)};
   int64_t serial_ = 0;  // in the name of the latest
 };
 

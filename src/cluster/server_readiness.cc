@@ -12,8 +12,6 @@ constexpr Duration kSteadyPollInterval = milliseconds(1500);  // while all are r
 // After the two election timeouts that make a member inactive, and a poll interval; 5 s in all must
 // not be exceeded.
 constexpr Duration kLeaveDelay = seconds(1);
-constexpr Duration kReturnDelayFirst = seconds(1);
-constexpr Duration kReturnDelayMax = seconds(8);
 constexpr Duration kStableAfter = minutes(1);
 constexpr Duration kLagMax = seconds(12);  // two syncs of the slowest supported disk
 
@@ -55,11 +53,11 @@ void ServerReadiness::observe(const store::Standing& standing, Mono now) {
     if (lag.id == standing.self) {
       server.ready = true;
     } else if (healthy) {
-      server.ready = server.ready || steady >= std::max(server.return_delay, kReturnDelayFirst);
+      server.ready = server.ready ||
+                     steady >= std::max(server.return_delay.delay(), server.return_delay.after(1));
     } else if (server.ready && steady >= kLeaveDelay) {
-      const bool again = server.return_delay.ns > 0 && now - server.left_at < kStableAfter;
-      server.return_delay =
-          again ? std::min(server.return_delay * 2, kReturnDelayMax) : kReturnDelayFirst;
+      if (now - server.left_at >= kStableAfter) server.return_delay.reset();
+      server.return_delay.next();
       server.ready = false;
       server.left_at = now;
     }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 
+#include "base/backoff.h"
 #include "base/time.h"
 #include "store/replication/membership.h"
 
@@ -30,7 +31,7 @@ class ServerReadiness {
     uint64_t target = 0;   // the commit index at `target_at`
     Mono target_at;
     bool caught_up = false;  // it reached its previous target in time
-    Duration return_delay;
+    Backoff return_delay{seconds(1), seconds(8)};
     Mono left_at;
   };
   static bool is_healthy(Server& server,

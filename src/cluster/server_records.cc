@@ -15,8 +15,7 @@ namespace coracle::cluster {
 
 namespace {
 
-constexpr Duration kRetryFirst = milliseconds(20);
-constexpr uint32_t kDoublingsMax = 8;
+constexpr Duration kWarnAtRetryDelay = seconds(5);
 constexpr size_t kCertificatesMax = 1000;  // of one user
 constexpr int64_t kExpiredKept = 32;       // likewise; the latest
 
@@ -140,16 +139,16 @@ Result<std::string> ServerRecords::revise(json::Node record) {
 
 void ServerRecords::on_updated(Result<> outcome) {
   if (!outcome) {
-    if (++failures_ == kDoublingsMax)
+    const bool has_warned = backoff_.delay() >= kWarnAtRetryDelay;
+    if (backoff_.next() >= kWarnAtRetryDelay && !has_warned)
       LOG(kWarn, "cluster: cannot write a credential record yet",
           kv("error", outcome.error().message));
-    return timer_->arm(context_.clock.now() +
-                       kRetryFirst * (int64_t{1} << std::min(failures_, kDoublingsMax)));
+    return timer_->arm(context_.clock.now() + backoff_.delay());
   }
   if (task_ == Task::kToken && !token_stored_) return store_token();
   if (task_ == Task::kToken) options_.first_token.reset();
   if (task_ == Task::kAdmin) LOG(kInfo, "cluster: the administrator's kubeconfig was renewed");
-  failures_ = 0;
+  backoff_.reset();
   check();
 }
 

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/backoff.h"
 #include "cluster/ca_rotation.h"
 #include "pki/join_token.h"
 
@@ -58,7 +59,7 @@ class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::
   Task task_ = Task::kToken;
   bool token_stored_ = false;
   bool storing_token_ = false;
-  uint32_t failures_ = 0;
+  Backoff backoff_{milliseconds(40), seconds(5)};
 };
 
 }  // namespace coracle::cluster

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "cluster/cluster_files.h"
 #include "json/tree.h"
+#include "port/jobs.h"
 #include "store/backup/backup.h"
 
 namespace coracle::control {
@@ -45,17 +46,14 @@ struct BackupDesk::Run {
 class BackupDesk::WriteJob final : public port::Job {
  public:
   WriteJob(BackupDesk& desk, std::unique_ptr<Run> run)
-      : desk_(&desk),
+      : desk_(desk),
         disk_(desk.disk_),
         run_(std::move(run)) {}
   void run() override { result_ = write(); }
   void done() override {
-    if (desk_ == nullptr) return;
-    desk_->writing_ = nullptr;
-    if (!result_ || run_->last) return desk_->end(*run_, std::move(result_));
-    desk_->go_on(std::move(run_));
+    if (!result_ || run_->last) return desk_.end(*run_, std::move(result_));
+    desk_.go_on(std::move(run_));
   }
-  void forget() { desk_ = nullptr; }
 
  private:
   Result<> write() {
@@ -75,7 +73,7 @@ class BackupDesk::WriteJob final : public port::Job {
     return run.schedule ? run.schedule->prune(disk_) : Result<>();
   }
 
-  BackupDesk* desk_;
+  BackupDesk& desk_;
   port::Disk& disk_;
   std::unique_ptr<Run> run_;
   Result<> result_;
@@ -97,8 +95,7 @@ void BackupDesk::open(Parts parts) {
 }
 
 void BackupDesk::close() {
-  if (writing_ != nullptr) writing_->forget();
-  writing_ = nullptr;
+  writing_.cancel();
   if (parts_) parts_->store.forget(*this);
   timer_.reset();
   parts_.reset();
@@ -200,9 +197,7 @@ void BackupDesk::go_on(std::unique_ptr<Run> run) {
   if (!*more) run->bytes.clear();
   run->last = !*more;
   if (!parts_) return;
-  auto job = std::make_unique<WriteJob>(*this, std::move(run));
-  writing_ = job.get();
-  parts_->lane.submit(std::move(job));
+  parts_->job_queue.submit(writing_, std::make_unique<WriteJob>(*this, std::move(run)));
 }
 
 void BackupDesk::end(const Run& run, Result<> result) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Answers `coracle backup` and takes the scheduled backups: pulls the store's backup piece by piece
-// and has a lane write it, so that the loop never waits for the disk. One backup at a time. The
-// file is there whole, or not at all.
+// and has a job queue write it, so that the loop never waits for the disk. One backup at a time.
+// The file is there whole, or not at all.
 #pragma once
 
 #include <deque>
@@ -15,6 +15,7 @@
 #include "control/control.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "store/disk/vault.h"
 #include "store/store.h"
 
@@ -26,7 +27,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
     store::Store& store;
     const store::Vault& vault;
     port::Clock& clock;
-    port::Lane& lane;
+    port::JobQueue& job_queue;
     const Config& config;
     std::string node_name;
   };
@@ -69,7 +70,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   std::unique_ptr<port::Timer> timer_;
   std::optional<Result<Written>> last_scheduled_;  // for `coracle status`
   std::deque<Request> queue_;                      // the first one is under way
-  WriteJob* writing_ = nullptr;
+  port::JobHandle writing_;
 };
 
 }  // namespace coracle::control

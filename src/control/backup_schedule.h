@@ -22,7 +22,7 @@ inline constexpr const char* kPartialSuffix = ".part";  // of a backup that is b
 
 Result<> check_backup_options(const Config& config);
 
-// Holds no state that changes, so a lane may use a copy.
+// Holds no state that changes, so a job queue may use a copy.
 class BackupSchedule {
  public:
   // Nothing if scheduled backups are off.

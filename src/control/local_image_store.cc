@@ -7,7 +7,7 @@ LocalImageStore::LocalImageStore(port_linux::Machine& machine, const node::Image
     : machine_(machine),
       directory_(options.directory),
       images_(
-          {machine.clock(), machine.disk(), machine.random(), machine.workers()}, options, *this) {}
+          {machine.clock(), machine.disk(), machine.random(), machine.queues()}, options, *this) {}
 
 Result<> LocalImageStore::open(Access access) {
   control_.open(images_);

@@ -28,8 +28,6 @@ constexpr int kHangUp = 1;                  // SIGHUP; daemon includes no OS hea
 constexpr Duration kPatience = seconds(2);  // then pods start from memory
 constexpr Duration kAskAgain = seconds(2);
 constexpr size_t kServersMax = 16;
-constexpr Duration kLookFirst = seconds(3);
-constexpr Duration kLookMax = seconds(60);
 
 bool same_servers(const std::vector<port::Endpoint>& a, const std::vector<port::Endpoint>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
@@ -61,29 +59,31 @@ Result<> AgentDaemon::start() {
   if (TRY(cluster::read_data_format(machine_.disk(), config_.data_dir)) !=
       cluster::DataFormat::kCurrent)
     cluster::record_data_format(machine_.disk(), config_.data_dir);
-  unpack_lane_ = machine_.lane("unpack");
-  time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(),
-                                                 machine_.disk(), *unpack_lane_);
+  time_ =
+      std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(), machine_.disk(),
+                                             machine_.queues().queue(port::QueueName::kNodeState));
   time_->start_as_agent();
   if (!is_server_ && !machine_.disk().stat(config_.data_dir + "/memory"))
-    standalone_ = StandaloneNode::start(machine_, config_, *unpack_lane_);
+    standalone_ = StandaloneNode::start(machine_, config_);
   const bool is_foreign = !is_server_ && cluster::joins_by_kubeconfig(config_, machine_.disk());
   client::RemoteOptions options = TRY(is_foreign ? read_kubeconfig() : read_identity());
   const client::RemotePorts ports{machine_.clock(), machine_.network(), machine_.random(),
-                                  machine_.disk(), *unpack_lane_};
+                                  machine_.disk(),
+                                  machine_.queues().queue(port::QueueName::kNodeState)};
   options.has_devices = !config_.device.empty();
   client_ = std::make_unique<client::RemoteClient>(ports, std::move(options));
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
   if (!memory && memory.error().code != Code::kNotFound) {
     LOG(kWarn, "daemon: cannot read the offline cache", kv("error", memory.error().message));
-    if (!standalone_) standalone_ = StandaloneNode::start(machine_, config_, *unpack_lane_);
+    if (!standalone_) standalone_ = StandaloneNode::start(machine_, config_);
   }
   policy_peers_ = std::make_unique<client::PolicyPeers>(
-      client::PolicyPeers::Context{*client_, machine_.clock(), machine_.disk(), *unpack_lane_,
+      client::PolicyPeers::Context{*client_, machine_.clock(), machine_.disk(),
+                                   machine_.queues().queue(port::QueueName::kNodeState),
                                    is_foreign},
       config_.data_dir + "/policy-peers");
-  node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
+  node_ = std::make_unique<NodeSide>(machine_, config_);
   client_->subscribe(*this);
   if (is_foreign) TRY(listen_for_logs(foreign_->serving_tls()));
   TRY(is_foreign ? connect_to_foreign() : connect_to_servers());
@@ -116,7 +116,7 @@ Result<> AgentDaemon::connect_to_servers() {
   rotation_ = std::make_unique<cluster::AgentRotation>(*client_, machine_.clock(),
                                                        layout_.node_name, owner);
   look_ = machine_.clock().timer(*this);
-  look_later(kLookFirst);
+  look_soon();
   client_->start(*this);
   return {};
 }
@@ -288,7 +288,7 @@ void AgentDaemon::on_connection(bool up) {
   tunnel_->use_channel(client_->channel());
   beacon_.reset();
   look_->disarm();
-  if (!up) look_later(kLookFirst);
+  if (!up) look_soon();
   if (!up && client_->was_rejected()) renewal_->check_now();  // the cluster time may have stepped
   if (up) rotation_->check();
 }
@@ -298,15 +298,15 @@ void AgentDaemon::on_time_step(Duration) {
   renewal_->check_now();
 }
 
-void AgentDaemon::look_later(Duration pause) {
-  look_pause_ = std::min(pause, kLookMax);
-  look_->arm(machine_.clock().now() + look_pause_);
+void AgentDaemon::look_soon() {
+  look_backoff_.reset();
+  look_->arm(machine_.clock().now() + look_backoff_.next());
 }
 
 // Where the servers are if none is where it was.
 void AgentDaemon::look_for_servers() {
-  if (look_pause_ > kLookFirst) renewal_->check_now();
-  look_later(look_pause_ * 2);
+  if (look_backoff_.delay() > look_backoff_.after(1)) renewal_->check_now();
+  look_->arm(machine_.clock().now() + look_backoff_.next());
   // A name in `join` may lead to a new address, also beyond this link.
   const auto named = cluster::parse_join_addresses(config_.join);
   if (named && ++looks_ % 2 == 0) client_->call((*named)[looks_ / 2 % named->size()]);

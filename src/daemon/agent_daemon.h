@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/backoff.h"
 #include "client/policy_peers.h"
 #include "client/remote_client.h"
 #include "cluster/agent_identity.h"
@@ -27,6 +28,7 @@
 #include "http/server.h"
 #include "nodeapi/log_site.h"
 #include "nodeapi/tunnel/agent_tunnel.h"
+#include "port/jobs.h"
 #include "port/linux/machine.h"
 
 namespace coracle::daemon {
@@ -68,7 +70,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   Result<> save_identity();
   std::string instance();
   std::string clock_status();
-  void look_later(Duration pause);
+  void look_soon();
   void look_for_servers();
   void on_found(uint64_t member, const port::Endpoint& server) override;
   Result<> use_certificate();
@@ -123,10 +125,9 @@ class AgentDaemon final : port_linux::SignalEvents,
   bool started_ = false;
   bool moved_ = false;
   size_t looks_ = 0;
-  Duration look_pause_;
+  Backoff look_backoff_{seconds(3), seconds(60)};
   std::unique_ptr<port::Timer> look_;
   std::unique_ptr<cluster::Beacon> beacon_;
-  std::unique_ptr<port::Lane> unpack_lane_;
   std::unique_ptr<cluster::ClusterTime> time_;
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<client::RemoteClient> client_;

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "port/jobs.h"
 
 namespace coracle::daemon {
 
@@ -44,7 +45,7 @@ class AuditLog::Write final : public port::Job {
 };
 
 AuditLog::AuditLog(
-    port::Clock& clock, port::Disk& disk, port::Lane& lane, std::string path, size_t bytes)
+    port::Clock& clock, port::Disk& disk, port::JobQueue& lane, std::string path, size_t bytes)
     : disk_(disk),
       lane_(lane),
       clock_(clock),

@@ -11,12 +11,14 @@
 #include "apiserver/audit.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::daemon {
 
 class AuditLog final : public apiserver::AuditSink, port::Alarm {
  public:
-  AuditLog(port::Clock& clock, port::Disk& disk, port::Lane& lane, std::string path, size_t bytes);
+  AuditLog(
+      port::Clock& clock, port::Disk& disk, port::JobQueue& lane, std::string path, size_t bytes);
   AuditLog(const AuditLog&) = delete;
   AuditLog& operator=(const AuditLog&) = delete;
 
@@ -28,7 +30,7 @@ class AuditLog final : public apiserver::AuditSink, port::Alarm {
   void on_alarm(port::Timer&) override { flush(); }
 
   port::Disk& disk_;
-  port::Lane& lane_;
+  port::JobQueue& lane_;
   port::Clock& clock_;
   const std::unique_ptr<port::Timer> timer_;
   const std::string path_;

@@ -5,6 +5,7 @@
 #include "config/config.h"
 #include "node/cri/cri_images.h"
 #include "node/cri/cri_runtime.h"
+#include "port/jobs.h"
 #include "port/linux/machine.h"
 #include "port/linux/sandbox/host_namespaces.h"
 
@@ -14,10 +15,10 @@ struct CriComponents {
   CriComponents(port_linux::Machine& machine,
                 const Config& config,
                 const std::string& socket,
-                port::Lane& lane)
+                port::JobQueue& job_queue)
       : host(machine.network()),
         runtime({machine.clock(), machine.disk(), machine.network(), host}, socket, config.run_dir),
-        images(runtime.ports(), runtime.client(), lane, config.data_dir) {}
+        images(runtime.ports(), runtime.client(), job_queue, config.data_dir) {}
 
   port_linux::RealHostNamespaces host;
   node::CriRuntime runtime;

@@ -20,7 +20,7 @@ inline std::unique_ptr<nodeapi::ImageHandler> make_image_handler(
     const pki::KeyAndCertificate& certificate) {
   return std::make_unique<nodeapi::ImageHandler>(nodeapi::ImageHandler::Context{
       client,
-      {machine.clock(), machine.disk(), machine.random(), machine.workers()},
+      {machine.clock(), machine.disk(), machine.random(), machine.queues()},
       machine.host_network(),
       agent.images(),
       node_name,

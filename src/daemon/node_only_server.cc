@@ -25,7 +25,7 @@ bool NodeOnlyServer::is_needed(port::Disk& disk, const Config& config) {
 NodeOnlyServer::NodeOnlyServer(port_linux::Machine& machine, const Config& config)
     : machine_(machine),
       config_(config),
-      monitor_(machine.clock(), machine.disk(), machine.workers(), config.data_dir, *this),
+      monitor_(machine.clock(), machine.disk(), machine.queues(), config.data_dir, *this),
       timer_(machine.clock().timer(*this)) {}
 
 Result<> NodeOnlyServer::start() {

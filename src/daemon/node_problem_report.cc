@@ -22,11 +22,11 @@ client::RemoteOptions without_cache(const cluster::AgentIdentity& identity) {
 }  // namespace
 
 NodeProblemReport::NodeProblemReport(port_linux::Machine& machine,
-                                     port::Lane& lane,
                                      const cluster::AgentIdentity& identity)
     : machine_(machine),
       node_name_(identity.node_name),
-      client_({machine.clock(), machine.network(), machine.random(), machine.disk(), lane},
+      client_({machine.clock(), machine.network(), machine.random(), machine.disk(),
+               machine.queues().queue(port::QueueName::kNodeState)},
               without_cache(identity)),
       timer_(machine.clock().timer(*this)) {}
 

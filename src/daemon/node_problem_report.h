@@ -9,15 +9,14 @@
 #include "client/remote_client.h"
 #include "cluster/agent_identity.h"
 #include "node/node_problem.h"
+#include "port/jobs.h"
 #include "port/linux/machine.h"
 
 namespace coracle::daemon {
 
 class NodeProblemReport final : client::RemoteListener, api::Caller, port::Alarm {
  public:
-  NodeProblemReport(port_linux::Machine& machine,
-                    port::Lane& lane,
-                    const cluster::AgentIdentity& identity);
+  NodeProblemReport(port_linux::Machine& machine, const cluster::AgentIdentity& identity);
   ~NodeProblemReport() { client_.forget(*this); }
   NodeProblemReport(const NodeProblemReport&) = delete;
   NodeProblemReport& operator=(const NodeProblemReport&) = delete;

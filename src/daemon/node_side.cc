@@ -35,10 +35,9 @@ void drop_restricted_labels(const api::State& state, node::AgentOptions& options
 
 }  // namespace
 
-NodeSide::NodeSide(port_linux::Machine& machine, const Config& config, port::Lane& unpack_lane)
+NodeSide::NodeSide(port_linux::Machine& machine, const Config& config)
     : machine_(machine),
       config_(config),
-      unpack_lane_(unpack_lane),
       runtime_version_(control::runtime_version(machine, config.crun, config.data_dir)) {}
 
 NodeSide::~NodeSide() = default;
@@ -47,7 +46,8 @@ Result<> NodeSide::choose_runtime() {
   const std::string socket = TRY(node::parse_runtime_endpoint(config_.container_runtime_endpoint));
   TRY(node::record_runtime_choice(machine_.disk(), config_.data_dir, config_.run_dir, socket));
   if (!socket.empty())
-    cri_ = std::make_unique<CriComponents>(machine_, config_, socket, unpack_lane_);
+    cri_ = std::make_unique<CriComponents>(machine_, config_, socket,
+                                           machine_.queues().queue(port::QueueName::kImages));
   return {};
 }
 
@@ -78,9 +78,10 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
         kv("pods", layout.node_cidr.text()), kv("cluster-cidr", layout.cluster_cidr.text()));
   TRY(choose_runtime());
   port::Sandboxes& sandboxes = cri_ ? cri_->runtime : machine_.sandboxes();
-  const node::AgentPorts ports{machine_.clock(),   machine_.disk(),   machine_.random(),
-                               machine_.links(),   sandboxes,         unpack_lane_,
-                               machine_.network(), machine_.workers()};
+  const node::AgentPorts ports{
+      machine_.clock(),   machine_.disk(),  machine_.random(),
+      machine_.links(),   sandboxes,        machine_.queues().queue(port::QueueName::kVolumes),
+      machine_.network(), machine_.queues()};
   node::AgentOptions chosen = TRY(options(layout, role));
   chosen.runtime = &crun_;
   if (cri_) chosen.cri = &cri_->runtime;
@@ -89,7 +90,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   devices.node_name = layout.node_name;
   port::FileWatcher* const files = devices.patterns.empty() ? nullptr : &machine_.files();
   devices_ = std::make_unique<node::Devices>(
-      node::DevicePorts{ports.clock, ports.disk, ports.network, ports.workers, files}, clients.node,
+      node::DevicePorts{ports.clock, ports.disk, ports.network, ports.queues, files}, clients.node,
       std::move(devices));
   chosen.devices = devices_.get();
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
@@ -112,7 +113,8 @@ void NodeSide::start_static_pods(const Layout& layout, api::Client& client) {
   client_ = &client;
   static_pods_ = std::make_unique<node::StaticPods>(
       node::StaticPods::Context{client, machine_.clock(), machine_.disk(), machine_.random(),
-                                unpack_lane_, machine_.files(), *this},
+                                machine_.queues().queue(port::QueueName::kVolumes),
+                                machine_.files(), *this},
       node::StaticPods::Options{
           {config_.pod_manifest_path, node_name_, apiserver::referenced_resource},
           config_.data_dir,

@@ -14,6 +14,7 @@
 #include "daemon/node_network.h"
 #include "node/agent.h"
 #include "node/static_pod/static_pods.h"
+#include "port/jobs.h"
 #include "port/linux/machine.h"
 #include "port/linux/sandbox/crun.h"
 
@@ -37,7 +38,7 @@ struct NodeRole {
 class NodeSide final : node::StaticPods::Listener {
  public:
   // Before the machine runs: it may run it, to ask the runtime for its version.
-  NodeSide(port_linux::Machine& machine, const Config& config, port::Lane& unpack_lane);
+  NodeSide(port_linux::Machine& machine, const Config& config);
   ~NodeSide();
 
   // The bridge first: it carries the address that pods reach the API at.
@@ -56,7 +57,6 @@ class NodeSide final : node::StaticPods::Listener {
 
   port_linux::Machine& machine_;
   const Config& config_;
-  port::Lane& unpack_lane_;
   const std::string runtime_version_;
   port_linux::Crun crun_{config_.crun};
   std::unique_ptr<CriComponents> cri_;

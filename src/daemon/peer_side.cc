@@ -130,12 +130,11 @@ void PeerSide::search() {
                       membership_->standing().leader == raft::kNobody &&
                       !membership_->standing().removed;
   if (!lonely) {
-    searches_ = 0;
+    search_backoff_.reset();
     return;
   }
   beacon_->call();
-  const int64_t doublings = std::min(++searches_, uint32_t{4});
-  search_->arm(machine_.clock().now() + kSearchFirst * (int64_t{1} << doublings));
+  search_->arm(machine_.clock().now() + search_backoff_.next());
 }
 
 void PeerSide::on_found(uint64_t member, const port::Endpoint& server) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "base/backoff.h"
 #include "cluster/beacon.h"
 #include "cluster/identity.h"
 #include "cluster/search/former_cluster.h"
@@ -78,7 +79,7 @@ class PeerSide final : public cluster::ClockReportSender,
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<cluster::Beacon> beacon_;
   std::unique_ptr<port::Timer> search_;  // while there is no leader
-  uint32_t searches_ = 0;
+  Backoff search_backoff_{seconds(2), seconds(16)};
   size_t authorities_ = 0;  // how many peer CAs are trusted
 };
 

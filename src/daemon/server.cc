@@ -94,14 +94,14 @@ Result<> Server::start() {
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
   const cluster::DataFormat format =
       TRY(cluster::read_data_format(machine_.disk(), config_.data_dir));
-  unpack_lane_ = machine_.lane("unpack");
-  time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(),
-                                                 machine_.disk(), *unpack_lane_);
+  time_ =
+      std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(), machine_.disk(),
+                                             machine_.queues().queue(port::QueueName::kNodeState));
   TRY(cluster::check_for_former_cluster(machine_, machine_.datagrams(), config_));
   const bool is_first_start = !cluster::has_server_state(machine_.disk(), config_.data_dir);
   std::unique_ptr<StandaloneNode> standalone;
   if (is_first_start && !config_.join.empty())
-    standalone = StandaloneNode::start(machine_, config_, *unpack_lane_);
+    standalone = StandaloneNode::start(machine_, config_);
   std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
   layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
   pool_ = TRY(read_address_pool(config_, &layout_));
@@ -126,7 +126,7 @@ Result<> Server::start() {
   warnings_ = cluster::warn_about_skipped_keys(*join_client_, machine_.clock(), config_);
   manifests_ = std::make_unique<cluster::ManifestApplier>(
       cluster::ManifestApplier::Context{*store_, *join_client_, machine_.clock(), machine_.disk(),
-                                        machine_.workers(), machine_.files()},
+                                        machine_.queues(), machine_.files()},
       config_, layout_.node_name);
   TRY(write_kubeconfig());
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
@@ -145,8 +145,6 @@ Result<> Server::start() {
 
 // A damaged one is replaced by what the other servers have.
 Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new) {
-  log_lane_ = machine_.lane("log");
-  state_lane_ = machine_.lane("state");
   peers_ = std::make_unique<PeerSide>(machine_, layout_, *time_);
   store::StoreOptions options;
   options.entropy = machine_.random().next();
@@ -162,8 +160,9 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   TRY(cluster::check_former_servers(machine_, config_, identity_, options));
   TRY(cluster::reset_cluster_if_asked(machine_, config_, identity_, options, vault_));
   const auto open = [&] {
-    return store::open_store(options, vault_, machine_.clock(), machine_.disk(), *log_lane_,
-                             *state_lane_);
+    return store::open_store(options, vault_, machine_.clock(), machine_.disk(),
+                             machine_.queues().queue(port::QueueName::kLog),
+                             machine_.queues().queue(port::QueueName::kDatabase));
   };
   auto opened = open();
   if (!opened && opened.error().code == Code::kCorrupt && options.transport != nullptr) {
@@ -178,7 +177,8 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   if (!opened && opened.error().code == Code::kCorrupt && options.transport == nullptr)
     opened = cluster::without_other_servers(config_, opened.error());
   store_ = TRY(std::move(opened).with("store"));
-  backups_.open({*store_, vault_, machine_.clock(), *unpack_lane_, config_, layout_.node_name});
+  backups_.open({*store_, vault_, machine_.clock(),
+                 machine_.queues().queue(port::QueueName::kBackups), config_, layout_.node_name});
   TRY(cluster::check_networks(*store_, machine_.disk(), config_));
   TRY(cluster::finish_joining(machine_.disk(), config_));
   TRY(cluster::check_same_cluster(config_, identity_));
@@ -246,9 +246,9 @@ Result<> Server::start_api() {
   api_ = std::make_unique<apiserver::ApiServer>(machine_.clock(), machine_.random(), *store_,
                                                 nullptr, std::move(options));
   if (config_.audit_log_maxsize > 0) {
-    audit_ = std::make_unique<AuditLog>(machine_.clock(), machine_.disk(), *unpack_lane_,
-                                        config_.data_dir + "/audit.log",
-                                        static_cast<size_t>(config_.audit_log_maxsize) << 20);
+    audit_ = std::make_unique<AuditLog>(
+        machine_.clock(), machine_.disk(), machine_.queues().queue(port::QueueName::kAuditLog),
+        config_.data_dir + "/audit.log", static_cast<size_t>(config_.audit_log_maxsize) << 20);
     api_->use_audit(audit_.get());
   }
   api_->use_zones_of(machine_.disk());
@@ -263,7 +263,7 @@ Result<> Server::start_api() {
   api_->use_pod_logs(logs_.get());
   api_->use_usages(usages_.get());
   api_->use_agents(logs_.get());
-  if (!config_.disable_agent) node_ = std::make_unique<NodeSide>(machine_, config_, *unpack_lane_);
+  if (!config_.disable_agent) node_ = std::make_unique<NodeSide>(machine_, config_);
   // The bridge carries an address that a server on loopback listens on.
   if (node_started_) TRY(node_->set_up_links(layout_));
   make_leader_side();
@@ -279,7 +279,7 @@ Result<> Server::serve_https() {
   mending_ = std::make_unique<cluster::StoreMending>(cluster::StoreMending::Parts{
       machine_, *store_, *join_client_, config_.data_dir + "/store", layout_.node_name, failure_});
   store_failure_ = std::make_unique<StoreFailureWatch>(StoreFailureWatch::Parts{
-      machine_, *unpack_lane_, store_->membership(), identity_, config_, failure_, moved_});
+      machine_, store_->membership(), identity_, config_, failure_, moved_});
   kubeconfigs_ = std::make_unique<cluster::KubeconfigExpiry>(
       cluster::RecordContext{*store_, machine_.clock(), machine_.random()}, *time_, identity_,
       certificate_life_);

@@ -45,6 +45,7 @@
 #include "nodeapi/tunnel/node_dialer.h"
 #include "nodeapi/tunnel/tunnel_server.h"
 #include "nodeapi/usage_router.h"
+#include "port/jobs.h"
 #include "port/linux/machine.h"
 #include "store/disk/vault.h"
 #include "store/store.h"
@@ -117,9 +118,6 @@ class Server final : port_linux::SignalEvents,
   bool node_started_ = false;
   bool moved_ = false;
   // In floor order: destroyed in reverse.
-  std::unique_ptr<port::Lane> log_lane_;
-  std::unique_ptr<port::Lane> state_lane_;
-  std::unique_ptr<port::Lane> unpack_lane_;
   std::unique_ptr<cluster::ClusterTime> time_;
   std::unique_ptr<cluster::RollbackCopy> rollback_;
   std::unique_ptr<port::Timer> renewal_;

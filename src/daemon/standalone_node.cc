@@ -23,20 +23,19 @@ Config with_provisional_networks(Config config) {
 }  // namespace
 
 std::unique_ptr<StandaloneNode> StandaloneNode::start(port_linux::Machine& machine,
-                                                      const Config& config,
-                                                      port::Lane& lane) {
+                                                      const Config& config) {
   const Result<std::vector<std::string>> uids = machine.disk().list(config.data_dir + "/pods");
   if (config.pod_manifest_path.empty() || config.disable_agent ||
       (uids && !std::ranges::all_of(*uids, node::is_static_uid)))
     return nullptr;
-  return std::unique_ptr<StandaloneNode>(new StandaloneNode(machine, config, lane));
+  return std::unique_ptr<StandaloneNode>(new StandaloneNode(machine, config));
 }
 
-StandaloneNode::StandaloneNode(port_linux::Machine& machine, Config config, port::Lane& lane)
+StandaloneNode::StandaloneNode(port_linux::Machine& machine, Config config)
     : machine_(machine),
       config_(with_provisional_networks(std::move(config))),
       timer_(machine.clock().timer(*this)),
-      node_(std::make_unique<NodeSide>(machine, config_, lane)) {
+      node_(std::make_unique<NodeSide>(machine, config_)) {
   timer_->arm(machine.clock().now() + kJoinPatience);
 }
 

@@ -10,6 +10,7 @@
 #include "client/cache.h"
 #include "daemon/node_side.h"
 #include "port/file_watch.h"
+#include "port/jobs.h"
 
 namespace coracle::daemon {
 
@@ -17,16 +18,14 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
  public:
   // Before the machine runs. Null if the data directory has Pods of a cluster, whose network must
   // stay as it is.
-  static std::unique_ptr<StandaloneNode> start(port_linux::Machine& machine,
-                                               const Config& config,
-                                               port::Lane& lane);
+  static std::unique_ptr<StandaloneNode> start(port_linux::Machine& machine, const Config& config);
   node::Agent* agent() { return node_ ? node_->agent() : nullptr; }
   void on_links_changed() {
     if (node_) node_->on_links_changed();
   }
 
  private:
-  StandaloneNode(port_linux::Machine& machine, Config config, port::Lane& lane);
+  StandaloneNode(port_linux::Machine& machine, Config config);
   Result<> start_node();
 
   const api::State& state() const override { return nothing_; }

@@ -48,7 +48,7 @@ void StoreFailureWatch::on_standing() {
   if (standing.failed) {
     node::DiskMonitorListener& listener = *this;
     monitor_ = std::make_unique<node::DiskMonitor>(
-        machine.clock(), machine.disk(), machine.workers(), parts_.config.data_dir, listener);
+        machine.clock(), machine.disk(), machine.queues(), parts_.config.data_dir, listener);
     timer_->arm(machine.clock().now());
   } else if (!standing.stalled) {
     timer_->disarm();
@@ -92,7 +92,7 @@ void StoreFailureWatch::report(const node::NodeProblem& problem) {
   const Result<cluster::AgentIdentity> identity = cluster::make_node_identity(
       parts_.machine, parts_.config, parts_.identity.shared(), std::move(self.others));
   if (identity) {
-    report_ = std::make_unique<NodeProblemReport>(parts_.machine, parts_.lane, *identity);
+    report_ = std::make_unique<NodeProblemReport>(parts_.machine, *identity);
     report_->set_problem(problem);
   }
   const Result<> started = identity ? report_->start(*identity) : identity.error();

@@ -14,6 +14,7 @@
 #include "config/config.h"
 #include "daemon/node_problem_report.h"
 #include "node/disk/disk_monitor.h"
+#include "port/jobs.h"
 #include "store/store.h"
 
 namespace coracle::daemon {
@@ -22,7 +23,6 @@ class StoreFailureWatch final : store::StandingListener, node::DiskMonitorListen
  public:
   struct Parts {
     port_linux::Machine& machine;
-    port::Lane& lane;
     store::Membership& membership;
     const cluster::Identity& identity;
     const Config& config;

@@ -55,7 +55,7 @@ std::string_view ResponseHead::header(std::string_view lower_name) const {
   return found == headers.end() ? std::string_view() : found->value;
 }
 
-BlockingClient::BlockingClient(port::WorkerContext& worker,
+BlockingClient::BlockingClient(port::JobContext& worker,
                                ProxySettings proxies,
                                TlsPolicy& tls,
                                Wall now)

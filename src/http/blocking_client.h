@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// An HTTP/1.1 client for the jobs of a port::Worker. Calls block, so neither TLS nor a large body
-// costs the event loop anything. It keeps a few connections alive and tunnels through proxies; it
-// follows no redirect. Errors of the transport are kUnavailable or kTimeout.
+// An HTTP/1.1 client for the jobs of a port::InterruptibleQueue. Calls block, so neither TLS nor a
+// large body costs the event loop anything. It keeps a few connections alive and tunnels through
+// proxies; it follows no redirect. Errors of the transport are kUnavailable or kTimeout.
 #pragma once
 
 #include <memory>
@@ -13,7 +13,7 @@
 #include "http/proxy_settings.h"
 #include "http/tls/tls.h"
 #include "http/url.h"
-#include "port/worker.h"
+#include "port/job_context.h"
 
 namespace coracle::http {
 
@@ -44,7 +44,7 @@ struct ResponseHead {
 class BlockingClient {
  public:
   // Certificates are checked against `now` plus the time that has passed since.
-  BlockingClient(port::WorkerContext& worker, ProxySettings proxies, TlsPolicy& tls, Wall now);
+  BlockingClient(port::JobContext& worker, ProxySettings proxies, TlsPolicy& tls, Wall now);
   ~BlockingClient();
   BlockingClient(const BlockingClient&) = delete;
   BlockingClient& operator=(const BlockingClient&) = delete;
@@ -66,7 +66,7 @@ class BlockingClient {
   Result<std::unique_ptr<BlockingConnection>> connect(const Url& url,
                                                       const std::optional<Url>& proxy);
 
-  port::WorkerContext& worker_;
+  port::JobContext& worker_;
   ProxySettings proxies_;
   TlsPolicy& tls_;
   Wall created_wall_;

@@ -8,7 +8,7 @@
 
 #include "http/response_parser.h"
 #include "http/tls/tls_session.h"
-#include "port/worker.h"
+#include "port/job_context.h"
 
 namespace coracle::http {
 
@@ -17,7 +17,7 @@ inline constexpr Duration kStalledAfter = seconds(30);
 
 class BlockingConnection {
  public:
-  BlockingConnection(port::WorkerContext& worker, std::unique_ptr<port::Socket> socket)
+  BlockingConnection(port::JobContext& worker, std::unique_ptr<port::Socket> socket)
       : worker_(worker),
         socket_(std::move(socket)) {}
 
@@ -35,7 +35,7 @@ class BlockingConnection {
   Result<bool> fill();  // false: the peer has closed the connection
   Result<ResponseParser::Step> next_step();
 
-  port::WorkerContext& worker_;
+  port::JobContext& worker_;
   std::unique_ptr<port::Socket> socket_;
   std::unique_ptr<TlsSession> tls_;
   ResponseParser parser_;

@@ -35,13 +35,13 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
     : client_(client),
       ports_(ports),
       options_(std::move(options)),
-      images_({ports.clock, ports.disk, ports.random, ports.workers},
+      images_({ports.clock, ports.disk, ports.random, ports.queues},
               image_options(ports.disk, options_),
               *this),
       cgroups_(ports.disk, options_.cgroup_mount, options_.cgroup_parent),
       addresses_(options_.pod_cidr),
       events_(client, ports_.clock, ports_.random, {"kubelet", options_.node_name}),
-      running_(ports.clock, ports.disk, ports.workers, options_.data_directory, *this),
+      running_(ports.clock, ports.disk, ports.queues, options_.data_directory, *this),
       around_{client,           ports,    options_, read_machine(ports.disk),
               options_.node_ip, images_,  cgroups_, addresses_,
               events_,          running_, *this},
@@ -53,7 +53,7 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
                options_.node_name,
                options_.data_directory),
       evictor_(around_, pods_, *this),
-      disk_monitor_(ports.clock, ports.disk, ports.workers, options_.data_directory, *this),
+      disk_monitor_(ports.clock, ports.disk, ports.queues, options_.data_directory, *this),
       offline_timer_(ports.clock.timer(*this)) {}
 
 Agent::~Agent() {

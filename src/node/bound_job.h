@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Jobs of a lane that end with their owner: one whose owner is gone runs to its end and tells
+// Jobs of a job queue that end with their owner: one whose owner is gone runs to its end and tells
 // nobody.
 #pragma once
 
 #include <algorithm>
 #include <vector>
 
-#include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 

@@ -22,8 +22,6 @@ constexpr int64_t kKubeletLeaseSeconds = 40;
 constexpr Duration kLeaseEvery = seconds(10);
 constexpr Duration kLeaseRetry = seconds(1);
 constexpr Duration kReportEvery = minutes(30);
-constexpr Duration kRetryFirst = milliseconds(100);
-constexpr Duration kRetryMax = seconds(7);
 constexpr uint64_t kNodeCall = 1;
 constexpr uint64_t kLeaseCall = 2;
 
@@ -94,7 +92,7 @@ void Registration::on_turn_end() {
   sync_node();
   if (beat) renew_lease();
   Mono next = lease_pending_ ? tick_due_ : std::min(lease_due_, tick_due_);
-  if (node_delay_.ns > 0) next = std::min(next, node_not_before_);
+  if (node_backoff_.is_active()) next = std::min(next, node_not_before_);
   timer_->arm(std::max(next, clock_.now() + milliseconds(1)));
 }
 
@@ -130,13 +128,12 @@ void Registration::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   }
   node_pending_ = false;
   if (answer) {
-    node_delay_ = {};
+    node_backoff_.reset();
     if (!sent_status_.empty() && *answer) sent_version_ = (*answer)->version();
     return;
   }
   sent_status_.clear();
-  node_delay_ = node_delay_.ns == 0 ? kRetryFirst : std::min(node_delay_ * 2, kRetryMax);
-  node_not_before_ = clock_.now() + node_delay_;
+  node_not_before_ = clock_.now() + node_backoff_.next();
   if (answer.error().code != Code::kConflict && answer.error().code != Code::kAlreadyExists)
     LOG(kWarn, "node: cannot register the Node", kv("error", answer.error().message));
 }

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "json/tree.h"
 #include "node/eviction/pressure.h"
 #include "node/image/images.h"
@@ -83,7 +84,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   Mono tick_due_;
   Mono lease_due_;
   Mono node_not_before_;
-  Duration node_delay_;
+  Backoff node_backoff_{milliseconds(100), seconds(7)};
   int64_t reported_in_ = -1;  // half hour of the last status, and of the last renewal
   int64_t renewed_in_ = -1;
   std::string sent_status_;  // guards against a server that stores something else than was sent

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -27,8 +28,8 @@ class RemoveJob final : public port::Job {
 
 }  // namespace
 
-void remove_later(port::Lane& lane, port::Disk& disk, std::string path) {
-  lane.submit(std::make_unique<RemoveJob>(disk, std::move(path)));
+void remove_later(port::JobQueue& job_queue, port::Disk& disk, std::string path) {
+  job_queue.submit(std::make_unique<RemoveJob>(disk, std::move(path)));
 }
 
 }  // namespace coracle::node

@@ -4,10 +4,11 @@
 #include <string>
 
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
-// Removes a directory on a lane; a container may have filled it.
-void remove_later(port::Lane& lane, port::Disk& disk, std::string path);
+// Removes a directory on a job queue; a container may have filled it.
+void remove_later(port::JobQueue& job_queue, port::Disk& disk, std::string path);
 
 }  // namespace coracle::node

@@ -15,11 +15,10 @@ constexpr Duration kBatchWindow = milliseconds(200);  // Pods that start togethe
 
 }  // namespace
 
-class RunningPods::SyncJob final : public BoundJob {
+class RunningPods::SyncJob final : public port::Job {
  public:
   SyncJob(RunningPods& owner, std::vector<std::string> directories)
-      : BoundJob(owner.jobs_),
-        owner_(owner),
+      : owner_(owner),
         disk_(owner.disk_),
         directories_(std::move(directories)),
         batch_(owner.next_batch_) {}
@@ -31,7 +30,7 @@ class RunningPods::SyncJob final : public BoundJob {
   }
 
  private:
-  void finished() override { owner_.on_synced(batch_, outcome_); }
+  void done() override { owner_.on_synced(batch_, outcome_); }
 
   RunningPods& owner_;
   port::Disk& disk_;
@@ -42,12 +41,12 @@ class RunningPods::SyncJob final : public BoundJob {
 
 RunningPods::RunningPods(port::Clock& clock,
                          port::Disk& disk,
-                         port::Workers& workers,
+                         port::JobQueues& queues,
                          std::string data_directory,
                          RunningPodsListener& listener)
     : clock_(clock),
       disk_(disk),
-      workers_(workers),
+      job_queue_(queues.queue(port::QueueName::kNodeState)),
       data_directory_(std::move(data_directory)),
       listener_(listener),
       timer_(clock.timer(*this)) {}
@@ -87,12 +86,11 @@ void RunningPods::sync_soon() {
 }
 
 void RunningPods::on_alarm(port::Timer&) {
-  if (jobs_.under_way() > 0) return;
-  if (!std::exchange(dirty_, false)) return worker_.reset();
+  if (jobs_.is_pending()) return;
+  if (!std::exchange(dirty_, false)) return;
   std::vector<std::string> directories{directory()};
   if (std::exchange(created_, false)) directories.push_back(data_directory_);
-  if (worker_ == nullptr) worker_ = workers_.start("pod-sync");
-  worker_->lane().submit(std::make_unique<SyncJob>(*this, std::move(directories)));
+  job_queue_.submit(jobs_, std::make_unique<SyncJob>(*this, std::move(directories)));
   ++next_batch_;
 }
 

@@ -2,7 +2,7 @@
 // The durable set of Pods that this node runs: one empty file per UID in <data>/running. A node
 // that boots without a quorum starts only these, because its copy of the cluster's state may still
 // hold Pods that it has seen deleted. Files without content cannot be torn, and removing one needs
-// no free space. The directory is synced on a worker, once for a batch of changes.
+// no free space. The directory is synced in a job, once for a batch of changes.
 #pragma once
 
 #include <cstdint>
@@ -11,10 +11,9 @@
 #include <set>
 #include <string>
 
-#include "node/bound_job.h"
 #include "port/clock.h"
 #include "port/disk.h"
-#include "port/worker.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -30,7 +29,7 @@ class RunningPods final : port::Alarm {
  public:
   RunningPods(port::Clock& clock,
               port::Disk& disk,
-              port::Workers& workers,
+              port::JobQueues& queues,
               std::string data_directory,
               RunningPodsListener& listener);
   RunningPods(const RunningPods&) = delete;
@@ -53,7 +52,7 @@ class RunningPods final : port::Alarm {
 
   port::Clock& clock_;
   port::Disk& disk_;
-  port::Workers& workers_;
+  port::JobQueue& job_queue_;
   const std::string data_directory_;
   RunningPodsListener& listener_;
   std::set<std::string> uids_;
@@ -62,8 +61,7 @@ class RunningPods final : port::Alarm {
   bool dirty_ = false;
   bool created_ = false;  // the directory itself is not durable yet
   std::unique_ptr<port::Timer> timer_;
-  std::unique_ptr<port::Worker> worker_;  // only while there is something to sync
-  BoundJobs jobs_;                        // destroyed before the worker, which completes its job
+  port::JobHandle jobs_;
 };
 
 }  // namespace coracle::node

@@ -16,6 +16,7 @@
 #include "node/runtime/cgroups.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "port/links.h"
 #include "port/net.h"
 #include "port/random.h"
@@ -29,9 +30,9 @@ struct AgentPorts {
   port::Random& random;
   port::Links& links;
   port::Sandboxes& sandboxes;
-  port::Lane& unpack;
+  port::JobQueue& unpack;
   port::Network& network;
-  port::Workers& workers;
+  port::JobQueues& queues;
 };
 
 struct PodRecord;

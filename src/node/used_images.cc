@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "json/tree.h"
 #include "json/writer.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 namespace {
@@ -37,9 +38,9 @@ class WriteJob final : public port::Job {
 
 }  // namespace
 
-UsedImages::UsedImages(port::Disk& disk, port::Lane& lane, std::string pod_directory)
+UsedImages::UsedImages(port::Disk& disk, port::JobQueue& job_queue, std::string pod_directory)
     : disk_(disk),
-      lane_(lane),
+      job_queue_(job_queue),
       directory_(std::move(pod_directory)) {
   const Result<std::string> text = disk.read_file(directory_ + kFile);
   json::Tree tree;
@@ -67,7 +68,7 @@ void UsedImages::set(std::string_view container, const std::map<std::string, std
   for (const auto& [key, id] : ids_)
     out.member(key, std::string_view(id));
   out.end_object();
-  lane_.submit(std::make_unique<WriteJob>(disk_, directory_, std::move(text)));
+  job_queue_.submit(std::make_unique<WriteJob>(disk_, directory_, std::move(text)));
 }
 
 }  // namespace coracle::node

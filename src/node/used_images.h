@@ -9,12 +9,13 @@
 #include <string_view>
 
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
 class UsedImages {
  public:
-  UsedImages(port::Disk& disk, port::Lane& lane, std::string pod_directory);
+  UsedImages(port::Disk& disk, port::JobQueue& job_queue, std::string pod_directory);
 
   std::string_view id_of(std::string_view container, std::string_view reference) const;  // or empty
   const std::map<std::string, std::string>& all() const { return ids_; }
@@ -23,7 +24,7 @@ class UsedImages {
 
  private:
   port::Disk& disk_;
-  port::Lane& lane_;
+  port::JobQueue& job_queue_;
   std::string directory_;
   std::map<std::string, std::string> ids_;  // by "<container> <reference>"
 };

@@ -74,14 +74,14 @@ class ImageHandler::Transfer {
 
   void read_more() {
     if (stream_ != nullptr && response_.backlog() < limits::kSendBufferBytesMax)
-      handler_.lane_.submit(std::make_unique<ReadJob>(*this));
+      handler_.job_queue_->submit(jobs_, std::make_unique<ReadJob>(*this));
   }
 
  private:
-  class ReadJob final : public node::BoundJob {
+  class ReadJob final : public port::Job {
    public:
     explicit ReadJob(Transfer& transfer)
-        : BoundJob(transfer.jobs_),
+        : Job(port::IfCancelled::kSkip),
           transfer_(transfer),
           stream_(std::move(transfer.stream_)) {}
 
@@ -97,7 +97,7 @@ class ImageHandler::Transfer {
 
    private:
     // The receiver notices a stream that ends early by its digest.
-    void finished() override {
+    void done() override {
       http::Response& response = transfer_.response_;
       if (!chunk_.empty()) response.write(chunk_);
       if (got_ && *got_ > 0) {
@@ -118,12 +118,12 @@ class ImageHandler::Transfer {
   ImageHandler& handler_;
   http::Response& response_;
   std::unique_ptr<node::ByteSource> stream_;
-  node::BoundJobs jobs_;
+  port::JobHandle jobs_;
 };
 
 ImageHandler::ImageHandler(Context context)
     : context_(std::move(context)),
-      lane_(context_.ports.clock, context_.ports.workers, "image-send") {
+      job_queue_(context_.ports.queues.create("image-send", port::Priority::kLow)) {
   context_.images.use_peers(*this);
 }
 

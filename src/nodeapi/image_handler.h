@@ -10,10 +10,10 @@
 
 #include "api/client.h"
 #include "http/server.h"
-#include "node/bound_job.h"
 #include "node/image/node_images.h"
 #include "pki/certificate.h"
 #include "port/host_network.h"
+#include "port/jobs.h"
 
 namespace coracle::nodeapi {
 
@@ -59,7 +59,7 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
   std::map<uint64_t, Question> reviewed_;  // by the token of the call
   uint64_t last_token_ = 0;
   std::map<std::string, Mono> allowed_until_;  // by review
-  node::OnDemandLane lane_;
+  std::unique_ptr<port::JobQueue> job_queue_;
   std::map<http::Response*, std::unique_ptr<Transfer>> transfers_;
 };
 

@@ -3,13 +3,13 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "peer/bounds.h"
 #include "store/backup/fence.h"
 
 namespace coracle::peer {
 
 namespace {
-constexpr uint32_t kDoublingsMax = 8;
 constexpr uint32_t kFormerMemberTries = 1000;  // about an hour; then it is called less often
 }  // namespace
 
@@ -84,10 +84,9 @@ void Remote::lost(port::Random& random, bool refused, Duration lasted) {
 void Remote::retry(port::Random& random, bool refused, Duration patience) {
   if (!listed_) return;
   if (store::is_former_member(id()) && failures_ > kFormerMemberTries) refused = true;
-  const Duration first = refused ? kRefusedFirst : kRetryFirst;
-  const Duration doubled = first * (int64_t{1} << std::min(failures_, kDoublingsMax));
-  const Duration most = std::min(doubled, refused ? kRefusedMost : kRetryMost);
-  failures_++;
+  const Backoff backoff =
+      refused ? Backoff(kRefusedFirst, kRefusedMost) : Backoff(kRetryFirst, kRetryMost);
+  const Duration most = backoff.after(++failures_);
   const auto part = static_cast<int64_t>(random.next() % 512);
   retry_->arm(clock_.now() + patience + nanoseconds(most.ns / 1024 * (512 + part)));
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Applied changes that SQLite does not have yet, in two generations: the young one takes changes;
-// the old one, if there is one, is being written by the state lane and is not touched until that
-// has ended (the lane reads it without locks).
+// the old one, if there is one, is being written by the state job queue and is not touched until
+// that has ended (the job queue reads it without locks).
 #pragma once
 
 #include <cstdint>

@@ -40,7 +40,7 @@ ReplicatedStore::ReplicatedStore(Parts parts)
       install_room_(parts_.disk, parts_.options.directory + kInstallRoomFile),
       vault_(parts_.vault),
       state_(parts_.clock, *parts_.reader, vault_),
-      flusher_({parts_.writer, state_.memtable(), *parts_.log, parts_.clock, parts_.state_lane,
+      flusher_({parts_.writer, state_.memtable(), *parts_.log, parts_.clock, parts_.database_queue,
                 pins_, reserve_, parts_.disk, parts_.options},
                *this),
       raft_log_(*parts_.log),
@@ -56,8 +56,8 @@ ReplicatedStore::~ReplicatedStore() {
   gone_ = true;
   if (parts_.options.transport != nullptr) parts_.options.transport->stop();
   parts_.clock.cancel_turn_end(*this);
-  parts_.log_lane.drain();
-  parts_.state_lane.drain();
+  parts_.log_queue.drain();
+  parts_.database_queue.drain();
   pins_->generation++;
 }
 
@@ -73,7 +73,7 @@ Result<> ReplicatedStore::start(const Applied& applied) {
   raft_log_.configured(roster_);
   TRY(open_core());
   appender_.emplace(
-      Appender::Parts{*parts_.log, raft_log_, parts_.disk, parts_.log_lane, parts_.clock},
+      Appender::Parts{*parts_.log, raft_log_, parts_.disk, parts_.log_queue, parts_.clock},
       static_cast<AppendListener&>(*this));
   const raft::Index found = raft_log_.last_index();
   recovered_end_ = found;
@@ -123,7 +123,7 @@ Result<> ReplicatedStore::apply_committed() {
   while (last_applied_.index < core_->machine().log().committed()) {
     const raft::Index before = last_applied_.index;
     pump();
-    parts_.state_lane.drain();
+    parts_.database_queue.drain();
     if (!damage_.empty()) return fail(Code::kCorrupt, damage_);
     if (failed_) return fail(Code::kIo, "the disk failed");
     if (last_applied_.index == before)
@@ -146,8 +146,8 @@ Result<> ReplicatedStore::lead_alone() {
     if (leads_all && !(vault_.lacks_keys() && all_speak(Dialect::kSealed))) break;
     if (leads_all) make_key();                         // before the first Secret
     if (flusher_.full() && appender_->stuck()) break;  // goes on when there is room again
-    parts_.log_lane.drain();
-    parts_.state_lane.drain();
+    parts_.log_queue.drain();
+    parts_.database_queue.drain();
   }
   starting_ = false;
   state_.drop_fresh();
@@ -187,8 +187,8 @@ Result<> ReplicatedStore::close() {
     if (!sole_voter() && round > 0) break;  // the others may take long, or never answer
     propose_batch();
     pump();
-    parts_.log_lane.drain();
-    parts_.state_lane.drain();
+    parts_.log_queue.drain();
+    parts_.database_queue.drain();
   }
   const Error closing = unavailable("the store is closing");
   if (!failed_)
@@ -199,9 +199,9 @@ Result<> ReplicatedStore::close() {
   proposer_.deliver_refusals();
   desk_.deliver();
   state_.deliver_changes();
-  parts_.state_lane.drain();
+  parts_.database_queue.drain();
   if (!installing_) flusher_.flush_all();
-  parts_.state_lane.drain();
+  parts_.database_queue.drain();
   if (failed_) return fail(Code::kIo, "the disk failed");
   if (!state_.memtable().clean())
     return fail(Code::kUnavailable, "the disk is full; the unflushed writes remain in the log");
@@ -303,9 +303,9 @@ Vault& no_vault() {
 Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
                                           port::Clock& clock,
                                           port::Disk& disk,
-                                          port::Lane& log_lane,
-                                          port::Lane& state_lane) {
-  return open_store(options, no_vault(), clock, disk, log_lane, state_lane);
+                                          port::JobQueue& log_queue,
+                                          port::JobQueue& database_queue) {
+  return open_store(options, no_vault(), clock, disk, log_queue, database_queue);
 }
 
 Result<> restore_store(const StoreOptions& options, port::Disk& disk, const std::string& file) {
@@ -316,8 +316,8 @@ Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
                                           Vault& vault,
                                           port::Clock& clock,
                                           port::Disk& disk,
-                                          port::Lane& log_lane,
-                                          port::Lane& state_lane) {
+                                          port::JobQueue& log_queue,
+                                          port::JobQueue& database_queue) {
   TRY(disk.make_directories(options.directory).with("open store"));
   if (reset_was_interrupted(options.directory, disk)) {
     LOG(kWarn, "store: completing an interrupted cluster reset");
@@ -326,21 +326,21 @@ Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
   TRY(check_not_fenced(options.directory, disk));
   TRY(check_condemned(options.directory, disk).with("open store"));
   return std::unique_ptr<Store>(
-      TRY(open_as_it_is(options, vault, clock, disk, log_lane, state_lane)));
+      TRY(open_as_it_is(options, vault, clock, disk, log_queue, database_queue)));
 }
 
 Result<std::unique_ptr<ReplicatedStore>> open_as_it_is(const StoreOptions& options,
                                                        Vault& vault,
                                                        port::Clock& clock,
                                                        port::Disk& disk,
-                                                       port::Lane& log_lane,
-                                                       port::Lane& state_lane) {
+                                                       port::JobQueue& log_queue,
+                                                       port::JobQueue& database_queue) {
   const std::string path = TRY(current_state(options.directory, disk).with("open store"));
   const LogOptions ring{options.directory + "/log",
                         options.segment_bytes != 0 ? options.segment_bytes : limits::kSegmentBytes,
                         options.segments != 0 ? options.segments : limits::kSegments};
-  ReplicatedStore::Parts parts{path,  nullptr, nullptr, nullptr,  {},        options,
-                               vault, clock,   disk,    log_lane, state_lane};
+  ReplicatedStore::Parts parts{path,  nullptr, nullptr,   nullptr,       {}, options, vault,
+                               clock, disk,    log_queue, database_queue};
   parts.writer = TRY(open_with_reserve(options, disk, [&] {
                        return Writer::open(path, disk.sqlite_vfs());
                      }).with("open store"));

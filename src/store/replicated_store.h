@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The store of one member. Proposals of a turn become entries; raft says what must be written, sent
-// and applied; the log lane writes; what is committed is applied on the loop and told to those who
-// wait. A cluster of one voter is nothing special, except that it never ticks.
+// and applied; the log job queue writes; what is committed is applied on the loop and told to those
+// who wait. A cluster of one voter is nothing special, except that it never ticks.
 //
 // consensus.cc effects of raft, peers.cc what other members say, members.cc membership,
 // install.cc a snapshot taking the place of the state, open.cc first start and recovery, sealing.cc
@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "port/jobs.h"
 #include "raft/core.h"
 #include "store/backup/row_stream.h"
 #include "store/disk/appender.h"
@@ -45,8 +46,8 @@ Result<std::unique_ptr<ReplicatedStore>> open_as_it_is(const StoreOptions& optio
                                                        Vault& vault,
                                                        port::Clock& clock,
                                                        port::Disk& disk,
-                                                       port::Lane& log_lane,
-                                                       port::Lane& state_lane);
+                                                       port::JobQueue& log_queue,
+                                                       port::JobQueue& database_queue);
 
 class ReplicatedStore final : public Store,
                               private Membership,
@@ -68,8 +69,8 @@ class ReplicatedStore final : public Store,
     Vault& vault;
     port::Clock& clock;
     port::Disk& disk;
-    port::Lane& log_lane;
-    port::Lane& state_lane;
+    port::JobQueue& log_queue;
+    port::JobQueue& database_queue;
   };
   explicit ReplicatedStore(Parts parts);
   ~ReplicatedStore() override;

@@ -19,6 +19,7 @@
 #include "base/result.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "store/replication/membership.h"
 
 namespace coracle::store {
@@ -238,7 +239,7 @@ Result<> restore_store(const StoreOptions& options, port::Disk& disk, const std:
 Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
                                           port::Clock& clock,
                                           port::Disk& disk,
-                                          port::Lane& log_lane,
-                                          port::Lane& state_lane);
+                                          port::JobQueue& log_queue,
+                                          port::JobQueue& database_queue);
 
 }  // namespace coracle::store

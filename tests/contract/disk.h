@@ -96,51 +96,12 @@ TYPED_TEST_P(DiskContract, RenameReplacesItsTarget) {
   EXPECT_FALSE(disk.rename(this->path("a"), this->path("c")));
 }
 
-struct Step : port::Job {
-  Step(std::vector<int>& ran_in, std::vector<int>& done_in, int name_in)
-      : ran_list(ran_in),
-        done_list(done_in),
-        name(name_in) {}
-  void run() override { ran_list.push_back(name); }
-  void done() override { done_list.push_back(name); }
-  std::vector<int>& ran_list;
-  std::vector<int>& done_list;
-  int name;
-};
-
-TYPED_TEST_P(DiskContract, LaneRunsJobsInOrderAndReportsOnTheLoop) {
-  std::vector<int> ran;
-  std::vector<int> done;
-  auto lane = this->port_.lane();
-  for (int i = 0; i < 5; i++)
-    lane->submit(std::make_unique<Step>(ran, done, i));
-  EXPECT_EQ(lane->waiting(), 5u);
-  EXPECT_TRUE(done.empty());
-  ASSERT_TRUE(this->port_.run_until([&] { return done.size() == 5; }, kSoon));
-  EXPECT_EQ(ran, (std::vector<int>{0, 1, 2, 3, 4}));
-  EXPECT_EQ(done, ran);
-  EXPECT_EQ(lane->waiting(), 0u);
-}
-
-TYPED_TEST_P(DiskContract, DrainFinishesEverythingSubmitted) {
-  std::vector<int> ran;
-  std::vector<int> done;
-  auto lane = this->port_.lane();
-  for (int i = 0; i < 5; i++)
-    lane->submit(std::make_unique<Step>(ran, done, i));
-  lane->drain();
-  EXPECT_EQ(done, (std::vector<int>{0, 1, 2, 3, 4}));
-  EXPECT_EQ(lane->waiting(), 0u);
-}
-
 REGISTER_TYPED_TEST_SUITE_P(DiskContract,
                             FileReadsBackWhatWasWritten,
                             OpenModesDoWhatTheySay,
                             ReplaceFileReplacesAndLeavesNothingBeside,
                             ReadFileRefusesMoreThanItsLimit,
                             DirectoriesAreMadeListedAndRemoved,
-                            RenameReplacesItsTarget,
-                            LaneRunsJobsInOrderAndReportsOnTheLoop,
-                            DrainFinishesEverythingSubmitted);
+                            RenameReplacesItsTarget);
 
 }  // namespace coracle::contract

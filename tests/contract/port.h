@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What a port must provide to be put to the contract tests: a default-constructible type with
 //   port::Clock& clock(); port::Network& network(); port::Disk& disk(); port::Random& random();
-//   std::unique_ptr<port::Lane> lane();
+//   port::JobQueues& queues();
+//   hang(queue);                     the queue hangs until the result is reset
 //   port::DatagramNetwork& datagrams();
 //   port::Endpoint any_port();       an address to listen on, port 0
 //   std::string scratch();           an empty directory that exists

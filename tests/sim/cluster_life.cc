@@ -202,11 +202,11 @@ void ClusterLife::lose_a_node() {
 // A new leader counts from its own start.
 void ClusterLife::await_loss(Loss loss, std::string_view node, Duration after) {
   if (dice().chance(30)) {
-    node_.lane_latency = {milliseconds(1), milliseconds(150)};
+    node_.job_latency = {milliseconds(1), milliseconds(150)};
     pass(milliseconds(static_cast<int64_t>(dice().below(static_cast<uint64_t>(after.ms()) + 500))));
     house_.lose_lead();
     house_.lead();
-    node_.lane_latency = {};
+    node_.job_latency = {};
   }
   pass(after + seconds(15));
   const std::string missing = what_is_missing_after(loss, {house_.store(), kubelets_}, node);
@@ -221,7 +221,7 @@ void ClusterLife::trouble() {
   const Duration slow = milliseconds(static_cast<int64_t>(dice().between(1, 150)));
   switch (dice().below(14)) {
     case 0:
-      node_.lane_latency = {milliseconds(1), slow};
+      node_.job_latency = {milliseconds(1), slow};
       break;
     case 1:
       disk().faults().capacity = disk().platter().bytes_used() + dice().below(64 * 1024);
@@ -268,7 +268,7 @@ void ClusterLife::end_trouble() {
   node_.clock().mend_wall();
   if (powered()) house_.lead();
   if (powered()) attach_nodes();
-  node_.lane_latency = {};
+  node_.job_latency = {};
   disk().faults().capacity = UINT64_MAX;
   world_.net().cut(node_.number(), desk_.number(), false);
 }

@@ -36,10 +36,10 @@ Result<> House::build(Rooms& rooms) {
   using apiserver::LocalClient;
   using apiserver::LocalUser;
   port::Clock& clock = machine_.clock();
-  rooms.log_lane = machine_.lane();
-  rooms.state_lane = machine_.lane();
-  rooms.store =
-      TRY(store::open_store(options_, clock, machine_.disk(), *rooms.log_lane, *rooms.state_lane));
+  rooms.log_queue = machine_.create_queue();
+  rooms.database_queue = machine_.create_queue();
+  rooms.store = TRY(
+      store::open_store(options_, clock, machine_.disk(), *rooms.log_queue, *rooms.database_queue));
   if (!machine_.disk().platter().powered()) return fail(Code::kIo, "the power failed");
   // The one who keeps the history reads all rows; the power does not fail because of that.
   uint64_t& power_off_at = machine_.disk().faults().power_off_at;

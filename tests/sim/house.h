@@ -46,8 +46,8 @@ class House final : store::StandingListener, controllers::Signer {
  private:
   // In floor order: destroyed in reverse.
   struct Rooms {
-    std::unique_ptr<port::Lane> log_lane;
-    std::unique_ptr<port::Lane> state_lane;
+    std::unique_ptr<port::JobQueue> log_queue;
+    std::unique_ptr<port::JobQueue> database_queue;
     std::unique_ptr<store::Store> store;
     std::unique_ptr<apiserver::ApiServer> api;
     std::unique_ptr<Gauges> gauges;

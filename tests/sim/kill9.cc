@@ -91,10 +91,11 @@ class Counter : public store::Waiter {
 
 int write_for_ever(const std::string& directory) {
   port_linux::Machine machine;
-  const auto log_lane = machine.lane("log");
-  const auto state_lane = machine.lane("state");
+  const auto log_queue = machine.queues().create("log", port::Priority::kNormal);
+  const auto database_queue = machine.queues().create("state", port::Priority::kNormal);
   store::StoreOptions options{directory, 64 * 1024, 4};
-  auto opened = store::open_store(options, machine.clock(), machine.disk(), *log_lane, *state_lane);
+  auto opened =
+      store::open_store(options, machine.clock(), machine.disk(), *log_queue, *database_queue);
   if (!opened) {
     say("error " + opened.error().message + "\n");
     return 4;

@@ -96,7 +96,7 @@ void QuorumLife::bad_weather() {
 
 void QuorumLife::slow_disk() {
   if (Peer* peer = any_up())
-    peer->machine->lane_latency.most = milliseconds(static_cast<int64_t>(dice().below(2000)) + 1);
+    peer->machine->job_latency.most = milliseconds(static_cast<int64_t>(dice().below(2000)) + 1);
 }
 
 // Sometimes there is still a little room, sometimes none.
@@ -114,7 +114,7 @@ void QuorumLife::begin_plot() {
 void QuorumLife::heal() {
   group_.net().heal();
   for (const auto& peer : group_.peers()) {
-    peer->machine->lane_latency = {};
+    peer->machine->job_latency = {};
     peer->machine->disk().faults().capacity = UINT64_MAX;
   }
 }

@@ -22,8 +22,8 @@ class StoreGroup {
     raft::NodeId id = raft::kNobody;
     port_sim::Machine* machine = nullptr;
     std::unique_ptr<PeerTransport> transport;
-    std::unique_ptr<port::Lane> log_lane;
-    std::unique_ptr<port::Lane> state_lane;
+    std::unique_ptr<port::JobQueue> log_queue;
+    std::unique_ptr<port::JobQueue> database_queue;
     store::StoreOptions options;
     store::Vault vault;
     std::unique_ptr<store::Store> store;  // null: it is down
@@ -90,13 +90,13 @@ class StoreGroup {
     peer.options.timing = timing;
     peer.transport = std::make_unique<PeerTransport>(net_, peer.id);
     peer.options.transport = peer.transport.get();
-    peer.log_lane = peer.machine->lane();
-    peer.state_lane = peer.machine->lane();
+    peer.log_queue = peer.machine->job_queue();
+    peer.database_queue = peer.machine->job_queue();
     peer.vault = {};
     if (sealed) TRY(peer.machine->disk().make_directories("/var/lib/coracle/pki", 0700));
     if (sealed) peer.vault = {{kKeyFile, "of all"}, peer.machine->disk(), peer.machine->random()};
     auto opened = store::open_store(peer.options, peer.vault, peer.machine->clock(),
-                                    peer.machine->disk(), *peer.log_lane, *peer.state_lane);
+                                    peer.machine->disk(), *peer.log_queue, *peer.database_queue);
     if (!opened) return std::move(opened).error();
     peer.store = std::move(*opened);
     peer.was_up = true;
@@ -106,8 +106,8 @@ class StoreGroup {
   void kill(Peer& peer) {
     peer.store.reset();
     peer.transport.reset();
-    peer.log_lane.reset();
-    peer.state_lane.reset();
+    peer.log_queue.reset();
+    peer.database_queue.reset();
   }
   // The machine dies: what was not synced is lost, or not.
   void cut_power(Peer& peer) {

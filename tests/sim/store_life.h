@@ -79,8 +79,8 @@ class StoreLife {
   void end() {
     store_.reset();
     promises_.clear();
-    log_lane_.reset();
-    state_lane_.reset();
+    log_queue_.reset();
+    database_queue_.reset();
   }
   void cut() {
     cuts_++;
@@ -90,9 +90,10 @@ class StoreLife {
   }
 
   Result<> open() {
-    log_lane_ = machine_.lane();
-    state_lane_ = machine_.lane();
-    auto opened = store::open_store(options_, machine_.clock(), disk(), *log_lane_, *state_lane_);
+    log_queue_ = machine_.create_queue();
+    database_queue_ = machine_.create_queue();
+    auto opened =
+        store::open_store(options_, machine_.clock(), disk(), *log_queue_, *database_queue_);
     if (!opened) return std::move(opened).error();
     store_ = std::move(*opened);
     return {};
@@ -292,8 +293,8 @@ class StoreLife {
   port_sim::World world_;
   port_sim::Machine& machine_ = world_.machine();
   store::StoreOptions options_;
-  std::unique_ptr<port::Lane> log_lane_;
-  std::unique_ptr<port::Lane> state_lane_;
+  std::unique_ptr<port::JobQueue> log_queue_;
+  std::unique_ptr<port::JobQueue> database_queue_;
   std::vector<std::unique_ptr<Promise>> promises_;
   Witness witness_;
   std::unique_ptr<store::Store> store_;

@@ -20,6 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "port/linux/disk.h"
 #include "port/linux/machine.h"
@@ -30,7 +31,6 @@ namespace {
 
 constexpr size_t kDaemonLogBytesMax = 256 * 1024;
 constexpr int kInvalidConfigurationStatus = 2;
-constexpr Duration kRestartDelayFirst = seconds(1);
 constexpr Duration kRestartDelayMax = seconds(16);
 // The event loop does not run while the store is opened or closed.
 constexpr Duration kDaemonStartTimeout = minutes(5);
@@ -100,7 +100,7 @@ class Supervisor {
   pid_t daemon_ = 0;              // 0 between an exit and the next start
   std::optional<Mono> deadline_;  // for a message of the daemon, or else for its next start
   Duration timeout_;              // between two such messages
-  Duration restart_delay_ = kRestartDelayFirst;
+  Backoff restart_backoff_{seconds(1), kRestartDelayMax};
   bool stopping_ = false;
   bool done_ = false;
 };
@@ -198,7 +198,7 @@ void Supervisor::read_notifications() {
     if (daemon_ == 0 || stopping_) continue;
     if (has_word(message, '\n', "READY=1")) {
       timeout_ = options_.watchdog_timeout;
-      restart_delay_ = kRestartDelayFirst;
+      restart_backoff_.reset();
       set_state(join({kDaemonRunning, " (pid ", std::to_string(daemon_), ")"}));
       report(kReportReady, {});
     }
@@ -234,8 +234,7 @@ void Supervisor::on_daemon_exit(int status) {
   set_state(join({done_ ? "stopped: " : "restarting: ", cause}));
   if (done_) return report(kReportGaveUp, cause);
   report(kReportRetrying, cause + " (the supervisor keeps trying)");
-  deadline_ = monotonic_now() + restart_delay_;
-  restart_delay_ = std::min(restart_delay_ * 2, kRestartDelayMax);
+  deadline_ = monotonic_now() + restart_backoff_.next();
 }
 
 void Supervisor::on_deadline() {

@@ -18,8 +18,6 @@ constexpr std::string_view kRequestsPath =
     "/apis/certificates.k8s.io/v1/certificatesigningrequests";
 constexpr size_t kCsrAnswerBytesMax = 256 * 1024;
 constexpr Duration kCsrAnswerMax = seconds(20);
-constexpr Duration kCsrRetryFirst = milliseconds(250);
-constexpr Duration kCsrRetryMax = seconds(30);
 constexpr Duration kCsrAfterDenial = minutes(10);
 constexpr Duration kRenewalGapMin = seconds(10);
 constexpr Duration kExpiryCheckEvery = minutes(60);
@@ -147,7 +145,7 @@ void CertificateRotation::on_end() {
   const Result<> taken = take_answer();
   std::string().swap(body_);
   if (!taken) return retry(taken.error().message);
-  back_off_ = {};
+  backoff_.reset();
   last_reason_.clear();
   check();
   owner_.on_certificate(*this);
@@ -159,14 +157,15 @@ Result<> CertificateRotation::take_answer() {
   if (status_ < 200 || status_ > 299) return client::read_error(status_, body_);
   json::Tree tree;
   const json::Node request = TRY(tree.parse(body_));
-  if (request_name_.empty()) back_off_ = {};
+  if (request_name_.empty()) backoff_.reset();
   request_name_ = http::percent_encode(request["metadata"]["name"].string());
   const std::string subject = "CertificateSigningRequest " + request_name_;
   for (const json::Node condition : request["status"]["conditions"]) {
     const std::string_view type = condition["type"].string();
     if (type != "Denied" && type != "Failed") continue;
     request_name_.clear();
-    back_off_ = kCsrAfterDenial;
+    backoff_.set_delay(kCsrAfterDenial);  // Later failures wait the longest usual time.
+    was_denied_ = true;
     return fail(Code::kForbidden, join({subject, ": ", type, ": ", condition["message"].string()}));
   }
   const pki::KeyAndCertificate issued{
@@ -192,9 +191,8 @@ Result<> CertificateRotation::take_answer() {
 
 void CertificateRotation::retry(const std::string& why) {
   is_asking_ = false;
-  const bool was_denied = back_off_ == kCsrAfterDenial;
-  timer_->arm(host_.clock().now() + std::max(back_off_, kCsrRetryFirst));
-  back_off_ = was_denied ? kCsrRetryMax : std::clamp(back_off_ * 2, kCsrRetryFirst, kCsrRetryMax);
+  timer_->arm(host_.clock().now() +
+              (std::exchange(was_denied_, false) ? kCsrAfterDenial : backoff_.next()));
   if (why == last_reason_) return;
   last_reason_ = why;
   owner_.on_waiting(*this, why);

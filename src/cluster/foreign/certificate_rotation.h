@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "base/backoff.h"
 #include "cluster/foreign/kubeconfig_file.h"
 #include "cluster/host.h"
 #include "http/client.h"
@@ -63,7 +64,8 @@ class CertificateRotation final : http::ClientEvents, port::Alarm {
   std::string key_;           // of the request under way; empty: there is none
   std::string request_name_;  // empty until it is created
   std::string last_reason_;
-  Duration back_off_;
+  Backoff backoff_{milliseconds(250), seconds(30)};
+  bool was_denied_ = false;
   bool is_refused_ = false;
   bool is_asking_ = false;
   int status_ = 0;

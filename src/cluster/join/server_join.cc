@@ -6,7 +6,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
-#include "cluster/checked_json.h"
+#include "cluster/damaged_file.h"
 #include "cluster/join/join.h"
 #include "cluster/network_files.h"
 #include "cluster/recovery/key_repair.h"
@@ -82,7 +82,7 @@ Result<Welcome> load_welcome(port::Disk& disk, const std::string& path) {
   json::Tree tree;
   constexpr std::string_view kRemedy =
       "remove it and the directory store, and start with --join and --token";
-  const Result<Welcome> welcome = read_welcome(TRY(parse_checked(tree, text, path, kRemedy)));
+  const Result<Welcome> welcome = read_welcome(TRY(parse_checked_file(tree, text, path, kRemedy)));
   return welcome ? welcome : damaged_file(path, welcome.error().message, kRemedy);
 }
 
@@ -144,7 +144,7 @@ std::string welcome_text(const Welcome& welcome) {
     for (const std::string& address : member.addresses)
       row.array("addresses").append(std::string_view(address));
   }
-  return write_checked(to);
+  return json::write_checked(to);
 }
 
 Result<Welcome> read_welcome(json::Node from) {
@@ -199,7 +199,7 @@ Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string&
   answer.remove("server");
   TRY(disk.make_directories(paths.pki, 0700));
   TRY(disk.remove(config.data_dir + kNetworksCopyFile));
-  TRY(disk.replace_file(paths.cluster, write_checked(answer), 0600));
+  TRY(disk.replace_file(paths.cluster, json::write_checked(answer), 0600));
   TRY(disk.replace_file(paths.welcome, welcome_text(welcome), 0600));
   LOG(kInfo, "daemon: joined", kv("member", welcome.joining.member));
   return {};

@@ -7,35 +7,18 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/manifests/manifest_objects.h"
+#include "port/jobs.h"
 
 namespace coracle::cluster {
 
 namespace {
 
-constexpr Duration kManifestRetryFirst = milliseconds(100);
-constexpr Duration kManifestRetryMax = minutes(5);
 constexpr Duration kManifestRetryWithoutQuorum = seconds(10);
 // Until then an object may only be waiting for its kind or its namespace's ServiceAccount.
 constexpr Duration kReportAfterBackOff = seconds(3);
 constexpr int kLastApplyRank = 3;
 
 }  // namespace
-
-class ManifestApplier::ScanJob final : public port::Job {
- public:
-  explicit ScanJob(ManifestApplier& owner)
-      : owner_(owner),
-        disk_(owner.context_.disk),
-        directories_(owner.directories_) {}
-  void run() override { scan_ = scan_manifests(disk_, directories_); }
-  void done() override { owner_.take_scan(std::move(scan_)); }
-
- private:
-  ManifestApplier& owner_;
-  port::Disk& disk_;
-  const std::vector<std::string> directories_;
-  ManifestScan scan_;
-};
 
 ManifestApplier::ManifestApplier(const Context& context,
                                  const Config& config,
@@ -76,7 +59,7 @@ void ManifestApplier::wake() {
 
 void ManifestApplier::on_files_changed() {
   is_scan_due_ = true;
-  back_off_ = {};
+  backoff_.reset();
   wake();
 }
 
@@ -92,7 +75,6 @@ void ManifestApplier::on_change(const api::Change& change) {
 }
 
 void ManifestApplier::on_alarm(port::Timer&) {
-  worker_.reset();
   if (std::exchange(is_scan_due_, false)) return scan();
   is_pass_due_ = has_failed_ = false;
   if (scan_.files.empty() && read_manifest_records(context_.store).empty()) return;
@@ -102,14 +84,13 @@ void ManifestApplier::on_alarm(port::Timer&) {
 
 // Parsing a bundle of CustomResourceDefinitions would delay Raft's heartbeats.
 void ManifestApplier::scan() {
-  const bool has_none = std::ranges::all_of(directories_, [this](const std::string& directory) {
-    const Result<port::FileStat> stat = context_.disk.stat(directory);
-    return !stat && stat.error().code == Code::kNotFound;
-  });
-  if (has_none) return take_scan({});
   is_busy_ = true;
-  worker_ = context_.workers.start("manifests");
-  worker_->lane().submit(std::make_unique<ScanJob>(*this));
+  const auto read = [&disk = context_.disk, directories = directories_] {
+    return scan_manifests(disk, directories);
+  };
+  job_queue_->submit(scanning_,
+                     port::make_job(port::IfCancelled::kSkip, read,
+                                    [this](ManifestScan scan) { take_scan(std::move(scan)); }));
 }
 
 void ManifestApplier::take_scan(ManifestScan scan) {
@@ -134,7 +115,7 @@ void ManifestApplier::take_scan(ManifestScan scan) {
 void ManifestApplier::on_confirmed(Result<> outcome) {
   if (!outcome || servers().self.empty()) {
     has_failed_ = true;
-    back_off_ = std::min(back_off_, kManifestRetryWithoutQuorum);
+    backoff_.set_delay(std::min(backoff_.delay(), kManifestRetryWithoutQuorum));
     return end_pass();
   }
   for (const auto& [name, file] : scan_.files) {
@@ -159,10 +140,12 @@ void ManifestApplier::run_steps() {
 
 void ManifestApplier::end_pass() {
   is_busy_ = false;
-  back_off_ =
-      has_failed_ ? std::clamp(back_off_ * 2, kManifestRetryFirst, kManifestRetryMax) : Duration{};
+  if (has_failed_)
+    backoff_.next();
+  else
+    backoff_.reset();
   if (is_pass_due_ || has_failed_)
-    return timer_->arm(context_.clock.now() + (is_pass_due_ ? Duration{} : back_off_));
+    return timer_->arm(context_.clock.now() + (is_pass_due_ ? Duration{} : backoff_.delay()));
   progress_.clear();
   reported_.clear();
   has_objects_ = false;
@@ -343,7 +326,7 @@ bool ManifestApplier::begin_replacement(const Step& step, const Error& refusal) 
 void ManifestApplier::fail_step(const Step& step, const Error& error) {
   has_failed_ = progress_[step.file].has_failed = true;
   const bool is_final = error.code == Code::kInvalid || error.code == Code::kBadRequest;
-  if (!is_final && back_off_ < kReportAfterBackOff) return;
+  if (!is_final && backoff_.delay() < kReportAfterBackOff) return;
   std::string subject = join({step.file, ": cannot write its record"});
   if (step.action == Action::kDelete)
     subject = join(

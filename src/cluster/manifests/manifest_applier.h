@@ -13,10 +13,11 @@
 #include <vector>
 
 #include "api/manifest/applier.h"
+#include "base/backoff.h"
 #include "cluster/manifests/manifest_scan.h"
 #include "cluster/node_warnings.h"
 #include "port/file_watch.h"
-#include "port/worker.h"
+#include "port/jobs.h"
 #include "store/store.h"
 
 namespace coracle::cluster {
@@ -33,7 +34,7 @@ class ManifestApplier final : api::Feed,
     api::ApplyingClient& client;
     port::Clock& clock;
     port::Disk& disk;
-    port::Workers& workers;
+    port::JobQueues& queues;
     port::FileWatcher& files;
   };
 
@@ -45,7 +46,6 @@ class ManifestApplier final : api::Feed,
   void stop();  // before the store is closed
 
  private:
-  class ScanJob;
   enum class Action : uint8_t { kRegister, kPlan, kApply, kPrune, kDelete, kApplyAgain, kFinish };
   struct Step {
     Action action;
@@ -97,7 +97,7 @@ class ManifestApplier final : api::Feed,
   std::map<std::string, Progress> progress_;
   std::set<std::string> reported_;
   std::unique_ptr<NodeWarnings> warnings_;
-  Duration back_off_;
+  Backoff backoff_{milliseconds(100), minutes(5)};
   uint64_t written_over_ = 0;  // the version that the last write of a record expected
   bool is_scan_due_ = true;
   bool is_pass_due_ = false;
@@ -106,7 +106,9 @@ class ManifestApplier final : api::Feed,
   bool has_failed_ = false;
   bool is_stopped_ = false;
   std::unique_ptr<port::Timer> timer_;
-  std::unique_ptr<port::Worker> worker_;  // last: its destructor completes the job
+  std::unique_ptr<port::JobQueue> job_queue_ =
+      context_.queues.create("manifests", port::Priority::kLow);
+  port::JobHandle scanning_;
 };
 
 }  // namespace coracle::cluster

@@ -4,9 +4,9 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
-#include "cluster/checked_json.h"
 #include "cluster/time/saved_time.h"
 #include "config/release.h"
+#include "json/checksum.h"
 
 namespace coracle::cluster {
 
@@ -35,7 +35,7 @@ Result<DataFormat> read_data_format(port::Disk& disk, const std::string& data_di
   if (!text && text.error().code == Code::kNotFound)
     return has_state(disk, data_dir) ? DataFormat::kOlder : DataFormat::kUnrecorded;
   json::Tree tree;
-  const Result<json::Node> record = text ? parse_checked(tree, *text, path, {}) : text.error();
+  const Result<json::Node> record = text ? json::parse_checked(tree, *text) : text.error();
   const int64_t format = record ? (*record)["format"].integer() : 0;
   if (format < kDataFormat) return DataFormat::kUnrecorded;
   if (format == kDataFormat)
@@ -55,7 +55,7 @@ void record_data_format(port::Disk& disk, const std::string& data_dir) {
   record.set("format", kDataFormat);
   record.set("release", std::string_view(kRelease.version));
   const Result<> saved =
-      disk.replace_file(join({data_dir, kFormatFile}), write_checked(record), 0600);
+      disk.replace_file(join({data_dir, kFormatFile}), json::write_checked(record), 0600);
   if (!saved)
     LOG(kWarn, "cluster: cannot record the data format", kv("error", saved.error().message));
 }

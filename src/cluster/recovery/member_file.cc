@@ -5,9 +5,9 @@
 
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
-#include "cluster/checked_json.h"
 #include "cluster/join/server_join.h"
 #include "config/text_file.h"
+#include "json/checksum.h"
 #include "pki/digest.h"
 
 namespace coracle::cluster {
@@ -36,7 +36,7 @@ std::string MemberFile::text() const {
   root.set("secretsKeyDigest", secrets_key_digest);
   for (const port::Endpoint& server : others)
     root.array("others").append(std::string_view(endpoint_text(server)));
-  return write_checked(root);
+  return json::write_checked(root);
 }
 
 MemberFile member_file_of(const store::Joining& membership) {
@@ -52,7 +52,7 @@ std::optional<MemberFile> read_member_file(port::Disk& disk, const std::string& 
   const Result<std::string> text = disk.read_file(data_dir + kMemberFile);
   if (!text) return std::nullopt;
   json::Tree tree;
-  const Result<json::Node> root = parse_checked(tree, *text, kMemberFile, {});
+  const Result<json::Node> root = json::parse_checked(tree, *text);
   if (!root) return std::nullopt;
   MemberFile file;
   file.cluster = parse_unsigned((*root)["cluster"].string()).value_or(0);

@@ -6,11 +6,11 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
-#include "cluster/checked_json.h"
 #include "cluster/network_files.h"
 #include "cluster/startup/daemon_status.h"
 #include "cluster/startup/former_server.h"
 #include "cluster/startup/node_name.h"
+#include "json/checksum.h"
 #include "store/backup/fence.h"
 #include "store/disk/damage.h"
 
@@ -20,8 +20,6 @@ namespace {
 
 constexpr const char* kFoundClusterFile = "/found-cluster.json";
 constexpr const char* kSeparateClusterFile = "/separate-cluster";  // written by --force
-constexpr Duration kSearchPauseFirst = seconds(1);
-constexpr Duration kSearchPauseMax = minutes(10);
 // For so long after a first start, an answer without proof stops a server that is not in use yet.
 constexpr Duration kTrustUnproven = minutes(5);
 constexpr Duration kPeersHaveCalled = minutes(1);  // after a start, if they run
@@ -35,7 +33,7 @@ Result<> save_found(port::Disk& disk, const std::string& data_dir, const FoundCl
   root.set("relation", static_cast<int64_t>(found.relation));
   root.set("proven", found.is_proven);
   if (found.is_deferred) root.set("deferred", true);
-  const std::string text = write_checked(root);
+  const std::string text = json::write_checked(root);
   const Result<std::string> present = disk.read_file(data_dir + kFoundClusterFile);
   if (present && *present == text) return {};
   return disk.replace_file(data_dir + kFoundClusterFile, text, 0600);
@@ -45,7 +43,7 @@ std::optional<FoundCluster> load_found(port::Disk& disk, const std::string& data
   const Result<std::string> text = disk.read_file(data_dir + kFoundClusterFile);
   if (!text) return std::nullopt;
   json::Tree tree;
-  const Result<json::Node> root = parse_checked(tree, *text, kFoundClusterFile, {});
+  const Result<json::Node> root = json::parse_checked(tree, *text);
   if (!root) return std::nullopt;
   const Result<port::Endpoint> server = parse_server((*root)["server"].string());
   if (!server) return std::nullopt;
@@ -145,7 +143,7 @@ void FormerClusterWatch::on_refused_caller(const std::string& host) {
   if (parts_.membership.members().size() > 1) return;
   if (callers_.size() >= kCallersMax && !callers_.contains(host)) callers_.erase(callers_.begin());
   int& searches = callers_[host];
-  if (searches == 0) pause_ = {};  // a search that is under way does not ask this host
+  if (searches == 0) backoff_.reset();  // a search that is under way does not ask this host
   if (searches == kSearchesPerCaller) return;
   ++searches;
   search();
@@ -159,8 +157,7 @@ void FormerClusterWatch::on_unknown_member(const std::string& host) {
 }
 
 void FormerClusterWatch::on_search_ended(const std::optional<FoundCluster>& found) {
-  pause_ = std::clamp(pause_ * 2, kSearchPauseFirst, kSearchPauseMax);
-  next_->arm(parts_.host.clock().now() + pause_);
+  next_->arm(parts_.host.clock().now() + backoff_.next());
   const std::vector<store::Member>& members = parts_.membership.members();
   const std::string unknown = std::exchange(unknown_member_, {});
   if (members.size() > 1) return;

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "cluster/identity.h"
 #include "cluster/join/join_site.h"
 #include "cluster/node_warnings.h"
@@ -68,7 +69,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
   ClusterSearch search_;
   NodeWarnings warnings_;
   std::unique_ptr<port::Timer> next_;
-  Duration pause_;
+  Backoff backoff_{seconds(1), minutes(10)};
   std::map<std::string, int> callers_;  // with the searches that each has caused
   std::string unknown_member_;          // its host
   bool has_warned_ = false;

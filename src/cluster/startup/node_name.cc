@@ -6,10 +6,10 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
-#include "cluster/checked_json.h"
 #include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/network_files.h"
 #include "config/layout.h"
+#include "json/checksum.h"
 #include "pki/certificate.h"
 #include "pki/digest.h"
 
@@ -38,7 +38,7 @@ std::string saved_node_name(port::Disk& disk, const std::string& data_dir) {
   const Result<std::string> text = disk.read_file(data_dir + kNodeNameFile);
   if (!text) return {};
   json::Tree tree;
-  const Result<json::Node> root = parse_checked(tree, *text, kNodeNameFile, {});
+  const Result<json::Node> root = json::parse_checked(tree, *text);
   return root ? std::string((*root)["name"].string()) : std::string();
 }
 
@@ -132,7 +132,7 @@ void save_node_name(port::Disk& disk, const Config& config) {
   const json::Node root = tree.make_object();
   root.set("name", std::string_view(config.node_name));
   const Result<> saved =
-      disk.replace_file(config.data_dir + kNodeNameFile, write_checked(root), 0600);
+      disk.replace_file(config.data_dir + kNodeNameFile, json::write_checked(root), 0600);
   if (!saved) LOG(kWarn, "cluster: cannot save the node name", kv("error", saved.error().message));
 }
 

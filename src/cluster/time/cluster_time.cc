@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/time/clock_problem.h"
+#include "port/save.h"
 
 namespace coracle::cluster {
 
@@ -46,15 +47,15 @@ SavedTime read_saved_time(const std::string& path, port::Disk& disk, Wall build_
 
 }  // namespace
 
-// One at a time: the lane may be busy with an image for minutes.
+// One at a time: the job queue may be busy with an image for minutes.
 ClusterTime::ClusterTime(const std::string& data_dir,
                          port::Clock& clock,
                          port::Disk& disk,
-                         port::Lane& lane)
+                         port::JobQueue& job_queue)
     : path_(join({data_dir, kTimeFile})),
       clock_(clock),
       disk_(disk),
-      lane_(lane),
+      job_queue_(job_queue),
       build_date_(clock.floor()),
       timer_(clock.timer(*this)),
       known_(read_saved_time(path_, disk, build_date_)),
@@ -70,7 +71,6 @@ ClusterTime::ClusterTime(const std::string& data_dir,
 
 ClusterTime::~ClusterTime() {
   clock_.use_source(nullptr);
-  if (saving_ != nullptr) saving_->detach();
 }
 
 void ClusterTime::start_as_agent() {
@@ -235,7 +235,7 @@ void ClusterTime::report() {
 
 // After a step or an expiry, and once in a run. Beyond that only where the store writes anyway.
 bool ClusterTime::is_save_due(Wall time) const {
-  if (saving_ != nullptr || servers_ == 0 || !known_.estimate) return false;
+  if (saving_.is_pending() || servers_ == 0 || !known_.estimate) return false;
   if (!saved_ || (!expiries_.empty() && *expiries_.begin() <= std::min(time, *known_.estimate)))
     return true;
   const Duration age = clock_.now() - saved_->at;
@@ -245,7 +245,6 @@ bool ClusterTime::is_save_due(Wall time) const {
 }
 
 void ClusterTime::on_saved(const Result<>& outcome) {
-  saving_ = nullptr;
   if (!outcome)
     LOG(kWarn, "daemon: cannot save the last known time", kv("error", outcome.error().message));
 }
@@ -255,10 +254,9 @@ void ClusterTime::save() {
   saved_in_this_run_ = true;
   saved_ = Received{{std::nullopt, known_.estimate}, clock_.now()};
   if (store_ != nullptr) saved_version_ = store_->version();
-  port::SaveListener& listener = *this;
-  auto job = std::make_unique<port::SaveJob>(disk_, path_, known_.text(), listener);
-  saving_ = job.get();
-  lane_.submit(std::move(job));
+  job_queue_.submit(saving_,
+                    port::make_save_job(disk_, path_, known_.text(),
+                                        [this](const Result<>& saved) { on_saved(saved); }));
 }
 
 std::string ClusterTime::problem() const {

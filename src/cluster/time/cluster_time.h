@@ -14,7 +14,7 @@
 #include "cluster/time/saved_time.h"
 #include "port/clock.h"
 #include "port/disk.h"
-#include "port/save_job.h"
+#include "port/jobs.h"
 #include "store/store.h"
 
 namespace coracle::cluster {
@@ -35,10 +35,13 @@ class TimeStepListener {
   ~TimeStepListener() = default;
 };
 
-class ClusterTime final : port::TimeSource, port::Alarm, port::SaveListener {
+class ClusterTime final : port::TimeSource, port::Alarm {
  public:
   // Reads the saved time. Nothing is saved until one of the next two functions is called.
-  ClusterTime(const std::string& data_dir, port::Clock& clock, port::Disk& disk, port::Lane& lane);
+  ClusterTime(const std::string& data_dir,
+              port::Clock& clock,
+              port::Disk& disk,
+              port::JobQueue& job_queue);
   ~ClusterTime();
   ClusterTime(const ClusterTime&) = delete;
   ClusterTime& operator=(const ClusterTime&) = delete;
@@ -90,12 +93,12 @@ class ClusterTime final : port::TimeSource, port::Alarm, port::SaveListener {
   void report();
   bool is_save_due(Wall time) const;
   void save();
-  void on_saved(const Result<>& outcome) override;
+  void on_saved(const Result<>& outcome);
 
   const std::string path_;
   port::Clock& clock_;
   port::Disk& disk_;
-  port::Lane& lane_;
+  port::JobQueue& job_queue_;
   const Wall build_date_;
   std::unique_ptr<port::Timer> timer_;
   store::Store* store_ = nullptr;
@@ -122,7 +125,7 @@ class ClusterTime final : port::TimeSource, port::Alarm, port::SaveListener {
   uint64_t saved_version_ = 0;     // of the store at that time
   bool saved_in_this_run_ = false;
   std::set<Wall> expiries_;
-  port::SaveJob* saving_ = nullptr;
+  port::JobHandle saving_;
 };
 
 // For commands that work while no daemon runs.

@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/sort.h"
 #include "node/image/registry/image_fetch.h"
+#include "port/save.h"
 
 namespace coracle::node {
 
@@ -33,38 +34,13 @@ bool has_same_credentials(const std::vector<PullSecret>& a, const std::vector<Pu
 
 }  // namespace
 
-class CriImages::SaveJob final : public BoundJob {
- public:
-  SaveJob(CriImages& images, std::string text)
-      : BoundJob(images.saves_),
-        images_(images),
-        disk_(images.ports_.disk),
-        path_(images.grants_path_),
-        text_(std::move(text)) {}
-  void run() override { result_ = disk_.replace_file(path_, text_, 0600); }
-
- private:
-  void finished() override {
-    if (!result_)
-      LOG(kError, "node: cannot record who may use the runtime's images",
-          kv("error", result_.error().message));
-    images_.start_pulls();
-  }
-
-  CriImages& images_;
-  port::Disk& disk_;
-  const std::string path_;
-  const std::string text_;
-  Result<> result_;
-};
-
 CriImages::CriImages(const CriPorts& ports,
                      CriClient& client,
-                     port::Lane& lane,
+                     port::JobQueue& job_queue,
                      const std::string& data)
     : ports_(ports),
       client_(client),
-      lane_(lane),
+      job_queue_(job_queue),
       grants_path_(data + "/cri-images.json") {
   load_grants();
 }
@@ -95,7 +71,14 @@ void CriImages::save_grants() {
     for (const std::string& grant : grants)
       list.append(std::string_view(grant));
   }
-  lane_.submit(std::make_unique<SaveJob>(*this, json::write(root)));
+  job_queue_.submit(
+      saves_, port::make_save_job(
+                  ports_.disk, grants_path_, json::write(root), [this](const Result<>& saved) {
+                    if (!saved)
+                      LOG(kError, "node: cannot record who may use the runtime's images",
+                          kv("error", saved.error().message));
+                    start_pulls();
+                  }));
 }
 
 void CriImages::record_grants(const Pull& pull, const std::vector<Image>& images) {
@@ -226,7 +209,7 @@ void CriImages::start_pulls() {
   auto active =
       static_cast<size_t>(std::ranges::count(pulls_, Pull::Stage::kPulling, &Pull::stage));
   for (Pull& pull : pulls_) {
-    if (pull.stage != Pull::Stage::kQueued || saves_.under_way() > 0) continue;
+    if (pull.stage != Pull::Stage::kQueued || saves_.is_pending()) continue;
     if (active++ < kParallelPullsMax) request(pull);
   }
 }

@@ -11,17 +11,20 @@
 #include <set>
 #include <string>
 
-#include "node/bound_job.h"
 #include "node/cri/cri_client.h"
 #include "node/cri/runtime_images.h"
 #include "node/image/images.h"
 #include "node/image/registry/credentials.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
 class CriImages final : public RuntimeImages {
  public:
-  CriImages(const CriPorts& ports, CriClient& client, port::Lane& lane, const std::string& data);
+  CriImages(const CriPorts& ports,
+            CriClient& client,
+            port::JobQueue& job_queue,
+            const std::string& data);
 
   void mirror_into(Images& table) override { table_ = &table; }
   void pull(PullRequest request, ImageTask& task) override;
@@ -32,7 +35,6 @@ class CriImages final : public RuntimeImages {
   void keep(std::string_view sandbox_image) { sandbox_image_ = sandbox_image; }
 
  private:
-  class SaveJob;
   struct Pull {
     enum class Stage : uint8_t { kListing, kQueued, kPulling, kPulled };
     std::string name;
@@ -65,7 +67,7 @@ class CriImages final : public RuntimeImages {
 
   const CriPorts ports_;
   CriClient& client_;
-  port::Lane& lane_;
+  port::JobQueue& job_queue_;
   const std::string grants_path_;
   Images* table_ = nullptr;
   std::string directory_;
@@ -79,7 +81,7 @@ class CriImages final : public RuntimeImages {
   CriCall directory_call_;
   uint64_t listings_ = 0;  // that were started
   bool wants_list_ = false;
-  BoundJobs saves_;
+  port::JobHandle saves_;
 };
 
 }  // namespace coracle::node

@@ -5,13 +5,16 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "json/checksum.h"
 #include "json/tree.h"
+#include "port/save.h"
 
 namespace coracle::node {
 namespace {
 
 constexpr const char* kCheckpointName = "/devices.json";
 constexpr int64_t kCheckpointFormat = 1;
+constexpr json::ChecksumFormat kCheckpointChecksum{.is_number = true, .required_with = "format"};
 constexpr size_t kCheckpointBytesMax = size_t{16} << 20;
 
 std::string text_at(json::Node object, std::string_view name) {
@@ -46,26 +49,6 @@ DeviceState parse_device_state(json::Node root) {
 
 }  // namespace
 
-class DeviceCheckpoint::SaveJob final : public BoundJob {
- public:
-  SaveJob(DeviceCheckpoint& owner, std::string text)
-      : BoundJob(owner.jobs_),
-        owner_(owner),
-        disk_(owner.ports_.disk),
-        path_(owner.location_.data_directory + kCheckpointName),
-        text_(std::move(text)) {}
-  void run() override { outcome_ = disk_.replace_file(path_, text_, 0600); }
-
- private:
-  void finished() override { owner_.on_saved(std::move(text_), outcome_); }
-
-  DeviceCheckpoint& owner_;
-  port::Disk& disk_;
-  const std::string path_;
-  std::string text_;
-  Result<> outcome_;
-};
-
 DeviceCheckpoint::DeviceCheckpoint(Ports ports, Location location, CheckpointListener& listener)
     : ports_(ports),
       location_(std::move(location)),
@@ -90,15 +73,12 @@ bool DeviceCheckpoint::read(const std::string& path, bool for_this_boot) {
   const Result<std::string> content = ports_.disk.read_file(path, kCheckpointBytesMax);
   if (!content && content.error().code == Code::kNotFound) return false;
   json::Tree tree;
-  const Result<json::Node> parsed = content ? tree.parse(*content) : content.error();
+  const Result<json::Node> parsed =
+      content ? json::parse_checked(tree, *content, kCheckpointChecksum) : content.error();
   const json::Node root = parsed ? *parsed : json::Node();
-  const int64_t checksum = root["checksum"].integer(-1);
-  root.remove("checksum");
-  if (!root || checksum != crc32c(json::write(root)) ||
-      root["format"].integer() != kCheckpointFormat) {
+  if (root["format"].integer() != kCheckpointFormat) {
     LOG(kWarn, "node: cannot read the device allocations; Pods may get other devices",
-        kv("path", path),
-        kv("error", parsed ? "wrong checksum or format" : parsed.error().message));
+        kv("path", path), kv("error", parsed ? "unknown format" : parsed.error().message));
     return false;
   }
   if (for_this_boot && root["boot"].string() != boot_id_) return false;
@@ -139,8 +119,7 @@ std::string DeviceCheckpoint::text(bool for_this_boot) const {
       row.set("number", grant.number);
     }
   }
-  root.set("checksum", int64_t{crc32c(json::write(root))});
-  return json::write(root);
+  return json::write_checked(root, kCheckpointChecksum);
 }
 
 void DeviceCheckpoint::save() {
@@ -156,15 +135,18 @@ void DeviceCheckpoint::save() {
       static_cast<void>(ports_.disk.remove(path));  // it would win over the newer, durable file
     }
   }
-  if (jobs_.under_way() > 0) return;
+  if (jobs_.is_pending()) return;
   std::string lasting = text(false);
   if (lasting == durable_) {
     for (DeviceAllocation& allocation : state.allocations)
       allocation.is_durable = true;
     return;
   }
-  if (worker_ == nullptr) worker_ = ports_.workers.start("device-sync");
-  worker_->lane().submit(std::make_unique<SaveJob>(*this, std::move(lasting)));
+  const std::string path = location_.data_directory + kCheckpointName;
+  auto job =
+      port::make_save_job(ports_.disk, path, lasting,
+                          [this, lasting](const Result<>& saved) { on_saved(lasting, saved); });
+  ports_.queues.queue(port::QueueName::kNodeState).submit(jobs_, std::move(job));
 }
 
 // A failed write is not repeated, and Pods start all the same.
@@ -179,8 +161,7 @@ void DeviceCheckpoint::on_saved(std::string saved, const Result<>& outcome) {
 
 void DeviceCheckpoint::on_turn_end() {
   save();
-  if (jobs_.under_way() > 0) return;
-  worker_.reset();
+  if (jobs_.is_pending()) return;
   listener_.on_checkpoint_durable();
 }
 

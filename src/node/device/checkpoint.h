@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Which Pod has which device, in two files named devices.json (docs/formats.md). The one in the run
 // directory has everything and is written at once. The one in the data directory has what outlasts
-// a reboot, and is synced on a worker. Neither exists until a node has devices.
+// a reboot, and is synced in a job. Neither exists until a node has devices.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "node/bound_job.h"
 #include "node/device/local_devices.h"
 #include "port/clock.h"
 #include "port/disk.h"
-#include "port/worker.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -64,7 +63,7 @@ class DeviceCheckpoint final : port::TurnEnd {
   struct Ports {
     port::Clock& clock;
     port::Disk& disk;
-    port::Workers& workers;
+    port::JobQueues& queues;
   };
   struct Location {
     std::string data_directory;
@@ -82,7 +81,6 @@ class DeviceCheckpoint final : port::TurnEnd {
   DeviceState state;
 
  private:
-  class SaveJob;
   void on_saved(std::string text, const Result<>& outcome);
   void on_turn_end() override;
   std::string text(bool for_this_boot) const;
@@ -94,8 +92,7 @@ class DeviceCheckpoint final : port::TurnEnd {
   std::string boot_id_;
   std::string written_;  // to the run directory
   std::string durable_;
-  std::unique_ptr<port::Worker> worker_;  // only while there is something to sync
-  BoundJobs jobs_;                        // destroyed before the worker, which completes its job
+  port::JobHandle jobs_;
 };
 
 }  // namespace coracle::node

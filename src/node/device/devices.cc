@@ -45,7 +45,7 @@ Devices::Devices(const DevicePorts& ports, api::Client& client, DeviceOptions op
     : ports_(ports),
       client_(client),
       options_(std::move(options)),
-      checkpoint_({ports.clock, ports.disk, ports.workers},
+      checkpoint_({ports.clock, ports.disk, ports.queues},
                   {options_.data_directory, options_.run_directory},
                   *this) {}
 

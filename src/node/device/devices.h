@@ -21,6 +21,7 @@
 #include "node/device/plugin_registry.h"
 #include "node/device/slice_publisher.h"
 #include "port/file_watch.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -28,7 +29,7 @@ struct DevicePorts {
   port::Clock& clock;
   port::Disk& disk;
   port::Network& network;
-  port::Workers& workers;
+  port::JobQueues& queues;
   port::FileWatcher* files;  // may be null without patterns
 };
 

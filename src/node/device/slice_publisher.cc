@@ -12,9 +12,6 @@
 namespace coracle::node {
 namespace {
 
-constexpr Duration kPublishRetryFirst = milliseconds(200);
-constexpr Duration kPublishRetryMax = seconds(30);
-
 // A device chooses its own strings. Anything but printable ASCII becomes '?'.
 void put_attribute(json::Node attributes, std::string_view name, std::string_view value) {
   constexpr size_t kAttributeBytesMax = 64;
@@ -148,13 +145,12 @@ void SlicePublisher::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     if (answer && *answer && token < written_.size())
       written_[static_cast<size_t>(token)].version = (*answer)->version();
     has_warned_ = false;
-    delay_ = {};
+    backoff_.reset();
     // The watch may show a deletion later than its answer.
     if (deleting_ >= 0) return retry_->arm(clock_.now() + seconds(1));
     return listener_.on_publisher_ready();
   }
-  delay_ = std::clamp(delay_ * 2, kPublishRetryFirst, kPublishRetryMax);
-  retry_->arm(clock_.now() + delay_);
+  retry_->arm(clock_.now() + backoff_.next());
   if (code == Code::kConflict || code == Code::kAlreadyExists || std::exchange(has_warned_, true))
     return;
   LOG(kWarn, "node: cannot publish the devices as a ResourceSlice",

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "node/device/local_devices.h"
 #include "port/clock.h"
 
@@ -57,7 +58,7 @@ class SlicePublisher final : api::Caller, port::Alarm {
   const std::string node_name_;
   PublisherListener& listener_;
   std::unique_ptr<port::Timer> retry_;
-  Duration delay_;
+  Backoff backoff_{milliseconds(200), seconds(30)};
   bool is_pending_ = false;
   bool has_warned_ = false;
   int64_t deleting_ = -1;

@@ -39,11 +39,10 @@ NodeProblem hanging_disk_problem(const std::string& data_directory) {
                                    " hangs: no response for 20 s"})};
 }
 
-class DiskMonitor::ProbeJob final : public BoundJob {
+class DiskMonitor::ProbeJob final : public port::Job {
  public:
   explicit ProbeJob(DiskMonitor& owner)
-      : BoundJob(owner.jobs_),
-        owner_(owner),
+      : owner_(owner),
         disk_(owner.disk_),
         directory_(owner.directory_),
         step_(owner.step_) {}
@@ -61,7 +60,7 @@ class DiskMonitor::ProbeJob final : public BoundJob {
   }
 
  private:
-  void finished() override { owner_.on_probed(outcome_, is_read_only_); }
+  void done() override { owner_.on_probed(outcome_, is_read_only_); }
 
   DiskMonitor& owner_;
   port::Disk& disk_;
@@ -73,23 +72,22 @@ class DiskMonitor::ProbeJob final : public BoundJob {
 
 DiskMonitor::DiskMonitor(port::Clock& clock,
                          port::Disk& disk,
-                         port::Workers& workers,
+                         port::JobQueues& queues,
                          std::string directory,
                          DiskMonitorListener& listener)
     : clock_(clock),
       disk_(disk),
-      workers_(workers),
       directory_(std::move(directory)),
       listener_(listener),
-      timer_(clock.timer(*this)) {}
+      timer_(clock.timer(*this)),
+      job_queue_(queues.create("disk-probe", port::Priority::kNormal)) {}
 
 void DiskMonitor::check_at_start() {
   if (is_read_only(disk_, directory_)) report(read_only_problem(directory_));
 }
 
 void DiskMonitor::probe() {
-  if (jobs_.under_way() > 0) return;
-  if (worker_ == nullptr) worker_ = workers_.start("disk-probe");
+  if (jobs_.is_pending()) return;
   is_sync_due_ = !is_sync_due_ || !problem_.message.empty();
   submit(Step::kOpen);
 }
@@ -98,7 +96,7 @@ void DiskMonitor::submit(Step step) {
   step_ = step;
   step_began_ = clock_.now();
   timer_->arm(step_began_ + (step == Step::kOpen ? kOpenStallsAfter : kDiskHangsAfter));
-  worker_->lane().submit(std::make_unique<ProbeJob>(*this));
+  job_queue_->submit(jobs_, std::make_unique<ProbeJob>(*this));
 }
 
 // A lack of space or of descriptors is no fault of the disk.

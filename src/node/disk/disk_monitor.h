@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Notices a data disk that is read-only, fails or hangs. A worker opens an empty file for writing,
+// Notices a data disk that is read-only, fails or hangs. A job opens an empty file for writing,
 // and syncs it at every other probe. That writes nothing to flash, but the open waits for a frozen
 // file system and the sync for the device.
 #pragma once
@@ -8,11 +8,10 @@
 #include <string>
 #include <string_view>
 
-#include "node/bound_job.h"
 #include "node/node_problem.h"
 #include "port/clock.h"
 #include "port/disk.h"
-#include "port/worker.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -36,7 +35,7 @@ class DiskMonitor final : port::Alarm {
  public:
   DiskMonitor(port::Clock& clock,
               port::Disk& disk,
-              port::Workers& workers,
+              port::JobQueues& queues,
               std::string directory,
               DiskMonitorListener& listener);
 
@@ -56,7 +55,6 @@ class DiskMonitor final : port::Alarm {
 
   port::Clock& clock_;
   port::Disk& disk_;
-  port::Workers& workers_;
   const std::string directory_;
   DiskMonitorListener& listener_;
   NodeProblem problem_;
@@ -65,8 +63,8 @@ class DiskMonitor final : port::Alarm {
   bool blocks_callers_ = false;
   bool is_sync_due_ = false;
   std::unique_ptr<port::Timer> timer_;
-  std::unique_ptr<port::Worker> worker_;
-  BoundJobs jobs_;  // destroyed before the worker, which completes its job
+  std::unique_ptr<port::JobQueue> job_queue_;
+  port::JobHandle jobs_;
 };
 
 }  // namespace coracle::node

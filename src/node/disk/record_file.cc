@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 namespace {
@@ -47,8 +48,8 @@ Result<> write_record_file(port::Disk& disk,
   return is_in_place ? Result<>() : disk.rename(written, path);
 }
 
-void sync_record_later(port::Lane& lane, port::Disk& disk, std::string directory) {
-  lane.submit(std::make_unique<RecordSyncJob>(disk, std::move(directory)));
+void sync_record_later(port::JobQueue& job_queue, port::Disk& disk, std::string directory) {
+  job_queue.submit(std::make_unique<RecordSyncJob>(disk, std::move(directory)));
 }
 
 uint32_t record_checksum(std::string_view text) {

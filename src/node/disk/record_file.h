@@ -7,6 +7,7 @@
 
 #include "base/result.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -20,8 +21,8 @@ Result<> write_record_file(port::Disk& disk,
                            std::string text,
                            Writeback writeback);
 
-// Makes the record in this directory of a Pod durable, on the lane.
-void sync_record_later(port::Lane& lane, port::Disk& disk, std::string directory);
+// Makes the record in this directory of a Pod durable, on the job queue.
+void sync_record_later(port::JobQueue& job_queue, port::Disk& disk, std::string directory);
 
 // A deferred record lies in the Pod's run directory, and replaces only the record on the data disk
 // that has this checksum: release 0.1.0 may have written another since.

@@ -3,6 +3,7 @@
 
 #include "api/pod/image_name.h"
 #include "base/log.h"
+#include "json/checksum.h"
 #include "node/image/layer_import.h"
 #include "node/image/manifest.h"
 #include "node/image/string_list.h"
@@ -12,7 +13,21 @@ namespace {
 
 constexpr int64_t kVersion = 2;
 constexpr size_t kTableBytesMax = 16 * 1024 * 1024;
-constexpr std::string_view kChecksumKey = ",\"checksum\":";
+
+std::string without_closing_brace(json::Node table) {
+  std::string text = json::write(table);
+  text.pop_back();
+  return text;
+}
+
+constexpr json::ChecksumFormat kTableChecksum{
+    .is_number = true, .required_with = "version", .covered = without_closing_brace};
+
+void set_strings(json::Node object, std::string_view name, const std::vector<std::string>& list) {
+  const json::Node array = object.array(name);
+  for (const std::string_view item : list)
+    array.append(item);
+}
 
 bool is_layer_name(std::string_view name) {
   if (name.starts_with("chain-")) name.remove_prefix(6);
@@ -58,37 +73,29 @@ ImageTable recover_from_configs(port::Disk& disk, const StorePaths& paths) {
 }  // namespace
 
 std::string table_text(const std::vector<Image>& images, const std::vector<std::string>& imports) {
-  std::string text;
-  json::Writer out(text);
-  out.begin_object();
-  out.member("version", kVersion);
-  out.key("images");
-  out.begin_array();
+  json::Tree tree;
+  const json::Node root = tree.make_object();
+  root.set("version", kVersion);
+  const json::Node rows = root.array("images");
   for (const Image& image : images) {
     if (image.source == ImageSource::kFirmware) continue;
-    out.begin_object();
-    out.member("id", std::string_view(image.id));
-    out.member("size", static_cast<int64_t>(image.bytes));
-    out.member("source", source_name(image.source));
-    write_list(out, "names", image.names);
-    write_list(out, "pulledNames", image.pulled_names);
-    write_list(out, "digests", image.digests);
-    write_list(out, "layers", image.layers);
-    write_list(out, "grants", image.grants);
-    out.end_object();
+    const json::Node row = rows.append_object();
+    row.set("id", image.id);
+    row.set("size", static_cast<int64_t>(image.bytes));
+    row.set("source", source_name(image.source));
+    set_strings(row, "names", image.names);
+    set_strings(row, "pulledNames", image.pulled_names);
+    set_strings(row, "digests", image.digests);
+    set_strings(row, "layers", image.layers);
+    set_strings(row, "grants", image.grants);
   }
-  out.end_array();
-  write_list(out, "imports", imports);
-  return join({text, kChecksumKey, std::to_string(crc32c(text)), "}"});
+  set_strings(root, "imports", imports);
+  return json::write_checked(root, kTableChecksum);
 }
 
 Result<ImageTable> parse_table(std::string_view text) {
   json::Tree tree;
-  const json::Node root = TRY(tree.parse(text));
-  const bool has_checksum = root["version"] || root["checksum"];
-  if (has_checksum &&
-      root["checksum"].integer(-1) != crc32c(text.substr(0, text.rfind(kChecksumKey))))
-    return fail(Code::kCorrupt, "the checksum does not match");
+  const json::Node root = TRY(json::parse_checked(tree, text, kTableChecksum));
   if (root["version"].integer() > kVersion)
     return fail(Code::kUnsupportedMediaType, "a later release of Coracle wrote the image table");
   if (!root["images"].is_array()) return fail(Code::kCorrupt, "the image list is missing");
@@ -119,11 +126,6 @@ Result<StoredTable> read_table(port::Disk& disk, const StorePaths& paths) {
     LOG(kError, "node: the names of the images are lost; load or pull the images again",
         kv("path", paths.root), kv("images", recovered.table.images.size()));
   return recovered;
-}
-
-Result<> write_table(port::Disk& disk, const StorePaths& paths, std::string_view text) {
-  TRY(disk.replace_file(paths.table(), text, 0600));
-  return disk.replace_file(paths.table_copy(), text, 0600);
 }
 
 Result<> complete_image(port::Disk& disk, const StorePaths& paths, Image& image) {

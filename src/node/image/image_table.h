@@ -27,7 +27,6 @@ struct StoredTable {
 // A damaged table is replaced by its copy. If both are damaged, the images are recovered from their
 // configs without names. Fails only if a later release wrote the table.
 Result<StoredTable> read_table(port::Disk& disk, const StorePaths& paths);
-Result<> write_table(port::Disk& disk, const StorePaths& paths, std::string_view text);
 
 // Reads and verifies the image's config, and checks that its layers exist.
 Result<> complete_image(port::Disk& disk, const StorePaths& paths, Image& image);

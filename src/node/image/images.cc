@@ -12,6 +12,8 @@
 #include "node/image/image_table.h"
 #include "node/image/string_list.h"
 #include "node/remove_later.h"
+#include "port/jobs.h"
+#include "port/save.h"
 
 namespace coracle::node {
 
@@ -70,7 +72,7 @@ std::vector<std::string> names_in(port::Disk& disk, const std::string& directory
 
 }  // namespace
 
-// Writes new configs, then the table as it was when the job was made.
+// Saves new configs and the table as it was when the job was made.
 class Images::SaveJob final : public port::Job {
  public:
   SaveJob(Images& images, ImageOutcome outcome, ImageTasks& tasks)
@@ -89,9 +91,12 @@ class Images::SaveJob final : public port::Job {
 
  private:
   Result<> write() {
+    port::FileSet set{paths_.root, {}};
     for (const NewImage& each : configs_)
-      TRY(disk_.replace_file(paths_.config(each.image.id), each.config, 0600));
-    return write_table(disk_, paths_, text_);
+      set.files.push_back({paths_.config(each.image.id), each.config});
+    set.files.push_back({paths_.table(), text_});
+    set.files.push_back({paths_.table_copy(), text_});
+    return port::save(disk_, set);
   }
   void done() override {
     --images_.saves_;
@@ -120,7 +125,7 @@ Images::Images(const ImagePorts& ports, std::string root, std::string firmware_r
     : ports_(ports),
       paths_{std::move(root)},
       firmware_{std::move(firmware_root)},
-      lane_(ports.clock, ports.workers, "image-store") {}
+      job_queue_(ports.queues.queue(port::QueueName::kImages)) {}
 
 Result<> Images::read() {
   port::Disk& disk = ports_.disk;
@@ -144,7 +149,9 @@ Result<> Images::open() {
   TRY(disk.make_directories(paths_.configs(), 0700));
   TRY(disk.make_directories(paths_.temporaries(), 0700));
   for (const std::string& name : names_in(disk, paths_.temporaries()))
-    remove_later(lane_, disk, join({paths_.temporaries(), "/", name}));
+    remove_later(job_queue_, disk, join({paths_.temporaries(), "/", name}));
+  // On a disk that refuses this, the table and the configs are still complete files.
+  static_cast<void>(port::recover_save(disk, paths_.root));
   TRY(read());
   read_unfinished();
   ++version_;
@@ -335,7 +342,7 @@ void Images::mark_pulled(std::string_view id) {
 void Images::save(ImageOutcome outcome, ImageTasks& tasks) {
   ++version_;
   ++saves_;
-  lane_.submit(std::make_unique<SaveJob>(*this, std::move(outcome), tasks));
+  job_queue_.submit(jobs_, std::make_unique<SaveJob>(*this, std::move(outcome), tasks));
   if (observer_ != nullptr) observer_->on_images_changed();
 }
 
@@ -396,14 +403,16 @@ void Images::sweep() {
        {paths_.layers(), paths_.header_files(), paths_.configs(), paths_.downloads()}) {
     for (const std::string& name : names_in(ports_.disk, directory)) {
       const std::string path = join({directory, "/", name});
-      const std::string target = path.ends_with(".new") ? path.substr(0, path.size() - 4) : path;
+      const std::string target = path.ends_with(".new") || path.ends_with(".staged")
+                                     ? path.substr(0, path.rfind('.'))
+                                     : path;
       if (needed.contains(name) || needed.contains(target)) continue;
       std::string aside = paths_.temporary(ports_.random);
       if (ports_.disk.rename(path, aside)) moved.push_back(std::move(aside));
     }
   }
   if (!moved.empty())
-    lane_.submit(std::make_unique<SweepJob>(ports_.disk, paths_, std::move(moved)));
+    job_queue_.submit(std::make_unique<SweepJob>(ports_.disk, paths_, std::move(moved)));
 }
 
 }  // namespace coracle::node

@@ -13,12 +13,11 @@
 
 #include "base/result.h"
 #include "node/image/image.h"
-#include "node/image/on_demand_lane.h"
 #include "node/image/store_paths.h"
 #include "node/image/task.h"
 #include "port/clock.h"
 #include "port/disk.h"
-#include "port/worker.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -28,7 +27,7 @@ struct ImagePorts {
   port::Clock& clock;
   port::Disk& disk;
   port::Random& random;
-  port::Workers& workers;
+  port::JobQueues& queues;
 };
 
 class RuntimeImages;
@@ -118,7 +117,8 @@ class Images {
   uint64_t version_ = 0;
   bool is_stored_ = true;  // false while the table on disk is damaged or its last write has failed
   size_t saves_ = 0;       // that are under way
-  OnDemandLane lane_;      // writes the table and removes files
+  port::JobQueue& job_queue_;  // writes the table and removes files
+  port::JobHandle jobs_;
 };
 
 }  // namespace coracle::node

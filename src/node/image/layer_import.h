@@ -10,7 +10,7 @@
 #include "node/image/source.h"
 #include "node/image/space_guard.h"
 #include "node/image/store_paths.h"
-#include "port/worker.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -31,7 +31,7 @@ std::optional<std::string> find_layer(port::Disk& disk,
 
 struct ImportContext {
   port::Disk& disk;
-  port::WorkerContext& worker;
+  port::JobContext& worker;
   const StorePaths& paths;
   SpaceGuard& space;
 };
@@ -45,7 +45,7 @@ struct LayerBlob {
 // Fails when the worker is cancelled or more than `bytes_max` have been read.
 class BoundedSource final : public ByteSource {
  public:
-  BoundedSource(ByteSource& from, port::WorkerContext& worker, uint64_t bytes_max)
+  BoundedSource(ByteSource& from, port::JobContext& worker, uint64_t bytes_max)
       : from_(from),
         worker_(worker),
         bytes_max_(bytes_max) {}
@@ -53,7 +53,7 @@ class BoundedSource final : public ByteSource {
 
  private:
   ByteSource& from_;
-  port::WorkerContext& worker_;
+  port::JobContext& worker_;
   uint64_t bytes_max_;
   uint64_t bytes_ = 0;
 };

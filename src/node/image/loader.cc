@@ -2,6 +2,7 @@
 #include "node/image/loader.h"
 
 #include "node/image/string_list.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -11,7 +12,7 @@ class Loader::LoadJob final : public port::Job {
       : images_(loader.images_),
         paths_(loader.images_.paths()),
         space_(loader.disk_, paths_.root, reserve),
-        context_{loader.disk_, loader.lane_.context(), paths_, space_},
+        context_{loader.disk_, loader.job_queue_->context(), paths_, space_},
         request_(std::move(request)),
         import_mark_(std::move(import_mark)) {}
   void run() override { result_ = load_archive(context_, request_); }
@@ -52,7 +53,7 @@ void Loader::load(LoadRequest request,
   auto job = std::make_unique<LoadJob>(*this, std::move(request), reserve, std::move(import_mark));
   job->tasks.push_back(task);
   images_.begin_load();
-  lane_.submit(std::move(job));
+  job_queue_->submit(std::move(job));
 }
 
 }  // namespace coracle::node

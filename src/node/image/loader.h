@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Loads archives one after another, on a worker that exists only while there is one to load.
+// Loads archives one after another, on a job queue of their own.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ class Loader {
   Loader(const ImagePorts& ports, Images& images)
       : disk_(ports.disk),
         images_(images),
-        lane_(ports.clock, ports.workers, "image-load") {}
+        job_queue_(ports.queues.create_interruptible("image-load")) {}
 
   // The request's platform is set. A load goes on if its task is destroyed. On success a
   // non-empty `import_mark` is added to the store's imports.
@@ -25,7 +25,7 @@ class Loader {
 
   port::Disk& disk_;
   Images& images_;
-  OnDemandLane lane_;
+  std::unique_ptr<port::InterruptibleQueue> job_queue_;
 };
 
 }  // namespace coracle::node

@@ -27,14 +27,4 @@ inline std::vector<std::string> strings_of(json::Node list) {
   return all;
 }
 
-inline void write_list(json::Writer& out,
-                       std::string_view name,
-                       const std::vector<std::string>& list) {
-  out.key(name);
-  out.begin_array();
-  for (const std::string& item : list)
-    out.value(std::string_view(item));
-  out.end_array();
-}
-
 }  // namespace coracle::node

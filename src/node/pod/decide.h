@@ -45,8 +45,6 @@ struct Decision {
   std::optional<Mono> again_at;
 };
 
-inline constexpr Duration kBackOffFirst = seconds(10);
-inline constexpr Duration kBackOffMax = minutes(5);
 inline constexpr Duration kBackOffForgottenAfter = minutes(10);
 
 Decision decide(json::Node pod, const PodRecord& record, Mono now);

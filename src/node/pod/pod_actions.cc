@@ -28,8 +28,7 @@ namespace coracle::node {
 
 namespace {
 
-constexpr Duration kRetryFirst = milliseconds(500);
-constexpr Duration kRetryMax = seconds(122);  // upstream's exponentialbackoff for volumes
+constexpr Duration kSandboxEndPoll = milliseconds(500);
 constexpr Duration kShowBackOffAfter = seconds(2);
 constexpr size_t kKernelHostnameMax = 64;
 
@@ -86,7 +85,7 @@ bool PodActor::create_sandbox(json::Node pod) {
     return true;
   }
   if (sandbox_ != nullptr) {  // the one before is still ending
-    record_.retry_at = around_.ports.clock.now() + kRetryFirst;
+    record_.retry_at = around_.ports.clock.now() + kSandboxEndPoll;
     return true;
   }
   if (!tokens_.ensure(pod)) {
@@ -167,9 +166,7 @@ bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> m
 }
 
 void PodActor::fail_sandbox(std::string_view reason, const std::string& message) {
-  record_.retry_delay =
-      record_.retry_delay.ns == 0 ? kRetryFirst : std::min(record_.retry_delay * 2, kRetryMax);
-  record_.retry_at = around_.ports.clock.now() + record_.retry_delay;
+  record_.retry_at = around_.ports.clock.now() + record_.retry_backoff.next();
   warn(reason, message);
 }
 
@@ -193,7 +190,7 @@ bool PodActor::try_sandbox(json::Node pod) {
     connected = save_shutdown_spec(around_.ports.disk, around_.pod_directory(record_.uid), pod,
                                    place().pod_ip());
   if (connected) {
-    record_.retry_delay = {};
+    record_.retry_backoff.reset();
     return true;
   }
   sandbox_->end();
@@ -221,7 +218,8 @@ void PodActor::start_container(size_t index, json::Node pod) {
   pod = with_resources_in_force(pod, in_force);
   ContainerState& state = record_.containers[index];
   const ContainerSpec spec = containers_of(pod)[index];
-  if (state.image != spec.node["image"].string()) state.back_off = state.image_back_off = {};
+  if (state.image != spec.node["image"].string())
+    state.back_off = state.image_back_off = kContainerBackoff;
   state.image = spec.node["image"].string();
   state.show_back_off_at = {};
   const EnsuredImages ensured = images_.ensure(pod, spec.node);
@@ -280,9 +278,7 @@ void PodActor::retire_container(ContainerState& state, const std::string& next_d
         around_.ports.unpack, disk,
         {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)}, state.layer);
   if (!state.ended) return;
-  if (!state.interrupted)
-    state.back_off =
-        state.back_off.ns == 0 ? kBackOffFirst : std::min(state.back_off * 2, kBackOffMax);
+  if (!state.interrupted) state.back_off.next();
   state.before = std::move(state.ended);
   if (state.id() != next_directory)
     remove_later(around_.ports.unpack, disk, bundle_path(around_, record_.uid, state.id()));
@@ -296,10 +292,7 @@ void PodActor::back_off_start(ContainerState& state,
   state.run = state.ended ? RunState::kTerminated : RunState::kWaiting;
   state.waiting_reason = reason;
   state.waiting_message = message;
-  state.image_back_off = state.image_back_off.ns == 0
-                             ? kBackOffFirst
-                             : std::min(state.image_back_off * 2, kBackOffMax);
-  state.not_before = around_.ports.clock.now() + state.image_back_off;
+  state.not_before = around_.ports.clock.now() + state.image_back_off.next();
 }
 
 void PodActor::refuse_start(ContainerState& state,

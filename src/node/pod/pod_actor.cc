@@ -61,7 +61,7 @@ PodActor::PodActor(Surroundings& around, PodRecord record)
               around.images,
               {around.ports.disk, around.ports.unpack, around.pod_directory(record_.uid)},
               *this),
-      owner_(around.ports.disk, around.ports.unpack, *this) {
+      owner_(around.ports.disk, around.ports.queues, *this) {
   recall_start();
   record_.stopping_since = around_.ports.clock.now();
   for (ContainerState& state : record_.containers)
@@ -402,7 +402,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       ContainerState& state = record_.containers[action.container];
       state.waiting_reason = "CrashLoopBackOff";
       const std::string label = pod_label(pod);
-      const std::string text = back_off_text(state.back_off.seconds());
+      const std::string text = back_off_text(state.back_off.delay().seconds());
       state.waiting_message =
           join({"back-off ", text, " restarting failed container=", state.name, " pod=", label});
       warn("BackOff",

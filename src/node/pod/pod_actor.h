@@ -14,6 +14,7 @@
 
 #include "api/client.h"
 #include "api/pod/pod_streams.h"
+#include "node/bound_job.h"
 #include "node/eviction/footprint.h"
 #include "node/pod/decide.h"
 #include "node/pod/pod_images.h"
@@ -212,8 +213,8 @@ class PodActor final : public StoppablePod,
   Tokens tokens_;
   PodImages images_;
   VolumeOwner owner_;
-  BoundJobs counts_;  // of its volumes with a quota
-  BoundJobs syncs_;   // of the directories of new claims
+  BoundJobs counts_;       // of its volumes with a quota
+  port::JobHandle syncs_;  // of the directories of new claims
   bool are_claims_durable_ = false;
   Logs logs_at_end_ = Logs::kKeep;
   bool has_room_ = false;  // in them, at the last one
@@ -237,7 +238,7 @@ class PodActor final : public StoppablePod,
   bool delete_done_ = false;  // finalizers may keep the object all the same
   Mono starting_since_;
   Mono call_not_before_;  // after a refused call
-  Duration call_delay_;
+  Backoff call_backoff_{milliseconds(100), seconds(30)};
   std::string sent_patch_;  // the last one
   std::string done_patch_;  // the last one that was taken, and the version it made
   uint64_t done_version_ = 0;

@@ -114,7 +114,7 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
   const bool ran = end.started.ns != 0;
   const Duration lasted = state.running_since ? around_.ports.clock.now() - *state.running_since
                                               : end.finished - end.started;
-  if (ran && lasted >= kBackOffForgottenAfter) state.back_off = {};
+  if (ran && lasted >= kBackOffForgottenAfter) state.back_off.reset();
   // A changed image wants another start of any Pod, a probe or a resize of those that restart at
   // all (upstream computePodActions).
   const json::Node container = index < specs.size() ? specs[index].node : json::Node();
@@ -138,7 +138,7 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
   state.signal_due = false;
   state.signalled_at.reset();
   state.killed = false;
-  state.not_before = around_.ports.clock.now() + state.back_off;
+  state.not_before = around_.ports.clock.now() + state.back_off.delay();
   if (index < specs.size() && !specs[index].sidecar) state.start_probed = false;
   state.ended = std::move(end);
   save();

@@ -14,7 +14,6 @@ namespace {
 
 constexpr uint64_t kStatusCall = 1;
 constexpr uint64_t kDeleteCall = 2;
-constexpr Duration kCallRetryMax = seconds(30);
 constexpr Duration kQuietStart = milliseconds(250);
 constexpr Duration kQuietRestart = seconds(1);  // a kubelet looks at its containers no more often
 
@@ -111,7 +110,7 @@ void PodActor::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   (is_status ? status_pending_ : delete_pending_) = false;
   schedule();
   if (answer) {
-    call_delay_ = {};
+    call_backoff_.reset();
     if (is_status) {
       done_patch_ = sent_patch_;
       done_version_ = *answer ? (*answer)->version() : 0;
@@ -123,9 +122,8 @@ void PodActor::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   const Code code = answer.error().code;
   if (code == Code::kNotFound) return lose();
   if (code == Code::kConflict && is_status)
-    call_delay_ = {};  // the change that beat us comes by the feed
-  call_delay_ = call_delay_.ns == 0 ? milliseconds(100) : std::min(call_delay_ * 2, kCallRetryMax);
-  call_not_before_ = around_.ports.clock.now() + call_delay_;
+    call_backoff_.reset();  // the change that beat us comes by the feed
+  call_not_before_ = around_.ports.clock.now() + call_backoff_.next();
   if (code == Code::kConflict) return;
   LOG(kWarn, "node: API request for a pod failed", kv("pod", record_.ns + "/" + record_.name),
       kv("error", answer.error().message));

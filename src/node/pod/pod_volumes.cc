@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What a pod's volumes need before it gets a sandbox, and their updates while it runs. Some of it
-// takes a walk on the unpack lane.
+// takes a walk on the unpack job queue.
 #include "base/bytes.h"
 #include "node/log_links.h"
 #include "node/pod/pod_actor.h"
@@ -48,11 +48,10 @@ bool PodActor::prepare(const VolumeContext& volumes) {
   return false;
 }
 
-class PodActor::ClaimSyncJob final : public BoundJob {
+class PodActor::ClaimSyncJob final : public port::Job {
  public:
   ClaimSyncJob(PodActor& owner, std::vector<std::string> paths)
-      : BoundJob(owner.syncs_),
-        owner_(owner),
+      : owner_(owner),
         disk_(owner.around_.ports.disk),
         paths_(std::move(paths)) {}
 
@@ -67,7 +66,7 @@ class PodActor::ClaimSyncJob final : public BoundJob {
   }
 
  private:
-  void finished() override {
+  void done() override {
     owner_.are_claims_durable_ = true;
     owner_.record_.retry_at = owner_.around_.ports.clock.now();
     owner_.schedule();
@@ -82,10 +81,10 @@ class PodActor::ClaimSyncJob final : public BoundJob {
 // Once a claim is known to have been used, a directory that a power cut took would count as lost.
 bool PodActor::ensure_durable(const VolumeContext& volumes) {
   if (are_claims_durable_) return true;
-  if (syncs_.under_way() > 0) return false;
+  if (syncs_.is_pending()) return false;
   std::vector<std::string> paths = new_claim_directories(volumes);
   if (paths.empty()) return true;
-  around_.ports.unpack.submit(std::make_unique<ClaimSyncJob>(*this, std::move(paths)));
+  around_.ports.unpack.submit(syncs_, std::make_unique<ClaimSyncJob>(*this, std::move(paths)));
   return false;
 }
 

@@ -90,7 +90,7 @@ void align(PodRecord& record, json::Node pod) {
 
 void forget_back_off(PodRecord& record) {
   for (ContainerState& state : record.containers) {
-    state.back_off = {};
+    state.back_off.reset();
     state.interrupted = true;
     if (state.waiting_reason != "CrashLoopBackOff") continue;
     state.waiting_reason.clear();
@@ -134,7 +134,7 @@ void write_state(json::Writer& out, const ContainerState& state) {
   out.member("started", std::string_view(rfc3339_nano(state.started)));
   out.member("pid", state.pid);
   if (!state.runtime_id.empty()) out.member("runtimeID", std::string_view(state.runtime_id));
-  out.member("backOffMs", state.back_off.ms());
+  out.member("backOffMs", state.back_off.delay().ms());
   out.member("startProbed", state.start_probed);
   if (state.again) out.member("again", true);
   if (state.interrupted) out.member("interrupted", true);
@@ -181,7 +181,7 @@ ContainerState read_state(json::Node from) {
   state.started = read_time(from["started"]);
   state.pid = from["pid"].integer();
   state.runtime_id = from["runtimeID"].string();
-  state.back_off = milliseconds(from["backOffMs"].integer());
+  state.back_off.set_delay(milliseconds(from["backOffMs"].integer()));
   state.start_probed = from["startProbed"].boolean();
   state.again = from["again"].boolean();
   state.interrupted = from["interrupted"].boolean();

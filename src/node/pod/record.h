@@ -11,12 +11,15 @@
 #include <string_view>
 #include <vector>
 
+#include "base/backoff.h"
 #include "base/ip.h"
 #include "base/result.h"
 #include "base/time.h"
 #include "json/tree.h"
 
 namespace coracle::node {
+
+inline constexpr Backoff kContainerBackoff{seconds(10), minutes(5)};
 
 enum class Phase : uint8_t {
   kNew,        // no sandbox: volumes and addresses are being made ready
@@ -74,19 +77,19 @@ struct ContainerState {
   bool recursive_read_only = false;  // its mounts that ask for that have it
   Wall started;
   int64_t pid = 0;
-  std::optional<Termination> ended;   // of this attempt
-  std::optional<Termination> before;  // of the attempt before: status.lastState
-  Duration back_off;                  // to wait after the next exit; 0 for the first one
-  bool start_probed = false;          // passed its startup probe, or has none
-  bool again = false;                 // was ended to be started anew, whatever its exit code
-  bool interrupted = false;           // by a shutdown or reboot: its next start adds no back-off
+  std::optional<Termination> ended;      // of this attempt
+  std::optional<Termination> before;     // of the attempt before: status.lastState
+  Backoff back_off = kContainerBackoff;  // to wait after the next exit; 0 for the first one
+  bool start_probed = false;             // passed its startup probe, or has none
+  bool again = false;                    // was ended to be started anew, whatever its exit code
+  bool interrupted = false;              // by a shutdown or reboot: its next start adds no back-off
 
   // --- Not kept over a restart of the daemon.
   bool ready = false;
   std::optional<Mono> running_since;
   Mono not_before;        // of the next start
   Mono show_back_off_at;  // ErrImagePull becomes ImagePullBackOff then; 0: never
-  Duration image_back_off;
+  Backoff image_back_off = kContainerBackoff;
   bool pulling = false;
   std::string kill_reason;  // not empty: it is to be stopped (liveness, changed image)
   std::optional<int64_t> kill_grace_s;
@@ -135,7 +138,7 @@ struct PodRecord {
   Mono started_mono;           // `started` on the timer's clock
   Mono stopping_since;         // of kStopping
   Mono retry_at;               // of kNew after a failure
-  Duration retry_delay;
+  Backoff retry_backoff{milliseconds(500), seconds(122)};  // as upstream's for volumes
   std::optional<Mono> shutdown_by;  // the node is shutting down: its containers must end by then
 
   // As status.podIPs, "10.42.0.5" or "10.42.0.5,fd42::5"; empty: it has none yet.

@@ -421,7 +421,7 @@ Result<> Starter::write_bundle(const std::string& directory,
 
 // It has waited for a back-off, and its last run was short.
 bool is_in_crash_loop(const ContainerState& state) {
-  if (!state.ended || state.back_off.ns == 0) return false;
+  if (!state.ended || !state.back_off.is_active()) return false;
   return state.ended->started.ns == 0 ||
          state.ended->finished - state.ended->started < kLogBufferAgeMax;
 }

@@ -12,8 +12,6 @@ namespace coracle::node {
 
 namespace {
 
-constexpr Duration kMirrorRetryFirst = milliseconds(100);
-constexpr Duration kMirrorRetryOffline = seconds(10);
 constexpr Duration kMirrorRetryRefused = minutes(5);
 
 std::string mirror_body(json::Node pod, const api::Object& node) {
@@ -154,7 +152,7 @@ void MirrorPods::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   timer_->arm(clock_.now());
   entry.patched_version = answer && *answer ? (*answer)->version() : 0;
   if (answer) {  // the watch shows the result, and calls check()
-    entry.back_off = {};
+    entry.backoff.reset();
     entry.refusal.clear();
     return;
   }
@@ -162,12 +160,11 @@ void MirrorPods::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   const bool is_refusal = code == Code::kForbidden || code == Code::kInvalid ||
                           code == Code::kBadRequest || code == Code::kNotFound;
   entry.is_due = true;
-  entry.back_off = std::clamp(entry.back_off * 2, kMirrorRetryFirst,
-                              is_refusal ? kMirrorRetryRefused : kMirrorRetryOffline);
-  entry.not_before = clock_.now() + entry.back_off;
+  const Duration delay =
+      is_refusal ? entry.backoff.next(kMirrorRetryRefused) : entry.backoff.next();
+  entry.not_before = clock_.now() + delay;
   // A new cluster refuses it for a moment, until it has its namespaces.
-  if (is_refusal && entry.back_off >= seconds(1))
-    refuse(found->first, entry, answer.error().message);
+  if (is_refusal && delay >= seconds(1)) refuse(found->first, entry, answer.error().message);
 }
 
 void MirrorPods::refuse(const PodName& name, Entry& entry, std::string_view why) {

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "node/static_pod/static_manifests.h"
 #include "port/clock.h"
 
@@ -43,7 +44,7 @@ class MirrorPods final : api::Caller, port::Alarm {
     bool is_due = false;
     uint64_t token = 0;  // of the request under way
     Mono not_before;
-    Duration back_off;
+    Backoff backoff{milliseconds(100), seconds(10)};
     std::string refusal;  // as last reported
     std::string patch;    // the last one, and the version that it made
     uint64_t patched_version = 0;

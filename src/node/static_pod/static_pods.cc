@@ -14,9 +14,6 @@ namespace coracle::node {
 
 namespace {
 
-constexpr Duration kStaticRestartFirst = seconds(10);
-constexpr Duration kStaticRestartMax = minutes(10);
-
 PodName pod_name_of(const api::Object& pod) {
   return PodName(pod.ns(), pod.name());
 }
@@ -26,7 +23,7 @@ PodName pod_name_of(const api::Object& pod) {
 StaticPods::StaticPods(const Context& context, Options options)
     : context_(context),
       options_(std::move(options)),
-      records_(context.disk, context.lane, options_.data_directory),
+      records_(context.disk, context.job_queue, options_.data_directory),
       mirrors_(context.client, context.clock, options_.source.node_name, *this),
       timer_(context.clock.timer(*this)) {
   for (auto& [name, record] : records_.read_all()) {
@@ -299,8 +296,7 @@ void StaticPods::plan_restart(const PodName& name, json::Node pod) {
       pod["status"]["reason"].string() == "DeadlineExceeded")
     return;
   Restart& restart = restarts_[name];
-  restart.back_off = std::clamp(restart.back_off * 2, kStaticRestartFirst, kStaticRestartMax);
-  restart.at = context_.clock.now() + restart.back_off;
+  restart.at = context_.clock.now() + restart.backoff.next();
 }
 
 }  // namespace coracle::node

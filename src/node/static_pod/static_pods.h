@@ -12,10 +12,12 @@
 #include <vector>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "node/static_pod/mirror_pods.h"
 #include "node/static_pod/static_record.h"
 #include "port/clock.h"
 #include "port/file_watch.h"
+#include "port/jobs.h"
 #include "port/random.h"
 
 namespace coracle::node {
@@ -41,7 +43,7 @@ class StaticPods final : public api::Client,
     port::Clock& clock;
     port::Disk& disk;
     port::Random& random;
-    port::Lane& lane;
+    port::JobQueue& job_queue;
     port::FileWatcher& files;
     Listener& listener;
   };
@@ -77,7 +79,7 @@ class StaticPods final : public api::Client,
     uint64_t token;
   };
   struct Restart {  // of a Pod that has failed as a whole
-    Duration back_off;
+    Backoff backoff{seconds(10), minutes(10)};
     std::optional<Mono> at;
   };
 

@@ -5,6 +5,8 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "json/checksum.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -32,10 +34,13 @@ class SyncStaticRecord final : public port::Job {
   const std::string own_;
 };
 
-std::string static_checksum(const StaticRecord& record) {
-  const StaticManifest& manifest = record.manifest;
-  return std::to_string(crc32c(join(
-      {record.uid, record.created, record.network, manifest.file, manifest.hash, manifest.pod})));
+std::string covered_fields(json::Node record) {
+  return join({record["created"].string(), record["network"].string(), record["file"].string(),
+               record["hash"].string(), json::write(record["pod"])});
+}
+
+json::ChecksumFormat static_checksum(std::string_view uid) {
+  return {.required_with = "pod", .covered = covered_fields, .prefix = uid};
 }
 
 }  // namespace
@@ -49,7 +54,7 @@ std::map<PodName, StaticRecord> StaticRecords::read_all() const {
     const Result<std::string> text =
         disk_.read_file(join({directory_, "/", uid, kStaticRecordFile}));
     json::Tree tree;
-    if (!text || !tree.parse(*text)) continue;
+    if (!text || !json::parse_checked(tree, *text, static_checksum(uid))) continue;
     const json::Node root = tree.root();
     if (!root["pod"].is_object()) continue;
     const auto field = [&](std::string_view name) { return std::string(root[name].string()); };
@@ -57,7 +62,6 @@ std::map<PodName, StaticRecord> StaticRecords::read_all() const {
                         field("created"),
                         field("network"),
                         {field("file"), field("hash"), json::write(root["pod"])}};
-    if (field("checksum") != static_checksum(record)) continue;
     const json::Node metadata = root["pod"]["metadata"];
     records.emplace(PodName(metadata["namespace"].string(), metadata["name"].string()),
                     std::move(record));
@@ -69,7 +73,6 @@ void StaticRecords::write(const StaticRecord& record) {
   json::Tree pod;
   json::Tree tree;
   const json::Node root = tree.make_object();
-  root.set("checksum", static_checksum(record));
   root.set("created", record.created);
   root.set("network", record.network);
   root.set("file", record.manifest.file);
@@ -79,10 +82,12 @@ void StaticRecords::write(const StaticRecord& record) {
   const std::string path = own + kStaticRecordFile;
   Result<> written = disk_.make_directories(directory_, 0700);
   if (written) written = disk_.make_directories(own, 0711);
-  if (written) written = disk_.write_file(path + ".new", json::write(root), 0600);
+  if (written)
+    written = disk_.write_file(path + ".new",
+                               json::write_checked(root, static_checksum(record.uid)), 0600);
   if (written) written = disk_.rename(path + ".new", path);
   if (written)
-    return lane_.submit(std::make_unique<SyncStaticRecord>(disk_, directory_, record.uid));
+    return job_queue_.submit(std::make_unique<SyncStaticRecord>(disk_, directory_, record.uid));
   LOG(kError, "node: cannot record a static Pod", kv("error", written.error().message));
 }
 

@@ -9,6 +9,7 @@
 #include "base/time.h"
 #include "node/static_pod/static_manifests.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -21,19 +22,19 @@ struct StaticRecord {
 
 class StaticRecords {
  public:
-  StaticRecords(port::Disk& disk, port::Lane& lane, const std::string& data_directory)
+  StaticRecords(port::Disk& disk, port::JobQueue& job_queue, const std::string& data_directory)
       : disk_(disk),
-        lane_(lane),
+        job_queue_(job_queue),
         directory_(data_directory + "/pods") {}
 
   // Without those that are damaged: their Pods start again under a new UID.
   std::map<PodName, StaticRecord> read_all() const;
-  void write(const StaticRecord& record);  // the lane makes it durable; a failure is logged
+  void write(const StaticRecord& record);  // the job queue makes it durable; a failure is logged
   void remove(const std::string& uid);
 
  private:
   port::Disk& disk_;
-  port::Lane& lane_;
+  port::JobQueue& job_queue_;
   const std::string directory_;
 };
 

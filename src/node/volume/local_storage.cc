@@ -24,11 +24,10 @@ bool has_finalizer(json::Node volume) {
 
 }  // namespace
 
-class LocalStorage::Removal final : public BoundJob {
+class LocalStorage::Removal final : public port::Job {
  public:
   Removal(LocalStorage& owner, std::string name, VolumeDirectory directory)
-      : BoundJob(owner.jobs_),
-        owner_(owner),
+      : owner_(owner),
         disk_(owner.ports_.disk),
         name_(std::move(name)),
         directory_(std::move(directory)) {}
@@ -38,7 +37,7 @@ class LocalStorage::Removal final : public BoundJob {
   }
 
  private:
-  void finished() override { owner_.removed(name_, outcome_); }
+  void done() override { owner_.removed(name_, outcome_); }
 
   LocalStorage& owner_;
   port::Disk& disk_;
@@ -96,7 +95,7 @@ void LocalStorage::look(const api::ObjectRef& volume) {
               data_directory_, "/storage of node ", node_name_,
               " that is named after the volume"}));
   under_way_.insert(name);
-  ports_.lane.submit(std::make_unique<Removal>(*this, name, std::move(directory)));
+  ports_.job_queue.submit(jobs_, std::make_unique<Removal>(*this, name, std::move(directory)));
 }
 
 // The annotation outlives this node's disk.

@@ -11,16 +11,16 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
-#include "node/bound_job.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
 struct StoragePorts {
   port::Clock& clock;
   port::Disk& disk;
-  port::Lane& lane;
+  port::JobQueue& job_queue;
 };
 
 class LocalStorage final : api::Caller, port::Alarm {
@@ -55,7 +55,7 @@ class LocalStorage final : api::Caller, port::Alarm {
   const std::string data_directory_;
   std::unique_ptr<port::Timer> timer_;
   std::set<std::string> under_way_;  // names of volumes
-  BoundJobs jobs_;
+  port::JobHandle jobs_;
 };
 
 }  // namespace coracle::node

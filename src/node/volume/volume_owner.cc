@@ -47,11 +47,10 @@ bool is_given(port::Tree& tree, uint32_t group) {
 
 }  // namespace
 
-class VolumeOwner::Walk final : public BoundJob {
+class VolumeOwner::Walk final : public port::Job {
  public:
   Walk(VolumeOwner& owner, GroupVolume volume, uint32_t group, bool on_mismatch)
-      : BoundJob(owner.jobs_),
-        owner_(owner),
+      : owner_(owner),
         disk_(owner.disk_),
         volume_(std::move(volume)),
         group_(group),
@@ -64,7 +63,7 @@ class VolumeOwner::Walk final : public BoundJob {
     if (on_mismatch_ && is_given(*tree, group_)) return {};
     return give_all(*tree, ".", group_, 0);
   }
-  void finished() override {
+  void done() override {
     std::erase(owner_.under_way_, volume_.name);
     if (outcome_) owner_.done_.push_back(volume_.name);
     owner_.listener_.on_owned(volume_.name, outcome_);
@@ -91,7 +90,9 @@ bool VolumeOwner::ensure(const VolumeContext& context) {
     all = false;
     if (among(under_way_)) continue;
     under_way_.push_back(volume.name);
-    lane_.submit(std::make_unique<Walk>(*this, std::move(volume), *group, on_mismatch));
+    if (job_queue_ == nullptr) job_queue_ = queues_.create("volume-owner", port::Priority::kNormal);
+    job_queue_->submit(jobs_,
+                       std::make_unique<Walk>(*this, std::move(volume), *group, on_mismatch));
   }
   return all;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Gives the volumes of a pod's claims to its fsGroup, as upstream pkg/volume/volume_linux.go: the
-// group owns all files and may read and write them, new ones inherit it. Walks on the unpack lane.
+// group owns all files and may read and write them, new ones inherit it. Walks on the unpack job
+// queue.
 #pragma once
 
 #include <cstdint>
@@ -9,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "node/bound_job.h"
 #include "node/volume/claims.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -25,9 +26,9 @@ class OwnerListener {
 
 class VolumeOwner {
  public:
-  VolumeOwner(port::Disk& disk, port::Lane& lane, OwnerListener& listener)
+  VolumeOwner(port::Disk& disk, port::JobQueues& queues, OwnerListener& listener)
       : disk_(disk),
-        lane_(lane),
+        queues_(queues),
         listener_(listener) {}
 
   // True when all of them are done; else on_owned() tells of each.
@@ -36,11 +37,12 @@ class VolumeOwner {
  private:
   class Walk;
   port::Disk& disk_;
-  port::Lane& lane_;
+  port::JobQueues& queues_;
   OwnerListener& listener_;
   std::vector<std::string> done_;  // names of volumes
   std::vector<std::string> under_way_;
-  BoundJobs jobs_;
+  std::unique_ptr<port::JobQueue> job_queue_;  // The Pod's volumes may be on a disk of their own.
+  port::JobHandle jobs_;
 };
 
 }  // namespace coracle::node

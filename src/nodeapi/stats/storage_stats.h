@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What Pods use of the disk. Walking directories is slow, so a scrape gets the last result and
-// starts another walk on the unpack lane if that is a minute old or the containers have changed.
-// Without scrapes nothing is walked.
+// starts another walk on the unpack job queue if that is a minute old or the containers have
+// changed. Without scrapes nothing is walked.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "node/bound_job.h"
 #include "node/eviction/evictor.h"
 
 namespace coracle::nodeapi {

@@ -10,8 +10,7 @@
 namespace coracle::nodeapi {
 namespace {
 
-constexpr Duration kReopenFirst = milliseconds(250);
-constexpr Duration kReopenMax = seconds(30);
+constexpr Duration kStableTunnelAge = seconds(30);
 constexpr int kNotImplemented = 501;  // a server of release 0.1.0
 
 // Only learns the acceptor of whoever listens on it.
@@ -100,7 +99,7 @@ void AgentTunnel::use_channel(http::Channel* channel) {
   client_.reset();
   timer_->disarm();
   channel_ = channel;
-  pause_ = {};
+  backoff_.reset();
   if (channel_ != nullptr) on_alarm(*timer_);
 }
 
@@ -115,9 +114,8 @@ void AgentTunnel::on_alarm(port::Timer&) {
 void AgentTunnel::on_tunnel_closed(int status) {
   if (status == kNotImplemented) return;
   const Mono now = context_.clock.now();
-  pause_ = now - opened_at_ > kReopenMax ? kReopenFirst
-                                         : std::clamp(pause_ * 2, kReopenFirst, kReopenMax);
-  timer_->arm(now + pause_);
+  if (now - opened_at_ > kStableTunnelAge) backoff_.reset();
+  timer_->arm(now + backoff_.next());
 }
 
 Result<std::unique_ptr<port::Stream>> AgentTunnel::dial(const streams::TunnelTarget& target,

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "http/server.h"
 #include "nodeapi/tunnel/tunnel_client.h"
 
@@ -46,7 +47,7 @@ class AgentTunnel final : streams::TunnelDialer, TunnelClient::Listener, port::A
   std::unique_ptr<port::Timer> timer_;
   http::Channel* channel_ = nullptr;
   Mono opened_at_;
-  Duration pause_;
+  Backoff backoff_{milliseconds(250), seconds(30)};
   std::unique_ptr<TunnelClient> client_;
 };
 

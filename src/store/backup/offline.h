@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A clock and a lane for a store that is opened without an event loop.
+// A clock and a job queue for a store that is opened without an event loop.
 #pragma once
 
 #include <deque>
@@ -8,6 +8,7 @@
 
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::store {
 
@@ -33,20 +34,24 @@ class StoppedClock final : public port::Clock {
 };
 
 // Runs its jobs on the caller's thread when it is drained.
-class InlineLane final : public port::Lane {
+class InlineQueue final : public port::JobQueue {
  public:
-  void submit(std::unique_ptr<port::Job> job) override { jobs_.push_back(std::move(job)); }
   size_t waiting() const override { return jobs_.size(); }
   void drain() override {
     while (!jobs_.empty()) {
       const std::unique_ptr<port::Job> job = std::move(jobs_.front());
       jobs_.pop_front();
       job->run();
-      job->done();
+      complete(*job);
     }
   }
 
  private:
+  void enqueue(std::unique_ptr<port::Job> job) override { jobs_.push_back(std::move(job)); }
+  void withdraw(port::Job& job) override {
+    std::erase_if(jobs_, [&](const auto& each) { return each.get() == &job; });
+  }
+
   std::deque<std::unique_ptr<port::Job>> jobs_;
 };
 

@@ -41,9 +41,9 @@ Result<Replayed> replay(StoreOptions options,
                         std::span<const raft::Entry> more) {
   options.transport = nullptr;
   StoppedClock clock;
-  InlineLane log_lane;
-  InlineLane state_lane;
-  const auto store = TRY(open_as_it_is(options, vault, clock, disk, log_lane, state_lane));
+  InlineQueue log_queue;
+  InlineQueue database_queue;
+  const auto store = TRY(open_as_it_is(options, vault, clock, disk, log_queue, database_queue));
   const Membership& membership = store->membership();
   const Standing standing = membership.standing();
   std::vector<raft::Entry> entries = TRY(store->unapplied_entries());
@@ -203,12 +203,12 @@ Result<raft::EntryId> ReplicatedStore::apply_unconfirmed(std::span<const raft::E
     apply_entry(entry);
     state_.drop_fresh();
     if (flusher_.over()) flusher_.consider();
-    parts_.state_lane.drain();
+    parts_.database_queue.drain();
   }
-  parts_.state_lane.drain();
+  parts_.database_queue.drain();
   if (!damage_.empty()) return fail(Code::kCorrupt, damage_);
   flusher_.flush_all();
-  parts_.state_lane.drain();
+  parts_.database_queue.drain();
   if (failed_) return fail(Code::kIo, "cannot write the state: the disk failed");
   if (!state_.memtable().clean())
     return fail(Code::kUnavailable, "cannot write the state: the disk is full");

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/tooth.h"
+#include "port/jobs.h"
 
 namespace coracle::store {
 namespace {
@@ -46,7 +47,7 @@ class Appender::AppendJob : public port::Job {
  private:
   Appender& owner_;
   LogAppend append_;
-  std::vector<raft::Entry> entries_;  // the lane does not touch them
+  std::vector<raft::Entry> entries_;  // the job queue does not touch them
   Result<> result_;
 };
 
@@ -183,7 +184,7 @@ void Appender::start() {
     busy_ = true;
     started_ = parts_.clock.now();
     log_bytes_written.add({}, append->bytes.size());
-    parts_.lane.submit(
+    parts_.job_queue.submit(
         std::make_unique<AppendJob>(*this, std::move(*append), std::move(batch.entries)));
     return;
   }
@@ -218,7 +219,7 @@ void Appender::grow() {
   if (!growth) return;
   LOG(kWarn, "store: adding a log segment", kv("file", growth->path));
   busy_ = true;
-  parts_.lane.submit(std::make_unique<GrowJob>(*this, std::move(*growth)));
+  parts_.job_queue.submit(std::make_unique<GrowJob>(*this, std::move(*growth)));
 }
 
 void Appender::on_grown(LogGrowth growth, Result<> result) {

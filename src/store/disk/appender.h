@@ -9,6 +9,7 @@
 
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "raft/message.h"
 #include "store/disk/log.h"
 #include "store/replication/raft_log.h"
@@ -37,7 +38,7 @@ class Appender {
     Log& log;
     RaftLog& raft_log;
     port::Disk& disk;
-    port::Lane& lane;
+    port::JobQueue& job_queue;
     port::Clock& clock;
   };
   Appender(const Parts& parts, AppendListener& listener);

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "port/jobs.h"
 #include "store/disk/database.h"
 #include "store/replicated_store.h"
 
@@ -80,7 +81,7 @@ void ReplicatedStore::give_up(std::string_view why) {
   damage_ = why;
   LOG(kError, "store: damaged; this member stops serving", kv("error", why));
   if (!sole_voter()) {
-    parts_.log_lane.submit(
+    parts_.log_queue.submit(
         std::make_unique<Condemnation>(parts_.disk, parts_.options.directory, damage_));
   }
   fail_for_good(fail(Code::kCorrupt, damage_));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The state in SQLite: what the log says up to an applied point. Two connections to one file: the
-// Writer belongs to the state lane, the Reader to the loop. Each row carries a checksum that is
-// checked at every read; SQLite itself does not notice rot.
+// Writer belongs to the state job queue, the Reader to the loop. Each row carries a checksum that
+// is checked at every read; SQLite itself does not notice rot.
 #pragma once
 
 #include <cstdint>

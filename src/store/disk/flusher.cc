@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "base/tooth.h"
+#include "port/jobs.h"
 
 namespace coracle::store {
 namespace {
@@ -236,7 +237,8 @@ void Flusher::start(bool durably) {
   Durability durability = Durability::kLater;
   if (durably || durable_ == 0)
     durability = parts_.pins->streams > 0 ? Durability::kWal : Durability::kCheckpoint;
-  parts_.lane.submit(std::make_unique<FlushJob>(*this, memtable.old(), old_applied_, durability));
+  parts_.job_queue.submit(
+      std::make_unique<FlushJob>(*this, memtable.old(), old_applied_, durability));
 }
 
 void Flusher::restart(const Applied& applied) {

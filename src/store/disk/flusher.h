@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Carries the memtable to SQLite, one transaction a job of the state lane, and checkpoints so that
-// log segments can be recycled. Keeps a timer only while there is something to carry.
+// Carries the memtable to SQLite, one transaction a job of the state job queue, and checkpoints so
+// that log segments can be recycled. Keeps a timer only while there is something to carry.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "store/backup/row_stream.h"
 #include "store/disk/database.h"
 #include "store/disk/log.h"
@@ -54,7 +55,7 @@ class Flusher : private port::Alarm {
     Memtable& memtable;
     Log& log;
     port::Clock& clock;
-    port::Lane& lane;
+    port::JobQueue& job_queue;
     std::shared_ptr<const StreamPins> pins;
     Reserve& reserve;
     port::Disk& disk;
@@ -98,7 +99,7 @@ class Flusher : private port::Alarm {
   uint64_t durable_ = 0;  // unknown after opening, until the first checkpoint
   uint64_t bytes_used_ = 0;
   uint64_t capacity_ = 0;
-  Shrinker shrinker_;  // of the state lane
+  Shrinker shrinker_;  // of the state job queue
   bool warned_ = false;
   bool busy_ = false;
   bool full_ = false;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The log: a ring of segment files, written with zeros once and recycled for ever, so that an
-// append and its fdatasync change no metadata. The loop plans appends and the log lane performs
-// them, one at a time; a batch never spans segments.
+// append and its fdatasync change no metadata. The loop plans appends and the log job queue
+// performs them, one at a time; a batch never spans segments.
 //
 // A suffix is overwritten by appending: of the records with one index the last one counts, and
 // those behind an overwritten index are dead. Recovery cuts a torn last batch. If anything valid of
@@ -66,7 +66,7 @@ class LogReader {
   ~LogReader() = default;
 };
 
-// A further segment for the ring, made on the log lane.
+// A further segment for the ring, made on the log job queue.
 struct LogGrowth {
   std::string path;
   uint64_t segment_bytes = 0;

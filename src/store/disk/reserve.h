@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Room on the disk that is kept for the day when it is full: SQLite can open its files, deletions
 // can be stored and the log goes round. Once it was given up the store counts as full until there
-// is room to take it back. Used on the state lane, and while opening.
+// is room to take it back. Used on the state job queue, and while opening.
 #pragma once
 
 #include <string>

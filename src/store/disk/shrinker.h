@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Gives unused pages of the database back to the file system, a few MiB at a time. Runs on the
-// state lane, between flushes.
+// state job queue, between flushes.
 #pragma once
 
 #include <string>

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "port/random.h"
 #include "store/store.h"
 
@@ -99,8 +100,8 @@ Result<std::unique_ptr<Store>> open_store(const StoreOptions& options,
                                           Vault& vault,
                                           port::Clock& clock,
                                           port::Disk& disk,
-                                          port::Lane& log_lane,
-                                          port::Lane& state_lane);
+                                          port::JobQueue& log_queue,
+                                          port::JobQueue& database_queue);
 // The keys of the backup's Secrets must be there already.
 Result<> restore_store(const StoreOptions& options,
                        Vault& vault,

@@ -252,7 +252,7 @@ void ReplicatedStore::on_stored(std::vector<raft::Message> responses) {
 
 // A member that has used a configuration must know it after a restart, or it could win an election
 // by votes that no longer count: a change is applied only when it is durable that it is committed.
-// And memory is bounded: what the state lane cannot keep up with waits.
+// And memory is bounded: what the state job queue cannot keep up with waits.
 bool ReplicatedStore::may_apply(const raft::Entry& entry) {
   if (flusher_.must_wait() && !flusher_.full()) return false;
   if (entry.type == raft::EntryType::kNormal || entry.index <= last_applied_.index) return true;

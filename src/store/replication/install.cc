@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "port/jobs.h"
 #include "store/replicated_store.h"
 
 namespace coracle::store {
@@ -148,7 +149,7 @@ void ReplicatedStore::try_install() {
   Applied applied{{installing_->term, installing_->index},
                   parts_.log->end(),
                   std::string(installing_->data.view())};
-  parts_.state_lane.submit(std::make_unique<InstallJob>(*this, std::move(applied)));
+  parts_.database_queue.submit(std::make_unique<InstallJob>(*this, std::move(applied)));
 }
 
 void ReplicatedStore::on_installed(const Applied& applied, Result<> result) {

@@ -76,7 +76,7 @@ bool ReplicatedStore::stalled() const {
   return blocked_since_ && parts_.clock.now() - *blocked_since_ >= kStallAfter * 2;
 }
 
-// A flush may need several syncs, so the state lane is given longer than the log.
+// A flush may need several syncs, so the state job queue is given longer than the log.
 void ReplicatedStore::note_progress() {
   if (applying_.empty() || !flusher_.busy()) return blocked_since_.reset();
   if (!blocked_since_) blocked_since_ = parts_.clock.now();

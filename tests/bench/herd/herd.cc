@@ -32,11 +32,14 @@ class Herd;
 
 class Agent final : api::Caller, api::Feed, port::Alarm, client::RemoteListener {
  public:
-  Agent(port_linux::Machine& machine, port::Lane& lane, client::RemoteOptions options, Herd& herd)
+  Agent(port_linux::Machine& machine,
+        port::JobQueue& job_queue,
+        client::RemoteOptions options,
+        Herd& herd)
       : clock_(machine.clock()),
         name_(options.node_name),
         herd_(herd),
-        client_({clock_, machine.network(), machine.random(), machine.disk(), lane},
+        client_({clock_, machine.network(), machine.random(), machine.disk(), job_queue},
                 std::move(options)),
         timer_(clock_.timer(*this)) {}
   ~Agent() { client_.forget(*this); }
@@ -95,7 +98,8 @@ class Herd final : port_linux::SignalEvents {
   Result<> run(const std::string& pki, size_t count, const std::vector<port::Endpoint>& servers) {
     const pki::KeyAndCertificate authority = {TRY(machine_.disk().read_file(pki + "/ca.key")),
                                               TRY(machine_.disk().read_file(pki + "/ca.crt"))};
-    const std::unique_ptr<port::Lane> lane = machine_.lane("memory");
+    const std::unique_ptr<port::JobQueue> job_queue =
+        machine_.queues().create("memory", port::Priority::kNormal);
     for (size_t i = 0; i < count; ++i) {
       client::RemoteOptions options;
       options.node_name = "herd-" + std::to_string(i);
@@ -112,7 +116,7 @@ class Herd final : port_linux::SignalEvents {
       tls.key_pem = own.key_pem;
       tls.server_name = "kubernetes";
       tls.http2 = true;
-      agents_.push_back(std::make_unique<Agent>(machine_, *lane, std::move(options), *this));
+      agents_.push_back(std::make_unique<Agent>(machine_, *job_queue, std::move(options), *this));
       agents_.back()->use_tls(TRY(http::make_tls_client(tls, machine_.random())));
     }
     start_some();

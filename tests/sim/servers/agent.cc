@@ -23,9 +23,9 @@ Result<> Agent::start() {
   start_cluster_time();
   time_->start_as_agent();
   if (tls_ == nullptr) identity_ = TRY(cluster::join_as_agent(*this, config_, name()));
-  lane_ = machine_.lane();
+  job_queue_ = machine_.create_queue();
   client_ = std::make_unique<client::RemoteClient>(
-      client::RemotePorts{clock(), network(), random(), disk(), *lane_},
+      client::RemotePorts{clock(), network(), random(), disk(), *job_queue_},
       client::RemoteOptions{name(), identity_.servers, config_.data_dir + "/memory", {}});
   static_cast<void>(client_->remember());  // absent at the first start
   cluster::RenewalListener& listener = *this;
@@ -84,7 +84,7 @@ void Agent::kill() {
   timer_->disarm();
   kill_node_agent();
   client_.reset();
-  lane_.reset();
+  job_queue_.reset();
   renewal_.reset();
   kill_cluster_time();
   offline_->disarm();

@@ -44,7 +44,7 @@ class Agent final : public Device,
   std::shared_ptr<const http::TlsClientContext> tls_;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<port::Timer> offline_;
-  std::unique_ptr<port::Lane> lane_;
+  std::unique_ptr<port::JobQueue> job_queue_;
   std::unique_ptr<client::RemoteClient> client_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   bool is_connected_ = false;

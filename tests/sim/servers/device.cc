@@ -55,7 +55,7 @@ void Device::cut_power() {
 }
 
 void Device::set_disk_latency(Duration least, Duration most) {
-  const Duration before = std::exchange(machine_.lane_latency, {least, most}).most;
+  const Duration before = std::exchange(machine_.job_latency, {least, most}).most;
   if (most > milliseconds(50))
     disk_fast_from_ = kNotYet;
   else if (disk_fast_from_ == kNotYet)
@@ -86,9 +86,9 @@ Result<> Device::start_node_agent(api::Client& client,
   options.run_directory = config_.run_dir;
   options.pod_cidr = pod_cidr;
   options.is_confirmed = is_confirmed;
-  unpack_lane_ = machine_.lane();
-  const node::AgentPorts ports{clock(),     disk(),        random(),  links_,
-                               containers_, *unpack_lane_, network(), machine_.workers()};
+  unpack_queue_ = machine_.create_queue();
+  const node::AgentPorts ports{clock(),     disk(),         random(),  links_,
+                               containers_, *unpack_queue_, network(), machine_.queues()};
   client_ = &client;
   client.subscribe(containers_);
   containers_.daemon_started();
@@ -98,13 +98,13 @@ Result<> Device::start_node_agent(api::Client& client,
 
 void Device::start_cluster_time() {
   kill_cluster_time();
-  time_lane_ = machine_.lane();
-  time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, clock(), disk(), *time_lane_);
+  time_queue_ = machine_.create_queue();
+  time_ = std::make_unique<cluster::ClusterTime>(config_.data_dir, clock(), disk(), *time_queue_);
 }
 
 void Device::kill_cluster_time() {
   time_.reset();
-  time_lane_.reset();
+  time_queue_.reset();
 }
 
 void Device::kill_node_agent() {
@@ -112,7 +112,8 @@ void Device::kill_node_agent() {
   killed_at_ = world_.now();
   std::exchange(client_, nullptr)->unsubscribe(containers_);
   agent_.reset();
-  unpack_lane_.reset();
+  unpack_queue_.reset();
+  machine_.queues().kill();
 }
 
 }  // namespace coracle::sim

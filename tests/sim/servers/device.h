@@ -29,7 +29,7 @@ class Device {
   virtual void kill() = 0;       // the daemon dies
   virtual bool is_up() const = 0;
   void cut_power();
-  void set_disk_latency(Duration least, Duration most);  // of each half of a job on a lane
+  void set_disk_latency(Duration least, Duration most);  // of each half of a job on a job queue
   void heal_disk() { set_disk_latency(port_sim::Latency().least, port_sim::Latency().most); }
   void wipe();  // an empty data directory, while it is off
   Result<> load_image();
@@ -65,8 +65,8 @@ class Device {
  private:
   node::FakeLinks links_;
   Containers containers_;
-  std::unique_ptr<port::Lane> unpack_lane_;
-  std::unique_ptr<port::Lane> time_lane_;
+  std::unique_ptr<port::JobQueue> unpack_queue_;
+  std::unique_ptr<port::JobQueue> time_queue_;
   api::Client* client_ = nullptr;  // of the node agent
   Mono disk_fast_from_;            // jobs that began on a slow disk have ended by then
   Mono killed_at_;

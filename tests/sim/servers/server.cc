@@ -32,8 +32,8 @@ struct NoUsages final : api::Usages {
 
 // Destroyed in reverse, without an orderly stop.
 struct Server::Daemon {
-  std::unique_ptr<port::Lane> log_lane;
-  std::unique_ptr<port::Lane> state_lane;
+  std::unique_ptr<port::JobQueue> log_queue;
+  std::unique_ptr<port::JobQueue> database_queue;
   std::unique_ptr<PeerTransport> transport;
   std::unique_ptr<ClockReports::Port> clock_reports;
   store::Vault vault;
@@ -97,8 +97,8 @@ void Server::on_time_step(Duration) {
 
 Result<> Server::open_store(std::optional<store::Joining> joining) {
   auto daemon = std::make_unique<Daemon>();
-  daemon->log_lane = machine_.lane();
-  daemon->state_lane = machine_.lane();
+  daemon->log_queue = machine_.create_queue();
+  daemon->database_queue = machine_.create_queue();
   daemon->vault =
       store::Vault({config_.data_dir + cluster::kSecretsKeyFile, identity_.service_account_key},
                    disk(), random());
@@ -115,8 +115,8 @@ Result<> Server::open_store(std::optional<store::Joining> joining) {
   daemon->transport = std::make_unique<PeerTransport>(net_, member_);
   options.transport = daemon->transport.get();
   TRY(cluster::reset_cluster_if_asked(*this, config_, identity_, options, daemon->vault));
-  daemon->store = TRY(store::open_store(options, daemon->vault, clock(), disk(), *daemon->log_lane,
-                                        *daemon->state_lane));
+  daemon->store = TRY(store::open_store(options, daemon->vault, clock(), disk(), *daemon->log_queue,
+                                        *daemon->database_queue));
   TRY(cluster::finish_joining(disk(), config_));
   if (!machine_.disk().platter().powered()) return fail(Code::kIo, "the power failed");
   daemon_ = std::move(daemon);

@@ -93,10 +93,10 @@ inline http::Request request_of(const Ask& ask) {
 class Bench {
  public:
   explicit Bench(bool ready = true, std::string_view service_cidr = "10.43.0.0/16") {
-    log_lane = machine.lane();
-    state_lane = machine.lane();
+    log_queue = machine.create_queue();
+    database_queue = machine.create_queue();
     auto opened =
-        store::open_store({"/store"}, machine.clock(), machine.disk(), *log_lane, *state_lane);
+        store::open_store({"/store"}, machine.clock(), machine.disk(), *log_queue, *database_queue);
     ASSERT(opened.has_value());
     store = std::move(*opened);
     auto key = pki::make_key(machine.random());
@@ -147,8 +147,8 @@ class Bench {
 
   port_sim::World world{1};
   port_sim::Machine& machine = world.machine();
-  std::unique_ptr<port::Lane> log_lane;
-  std::unique_ptr<port::Lane> state_lane;
+  std::unique_ptr<port::JobQueue> log_queue;
+  std::unique_ptr<port::JobQueue> database_queue;
   std::unique_ptr<store::Store> store;
   ServerOptions options;
   std::unique_ptr<ApiServer> server;

@@ -51,9 +51,9 @@ class ThreeServers : public ::testing::Test {
     ASSERT_TRUE(group_.open(group_.peer(id)));
     start_api(id);
   }
-  // A job of a simulated lane waits this long twice: to run, and to be reported.
+  // A job of a simulated job queue waits this long twice: to run, and to be reported.
   void sync_takes(Id id, Duration time) {
-    group_.peer(id).machine->lane_latency = {{time.ns / 2}, {time.ns / 2}};
+    group_.peer(id).machine->job_latency = {{time.ns / 2}, {time.ns / 2}};
   }
 
   std::unique_ptr<Answer> begin(Id id, const Ask& ask) {

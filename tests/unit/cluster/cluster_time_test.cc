@@ -25,7 +25,7 @@ class DeviceTime : public ::testing::Test {
   void boot(Wall wall) {
     time.reset();
     clock.set_wall(wall);
-    time = std::make_unique<ClusterTime>("/d", clock, disk, *lane);
+    time = std::make_unique<ClusterTime>("/d", clock, disk, *job_queue);
     time->start_as_agent();
     world.run_for(seconds(1));
   }
@@ -39,7 +39,7 @@ class DeviceTime : public ::testing::Test {
   port_sim::World world{7};
   port_sim::SimClock& clock = world.machine().clock();
   port::Disk& disk = world.machine().disk();
-  std::unique_ptr<port::Lane> lane = world.machine().lane();
+  std::unique_ptr<port::JobQueue> job_queue = world.machine().create_queue();
   std::unique_ptr<ClusterTime> time;
 };
 

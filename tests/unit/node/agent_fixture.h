@@ -104,12 +104,12 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
 
   port_sim::World world_{11};
   port_sim::Machine& machine_ = world_.machine();
-  std::unique_ptr<port::Lane> lane_ = machine_.lane();
+  std::unique_ptr<port::JobQueue> job_queue_ = machine_.create_queue();
   FakeCluster cluster_{machine_.clock()};
   FakeLinks links_;
   FakeSandboxes sandboxes_{machine_.clock()};
   AgentPorts ports_{machine_.clock(), machine_.disk(), machine_.random(),  links_,
-                    sandboxes_,       *lane_,          machine_.network(), machine_.workers()};
+                    sandboxes_,       *job_queue_,     machine_.network(), machine_.queues()};
   std::unique_ptr<Agent> agent_;
   json::Tree tree_;
   Networks pods_ = *parse_networks("10.42.3.0/24");

@@ -2,6 +2,7 @@
 #include "tests/contract/clock.h"
 #include "tests/contract/datagrams.h"
 #include "tests/contract/disk.h"
+#include "tests/contract/jobs.h"
 #include "tests/contract/net.h"
 #include "tests/contract/tree.h"
 #include "tests/unit/port_linux/linux_port.h"
@@ -13,6 +14,7 @@ using port_linux::LinuxPort;
 INSTANTIATE_TYPED_TEST_SUITE_P(Linux, ClockContract, LinuxPort);
 INSTANTIATE_TYPED_TEST_SUITE_P(Linux, DatagramContract, LinuxPort);
 INSTANTIATE_TYPED_TEST_SUITE_P(Linux, DiskContract, LinuxPort);
+INSTANTIATE_TYPED_TEST_SUITE_P(Linux, JobContract, LinuxPort);
 INSTANTIATE_TYPED_TEST_SUITE_P(Linux, NetContract, LinuxPort);
 INSTANTIATE_TYPED_TEST_SUITE_P(Linux, TreeContract, LinuxPort);
 

@@ -3,9 +3,14 @@
 // afterwards.
 #pragma once
 
+#include <atomic>
+
+#include <fcntl.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "port/linux/machine.h"
+#include "port/linux/os_error.h"
 #include "tests/contract/port.h"
 
 namespace coracle::port_linux {
@@ -22,8 +27,24 @@ class LinuxPort {
   port::DatagramNetwork& datagrams() { return machine.datagrams(); }
   port::Disk& disk() { return machine.disk(); }
   port::Random& random() { return machine.random(); }
-  std::unique_ptr<port::Lane> lane() { return machine.lane("test"); }
-  port::Workers& workers() { return machine.workers(); }
+  std::unique_ptr<port::JobQueue> create_queue() {
+    return machine.queues().create("test", port::Priority::kNormal);
+  }
+  port::JobQueues& queues() { return machine.queues(); }
+  // A job reads from a pipe until the result closes its other end.
+  std::unique_ptr<Fd> hang(port::JobQueue& queue) {
+    int ends[2];
+    EXPECT_EQ(::pipe2(ends, O_CLOEXEC), 0);
+    const auto started = std::make_shared<std::atomic<bool>>(false);
+    const auto block = [started, from = std::make_shared<Fd>(ends[0])] {
+      char byte = 0;
+      *started = true;
+      return ::read(from->get(), &byte, 1);
+    };
+    queue.submit(port::make_job(port::IfCancelled::kRun, block, [](ssize_t) {}));
+    EXPECT_TRUE(run_until([&] { return started->load(); }, minutes(1)));
+    return std::make_unique<Fd>(ends[1]);
+  }
   port::Endpoint any_port() { return {"127.0.0.1", 0}; }
   std::string scratch() { return scratch_; }
 

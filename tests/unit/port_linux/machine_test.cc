@@ -34,7 +34,7 @@ port::SpawnOptions shell(const std::string& script) {
 
 TEST(Machine, IdleLoopDoesNotWakeUp) {
   LinuxPort port;
-  auto lane = port.lane();
+  auto job_queue = port.create_queue();
   const uint64_t before = port.machine.turns();
   contract::Bell bell;
   struct Stop : port::Alarm {
@@ -119,7 +119,7 @@ TEST(Processes, ChildrenInheritNoDescriptor) {
   LinuxPort port;
   Ending ending;
   contract::Bell bell;
-  auto lane = port.lane();
+  auto job_queue = port.create_queue();
   auto file = port.disk().open(port.scratch() + "/f", port::OpenMode::kCreate);
   port::SpawnOptions options = shell("ls /proc/self/fd | wc -l");
   options.capture_output = true;

@@ -3,6 +3,7 @@
 #include "tests/contract/clock.h"
 #include "tests/contract/datagrams.h"
 #include "tests/contract/disk.h"
+#include "tests/contract/jobs.h"
 #include "tests/contract/net.h"
 #include "tests/contract/tree.h"
 
@@ -16,7 +17,22 @@ class SimPort {
   port::DatagramNetwork& datagrams() { return machine_.datagrams(); }
   port::Disk& disk() { return machine_.disk(); }
   port::Random& random() { return machine_.random(); }
-  std::unique_ptr<port::Lane> lane() { return machine_.lane(); }
+  port::JobQueues& queues() { return machine_.queues(); }
+  struct Hang {
+    port_sim::SimQueue* queue;  // null if the test destroys it
+    void reset() const {
+      if (queue != nullptr) queue->set_hanging(false);
+    }
+  };
+  Hang hang(port::JobQueue& queue) {
+    auto& simulated = static_cast<port_sim::SimQueue&>(queue);
+    simulated.set_hanging(true);
+    for (size_t i = 0; i < port::kQueueNameCount; i++) {
+      if (&machine_.queues().queue(static_cast<port::QueueName>(i)) == &simulated)
+        return {&simulated};
+    }
+    return {nullptr};
+  }
   port::Endpoint any_port() { return {"127.0.0.1", 0}; }
   std::string scratch() { return "/scratch"; }
   template <class Done>
@@ -32,6 +48,7 @@ class SimPort {
 INSTANTIATE_TYPED_TEST_SUITE_P(Sim, ClockContract, SimPort);
 INSTANTIATE_TYPED_TEST_SUITE_P(Sim, DatagramContract, SimPort);
 INSTANTIATE_TYPED_TEST_SUITE_P(Sim, DiskContract, SimPort);
+INSTANTIATE_TYPED_TEST_SUITE_P(Sim, JobContract, SimPort);
 INSTANTIATE_TYPED_TEST_SUITE_P(Sim, NetContract, SimPort);
 INSTANTIATE_TYPED_TEST_SUITE_P(Sim, TreeContract, SimPort);
 

@@ -50,9 +50,9 @@ class Bench {
 
   Result<> open() {
     store.reset();
-    log_lane = machine.lane();
-    state_lane = machine.lane();
-    auto opened = open_store(options, machine.clock(), machine.disk(), *log_lane, *state_lane);
+    log_queue = machine.create_queue();
+    database_queue = machine.create_queue();
+    auto opened = open_store(options, machine.clock(), machine.disk(), *log_queue, *database_queue);
     if (!opened) return std::move(opened).error();
     store = std::move(*opened);
     return {};
@@ -117,8 +117,8 @@ class Bench {
   port_sim::World world;
   port_sim::Machine& machine = world.machine();
   StoreOptions options{"/var/lib/coracle/store", 64 * 1024, 4};
-  std::unique_ptr<port::Lane> log_lane;
-  std::unique_ptr<port::Lane> state_lane;
+  std::unique_ptr<port::JobQueue> log_queue;
+  std::unique_ptr<port::JobQueue> database_queue;
   std::unique_ptr<Store> store;
   const std::string prefix = api::storage_prefix(api::kConfigMap) + "d/";
 };

@@ -33,9 +33,9 @@ class ImpatientSocket final : public port::Socket {
 }  // namespace
 
 // Shorter timeouts than a registry gets: nodes are often switched off, and there are other sources.
-class PeerClient::ImpatientWorker final : public port::WorkerContext {
+class PeerClient::ImpatientWorker final : public port::JobContext {
  public:
-  explicit ImpatientWorker(port::WorkerContext& worker) : worker_(worker) {}
+  explicit ImpatientWorker(port::JobContext& worker) : worker_(worker) {}
   Result<std::unique_ptr<port::Socket>> connect(const port::Endpoint& to,
                                                 Duration timeout) override {
     std::unique_ptr<port::Socket> socket =
@@ -49,12 +49,10 @@ class PeerClient::ImpatientWorker final : public port::WorkerContext {
   void set_progress(uint64_t bytes) override { worker_.set_progress(bytes); }
 
  private:
-  port::WorkerContext& worker_;
+  port::JobContext& worker_;
 };
 
-PeerClient::PeerClient(port::WorkerContext& worker,
-                       http::TlsClientOptions tls,
-                       std::string reference)
+PeerClient::PeerClient(port::JobContext& worker, http::TlsClientOptions tls, std::string reference)
     : tls_(std::move(tls)),
       reference_(std::move(reference)),
       worker_(std::make_unique<ImpatientWorker>(worker)),

@@ -34,7 +34,7 @@ class PeerDirectory {
 // As a ByteSource it reads the body of the last response.
 class PeerClient final : public ByteSource, http::TlsPolicy {
  public:
-  PeerClient(port::WorkerContext& worker, http::TlsClientOptions tls, std::string reference);
+  PeerClient(port::JobContext& worker, http::TlsClientOptions tls, std::string reference);
   ~PeerClient() override;
   PeerClient(const PeerClient&) = delete;
   PeerClient& operator=(const PeerClient&) = delete;

@@ -22,7 +22,7 @@ constexpr size_t kOfferBytesMax = 256 * 1024;
 // Reports the progress of a layer, whose stream is longer than its blob.
 class ProgressSource final : public ByteSource {
  public:
-  ProgressSource(ByteSource& from, port::WorkerContext& worker, uint64_t start, uint64_t end)
+  ProgressSource(ByteSource& from, port::JobContext& worker, uint64_t start, uint64_t end)
       : from_(from),
         worker_(worker),
         done_(start),
@@ -36,7 +36,7 @@ class ProgressSource final : public ByteSource {
 
  private:
   ByteSource& from_;
-  port::WorkerContext& worker_;
+  port::JobContext& worker_;
   uint64_t done_;
   uint64_t end_;
 };
@@ -45,7 +45,7 @@ class ProgressSource final : public ByteSource {
 
 // On a large site all nodes ask the same peers about an image, each in an order of its own.
 PeerFetch::PeerFetch(port::Disk& disk,
-                     port::WorkerContext& worker,
+                     port::JobContext& worker,
                      const FetchSettings& settings,
                      const std::string& reference,
                      PeerAccess access)

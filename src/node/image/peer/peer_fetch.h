@@ -15,7 +15,7 @@ namespace coracle::node {
 class PeerFetch {
  public:
   PeerFetch(port::Disk& disk,
-            port::WorkerContext& worker,
+            port::JobContext& worker,
             const FetchSettings& settings,
             const std::string& reference,
             PeerAccess access);
@@ -45,7 +45,7 @@ class PeerFetch {
   void drop(KnownPeer& known, const Error& error);
 
   port::Disk& disk_;
-  port::WorkerContext& worker_;
+  port::JobContext& worker_;
   const StorePaths paths_;
   const Platform platform_;
   const std::string reference_;

@@ -87,7 +87,7 @@ uint64_t ResolvedImage::blob_bytes(size_t count) const {
 }
 
 ImageFetch::ImageFetch(port::Disk& disk,
-                       port::WorkerContext& worker,
+                       port::JobContext& worker,
                        FetchSettings settings,
                        PullRequest request)
     : disk_(disk),

@@ -50,7 +50,7 @@ Result<> record_pull(port::Disk& disk, const StorePaths& paths, const ResolvedIm
 class ImageFetch {
  public:
   ImageFetch(port::Disk& disk,
-             port::WorkerContext& worker,
+             port::JobContext& worker,
              FetchSettings settings,
              PullRequest request);
 
@@ -72,7 +72,7 @@ class ImageFetch {
   std::vector<RegistrySession*> blob_sessions() const;
 
   port::Disk& disk_;
-  port::WorkerContext& worker_;
+  port::JobContext& worker_;
   FetchSettings settings_;
   PullRequest request_;
   SpaceGuard space_;

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/image/peer/peer_fetch.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 namespace {
@@ -28,7 +29,8 @@ std::string sharing_key(const PullRequest& request) {
 }  // namespace
 
 // While a job runs, the loop only reads `image` and `layers`, and leaves `fetch` and `peers` alone.
-struct Puller::Pull {
+// A job shares the pull, so that it can outlive the Puller.
+struct Puller::Pull : std::enable_shared_from_this<Pull> {
   enum class Phase : uint8_t {
     kQueued,
     kResolving,
@@ -47,9 +49,9 @@ struct Puller::Pull {
   uint64_t available_at_start = 0;
   ResolvedImage image;
   std::vector<std::string> layers;  // that are in the store, the lowest first
+  std::unique_ptr<port::InterruptibleQueue> job_queue;
   std::unique_ptr<ImageFetch> fetch;
-  std::unique_ptr<PeerFetch> peers;      // once a layer is missing, if there are other nodes
-  std::unique_ptr<port::Worker> worker;  // last: its destructor waits for the job
+  std::unique_ptr<PeerFetch> peers;  // once a layer is missing, if there are other nodes
 
   bool has_job() const {
     return phase == Phase::kResolving || phase == Phase::kAskingPeers || phase == Phase::kFetching;
@@ -60,15 +62,15 @@ class Puller::ResolveJob final : public port::Job {
  public:
   ResolveJob(Puller& puller, Pull& pull, std::vector<std::string> known)
       : puller_(puller),
-        pull_(pull),
+        pull_(pull.shared_from_this()),
         known_(std::move(known)),
         now_(puller.ports_.clock.trusted()) {}
-  void run() override { result_ = pull_.fetch->resolve(known_, now_); }
-  void done() override { puller_.resolved(pull_, std::move(result_)); }
+  void run() override { result_ = pull_->fetch->resolve(known_, now_); }
+  void done() override { puller_.resolved(*pull_, std::move(result_)); }
 
  private:
   Puller& puller_;
-  Pull& pull_;
+  const std::shared_ptr<Pull> pull_;
   std::vector<std::string> known_;
   Wall now_;
   Result<ResolvedImage> result_{fail(Code::kInternal, "the operation was not started")};
@@ -76,29 +78,32 @@ class Puller::ResolveJob final : public port::Job {
 
 class Puller::LayerJob final : public port::Job {
  public:
-  LayerJob(Puller& puller, Pull& pull) : puller_(puller), pull_(pull) {}
-  void run() override { result_ = pull_.fetch->fetch_layer(pull_.image, pull_.layers); }
-  void done() override { puller_.fetched(pull_, std::move(result_)); }
+  LayerJob(Puller& puller, Pull& pull) : puller_(puller), pull_(pull.shared_from_this()) {}
+  void run() override { result_ = pull_->fetch->fetch_layer(pull_->image, pull_->layers); }
+  void done() override { puller_.fetched(*pull_, std::move(result_)); }
 
  private:
   Puller& puller_;
-  Pull& pull_;
+  const std::shared_ptr<Pull> pull_;
   Result<std::string> result_{fail(Code::kInternal, "the operation was not started")};
 };
 
 class Puller::PeerJob final : public port::Job {
  public:
-  PeerJob(Puller& puller, Pull& pull, PullStep step) : puller_(puller), pull_(pull), step_(step) {}
-  void run() override { layer_ = pull_.peers->take_step(step_, pull_.image, pull_.layers); }
+  PeerJob(Puller& puller, Pull& pull, PullStep step)
+      : puller_(puller),
+        pull_(pull.shared_from_this()),
+        step_(step) {}
+  void run() override { layer_ = pull_->peers->take_step(step_, pull_->image, pull_->layers); }
   void done() override {
     puller_.ports_.clock.at_turn_end(puller_);
-    pull_.phase = Pull::Phase::kBetweenLayers;
-    if (layer_) pull_.layers.push_back(std::move(*layer_));
+    pull_->phase = Pull::Phase::kBetweenLayers;
+    if (layer_) pull_->layers.push_back(std::move(*layer_));
   }
 
  private:
   Puller& puller_;
-  Pull& pull_;
+  const std::shared_ptr<Pull> pull_;
   PullStep step_;
   std::optional<std::string> layer_;
 };
@@ -107,18 +112,18 @@ class Puller::FindLoadedJob final : public port::Job {
  public:
   FindLoadedJob(Puller& puller, Pull& pull, Error registry_error)
       : puller_(puller),
-        pull_(pull),
+        pull_(pull.shared_from_this()),
         registry_error_(std::move(registry_error)) {}
-  void run() override { image_ = pull_.peers->find_loaded(); }
+  void run() override { image_ = pull_->peers->find_loaded(); }
   void done() override {
     puller_.ports_.clock.at_turn_end(puller_);
-    if (!image_) return puller_.fail_pull(pull_, registry_error_, Images::Leftovers::kKeep);
-    puller_.begin_layers(pull_, std::move(*image_));
+    if (!image_) return puller_.fail_pull(*pull_, registry_error_, Images::Leftovers::kKeep);
+    puller_.begin_layers(*pull_, std::move(*image_));
   }
 
  private:
   Puller& puller_;
-  Pull& pull_;
+  const std::shared_ptr<Pull> pull_;
   Error registry_error_;
   std::optional<ResolvedImage> image_;
 };
@@ -130,6 +135,11 @@ Puller::Puller(const ImagePorts& ports, Images& images, PullerHost& host)
       timer_(ports.clock.timer(*this)) {}
 
 Puller::~Puller() {
+  for (const std::shared_ptr<Pull>& pull : pulls_) {
+    while (ImageTask* task = pull->tasks.front())
+      task->unlink();
+    pull->job_queue.reset();
+  }
   ports_.clock.cancel_turn_end(*this);
 }
 
@@ -139,7 +149,7 @@ void Puller::pull(PullRequest request, ImageTask& task) {
     return each->key == key && each->phase != Pull::Phase::kEnded && !each->is_cancelled;
   });
   if (shared == pulls_.end()) {
-    shared = pulls_.insert(pulls_.end(), std::make_unique<Pull>());
+    shared = pulls_.insert(pulls_.end(), std::make_shared<Pull>());
     (*shared)->key = key;
     (*shared)->request = std::move(request);
   }
@@ -155,7 +165,7 @@ bool Puller::pulls_from(const std::string& repository) const {
 void Puller::add_to_offer(const std::string& repository,
                           const std::string& id,
                           ImageOffer& offer) const {
-  for (const std::unique_ptr<Pull>& pull : pulls_) {
+  for (const std::shared_ptr<Pull>& pull : pulls_) {
     if (pull->phase == Pull::Phase::kEnded || pull->request.reference.repository() != repository)
       continue;
     offer.layers.insert(offer.layers.end(), pull->layers.begin(), pull->layers.end());
@@ -163,7 +173,7 @@ void Puller::add_to_offer(const std::string& repository,
       continue;
     offer.role = pull->peers->role();
     offer.layers_done = pull->layers.size();
-    offer.bytes_done = pull->worker->progress();
+    offer.bytes_done = pull->job_queue->progress();
   }
 }
 
@@ -178,10 +188,11 @@ void Puller::on_turn_end() {
 }
 
 void Puller::on_alarm(port::Timer&) {
-  for (const std::unique_ptr<Pull>& pull : pulls_) {
+  for (const std::shared_ptr<Pull>& pull : pulls_) {
     PullProgress progress{pull->image.blob_bytes(pull->layers.size()),
                           pull->image.blob_bytes(pull->image.blobs.size())};
-    if (pull->worker != nullptr) progress.done = std::max(progress.done, pull->worker->progress());
+    if (pull->job_queue != nullptr)
+      progress.done = std::max(progress.done, pull->job_queue->progress());
     for (ImageTask* next = pull->tasks.front(); next != nullptr;)
       std::exchange(next, pull->tasks.next(next))->report(progress);
   }
@@ -191,7 +202,7 @@ void Puller::on_alarm(port::Timer&) {
 void Puller::advance(Pull& pull) {
   if (pull.tasks.empty()) {
     pull.is_cancelled = true;
-    if (pull.has_job()) return pull.worker->cancel();
+    if (pull.has_job()) return pull.job_queue->interrupt();
     return end(pull, Images::Leftovers::kKeep);
   }
   if (pull.phase == Pull::Phase::kQueued) start_resolving(pull);
@@ -210,10 +221,10 @@ void Puller::start_resolving(Pull& pull) {
     }
   }
   pull.phase = Pull::Phase::kResolving;
-  pull.worker = ports_.workers.start("image-pull");
-  pull.fetch = std::make_unique<ImageFetch>(ports_.disk, pull.worker->context(),
+  pull.job_queue = ports_.queues.create_interruptible("image-pull");
+  pull.fetch = std::make_unique<ImageFetch>(ports_.disk, pull.job_queue->context(),
                                             host_.fetch_settings(), pull.request);
-  pull.worker->lane().submit(std::make_unique<ResolveJob>(*this, pull, std::move(known)));
+  pull.job_queue->submit(std::make_unique<ResolveJob>(*this, pull, std::move(known)));
 }
 
 void Puller::resolved(Pull& pull, Result<ResolvedImage> image) {
@@ -240,7 +251,7 @@ void Puller::unresolved(Pull& pull, const Error& error) {
       !find_peers(pull))
     return fail_pull(pull, error, Images::Leftovers::kKeep);
   pull.phase = Pull::Phase::kAskingPeers;
-  pull.worker->lane().submit(std::make_unique<FindLoadedJob>(*this, pull, error));
+  pull.job_queue->submit(std::make_unique<FindLoadedJob>(*this, pull, error));
 }
 
 bool Puller::find_peers(Pull& pull) {
@@ -248,9 +259,9 @@ bool Puller::find_peers(Pull& pull) {
   if (peers_ == nullptr || !pull.request.is_for_pod || pull.is_cancelled) return false;
   PeerAccess access = peers_->peer_access();
   if (access.peers.empty()) return false;
-  if (pull.worker == nullptr) pull.worker = ports_.workers.start("image-pull");
+  if (pull.job_queue == nullptr) pull.job_queue = ports_.queues.create_interruptible("image-pull");
   pull.peers =
-      std::make_unique<PeerFetch>(ports_.disk, pull.worker->context(), host_.fetch_settings(),
+      std::make_unique<PeerFetch>(ports_.disk, pull.job_queue->context(), host_.fetch_settings(),
                                   pull.request.reference.name(), std::move(access));
   return true;
 }
@@ -275,7 +286,7 @@ void Puller::fetch_next_layer(Pull& pull) {
   while (pull.layers.size() < image.layers.size()) {
     const size_t index = pull.layers.size();
     size_t fetching = 0;
-    for (const std::unique_ptr<Pull>& other : pulls_) {
+    for (const std::shared_ptr<Pull>& other : pulls_) {
       // One pull of an image takes part in the election for this node.
       if (other->phase == Pull::Phase::kAskingPeers && other->image.id == image.id) return;
       if (other->phase != Pull::Phase::kFetching) continue;
@@ -305,9 +316,9 @@ void Puller::start_layer_job(Pull& pull) {
   const bool is_asking = step.type == Type::kAskAll || step.type == Type::kAskOne;
   pull.phase = is_asking ? Pull::Phase::kAskingPeers : Pull::Phase::kFetching;
   if (step.type == Type::kFromRegistry)
-    pull.worker->lane().submit(std::make_unique<LayerJob>(*this, pull));
+    pull.job_queue->submit(std::make_unique<LayerJob>(*this, pull));
   else
-    pull.worker->lane().submit(std::make_unique<PeerJob>(*this, pull, step));
+    pull.job_queue->submit(std::make_unique<PeerJob>(*this, pull, step));
 }
 
 void Puller::fetched(Pull& pull, Result<std::string> layer) {
@@ -336,7 +347,9 @@ void Puller::commit(Pull& pull) {
         images_.all(), [&](const Image& each) { return each.is_pulled_as(digest_name); });
     if (known == images_.all().end()) {  // it was removed meanwhile
       pull.phase = Pull::Phase::kQueued;
-      pull.worker.reset();
+      pull.fetch.reset();  // They use the context of the queue.
+      pull.peers.reset();
+      pull.job_queue.reset();
       return;
     }
     image.id = known->id;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Schedules pulls. Requests for the same reference with the same credentials share one pull, and a
 // layer is fetched by one pull at a time, so that the others find it in the store. Each pull has a
-// worker of its own; nothing here blocks.
+// job queue of its own; nothing here blocks.
 #pragma once
 
 #include <map>
@@ -75,7 +75,7 @@ class Puller final : port::TurnEnd, port::Alarm {
   PeerDirectory* peers_ = nullptr;           // null: this node does not share images
   std::unique_ptr<port::Timer> timer_;       // runs only while there are pulls
   std::map<std::string, Refusal> refusals_;  // by image ID
-  std::vector<std::unique_ptr<Pull>> pulls_;
+  std::vector<std::shared_ptr<Pull>> pulls_;
 };
 
 }  // namespace coracle::node

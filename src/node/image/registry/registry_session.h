@@ -28,7 +28,7 @@ struct RegistryAccess {
 
 struct RegistryContext {
   port::Disk& disk;
-  port::WorkerContext& worker;
+  port::JobContext& worker;
   const RegistryAccess& access;
   const RegistryConfig& config;
   Wall now;

@@ -45,7 +45,7 @@ class PodImagesTest : public AgentTest {
         cluster_.events, [&](const std::string& event) { return event.find(part) != event.npos; }));
   }
 
-  FakeRegistry registry_{machine_.workers()};
+  FakeRegistry registry_{machine_.queues()};
   const TestImage app_{{tar_entry("f", "one")}};
 };
 

@@ -25,7 +25,7 @@ class StoreFixture : public ::testing::Test, ImageHost {
     images_.reset();
     ImageHost& host = *this;
     images_ = std::make_unique<NodeImages>(
-        ImagePorts{machine_.clock(), disk_, machine_.random(), machine_.workers()}, options_, host);
+        ImagePorts{machine_.clock(), disk_, machine_.random(), machine_.queues()}, options_, host);
     ASSERT_TRUE(images_->open());
     images_->start_importing();
     world_.run_for(seconds(1));
@@ -89,7 +89,7 @@ class StoreFixture : public ::testing::Test, ImageHost {
   port_sim::World world_{7};
   port_sim::Machine& machine_ = world_.machine();
   port::Disk& disk_ = machine_.disk();
-  FakeRegistry registry_{machine_.workers()};
+  FakeRegistry registry_{machine_.queues()};
   ImageOptions options_{.directory = "/data/images",
                         .firmware_directory = "/firmware",
                         .import_directory = "/data/import",

@@ -120,9 +120,9 @@ TEST_F(SealingTest, ANewKeySealsWhatIsThereAgain) {
   ASSERT_TRUE(spare.disk().write_file("/keys", keys(1).substr(0, 65), 0600));
   restored = restore_store(options, vault, spare.disk(), "/backup");
   ASSERT_TRUE(restored) << restored.error().message;
-  const auto log_lane = spare.lane();
-  const auto state_lane = spare.lane();
-  auto store = open_store(options, vault, spare.clock(), spare.disk(), *log_lane, *state_lane);
+  const auto log_queue = spare.create_queue();
+  const auto database_queue = spare.create_queue();
+  auto store = open_store(options, vault, spare.clock(), spare.disk(), *log_queue, *database_queue);
   ASSERT_TRUE(store) << store.error().message;
   EXPECT_TRUE((*store)->get(api::kSecret, "d", "s199"));
 }

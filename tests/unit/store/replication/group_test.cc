@@ -190,7 +190,7 @@ TEST_F(GroupTest, ADeadLeaderIsReplacedInOneTermOnSlowDisks) {
   const uint64_t term = group.store(2).membership().standing().term;
   group.kill(group.peer(2));
   for (const raft::NodeId id : {1, 3})
-    group.peer(id).machine->lane_latency = {milliseconds(120), milliseconds(160)};
+    group.peer(id).machine->job_latency = {milliseconds(120), milliseconds(160)};
   const Mono killed = world.now();
   while (group.leader() == nullptr && world.now() - killed < seconds(5)) {
     for (const raft::NodeId id : {1, 3})
@@ -467,9 +467,9 @@ TEST_F(GroupTest, ABackupBecomesANewClusterWhoseVersionsGoOn) {
   ASSERT_TRUE(restored) << restored.error().message;
   EXPECT_EQ(restore_store(options, disk, "/backup").error().code, Code::kConflict);
 
-  const auto log_lane = spare.lane();
-  const auto state_lane = spare.lane();
-  auto store = open_store(options, spare.clock(), disk, *log_lane, *state_lane);
+  const auto log_queue = spare.create_queue();
+  const auto database_queue = spare.create_queue();
+  auto store = open_store(options, spare.clock(), disk, *log_queue, *database_queue);
   ASSERT_TRUE(store) << store.error().message;
   EXPECT_GT((*store)->version(), later);
   EXPECT_EQ((*store)->get(api::kConfigMap, "d", "a")->version(), version);

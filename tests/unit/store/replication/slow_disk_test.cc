@@ -26,11 +26,11 @@ TEST_P(SlowDiskTest, SurvivorsElectALeaderWithinAFewSyncsAndKeepIt) {
     ASSERT_TRUE(group.settle_all());
     const raft::NodeId dead = group.leader()->id;
     const raft::NodeId first = dead % 3 + 1;
-    // A job of a simulated lane waits twice: to run, and to be reported.
-    group.peer(first).machine->lane_latency = {milliseconds(first_ms / 2),
-                                               milliseconds(first_ms / 2)};
-    group.peer(first % 3 + 1).machine->lane_latency = {milliseconds(second_ms / 2),
-                                                       milliseconds(second_ms / 2)};
+    // A job of a simulated job queue waits twice: to run, and to be reported.
+    group.peer(first).machine->job_latency = {milliseconds(first_ms / 2),
+                                              milliseconds(first_ms / 2)};
+    group.peer(first % 3 + 1).machine->job_latency = {milliseconds(second_ms / 2),
+                                                      milliseconds(second_ms / 2)};
     Outcome under_way;
     if (seed % 2 == 0) {
       group.store(dead).propose(

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "port/sim/worker.h"
+#include "port/sim/jobs.h"
 #include "tests/unit/node/image/test_image.h"
 
 namespace coracle::node {
@@ -18,7 +18,7 @@ inline constexpr std::string_view kMirrorEverything =
 
 class FakeRegistry final : public port_sim::SocketPeer {
  public:
-  explicit FakeRegistry(port_sim::SimWorkers& workers) : workers_(workers) { workers.peer = this; }
+  explicit FakeRegistry(port_sim::SimQueues& workers) : workers_(workers) { workers.peer = this; }
 
   void put(const std::string& repository, const std::string& tag, const TestImage& image) {
     for (const std::string& content : image.contents())
@@ -99,7 +99,7 @@ class FakeRegistry final : public port_sim::SocketPeer {
                  words[0] == "HEAD" ? "" : body});
   }
 
-  port_sim::SimWorkers& workers_;
+  port_sim::SimQueues& workers_;
 };
 
 }  // namespace coracle::node

@@ -20,11 +20,11 @@ class FunctionJob final : public port::Job {
 };
 
 // A server that echoes its first connection.
-class WorkerTest : public ::testing::Test, port::Acceptor, port::StreamEvents {
+class JobContextTest : public ::testing::Test, port::Acceptor, port::StreamEvents {
  protected:
   void SetUp() override { listener_ = port_.network().listen(port_.any_port(), *this).value(); }
   void submit(std::function<void()> body) {
-    worker_->lane().submit(std::make_unique<FunctionJob>(std::move(body), done_));
+    queue_->submit(std::make_unique<FunctionJob>(std::move(body), done_));
   }
   bool finishes() {
     return port_.run_until([&] { return done_; }, seconds(60));
@@ -34,8 +34,8 @@ class WorkerTest : public ::testing::Test, port::Acceptor, port::StreamEvents {
   std::unique_ptr<port::Listener> listener_;
   std::unique_ptr<port::Stream> accepted_;
   bool done_ = false;
-  std::unique_ptr<port::Worker> worker_ = port_.workers().start("test");
-  port::WorkerContext& context_ = worker_->context();
+  std::unique_ptr<port::InterruptibleQueue> queue_ = port_.queues().create_interruptible("test");
+  port::JobContext& context_ = queue_->context();
 
  private:
   void on_accept(std::unique_ptr<port::Stream> stream) override {
@@ -46,7 +46,7 @@ class WorkerTest : public ::testing::Test, port::Acceptor, port::StreamEvents {
   void on_closed(std::string_view) override {}
 };
 
-TEST_F(WorkerTest, ConnectsByNameAndTimesOutOnSilence) {
+TEST_F(JobContextTest, ConnectsByNameAndTimesOutOnSilence) {
   submit([&, port = listener_->local().port] {
     const auto socket = context_.connect({"localhost", port}, seconds(30));
     ASSERT_TRUE(socket) << socket.error().message;
@@ -59,7 +59,7 @@ TEST_F(WorkerTest, ConnectsByNameAndTimesOutOnSilence) {
   EXPECT_TRUE(finishes());
 }
 
-TEST_F(WorkerTest, ReportsARefusedConnection) {
+TEST_F(JobContextTest, ReportsARefusedConnection) {
   const port::Endpoint closed = listener_->local();
   listener_.reset();
   submit([&] {
@@ -68,7 +68,7 @@ TEST_F(WorkerTest, ReportsARefusedConnection) {
   EXPECT_TRUE(finishes());
 }
 
-TEST_F(WorkerTest, CancellingEndsABlockedCall) {
+TEST_F(JobContextTest, CancellingEndsABlockedCall) {
   submit([&, to = listener_->local()] {
     const auto socket = context_.connect(to, seconds(30));
     ASSERT_TRUE(socket);
@@ -77,10 +77,36 @@ TEST_F(WorkerTest, CancellingEndsABlockedCall) {
     EXPECT_EQ((*socket)->receive(&byte, 1, minutes(60)).error().message, "cancelled");
     EXPECT_FALSE(context_.wait(minutes(60)));
   });
-  while (worker_->progress() == 0 && !done_)
+  while (queue_->progress() == 0 && !done_)
     port_.run_until([] { return false; }, milliseconds(5));
-  worker_->cancel();
+  queue_->interrupt();
   EXPECT_TRUE(finishes());
+}
+
+TEST(ThreadQueues, AThreadExistsOnlyWhileItHasWork) {
+  LinuxPort port;
+  const auto has_thread = [&] {
+    const auto tasks = port.disk().list("/proc/self/task");
+    return std::ranges::any_of(*tasks, [&](const std::string& id) {
+      const auto name = port.disk().read_file("/proc/self/task/" + id + "/comm");
+      return name && *name == "audit-log\n";
+    });
+  };
+  port::JobQueue& queue = port.queues().queue(port::QueueName::kAuditLog);
+  EXPECT_FALSE(has_thread());
+  for (int round = 0; round < 2; round++) {
+    auto hang = port.hang(queue);
+    EXPECT_TRUE(has_thread());
+    hang.reset();
+    EXPECT_TRUE(port.run_until([&] { return !has_thread(); }, minutes(1)));
+  }
+}
+
+TEST(ThreadQueues, AHangingJobOutlivesItsMachine) {
+  auto port = std::make_unique<LinuxPort>();
+  const auto hang = port->hang(port->queues().queue(port::QueueName::kBackups));
+  port.reset();
+  EXPECT_EQ(::write(hang->get(), "x", 1), 1);  // The job still holds the other end.
 }
 
 }  // namespace
