@@ -90,8 +90,8 @@ class StoreGroup {
     peer.options.timing = timing;
     peer.transport = std::make_unique<PeerTransport>(net_, peer.id);
     peer.options.transport = peer.transport.get();
-    peer.log_queue = peer.machine->job_queue();
-    peer.database_queue = peer.machine->job_queue();
+    peer.log_queue = peer.machine->create_queue();
+    peer.database_queue = peer.machine->create_queue();
     peer.vault = {};
     if (sealed) TRY(peer.machine->disk().make_directories("/var/lib/coracle/pki", 0700));
     if (sealed) peer.vault = {{kKeyFile, "of all"}, peer.machine->disk(), peer.machine->random()};
