@@ -136,7 +136,4 @@ class Disk {
       const = 0;  // name of the registered SQLite VFS that sees the same files
 };
 
-class JobQueue;
-using Lane = JobQueue;  // only for node/runtime/run_directory.h
-
 }  // namespace coracle::port

@@ -135,13 +135,14 @@ class InterruptibleQueue : public JobQueue {
 
 // The queues that all modules share. They last as long as the machine, so a job outlives its owner.
 enum class QueueName : uint8_t {
-  kLog,        // appends to the Raft log
-  kDatabase,   // writes of the database
-  kNodeState,  // small files in the data directory: keys, the saved time, the offline cache
-  kImages,     // the image table, and the removal of layers
-  kPodFiles,   // Pods' records and bundles, which are not synced
-  kVolumes,    // syncs and removals of Pods' directories and volumes
-  kDiskUsage,  // walks that measure directories
+  kLog,            // appends to the Raft log
+  kDatabase,       // writes of the database
+  kNodeState,      // small files in the data directory: keys, the saved time, the offline cache
+  kImages,         // the image table, and the removal of layers
+  kPodFiles,       // Pods' records and bundles, which are not synced
+  kVolumes,        // syncs and removals of Pods' directories and volumes
+  kDiskUsage,      // walks that measure directories
+  kContainerLogs,  // reads of them
   kBackups,
   kAuditLog,
 };

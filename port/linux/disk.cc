@@ -9,6 +9,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/blocking.h"
 #include "base/bytes.h"
 #include "port/linux/file.h"
 #include "port/linux/tree.h"
@@ -50,16 +51,19 @@ Result<> write_and_sync(const std::string& path, std::string_view bytes, uint32_
 Result<std::unique_ptr<port::File>> RealDisk::open(const std::string& path,
                                                    port::OpenMode mode,
                                                    uint32_t permissions) {
+  before_blocking_call("open", path);
   Fd fd(::open(path.c_str(), open_flags(mode), permissions));
   if (!fd.valid()) return os_error(errno, path);
   return new_file(std::move(fd), mode, path);
 }
 
 Result<std::unique_ptr<port::Tree>> RealDisk::tree(const std::string& path) {
+  before_blocking_call("tree", path);
   return open_tree_at(path);
 }
 
 Result<std::string> RealDisk::read_file(const std::string& path, size_t bytes_max) {
+  before_blocking_call("read_file", path);
   Fd fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!fd.valid()) return os_error(errno, path);
   std::string bytes;
@@ -80,6 +84,7 @@ Result<std::string> RealDisk::read_file(const std::string& path, size_t bytes_ma
 Result<> RealDisk::write_file(const std::string& path,
                               std::string_view bytes,
                               uint32_t permissions) {
+  before_blocking_call("write_file", path);
   Fd fd(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, permissions));
   if (!fd.valid()) return os_error(errno, path);
   while (!bytes.empty()) {
@@ -94,6 +99,7 @@ Result<> RealDisk::write_file(const std::string& path,
 Result<> RealDisk::replace_file(const std::string& path,
                                 std::string_view bytes,
                                 uint32_t permissions) {
+  before_blocking_call("replace_file", path);
   const std::string fresh = path + ".new";
   Result<> written = write_and_sync(fresh, bytes, permissions);
   if (written && ::rename(fresh.c_str(), path.c_str()) != 0) written = os_error(errno, path);
@@ -105,6 +111,7 @@ Result<> RealDisk::replace_file(const std::string& path,
 }
 
 Result<> RealDisk::make_directories(const std::string& path, uint32_t permissions) {
+  before_blocking_call("make_directories", path);
   for (size_t slash = path.find('/', 1); slash != std::string::npos;
        slash = path.find('/', slash + 1)) {
     const std::string above = path.substr(0, slash);
@@ -115,25 +122,30 @@ Result<> RealDisk::make_directories(const std::string& path, uint32_t permission
 }
 
 Result<> RealDisk::rename(const std::string& from, const std::string& to) {
+  before_blocking_call("rename", to);
   if (::rename(from.c_str(), to.c_str()) != 0) return os_error(errno, join({from, " to ", to}));
   return {};
 }
 
 Result<> RealDisk::remove(const std::string& path) {
+  before_blocking_call("remove", path);
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return os_error(errno, path);
   return {};
 }
 
 Result<> RealDisk::remove_tree(const std::string& path) {
+  before_blocking_call("remove_tree", path);
   return remove_beneath(AT_FDCWD, without_trailing_slashes(path)).with(join({"remove ", path}));
 }
 
 Result<> RealDisk::remove_directory(const std::string& path) {
+  before_blocking_call("remove_directory", path);
   if (::rmdir(path.c_str()) != 0 && errno != ENOENT) return os_error(errno, path);
   return {};
 }
 
 Result<> RealDisk::sync_directory(const std::string& path) {
+  before_blocking_call("sync_directory");
   Fd fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   // EINVAL: the file system has nothing to sync, like a root of squashfs or EROFS above the data
   // directory.
@@ -142,23 +154,27 @@ Result<> RealDisk::sync_directory(const std::string& path) {
 }
 
 Result<> RealDisk::sync_file_system(const std::string& path) {
+  before_blocking_call("sync_file_system");
   Fd fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!fd.valid() || ::syncfs(fd.get()) != 0) return os_error(errno, path);
   return {};
 }
 
 Result<port::FileStat> RealDisk::stat(const std::string& path) {
+  before_blocking_call("stat", path);
   struct stat found;
   if (::stat(path.c_str(), &found) != 0) return os_error(errno, path);
   return file_stat(found);
 }
 
 Result<std::vector<std::string>> RealDisk::list(const std::string& path) {
+  before_blocking_call("list", path);
   Fd fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!fd.valid()) return os_error(errno, path);
   return list_directory(std::move(fd), path);
 }
 
+// Local file systems answer this from counters in memory.
 Result<port::Space> RealDisk::space(const std::string& path) {
   struct statvfs found;
   if (::statvfs(path.c_str(), &found) != 0) return os_error(errno, path);

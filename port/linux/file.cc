@@ -10,6 +10,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/owned.h"
 #include "base/sort.h"
@@ -43,6 +44,7 @@ class RealFile : public port::File {
 };
 
 Result<size_t> RealFile::read_at(uint64_t offset, char* out, size_t bytes) {
+  before_blocking_call("read_at", path_);
   size_t done = 0;
   while (done < bytes) {
     const ssize_t got =
@@ -56,6 +58,7 @@ Result<size_t> RealFile::read_at(uint64_t offset, char* out, size_t bytes) {
 }
 
 Result<> RealFile::write_at(uint64_t offset, std::string_view bytes) {
+  before_blocking_call("write_at", path_);
   // pwrite(2) ignores the offset of a file opened with O_APPEND.
   if (appends_)
     return fail(Code::kBadRequest, join({path_, ": cannot write at an offset in append mode"}));
@@ -70,6 +73,7 @@ Result<> RealFile::write_at(uint64_t offset, std::string_view bytes) {
 }
 
 Result<> RealFile::append(std::string_view bytes) {
+  before_blocking_call("append", path_);
   if (!appends_ && ::lseek(fd_.get(), 0, SEEK_END) < 0) return os_error(errno, path_);
   while (!bytes.empty()) {
     const ssize_t put = ::write(fd_.get(), bytes.data(), bytes.size());
@@ -81,16 +85,19 @@ Result<> RealFile::append(std::string_view bytes) {
 }
 
 Result<> RealFile::sync() {
+  before_blocking_call("sync");
   if (::fdatasync(fd_.get()) != 0) return os_error(errno, path_);
   return {};
 }
 
 Result<> RealFile::truncate(uint64_t size) {
+  before_blocking_call("truncate", path_);
   if (::ftruncate(fd_.get(), static_cast<off_t>(size)) != 0) return os_error(errno, path_);
   return {};
 }
 
 Result<uint64_t> RealFile::size() {
+  before_blocking_call("size", path_);
   struct stat found;
   if (::fstat(fd_.get(), &found) != 0) return os_error(errno, path_);
   return static_cast<uint64_t>(found.st_size);
@@ -100,6 +107,7 @@ Result<uint64_t> RealFile::size() {
 // entry, so what is right already is left alone. Not so under fakeroot, which shows the owner root
 // for files that it has not recorded.
 Result<> RealFile::set_metadata(const port::FileStat& wanted) {
+  before_blocking_call("set_metadata", path_);
   struct stat found;
   if (::fstat(fd_.get(), &found) != 0) return os_error(errno, path_);
   const bool has_owner =

@@ -18,8 +18,10 @@
 #include <malloc.h>
 #endif
 
+#include "base/blocking.h"
 #include "base/log.h"
 #include "port/linux/job_context.h"
+#include "port/linux/mutex_lock.h"
 #include "port/linux/os_error.h"
 
 namespace coracle::port_linux {
@@ -44,20 +46,10 @@ constexpr std::array<SharedQueueRow, port::kQueueNameCount> kSharedQueues{{
     {"pod-files", port::Priority::kNormal, true},
     {"volumes", port::Priority::kNormal, true},
     {"disk-usage", port::Priority::kLow, false},
+    {"container-logs", port::Priority::kNormal, false},
     {"backups", port::Priority::kNormal, false},
     {"audit-log", port::Priority::kNormal, true},
 }};
-
-class MutexLock {
- public:
-  explicit MutexLock(pthread_mutex_t& mutex) : mutex_(mutex) { pthread_mutex_lock(&mutex_); }
-  MutexLock(const MutexLock&) = delete;
-  MutexLock& operator=(const MutexLock&) = delete;
-  ~MutexLock() { pthread_mutex_unlock(&mutex_); }
-
- private:
-  pthread_mutex_t& mutex_;
-};
 
 Mono monotonic_now() {
   return {static_cast<int64_t>(uv_hrtime())};
@@ -272,6 +264,7 @@ class JobDispatcher::Queue final : public port::InterruptibleQueue {
   QueueState& state() { return *state_; }
   size_t waiting() const override { return state_->waiting; }
   void drain() override {
+    before_blocking_call("drain");
     const std::shared_ptr<QueueState> state = state_;
     while (state->waiting > 0) {
       static_cast<void>(ensure_thread(state));

@@ -2,8 +2,30 @@
 #include "port/linux/loop.h"
 
 #include <algorithm>
+#include <ctime>
+#include <utility>
+
+#include "base/metrics.h"
 
 namespace coracle::port_linux {
+namespace {
+
+constexpr Duration kNotableTurn = milliseconds(1);
+
+constinit metrics::Family longest_turn(
+    {metrics::Endpoint::kBoth, metrics::Type::kGauge, "coracle_event_loop_longest_turn_seconds",
+     "CPU time of the longest turn of the event loop since the daemon started."});
+constinit metrics::Family long_turns(
+    {metrics::Endpoint::kBoth, metrics::Type::kHistogram, "coracle_event_loop_turn_seconds",
+     "CPU time of the turns of the event loop that took at least 1 ms."});
+
+Duration thread_cpu_time() {
+  timespec now{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+  return seconds(now.tv_sec) + nanoseconds(now.tv_nsec);
+}
+
+}  // namespace
 
 Loop::Loop() {
   ASSERT(uv_loop_init(&uv_) == 0);
@@ -34,6 +56,7 @@ void Loop::on_idle(uv_idle_t* handle) noexcept {
 void Loop::on_prepare(uv_prepare_t* handle) noexcept {
   Loop* loop = static_cast<Loop*>(handle->data);
   loop->run_turn_ends();
+  loop->end_measured_turn();
   const bool stays_awake = uv_is_active(reinterpret_cast<uv_handle_t*>(&loop->idle_)) != 0;
   if (!stays_awake && loop->sleep_listener_ != nullptr) loop->sleep_listener_->before_sleep();
 }
@@ -42,6 +65,19 @@ void Loop::on_check(uv_check_t* handle) noexcept {
   Loop* loop = static_cast<Loop*>(handle->data);
   loop->turns_++;
   loop->run_turn_ends();
+}
+
+void Loop::measure_turns() {
+  cpu_time_ = thread_cpu_time();
+}
+
+// A turn lasts from one poll for input to the next.
+void Loop::end_measured_turn() {
+  if (!cpu_time_) return;
+  const Duration now = thread_cpu_time();
+  const Duration taken = now - std::exchange(*cpu_time_, now);
+  if (taken >= kNotableTurn) long_turns.observe({}, taken);
+  if (taken > longest_turn_) longest_turn.set({}, longest_turn_ = taken);
 }
 
 // An active idle handle makes the next poll return at once.

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include <uv.h>
@@ -48,6 +49,7 @@ class Loop {
   Mono now() const { return {static_cast<int64_t>(uv_now(&uv_)) * 1'000'000}; }
 
   void set_sleep_listener(SleepListener* listener) { sleep_listener_ = listener; }
+  void measure_turns();  // their CPU time, for the metrics
   void defer(Deferred& what);
   void at_turn_end(port::TurnEnd& what);
   void cancel_turn_end(port::TurnEnd& what);
@@ -65,6 +67,7 @@ class Loop {
   void run_deferred();
   void run_turn_ends();
   void stay_awake();
+  void end_measured_turn();
 
   uv_loop_t uv_;
   uv_idle_t idle_;
@@ -76,6 +79,8 @@ class Loop {
   std::vector<port::TurnEnd*> turn_ends_running_;
   SleepListener* sleep_listener_ = nullptr;
   uint64_t turns_ = 0;
+  std::optional<Duration> cpu_time_;  // of this thread, when the turn began
+  Duration longest_turn_;
   std::array<char, 64 * 1024> buffer_;
 };
 

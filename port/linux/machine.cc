@@ -33,7 +33,6 @@ struct Machine::Parts {
 
   Loop loop;
   LoopClock clock{loop};
-  KernelRandom random;
   ThreadQueues queues{loop};
   LoopNetwork network{loop, queues};
   LoopDatagramNetwork datagrams{loop};
@@ -71,7 +70,8 @@ port::Clock& Machine::clock() {
   return parts_->clock;
 }
 port::Random& Machine::random() {
-  return parts_->random;
+  static KernelRandom* const random = new KernelRandom;  // Jobs use it, like the disk.
+  return *random;
 }
 port::Network& Machine::network() {
   return parts_->network;
@@ -146,6 +146,10 @@ Result<> Machine::watch_links(LinkEvents& events) {
 void Machine::trim_memory_when_quiet() {
   parts_->trimmer.reset();  // the loop has one listener
   parts_->trimmer = std::make_unique<MemoryTrimmer>(parts_->loop, parts_->clock);
+}
+
+void Machine::measure_turns() {
+  parts_->loop.measure_turns();
 }
 
 void Machine::run() {

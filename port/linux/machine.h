@@ -79,6 +79,7 @@ class Machine {
   void watch_signals(SignalEvents& events);  // once; without it signals have their usual effect
   Result<> watch_links(LinkEvents& events);  // once
   void trim_memory_when_quiet();             // from now on; call it at the end of a start
+  void measure_turns();                      // from now on, for the metrics
   void run();                                // until stop()
   void stop();                               // ends run() after the current turn
   uint64_t turns() const;  // how often the loop came back from the kernel: wake-ups

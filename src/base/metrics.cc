@@ -93,9 +93,9 @@ void Text::gauge(std::string_view name, std::string_view help, uint64_t value) {
 }
 
 struct Family::Series {
-  std::vector<std::string> values;  // empty: the family has no labels, or this is the shared one
-  uint64_t value = 0;               // of a histogram: the count
-  Duration sum = {};
+  std::vector<std::string> values;     // empty: the family has no labels, or this is the shared one
+  uint64_t value = 0;                  // of a histogram: the count
+  Duration sum = {};                   // of a gauge: its value, if that is a time
   std::vector<uint64_t> buckets = {};  // not cumulative, and without +Inf
   Series* next = nullptr;
 };
@@ -121,6 +121,10 @@ void Family::set(Values values, uint64_t value) {
   find(values).value = value;
 }
 
+void Family::set(Values values, Duration value) {
+  find(values).sum = value;
+}
+
 void Family::observe(Values values, Duration taken) {
   Series& series = find(values);
   ++series.value;
@@ -137,7 +141,8 @@ void Family::write(const Series& series, Text& out) const {
   const std::vector<std::string_view> names = split(declared_.labels, ',');
   for (size_t at = 0; at < std::min(names.size(), series.values.size()); ++at)
     append_label(text, names[at], series.values[at]);
-  if (declared_.type != Type::kHistogram) return out.sample(text, series.value);
+  if (declared_.type != Type::kHistogram)
+    return series.sum.ns != 0 ? out.sample(text, series.sum) : out.sample(text, series.value);
   const std::string_view before = text.empty() ? "le=\"" : ",le=\"";
   uint64_t so_far = 0;
   for (size_t at = 0; at < series.buckets.size(); ++at) {

@@ -75,6 +75,7 @@ class Family {
   void add(Values values = {}, uint64_t amount = 1);
   void subtract(Values values, uint64_t amount = 1) { add(values, 0 - amount); }
   void set(Values values, uint64_t value);
+  void set(Values values, Duration value);  // in seconds
   void observe(Values values, Duration taken);
 
   static void write_all(Endpoint endpoint, Text& out);  // those that have had a value

@@ -52,16 +52,20 @@ CaRotation::~CaRotation() {
 
 // --- The operator
 
-Result<> CaRotation::begin(RotationRecord& record) {
+Result<> CaRotation::begin(RotationRecord& record, RecordUpdate& update) {
   const store::Membership& membership = context_.store.membership();
   // It starts over if the only server that had the new keys was removed.
   const bool lost = record.phase == Phase::kDistributing &&
                     record.behind(membership.members(), Phase::kDistributing).size() ==
                         membership.members().size();
   if (record.is_active() && !lost) return {};
+  TRY(context_.updater.wait_until_idle(update));
   SharedKeys keys = context_.identity.shared();
-  keys.rotation = TRY(make_rotation_keys(keys, context_.random, context_.clock.trusted()));
-  TRY(install(keys));
+  if (!keys.rotation || keys.rotation->switched || pin_of(keys.rotation->to) != made_pin_) {
+    keys.rotation = TRY(make_rotation_keys(keys, context_.random, context_.clock.trusted()));
+    made_pin_ = pin_of(keys.rotation->to);
+    return context_.updater.update({std::move(keys)}, update);
+  }
   record = {Phase::kDistributing, pin_of(keys.current), pin_of(keys.rotation->to), {}, {}};
   record.servers[membership.standing().self].reached = Phase::kDistributing;
   LOG(kInfo, "cluster: CA rotation started", kv("ca", record.new_pin));
@@ -150,7 +154,9 @@ void CaRotation::on_updated(Result<> outcome) {
 // take the files back to an earlier phase.
 
 Result<std::string> CaRotation::revise(json::Node stored) {
+  TRY(context_.updater.wait_until_idle(update_));
   RotationRecord record = read_rotation_record(stored);
+  if (holds_keys(record)) envelope_key_.clear();
   const store::Membership& membership = context_.store.membership();
   if (record.phase == Phase::kComplete && holds_keys(record)) TRY(catch_up(record));
   if (!record.is_active()) return std::string();
@@ -184,9 +190,7 @@ Result<> CaRotation::fetch_keys(RotationRecord& record) {
   if (pin_of(keys.rotation->to) != record.new_pin)
     return fail(Code::kCorrupt, "the received keys are from a different CA rotation");
   keys.rotation->switched = pin_of(keys.current) == record.new_pin;
-  TRY(install(keys));
-  envelope_key_.clear();
-  return {};
+  return context_.updater.update({std::move(keys)}, update_);
 }
 
 Result<> CaRotation::send_keys(RotationRecord& record) const {
@@ -207,10 +211,13 @@ Result<Phase> CaRotation::catch_up(const RotationRecord& record) {
   if (record.phase == Phase::kDistributing) return record.phase;
   SharedKeys keys = context_.identity.shared();
   if (keys.rotation && !keys.rotation->switched) {
+    // After the switch, a Secrets key that is only in the log could not be unwrapped.
+    TRY(context_.vault.check_kept());
     keys.rotation->switched = true;
-    TRY(install(keys));
-    keys = context_.identity.shared();
-    LOG(kInfo, "cluster: signing with the new CA", kv("ca", record.new_pin));
+    return context_.updater.update({.keys = std::move(keys),
+                                    .message = "cluster: signing with the new CA",
+                                    .ca = record.new_pin},
+                                   update_);
   }
   if (record.phase == Phase::kSwitching) return record.phase;
   if (std::exchange(tokens_renewed_for_, record.new_pin) != record.new_pin) {
@@ -227,24 +234,23 @@ Result<Phase> CaRotation::catch_up(const RotationRecord& record) {
   }
   if (keys.rotation) {
     keys.rotation.reset();
-    TRY(install(keys));
-    LOG(kInfo, "cluster: the old CA is no longer trusted", kv("ca", record.old_pin));
+    return context_.updater.update({.keys = std::move(keys),
+                                    .message = "cluster: the old CA is no longer trusted",
+                                    .ca = record.old_pin},
+                                   update_);
   }
   return Phase::kFinishing;
-}
-
-Result<> CaRotation::install(const SharedKeys& keys) {
-  const std::string& directory = context_.options.directory;
-  TRY(keys.rotation ? save_rotation_keys(directory, *keys.rotation, context_.disk)
-                    : save_shared_keys(directory, keys, context_.disk));
-  return context_.user.reload_identity();
 }
 
 // A removed server has the key that Secrets are encrypted with, too. Its successor travels wrapped
 // with the ServiceAccount key, so it is made only when all servers use the new one.
 bool CaRotation::has_new_secrets_key(const RotationRecord& record) {
-  if (context_.vault.lacks_keys() || secrets_keys_digest() != record.secrets_keys_digest)
-    return true;
+  if (context_.vault.lacks_keys()) return true;
+  if (secrets_keys_digest() != record.secrets_keys_digest) {
+    if (context_.vault.check_kept()) return true;
+    wake(kPoll);
+    return false;
+  }
   if (!context_.store.membership().standing().leading) return false;
   if (context_.clock.now() >= secrets_key_due_ && context_.vault.renew())
     secrets_key_due_ = context_.clock.now() + kSecretsKeyPatience;

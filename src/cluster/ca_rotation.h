@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "cluster/identity.h"
+#include "cluster/identity_updater.h"
 #include "cluster/join/token_secret_renewal.h"
 #include "cluster/record_update.h"
 #include "cluster/rotation_record.h"
@@ -21,7 +21,6 @@ namespace coracle::cluster {
 // What a rotation needs of the daemon around it.
 class CredentialUser {
  public:
-  virtual Result<> reload_identity() = 0;  // reads pki/ again and puts it to use
   virtual void renew_pod_tokens() = 0;
   virtual bool is_renewing_pod_tokens() const = 0;
 
@@ -31,10 +30,10 @@ class CredentialUser {
 
 struct CredentialContext : RecordContext {
   api::Client& client;  // with all rights
-  port::Disk& disk;
   store::Vault& vault;
-  const Identity& identity;  // reload_identity() changes it
+  const Identity& identity;  // The updater changes it.
   const IdentityOptions& options;
+  IdentityUpdater& updater;
   const ClusterTime& time;
   CredentialUser& user;
 };
@@ -51,7 +50,7 @@ class CaRotation final : RecordUpdate::Editor,
   CaRotation& operator=(const CaRotation&) = delete;
 
   // The operator's two changes to the record. Each may be repeated.
-  Result<> begin(RotationRecord& record);
+  Result<> begin(RotationRecord& record, RecordUpdate& update);
   Result<> finish(RotationRecord& record, bool force) const;
   // The agents that have not installed what they are to trust. Revoked ones do not count.
   std::vector<api::ObjectRef> nodes_behind(const RotationRecord& record) const;
@@ -69,7 +68,6 @@ class CaRotation final : RecordUpdate::Editor,
   Result<> fetch_keys(RotationRecord& record);
   Result<> send_keys(RotationRecord& record) const;
   Result<RotationPhase> catch_up(const RotationRecord& record);
-  Result<> install(const SharedKeys& keys);
   bool has_new_secrets_key(const RotationRecord& record);
   void annotate_nodes(const RotationRecord& record);
   std::string secrets_keys_digest() const;
@@ -79,6 +77,7 @@ class CaRotation final : RecordUpdate::Editor,
   RecordUpdate update_;
   TokenSecretRenewal token_secrets_;
   std::string envelope_key_;
+  std::string made_pin_;  // of the CA that begin() has made and the record does not name yet
   std::string tokens_renewed_for_;  // pin of the CA
   std::string wanted_pins_;         // while this server leads
   std::string last_error_;

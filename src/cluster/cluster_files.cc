@@ -7,6 +7,7 @@
 #include "cluster/network_files.h"
 #include "json/checksum.h"
 #include "json/tree.h"
+#include "port/save.h"
 
 namespace coracle::cluster {
 
@@ -36,10 +37,8 @@ Result<> keep_replaced(port::Disk& disk, const std::string& data_dir, const std:
 
 }  // namespace
 
-Result<ClusterFiles> read_cluster_files(port::Disk& disk,
-                                        const Config& config,
-                                        const store::Vault& vault) {
-  ClusterFiles files{{}, static_cast<const ClusterNetworks&>(config), vault.sealing().secret};
+Result<ClusterFiles> read_cluster_files(port::Disk& disk, const Config& config) {
+  ClusterFiles files{{}, static_cast<const ClusterNetworks&>(config), {}};
   const std::string directory = config.data_dir + "/pki";
   const std::vector<std::string> names = TRY(disk.list(directory));
   for (const std::string& name : names) {
@@ -94,6 +93,7 @@ Result<bool> install_key_file(port::Disk& disk,
 Result<bool> install_cluster_files(port::Disk& disk,
                                    const std::string& data_dir,
                                    const ClusterFiles& files) {
+  TRY(port::recover_save(disk, data_dir + "/pki"));
   bool replaced = false;
   for (const auto& [name, contents] : files.pki) {
     if (TRY(install_key_file(disk, data_dir, name, contents))) replaced = true;

@@ -23,9 +23,8 @@ struct ClusterFiles {
   std::string sealing_secret;  // opens the keys for Secrets that are still in the log
 };
 
-Result<ClusterFiles> read_cluster_files(port::Disk& disk,
-                                        const Config& config,
-                                        const store::Vault& vault);
+// The caller adds the sealing secret.
+Result<ClusterFiles> read_cluster_files(port::Disk& disk, const Config& config);
 std::string encode(const ClusterFiles& files);
 Result<ClusterFiles> decode_cluster_files(std::string_view text);
 

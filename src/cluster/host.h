@@ -7,6 +7,7 @@
 
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "port/links.h"
 #include "port/net.h"
 #include "port/random.h"
@@ -22,6 +23,7 @@ class Host {
         random_(&machine.random()),
         network_(&machine.network()),
         disk_(&machine.disk()),
+        queues_(&machine.queues()),
         links_(&machine.links()),
         machine_(&machine),
         run_([](void* self) { static_cast<Machine*>(self)->run(); }),
@@ -31,6 +33,7 @@ class Host {
   port::Random& random() const { return *random_; }
   port::Network& network() const { return *network_; }
   port::Disk& disk() const { return *disk_; }
+  port::JobQueue& queue(port::QueueName name) const { return queues_->queue(name); }
   port::Links& links() const { return *links_; }
   void run() const { run_(machine_); }  // returns after stop()
   void stop() const { stop_(machine_); }
@@ -40,6 +43,7 @@ class Host {
   port::Random* random_;
   port::Network* network_;
   port::Disk* disk_;
+  port::JobQueues* queues_;
   port::Links* links_;
   void* machine_;
   void (*run_)(void*);

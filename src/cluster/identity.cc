@@ -15,23 +15,25 @@ namespace coracle::cluster {
 
 namespace {
 
-Result<> save(port::Disk& disk, const std::string& path, const pki::KeyAndCertificate& pair) {
-  TRY(disk.replace_file(path + ".key", pair.key_pem, 0600));
-  return disk.replace_file(path + ".crt", pair.certificate_pem, 0600);
+Result<> save_pair(KeyStorage storage,
+                   const std::string& path,
+                   const pki::KeyAndCertificate& pair) {
+  TRY(storage.put(path + ".key", pair.key_pem));
+  return storage.put(path + ".crt", pair.certificate_pem);
 }
 
 // One that could not be kept, as on a full disk, serves all the same and is made again at the next
 // start.
-void try_to_keep(port::Disk& disk, const std::string& path, const pki::KeyAndCertificate& pair) {
-  if (const Result<> saved = save(disk, path, pair); !saved)
+void try_to_keep(KeyStorage storage, const std::string& path, const pki::KeyAndCertificate& pair) {
+  if (const Result<> saved = save_pair(storage, path, pair); !saved)
     LOG(kError, "daemon: cannot save the certificate", kv("path", path),
         kv("error", saved.error().message));
 }
 
-Result<pki::KeyAndCertificate> load(port::Disk& disk, const std::string& path) {
+Result<pki::KeyAndCertificate> load(KeyStorage storage, const std::string& path) {
   pki::KeyAndCertificate pair;
-  pair.key_pem = TRY(disk.read_file(path + ".key"));
-  pair.certificate_pem = TRY(disk.read_file(path + ".crt"));
+  pair.key_pem = TRY(storage.read_file(path + ".key"));
+  pair.certificate_pem = TRY(storage.read_file(path + ".crt"));
   return pair;
 }
 
@@ -42,7 +44,7 @@ void append_block(std::string& bundle, std::string_view block) {
 
 struct Issuing {
   const pki::KeyAndCertificate& authority;
-  port::Disk& disk;
+  KeyStorage storage;
   port::Random& random;
   Wall now;
   Duration life;
@@ -78,25 +80,25 @@ bool is_fit(const Issuing& by,
 Result<pki::KeyAndCertificate> leaf(const Issuing& by,
                                     const std::string& path,
                                     pki::CertificateOptions wanted) {
-  auto kept = load(by.disk, path);
+  auto kept = load(by.storage, path);
   if (kept && is_fit(by, *kept, wanted)) return std::move(kept).value();
   wanted.not_before = Wall{};  // also valid if `now` turns out to have been ahead
   wanted.not_after = by.now + by.life;
   pki::KeyAndCertificate made = TRY(pki::issue(wanted, by.authority, by.random));
-  try_to_keep(by.disk, path, made);
+  try_to_keep(by.storage, path, made);
   return made;
 }
 
 }  // namespace
 
 Result<Identity> load_or_make_identity(const IdentityOptions& options,
-                                       port::Disk& disk,
+                                       KeyStorage storage,
                                        port::Random& random,
                                        Wall now) {
-  TRY(disk.make_directories(options.directory, 0700));
+  TRY(storage.make_directory(options.directory));
   const SharedKeys keys =
-      TRY(load_shared_keys(options.directory, options.creation, disk, random, now));
-  const Issuing by{keys.current.ca, disk, random, now, options.life};
+      TRY(load_shared_keys(options.directory, options.creation, storage, random, now));
+  const Issuing by{keys.current.ca, storage, random, now, options.life};
   Identity identity;
   identity.ca_bundle = identity.ca_pem = keys.current.ca.certificate_pem;
   identity.ca_key_pem = keys.current.ca.key_pem;
@@ -126,21 +128,24 @@ Result<Identity> load_or_make_identity(const IdentityOptions& options,
   identity.kubelet_client = TRY(leaf(by, options.directory + "/kubelet-client", kubelet_client));
   identity.server.certificate_pem += keys.chain;
   identity.kubelet_client.certificate_pem += keys.chain;
+  return identity;
+}
+
+void record_expiries(const Identity& identity) {
   api::record_expiry(api::OwnCertificate::kCa, identity.ca_pem);
   api::record_expiry(api::OwnCertificate::kPeerCa, identity.peer_authority.certificate_pem);
   api::record_expiry(api::OwnCertificate::kServing, identity.server.certificate_pem);
   api::record_expiry(api::OwnCertificate::kClient, identity.kubelet_client.certificate_pem);
   api::record_expiry(api::OwnCertificate::kAdmin, identity.admin.certificate_pem);
-  return identity;
 }
 
 Result<pki::KeyAndCertificate> member_certificate(const IdentityOptions& options,
                                                   const pki::KeyAndCertificate& peer_authority,
                                                   const std::string& common_name,
-                                                  port::Disk& disk,
+                                                  KeyStorage storage,
                                                   port::Random& random,
                                                   Wall now) {
-  const Issuing by{peer_authority, disk, random, now, options.life};
+  const Issuing by{peer_authority, storage, random, now, options.life};
   pki::CertificateOptions wanted;
   wanted.common_name = common_name;
   wanted.organizations = {std::string(pki::kMembersOrganization)};
@@ -148,8 +153,8 @@ Result<pki::KeyAndCertificate> member_certificate(const IdentityOptions& options
   return leaf(by, options.directory + "/peer", wanted);
 }
 
-Result<> discard_admin_certificate(const IdentityOptions& options, port::Disk& disk) {
-  return disk.remove(options.directory + "/admin.crt");
+Result<> discard_admin_certificate(const IdentityOptions& options, KeyStorage storage) {
+  return storage.remove(options.directory + "/admin.crt");
 }
 
 }  // namespace coracle::cluster

@@ -52,19 +52,22 @@ struct IdentityOptions {
 // `now` is judged as max(build time, clock): a board that boots in 1970 gets certificates that are
 // valid (D10).
 Result<Identity> load_or_make_identity(const IdentityOptions& options,
-                                       port::Disk& disk,
+                                       KeyStorage storage,
                                        port::Random& random,
                                        Wall now);
+
+// Puts the dates of its certificates into the metrics.
+void record_expiries(const Identity& identity);
 
 // What this member shows to the others.
 Result<pki::KeyAndCertificate> member_certificate(const IdentityOptions& options,
                                                   const pki::KeyAndCertificate& peer_authority,
                                                   const std::string& common_name,
-                                                  port::Disk& disk,
+                                                  KeyStorage storage,
                                                   port::Random& random,
                                                   Wall now);
 
 // Makes the next load_or_make_identity() issue a new administrator's key and certificate.
-Result<> discard_admin_certificate(const IdentityOptions& options, port::Disk& disk);
+Result<> discard_admin_certificate(const IdentityOptions& options, KeyStorage storage);
 
 }  // namespace coracle::cluster

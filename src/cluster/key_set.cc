@@ -27,27 +27,20 @@ constexpr std::string_view kRemedy =
 struct Directory {
   const std::string& path;
   Creation creation;
-  port::Disk& disk;
+  KeyStorage storage;
   port::Random& random;
   Wall now;
 };
 
-// No flash write where the file is right already.
-Result<> put_file(port::Disk& disk, const std::string& path, const std::string& text) {
-  const Result<std::string> present = disk.read_file(path);
-  if (present && *present == text) return {};
-  return disk.replace_file(path, text, 0600);
+Result<> put_pair(KeyStorage storage, const std::string& path, const pki::KeyAndCertificate& pair) {
+  TRY(storage.put(path + ".key", pair.key_pem));
+  return storage.put(path + ".crt", pair.certificate_pem);
 }
 
-Result<> put_pair(port::Disk& disk, const std::string& path, const pki::KeyAndCertificate& pair) {
-  TRY(put_file(disk, path + ".key", pair.key_pem));
-  return put_file(disk, path + ".crt", pair.certificate_pem);
-}
-
-Result<> put_set(port::Disk& disk, const std::string& directory, const KeySet& keys) {
-  TRY(put_pair(disk, directory + "/ca", keys.ca));
-  TRY(put_pair(disk, directory + "/peer-ca", keys.peer_ca));
-  return put_file(disk, join({directory, kTokenKeyFile}), keys.service_account_key);
+Result<> put_set(KeyStorage storage, const std::string& directory, const KeySet& keys) {
+  TRY(put_pair(storage, directory + "/ca", keys.ca));
+  TRY(put_pair(storage, directory + "/peer-ca", keys.peer_ca));
+  return storage.put(join({directory, kTokenKeyFile}), keys.service_account_key);
 }
 
 std::string pem_body(std::string_view text) {
@@ -91,8 +84,8 @@ Result<> check_authority(const std::string& path,
   return damaged_file(path + ".key", join({"it does not match ", file}), kRemedy);
 }
 
-Result<std::string> read_required(port::Disk& disk, const std::string& path) {
-  Result<std::string> text = disk.read_file(path);
+Result<std::string> read_required(KeyStorage storage, const std::string& path) {
+  Result<std::string> text = storage.read_file(path);
   if (!text && text.error().code == Code::kNotFound)
     return fail(Code::kNotFound, join({path, " is missing; ", kRemedy}));
   if (!text) return fail(text.error().code, join({text.error().message, "; ", kRemedy}));
@@ -100,15 +93,15 @@ Result<std::string> read_required(port::Disk& disk, const std::string& path) {
 }
 
 Result<std::string> read_key(const Directory& in, const std::string& path) {
-  std::string key = TRY(read_required(in.disk, path));
+  std::string key = TRY(read_required(in.storage, path));
   TRY(check_key_text(path, key, in.random));
   return key;
 }
 
 Result<pki::KeyAndCertificate> read_authority(const Directory& in, const std::string& path) {
   pki::KeyAndCertificate pair;
-  pair.certificate_pem = TRY(read_required(in.disk, path + ".crt"));
-  pair.key_pem = TRY(read_required(in.disk, path + ".key"));
+  pair.certificate_pem = TRY(read_required(in.storage, path + ".crt"));
+  pair.key_pem = TRY(read_required(in.storage, path + ".key"));
   TRY(check_authority(path, pair, in.random));
   return pair;
 }
@@ -150,7 +143,7 @@ Result<pki::KeyAndCertificate> renewed(const Directory& in,
   options.not_after = std::max(options.not_after, facts.not_after);
   const std::string public_key = TRY(pki::public_key_pem(own.key_pem, in.random));
   own.certificate_pem = TRY(pki::certify(options, public_key, own, in.random));
-  if (const Result<> saved = put_pair(in.disk, path, own); !saved)
+  if (const Result<> saved = put_pair(in.storage, path, own); !saved)
     LOG(kError, "daemon: cannot save the certificate", kv("path", path),
         kv("error", saved.error().message));
   LOG(kInfo, "daemon: cluster CA renewed", kv("path", path),
@@ -164,7 +157,7 @@ Result<pki::KeyAndCertificate> load_authority(const Directory& in, std::string_v
   if (stored) return renewed(in, std::move(*stored), path);
   if (!may_create(in, stored.error())) return stored;
   pki::KeyAndCertificate made = TRY(make_authority(name, in.random, in.now));
-  TRY(put_pair(in.disk, path, made));
+  TRY(put_pair(in.storage, path, made));
   LOG(kInfo, "daemon: cluster CA created", kv("path", path));
   return made;
 }
@@ -174,14 +167,14 @@ Result<std::string> load_token_key(const Directory& in) {
   Result<std::string> stored = read_key(in, path);
   if (stored || !may_create(in, stored.error())) return stored;
   std::string made = TRY(pki::make_key(in.random));
-  TRY(in.disk.replace_file(path, made, 0600));
+  TRY(in.storage.put(path, made));
   return made;
 }
 
 // Only clients that still hold an earlier CA need the chain, so the server goes on without it.
 std::string load_chain(const Directory& in, const KeySet& keys) {
   const std::string path = join({in.path, kChainFile});
-  const Result<std::string> text = in.disk.read_file(path);
+  const Result<std::string> text = in.storage.read_file(path);
   if (!text) return {};
   json::Tree tree;
   const Result<json::Node> file =
@@ -236,18 +229,18 @@ Result<RotationKeys> parse_rotation_keys(std::string_view text, std::string_view
 
 Result<SharedKeys> load_shared_keys(const std::string& directory,
                                     Creation creation,
-                                    port::Disk& disk,
+                                    KeyStorage storage,
                                     port::Random& random,
                                     Wall now) {
-  const Directory in{directory, creation, disk, random, now};
+  const Directory in{directory, creation, storage, random, now};
   const std::string path = join({directory, kRotationFile});
-  const Result<std::string> text = disk.read_file(path);
+  const Result<std::string> text = storage.read_file(path);
   if (!text && text.error().code != Code::kNotFound) return text.error();
   SharedKeys keys;
   if (text) {
     keys.rotation = TRY(parse_rotation_keys(*text, path));
     keys.current = keys.rotation->switched ? keys.rotation->to : keys.rotation->from;
-    if (const Result<> saved = put_set(disk, directory, keys.current); !saved)
+    if (const Result<> saved = put_set(storage, directory, keys.current); !saved)
       LOG(kError, "cluster: cannot write the current keys", kv("error", saved.error().message));
   } else {
     keys.current.ca = TRY(load_authority(in, "ca"));
@@ -273,18 +266,17 @@ Result<> check_key_files(const std::map<std::string, std::string>& files, port::
   return check_key_text("service-account.key", text("service-account.key"), random);
 }
 
-Result<> save_shared_keys(const std::string& directory, const SharedKeys& keys, port::Disk& disk) {
-  TRY(put_set(disk, directory, keys.current));
+Result<> save_shared_keys(const std::string& directory,
+                          const SharedKeys& keys,
+                          KeyStorage storage) {
+  TRY(put_set(storage, directory, keys.current));
   if (!keys.chain.empty()) {
     json::Tree tree;
     tree.make_object().set("chain", keys.chain);
-    TRY(put_file(disk, join({directory, kChainFile}), json::write_checked(tree.root())));
+    TRY(storage.put(join({directory, kChainFile}), json::write_checked(tree.root())));
   }
-  if (keys.rotation) return save_rotation_keys(directory, *keys.rotation, disk);
-  const std::string path = join({directory, kRotationFile});
-  if (!disk.stat(path)) return {};
-  TRY(disk.remove(path));
-  return disk.sync_directory(directory);
+  if (keys.rotation) return save_rotation_keys(directory, *keys.rotation, storage);
+  return storage.remove(join({directory, kRotationFile}));
 }
 
 Result<RotationKeys> make_rotation_keys(const SharedKeys& present, port::Random& random, Wall now) {
@@ -305,8 +297,8 @@ Result<RotationKeys> make_rotation_keys(const SharedKeys& present, port::Random&
 
 Result<> save_rotation_keys(const std::string& directory,
                             const RotationKeys& keys,
-                            port::Disk& disk) {
-  return put_file(disk, join({directory, kRotationFile}), keys.text());
+                            KeyStorage storage) {
+  return storage.put(join({directory, kRotationFile}), keys.text());
 }
 
 std::string bundle_pins(std::string_view bundle) {

@@ -11,9 +11,9 @@
 #include <string>
 
 #include "base/result.h"
+#include "cluster/key_storage.h"
 #include "json/tree.h"
 #include "pki/certificate.h"
-#include "port/disk.h"
 
 namespace coracle::cluster {
 
@@ -44,19 +44,19 @@ struct SharedKeys {
 // A file that is damaged or missing is named with its remedy.
 Result<SharedKeys> load_shared_keys(const std::string& directory,
                                     Creation creation,
-                                    port::Disk& disk,
+                                    KeyStorage storage,
                                     port::Random& random,
                                     Wall now);
 // The same checks for the contents of pki/ by file name, as a backup holds them.
 Result<> check_key_files(const std::map<std::string, std::string>& files, port::Random& random);
 // Replaces all files, as on a server that joins.
-Result<> save_shared_keys(const std::string& directory, const SharedKeys& keys, port::Disk& disk);
+Result<> save_shared_keys(const std::string& directory, const SharedKeys& keys, KeyStorage storage);
 
 Result<RotationKeys> make_rotation_keys(const SharedKeys& present, port::Random& random, Wall now);
 Result<RotationKeys> parse_rotation_keys(std::string_view text, std::string_view path);
 Result<> save_rotation_keys(const std::string& directory,
                             const RotationKeys& keys,
-                            port::Disk& disk);
+                            KeyStorage storage);
 
 // The pins (pki/join_token.h) of the CAs in a bundle, in order and separated by commas.
 std::string bundle_pins(std::string_view bundle);

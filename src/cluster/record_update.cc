@@ -38,6 +38,12 @@ void RecordUpdate::start(std::string name) {
   timer_->arm(context_.clock.now());
 }
 
+void RecordUpdate::resume(const Result<>& outcome) {
+  unlink();
+  if (!outcome) return end(outcome);
+  timer_->arm(context_.clock.now());
+}
+
 void RecordUpdate::on_alarm(port::Timer&) {
   if (outcome_) {
     name_.clear();
@@ -55,6 +61,7 @@ void RecordUpdate::on_confirmed(Result<> outcome) {
   json::Tree record_tree;
   const json::Node record = api::parse_record(stored, record_tree);
   const Result<std::string> revised = editor_.revise(record);
+  if (linked()) return;
   if (!revised) return end(revised.error());
   if (revised->empty() || (record && *revised == json::write(record))) return end({});
   json::Tree tree;

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "base/list.h"
 #include "json/tree.h"
 #include "port/clock.h"
 #include "port/random.h"
@@ -21,7 +22,11 @@ struct RecordContext {
   port::Random& random;
 };
 
-class RecordUpdate final : store::Waiter, store::ReadWaiter, port::Alarm {
+// If revise() links it into a list, it ignores the result and waits for resume().
+class RecordUpdate final : public Link<RecordUpdate>,
+                           store::Waiter,
+                           store::ReadWaiter,
+                           port::Alarm {
  public:
   class Editor {
    public:
@@ -40,6 +45,7 @@ class RecordUpdate final : store::Waiter, store::ReadWaiter, port::Alarm {
   RecordUpdate& operator=(const RecordUpdate&) = delete;
 
   void start(std::string name);
+  void resume(const Result<>& outcome);  // calls revise() again, or ends with the error
   bool is_running() const { return !name_.empty(); }
 
  private:

@@ -125,8 +125,10 @@ Result<std::string> ServerRecords::revise(json::Node record) {
   if (task_ == Task::kToken && record) token_stored_ = true;
   if (task_ == Task::kAdmin) {
     if (is_admin_accepted(record)) return std::string();
-    TRY(discard_admin_certificate(context_.options, context_.disk));
-    TRY(context_.user.reload_identity());
+    TRY(context_.updater.wait_until_idle(update_));
+    if (refused_admin_.empty()) refused_admin_ = context_.identity.admin.certificate_pem;
+    if (refused_admin_ == context_.identity.admin.certificate_pem)
+      return context_.updater.update({.renews_admin = true}, update_);
     return add_certificate(record, context_.identity.admin.certificate_pem, context_.identity,
                            context_.time);
   }
@@ -138,6 +140,7 @@ Result<std::string> ServerRecords::revise(json::Node record) {
 }
 
 void ServerRecords::on_updated(Result<> outcome) {
+  refused_admin_.clear();
   if (!outcome) {
     const bool has_warned = backoff_.delay() >= kWarnAtRetryDelay;
     if (backoff_.next() >= kWarnAtRetryDelay && !has_warned)

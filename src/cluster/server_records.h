@@ -59,6 +59,7 @@ class ServerRecords final : RecordUpdate::Editor, api::Feed, api::Caller, port::
   Task task_ = Task::kToken;
   bool token_stored_ = false;
   bool storing_token_ = false;
+  std::string refused_admin_;  // the certificate that the running update replaces
   Backoff backoff_{milliseconds(40), seconds(5)};
 };
 

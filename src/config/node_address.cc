@@ -7,6 +7,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "port/save.h"
 
 namespace coracle {
 
@@ -111,12 +112,9 @@ std::vector<Peer> peers_of(const api::State& state, std::string_view own_name) {
   return peers;
 }
 
-}  // namespace
-
-NodeAddress choose_node_address(const Config& config,
-                                port::Disk& disk,
-                                const std::vector<port::HostAddress>& addresses) {
-  const std::string remembered = remembered_line(config, disk);
+NodeAddress best_address(const Config& config,
+                         std::string_view remembered,
+                         const std::vector<port::HostAddress>& addresses) {
   NodeAddress best;
   for (const port::HostAddress& each : addresses) {
     if (!is_candidate(config, each)) continue;
@@ -126,10 +124,19 @@ NodeAddress choose_node_address(const Config& config,
   return best;
 }
 
+}  // namespace
+
+NodeAddress choose_node_address(const Config& config,
+                                port::Disk& disk,
+                                const std::vector<port::HostAddress>& addresses) {
+  return best_address(config, remembered_line(config, disk), addresses);
+}
+
 AddressWatch::AddressWatch(const Context& context, std::string node_name, NodeAddress current)
     : context_(context),
       node_name_(std::move(node_name)),
       current_(std::move(current)),
+      remembered_(remembered_line(context.config, context.disk)),
       timer_(context.clock.timer(*this)) {}
 
 void AddressWatch::observe(const api::Change& change) {
@@ -146,10 +153,10 @@ void AddressWatch::check() {
   if (!all) return timer_->arm(now + seconds(1));
   const bool is_overdue = deadline_ && now >= *deadline_;
   bool waits = !follow_peers(*all, is_overdue);
-  const NodeAddress best = choose_node_address(config, context_.disk, *all);
+  const NodeAddress best = best_address(config, remembered_, *all);
   std::vector<port::HostAddress> own = *all;
   std::erase_if(own, [&](const auto& each) { return each.address.address != current_.address; });
-  AddressRank held = choose_node_address(config, context_.disk, own).rank;
+  AddressRank held = best_address(config, remembered_, own).rank;
   const bool is_lost = held == AddressRank::kNone && current_.rank != AddressRank::kNone;
   // A default route that fails over to another uplink does not move the node.
   if (current_.rank == AddressRank::kDefaultRoute) held = std::max(held, current_.rank);
@@ -171,7 +178,6 @@ void AddressWatch::check() {
 // that share two networks, the later one by name moves first, or they would swap forever.
 bool AddressWatch::follow_peers(const std::vector<port::HostAddress>& addresses, bool is_overdue) {
   const Config& config = context_.config;
-  const std::string remembered = remembered_line(config, context_.disk);
   const std::vector<Peer> peers = peers_of(context_.state, node_name_);
   const port::HostAddress* best = nullptr;
   std::tuple<Reach, bool, bool> best_score{};  // how, whether it is ours now, of an earlier peer
@@ -179,7 +185,7 @@ bool AddressWatch::follow_peers(const std::vector<port::HostAddress>& addresses,
     for (const Peer& peer : peers) {
       const Reach reach = is_candidate(config, each) ? reach_of(each, peer.address) : Reach::kNone;
       // The default route is also what remains while the peers' link is down.
-      if (reach == Reach::kNone || (reach == Reach::kByDefaultRoute && !remembered.empty()))
+      if (reach == Reach::kNone || (reach == Reach::kByDefaultRoute && !remembered_.empty()))
         continue;
       const std::tuple score{reach, each.address.address == current_.address, peer.is_earlier};
       if (score <= best_score) continue;
@@ -187,14 +193,28 @@ bool AddressWatch::follow_peers(const std::vector<port::HostAddress>& addresses,
       best_score = score;
     }
   }
-  if (best == nullptr || address_line(*best) == remembered) return true;
+  if (best == nullptr || address_line(*best) == remembered_) return true;
   const auto [reach, is_current, is_earlier] = best_score;
   if (!is_current && !is_earlier && !is_overdue) return false;
-  const Result<> written =
-      context_.disk.replace_file(address_path(config), address_line(*best), 0644);
-  if (!written)
-    LOG(kWarn, "daemon: cannot save the node's address", kv("error", written.error().message));
+  if (!saving_.is_pending()) remember(address_line(*best));
   return true;
+}
+
+// The choice changes only when the file has changed, because the next start must choose the same.
+void AddressWatch::remember(const std::string& line) {
+  const Config& config = context_.config;
+  const auto on_saved = [this, line](const Result<>& saved) {
+    if (!saved) {
+      LOG(kWarn, "daemon: cannot save the node's address", kv("error", saved.error().message));
+      return;
+    }
+    remembered_ = line;
+    timer_->arm(context_.clock.now());
+  };
+  context_.job_queue.submit(
+      saving_,
+      port::make_save_job(context_.disk, {config.data_dir, {{address_path(config), line, 0644}}},
+                          on_saved));
 }
 
 }  // namespace coracle

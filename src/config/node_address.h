@@ -13,6 +13,7 @@
 #include "config/config.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "port/links.h"
 
 namespace coracle {
@@ -53,6 +54,7 @@ class AddressWatch final : port::Alarm {
     const Config& config;
     port::Clock& clock;
     port::Disk& disk;
+    port::JobQueue& job_queue;
     port::Links& links;
     const api::State& state;
     Listener& listener;
@@ -67,11 +69,15 @@ class AddressWatch final : port::Alarm {
   void on_alarm(port::Timer&) override { check(); }
   bool follow_peers(const std::vector<port::HostAddress>& addresses, bool is_overdue);
 
+  void remember(const std::string& line);
+
   Context context_;
   const std::string node_name_;
   const NodeAddress current_;
   std::optional<Mono> deadline_;  // of a change that waits
+  std::string remembered_;        // the contents of the file
   std::unique_ptr<port::Timer> timer_;
+  port::JobHandle saving_;
 };
 
 }  // namespace coracle

@@ -49,7 +49,12 @@ class BackupDesk::WriteJob final : public port::Job {
       : desk_(desk),
         disk_(desk.disk_),
         run_(std::move(run)) {}
-  void run() override { result_ = write(); }
+  void run() override {
+    result_ = write();
+    if (result_ && !run_->last) return;
+    const bool has_file = std::exchange(run_->file, nullptr) != nullptr;
+    if (!result_ && has_file) static_cast<void>(disk_.remove(run_->partial()));
+  }
   void done() override {
     if (!result_ || run_->last) return desk_.end(*run_, std::move(result_));
     desk_.go_on(std::move(run_));
@@ -162,20 +167,33 @@ void BackupDesk::start_next() {
   if (parts_->store.confirm(*this)) on_confirmed({});
 }
 
+// The keys are read on the queue that saves them, so the backup has all files of one moment.
 void BackupDesk::on_confirmed(Result<> outcome) {
+  const auto read = [&disk = disk_, config = parts_->config] {
+    return cluster::read_cluster_files(disk, config);
+  };
+  const auto next = [this, outcome](Result<cluster::ClusterFiles> files) {
+    begin(outcome, std::move(files));
+  };
+  parts_->queues.queue(port::QueueName::kNodeState)
+      .submit(writing_, port::make_job(port::IfCancelled::kSkip, read, next));
+}
+
+void BackupDesk::begin(const Result<>& confirmed, Result<cluster::ClusterFiles> files) {
   auto run = std::make_unique<Run>();
   run->token = queue_.front().token;
   run->path = queue_.front().path;
   if (run->path.empty()) run->schedule = schedule_;
-  if (!outcome)
+  if (!confirmed)
     run->notes =
         "this server has no quorum: the backup contains its local state and may lack the latest "
         "writes\n";
-  if (Result<> opened = open_source(*run); !opened) return end(*run, std::move(opened));
+  if (Result<> opened = open_source(*run, std::move(files)); !opened)
+    return end(*run, std::move(opened));
   go_on(std::move(run));
 }
 
-Result<> BackupDesk::open_source(Run& run) {
+Result<> BackupDesk::open_source(Run& run, Result<cluster::ClusterFiles> files) {
   if (!parts_) return fail(Code::kUnavailable, "the server is stopping");
   run.began = parts_->clock.wall();
   run.expected_bytes = parts_->store.figures().database_bytes;
@@ -186,8 +204,9 @@ Result<> BackupDesk::open_source(Run& run) {
         "exist yet\n";
     return {};
   }
-  const auto files = TRY(cluster::read_cluster_files(disk_, parts_->config, parts_->vault));
-  run.source = store::with_attachment(std::move(run.source), encode(files), parts_->vault);
+  if (!files) return std::move(files).error();
+  files->sealing_secret = parts_->vault.sealing().secret;
+  run.source = store::with_attachment(std::move(run.source), encode(*files), parts_->vault);
   return {};
 }
 
@@ -197,11 +216,19 @@ void BackupDesk::go_on(std::unique_ptr<Run> run) {
   if (!*more) run->bytes.clear();
   run->last = !*more;
   if (!parts_) return;
-  parts_->job_queue.submit(writing_, std::make_unique<WriteJob>(*this, std::move(run)));
+  job_queue().submit(writing_, std::make_unique<WriteJob>(*this, std::move(run)));
 }
 
-void BackupDesk::end(const Run& run, Result<> result) {
-  if (!result && run.file != nullptr) static_cast<void>(disk_.remove(run.partial()));
+void BackupDesk::end(Run& run, Result<> result) {
+  if (!result && run.file != nullptr) {
+    // Closing a file can block, too.
+    auto discard = [&disk = disk_, file = std::move(run.file), path = run.partial()]() mutable {
+      file.reset();
+      return disk.remove(path);
+    };
+    job_queue().submit(
+        port::make_job(port::IfCancelled::kRun, std::move(discard), [](const Result<>&) {}));
+  }
   const std::string wrote = join({"wrote ", run.path, ", ", std::to_string(run.written), " bytes"});
   if (!run.schedule || !parts_) {
     control_.answer(run.token, result ? Result<std::string>(join({wrote, "\n", run.notes}))

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/cluster_files.h"
 #include "config/config.h"
 #include "control/backup_schedule.h"
 #include "control/control.h"
@@ -27,7 +28,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
     store::Store& store;
     const store::Vault& vault;
     port::Clock& clock;
-    port::JobQueue& job_queue;
+    port::JobQueues& queues;
     const Config& config;
     std::string node_name;
   };
@@ -59,9 +60,11 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   std::string schedule_line() const;
   std::string schedule_json() const;
   void start_next();
-  Result<> open_source(Run& run);
+  void begin(const Result<>& confirmed, Result<cluster::ClusterFiles> files);
+  Result<> open_source(Run& run, Result<cluster::ClusterFiles> files);
+  port::JobQueue& job_queue() const { return parts_->queues.queue(port::QueueName::kBackups); }
   void go_on(std::unique_ptr<Run> run);
-  void end(const Run& run, Result<> result);
+  void end(Run& run, Result<> result);
 
   ControlServer& control_;
   port::Disk& disk_;

@@ -81,6 +81,7 @@ class CredentialHandler::Command final : cluster::RecordUpdate::Editor, api::Cal
   std::string serial_;                      // of the one certificate to revoke
   std::vector<std::string> doomed_tokens_;  // names of Secrets to delete
   bool update_again_ = false;               // after those are deleted
+  bool has_deleted_tokens_ = false;
   std::string text_;
 };
 
@@ -173,9 +174,9 @@ Result<std::string> CredentialHandler::Command::rotate(cluster::RotationRecord r
     for (const api::ObjectRef& secret : cluster::list_token_secrets(context_.store))
       doomed_tokens_.emplace_back(secret->name());
   }
-  if (!doomed_tokens_.empty() && !std::exchange(update_again_, true)) return std::string();
-  update_again_ = false;
-  TRY(owner_.rotation_.begin(record));
+  update_again_ = !doomed_tokens_.empty() && !std::exchange(has_deleted_tokens_, true);
+  if (update_again_) return std::string();
+  TRY(owner_.rotation_.begin(record, update_));
   return record.text();
 }
 

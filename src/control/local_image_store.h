@@ -14,6 +14,7 @@ namespace coracle::control {
 class LocalImageStore final : ControlReplies, node::ImageHost {
  public:
   LocalImageStore(port_linux::Machine& machine, const node::ImageOptions& options);
+  ~LocalImageStore() { machine_.queues().queue(port::QueueName::kImages).drain(); }
 
   // Opening it for changes fails while another command has done so.
   enum class Access : uint8_t { kRead, kChange };

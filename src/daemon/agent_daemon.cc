@@ -6,6 +6,7 @@
 #include "api/network/agent_link.h"
 #include "api/pod_cidrs.h"
 #include "api/ports.h"
+#include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/instance_book.h"
@@ -19,6 +20,7 @@
 #include "control/agent_status.h"
 #include "control/health.h"
 #include "daemon/image_sharing.h"
+#include "port/save.h"
 
 namespace coracle::daemon {
 
@@ -90,7 +92,8 @@ Result<> AgentDaemon::start() {
   warnings_ = cluster::warn_about_skipped_keys(*client_, machine_.clock(), config_);
   patience_->arm(machine_.clock().now() + kPatience);
   address_watch_ = std::make_unique<AddressWatch>(
-      AddressWatch::Context{config_, machine_.clock(), machine_.disk(), machine_.links(),
+      AddressWatch::Context{config_, machine_.clock(), machine_.disk(),
+                            machine_.queues().queue(port::QueueName::kNodeState), machine_.links(),
                             client_->state(), *this},
       layout_.node_name, layout_.chosen_address);
   TRY(machine_.watch_links(*this));
@@ -197,6 +200,22 @@ Result<> AgentDaemon::save_identity() {
   return {};
 }
 
+void AgentDaemon::save_identity_later(std::string_view failure) {
+  if (is_server_) return rotation_->check();
+  const auto on_saved = [this, failure, bundle = identity_.authority_pem](const Result<>& saved) {
+    if (saved)
+      saved_bundle_ = bundle;
+    else
+      LOG(kError, failure, kv("error", saved.error().message));
+    rotation_->check();
+  };
+  machine_.queues()
+      .queue(port::QueueName::kNodeState)
+      .submit(saves_,
+              port::make_save_job(machine_.disk(), cluster::agent_identity_path(config_.data_dir),
+                                  cluster::agent_identity_text(identity_), on_saved));
+}
+
 void AgentDaemon::renew_pod_tokens() {
   if (node_->agent() != nullptr) node_->agent()->renew_tokens();
 }
@@ -247,9 +266,7 @@ Result<> AgentDaemon::on_renewed(std::string_view answer) {
   TRY(cluster::take_join_answer(identity_, said));
   TRY(use_certificate());
   LOG(kInfo, "daemon: certificate renewed");
-  if (const Result<> saved = save_identity(); !saved)  // after a restart it is renewed again
-    LOG(kError, "daemon: cannot save the certificate", kv("error", saved.error().message));
-  rotation_->check();
+  save_identity_later("daemon: cannot save the certificate");  // A restart would renew it again.
   return {};
 }
 
@@ -257,8 +274,7 @@ void AgentDaemon::on_servers(const std::vector<port::Endpoint>& servers) {
   if (servers.size() > kServersMax || same_servers(servers, identity_.servers)) return;
   identity_.servers = servers;
   renewal_->use_servers(servers);
-  if (const Result<> saved = save_identity(); !saved)
-    LOG(kError, "daemon: cannot save the server list", kv("error", saved.error().message));
+  save_identity_later("daemon: cannot save the server list");
 }
 
 // --- The node
@@ -364,6 +380,7 @@ void AgentDaemon::on_answer(uint64_t, Result<api::ObjectRef> answer) {
 }
 
 Result<> AgentDaemon::start_node(const Networks& pods) {
+  const BlockingScope blocking(BlockingReason::kStartUp);
   if (foreign_) TRY(check_foreign_networks(pods));
   standalone_.reset();
   layout_.node_cidr = pods;

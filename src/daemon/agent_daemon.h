@@ -68,6 +68,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   Result<> apply_identity();
   Result<std::string> health();
   Result<> save_identity();
+  void save_identity_later(std::string_view failure);  // `failure` is a literal for the log
   std::string instance();
   std::string clock_status();
   void look_soon();
@@ -145,6 +146,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   control::ControlServer control_;
   control::ImageControl images_;
   control::StopControl stops_{control_, config_.shutdown_grace_period};
+  port::JobHandle saves_;
 };
 
 }  // namespace coracle::daemon

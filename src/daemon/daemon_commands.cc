@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/startup/daemon_status.h"
@@ -13,6 +14,7 @@
 #include "daemon/server.h"
 #include "node/disk/start_reserve.h"
 #include "port/linux/service/watchdog.h"
+#include "port/save.h"
 
 namespace coracle::daemon {
 
@@ -43,6 +45,8 @@ Result<Ending> run_once(port_linux::Machine& machine,
   node::fill_start_reserve(machine.disk(), config.data_dir);
   cluster::remove_daemon_status(machine.disk(), config.run_dir);
   machine.trim_memory_when_quiet();
+  const RunningLoop running(config.data_dir, config.run_dir);
+  machine.measure_turns();
   machine.run();
   return Ending{daemon.failure(), daemon.moved()};
 }
@@ -74,6 +78,8 @@ Result<int> run_daemon(std::string_view command, const Config& config) {
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) pid_file = TRY(port_linux::PidFile::take(config.pid_file));
     node::make_room_to_start(machine.disk(), config.data_dir);
+    // On a disk that refuses this, each file is still complete, and pki/rotation.json decides.
+    static_cast<void>(port::recover_save(machine.disk(), config.data_dir + "/pki"));
     const auto [failure, restarts] = TRY(run_role(command, machine, watchdog, config));
     // A store that is damaged, or older than the leader knows it, is rebuilt by the next start.
     if (!failure && failure.error().code == Code::kCorrupt &&

@@ -78,12 +78,11 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
         kv("pods", layout.node_cidr.text()), kv("cluster-cidr", layout.cluster_cidr.text()));
   TRY(choose_runtime());
   port::Sandboxes& sandboxes = cri_ ? cri_->runtime : machine_.sandboxes();
-  const node::AgentPorts ports{
-      machine_.clock(),   machine_.disk(),  machine_.random(),
-      machine_.links(),   sandboxes,        machine_.queues().queue(port::QueueName::kVolumes),
-      machine_.network(), machine_.queues()};
+  const node::AgentPorts ports{machine_.clock(), machine_.disk(), machine_.random(),
+                               machine_.links(), sandboxes,       machine_.network(),
+                               machine_.queues()};
   node::AgentOptions chosen = TRY(options(layout, role));
-  chosen.runtime = &crun_;
+  chosen.runtime = std::make_shared<port_linux::Crun>(config_.crun);
   if (cri_) chosen.cri = &cri_->runtime;
   chosen.monitor_data_disk = true;
   node::DeviceOptions devices = TRY(device_options(config_));
@@ -113,8 +112,7 @@ void NodeSide::start_static_pods(const Layout& layout, api::Client& client) {
   client_ = &client;
   static_pods_ = std::make_unique<node::StaticPods>(
       node::StaticPods::Context{client, machine_.clock(), machine_.disk(), machine_.random(),
-                                machine_.queues().queue(port::QueueName::kVolumes),
-                                machine_.files(), *this},
+                                machine_.queues(), machine_.files(), *this},
       node::StaticPods::Options{
           {config_.pod_manifest_path, node_name_, apiserver::referenced_resource},
           config_.data_dir,

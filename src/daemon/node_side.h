@@ -58,7 +58,6 @@ class NodeSide final : node::StaticPods::Listener {
   port_linux::Machine& machine_;
   const Config& config_;
   const std::string runtime_version_;
-  port_linux::Crun crun_{config_.crun};
   std::unique_ptr<CriComponents> cri_;
   std::string node_name_;
   api::Client* client_ = nullptr;

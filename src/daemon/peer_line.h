@@ -39,6 +39,9 @@ class PeerLine final : public store::Transport {
   void send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) override {
     if (to_ != nullptr) to_->send_snapshot(std::move(message), std::move(rows));
   }
+  void resume_snapshot() override {
+    if (to_ != nullptr) to_->resume_snapshot();
+  }
 
  private:
   store::Transport* to_ = nullptr;

@@ -47,14 +47,9 @@ store::Member PeerSide::self() const {
   return self;
 }
 
-Result<peer::Credentials> PeerSide::credentials(const cluster::Identity& identity,
-                                                const cluster::IdentityOptions& options) {
-  const std::string name =
-      pki::member_common_name(membership_->cluster(), membership_->standing().self);
-  const pki::KeyAndCertificate own =
-      TRY(cluster::member_certificate(options, identity.peer_authority, name, machine_.disk(),
-                                      machine_.random(), machine_.clock().trusted()));
-  return peer::Credentials{identity.peer_bundle, own.certificate_pem, own.key_pem};
+std::string PeerSide::member_name() const {
+  if (membership_ == nullptr) return {};
+  return pki::member_common_name(membership_->cluster(), membership_->standing().self);
 }
 
 Result<> PeerSide::open(store::Membership& membership,
@@ -70,7 +65,10 @@ Result<> PeerSide::open(store::Membership& membership,
   peers.newest = kRelease.dialect;
   peers.clocks = this;
   peers.callers = this;
-  const peer::Credentials own = TRY(credentials(identity, options));
+  const pki::KeyAndCertificate member = TRY(
+      cluster::member_certificate(options, identity.peer_authority, member_name(), machine_.disk(),
+                                  machine_.random(), machine_.clock().trusted()));
+  const peer::Credentials own{identity.peer_bundle, member.certificate_pem, member.key_pem};
   peers_ = TRY(peer::Peers::open(std::move(peers), own, machine_.clock(), machine_.network(),
                                  machine_.random())
                    .with("cannot start the peer transport"));
@@ -91,12 +89,10 @@ Result<> PeerSide::open(store::Membership& membership,
   return {};
 }
 
-Result<> PeerSide::renew(const cluster::Identity& identity,
-                         const cluster::IdentityOptions& options) {
+Result<> PeerSide::renew(const cluster::Identity& identity, const pki::KeyAndCertificate& member) {
   if (peers_ == nullptr) return {};
   if (beacon_ != nullptr) beacon_->use_authorities(identity.ca_bundle);
-  const peer::Credentials own = TRY(credentials(identity, options));
-  TRY(peers_->use_credentials(own));
+  TRY(peers_->use_credentials({identity.peer_bundle, member.certificate_pem, member.key_pem}));
   // Links that were made under a retired CA must end.
   const size_t trusted = pki::split_bundle(identity.peer_bundle).size();
   if (std::exchange(authorities_, trusted) > trusted) peers_->reconnect();

@@ -39,7 +39,8 @@ class PeerSide final : public cluster::ClockReportSender,
   Result<> open(store::Membership& membership,
                 const cluster::Identity& identity,
                 const cluster::IdentityOptions& options);
-  Result<> renew(const cluster::Identity& identity, const cluster::IdentityOptions& options);
+  Result<> renew(const cluster::Identity& identity, const pki::KeyAndCertificate& member);
+  std::string member_name() const;  // empty: no other server can reach this one
   void use_responder(cluster::DatagramResponder* responder) {
     if (beacon_ != nullptr) beacon_->use_responder(responder);
   }
@@ -50,8 +51,6 @@ class PeerSide final : public cluster::ClockReportSender,
   }
 
  private:
-  Result<peer::Credentials> credentials(const cluster::Identity& identity,
-                                        const cluster::IdentityOptions& options);
   void on_membership(Result<> outcome) override;
   void on_connected(raft::NodeId member, bool can_report) override {
     time_.on_connected(member, can_report);

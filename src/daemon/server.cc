@@ -6,6 +6,7 @@
 #include "api/pod_cidrs.h"
 #include "api/ports.h"
 #include "api/quantity.h"
+#include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/join/bootstrap_token.h"
@@ -15,6 +16,7 @@
 #include "cluster/recovery/cluster_reset.h"
 #include "cluster/recovery/former_servers.h"
 #include "cluster/recovery/store_mending.h"
+#include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/node_name.h"
 #include "config/image_settings.h"
 #include "config/release.h"
@@ -58,7 +60,9 @@ Server::Server(port_linux::Machine& machine, Config config)
       renewal_(machine.clock().timer(*this)),
       control_(*this),
       images_(control_),
-      backups_(control_, machine.disk()) {}
+      backups_(control_, machine.disk()),
+      updater_({machine.clock(), machine.disk(), machine.random(),
+                machine.queues().queue(port::QueueName::kNodeState), identity_options_, *this}) {}
 
 Server::~Server() {
   // Pods go on: destroying the agent lets go of them.
@@ -111,8 +115,9 @@ Result<> Server::start() {
   TRY(load_identity());
   bool is_new = joining.has_value();
   TRY(open_store(std::move(joining), is_new));
-  rollback_ = std::make_unique<cluster::RollbackCopy>(config_.data_dir, machine_.clock(),
-                                                      machine_.disk(), *time_);
+  rollback_ = std::make_unique<cluster::RollbackCopy>(
+      config_.data_dir, machine_.clock(), machine_.disk(),
+      machine_.queues().queue(port::QueueName::kBackups), *time_);
   rollback_->start(is_new ? cluster::DataFormat::kUnrecorded : format, *store_);
   if (is_new) catch_up();
   standalone.reset();
@@ -128,13 +133,15 @@ Result<> Server::start() {
       cluster::ManifestApplier::Context{*store_, *join_client_, machine_.clock(), machine_.disk(),
                                         machine_.queues(), machine_.files()},
       config_, layout_.node_name);
-  TRY(write_kubeconfig());
+  TRY(cluster::write_admin_kubeconfig(machine_.disk(), config_, kubeconfig_text())
+          .with("write-kubeconfig"));
   TRY(control_.listen(machine_.network(), control::control_path(config_.run_dir)));
   machine_.watch_signals(*this);
   time_->listen(*this);
   address_watch_ = std::make_unique<AddressWatch>(
-      AddressWatch::Context{config_, machine_.clock(), machine_.disk(), machine_.links(), *store_,
-                            *this},
+      AddressWatch::Context{config_, machine_.clock(), machine_.disk(),
+                            machine_.queues().queue(port::QueueName::kNodeState), machine_.links(),
+                            *store_, *this},
       layout_.node_name, layout_.chosen_address);
   api_vip_ = ApiVip::start(machine_, layout_, member_health_);
   TRY(machine_.watch_links(*this));
@@ -177,8 +184,7 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   if (!opened && opened.error().code == Code::kCorrupt && options.transport == nullptr)
     opened = cluster::without_other_servers(config_, opened.error());
   store_ = TRY(std::move(opened).with("store"));
-  backups_.open({*store_, vault_, machine_.clock(),
-                 machine_.queues().queue(port::QueueName::kBackups), config_, layout_.node_name});
+  backups_.open({*store_, vault_, machine_.clock(), machine_.queues(), config_, layout_.node_name});
   TRY(cluster::check_networks(*store_, machine_.disk(), config_));
   TRY(cluster::finish_joining(machine_.disk(), config_));
   TRY(cluster::check_same_cluster(config_, identity_));
@@ -352,10 +358,10 @@ Result<> Server::start_credentials() {
     options.first_token = TRY(pki::parse_join_token(config_.token));
   const cluster::CredentialContext context{{*store_, machine_.clock(), machine_.random()},
                                            *join_client_,
-                                           machine_.disk(),
                                            vault_,
                                            identity_,
                                            identity_options_,
+                                           updater_,
                                            *time_,
                                            *this};
   if (!node_started_)
@@ -416,6 +422,7 @@ void Server::on_change(const api::Change& change) {
 
 void Server::on_turn_end() {
   if (node_started_ || !know_own_pods()) return;
+  const BlockingScope blocking(BlockingReason::kStartUp);
   Result<> begun = node_->set_up_links(layout_);
   if (begun) begun = start_node();
   if (begun) return;
@@ -473,6 +480,7 @@ void Server::on_address_changed() {
 }
 
 void Server::stop() {
+  const BlockingScope blocking(BlockingReason::kShutdown);
   if (farewell_) farewell_->disarm();
   api_vip_.reset();
   manifests_->stop();

@@ -58,6 +58,7 @@ class Server final : port_linux::SignalEvents,
                      control::ControlSite,
                      cluster::TimeStepListener,
                      cluster::CredentialUser,
+                     cluster::IdentityUser,
                      api::Feed,
                      store::MembershipWaiter,
                      port::TurnEnd,
@@ -87,10 +88,12 @@ class Server final : port_linux::SignalEvents,
   Result<std::string> health();
   void renew();
   void make_leader_side();
-  Result<> reload_identity() override;
+  void arm_renewal();
+  std::string member_name() const override { return peers_->member_name(); }
+  Result<> use_identity(cluster::Identity identity, const pki::KeyAndCertificate& member) override;
   void renew_pod_tokens() override;
   bool is_renewing_pod_tokens() const override;
-  Result<> write_kubeconfig();
+  std::string kubeconfig_text() const;
   Result<> start_credentials();
   void on_time_step(Duration step) override;
   void start_search(bool is_first_start);
@@ -156,6 +159,7 @@ class Server final : port_linux::SignalEvents,
   control::StopControl stops_{control_, config_.shutdown_grace_period};
   control::BackupDesk backups_;
   std::unique_ptr<control::MemberDesk> members_;
+  cluster::IdentityUpdater updater_;
   std::unique_ptr<cluster::ServerRecords> records_;
   std::unique_ptr<cluster::JoinTokenCorrection> join_tokens_;
   std::unique_ptr<control::CredentialHandler> credentials_;

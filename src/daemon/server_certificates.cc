@@ -22,13 +22,17 @@ Result<> Server::load_identity() {
   const bool is_first = identity_.ca_pem.empty();
   identity_options_.creation =
       is_first ? cluster::key_creation(machine_.disk(), config_) : cluster::Creation::kNothing;
-  // Before what may fail: it is tried again.
-  renewal_->arm(machine_.clock().now() +
-                std::min(kRenewalCheckInterval, Duration{identity_options_.life.ns / 6}));
+  arm_renewal();
   identity_ = TRY(cluster::load_or_make_identity(identity_options_, machine_.disk(),
                                                  machine_.random(), machine_.clock().trusted())
                       .with("cannot load the keys and certificates"));
+  cluster::record_expiries(identity_);
   return {};
+}
+
+void Server::arm_renewal() {
+  renewal_->arm(machine_.clock().now() +
+                std::min(kRenewalCheckInterval, Duration{identity_options_.life.ns / 6}));
 }
 
 // Also again, whenever a part was renewed: connections made from then on use it.
@@ -45,9 +49,8 @@ Result<> Server::use_certificates() {
 }
 
 void Server::renew() {
-  const Result<> renewed = reload_identity();
-  if (!renewed)
-    LOG(kError, "daemon: cannot renew the certificates", kv("error", renewed.error().message));
+  arm_renewal();
+  updater_.renew();
 }
 
 void Server::on_time_step(Duration step) {
@@ -57,11 +60,12 @@ void Server::on_time_step(Duration step) {
     join_tokens_->on_date_learned(machine_.clock().trusted(), step);
 }
 
-Result<> Server::reload_identity() {
-  TRY(load_identity());
+Result<> Server::use_identity(cluster::Identity identity, const pki::KeyAndCertificate& member) {
+  identity_ = std::move(identity);
+  cluster::record_expiries(identity_);
   vault_.use_secret(identity_.service_account_key);
   TRY(use_certificates());
-  TRY(peers_->renew(identity_, identity_options_));
+  TRY(peers_->renew(identity_, member));
   logs_->use_client(identity_.ca_bundle, identity_.kubelet_client);
   api_->use_keys(identity_.token_keys, identity_.ca_bundle);
   if (leader_bundle_ != identity_.ca_bundle) {
@@ -69,7 +73,18 @@ Result<> Server::reload_identity() {
     leader_->start();
   }
   records_->check();
-  return write_kubeconfig();
+  const auto write = [&disk = machine_.disk(), config = config_, text = kubeconfig_text()] {
+    return cluster::write_admin_kubeconfig(disk, config, text);
+  };
+  const auto report = [](const Result<>& written) {
+    if (!written)
+      LOG(kError, "daemon: cannot write the admin kubeconfig",
+          kv("error", written.error().message));
+  };
+  machine_.queues()
+      .queue(port::QueueName::kNodeState)
+      .submit(port::make_job(port::IfCancelled::kRun, write, report));
+  return {};
 }
 
 void Server::renew_pod_tokens() {
@@ -80,14 +95,13 @@ bool Server::is_renewing_pod_tokens() const {
   return node_ && node_->agent() != nullptr && node_->agent()->is_renewing_tokens();
 }
 
-Result<> Server::write_kubeconfig() {
+std::string Server::kubeconfig_text() const {
   pki::KubeconfigOptions options;
   options.server = layout_.local_url;
   options.ca_pem = identity_.ca_bundle;
   options.certificate_pem = identity_.admin.certificate_pem;
   options.key_pem = identity_.admin.key_pem;
-  return cluster::write_admin_kubeconfig(machine_.disk(), config_, pki::kubeconfig(options))
-      .with("write-kubeconfig");
+  return pki::kubeconfig(options);
 }
 
 }  // namespace coracle::daemon

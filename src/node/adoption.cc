@@ -63,7 +63,7 @@ PodRecord Agent::torn_record(const std::string& uid) const {
 }
 
 void Agent::remove_orphans() {
-  remove_orphaned_logs(around_);
+  remove_orphaned_logs(around_, ports_.volume_queue());
   for (const std::string& uid : cgroups_.pods()) {
     if (find(uid) == nullptr) cgroups_.remove_pod(uid);
   }
@@ -77,7 +77,7 @@ void Agent::remove_orphans() {
   const Result<std::vector<std::string>> runs = ports_.disk.list(options_.run_directory + "/pods");
   for (const std::string& uid : runs ? *runs : std::vector<std::string>()) {
     if (find(uid) == nullptr)
-      remove_later(ports_.unpack, ports_.disk, around_.pod_run_directory(uid));
+      remove_later(ports_.volume_queue(), ports_.disk, around_.pod_run_directory(uid));
   }
 }
 

@@ -42,13 +42,25 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
       addresses_(options_.pod_cidr),
       events_(client, ports_.clock, ports_.random, {"kubelet", options_.node_name}),
       running_(ports.clock, ports.disk, ports.queues, options_.data_directory, *this),
-      around_{client,           ports,    options_, read_machine(ports.disk),
-              options_.node_ip, images_,  cgroups_, addresses_,
-              events_,          running_, *this},
+      steps_(ports.clock),
+      around_{{ports.disk, options_.data_directory, options_.run_directory,
+               options_.log_link_directory, options_.cri != nullptr},
+              client,
+              ports,
+              options_,
+              read_machine(ports.disk),
+              options_.node_ip,
+              images_,
+              cgroups_,
+              addresses_,
+              events_,
+              running_,
+              *this,
+              steps_},
       node_events_(events_, options_.node_name),
       registration_(client, ports_.clock, ports_.disk, ports_.links, options_),
       storage_(client,
-               {ports_.clock, ports_.disk, ports_.unpack},
+               {ports_.clock, ports_.disk, ports_.volume_queue()},
                events_,
                options_.node_name,
                options_.data_directory),
@@ -76,6 +88,7 @@ Result<> make_private_directory(port::Disk& disk, const std::string& path) {
 }  // namespace
 
 Result<> Agent::start() {
+  ports_.queues.queue(port::QueueName::kPodFiles).drain();  // An agent before may have left jobs.
   for (const std::string* directory : {&options_.data_directory, &options_.run_directory})
     TRY(make_private_directory(ports_.disk, *directory + "/pods"));
   TRY(images_.open().with("open image store"));
@@ -212,7 +225,7 @@ Result<PodActor*> Agent::running(const api::Object& pod) const {
 void Agent::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   if (&object.kind() == &api::kPod) {
-    if (change.type != api::ChangeType::kDeleted) return take(change.after);
+    if (change.type != api::ChangeType::kDeleted) return take_changed(change.after);
     end_deleted(object);
   } else if (&object.kind() == &api::kConfigMap || &object.kind() == &api::kSecret ||
              &object.kind() == &api::kPersistentVolumeClaim) {
@@ -251,12 +264,29 @@ void Agent::take(const api::ObjectRef& pod) {
   if (is_ours(*pod) && may_admit(*pod)) admit(pod);
 }
 
+// Admitting a Pod looks at all others, so many new ones are admitted in slices.
+void Agent::take_changed(const api::ObjectRef& pod) {
+  if (find(pod->uid()) != nullptr || !is_ours(*pod)) return take(pod);
+  end_namesakes(*pod);
+  PodName name(pod->ns(), pod->name());
+  if (std::ranges::count(arrivals_, name) == 0) arrivals_.push_back(std::move(name));
+  steps_.add(*this);
+}
+
+StepQueue::Cost Agent::step() {
+  const PodName name = std::move(arrivals_.front());
+  arrivals_.pop_front();
+  if (!arrivals_.empty()) steps_.add(*this);
+  if (const api::ObjectRef pod = client_.state().get(api::kPod, name.first, name.second)) take(pod);
+  return StepQueue::Cost::kHeavy;
+}
+
 void Agent::admit(const api::ObjectRef& pod) {
   json::Tree tree;
   const json::Node node = pod->parse(tree);
   const bool is_over = api::has_ended(node);
   if (is_over && !pod->deleting()) return;  // ended in the life of an agent whose directory is gone
-  remember_used_claims(client_.state(), ports_.disk, options_.data_directory, node);
+  storage_.remember_used_claims(node, ports_.queues.queue(port::QueueName::kPodFiles));
   PodRecord record = new_record(node, ports_.clock.wall());
   if (const auto started = parse_rfc3339(node["status"]["startTime"].string()))
     record.started = *started;
@@ -369,10 +399,10 @@ Result<std::unique_ptr<api::LogStream>> Agent::open(const api::Object& pod,
   const LogInstance instance{record.uid, state->name, attempt};
   LogReader reader(ports_.disk, log_path(around_, record.uid, state->name, attempt), options,
                    log_buffer(around_, record.uid, state->name, attempt));
-  TRY(reader.open());
   const LogLife& life = *this;
-  return std::unique_ptr<api::LogStream>(std::make_unique<LogTail>(
-      ports_.clock, std::move(reader), instance, life, options.follow, sink));
+  return std::unique_ptr<api::LogStream>(
+      std::make_unique<LogTail>(ports_.clock, ports_.queues.queue(port::QueueName::kContainerLogs),
+                                std::move(reader), instance, life, options.follow, sink));
 }
 
 bool Agent::may_still_write(const LogInstance& instance) const {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <string>
@@ -25,6 +26,7 @@
 #include "node/options.h"
 #include "node/pod/pod_actor.h"
 #include "node/registration.h"
+#include "node/static_pod/static_manifests.h"
 #include "node/surroundings.h"
 #include "node/usage.h"
 #include "node/volume/local_storage.h"
@@ -41,6 +43,7 @@ class Agent final : public api::PodLogs,
                     public NetworkedPods,
                     api::Feed,
                     port::TurnEnd,
+                    StepQueue::Member,
                     port::Alarm,
                     RunningPodsListener,
                     PodHost,
@@ -126,6 +129,8 @@ class Agent final : public api::PodLogs,
   void remove_orphans();
   void take_all();
   void take(const api::ObjectRef& pod);
+  void take_changed(const api::ObjectRef& pod);
+  StepQueue::Cost step() override;
   void tell_pods(const api::Object& object);
   void admit(const api::ObjectRef& pod);
   void wait_for_quorum();
@@ -148,11 +153,13 @@ class Agent final : public api::PodLogs,
   Addresses addresses_;
   api::EventRecorder events_;
   RunningPods running_;
+  StepQueue steps_;
   Surroundings around_;
   NodeEvents node_events_;
   Registration registration_;
   LocalStorage storage_;
   PodActors pods_;
+  std::deque<PodName> arrivals_;  // Pods that wait for their admission
   const StaticPods* static_pods_ = nullptr;
   Evictor evictor_;
   DiskMonitor disk_monitor_;

@@ -18,10 +18,8 @@ std::string log_name(const std::string& container, int64_t attempt) {
 }
 
 // By the path that log shippers can follow in their containers.
-std::string shipped_path(const Surroundings& around,
-                         const std::string& uid,
-                         const std::string& name) {
-  return join({around.options.data_directory, "/logs/", uid, "/", name});
+std::string shipped_path(const NodeFiles& files, const std::string& uid, const std::string& name) {
+  return join({files.data_directory, "/logs/", uid, "/", name});
 }
 
 std::vector<int64_t> kept_attempts(const ContainerState& state) {
@@ -48,66 +46,66 @@ Result<> copy_log(port::Disk& disk, const std::string& buffer, const std::string
 
 }  // namespace
 
-std::string all_log_buffers_directory(const Surroundings& around) {
-  return around.options.run_directory + "/logs";
+std::string all_log_buffers_directory(const NodeFiles& files) {
+  return files.run_directory + "/logs";
 }
 
-std::string log_buffers_directory(const Surroundings& around, const std::string& uid) {
-  return join({all_log_buffers_directory(around), "/", uid});
+std::string log_buffers_directory(const NodeFiles& files, const std::string& uid) {
+  return join({all_log_buffers_directory(files), "/", uid});
 }
 
-std::string log_buffer(const Surroundings& around,
+std::string log_buffer(const NodeFiles& files,
                        const std::string& uid,
                        const std::string& container,
                        int64_t attempt) {
-  std::string path = join({log_buffers_directory(around, uid), "/", log_name(container, attempt)});
-  return is_log_buffer(around.ports.disk, path) ? path : std::string();
+  std::string path = join({log_buffers_directory(files, uid), "/", log_name(container, attempt)});
+  return is_log_buffer(files.disk, path) ? path : std::string();
 }
 
-Result<port::SandboxMount> prepare_log_buffer(const Surroundings& around,
+Result<port::SandboxMount> prepare_log_buffer(const NodeFiles& files,
                                               const std::string& uid,
                                               const std::string& container,
                                               int64_t attempt) {
-  port::Disk& disk = around.ports.disk;
-  const std::string directory = log_buffers_directory(around, uid);
-  TRY(disk.make_directories(all_log_buffers_directory(around), 0750));
+  port::Disk& disk = files.disk;
+  const std::string directory = log_buffers_directory(files, uid);
+  TRY(disk.make_directories(all_log_buffers_directory(files), 0750));
   TRY(disk.make_directories(join({directory, "/", container}), 0755));
   const std::unique_ptr<port::Tree> tree = TRY(disk.tree(directory));
   const std::string name = log_name(container, attempt);
   const std::string link = join({container, "/", std::to_string(attempt), ".link"});
   for (const std::string& path : {name, link})
     TRY(tree->remove(path));
-  TRY(tree->make_symlink(shipped_path(around, uid, name), link));
+  TRY(tree->make_symlink(shipped_path(files, uid, name), link));
   TRY(tree->open(name, port::OpenMode::kCreate, 0640));
   return port::SandboxMount{
       "buffer", join({directory, "/", name}), join({directory, "/", link}),
       join({std::to_string(kLogBufferBytesMax), ",", std::to_string(kLogBufferAgeMax.seconds())})};
 }
 
-void update_log_buffers(const Surroundings& around, const PodRecord& record) {
-  const std::string directory = log_buffers_directory(around, record.uid);
-  const Result<std::unique_ptr<port::Tree>> tree = around.ports.disk.tree(directory);
+void update_log_buffers(const NodeFiles& files, const PodRecord& record) {
+  const std::string directory = log_buffers_directory(files, record.uid);
+  const Result<std::unique_ptr<port::Tree>> tree = files.disk.tree(directory);
   if (!tree) return;
   for (const ContainerState& state : record.containers) {
-    remove_old_files(around.ports.disk, join({directory, "/", state.name}), state);
+    remove_old_files(files.disk, join({directory, "/", state.name}), state);
     if (!(*tree)->make_directory(state.name, 0755)) continue;
     for (const int64_t attempt : kept_attempts(state)) {
       const std::string name = log_name(state.name, attempt);
       if (!(*tree)->stat(name))
-        static_cast<void>((*tree)->make_symlink(shipped_path(around, record.uid, name), name));
+        static_cast<void>((*tree)->make_symlink(shipped_path(files, record.uid, name), name));
     }
   }
 }
 
-bool flush_log_buffers(const Surroundings& around, const PodRecord& record) {
-  if (!around.ports.disk.stat(log_buffers_directory(around, record.uid))) return false;
+bool flush_log_buffers(const NodeFiles& files, const PodRecord& record) {
+  if (!files.disk.stat(log_buffers_directory(files, record.uid))) return false;
   for (const ContainerState& state : record.containers) {
-    remove_old_logs(around, record.uid, state);
+    remove_old_logs(files, record.uid, state);
     for (const int64_t attempt : kept_attempts(state)) {
-      const std::string buffer = log_buffer(around, record.uid, state.name, attempt);
+      const std::string buffer = log_buffer(files, record.uid, state.name, attempt);
       if (buffer.empty() || (attempt == state.attempt && state.alive())) continue;
       const Result<> copied =
-          copy_log(around.ports.disk, buffer, log_path(around, record.uid, state.name, attempt));
+          copy_log(files.disk, buffer, log_path(files, record.uid, state.name, attempt));
       if (!copied)
         LOG(kWarn, "node: cannot write a container log", kv("error", copied.error().message));
     }
@@ -115,11 +113,8 @@ bool flush_log_buffers(const Surroundings& around, const PodRecord& record) {
   return true;
 }
 
-void remove_old_logs(const Surroundings& around,
-                     const std::string& uid,
-                     const ContainerState& state) {
-  remove_old_files(around.ports.disk, join({around.pod_directory(uid), "/logs/", state.name}),
-                   state);
+void remove_old_logs(const NodeFiles& files, const std::string& uid, const ContainerState& state) {
+  remove_old_files(files.disk, join({files.pod_directory(uid), "/logs/", state.name}), state);
 }
 
 }  // namespace coracle::node

@@ -7,8 +7,9 @@
 
 #include <string>
 
+#include "base/time.h"
+#include "node/node_files.h"
 #include "node/pod/record.h"
-#include "node/surroundings.h"
 #include "port/sandbox.h"
 
 namespace coracle::node {
@@ -16,26 +17,24 @@ namespace coracle::node {
 inline constexpr uint64_t kLogBufferBytesMax = 32 * 1024;
 inline constexpr Duration kLogBufferAgeMax = minutes(2);
 
-std::string all_log_buffers_directory(const Surroundings& around);
-std::string log_buffers_directory(const Surroundings& around, const std::string& uid);
+std::string all_log_buffers_directory(const NodeFiles& files);
+std::string log_buffers_directory(const NodeFiles& files, const std::string& uid);
 // The file that has this log in memory; empty if there is none.
-std::string log_buffer(const Surroundings& around,
+std::string log_buffer(const NodeFiles& files,
                        const std::string& uid,
                        const std::string& container,
                        int64_t attempt);
 
 // Creates an empty buffer, and returns the instruction for the shim.
-Result<port::SandboxMount> prepare_log_buffer(const Surroundings& around,
+Result<port::SandboxMount> prepare_log_buffer(const NodeFiles& files,
                                               const std::string& uid,
                                               const std::string& container,
                                               int64_t attempt);
 // Drops the buffers of earlier attempts, and links the logs that have no buffer.
-void update_log_buffers(const Surroundings& around, const PodRecord& record);
+void update_log_buffers(const NodeFiles& files, const PodRecord& record);
 // Copies the buffers of exited containers to the data disk. False if the Pod has no buffers.
-bool flush_log_buffers(const Surroundings& around, const PodRecord& record);
+bool flush_log_buffers(const NodeFiles& files, const PodRecord& record);
 // Removes a container's logs from the data disk, except for the current and the previous attempt.
-void remove_old_logs(const Surroundings& around,
-                     const std::string& uid,
-                     const ContainerState& state);
+void remove_old_logs(const NodeFiles& files, const std::string& uid, const ContainerState& state);
 
 }  // namespace coracle::node

@@ -8,15 +8,16 @@
 //
 // <data>/logs holds nothing but logs, so that a container that mounts /var/log can be given it.
 // Where /var/log is not writable, <data>/pods/<uid>/logs remains a directory. No failure here keeps
-// a Pod from running. <run>/logs/<uid> takes the place of <data>/logs/<uid> where it exists
-// (log_buffers.h).
+// a Pod from running. All of this blocks. <run>/logs/<uid> takes the place of <data>/logs/<uid>
+// where it exists (log_buffers.h).
 #pragma once
 
 #include <vector>
 
+#include "node/node_files.h"
 #include "node/pod/record.h"
-#include "node/surroundings.h"
 #include "node/volume/volumes.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -27,12 +28,14 @@ std::string bare_container_id(const PodRecord& record,
                               std::string_view runtime_id);
 
 // Before a container starts, when a CRI runtime has named it, and for an adopted Pod.
-void link_logs(const Surroundings& around, const PodRecord& record);
-// The files and their links.
-void remove_pod_logs(const Surroundings& around, const std::string& uid);
+void link_logs(const NodeFiles& files, const PodRecord& record);
+// Where the files are on the data disk.
+std::vector<std::string> log_directories(const NodeFiles& files, const std::string& uid);
+// Removes the links, and the logs that are in memory.
+void unlink_pod_logs(const NodeFiles& files, const std::string& uid);
 // At the start: the logs and links of Pods whose directory is gone.
-void remove_orphaned_logs(const Surroundings& around);
+void remove_orphaned_logs(const NodeFiles& files, port::JobQueue& job_queue);
 // Adds <data>/logs and <run>/logs, read-only, to the mounts of a container that mounts the links.
-void add_log_mount(const Surroundings& around, std::vector<BindMount>& binds);
+void add_log_mount(const NodeFiles& files, std::vector<BindMount>& binds);
 
 }  // namespace coracle::node

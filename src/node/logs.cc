@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/logs.h"
 
+#include <utility>
+
 #include "base/limits.h"
+#include "base/log.h"
 
 namespace coracle::node {
 
@@ -10,13 +13,15 @@ constexpr Duration kLookEvery = milliseconds(200);
 }  // namespace
 
 LogTail::LogTail(port::Clock& clock,
+                 port::JobQueue& job_queue,
                  LogReader reader,
                  LogInstance instance,
                  const LogLife& life,
                  bool follow,
                  api::LogSink& sink)
     : clock_(clock),
-      reader_(std::move(reader)),
+      job_queue_(job_queue),
+      reader_(std::make_shared<LogReader>(std::move(reader))),
       instance_(std::move(instance)),
       life_(life),
       follow_(follow),
@@ -35,22 +40,28 @@ void LogTail::pause(bool paused) {
 
 void LogTail::on_alarm(port::Timer&) {
   if (over_) return sink_.on_log_end();
-  // Asked before reading: what was written until then is read below.
-  const bool alive = life_.may_still_write(instance_);
-  std::string text;
-  const Result<bool> more = reader_.read(text, limits::kListChunkBytes);
-  const bool goes_on = more && !reader_.limit_reached() && (*more || (follow_ && alive));
-  over_ = !goes_on;
-  if (goes_on) timer_->arm(clock_.now() + (*more ? Duration{} : kLookEvery));
-  if (!text.empty()) return deliver(text);
-  if (over_) sink_.on_log_end();
+  if (reading_.is_pending()) return;
+  const auto read = [reader = reader_, is_open = std::exchange(is_open_, true)] {
+    Chunk chunk;
+    const Result<> opened = is_open ? Result<>() : reader->open();
+    chunk.has_more = opened ? reader->read(chunk.text, limits::kListChunkBytes) : opened.error();
+    return chunk;
+  };
+  // Asked before reading: what was written until then is in the chunk.
+  const bool is_alive = life_.may_still_write(instance_);
+  job_queue_.submit(
+      reading_, port::make_job(port::IfCancelled::kSkip, read,
+                               [this, is_alive](const Chunk& chunk) { deliver(chunk, is_alive); }));
 }
 
 // The sink may pause or destroy this stream from inside on_log, so the end comes in a turn of its
 // own.
-void LogTail::deliver(const std::string& text) {
-  if (over_) timer_->arm(clock_.now());
-  sink_.on_log(text);
+void LogTail::deliver(const Chunk& chunk, bool was_alive) {
+  const Result<bool>& more = chunk.has_more;
+  if (!more) LOG(kWarn, "node: cannot read a container log", kv("error", more.error().message));
+  over_ = !more || reader_->limit_reached() || !(*more || (follow_ && was_alive));
+  if (!paused_) timer_->arm(clock_.now() + (over_ || *more ? Duration{} : kLookEvery));
+  if (!chunk.text.empty()) sink_.on_log(chunk.text);
 }
 
 }  // namespace coracle::node

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A container's log as a paced stream: a chunk a turn, then, when followed, a look every 200 ms
-// while the container lives.
+// A container's log as a paced stream: a job reads one chunk at a time, then, when followed, a look
+// every 200 ms while the container lives.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 #include "node/log_reader.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -31,6 +32,7 @@ class LogLife {
 class LogTail final : public api::LogStream, port::Alarm {
  public:
   LogTail(port::Clock& clock,
+          port::JobQueue& job_queue,
           LogReader reader,
           LogInstance instance,
           const LogLife& life,
@@ -40,10 +42,16 @@ class LogTail final : public api::LogStream, port::Alarm {
 
  private:
   void on_alarm(port::Timer& timer) override;
-  void deliver(const std::string& text);
+  struct Chunk {
+    std::string text;
+    Result<bool> has_more = false;
+  };
+  void deliver(const Chunk& chunk, bool was_alive);
 
   port::Clock& clock_;
-  LogReader reader_;
+  port::JobQueue& job_queue_;
+  std::shared_ptr<LogReader> reader_;  // with the job that reads
+  bool is_open_ = false;
   LogInstance instance_;
   const LogLife& life_;
   bool follow_;
@@ -51,6 +59,7 @@ class LogTail final : public api::LogStream, port::Alarm {
   bool paused_ = false;
   bool over_ = false;
   std::unique_ptr<port::Timer> timer_;
+  port::JobHandle reading_;
 };
 
 }  // namespace coracle::node

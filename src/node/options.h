@@ -2,6 +2,7 @@
 // What the daemon tells the node agent once.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,10 +43,10 @@ struct AgentOptions {
   // "192.0.2.1" or "192.0.2.1,2001:db8::1"; empty: the first address of port::Links. One that names
   // no IPv6 address gets the first that the links have, if pods have some, too.
   std::string node_ip;
-  Devices* devices = nullptr;        // outlives the agent; null: containers get none
-  std::string runtime_version;       // of crun: "1.8.1"
-  port::Runtime* runtime = nullptr;  // outlives the agent; null: it has every feature
-  CriRuntime* cri = nullptr;         // outlives the agent; null: Pods run in crun
+  Devices* devices = nullptr;              // outlives the agent; null: containers get none
+  std::string runtime_version;             // of crun: "1.8.1"
+  std::shared_ptr<port::Runtime> runtime;  // Jobs share it. Null: it has every feature
+  CriRuntime* cri = nullptr;               // outlives the agent; null: Pods run in crun
   std::string kubelet_version = "v1.36.2+coracle";
   int64_t reserved_memory_bytes = 0;  // allocatable = capacity - reserved
   int64_t reserved_cpu_millis = 0;

@@ -46,6 +46,7 @@ RunningPods::RunningPods(port::Clock& clock,
                          RunningPodsListener& listener)
     : clock_(clock),
       disk_(disk),
+      file_queue_(queues.queue(port::QueueName::kPodFiles)),
       job_queue_(queues.queue(port::QueueName::kNodeState)),
       data_directory_(std::move(data_directory)),
       listener_(listener),
@@ -61,23 +62,36 @@ bool RunningPods::open() {
 
 void RunningPods::add(const std::string& uid) {
   if (!uids_.insert(uid).second) return;
-  const Result<> written = disk_.write_file(join({directory(), "/", uid}), {}, 0600);
-  if (!written)
-    LOG(kError,
-        "node: cannot record a running pod; it will not start after a reboot without quorum",
-        kv("uid", uid), kv("error", written.error().message));
-  sync_soon();
+  const auto write = [&disk = disk_, path = join({directory(), "/", uid})] {
+    return disk.write_file(path, {}, 0600);
+  };
+  file_queue_.submit(
+      changes_,
+      port::make_job(port::IfCancelled::kRun, write, [this, uid](const Result<>& written) {
+        if (!written)
+          LOG(kError,
+              "node: cannot record a running pod; it will not start after a reboot without quorum",
+              kv("uid", uid), kv("error", written.error().message));
+        sync_soon();
+      }));
 }
 
 void RunningPods::remove(const std::string& uid) {
   if (uids_.erase(uid) == 0) return;
-  const Result<> removed = disk_.remove(join({directory(), "/", uid}));
-  if (!removed)
-    LOG(kError, "node: cannot record the termination of a pod", kv("uid", uid),
-        kv("error", removed.error().message));
-  removals_[uid] = next_batch_;
-  dirty_ = true;
-  timer_->arm(clock_.now());
+  removals_[uid] = UINT64_MAX;  // No sync counts before the file is gone.
+  const auto unlink = [&disk = disk_, path = join({directory(), "/", uid})] {
+    return disk.remove(path);
+  };
+  file_queue_.submit(
+      changes_,
+      port::make_job(port::IfCancelled::kRun, unlink, [this, uid](const Result<>& removed) {
+        if (!removed)
+          LOG(kError, "node: cannot record the termination of a pod", kv("uid", uid),
+              kv("error", removed.error().message));
+        removals_[uid] = next_batch_;
+        dirty_ = true;
+        timer_->arm(clock_.now());
+      }));
 }
 
 void RunningPods::sync_soon() {

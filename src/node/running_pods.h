@@ -52,7 +52,8 @@ class RunningPods final : port::Alarm {
 
   port::Clock& clock_;
   port::Disk& disk_;
-  port::JobQueue& job_queue_;
+  port::JobQueue& file_queue_;
+  port::JobQueue& job_queue_;  // for syncs
   const std::string data_directory_;
   RunningPodsListener& listener_;
   std::set<std::string> uids_;
@@ -61,6 +62,7 @@ class RunningPods final : port::Alarm {
   bool dirty_ = false;
   bool created_ = false;  // the directory itself is not durable yet
   std::unique_ptr<port::Timer> timer_;
+  port::JobHandle changes_;
   port::JobHandle jobs_;
 };
 

@@ -9,11 +9,13 @@
 #include "api/event_recorder.h"
 #include "node/image/node_images.h"
 #include "node/machine.h"
+#include "node/node_files.h"
 #include "node/options.h"
 #include "node/remove_later.h"
 #include "node/running_pods.h"
 #include "node/runtime/addresses.h"
 #include "node/runtime/cgroups.h"
+#include "node/step_queue.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/jobs.h"
@@ -30,9 +32,10 @@ struct AgentPorts {
   port::Random& random;
   port::Links& links;
   port::Sandboxes& sandboxes;
-  port::JobQueue& unpack;
   port::Network& network;
   port::JobQueues& queues;
+
+  port::JobQueue& volume_queue() const { return queues.queue(port::QueueName::kVolumes); }
 };
 
 struct PodRecord;
@@ -50,13 +53,13 @@ class PodHost {
   virtual bool is_state_confirmed() const = 0;
   virtual void on_claims_created() = 0;
   virtual bool has_disk_problem() const = 0;     // no container can start
-  virtual bool disk_blocks_callers() const = 0;  // any change to a file would block the loop
+  virtual bool disk_blocks_callers() const = 0;  // any change to a file would hang
 
  protected:
   ~PodHost() = default;
 };
 
-struct Surroundings {
+struct Surroundings : NodeFiles {
   api::Client& client;
   AgentPorts ports;
   AgentOptions options;
@@ -68,13 +71,9 @@ struct Surroundings {
   api::EventRecorder& events;
   RunningPods& running;
   PodHost& host;
+  StepQueue& steps;
 
-  std::string pod_directory(const std::string& uid) const {
-    return options.data_directory + "/pods/" + uid;
-  }
-  std::string pod_run_directory(const std::string& uid) const {
-    return options.run_directory + "/pods/" + uid;
-  }
+  NodeFiles files() const { return *this; }
 };
 
 }  // namespace coracle::node

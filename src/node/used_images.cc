@@ -38,10 +38,14 @@ class WriteJob final : public port::Job {
 
 }  // namespace
 
-UsedImages::UsedImages(port::Disk& disk, port::JobQueue& job_queue, std::string pod_directory)
+UsedImages::UsedImages(port::Disk& disk,
+                       port::JobQueue& job_queue,
+                       std::string pod_directory,
+                       Origin origin)
     : disk_(disk),
       job_queue_(job_queue),
       directory_(std::move(pod_directory)) {
+  if (origin == Origin::kNew) return;
   const Result<std::string> text = disk.read_file(directory_ + kFile);
   json::Tree tree;
   if (!text || !tree.parse(*text)) return;

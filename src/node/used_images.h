@@ -15,7 +15,14 @@ namespace coracle::node {
 
 class UsedImages {
  public:
-  UsedImages(port::Disk& disk, port::JobQueue& job_queue, std::string pod_directory);
+  enum class Origin : uint8_t {
+    kNew,
+    kAdopted
+  };  // The file of an adopted Pod is read, which blocks.
+  UsedImages(port::Disk& disk,
+             port::JobQueue& job_queue,
+             std::string pod_directory,
+             Origin origin = Origin::kAdopted);
 
   std::string_view id_of(std::string_view container, std::string_view reference) const;  // or empty
   const std::map<std::string, std::string>& all() const { return ids_; }

@@ -200,28 +200,51 @@ void ImageHandler::on_answer(uint64_t token, Result<api::ObjectRef> review) {
   if (!answered) cluster::answer_status(*question.response, answered.error());
 }
 
+// What a job finds on the disk for one question.
+struct ImageHandler::Found {
+  node::ImageOffer offer;
+  Result<std::string> config{fail(Code::kNotFound, "this node does not offer that")};
+  Result<std::unique_ptr<node::ByteSource>> layer{config.error()};
+};
+
 Result<> ImageHandler::answer(const Question& question) {
-  http::Response& response = *question.response;
-  response.vouch();
-  const node::ImageOffer offer = context_.images.offer(question.reference, question.id);
+  question.response->vouch();
   const node::Images& store = context_.images.store();
-  port::Disk& disk = context_.ports.disk;
-  if (question.request == node::kOfferRequest) {
-    response.answer(200, "application/json", node::offer_text(offer));
+  const node::ImageOffer offer = context_.images.offer(question.reference, question.id);
+  const bool has_config = question.request == node::kConfigRequest && offer.is_loaded;
+  const auto find = [&disk = context_.ports.disk, paths = store.paths(), offer,
+                     id = has_config ? store.find(question.reference.name())->id : "",
+                     layer = question.request == node::kLayerRequest ? question.layer : ""] {
+    Found found{offer};
+    // Without its tar headers, a layer cannot be sent.
+    std::erase_if(found.offer.layers,
+                  [&](const std::string& each) { return !disk.stat(paths.header_file(each)); });
+    if (!id.empty()) found.config = disk.read_file(paths.config(id));
+    if (node::has_string(found.offer.layers, layer))
+      found.layer = node::RebuiltLayer::open(disk, paths.layer(layer), paths.header_file(layer));
+    return found;
+  };
+  const auto reply = [this, &response = *question.response,
+                      request = question.request](Found found) {
+    lookups_.erase(&response);
+    if (const Result<> sent = send(response, request, std::move(found)); !sent)
+      cluster::answer_status(response, sent.error());
+  };
+  job_queue_->submit(lookups_[question.response],
+                     port::make_job(port::IfCancelled::kSkip, find, reply));
+  return {};
+}
+
+Result<> ImageHandler::send(http::Response& response, std::string_view request, Found found) {
+  if (request == node::kOfferRequest || found.config) {
+    response.answer(200, "application/json",
+                    found.config ? *found.config : node::offer_text(found.offer));
     return {};
   }
-  if (question.request == node::kConfigRequest && offer.is_loaded) {
-    const std::string config =
-        TRY(disk.read_file(store.paths().config(store.find(question.reference.name())->id)));
-    response.answer(200, "application/json", config);
-    return {};
-  }
-  if (question.request != node::kLayerRequest || !node::has_string(offer.layers, question.layer))
-    return fail(Code::kNotFound, "this node does not offer that");
+  if (request == node::kConfigRequest) return found.config.error();
+  std::unique_ptr<node::ByteSource> stream = TRY(std::move(found.layer));
   if (transfers_.size() >= kTransfersMax)
     return fail(Code::kTooManyRequests, "too many layers are being sent; try again later");
-  std::unique_ptr<node::ByteSource> stream = TRY(node::RebuiltLayer::open(
-      disk, store.paths().layer(question.layer), store.paths().header_file(question.layer)));
   const http::Header headers[] = {{"content-type", "application/x-tar"}};
   response.start(200, headers);
   transfers_[&response] = std::make_unique<Transfer>(*this, response, std::move(stream));
@@ -236,6 +259,7 @@ void ImageHandler::on_drained(http::Response& response) {
 
 void ImageHandler::on_gone(http::Response& response) {
   transfers_.erase(&response);
+  lookups_.erase(&response);
   for (auto& [token, question] : reviewed_) {
     if (question.response == &response) question.response = nullptr;
   }

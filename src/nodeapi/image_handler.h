@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Image sharing on the kubelet port (node/image/peer/offer.h): answers other nodes, and tells this
 // node's pulls which nodes there are. An agent gets only images of Pods that are bound to it, which
-// an API server confirms. Layers are read on a worker.
+// an API server confirms. Layers are read in jobs.
 #pragma once
 
 #include <map>
@@ -49,11 +49,13 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
     std::string review;  // the body of the SubjectAccessReview
   };
   class Transfer;
+  struct Found;
 
   node::PeerAccess peer_access() override;
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   Result<> authorize(const http::Request& request, http::Response& response);
   Result<> answer(const Question& question);
+  Result<> send(http::Response& response, std::string_view request, Found found);
 
   const Context context_;
   std::map<uint64_t, Question> reviewed_;  // by the token of the call
@@ -61,6 +63,7 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
   std::map<std::string, Mono> allowed_until_;  // by review
   std::unique_ptr<port::JobQueue> job_queue_;
   std::map<http::Response*, std::unique_ptr<Transfer>> transfers_;
+  std::map<http::Response*, port::JobHandle> lookups_;
 };
 
 }  // namespace coracle::nodeapi

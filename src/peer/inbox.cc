@@ -19,10 +19,28 @@ Result<> nonsense(std::string_view what) {
 }  // namespace
 
 Result<> Inbox::take(const Frame& frame, std::string& answer) {
+  TRY(take_frame(frame, answer));
+  give_credit(answer);
+  return {};
+}
+
+void Inbox::resume() {
+  std::string answer;
+  if (has_end_) end(stream_, answer);
+  give_credit(answer);
+  if (!answer.empty() && answers_ != nullptr) answers_->send_answer(answer);
+}
+
+bool Inbox::waits_for_disk() const {
+  return delivery_.receiving == this && delivery_.events != nullptr &&
+         delivery_.events->is_writing_snapshot();
+}
+
+Result<> Inbox::take_frame(const Frame& frame, std::string& answer) {
   const std::string_view payload = frame.payload;
   if (frame.type == FrameType::kMessage) return take_message(payload);
   if (frame.type == FrameType::kPart || frame.type == FrameType::kLastPart) {
-    TRY(take_part(payload, answer));
+    TRY(take_part(payload));
     if (frame.type == FrameType::kPart) return {};
     return take_message(std::exchange(long_message_, {}));
   }
@@ -61,16 +79,15 @@ Result<> Inbox::take_message(std::string_view bytes) {
   return {};
 }
 
-Result<> Inbox::take_part(std::string_view bytes, std::string& answer) {
+Result<> Inbox::take_part(std::string_view bytes) {
   if (long_message_.size() + bytes.size() > kMessageBytesMax) return nonsense("message too large");
   long_message_.append(bytes);
-  consume(bytes.size(), answer);
+  consumed_ += bytes.size();
   return {};
 }
 
-void Inbox::consume(size_t bytes, std::string& answer) {
-  consumed_ += bytes;
-  if (consumed_ < kWindowBytes / 4) return;
+void Inbox::give_credit(std::string& answer) {
+  if (consumed_ < kWindowBytes / 4 || waits_for_disk()) return;
   std::string credit;
   put_u32(credit, static_cast<uint32_t>(std::exchange(consumed_, 0)));
   put_frame(answer, FrameType::kCredit, credit);
@@ -104,13 +121,15 @@ Result<> Inbox::begin(uint32_t stream, std::string_view bytes, std::string& answ
   announcement_ = std::move(message);
   stream_ = stream;
   checksum_ = 0;
+  has_end_ = false;
   return {};
 }
 
 // Of a stream that was refused some chunks are still on their way: taken, and thrown away.
 Result<> Inbox::take_chunk(uint32_t stream, std::string_view bytes, std::string& answer) {
   const std::string_view chunk = bytes.substr(4);
-  consume(chunk.size(), answer);
+  consumed_ += chunk.size();
+  if (consumed_ > 2 * kWindowBytes) return nonsense("more data than the window allows");
   if (!is_current(stream)) return {};
   checksum_ = crc32c(chunk, checksum_);
   if (checksum_ != get_u32(bytes.data())) {
@@ -126,7 +145,9 @@ Result<> Inbox::take_chunk(uint32_t stream, std::string_view bytes, std::string&
 }
 
 void Inbox::end(uint32_t stream, std::string& answer) {
-  if (!is_current(stream)) return;
+  if (!is_current(stream) || delivery_.events == nullptr) return;
+  has_end_ = waits_for_disk();
+  if (has_end_) return;
   delivery_.receiving = nullptr;
   reply(stream, delivery_.events->on_snapshot_end(from_, std::move(announcement_)), answer);
 }

@@ -154,8 +154,12 @@ void Link::take(const Frame& frame) {
     refused_ = true;
     return cut(taken.error().message);
   }
-  if (answer.empty()) return;
-  stream_->write(answer);
+  if (!answer.empty()) send_answer(answer);
+}
+
+void Link::send_answer(const std::string& frames) {
+  if (phase_ != Phase::kOpen) return;
+  stream_->write(frames);
   spoke();
 }
 
@@ -214,6 +218,7 @@ void Link::admit() {
   opened_ = heard_ = around_.clock.now();
   reader_.trust();
   inbox_.open(member_);
+  inbox_.answer_by(*this);
   watch();
   if (was_held) stream_->pause(false);
   wake();

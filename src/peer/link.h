@@ -44,7 +44,7 @@ class LinkOwner {
   ~LinkOwner() = default;
 };
 
-class Link final : private http::SecureEvents, private port::Alarm {
+class Link final : private http::SecureEvents, private port::Alarm, private InboxAnswers {
  public:
   enum class Phase : uint8_t { kConnecting, kGreeting, kHeld, kOpen, kLeaving, kRetired };
   enum class Side : uint8_t { kCaller, kCalled };
@@ -103,6 +103,7 @@ class Link final : private http::SecureEvents, private port::Alarm {
   void on_ended(std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
 
+  void send_answer(const std::string& frames) override;
   void use(std::unique_ptr<http::TlsSession> session);
   void greet();
   void drain();

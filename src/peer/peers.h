@@ -93,6 +93,9 @@ class Peers final : public store::Transport,
   store::Dialect dialect(raft::NodeId member) const override;
   void reconnect();  // closes every link; they are made again with the present credentials
   void send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) override;
+  void resume_snapshot() override {
+    if (delivery_.receiving != nullptr) delivery_.receiving->resume();
+  }
 
  private:
   Peers(PeersOptions options, port::Clock& clock, port::Network& network, port::Random& random);

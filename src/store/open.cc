@@ -149,6 +149,7 @@ Result<> ReplicatedStore::lead_alone() {
     parts_.log_queue.drain();
     parts_.database_queue.drain();
   }
+  parts_.database_queue.drain();  // The first Secrets key is on disk when the server starts.
   starting_ = false;
   state_.drop_fresh();
   told_ = standing();

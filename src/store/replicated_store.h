@@ -139,6 +139,7 @@ class ReplicatedStore final : public Store,
 
  private:
   class InstallJob;
+  struct IncomingSnapshot;
 
   // --- Membership (members.cc)
   uint64_t cluster() const override { return parts_.identity.cluster; }
@@ -186,6 +187,10 @@ class ReplicatedStore final : public Store,
   Result<> on_snapshot_chunk(raft::NodeId from, std::string_view chunk) override;
   Result<> on_snapshot_end(raft::NodeId from, raft::Message message) override;
   void on_snapshot_broken(raft::NodeId from) override;
+  bool is_writing_snapshot() const override;
+  template <class Work>
+  void write_snapshot(Work work);
+  void discard_snapshot();
   void take_proposal(raft::Message message);
   void send_snapshot(raft::Message message);
 
@@ -289,8 +294,7 @@ class ReplicatedStore final : public Store,
   std::vector<MemberRequest> undecided_;  // until the leader knows who is there
   Standing told_;                         // what the listeners know
   bool members_changed_ = false;
-  std::unique_ptr<RowLoader> loader_;
-  raft::NodeId loading_from_ = raft::kNobody;
+  std::shared_ptr<IncomingSnapshot> incoming_;
   std::optional<raft::Snapshot> installing_;
   std::deque<raft::Message> applying_;  // committed, in order
   size_t applied_in_first_ = 0;         // entries of the first one
@@ -317,8 +321,10 @@ class ReplicatedStore final : public Store,
   bool failed_ = false;
   std::string damage_;  // why this member gave up
   bool closing_ = false;
-  bool removed_ = false;  // from the members
-  bool gone_ = false;     // being destroyed: nobody is told anything
+  bool removed_ = false;        // from the members
+  bool gone_ = false;           // being destroyed: nobody is told anything
+  uint64_t superseded_by_ = 0;  // the ID of the later cluster
+  port::JobHandle jobs_;
 };
 
 // Replaces a database file that cannot give space back by a copy that can (install.cc).

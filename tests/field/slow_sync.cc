@@ -1,16 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// LD_PRELOAD for a daemon on slow flash: each sync takes 100 ms longer, and fails with EIO while
-// the file $SYNC_FAILS exists.
+// LD_PRELOAD for a daemon on slow flash: each sync takes 100 ms longer, or as many milliseconds as
+// the file $SYNC_DELAY says. It fails with EIO while the file $SYNC_FAILS exists.
 #include <cerrno>
 #include <cstdlib>
+#include <fstream>
 
 #include <sys/syscall.h>
 #include <unistd.h>
 
 namespace {
 
+long delay_ms() {
+  const char* path = std::getenv("SYNC_DELAY");
+  long wanted = 0;
+  return path != nullptr && std::ifstream(path) >> wanted ? wanted : 100;
+}
+
 int slowly(long call, int fd) {
-  usleep(100'000);
+  for (long waited = 0; waited < delay_ms(); waited += 50)
+    usleep(50'000);
   const char* marker = std::getenv("SYNC_FAILS");
   if (marker == nullptr || access(marker, F_OK) != 0) return static_cast<int>(syscall(call, fd));
   errno = EIO;
@@ -21,6 +29,10 @@ int slowly(long call, int fd) {
 
 extern "C" int fsync(int fd) {
   return slowly(SYS_fsync, fd);
+}
+
+extern "C" int syncfs(int fd) {
+  return slowly(SYS_syncfs, fd);
 }
 
 extern "C" int fdatasync(int fd) {

@@ -155,6 +155,7 @@ class PeerNet final : port::Alarm {
       }
       return;
     }
+    if (to->events_->is_writing_snapshot()) return;
     std::string chunk;
     const Result<bool> more = stream.rows->next(chunk);
     if (!more) return end(stream, true);

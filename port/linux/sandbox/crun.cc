@@ -12,8 +12,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/blocking.h"
 #include "base/bytes.h"
 #include "port/linux/disk.h"
+#include "port/linux/mutex_lock.h"
 #include "port/linux/os_error.h"
 #include "port/linux/sandbox/sandbox.h"
 
@@ -38,6 +40,7 @@ bool read_version_output(int from, std::string& text) {
 }
 
 Result<std::string> version_output(std::string program) {
+  before_blocking_call("wait for crun");
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return os_error(errno, "pipe");
   const Fd from(ends[0]);
@@ -72,6 +75,7 @@ Result<port::RuntimeFeatures> Crun::features() {
   const port::FileStat stat = TRY(RealDisk().stat(program));
   std::string file = join({program, " ", std::to_string(stat.inode), " ", std::to_string(stat.size),
                            " ", std::to_string(stat.modified.ns)});
+  const MutexLock lock(mutex_);
   if (file == asked_file_) return features_;
   std::string text = TRY(version_output(program));
   std::ranges::replace(text, '\n', ' ');

@@ -9,6 +9,7 @@
 #include "client/answer.h"
 #include "json/tree.h"
 #include "pki/signing_request.h"
+#include "port/save.h"
 
 namespace coracle::cluster {
 
@@ -164,7 +165,7 @@ Result<> CertificateRotation::take_answer() {
     const std::string_view type = condition["type"].string();
     if (type != "Denied" && type != "Failed") continue;
     request_name_.clear();
-    backoff_.set_delay(kCsrAfterDenial);  // Later failures wait the longest usual time.
+    backoff_.set_delay(kCsrAfterDenial);  // Later failures wait the usual maximum.
     was_denied_ = true;
     return fail(Code::kForbidden, join({subject, ": ", type, ": ", condition["message"].string()}));
   }
@@ -174,8 +175,12 @@ Result<> CertificateRotation::take_answer() {
     return fail(Code::kUnavailable, subject + " waits for its approval and signature");
   const pki::CertificateFacts facts = TRY(examine(issued).with(subject));
   // The node runs on a full disk, too; after a restart it asks again.
-  const Result<> saved = host_.disk().replace_file(path_, key_ + issued.certificate_pem, 0600);
-  if (!saved) LOG(kError, "cluster: cannot save a certificate", kv("error", saved.error().message));
+  const auto report = [](const Result<>& saved) {
+    if (!saved)
+      LOG(kError, "cluster: cannot save a certificate", kv("error", saved.error().message));
+  };
+  host_.queue(port::QueueName::kNodeState)
+      .submit(port::make_save_job(host_.disk(), path_, key_ + issued.certificate_pem, report));
   LOG(kInfo, "cluster: received a certificate", kv("file", path_),
       kv("expires", rfc3339(facts.not_after)));
   current_ = issued;

@@ -57,11 +57,13 @@ Result<> write_backup(store::Store& store, port::Disk& disk, const std::string& 
 RollbackCopy::RollbackCopy(std::string data_dir,
                            port::Clock& clock,
                            port::Disk& disk,
+                           port::JobQueue& job_queue,
                            const ClusterTime& time)
     : data_dir_(std::move(data_dir)),
       directory_(data_dir_ + "/rollback"),
       clock_(clock),
       disk_(disk),
+      job_queue_(job_queue),
       time_(time),
       timer_(clock.timer(*this)) {}
 
@@ -107,10 +109,15 @@ Result<> RollbackCopy::write(store::Store& store) {
 }
 
 void RollbackCopy::on_alarm(port::Timer&) {
-  if (const Result<> removed = disk_.remove_tree(directory_); !removed)
-    LOG(kWarn, "cluster: cannot delete the roll-back copy", kv("error", removed.error().message));
-  else
-    LOG(kInfo, "cluster: deleted the roll-back copy after 30 days", kv("path", directory_));
+  const auto remove = [&disk = disk_, path = directory_] { return disk.remove_tree(path); };
+  job_queue_.submit(
+      port::make_job(port::IfCancelled::kRun, remove, [path = directory_](const Result<>& removed) {
+        if (removed)
+          LOG(kInfo, "cluster: deleted the roll-back copy after 30 days", kv("path", path));
+        else
+          LOG(kWarn, "cluster: cannot delete the roll-back copy",
+              kv("error", removed.error().message));
+      }));
 }
 
 }  // namespace coracle::cluster

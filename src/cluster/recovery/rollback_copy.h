@@ -10,6 +10,7 @@
 #include "cluster/time/cluster_time.h"
 #include "port/clock.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "store/store.h"
 
 namespace coracle::cluster {
@@ -17,7 +18,11 @@ namespace coracle::cluster {
 // Deletes the copy once the server has run for 30 days.
 class RollbackCopy final : port::Alarm {
  public:
-  RollbackCopy(std::string data_dir, port::Clock& clock, port::Disk& disk, const ClusterTime& time);
+  RollbackCopy(std::string data_dir,
+               port::Clock& clock,
+               port::Disk& disk,
+               port::JobQueue& job_queue,
+               const ClusterTime& time);
   RollbackCopy(const RollbackCopy&) = delete;
   RollbackCopy& operator=(const RollbackCopy&) = delete;
 
@@ -33,6 +38,7 @@ class RollbackCopy final : port::Alarm {
   const std::string directory_;
   port::Clock& clock_;
   port::Disk& disk_;
+  port::JobQueue& job_queue_;
   const ClusterTime& time_;
   std::unique_ptr<port::Timer> timer_;
 };

@@ -8,6 +8,7 @@
 #include "cluster/join/join.h"
 #include "cluster/recovery/member_file.h"
 #include "cluster/search/former_cluster.h"
+#include "port/save.h"
 #include "store/backup/fence.h"
 #include "store/disk/damage.h"
 
@@ -114,10 +115,18 @@ StoreMending::~StoreMending() {
 void StoreMending::on_standing() {
   const store::Standing standing = parts_.store.membership().standing();
   if (standing.removed) {
-    Result<> fenced = store::check_not_fenced(parts_.directory, parts_.machine.disk());
-    if (fenced) return;
-    parts_.failure = std::move(fenced);
-    return parts_.machine.stop();
+    fence_check_.cancel();
+    const auto read = [&disk = parts_.machine.disk(), directory = parts_.directory] {
+      return store::check_not_fenced(directory, disk);
+    };
+    const auto end_if_fenced = [this](Result<> fenced) {
+      if (fenced) return;
+      parts_.failure = std::move(fenced);
+      parts_.machine.stop();
+    };
+    // The store writes its fence on this queue.
+    return parts_.machine.queue(port::QueueName::kDatabase)
+        .submit(fence_check_, port::make_job(port::IfCancelled::kSkip, read, end_if_fenced));
   }
   if (standing.failed && !standing.damaged) return;  // daemon/store_failure_watch.h
   if (!standing.damaged) return write_member_file();
@@ -139,10 +148,13 @@ void StoreMending::write_member_file() {
   std::string text = file.text();
   if (text == member_text_) return;
   member_text_ = std::move(text);
-  const Result<> written =
-      parts_.machine.disk().write_file(data_dir() + kMemberFile, member_text_, 0600);
-  if (!written)
-    LOG(kWarn, "cluster: cannot record the other members", kv("error", written.error().message));
+  const auto report = [](const Result<>& saved) {
+    if (!saved)
+      LOG(kWarn, "cluster: cannot record the other members", kv("error", saved.error().message));
+  };
+  parts_.machine.queue(port::QueueName::kNodeState)
+      .submit(port::make_save_job(parts_.machine.disk(), data_dir() + kMemberFile, member_text_,
+                                  report));
 }
 
 void StoreMending::on_row_damaged(const std::string& key) {
@@ -208,7 +220,11 @@ bool StoreMending::tell_replaced() {
     tell(*node, "StoreReplaced",
          join({"The store of this server was damaged; it rejoined as member ",
                std::to_string(standing.self), " and was rebuilt from the other servers"}));
-    static_cast<void>(store::forget_aside(parts_.directory, parts_.machine.disk()));
+    const auto remove = [&disk = parts_.machine.disk(), directory = parts_.directory] {
+      return store::forget_aside(directory, disk);
+    };
+    parts_.machine.queue(port::QueueName::kNodeState)
+        .submit(port::make_job(port::IfCancelled::kRun, remove, [](const Result<>&) {}));
     return true;
   }
   return false;

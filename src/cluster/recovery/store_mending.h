@@ -67,6 +67,7 @@ class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
   std::set<std::string> damaged_;       // storage keys
   std::unique_ptr<port::Timer> timer_;  // armed while there is something to tell
   api::EventRecorder recorder_;
+  port::JobHandle fence_check_;
 };
 
 }  // namespace coracle::cluster

@@ -119,6 +119,9 @@ FormerClusterWatch::FormerClusterWatch(const Parts& parts)
       next_(parts.host.clock().timer(*this)) {
   const std::optional<FoundCluster> saved = load_found(parts.host.disk(), parts.config.data_dir);
   is_deferred_ = saved && saved->is_deferred;
+  port::Disk& disk = parts.host.disk();
+  is_settled_ = disk.stat(parts.config.data_dir + kJoinedFile) ||
+                disk.stat(parts.config.data_dir + kSeparateClusterFile);
   if (is_deferred_) refuse_joins(*saved);
   parts_.membership.listen(*this);
   search();
@@ -171,11 +174,7 @@ void FormerClusterWatch::on_search_ended(const std::optional<FoundCluster>& foun
   }
   // A restored or reset cluster is meant to replace the one that it finds.
   const bool is_recovered = store::first_version_of(parts_.membership.cluster()) != 0;
-  const std::string& data_dir = parts_.config.data_dir;
-  port::Disk& disk = parts_.host.disk();
-  if (!is_recovered && !disk.stat(data_dir + kJoinedFile) &&
-      !disk.stat(data_dir + kSeparateClusterFile))
-    on_expected_elsewhere(*found);
+  if (!is_recovered && !is_settled_) on_expected_elsewhere(*found);
 }
 
 void FormerClusterWatch::on_expected_elsewhere(const FoundCluster& found) {
@@ -193,7 +192,10 @@ void FormerClusterWatch::on_expected_elsewhere(const FoundCluster& found) {
             " --token TOKEN`; to keep both, start it once with `coracle server --force`"});
   FoundCluster deferred = found;
   deferred.is_deferred = is_deferred_ = true;
-  static_cast<void>(save_found(parts_.host.disk(), config.data_dir, deferred));
+  const auto save = [&disk = parts_.host.disk(), data_dir = config.data_dir, deferred] {
+    return save_found(disk, data_dir, deferred);
+  };
+  job_queue().submit(port::make_job(port::IfCancelled::kRun, save, [](const Result<>&) {}));
   LOG(kError, "cluster: another cluster expects this server", kv("error", message));
   warnings_.add(config.node_name, "SecondCluster", message);
   write_daemon_status(parts_.host.disk(), config.run_dir, {false, message});
@@ -211,7 +213,9 @@ void FormerClusterWatch::end_warning() {
   const std::string& data_dir = parts_.config.data_dir;
   if (std::exchange(has_warned_, false)) remove_daemon_status(disk, parts_.config.run_dir);
   parts_.joins.refuse_joins({});
-  if (std::exchange(is_deferred_, false)) static_cast<void>(forget_found_cluster(disk, data_dir));
+  if (!std::exchange(is_deferred_, false)) return;
+  const auto forget = [&disk, data_dir] { return forget_found_cluster(disk, data_dir); };
+  job_queue().submit(port::make_job(port::IfCancelled::kRun, forget, [](const Result<>&) {}));
 }
 
 bool FormerClusterWatch::is_unused() const {
@@ -226,21 +230,26 @@ bool FormerClusterWatch::is_unused() const {
 }
 
 void FormerClusterWatch::restart_with(const FoundCluster& found) {
-  port::Disk& disk = parts_.host.disk();
-  const std::string& data_dir = parts_.config.data_dir;
-  Result<> saved = save_found(disk, data_dir, found);
-  if (saved && found.relation == Relation::kHasGrown)
-    saved = store::condemn(data_dir + "/store", "it is a copy from before the other servers joined",
-                           disk);
-  if (!saved) {
-    LOG(kError, "cluster: cannot record the cluster that expects this server",
-        kv("error", saved.error().message));
-    return;
-  }
-  LOG(kWarn, "cluster: found the cluster that this server belongs to; restarting",
-      kv("server", endpoint_text(found.server)));
-  parts_.restart = true;
-  parts_.host.stop();
+  if (restarting_.is_pending()) return;
+  const auto save = [&disk = parts_.host.disk(), data_dir = parts_.config.data_dir,
+                     found]() -> Result<> {
+    TRY(save_found(disk, data_dir, found));
+    if (found.relation != Relation::kHasGrown) return {};
+    return store::condemn(data_dir + "/store", "it is a copy from before the other servers joined",
+                          disk);
+  };
+  const auto restart = [this, server = found.server](const Result<>& saved) {
+    if (!saved) {
+      LOG(kError, "cluster: cannot record the cluster that expects this server",
+          kv("error", saved.error().message));
+      return;
+    }
+    LOG(kWarn, "cluster: found the cluster that this server belongs to; restarting",
+        kv("server", endpoint_text(server)));
+    parts_.restart = true;
+    parts_.host.stop();
+  };
+  job_queue().submit(restarting_, port::make_job(port::IfCancelled::kRun, save, restart));
 }
 
 }  // namespace coracle::cluster

@@ -63,6 +63,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
   void end_warning();
   bool is_unused() const;
   void restart_with(const FoundCluster& found);
+  port::JobQueue& job_queue() const { return parts_.host.queue(port::QueueName::kNodeState); }
 
   const Parts parts_;
   const Mono started_;
@@ -74,6 +75,8 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
   std::string unknown_member_;          // its host
   bool has_warned_ = false;
   bool is_deferred_ = false;  // as the file says
+  bool is_settled_ = false;   // It has joined, or is meant to be a cluster of its own.
+  port::JobHandle restarting_;
 };
 
 }  // namespace coracle::cluster

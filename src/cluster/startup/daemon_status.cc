@@ -19,7 +19,9 @@ void write_daemon_status(port::Disk& disk, const std::string& run_dir, const Dae
       join({status.has_failed ? kFailedLine : kWaitingLine, status.message, "\n"});
   const Result<std::string> present = disk.read_file(path);
   if (present && *present == text) return;
-  if (disk.make_directories(run_dir, 0755)) static_cast<void>(disk.replace_file(path, text, 0600));
+  if (!disk.stat(run_dir) && !disk.make_directories(run_dir, 0755)) return;
+  if (disk.write_file(path + ".new", text, 0600))
+    static_cast<void>(disk.rename(path + ".new", path));
 }
 
 void remove_daemon_status(port::Disk& disk, const std::string& run_dir) {

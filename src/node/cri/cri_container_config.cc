@@ -30,8 +30,8 @@ class CriContainerConfig {
  public:
   explicit CriContainerConfig(const StartContext& context)
       : c_(context),
-        around_(context.around),
-        disk_(context.around.ports.disk),
+        files_(context.files),
+        disk_(context.files.disk),
         uid_(context.record.uid),
         spec_(context.container.node) {}
   Result<PreparedContainer> prepare();
@@ -53,28 +53,19 @@ class CriContainerConfig {
   }
 
   const StartContext& c_;
-  Surroundings& around_;
+  const NodeFiles& files_;
   port::Disk& disk_;
   const std::string& uid_;
   const json::Node spec_;
-  const ContainerDevices devices_ = devices_of(around_.options, uid_, c_.container.name());
+  const ContainerDevices& devices_ = c_.facts.devices;
   grpc::Writer config_;
   port::ContainerStart start_;
 };
 
 Result<PreparedContainer> CriContainerConfig::prepare() {
-  const VolumeContext volumes{c_.pod,
-                              around_.client.state(),
-                              disk_,
-                              around_.pod_directory(uid_),
-                              around_.pod_run_directory(uid_),
-                              c_.place,
-                              c_.tokens,
-                              around_.ports.clock.wall(),
-                              around_.options.data_directory,
-                              around_.options.cri->ports().host.own_pid()};  // it sees all volumes
-  Variables variables =
-      TRY(pod_variables(around_.client.state(), c_.pod, spec_, c_.place, &volumes));
+  VolumeContext volumes = c_.volumes;
+  volumes.sandbox_pid = c_.facts.cri_pid;
+  Variables variables = TRY(pod_variables(volumes.state, c_.pod, spec_, c_.place, &volumes));
   add_device_variables(devices_, variables);
   const ProcessUser user = TRY(checked_user());
   start_.id = c_.id;
@@ -86,7 +77,6 @@ Result<PreparedContainer> CriContainerConfig::prepare() {
   add_device_mounts(devices_, mounts);
   TRY(add_mounts(std::move(mounts)));
   add_devices();
-  static_cast<void>(around_.cgroups.configure_pod(uid_, c_.pod, c_.place.memory_bytes));
   const std::string oci =
       oci_config({.pod = c_.pod,
                   .container = spec_,
@@ -96,10 +86,10 @@ Result<PreparedContainer> CriContainerConfig::prepare() {
                   .environment = {},
                   .binds = {},
                   .cgroup_path = {},
-                  .oom_score_adjust = oom_score_adjust(c_.pod, spec_, around_.machine.memory_bytes,
-                                                       around_.machine.own_oom_score),
-                  .capabilities = around_.machine.capabilities,
-                  .cgroup_features = around_.cgroups.features()});
+                  .oom_score_adjust = oom_score_adjust(c_.pod, spec_, c_.facts.machine.memory_bytes,
+                                                       c_.facts.machine.own_oom_score),
+                  .capabilities = c_.facts.machine.capabilities,
+                  .cgroup_features = c_.facts.cgroup_features});
   json::Tree tree;
   const json::Node parsed = TRY(tree.parse(oci));
   TRY(add_linux(parsed, user));
@@ -127,13 +117,13 @@ Result<> CriContainerConfig::add_process(const Variables& variables) {
   config_.text(5, spec_["workingDir"].string());
   for (const auto& [key, value] : variables)
     config_.entry(6, key, value);
-  add_pod_labels(config_, 9, c_.record, around_.options.run_directory);
+  add_pod_labels(config_, 9, c_.record, files_.run_directory);
   config_.entry(9, "io.kubernetes.container.name", name).entry(9, kContainerLabel, c_.id);
   if (start_.terminal) config_.entry(9, kTerminalLabel, "true");
   config_.text(11, join({name, "/", std::to_string(c_.attempt), ".log"}));  // below log_directory
   config_.flag(12, spec_["stdin"].boolean()).flag(13, spec_["stdinOnce"].boolean());
   config_.flag(14, start_.terminal);
-  const std::string log = log_path(around_, uid_, name, c_.attempt);
+  const std::string log = log_path(files_, uid_, name, c_.attempt);
   return disk_.make_directories(log.substr(0, log.rfind('/')), 0755);
 }
 
@@ -145,17 +135,17 @@ Result<std::vector<BindMount>> CriContainerConfig::binds(const VolumeContext& vo
                   "recursiveReadOnly: Enabled is not supported with a CRI runtime");
   }
   std::vector<BindMount> all = TRY(container_volumes(volumes, spec_, variables));
-  add_log_mount(around_, all);
+  add_log_mount(files_, all);
   const auto add = [&](const std::string& source, std::string_view target) {
     if (std::ranges::find(all, target, &BindMount::target) == all.end())
       all.push_back({source, std::string(target), is_read_only_pod_file(spec_, target)});
   };
   for (const std::string_view file : {"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"})
     add(join({volumes.data_directory, file}), file);
-  add(c_.pod["spec"]["hostIPC"].boolean() ? "/dev/shm" : shm_path(around_, uid_), "/dev/shm");
+  add(c_.pod["spec"]["hostIPC"].boolean() ? "/dev/shm" : shm_path(files_, uid_), "/dev/shm");
   const std::string_view message = spec_["terminationMessagePath"].string("/dev/termination-log");
   if (message.empty()) return all;
-  const std::string path = termination_path(around_, uid_, c_.id);
+  const std::string path = termination_path(files_, uid_, c_.id);
   const size_t slash = path.rfind('/');
   TRY(disk_.make_directories(path.substr(0, slash), 0711));
   TRY(disk_.write_file(path, {}, 0666));
@@ -168,21 +158,21 @@ Result<std::vector<BindMount>> CriContainerConfig::binds(const VolumeContext& vo
 // The runtime orders them by depth.
 Result<> CriContainerConfig::add_mounts(std::vector<BindMount> binds) {
   for (BindMount& bind : binds) {
-    const bool is_own = bind.source.starts_with(around_.pod_directory(uid_)) ||
-                        bind.source.starts_with(around_.pod_run_directory(uid_));
+    const bool is_own = bind.source.starts_with(files_.pod_directory(uid_)) ||
+                        bind.source.starts_with(files_.pod_run_directory(uid_));
     if (!bind.sub_path.empty()) {
       if (bind.propagation == "rshared")
         return fail(Code::kBadRequest,
                     "a subPath with mountPropagation: Bidirectional is not supported with a CRI "
                     "runtime");
-      std::string pin = join({around_.options.cri->sub_path_directory(uid_), "/", c_.id, "/",
-                              std::to_string(start_.mounts.size())});
+      std::string pin = join(
+          {c_.facts.cri_sub_path_directory, "/", c_.id, "/", std::to_string(start_.mounts.size())});
       start_.mounts.push_back({"subpath", bind.source, pin, bind.sub_path});
       bind.source = std::move(pin);
     }
     grpc::Writer mount;
     mount.text(1, bind.target).text(2, bind.source).flag(3, bind.read_only);
-    mount.flag(4, is_own && around_.machine.selinux);  // selinux_relabel
+    mount.flag(4, is_own && c_.facts.machine.selinux);  // selinux_relabel
     mount.number(5, bind.propagation == "rshared" ? 2 : bind.propagation == "rslave" ? 1 : 0);
     config_.message(7, mount);
   }
@@ -256,8 +246,8 @@ Result<> CriContainerConfig::add_profiles(grpc::Writer& context) const {
   const json::Node seccomp = seccomp_profile(c_.pod, spec_);
   const std::string path = start_.bundle + "/seccomp.json";
   if (seccomp["type"].string() == "Localhost") {
-    const std::string text = TRY(localhost_seccomp(disk_, around_.options.data_directory,
-                                                   seccomp["localhostProfile"].string()));
+    const std::string text =
+        TRY(localhost_seccomp(disk_, files_.data_directory, seccomp["localhostProfile"].string()));
     TRY(disk_.write_file(path, text, 0600));
   }
   context.message(15, security_profile(seccomp, path));

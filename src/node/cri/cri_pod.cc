@@ -109,20 +109,26 @@ Result<> prepare_cri_sandbox(Surroundings& around,
   return disk.write_file(options.directory + kSandboxRequestFile, request.bytes(), 0600);
 }
 
-void locate_cri_container(Surroundings& around, const PodRecord& record, ContainerState& state) {
+void locate_cri_container(Surroundings& around,
+                          PodJobs& jobs,
+                          const PodRecord& record,
+                          ContainerState& state) {
   const std::string& uid = record.uid;
   const CriContainer* container = find_cri_container(around, uid, state.id());
   if (container == nullptr || container->runtime_id.empty()) return;
   const std::string& runtime = around.options.cri->name();
   state.runtime_id = join({runtime, "://", container->runtime_id});
-  link_logs(around, record);
   around.cgroups.name_container(uid, state.id(),
                                 join({runtime == "cri-o" ? "crio-" : "", container->runtime_id}));
-  if (container->record.phase != port::ContainerPhase::kRunning) return;
-  // The limits on ephemeral storage are checked through this link. It exists after an adoption.
-  const std::string layer = writable_layer_of(around.ports.disk, container->record.pid);
-  const auto tree = around.ports.disk.tree(bundle_path(around, uid, state.id()));
-  if (tree && !layer.empty()) static_cast<void>((*tree)->make_symlink(layer, "upper"));
+  // The limits on ephemeral storage are checked through a link. It exists after an adoption.
+  const bool is_running = container->record.phase == port::ContainerPhase::kRunning;
+  const std::string layer = is_running ? writable_layer_of(around.disk, container->record.pid) : "";
+  const auto link = [files = around.files(), record, layer, id = state.id()] {
+    link_logs(files, record);
+    const auto tree = files.disk.tree(bundle_path(files, record.uid, id));
+    return tree && !layer.empty() ? (*tree)->make_symlink(layer, "upper") : Result<>();
+  };
+  jobs.run(link, [](const Result<>&) {});
 }
 
 bool was_oom_killed_in_cri(const Surroundings& around,

@@ -2,6 +2,7 @@
 // The steps of a Pod's actor that differ with a CRI runtime, which is around.options.cri.
 #pragma once
 
+#include "node/pod/pod_jobs.h"
 #include "node/runtime/container_start.h"
 
 namespace coracle::node {
@@ -16,7 +17,10 @@ Result<> prepare_cri_sandbox(Surroundings& around,
 Result<PreparedContainer> prepare_cri_container(const StartContext& context);
 
 // With each report of a container: takes its ID, and finds its control group and writable layer.
-void locate_cri_container(Surroundings& around, const PodRecord& record, ContainerState& state);
+void locate_cri_container(Surroundings& around,
+                          PodJobs& jobs,
+                          const PodRecord& record,
+                          ContainerState& state);
 
 // The runtime removes the control group before the agent could read it.
 bool was_oom_killed_in_cri(const Surroundings& around,

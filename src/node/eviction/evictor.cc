@@ -150,7 +150,7 @@ void Evictor::look() {
 
 void Evictor::walk() {
   const Mono now = around_.ports.clock.now();
-  if (jobs_.under_way() > 0 || now < walk_not_before_) return;
+  if (jobs_.is_pending() || now < walk_not_before_) return;
   std::vector<FootprintPart> parts;
   is_walk_outdated_ = short_of_.empty() || !is_storage(short_of_.front().signal);
   for (const auto& [uid, pod] : pods_) {
@@ -165,9 +165,7 @@ void Evictor::walk() {
       parts.push_back(std::move(part));
   }
   walk_began_ = now;
-  FootprintListener& listener = *this;
-  around_.ports.unpack.submit(
-      std::make_unique<FootprintJob>(jobs_, around_.ports, std::move(parts), listener));
+  measure_footprints(around_, jobs_, std::move(parts), *this);
 }
 
 void Evictor::on_footprints(const Footprints& footprints) {

@@ -66,7 +66,7 @@ class Evictor final : FootprintListener {
   Mono walk_not_before_;
   Mono walk_began_;
   bool is_walk_outdated_ = false;  // it began before the shortage, or during an eviction
-  BoundJobs jobs_;
+  port::JobHandle jobs_;
 };
 
 }  // namespace coracle::node

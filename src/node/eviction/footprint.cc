@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "node/pod/spec.h"
 #include "node/runtime/container_start.h"
+#include "node/volume/volume_directory.h"
 
 namespace coracle::node {
 
@@ -65,16 +66,38 @@ void add_parts(const Surroundings& around,
   }
 }
 
-void FootprintJob::run() {
-  for (const FootprintPart& part : parts_) {
-    Footprint& footprint = found_[part.uid];
-    const Result<std::unique_ptr<port::Tree>> tree = disk_.tree(part.path);
+namespace {
+
+Footprints walk_parts(const NodeFiles& files, const std::vector<FootprintPart>& parts) {
+  Footprints found;
+  for (const FootprintPart& part : parts) {
+    Footprint& footprint = found[part.uid];
+    std::string path = part.path;
+    if (json::Tree volume; !part.volume.empty() && volume.parse(part.volume)) {
+      path = VolumeDirectory(files.disk, files.data_directory, volume.root()).path();
+      if (const Result<port::Space> space = files.disk.space(path)) footprint.space = *space;
+    }
+    if (!part.is_walked) continue;
+    const Result<std::unique_ptr<port::Tree>> tree = files.disk.tree(path);
     if (!tree) continue;
     Count sum;
     count(**tree, ".", 0, sum);
     (footprint.*part.among)[part.name] += sum.bytes;
     if (part.among != &Footprint::claims) footprint.files += sum.files;
   }
+  return found;
+}
+
+}  // namespace
+
+void measure_footprints(const Surroundings& around,
+                        port::JobHandle& handle,
+                        std::vector<FootprintPart> parts,
+                        FootprintListener& listener) {
+  auto walk = [files = around.files(), all = std::move(parts)] { return walk_parts(files, all); };
+  const auto report = [&listener](const Footprints& found) { listener.on_footprints(found); };
+  around.ports.queues.queue(port::QueueName::kDiskUsage)
+      .submit(handle, port::make_job(port::IfCancelled::kSkip, std::move(walk), report));
 }
 
 bool has_storage_limits(json::Node pod) {

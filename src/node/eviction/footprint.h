@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // How much storage of the node pods use: what containers wrote over their images, their logs, and
-// emptyDir volumes on disk. Counted by walking them on the unpack lane; a size is that of the
+// emptyDir volumes on disk. Counted by walking them in a job; a size is that of the
 // allocated blocks, and a file with several names in one directory tree counts once.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "json/tree.h"
-#include "node/bound_job.h"
 #include "node/pod/record.h"
 #include "node/surroundings.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
 struct Footprint {
+  std::optional<port::Space> space;  // of the file system of a part that is a PersistentVolume
   using Sizes = std::map<std::string, uint64_t>;  // bytes by name
   Sizes containers;
   Sizes volumes;  // emptyDirs
@@ -56,32 +58,20 @@ struct FootprintPart {
   std::string name;
   std::string path;
   Footprint::Sizes Footprint::*among = &Footprint::containers;
+  std::string volume =
+      {};  // A PersistentVolume as JSON. The job finds its directory in place of `path`.
+  bool is_walked = true;
 };
 void add_parts(const Surroundings& around,
                const PodRecord& record,
                json::Node pod,
                std::vector<FootprintPart>& parts);
 
-class FootprintJob final : public BoundJob {
- public:
-  FootprintJob(BoundJobs& jobs,
-               const AgentPorts& ports,
-               std::vector<FootprintPart> parts,
-               FootprintListener& listener)
-      : BoundJob(jobs),
-        disk_(ports.disk),
-        parts_(std::move(parts)),
-        listener_(listener) {}
-  void run() override;
-
- private:
-  void finished() override { listener_.on_footprints(found_); }
-
-  port::Disk& disk_;
-  std::vector<FootprintPart> parts_;
-  FootprintListener& listener_;
-  Footprints found_;
-};
+// Walks the parts in a job.
+void measure_footprints(const Surroundings& around,
+                        port::JobHandle& handle,
+                        std::vector<FootprintPart> parts,
+                        FootprintListener& listener);
 
 // What the pod's own limits say to it: the message of its eviction, or nothing (upstream
 // pkg/kubelet/eviction, localStorageEviction).

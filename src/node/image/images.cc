@@ -39,32 +39,6 @@ std::optional<int> match(const Image& image,
   return std::nullopt;
 }
 
-// The renames must be durable before anything is deleted: a layer in layers/ counts as complete.
-class SweepJob final : public port::Job {
- public:
-  SweepJob(port::Disk& disk, StorePaths paths, std::vector<std::string> moved)
-      : disk_(disk),
-        paths_(std::move(paths)),
-        moved_(std::move(moved)) {}
-  void run() override {
-    result_ = disk_.sync_directory(paths_.layers());
-    for (size_t i = 0; result_ && i < moved_.size(); ++i)
-      result_ = disk_.remove_tree(moved_[i]);
-    // Journaling file systems report the space as free only after a commit.
-    if (result_) result_ = disk_.sync_directory(paths_.temporaries());
-  }
-  void done() override {
-    if (!result_)
-      LOG(kWarn, "node: cannot remove unused image files", kv("error", result_.error().message));
-  }
-
- private:
-  port::Disk& disk_;
-  StorePaths paths_;
-  std::vector<std::string> moved_;
-  Result<> result_;
-};
-
 std::vector<std::string> names_in(port::Disk& disk, const std::string& directory) {
   Result<std::vector<std::string>> names = disk.list(directory);
   return names ? std::move(*names) : std::vector<std::string>();
@@ -121,6 +95,59 @@ class Images::SaveJob final : public port::Job {
   Result<> result_;
 };
 
+// Pulls and loads look for layers behind this job on its queue, so none finds one that is about to
+// go.
+class Images::SweepJob final : public port::Job {
+ public:
+  explicit SweepJob(Images& images)
+      : images_(images),
+        disk_(images.ports_.disk),
+        random_(images.ports_.random),
+        paths_(images.paths_) {}
+  void run() override {
+    std::optional<std::set<std::string>> needed;
+    call_on_loop([&] {
+      if (images_.loads_ == 0) needed = images_.needed_files();
+    });
+    if (needed) result_ = remove(move_aside(*needed));
+  }
+  void done() override {
+    if (!result_)
+      LOG(kWarn, "node: cannot remove unused image files", kv("error", result_.error().message));
+  }
+
+ private:
+  std::vector<std::string> move_aside(const std::set<std::string>& needed) const {
+    std::vector<std::string> moved;
+    for (const std::string& directory :
+         {paths_.layers(), paths_.header_files(), paths_.configs(), paths_.downloads()}) {
+      for (const std::string& name : names_in(disk_, directory)) {
+        const std::string path = join({directory, "/", name});
+        const std::string target = path.ends_with(".new") ? path.substr(0, path.size() - 4) : path;
+        if (needed.contains(name) || needed.contains(target)) continue;
+        std::string aside = paths_.temporary(random_);
+        if (disk_.rename(path, aside)) moved.push_back(std::move(aside));
+      }
+    }
+    return moved;
+  }
+  // The renames must be durable before anything is deleted: a layer in layers/ counts as complete.
+  Result<> remove(const std::vector<std::string>& moved) const {
+    if (moved.empty()) return {};
+    TRY(disk_.sync_directory(paths_.layers()));
+    for (const std::string& path : moved)
+      TRY(disk_.remove_tree(path));
+    // Journaling file systems report the space as free only after a commit.
+    return disk_.sync_directory(paths_.temporaries());
+  }
+
+  Images& images_;
+  port::Disk& disk_;
+  port::Random& random_;
+  const StorePaths paths_;
+  Result<> result_;
+};
+
 Images::Images(const ImagePorts& ports, std::string root, std::string firmware_root)
     : ports_(ports),
       paths_{std::move(root)},
@@ -144,6 +171,7 @@ Result<> Images::read() {
 }
 
 Result<> Images::open() {
+  job_queue_.drain();  // A store before may have left jobs.
   port::Disk& disk = ports_.disk;
   TRY(disk.make_directories(paths_.layers(), 0711));
   TRY(disk.make_directories(paths_.configs(), 0700));
@@ -394,25 +422,8 @@ std::set<std::string> Images::needed_files() const {
   return needed;
 }
 
-// Files are renamed here, on the loop, so that no later pull can find one that is about to go.
 void Images::sweep() {
-  if (loads_ > 0) return;
-  const std::set<std::string> needed = needed_files();
-  std::vector<std::string> moved;
-  for (const std::string& directory :
-       {paths_.layers(), paths_.header_files(), paths_.configs(), paths_.downloads()}) {
-    for (const std::string& name : names_in(ports_.disk, directory)) {
-      const std::string path = join({directory, "/", name});
-      const std::string target = path.ends_with(".new") || path.ends_with(".staged")
-                                     ? path.substr(0, path.rfind('.'))
-                                     : path;
-      if (needed.contains(name) || needed.contains(target)) continue;
-      std::string aside = paths_.temporary(ports_.random);
-      if (ports_.disk.rename(path, aside)) moved.push_back(std::move(aside));
-    }
-  }
-  if (!moved.empty())
-    job_queue_.submit(std::make_unique<SweepJob>(ports_.disk, paths_, std::move(moved)));
+  if (loads_ == 0) job_queue_.submit(jobs_, std::make_unique<SweepJob>(*this));
 }
 
 }  // namespace coracle::node

@@ -77,6 +77,8 @@ class Images {
   void mark_pulled(std::string_view id);
 
   // --- Unfinished work
+  // A job on this queue sees no layer that a sweep has already given up.
+  port::JobQueue& job_queue() const { return job_queue_; }
   // A load may use any layer, so nothing is swept between these two calls.
   void begin_load() { ++loads_; }
   void end_load();
@@ -90,6 +92,7 @@ class Images {
 
  private:
   class SaveJob;
+  class SweepJob;
   struct Unfinished {
     std::vector<std::string> files;
     size_t pulls = 0;  // that are running

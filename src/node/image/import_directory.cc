@@ -20,30 +20,42 @@ bool is_temporary(std::string_view name) {
 
 void ImportDirectory::start() {
   static_cast<void>(disk_.make_directories(path_, 0700));
-  read_directory();
-  scan();
-}
-
-void ImportDirectory::scan() {
-  read_directory();
+  for (int look = 0; look < 2; ++look)  // A file that is the same both times is complete.
+    take(list(disk_, path_));
   load_next();
 }
 
-void ImportDirectory::read_directory() {
-  const Result<std::vector<std::string>> names = disk_.list(path_);
-  if (!names) return;
+void ImportDirectory::scan() {
+  if (scanning_.is_pending()) return;
+  const auto read = [&disk = disk_, path = path_] { return list(disk, path); };
+  job_queue_.submit(scanning_, port::make_job(port::IfCancelled::kSkip, read,
+                                              [this](const Result<Listing>& listing) {
+                                                take(listing);
+                                                load_next();
+                                              }));
+}
+
+Result<ImportDirectory::Listing> ImportDirectory::list(port::Disk& disk, const std::string& path) {
+  Listing listing;
+  for (const std::string& name : TRY(disk.list(path))) {
+    const Result<port::FileStat> stat = disk.stat(join({path, "/", name}));
+    if (stat && !is_temporary(name)) listing.emplace(name, *stat);
+  }
+  return listing;
+}
+
+void ImportDirectory::take(const Result<Listing>& listing) {
+  if (!listing) return;
   std::map<std::string, File> present;
   std::vector<std::string> marks;
-  for (const std::string& name : *names) {
-    const Result<port::FileStat> stat = disk_.stat(join({path_, "/", name}));
-    if (is_temporary(name) || !stat) continue;
+  for (const auto& [name, stat] : *listing) {
     // The name is hashed because it need not be valid UTF-8.
-    marks.push_back(join({std::to_string(crc32c(name)), " ", std::to_string(stat->size), " ",
-                          std::to_string(stat->modified.ns)}));
+    marks.push_back(join({std::to_string(crc32c(name)), " ", std::to_string(stat.size), " ",
+                          std::to_string(stat.modified.ns)}));
     File& file = present[name] = files_[name];
     file.is_stable = file.mark == marks.back();
     if (!file.is_stable) file = {marks.back()};
-    if (stat->type != port::FileType::kFile && !std::exchange(file.has_failed, true))
+    if (stat.type != port::FileType::kFile && !std::exchange(file.has_failed, true))
       report_failure(name, "it is not a regular file; use `coracle image load` for a directory");
     if (file.scans_until_retry > 0 && --file.scans_until_retry == 0) file.has_failed = false;
   }

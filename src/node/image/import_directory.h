@@ -9,6 +9,7 @@
 
 #include "node/image/task.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -26,8 +27,9 @@ class ImportHost {
 
 class ImportDirectory final : ImageTaskListener {
  public:
-  ImportDirectory(port::Disk& disk, std::string path, ImportHost& host)
+  ImportDirectory(port::Disk& disk, port::JobQueue& job_queue, std::string path, ImportHost& host)
       : disk_(disk),
+        job_queue_(job_queue),
         path_(std::move(path)),
         host_(host) {}
 
@@ -42,18 +44,22 @@ class ImportDirectory final : ImageTaskListener {
     size_t scans_until_retry = 0;
     bool has_failed = false;
   };
-  void read_directory();
+  using Listing = std::map<std::string, port::FileStat>;
+  static Result<Listing> list(port::Disk& disk, const std::string& path);
+  void take(const Result<Listing>& listing);
   void load_next();
   void report_failure(const std::string& name, const std::string& cause);
   void on_image_task_done(ImageTask& task) override;
 
   port::Disk& disk_;
+  port::JobQueue& job_queue_;
   std::string path_;
   ImportHost& host_;
   std::map<std::string, File> files_;
   std::string loading_;  // the name of the file; empty if none is being loaded
   std::string loading_mark_;
   ImageTask task_{*this};
+  port::JobHandle scanning_;
 };
 
 }  // namespace coracle::node

@@ -53,7 +53,11 @@ void Loader::load(LoadRequest request,
   auto job = std::make_unique<LoadJob>(*this, std::move(request), reserve, std::move(import_mark));
   job->tasks.push_back(task);
   images_.begin_load();
-  job_queue_->submit(std::move(job));
+  // A sweep may be running, and must not take a layer that the load finds.
+  auto begin = [this, load = std::move(job)](bool) mutable { job_queue_->submit(std::move(load)); };
+  images_.job_queue().submit(waiting_,
+                             port::make_job(
+                                 port::IfCancelled::kSkip, [] { return true; }, std::move(begin)));
 }
 
 }  // namespace coracle::node

@@ -26,6 +26,7 @@ class Loader {
   port::Disk& disk_;
   Images& images_;
   std::unique_ptr<port::InterruptibleQueue> job_queue_;
+  port::JobHandle waiting_;
 };
 
 }  // namespace coracle::node

@@ -43,7 +43,7 @@ NodeImages::NodeImages(const ImagePorts& ports, ImageOptions options, ImageHost&
       loader_(ports, store_),
       puller_(ports, store_, *this),
       collector_(ports, store_, host, options_.collection),
-      imports_(ports.disk, options_.import_directory, *this) {}
+      imports_(ports.disk, store_.job_queue(), options_.import_directory, *this) {}
 
 void NodeImages::use_runtime(RuntimeImages& runtime) {
   store_.use_runtime(runtime);
@@ -129,9 +129,6 @@ ImageOffer NodeImages::offer(const api::ImageReference& reference, const std::st
   sort(offer.layers, [](const std::string& a, const std::string& b) { return a < b; });
   offer.layers.erase(std::unique(offer.layers.begin(), offer.layers.end()), offer.layers.end());
   offer.layers.resize(std::min(offer.layers.size(), kOfferedLayersMax));
-  std::erase_if(offer.layers, [&](const std::string& layer) {
-    return !disk_.stat(store_.paths().header_file(layer));
-  });
   const std::string name = reference.name();
   const Image* named = store_.find(name);
   offer.is_loaded = named != nullptr && named->source == ImageSource::kLoaded &&

@@ -11,17 +11,13 @@
 #include "node/log_buffers.h"
 #include "node/log_links.h"
 #include "node/network/pod_network.h"
-#include "node/pod/detached_pod.h"
 #include "node/pod/pod_actor.h"
 #include "node/pod/pod_files.h"
 #include "node/pod/status.h"
 #include "node/runtime/container_start.h"
 #include "node/runtime/links.h"
-#include "node/runtime/run_directory.h"
 #include "node/runtime/sysctls.h"
 #include "node/runtime/user_namespace.h"
-#include "node/volume/nfs.h"
-#include "node/volume/propagation.h"
 #include "node/volume/volumes.h"
 
 namespace coracle::node {
@@ -46,7 +42,7 @@ void PodActor::move(Phase to) {
       around_.images.mark_used(state.image_id);
   }
   if (to == Phase::kRunning) record_.last_ip = record_.ip;
-  if (to == Phase::kRemoved && sandbox_ == nullptr) clean_up();
+  if (to == Phase::kRemoved && sandbox_ == nullptr) needs_clean_up_ = true;
   if (to == Phase::kEnded && sandbox_ == nullptr) free_storage();
   if (to == Phase::kEnded && sandbox_ == nullptr && record_.ip) {
     around_.addresses.release(*record_.ip);
@@ -61,10 +57,12 @@ void PodActor::clean_up() {
       around_.ports.links.remove_link(pod_link_name(around_.options.bridge, record_.uid)));
   if (record_.ip) around_.addresses.release(*record_.ip);
   record_.ip.reset();
-  static_cast<void>(around_.ports.disk.remove(path + "/record.json"));
-  remove_pod_logs(around_, record_.uid);
-  remove_later(around_.ports.unpack, around_.ports.disk, path);
-  remove_later(around_.ports.unpack, around_.ports.disk, around_.pod_run_directory(record_.uid));
+  cost_ = StepQueue::Cost::kHeavy;
+  jobs_.run([&disk = around_.disk, path] { return disk.remove(path + "/record.json"); },
+            [](const Result<>&) {});
+  remove_log_files();
+  jobs_.remove_trees({path, around_.pod_run_directory(record_.uid)});
+  jobs_.then([this] { around_.host.on_pod_over(); });
 }
 
 // --- The sandbox
@@ -84,6 +82,7 @@ bool PodActor::create_sandbox(json::Node pod) {
                                                  handler, "\" is configured"}));
     return true;
   }
+  if (is_preparing_) return false;
   if (sandbox_ != nullptr) {  // the one before is still ending
     record_.retry_at = around_.ports.clock.now() + kSandboxEndPoll;
     return true;
@@ -92,17 +91,12 @@ bool PodActor::create_sandbox(json::Node pod) {
     record_.retry_at = around_.ports.clock.now() + seconds(30);  // or when the answer comes
     return true;
   }
-  const Place here = place();
-  const VolumeContext volumes{pod,
-                              around_.client.state(),
-                              around_.ports.disk,
-                              around_.pod_directory(record_.uid),
-                              around_.pod_run_directory(record_.uid),
-                              here,
-                              tokens_.all(),
-                              around_.ports.clock.wall(),
-                              around_.options.data_directory};
-  if (!prepare(volumes)) return true;
+  if (!prepared_volumes_) {
+    prepare_volumes_later(pod);
+    return false;
+  }
+  PreparedVolumes volumes = *std::exchange(prepared_volumes_, std::nullopt);
+  if (!are_ready(volumes, pod)) return true;
   const bool on_host = pod["spec"]["hostNetwork"].boolean();
   if (!on_host && !record_.ip) record_.ip = around_.addresses.take();
   if (!on_host && !record_.ip) {
@@ -112,19 +106,13 @@ bool PodActor::create_sandbox(json::Node pod) {
     return true;
   }
   record_.ip6 = record_.ip ? around_.addresses.ip6_of(*record_.ip) : std::nullopt;
-  for (const std::string& problem : propagation_problems(volumes))
+  for (const std::string& problem : volumes.propagation_problems)
     warn("MountPropagation", problem);
-  std::vector<port::SandboxMount> mounts = memory_volumes(volumes);
-  for (port::SandboxMount& mount : nfs_mounts(volumes))
-    mounts.push_back(std::move(mount));
-  if (const uint32_t first_id = first_host_id(pod, record_))
-    mounts.push_back(user_namespace_mount(first_id));
-  for (port::SandboxMount& mount : bidirectional_volumes(volumes))
-    mounts.push_back(std::move(mount));
-  return ask_for_sandbox(pod, std::move(mounts));
+  ask_for_sandbox(pod, std::move(volumes));
+  return true;
 }
 
-bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> mounts) {
+void PodActor::ask_for_sandbox(json::Node pod, PreparedVolumes volumes) {
   port::SandboxOptions options;
   options.directory = around_.pod_directory(record_.uid) + "/sandbox";
   options.hostname = kernel_hostname(pod, around_.options.cluster_domain);
@@ -134,26 +122,38 @@ bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> m
                  join({"Failed to create pod sandbox: FQDN ", options.hostname,
                        " is too long (64 characters is the max, ",
                        std::to_string(options.hostname.size()), " characters requested)"}));
-    return true;
+    return;
   }
   options.host_ipc = pod["spec"]["hostIPC"].boolean();
   options.share_processes = pod["spec"]["shareProcessNamespace"].boolean();
-  options.mounts = std::move(mounts);
+  options.mounts = std::move(volumes.mounts);
+  if (const uint32_t first_id = first_host_id(pod, record_))
+    options.mounts.push_back(user_namespace_mount(first_id));
+  for (port::SandboxMount& mount : volumes.shared_mounts)
+    options.mounts.push_back(std::move(mount));
   options.mounts.push_back(
       {"tmpfs", "shm", shm_path(around_, record_.uid), "nosuid,nodev,noexec,mode=1777,size=64m"});
-  port::Disk& disk = around_.ports.disk;
-  Result<> made = prepare_sandbox_directory(
-      disk, {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)});
-  if (made) made = disk.make_directories(shm_path(around_, record_.uid), 0755);
-  if (made && around_.options.cri) made = prepare_cri_sandbox(around_, pod, record_, options);
-  if (!made) {
-    fail_sandbox("FailedCreatePodSandBox",
-                 join({"Failed to create pod sandbox: ", made.error().message}));
-    return true;
-  }
+  const Result<> made =
+      around_.options.cri ? prepare_cri_sandbox(around_, pod, record_, options) : Result<>();
+  if (!made)
+    return fail_sandbox("FailedCreatePodSandBox",
+                        join({"Failed to create pod sandbox: ", made.error().message}));
   move(Phase::kSettingUp);
   starting_since_ = around_.ports.clock.now();
   save();
+  unlaunched_ = std::move(options);
+  is_launch_recorded_ = false;
+  jobs_.then([this] {
+    is_launch_recorded_ = true;
+    schedule();
+  });
+}
+
+void PodActor::launch_sandbox() {
+  const port::SandboxOptions options = *std::exchange(unlaunched_, std::nullopt);
+  if (record_.phase != Phase::kSettingUp) return;
+  if (record_.shutdown_by) return move(Phase::kNew);
+  cost_ = StepQueue::Cost::kHeavy;
   Result<std::unique_ptr<port::Sandbox>> created = around_.ports.sandboxes.create(options, *this);
   if (created) {
     sandbox_ = std::move(*created);
@@ -162,7 +162,6 @@ bool PodActor::ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> m
     fail_sandbox("FailedCreatePodSandBox",
                  join({"Failed to create pod sandbox: ", created.error().message}));
   }
-  return true;
 }
 
 void PodActor::fail_sandbox(std::string_view reason, const std::string& message) {
@@ -178,6 +177,7 @@ port::PodLink PodActor::link() const {
 
 // Its namespaces exist: connects them.
 bool PodActor::try_sandbox(json::Node pod) {
+  cost_ = StepQueue::Cost::kHeavy;
   Result<> connected;
   if (!pod["spec"]["hostNetwork"].boolean() && record_.ip) {
     if (around_.options.network != nullptr) connected = around_.options.network->prepare_for_pod();
@@ -185,10 +185,6 @@ bool PodActor::try_sandbox(json::Node pod) {
     wanted.namespace_pid = sandbox_->pid();
     if (connected) connected = around_.ports.links.connect_pod(wanted);
   }
-  if (connected) connected = write_pod_files(around_, pod, record_, place());
-  if (connected)
-    connected = save_shutdown_spec(around_.ports.disk, around_.pod_directory(record_.uid), pod,
-                                   place().pod_ip());
   if (connected) {
     record_.retry_backoff.reset();
     return true;
@@ -207,13 +203,42 @@ void PodActor::end_sandbox() {
   if (sandbox_ == nullptr || ending_) return;
   static_cast<void>(
       around_.ports.links.remove_link(pod_link_name(around_.options.bridge, record_.uid)));
+  cost_ = StepQueue::Cost::kHeavy;
   ending_ = true;
-  sandbox_->end();
+  if (record_.shutdown_by) return sandbox_->end();
+  // The sandbox keeps the exit codes until the record has them.
+  jobs_.then([this] {
+    if (sandbox_ != nullptr && ending_) sandbox_->end();
+  });
 }
 
 // --- Starting
 
-void PodActor::start_container(size_t index, json::Node pod) {
+// True if the record has moved on. The first call submits a job, and a later one uses its result.
+bool PodActor::start_container(size_t index, json::Node pod) {
+  const ContainerState& state = record_.containers[index];
+  if (!prepared_start_ || prepared_start_->container != state.name)
+    return !is_preparing_ && prepare_start(index, pod);
+  PreparedStart prepared = *std::exchange(prepared_start_, std::nullopt);
+  if (prepared.sandbox_pid == sandbox_->pid() &&
+      prepared.image == containers_of(pod)[index].node["image"].string())
+    finish_start(index, pod, std::move(prepared));
+  return true;
+}
+
+SetupRequest PodActor::setup_request(json::Node pod) {
+  if (!is_starting()) starting_since_ = around_.ports.clock.now();
+  is_preparing_ = true;
+  return {around_, pod, record_, place(), tokens_.all(), *this};
+}
+
+void PodActor::on_start_prepared(PreparedStart start) {
+  is_preparing_ = false;
+  prepared_start_ = std::move(start);
+  schedule();
+}
+
+bool PodActor::prepare_start(size_t index, json::Node pod) {
   json::Tree in_force;
   pod = with_resources_in_force(pod, in_force);
   ContainerState& state = record_.containers[index];
@@ -226,64 +251,84 @@ void PodActor::start_container(size_t index, json::Node pod) {
   state.pulling = ensured.state == EnsuredImages::State::kPulling;
   if (state.pulling) {
     state.not_before = around_.ports.clock.now();  // the end of the pull is acted on at once
-    return;
+    return true;
   }
-  if (ensured.state == EnsuredImages::State::kFailed) return refuse_image(state, ensured);
-  const Image* image = ensured.images.find(state.image)->second;
+  if (ensured.state == EnsuredImages::State::kFailed) {
+    refuse_image(state, ensured);
+    return true;
+  }
   const int64_t attempt = state.ended ? restart_count(pod, state) + 1 : state.attempt;
-  const Place here = place();
-  const std::string id = join({state.name, "-", std::to_string(attempt)});
-  if (!has_devices(state, pod, spec.node, id)) return;
-  Result<PreparedContainer> start =
-      prepare_container({around_, pod, spec, record_, *image, ensured.images, here, tokens_.all(),
-                         id, attempt, sandbox_->pid(), sandbox_->first_pid()});
+  if (!has_devices(state, pod, spec.node, join({state.name, "-", std::to_string(attempt)})))
+    return true;
+  PreparedStart start{state.name, state.image, resources_text(spec.node), attempt, sandbox_->pid()};
+  for (const auto& [reference, image] : ensured.images)
+    start.images.emplace(reference, *image);
+  state.not_before = around_.ports.clock.now();
+  cost_ = StepQueue::Cost::kHeavy;
+  jobs_.submit(make_start_job(setup_request(pod), std::move(start), sandbox_->first_pid()));
+  return false;
+}
+
+void PodActor::finish_start(size_t index, json::Node pod, PreparedStart prepared) {
+  ContainerState& state = record_.containers[index];
+  const ContainerSpec spec = containers_of(pod)[index];
+  Result<PreparedContainer>& start = prepared.result;
   if (!start) return refuse_start(state, "CreateContainerConfigError", start.error().message);
-  retire_container(state, start->layer.empty() ? id : start->layer);
+  const ContainerImages images = prepared.image_pointers();
+  const Image* image = images.find(prepared.image)->second;
+  retire_container(state, start->layer.empty() ? start->start.id : start->layer);
   ContainerState fresh;
   fresh.name = state.name;
   fresh.run = RunState::kStarting;
-  fresh.attempt = attempt;
+  fresh.attempt = prepared.attempt;
   fresh.image = spec.node["image"].string();
   fresh.image_id = image->id;
   if (const Result<api::ImageReference> reference = api::parse_image_reference(fresh.image))
     fresh.image_ref = image->reference_in(reference->repository());
   fresh.stop_signal = image->stop_signal;
-  fresh.resources = resources_text(spec.node);
+  fresh.resources = std::move(prepared.resources);
+  resized_generation_ = 0;  // The spec may have changed while the job ran.
   fresh.user = std::move(start->user);
   fresh.layer = std::move(start->layer);
   fresh.recursive_read_only = start->recursive_read_only;
   fresh.before = std::move(state.before);
   fresh.back_off = state.back_off;
   fresh.start_probed = spec.sidecar && state.start_probed;
-  if (!is_starting()) starting_since_ = around_.ports.clock.now();
   state = std::move(fresh);
   save();
-  if (state.layer.empty() && state.before) remove_old_logs(around_, record_.uid, state);
-  link_logs(around_, record_);
-  images_.record_start(pod, spec.node, ensured.images);
+  images_.record_start(pod, spec.node, images);
   if (!parse_stop_signal(state.stop_signal))
     warn("InvalidStopSignal",
          join({"The image's STOPSIGNAL \"", state.stop_signal,
                "\" is unknown; SIGTERM is used instead"}),
          state.name);
   event("Created", "Container created", state.name);
-  sandbox_->start(start->start);
+  const auto link = [files = around_.files(), record = record_, index] {
+    const ContainerState& started = record.containers[index];
+    if (started.layer.empty() && started.before) remove_old_logs(files, record.uid, started);
+    link_logs(files, record);
+    return true;
+  };
+  unsent_starts_.push_back(state.id());
+  jobs_.run(link, [this, order = std::move(start->start)](bool) {
+    if (std::erase(unsent_starts_, order.id) > 0) sandbox_->start(order);
+    schedule();
+  });
 }
 
 // Before the next attempt takes its place.
 void PodActor::retire_container(ContainerState& state, const std::string& next_directory) {
-  port::Disk& disk = around_.ports.disk;
-  if (!state.layer.empty() && state.layer != next_directory)
-    remove_bundle_later(
-        around_.ports.unpack, disk,
-        {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)}, state.layer);
+  if (!state.layer.empty() && state.layer != next_directory) remove_bundle(state.layer);
   if (!state.ended) return;
   if (!state.interrupted) state.back_off.next();
   state.before = std::move(state.ended);
   if (state.id() != next_directory)
-    remove_later(around_.ports.unpack, disk, bundle_path(around_, record_.uid, state.id()));
-  if (state.layer.empty())
-    static_cast<void>(disk.remove(termination_path(around_, record_.uid, state.id())));
+    jobs_.remove_trees({bundle_path(around_, record_.uid, state.id())});
+  if (!state.layer.empty()) return;
+  const auto remove = [files = around_.files(), uid = record_.uid, id = state.id()] {
+    return files.disk.remove(termination_path(files, uid, id));
+  };
+  jobs_.run(remove, [](const Result<>&) {});
 }
 
 void PodActor::back_off_start(ContainerState& state,

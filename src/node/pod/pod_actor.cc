@@ -56,11 +56,14 @@ PodActor::PodActor(Surroundings& around, PodRecord record)
               around.ports.clock,
               *this,
               around.options.remote_heartbeat >= api::kMeteredHeartbeat),
-      images_(around.client,
-              around.ports.clock,
-              around.images,
-              {around.ports.disk, around.ports.unpack, around.pod_directory(record_.uid)},
-              *this),
+      images_(
+          around.client,
+          around.ports.clock,
+          around.images,
+          {around.ports.disk, around.ports.volume_queue(), around.pod_directory(record_.uid),
+           record_.since.empty() && record_.phase == Phase::kNew ? UsedImages::Origin::kNew
+                                                                 : UsedImages::Origin::kAdopted},
+          *this),
       owner_(around.ports.disk, around.ports.queues, *this) {
   recall_start();
   record_.stopping_since = around_.ports.clock.now();
@@ -85,7 +88,6 @@ void PodActor::recall_start() {
 
 PodActor::~PodActor() {
   around_.client.forget(*this);
-  around_.ports.clock.cancel_turn_end(*this);
 }
 
 // --- Inputs
@@ -279,11 +281,8 @@ void PodActor::shut_down(Mono deadline) {
 
 // --- The turn
 
-void PodActor::on_turn_end() {
-  step();
-}
-
-void PodActor::step() {
+StepQueue::Cost PodActor::step() {
+  cost_ = StepQueue::Cost::kLight;
   dead_probes_.clear();
   dead_hooks_.clear();
   std::erase_if(hooks_, [](const auto& hook) { return hook->over(); });
@@ -292,6 +291,7 @@ void PodActor::step() {
   json::Tree tree;
   const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
   wake_at_.reset();
+  take_sandbox_events(pod);
   if (confirm_by_ && around_.ports.clock.now() >= *confirm_by_) confirm_adopted();
   end_due_hooks(pod);
   for (ContainerState& state : record_.containers)
@@ -301,16 +301,10 @@ void PodActor::step() {
   blocked_ = waits_for_sync();
   const bool may_decide = (may_write || record_.shutdown_by) && !blocked_ && !spared_ &&
                           !(adopting_ && sandbox_ != nullptr);
-  if (may_decide) resize(pod);
-  for (size_t round = 0; round < kRoundsMax && may_decide; ++round) {
-    const Decision decision = decide(pod, record_, around_.ports.clock.now());
-    bool progress = false;
-    for (const Action& action : decision.actions)
-      progress = perform(action, pod) || progress;
-    if (progress) continue;
-    if (decision.again_at) wake(*decision.again_at);
-    break;
-  }
+  if (may_decide) decide_and_act(pod);
+  prepared_volumes_.reset();
+  prepared_start_.reset();
+  if (std::exchange(needs_clean_up_, false)) clean_up();
   if (may_write) track_running(pod);
   refresh_volumes(pod);
   report_to_devices(pod);
@@ -319,6 +313,39 @@ void PodActor::step() {
   if (pod && !record_.gone && !blocked_) write_status(pod);
   set_timer();
   if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_) around_.host.on_pod_over();
+  return cost_;
+}
+
+// What is expensive waits for a step, so that many sandboxes cannot fill one turn.
+void PodActor::take_sandbox_events(json::Node pod) {
+  if (std::exchange(has_stale_cgroup_, false)) {
+    around_.cgroups.remove_pod(record_.uid);
+    cost_ = StepQueue::Cost::kHeavy;
+  }
+  if (unlaunched_ && is_launch_recorded_) launch_sandbox();
+  const bool is_ready = std::exchange(is_sandbox_ready_, false) && sandbox_ != nullptr && !ending_;
+  if (is_ready && record_.phase == Phase::kSettingUp && pod && try_sandbox(pod))
+    move(Phase::kRunning);
+}
+
+void PodActor::decide_and_act(json::Node pod) {
+  resize(pod);
+  for (size_t round = 0; round < kRoundsMax; ++round) {
+    const Decision decision = decide(pod, record_, around_.ports.clock.now());
+    bool progress = false;
+    for (const Action& action : decision.actions)
+      progress = (!is_held_back(action) && perform(action, pod)) || progress;
+    if (progress) continue;
+    if (decision.again_at) wake(*decision.again_at);
+    break;
+  }
+}
+
+// The sandbox cannot stop a container that it does not know yet.
+bool PodActor::is_held_back(const Action& action) const {
+  const bool stops = action.type == ActionType::kStop || action.type == ActionType::kSignal ||
+                     action.type == ActionType::kKill;
+  return stops && std::ranges::count(unsent_starts_, record_.containers[action.container].id()) > 0;
 }
 
 // Only a confirmed state adds a Pod: the record of a deleted one may say "Running" after a power
@@ -369,9 +396,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
         warn(action.reason, action.message);
       return true;
     case ActionType::kStart:
-      if (!may_start()) return false;
-      start_container(action.container, pod);
-      return true;
+      return may_start() && start_container(action.container, pod);
     case ActionType::kStop:
       // A container that is to be restarted stays, as long as it could not start again.
       if (record_.phase == Phase::kRunning && !record_.shutdown_by &&
@@ -423,8 +448,8 @@ bool PodActor::perform(const Action& action, json::Node pod) {
   return false;
 }
 
-// Before the call that it describes is made known to anyone: a daemon that dies here finds what it
-// did.
+// A call to the sandbox that the record describes follows by PodJobs::then(), so a daemon that dies
+// finds what it did.
 void PodActor::save() {
   if (record_.phase == Phase::kRemoved || record_.foreign || record_.name.empty()) return;
   if (!around_.host.disk_blocks_callers()) writer_.save(pod_);
@@ -437,7 +462,10 @@ void PodActor::sync_unreported_run(json::Node pod) {
     return report_by_.reset();
   if (around_.ports.clock.now() < *report_by_) return wake(*report_by_);
   report_by_.reset();
-  sync_record_later(around_.ports.unpack, around_.ports.disk, around_.pod_directory(record_.uid));
+  jobs_.then([this] {
+    sync_record_later(around_.ports.volume_queue(), around_.disk,
+                      around_.pod_directory(record_.uid));
+  });
 }
 
 void PodActor::flush_record() {
@@ -481,12 +509,8 @@ Place PodActor::place() const {
 void PodActor::on_ready() {
   if (ending_) return;
   schedule();
-  if (!adopting_) {
-    json::Tree tree;
-    if (record_.phase == Phase::kSettingUp && pod_ && try_sandbox(pod_->parse(tree)))
-      move(Phase::kRunning);
-    return;
-  }
+  is_sandbox_ready_ = !adopting_;
+  if (!adopting_) return;
   adopting_ = false;
   confirm_by_ = around_.ports.clock.now() + kConfirmWithin;
   json::Tree tree;

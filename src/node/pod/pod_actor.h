@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // One pod on this node, from the first sight of its object to the last trace of its directory.
-// Inputs (object, sandbox, probes, answers, time) only note what happened; at the end of the turn
+// Inputs (object, sandbox, probes, answers, time) only note what happened; soon afterwards
 // step() asks decide() what to do, does it, saves the record and brings the API's status up to
-// date.
+// date. Jobs do all work on the data disk. A sandbox or a container starts only after the job that
+// records it.
 #pragma once
 
 #include <memory>
@@ -14,12 +15,13 @@
 
 #include "api/client.h"
 #include "api/pod/pod_streams.h"
-#include "node/bound_job.h"
 #include "node/eviction/footprint.h"
 #include "node/pod/decide.h"
 #include "node/pod/pod_images.h"
+#include "node/pod/pod_jobs.h"
 #include "node/pod/record.h"
 #include "node/pod/record_writer.h"
+#include "node/pod/setup_jobs.h"
 #include "node/pod/spec.h"
 #include "node/probe/hook.h"
 #include "node/probe/probe.h"
@@ -35,7 +37,8 @@ namespace coracle::node {
 class PodActor final : public StoppablePod,
                        port::SandboxEvents,
                        port::Alarm,
-                       port::TurnEnd,
+                       StepQueue::Member,
+                       SetupListener,
                        api::Caller,
                        ProbeListener,
                        TokenListener,
@@ -75,7 +78,8 @@ class PodActor final : public StoppablePod,
   const std::vector<std::unique_ptr<Probe>>& probes() const { return probes_; }
   port::PodLink link() const;  // the record must have an address
   bool removed() const {
-    return record_.phase == Phase::kRemoved && sandbox_ == nullptr && !ending_;
+    return record_.phase == Phase::kRemoved && sandbox_ == nullptr && !ending_ &&
+           !needs_clean_up_ && !jobs_.is_pending();
   }
   void add_images_in_use(std::set<std::string>& ids) const;
 
@@ -100,7 +104,8 @@ class PodActor final : public StoppablePod,
   void on_container(const port::ContainerRecord& record) override;
   void on_lost(std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
-  void on_turn_end() override;
+  void on_volumes_prepared(PreparedVolumes volumes) override;
+  void on_start_prepared(PreparedStart start) override;
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_probe(size_t container, ProbeType type, bool healthy) override;
   void on_probe_failure(size_t container, ProbeType type, std::string_view why) override;
@@ -121,8 +126,11 @@ class PodActor final : public StoppablePod,
   void recall_start();
 
   // --- The turn
-  void schedule() { around_.ports.clock.at_turn_end(*this); }
-  void step();
+  void schedule() { around_.steps.add(*this); }
+  StepQueue::Cost step() override;
+  void take_sandbox_events(json::Node pod);
+  void decide_and_act(json::Node pod);
+  bool is_held_back(const Action& action) const;
   bool perform(const Action& action, json::Node pod);
   bool may_start();
   void track_running(json::Node pod);
@@ -134,10 +142,14 @@ class PodActor final : public StoppablePod,
 
   // --- Actions (pod_actions.cc)
   bool create_sandbox(json::Node pod);
-  bool ask_for_sandbox(json::Node pod, std::vector<port::SandboxMount> mounts);
+  void ask_for_sandbox(json::Node pod, PreparedVolumes volumes);
+  void launch_sandbox();
   void fail_sandbox(std::string_view reason, const std::string& message);
   bool try_sandbox(json::Node pod);
-  void start_container(size_t index, json::Node pod);
+  bool start_container(size_t index, json::Node pod);
+  bool prepare_start(size_t index, json::Node pod);
+  void finish_start(size_t index, json::Node pod, PreparedStart prepared);
+  SetupRequest setup_request(json::Node pod);
   void retire_container(ContainerState& state, const std::string& next_directory);
   void refuse_image(ContainerState& state, const EnsuredImages& failure);
   void back_off_start(ContainerState& state, std::string_view reason, const std::string& message);
@@ -153,9 +165,9 @@ class PodActor final : public StoppablePod,
   void clean_up();
 
   // --- Volumes, before there is a sandbox (pod_volumes.cc)
-  bool prepare(const VolumeContext& volumes);
-  class ClaimSyncJob;
-  bool ensure_durable(const VolumeContext& volumes);
+  void prepare_volumes_later(json::Node pod);
+  bool are_ready(const PreparedVolumes& volumes, json::Node pod);
+  void remove_log_files();
   bool ensure_room(json::Node pod);
   void free_storage();
 
@@ -170,12 +182,14 @@ class PodActor final : public StoppablePod,
   void container_ready(size_t index, json::Node pod);
   void container_running(size_t index, const port::ContainerRecord& now);
   void container_over(size_t index, const port::ContainerRecord& now);
+  void remove_bundle(const std::string& name);
   void remove_layer(const ContainerState& state);
   void lose_container(size_t index);
   void lose_containers();
-  std::string termination_message(const ContainerSpec& spec,
-                                  const ContainerState& state,
-                                  bool failed);
+  void read_termination_message(const ContainerSpec& spec,
+                                const ContainerState& state,
+                                bool failed);
+  void forget_when_saved(const std::string& id);
   void start_probes(size_t index, json::Node pod);
   void start_probe(size_t index, json::Node container, ProbeType type);
   void stop_probes(size_t index);
@@ -213,12 +227,23 @@ class PodActor final : public StoppablePod,
   Tokens tokens_;
   PodImages images_;
   VolumeOwner owner_;
-  BoundJobs counts_;       // of its volumes with a quota
-  port::JobHandle syncs_;  // of the directories of new claims
-  bool are_claims_durable_ = false;
+  port::JobHandle counts_;  // of its volumes with a quota
+  PodJobs jobs_{around_.ports.queues, around_.disk};
+  bool is_preparing_ = false;                        // A job prepares its volumes or a container.
+  std::optional<PreparedVolumes> prepared_volumes_;  // for the next step only
+  std::optional<PreparedStart> prepared_start_;      // likewise
+  std::optional<port::SandboxOptions> unlaunched_;   // recorded, and not created yet
+  bool is_launch_recorded_ = false;
+  bool is_sandbox_ready_ = false;  // and not connected yet
+  bool needs_clean_up_ = false;
+  bool has_stale_cgroup_ = false;                   // of a sandbox that is over
+  std::vector<std::string> unsent_starts_;          // IDs of containers that wait for their record
+  size_t unread_messages_ = 0;                      // termination messages
+  Mono messages_due_;                               // The status waits no longer for them.
+  StepQueue::Cost cost_ = StepQueue::Cost::kLight;  // of the running step
   Logs logs_at_end_ = Logs::kKeep;
   bool has_room_ = false;  // in them, at the last one
-  RecordWriter writer_{around_, record_};
+  RecordWriter writer_{around_, jobs_, record_};
   bool ending_ = false;        // the sandbox was told to end
   bool sandbox_over_ = false;  // on_lost came; the handle is freed at the end of the turn
   bool adopting_ = false;

@@ -25,6 +25,26 @@ constexpr int64_t kLogMessageLinesMax = 80;
 constexpr Duration kReportWithin = milliseconds(500);
 constexpr Duration kPostStartMax = minutes(24 * 60);  // upstream sets no limit at all
 constexpr int kStartErrorExit = 128;                  // as containerd reports it
+constexpr Duration kMessageWaitMax = seconds(10);     // A hanging disk must not hide an exit.
+
+std::string termination_message(const NodeFiles& files,
+                                const std::string& uid,
+                                const ContainerState& state,
+                                bool use_log) {
+  const std::string path = termination_path(files, uid, state.directory());
+  std::string message;
+  if (Result<std::unique_ptr<port::File>> file = files.disk.open(path, port::OpenMode::kRead)) {
+    const Result<uint64_t> size = (*file)->size();
+    message.resize(size && *size == 0 ? 0 : kMessageBytesMax);  // a read would set its atime
+    const uint64_t from = size && *size > kMessageBytesMax ? *size - kMessageBytesMax : 0;
+    const Result<size_t> got = (*file)->read_at(from, message.data(), message.size());
+    message.resize(got ? *got : 0);
+  }
+  if (!message.empty() || !use_log) return message;
+  std::string log = log_buffer(files, uid, state.name, state.attempt);
+  if (log.empty()) log = log_path(files, uid, state.name, state.attempt);
+  return tail_text(files.disk, log, kLogMessageLinesMax, kLogMessageBytesMax);
+}
 
 }  // namespace
 
@@ -36,7 +56,7 @@ void PodActor::on_container(const port::ContainerRecord& now) {
     if (state.id() != now.id) continue;
     if (!state.alive())
       break;  // known to be over: the shim was asked to forget it and did not hear
-    locate_cri_container(around_, record_, state);
+    locate_cri_container(around_, jobs_, record_, state);
     if (now.phase == port::ContainerPhase::kRunning) return container_running(i, now);
     if (now.phase == port::ContainerPhase::kStarting) return;
     container_over(i, now);
@@ -49,10 +69,23 @@ void PodActor::on_container(const port::ContainerRecord& now) {
 
 // At once: most of what a short-lived container wrote then never reaches the flash.
 void PodActor::remove_layer(const ContainerState& state) {
+  if (state.layer.empty()) return remove_bundle(state.id());
   const PodDirectories own{around_.pod_directory(record_.uid),
                            around_.pod_run_directory(record_.uid)};
-  if (state.layer.empty() || !KeptLayer(around_.ports.disk, own, state.layer).is_empty())
-    remove_bundle_later(around_.ports.unpack, around_.ports.disk, own, state.directory());
+  const auto is_empty = [&disk = around_.disk, own, name = state.layer] {
+    return KeptLayer(disk, own, name).is_empty();
+  };
+  jobs_.run(is_empty, [this, name = state.layer](bool is_kept) {
+    if (!is_kept) remove_bundle(name);
+  });
+}
+
+void PodActor::remove_bundle(const std::string& name) {
+  jobs_.then([this, name] {
+    remove_bundle_later(
+        around_.ports.volume_queue(), around_.disk,
+        {around_.pod_directory(record_.uid), around_.pod_run_directory(record_.uid)}, name);
+  });
 }
 
 void PodActor::container_running(size_t index, const port::ContainerRecord& now) {
@@ -108,7 +141,7 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
         (around_.cgroups.had_oom_kill(around_.cgroups.container_path(record_.uid, now.id)) ||
          was_oom_killed_in_cri(around_, record_.uid, now.id));
     end.reason = oom ? "OOMKilled" : failed ? "Error" : "Completed";
-    if (index < specs.size()) end.message = termination_message(specs[index], state, failed);
+    if (index < specs.size()) read_termination_message(specs[index], state, failed);
   }
   // One that never started has no start to measure from, and must not be tried again and again.
   const bool ran = end.started.ns != 0;
@@ -142,28 +175,35 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
   if (index < specs.size() && !specs[index].sidecar) state.start_probed = false;
   state.ended = std::move(end);
   save();
-  if (sandbox_ != nullptr) sandbox_->forget(now.id);
+  forget_when_saved(now.id);
 }
 
-std::string PodActor::termination_message(const ContainerSpec& spec,
-                                          const ContainerState& state,
-                                          bool failed) {
-  const std::string path = termination_path(around_, record_.uid, state.directory());
-  std::string message;
-  if (Result<std::unique_ptr<port::File>> file =
-          around_.ports.disk.open(path, port::OpenMode::kRead)) {
-    const Result<uint64_t> size = (*file)->size();
-    message.resize(size && *size == 0 ? 0 : kMessageBytesMax);  // a read would set its atime
-    const uint64_t from = size && *size > kMessageBytesMax ? *size - kMessageBytesMax : 0;
-    const Result<size_t> got = (*file)->read_at(from, message.data(), message.size());
-    message.resize(got ? *got : 0);
-  }
+void PodActor::forget_when_saved(const std::string& id) {
+  if (sandbox_ == nullptr) return;
+  jobs_.then([this, id] {
+    if (sandbox_ != nullptr && !sandbox_over_) sandbox_->forget(id);
+  });
+}
+
+void PodActor::read_termination_message(const ContainerSpec& spec,
+                                        const ContainerState& state,
+                                        bool failed) {
   const bool use_log =
       failed && spec.node["terminationMessagePolicy"].string() == "FallbackToLogsOnError";
-  if (!message.empty() || !use_log) return message;
-  std::string log = log_buffer(around_, record_.uid, state.name, state.attempt);
-  if (log.empty()) log = log_path(around_, record_.uid, state.name, state.attempt);
-  return tail_text(around_.ports.disk, log, kLogMessageLinesMax, kLogMessageBytesMax);
+  const auto read = [files = around_.files(), uid = record_.uid, state, use_log] {
+    return termination_message(files, uid, state, use_log);
+  };
+  ++unread_messages_;
+  messages_due_ = around_.ports.clock.now() + kMessageWaitMax;
+  jobs_.run(read, [this, name = state.name, attempt = state.attempt](const std::string& message) {
+    --unread_messages_;
+    schedule();
+    ContainerState* now = record_.find(name);
+    if (now == nullptr) return;
+    for (std::optional<Termination>* end : {&now->ended, &now->before}) {
+      if (*end && (*end)->attempt == attempt && (*end)->message.empty()) (*end)->message = message;
+    }
+  });
 }
 
 void PodActor::on_lost(std::string_view why) {
@@ -173,18 +213,21 @@ void PodActor::on_lost(std::string_view why) {
   if (std::exchange(adopting_, false) || record_.shutdown_by) forget_back_off(record_);
   confirm_by_.reset();
   ending_ = false;
+  is_sandbox_ready_ = false;
+  prepared_start_.reset();
+  unsent_starts_.clear();
   lose_containers();
   if (record_.phase == Phase::kRemoved) {
-    clean_up();
+    needs_clean_up_ = true;
   } else if (record_.phase == Phase::kEnded) {
-    around_.cgroups.remove_pod(record_.uid);
+    has_stale_cgroup_ = true;
     free_storage();
-    remove_later(around_.ports.unpack, around_.ports.disk, around_.pod_run_directory(record_.uid));
+    jobs_.remove_trees({around_.pod_run_directory(record_.uid)});
     if (record_.ip) around_.addresses.release(*record_.ip);
     record_.ip.reset();
   } else if (record_.phase == Phase::kSettingUp || record_.phase == Phase::kRunning) {
     const bool was_running = record_.phase == Phase::kRunning;
-    around_.cgroups.remove_pod(record_.uid);
+    has_stale_cgroup_ = true;
     move(Phase::kNew);
     for (ContainerState& state : record_.containers)
       state.start_probed = false;

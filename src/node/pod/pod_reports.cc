@@ -53,7 +53,8 @@ void PodActor::write_status(json::Node pod) {
 
 // A start that takes a moment is told of once, when it is done: each status is a write to flash.
 bool PodActor::is_starting() const {
-  return record_.phase == Phase::kSettingUp ||
+  return record_.phase == Phase::kSettingUp || is_preparing_ || prepared_volumes_ ||
+         prepared_start_ ||
          std::ranges::any_of(record_.containers, [](const ContainerState& state) {
            return state.run == RunState::kStarting;
          });
@@ -61,6 +62,7 @@ bool PodActor::is_starting() const {
 
 // In a crash loop, a container that exits at once is not reported as running.
 Mono PodActor::status_not_before() const {
+  if (unread_messages_ > 0) return std::max(call_not_before_, messages_due_);
   const bool is_retrying = std::ranges::any_of(record_.containers, [](const ContainerState& state) {
     return state.alive() && !state.layer.empty();
   });

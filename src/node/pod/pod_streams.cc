@@ -46,9 +46,9 @@ Result<std::unique_ptr<port::Command>> PodActor::run(const api::PodCommand& comm
   port::CommandOptions options;
   const ContainerState& state = *record_.find(command.container);
   options.id = state.id();
-  options.process =
-      TRY(joining_process(around_.ports.disk, bundle_path(around_, record_.uid, state.directory()),
-                          command.words, command.terminal));
+  options.process = TRY(joining_process(around_.ports.disk,
+                                        config_directory(around_, record_.uid, state.directory()),
+                                        command.words, command.terminal));
   options.input = command.input;
   options.terminal = command.terminal;
   options.scratch_directory = around_.pod_run_directory(record_.uid);
@@ -67,7 +67,8 @@ Result<std::unique_ptr<port::Command>> PodActor::run_in(size_t container,
   options.id = record_.containers[container].id();
   options.process = TRY(joining_process(
       around_.ports.disk,
-      bundle_path(around_, record_.uid, record_.containers[container].directory()), words, false));
+      config_directory(around_, record_.uid, record_.containers[container].directory()), words,
+      false));
   options.kill_descendants = true;
   options.scratch_directory = around_.pod_run_directory(record_.uid);
   return sandbox_->run(options, events);

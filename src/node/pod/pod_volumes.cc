@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a pod's volumes need before it gets a sandbox, and their updates while it runs. Some of it
-// takes a walk on the unpack job queue.
+// What a pod's volumes need before it gets a sandbox, and their updates while it runs. Jobs do the
+// work on the data disk.
 #include "base/bytes.h"
 #include "node/log_links.h"
 #include "node/pod/pod_actor.h"
@@ -36,68 +36,59 @@ void PodActor::refresh_volumes(json::Node pod) {
   volumes_lack_ = std::move(why);
 }
 
-// False: not now; the record says when to try again.
-bool PodActor::prepare(const VolumeContext& volumes) {
-  const Result<> prepared = prepare_volumes(volumes);
-  if (!prepared) {
-    fail_sandbox("FailedMount", prepared.error().message);
-    return false;
-  }
-  if (ensure_durable(volumes) && ensure_room(volumes.pod) && owner_.ensure(volumes)) return true;
-  record_.retry_at = around_.ports.clock.now() + seconds(30);  // or when the walk is over
-  return false;
+// A Pod with volumes that may be on another disk gets its own queue, once its earlier jobs are
+// done.
+void PodActor::prepare_volumes_later(json::Node pod) {
+  bool needs_isolation = false;
+  for (const json::Node volume : pod["spec"]["volumes"])
+    needs_isolation = needs_isolation || volume["hostPath"] || is_claim(volume);
+  if (!needs_isolation || jobs_.is_isolated())
+    return jobs_.submit(make_volume_job(setup_request(pod)));
+  if (!is_starting()) starting_since_ = around_.ports.clock.now();
+  is_preparing_ = true;
+  jobs_.then([this] {
+    is_preparing_ = false;
+    if (!jobs_.is_pending()) jobs_.isolate();
+    schedule();
+  });
 }
 
-class PodActor::ClaimSyncJob final : public port::Job {
- public:
-  ClaimSyncJob(PodActor& owner, std::vector<std::string> paths)
-      : owner_(owner),
-        disk_(owner.around_.ports.disk),
-        paths_(std::move(paths)) {}
+void PodActor::on_volumes_prepared(PreparedVolumes volumes) {
+  is_preparing_ = false;
+  if (volumes.has_new_claims) around_.host.on_claims_created();
+  prepared_volumes_ = std::move(volumes);
+  schedule();
+}
 
-  // Each directory, <data>/storage and <data>. A disk that fails here fails the Pod's start, too.
-  void run() override {
-    for (std::string& path : paths_) {
-      for (int level = 0; level < 3 && path.find('/') != std::string::npos; ++level) {
-        static_cast<void>(disk_.sync_directory(path));
-        path.resize(path.rfind('/'));
-      }
-    }
+// False: not now; the record says when to try again.
+bool PodActor::are_ready(const PreparedVolumes& volumes, json::Node pod) {
+  if (!volumes.failure_reason.empty()) {
+    fail_sandbox(volumes.failure_reason, volumes.failure);
+    return false;
   }
-
- private:
-  void done() override {
-    owner_.are_claims_durable_ = true;
-    owner_.record_.retry_at = owner_.around_.ports.clock.now();
-    owner_.schedule();
-    owner_.around_.host.on_claims_created();
-  }
-
-  PodActor& owner_;
-  port::Disk& disk_;
-  std::vector<std::string> paths_;
-};
-
-// Once a claim is known to have been used, a directory that a power cut took would count as lost.
-bool PodActor::ensure_durable(const VolumeContext& volumes) {
-  if (are_claims_durable_) return true;
-  if (syncs_.is_pending()) return false;
-  std::vector<std::string> paths = new_claim_directories(volumes);
-  if (paths.empty()) return true;
-  around_.ports.unpack.submit(syncs_, std::make_unique<ClaimSyncJob>(*this, std::move(paths)));
+  if (ensure_room(pod) && owner_.ensure(pod, volumes.group_volumes)) return true;
+  record_.retry_at = around_.ports.clock.now() + seconds(30);  // or when the walk is over
   return false;
 }
 
 // What its containers wrote goes at once. Its logs stay until the Pod is deleted, if there is room.
 void PodActor::free_storage() {
   const std::string own = around_.pod_directory(record_.uid);
-  remove_later(around_.ports.unpack, around_.ports.disk, own + "/containers");
-  remove_later(around_.ports.unpack, around_.ports.disk, own + "/volumes");
-  if (logs_at_end_ == Logs::kRemove) remove_pod_logs(around_, record_.uid);
+  jobs_.remove_trees({own + "/containers", own + "/volumes"});
+  if (logs_at_end_ == Logs::kRemove) remove_log_files();
+}
+
+void PodActor::remove_log_files() {
+  const auto unlink = [files = around_.files(), uid = record_.uid] {
+    unlink_pod_logs(files, uid);
+    return true;
+  };
+  jobs_.run(unlink, [](bool) {});
+  jobs_.remove_trees(log_directories(around_, record_.uid));
 }
 
 void PodActor::remove_logs() {
-  remove_pod_logs(around_, record_.uid);
+  remove_log_files();
   warn("LogsRemoved", "The node was low on disk space, and removed the logs of this ended Pod.");
 }
 
@@ -114,10 +105,7 @@ void PodActor::on_owned(const std::string& volume, const Result<>& outcome) {
 bool PodActor::ensure_room(json::Node pod) {
   std::vector<FootprintPart> parts = quota_parts(around_, pod);
   if (has_room_ || parts.empty()) return true;
-  FootprintListener& listener = *this;
-  if (counts_.under_way() == 0)
-    around_.ports.unpack.submit(
-        std::make_unique<FootprintJob>(counts_, around_.ports, std::move(parts), listener));
+  if (!counts_.is_pending()) measure_footprints(around_, counts_, std::move(parts), *this);
   return false;
 }
 

@@ -29,6 +29,35 @@ ContainerState loop_state(const ContainerState& state) {
   return reduced;
 }
 
+// Release 0.1.0 looks for a container's bundle under its ID when it runs a command there.
+void link_kept_layers(const NodeFiles& files, const PodRecord& record) {
+  const auto tree = files.disk.tree(files.pod_directory(record.uid) + "/containers");
+  for (const ContainerState& state : record.containers) {
+    if (tree && state.alive() && state.directory() != state.id())
+      static_cast<void>((*tree)->make_symlink(state.layer, state.id()));
+  }
+}
+
+bool write_to_disk(const NodeFiles& files,
+                   const PodRecord& record,
+                   const std::string& text,
+                   Writeback writeback) {
+  const std::string directory = files.pod_directory(record.uid);
+  Result<> written = files.disk.make_directories(directory, 0711);
+  if (written) written = write_record_file(files.disk, directory + "/record.json", text, writeback);
+  if (!written) {
+    LOG(kError, "node: cannot write the pod record", kv("error", written.error().message));
+    return false;
+  }
+  if (!flush_log_buffers(files, record)) return true;
+  remove_deferred_record(files.disk, files.pod_run_directory(record.uid));
+  link_kept_layers(files, record);
+  if (record.phase != Phase::kEnded) return true;
+  static_cast<void>(files.disk.remove_tree(log_buffers_directory(files, record.uid)));
+  link_logs(files, record);
+  return true;
+}
+
 }  // namespace
 
 bool RecordWriter::is_looping(json::Node pod, size_t container) const {
@@ -66,55 +95,40 @@ void RecordWriter::save(const api::ObjectRef& pod) {
   // Between two containers: then the disk has a crash together with its log.
   const Mono now = around_.ports.clock.now();
   const bool is_due = now >= flush_at_ && !loops.is_any_alive;
-  if (!loops.key.empty() && loops.key == disk_key_ && !is_due &&
-      defer_record(around_.ports.disk, around_.pod_run_directory(record_.uid), disk_checksum_,
-                   text)) {
-    is_deferred_ = true;
-  } else if (write_to_disk(text)) {
+  is_deferred_ = !loops.key.empty() && loops.key == disk_key_ && !is_due;
+  if (!is_deferred_) {
     disk_key_ = std::move(loops.key);
     flush_at_ = loops.is_any_alive ? now : now + kDeferralMax;
-  } else {
-    return;
   }
   saved_ = std::move(text);
+  submit();
 }
 
 void RecordWriter::flush() {
-  if (is_deferred_) write_to_disk(saved_);
+  if (!std::exchange(is_deferred_, false) && !(jobs_.is_isolated() && jobs_.is_pending())) return;
+  jobs_.end_isolation();
+  if (!saved_.empty()) submit();
 }
 
-bool RecordWriter::write_to_disk(const std::string& text) {
-  port::Disk& disk = around_.ports.disk;
-  const std::string directory = around_.pod_directory(record_.uid);
-  Result<> written = disk.make_directories(directory, 0711);
+void RecordWriter::submit() {
   // After a power cut, the record must show that a Pod has run, and that it has ended.
   const bool is_urgent = record_.phase == Phase::kRunning || record_.phase == Phase::kEnded;
   const bool is_new_phase = std::exchange(saved_phase_, record_.phase) != record_.phase;
-  if (written)
-    written = write_record_file(disk, directory + "/record.json", text,
-                                is_urgent && is_new_phase ? Writeback::kNow : Writeback::kLater);
-  if (!written) {
-    LOG(kError, "node: cannot write the pod record", kv("error", written.error().message));
-    return false;
-  }
-  disk_checksum_ = record_checksum(text);
-  is_deferred_ = false;
-  if (!flush_log_buffers(around_, record_)) return true;
-  remove_deferred_record(disk, around_.pod_run_directory(record_.uid));
-  link_kept_layers();
-  if (record_.phase != Phase::kEnded) return true;
-  static_cast<void>(disk.remove_tree(log_buffers_directory(around_, record_.uid)));
-  link_logs(around_, record_);
-  return true;
-}
-
-// Release 0.1.0 looks for a container's bundle under its ID when it runs a command there.
-void RecordWriter::link_kept_layers() {
-  const auto tree = around_.ports.disk.tree(around_.pod_directory(record_.uid) + "/containers");
-  for (const ContainerState& state : record_.containers) {
-    if (tree && state.alive() && state.directory() != state.id())
-      static_cast<void>((*tree)->make_symlink(state.layer, state.id()));
-  }
+  const Writeback writeback = is_urgent && is_new_phase ? Writeback::kNow : Writeback::kLater;
+  if (!is_deferred_) disk_checksum_ = record_checksum(saved_);
+  const auto write = [files = around_.files(), record = record_, text = saved_, writeback,
+                      is_deferred = is_deferred_, replaced = disk_checksum_] {
+    if (is_deferred &&
+        defer_record(files.disk, files.pod_run_directory(record.uid), replaced, text))
+      return true;
+    return write_to_disk(files, record, text, writeback) && !is_deferred;
+  };
+  // If the disk does not hold what was expected, the next save writes the whole record to it.
+  jobs_.run(write, [this](bool is_as_expected) {
+    if (is_as_expected) return;
+    saved_.clear();
+    disk_key_.clear();
+  });
 }
 
 }  // namespace coracle::node

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Saves a Pod's record. A change that is only one more round of a crash loop is deferred: it goes
-// to the run directory, where the next daemon finds it, and reaches the data disk with the next
-// other change, or after six hours. So do the logs of that round.
+// Saves a Pod's record, in a job. A change that is only one more round of a crash loop is deferred:
+// it goes to the run directory, where the next daemon finds it, and reaches the data disk with the
+// next other change, or after six hours. So do the logs of that round.
 #pragma once
 
 #include <string>
 
 #include "api/object.h"
+#include "node/pod/pod_jobs.h"
 #include "node/pod/record.h"
 #include "node/surroundings.h"
 
@@ -14,8 +15,9 @@ namespace coracle::node {
 
 class RecordWriter {
  public:
-  RecordWriter(Surroundings& around, const PodRecord& record)
+  RecordWriter(Surroundings& around, PodJobs& jobs, const PodRecord& record)
       : around_(around),
+        jobs_(jobs),
         record_(record),
         saved_phase_(record.phase) {}
 
@@ -29,10 +31,10 @@ class RecordWriter {
   };
   Loops find_loops(const api::ObjectRef& pod) const;
   bool is_looping(json::Node pod, size_t container) const;
-  bool write_to_disk(const std::string& text);
-  void link_kept_layers();
+  void submit();
 
   Surroundings& around_;
+  PodJobs& jobs_;
   const PodRecord& record_;
   std::string saved_;  // the last text, wherever it went
   Phase saved_phase_;

@@ -11,6 +11,7 @@
 #include "node/image/lower_directories.h"
 #include "node/log_buffers.h"
 #include "node/log_links.h"
+#include "node/pod/detached_pod.h"
 #include "node/pod/environment.h"
 #include "node/pod/pod_files.h"
 #include "node/runtime/app_armor.h"
@@ -40,11 +41,36 @@ Result<> write_open_file(port::Disk& disk,
 }
 
 // A pod in the network of the node has the node's.
-std::string hostname_of(Surroundings& around, json::Node pod) {
-  if (!pod["spec"]["hostNetwork"].boolean())
-    return kernel_hostname(pod, around.options.cluster_domain);
-  const Result<std::string> name = around.ports.disk.read_file("/proc/sys/kernel/hostname", 256);
-  return name ? std::string(trim(*name)) : around.options.node_name;
+std::string hostname_of(const StartContext& context) {
+  if (!context.pod["spec"]["hostNetwork"].boolean())
+    return kernel_hostname(context.pod, context.facts.names.domain);
+  const Result<std::string> name = context.files.disk.read_file("/proc/sys/kernel/hostname", 256);
+  return name ? std::string(trim(*name)) : context.place.node_name;
+}
+
+std::string hosts_path(const NodeFiles& files, const std::string& uid) {
+  return files.pod_directory(uid) + "/etc/hosts";
+}
+
+// The hosts file comes last, because it shows that the others exist.
+Result<> ensure_pod_files(const StartContext& context) {
+  port::Disk& disk = context.files.disk;
+  const std::string hosts = hosts_path(context.files, context.record.uid);
+  if (const Result<port::FileStat> found = disk.stat(hosts); found && found->size > 0) return {};
+  const std::string own = context.files.pod_directory(context.record.uid);
+  const ClusterNames& names = context.facts.names;
+  TRY(disk.make_directories(own + "/etc", 0755));
+  TRY(save_shutdown_spec(disk, own, context.pod, context.place.pod_ip()));
+  TRY(write_open_file(disk, own + "/etc/hostname", hostname_of(context) + "\n", 0644));
+  const Result<std::string> node_resolv = disk.read_file(context.facts.resolv_conf, 64 * 1024);
+  TRY(write_open_file(disk, own + "/etc/resolv.conf",
+                      resolv_file(context.pod, node_resolv ? *node_resolv : "", names), 0644));
+  const Result<std::string> node_hosts = disk.read_file("/etc/hosts", 256 * 1024);
+  return write_open_file(
+      disk, hosts,
+      hosts_file(context.pod, context.place.pod_ips,
+                 node_hosts ? *node_hosts : "127.0.0.1\tlocalhost\n", names.domain),
+      0644);
 }
 
 bool is_mounted(json::Node container, std::string_view path) {
@@ -82,7 +108,7 @@ class Starter {
   // `layer` names a KeptLayer, which is new if it is the container's ID. It may be empty.
   Starter(const StartContext& context, std::string layer)
       : c_(context),
-        around_(context.around),
+        files_(context.files),
         uid_(context.record.uid),
         first_host_id_(first_host_id(context.pod, context.record)),
         layer_(std::move(layer)),
@@ -100,9 +126,12 @@ class Starter {
   Result<LayerStack> open_image(const Image& image) const;
   Result<> add_image_volumes(std::vector<BindMount>& all);
   Result<int64_t> target_pid() const;
+  const std::vector<std::string>& layer_paths(const Image& image) const {
+    return c_.facts.layer_paths.find(&image)->second;
+  }
   bool reuses_layer() const { return directory_ != c_.id; }
   PodDirectories directories() const {
-    return {around_.pod_directory(uid_), around_.pod_run_directory(uid_)};
+    return {files_.pod_directory(uid_), files_.pod_run_directory(uid_)};
   }
   Result<> mount_root(const std::string& bundle);
   Result<> keep_layer(const std::vector<BindMount>& all);
@@ -111,13 +140,13 @@ class Starter {
                         const ProcessUser& user);
 
   const StartContext& c_;
-  Surroundings& around_;
+  const NodeFiles& files_;
   const std::string& uid_;
   const uint32_t first_host_id_;
   const std::string layer_;
   const std::string directory_;  // the name of the bundle
   std::string bundle_;           // in the run directory
-  const ContainerDevices devices_ = devices_of(around_.options, uid_, c_.container.name());
+  const ContainerDevices& devices_ = c_.facts.devices;
   LayerStack root_;
   std::vector<port::SandboxMount> pins_;  // what the sandbox mounts for the container, in order
   bool recursive_read_only_ = false;
@@ -125,15 +154,14 @@ class Starter {
 
 Result<PreparedContainer> Starter::run() {
   const json::Node container = c_.container.node;
-  port::Disk& disk = around_.ports.disk;
+  port::Disk& disk = files_.disk;
   const VolumeContext volumes = volume_context();
-  Variables variables =
-      TRY(pod_variables(around_.client.state(), c_.pod, container, c_.place, &volumes));
+  Variables variables = TRY(pod_variables(volumes.state, c_.pod, container, c_.place, &volumes));
   add_device_variables(devices_, variables);
   root_ = TRY(open_image(c_.image));
   const AccountFiles accounts = read_accounts(root_);
   const ProcessUser user = TRY(process_user(c_.pod, container, c_.image, accounts));
-  if (port::Runtime* runtime = around_.options.runtime) {
+  if (port::Runtime* runtime = c_.facts.runtime.get()) {
     const port::RuntimeFeatures features = TRY(runtime->features());
     TRY(check_isolation(features, c_.pod, container, user));
   }
@@ -142,14 +170,14 @@ Result<PreparedContainer> Starter::run() {
     TRY(disk.remove_tree(bundle_ + "/sub"));
   } else {
     bundle_ = TRY(prepare_bundle_directory(disk, directories(), c_.id));
-    TRY(mount_root(bundle_path(around_, uid_, c_.id)));
+    TRY(mount_root(bundle_path(files_, uid_, c_.id)));
   }
   TRY(write_bundle(bundle_, variables, user));
   port::ContainerStart start;
   start.id = c_.id;
   start.bundle = bundle_;
   start.mounts = std::move(pins_);
-  start.log_path = log_path(around_, uid_, std::string(c_.container.name()), c_.attempt);
+  start.log_path = log_path(files_, uid_, std::string(c_.container.name()), c_.attempt);
   start.log_bytes_max = limits::kLogBytesMax;
   start.log_files_max = static_cast<uint32_t>(limits::kLogFilesMax);
   start.input = container["stdin"].boolean();
@@ -159,16 +187,9 @@ Result<PreparedContainer> Starter::run() {
 }
 
 VolumeContext Starter::volume_context() const {
-  return {c_.pod,
-          around_.client.state(),
-          around_.ports.disk,
-          around_.pod_directory(uid_),
-          around_.pod_run_directory(uid_),
-          c_.place,
-          c_.tokens,
-          around_.ports.clock.wall(),
-          around_.options.data_directory,
-          c_.sandbox_pid};
+  VolumeContext volumes = c_.volumes;
+  volumes.sandbox_pid = c_.sandbox_pid;
+  return volumes;
 }
 
 std::string Starter::stage(const std::string& source, IdMapping mapping) {
@@ -179,7 +200,7 @@ std::string Starter::stage(const std::string& source, IdMapping mapping) {
 
 Result<> Starter::check_recursive_read_only(std::vector<BindMount>& all) {
   if (std::ranges::none_of(all, &BindMount::recursive_read_only)) return {};
-  recursive_read_only_ = has_recursive_read_only(around_.machine.kernel_version);
+  recursive_read_only_ = has_recursive_read_only(c_.facts.machine.kernel_version);
   if (recursive_read_only_) return {};
   for (const json::Node mount : c_.container.node["volumeMounts"]) {
     if (mount["recursiveReadOnly"].string() == "Enabled")
@@ -191,18 +212,17 @@ Result<> Starter::check_recursive_read_only(std::vector<BindMount>& all) {
 }
 
 Result<LayerStack> Starter::open_image(const Image& image) const {
-  return LayerStack::open(around_.ports.disk, around_.images.store().layer_paths(image));
+  return LayerStack::open(files_.disk, layer_paths(image));
 }
 
 Result<std::string> Starter::lower_option(const Image& image, std::string_view mount) {
-  std::vector<std::string> layers = around_.images.store().layer_paths(image);
+  std::vector<std::string> layers = layer_paths(image);
   if (mount.empty())
-    layers.insert(layers.begin(),
-                  TRY(mount_point_layer(around_.ports.disk, around_.options.data_directory, root_,
-                                        c_.container.node)));
+    layers.insert(layers.begin(), TRY(mount_point_layer(files_.disk, files_.data_directory, root_,
+                                                        c_.container.node)));
   if (mount.empty() && !layer_.empty())
     layers.insert(layers.begin(),
-                  KeptLayer(around_.ports.disk, directories(), layer_).mount_point_directory());
+                  KeptLayer(files_.disk, directories(), layer_).mount_point_directory());
   for (size_t i = 0; first_host_id_ > 0 && i < layers.size(); ++i) {
     const std::string layer = layers[i];
     if (layer.starts_with(kStagingDirectory)) continue;  // an overlay takes each directory once
@@ -210,12 +230,12 @@ Result<std::string> Starter::lower_option(const Image& image, std::string_view m
   }
   const auto index = c_.record.find(c_.container.name()) - c_.record.containers.data();
   return lower_directories(
-      around_.ports.disk, layers,
-      {around_.pod_directory(uid_) + "/sandbox", join({std::to_string(index), mount})});
+      files_.disk, layers,
+      {files_.pod_directory(uid_) + "/sandbox", join({std::to_string(index), mount})});
 }
 
 Result<> Starter::mount_root(const std::string& bundle) {
-  port::Disk& disk = around_.ports.disk;
+  port::Disk& disk = files_.disk;
   for (const std::string_view part : {"/upper", "/work"})
     TRY(disk.make_directories(bundle + std::string(part), 0755));
   if (first_host_id_ > 0) {  // it gives the root directory its owner
@@ -226,7 +246,7 @@ Result<> Starter::mount_root(const std::string& bundle) {
   port::SandboxMount mount{
       layer_.empty() ? "overlay" : "layer", "overlay", bundle_ + "/rootfs",
       join({"lowerdir=", lower, ",upperdir=", bundle, "/upper,workdir=", bundle, "/work"})};
-  if (may_be_volatile(c_.pod, around_.machine.kernel_version)) mount.options += ",volatile";
+  if (may_be_volatile(c_.pod, c_.facts.machine.kernel_version)) mount.options += ",volatile";
   if (!layer_.empty()) mount.options += ",noatime";
   if (mount.options.size() > kMountOptionBytesMax)
     return fail(Code::kTooLarge, "the image has too many layers for one overlay mount");
@@ -235,9 +255,9 @@ Result<> Starter::mount_root(const std::string& bundle) {
 }
 
 Result<> Starter::keep_layer(const std::vector<BindMount>& all) {
-  port::Disk& disk = around_.ports.disk;
+  port::Disk& disk = files_.disk;
   std::string source;  // an image that was removed and loaded again has other directories
-  for (const std::string& path : around_.images.store().layer_paths(c_.image)) {
+  for (const std::string& path : layer_paths(c_.image)) {
     const port::FileStat found = TRY(disk.stat(path));
     source += join(
         {path, " ", std::to_string(found.inode), " ", std::to_string(found.modified.ns), "\n"});
@@ -251,14 +271,14 @@ Result<> Starter::keep_layer(const std::vector<BindMount>& all) {
   layer.add_stamps(pins_);
   // Without room in the run directory, the log is on the data disk from the start.
   const std::string name(c_.container.name());
-  if (Result<port::SandboxMount> buffer = prepare_log_buffer(around_, uid_, name, c_.attempt))
+  if (Result<port::SandboxMount> buffer = prepare_log_buffer(files_, uid_, name, c_.attempt))
     pins_.push_back(std::move(*buffer));
   return {};
 }
 
 Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
   const json::Node container = c_.container.node;
-  const std::string own = around_.pod_directory(uid_);
+  const std::string own = files_.pod_directory(uid_);
   std::vector<BindMount> all;
   for (const std::string_view name : {"hosts", "hostname", "resolv.conf"}) {
     const std::string target = join({"/etc/", name});
@@ -266,12 +286,12 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
   }
   const bool host_ipc = c_.pod["spec"]["hostIPC"].boolean();
   if (!is_mounted(container, "/dev/shm"))
-    all.push_back({host_ipc ? "/dev/shm" : shm_path(around_, uid_), "/dev/shm"});
+    all.push_back({host_ipc ? "/dev/shm" : shm_path(files_, uid_), "/dev/shm"});
   const std::string_view message =
       container["terminationMessagePath"].string("/dev/termination-log");
   if (!message.empty()) {
-    const std::string path = termination_path(around_, uid_, directory_);
-    if (!reuses_layer()) TRY(write_open_file(around_.ports.disk, path, {}, 0666));
+    const std::string path = termination_path(files_, uid_, directory_);
+    if (!reuses_layer()) TRY(write_open_file(files_.disk, path, {}, 0666));
     all.push_back({path, std::string(message)});
   }
   const VolumeContext volumes = volume_context();
@@ -280,7 +300,7 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
     if (!bind.sub_path.empty()) TRY(pin_sub_path(bind));
     all.push_back(std::move(bind));
   }
-  add_log_mount(around_, all);
+  add_log_mount(files_, all);
   add_device_mounts(devices_, all);
   TRY(add_image_volumes(all));
   TRY(check_recursive_read_only(all));
@@ -300,7 +320,7 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
 // The sandbox binds it to a place of the bundle that no container can reach, and the runtime takes
 // it from there.
 Result<> Starter::pin_sub_path(BindMount& bind) {
-  port::Disk& disk = around_.ports.disk;
+  port::Disk& disk = files_.disk;
   const std::string directory = bundle_ + "/sub";
   const std::string place = join({directory, "/", std::to_string(pins_.size())});
   TRY(disk.make_directories(bind.is_file || bind.is_remote ? directory : place, 0700));
@@ -316,7 +336,7 @@ Result<> Starter::pin_image(BindMount& bind) {
   const std::string directory = bundle_ + "/sub/";
   bind.source = directory + std::to_string(pins_.size());
   for (const std::string& each : {bind.source, directory + "none"})
-    TRY(around_.ports.disk.make_directories(each, 0700));
+    TRY(files_.disk.make_directories(each, 0700));
   const std::string lower = TRY(lower_option(image, "." + std::to_string(pins_.size())));
   pins_.push_back(
       {"overlay", "overlay", bind.source, join({"ro,lowerdir=", lower, ":", directory, "none"})});
@@ -336,7 +356,7 @@ Result<> Starter::pin_image(BindMount& bind) {
 // lasts as long as the container, as with containerd. It is a second mount of the container's own
 // directory, so nothing is copied.
 Result<> Starter::add_image_volumes(std::vector<BindMount>& all) {
-  const std::string bundle = bundle_path(around_, uid_, directory_);
+  const std::string bundle = bundle_path(files_, uid_, directory_);
   const bool read_only = c_.container.node["securityContext"]["readOnlyRootFilesystem"].boolean();
   for (const std::string& volume : c_.image.volumes) {
     const std::optional<LayerStack::Entry> found = root_.resolve(volume);
@@ -354,8 +374,8 @@ Result<> Starter::add_image_volumes(std::vector<BindMount>& all) {
       TRY(pin_sub_path(bind));
     } else {
       bind.source = join({bundle, "/volumes/", std::to_string(all.size())});
-      TRY(around_.ports.disk.make_directories(bind.source, 0755));
-      const std::unique_ptr<port::Tree> tree = TRY(around_.ports.disk.tree(bind.source));
+      TRY(files_.disk.make_directories(bind.source, 0755));
+      const std::unique_ptr<port::Tree> tree = TRY(files_.disk.tree(bind.source));
       TRY(tree->set_mode(".", 0755));  // whatever the umask is
     }
     all.push_back(std::move(bind));
@@ -385,15 +405,14 @@ Result<> Starter::write_bundle(const std::string& directory,
         environment, [&](const std::string& line) { return line.starts_with(name + "="); });
     if (!known) environment.push_back(join({name, "=", value}));
   };
-  add_default("HOSTNAME", hostname_of(around_, c_.pod));
+  add_default("HOSTNAME", hostname_of(c_));
   add_default("HOME", user.home);
   if (container["tty"].boolean()) add_default("TERM", "xterm");
   const json::Node profile = seccomp_profile(c_.pod, container);
   std::string seccomp;
   if (profile["type"].string() == "Localhost")
-    seccomp = TRY(localhost_seccomp(around_.ports.disk, around_.options.data_directory,
+    seccomp = TRY(localhost_seccomp(files_.disk, files_.data_directory,
                                     profile["localhostProfile"].string()));
-  static_cast<void>(around_.cgroups.configure_pod(uid_, c_.pod, c_.place.memory_bytes));
   const Bundle bundle{
       .pod = c_.pod,
       .container = container,
@@ -402,21 +421,21 @@ Result<> Starter::write_bundle(const std::string& directory,
       .arguments = std::move(arguments),
       .environment = std::move(environment),
       .binds = TRY(binds(variables)),
-      .devices = device_files(devices_, around_.ports.disk, container, user),
+      .devices = device_files(devices_, files_.disk, container, user),
       .sandbox_pid = c_.sandbox_pid,
       .target_pid = TRY(target_pid()),
-      .cgroup_path = around_.cgroups.container_path(uid_, c_.id),
-      .oom_score_adjust = oom_score_adjust(c_.pod, container, around_.machine.memory_bytes,
-                                           around_.machine.own_oom_score),
-      .capabilities = around_.machine.capabilities,
-      .selinux = around_.machine.selinux,
-      .cgroup_features = around_.cgroups.features(),
+      .cgroup_path = c_.facts.cgroup_path,
+      .oom_score_adjust = oom_score_adjust(c_.pod, container, c_.facts.machine.memory_bytes,
+                                           c_.facts.machine.own_oom_score),
+      .capabilities = c_.facts.machine.capabilities,
+      .selinux = c_.facts.machine.selinux,
+      .cgroup_features = c_.facts.cgroup_features,
       .seccomp = std::move(seccomp),
-      .app_armor = TRY(prepare_app_armor(around_.ports.disk, c_.pod, container, directory, pins_)),
+      .app_armor = TRY(prepare_app_armor(files_.disk, c_.pod, container, directory, pins_)),
       .root =
           first_host_id_ > 0 ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied) : "rootfs",
       .first_host_id = first_host_id_};
-  return around_.ports.disk.write_file(directory + "/config.json", oci_config(bundle), 0600);
+  return files_.disk.write_file(directory + "/config.json", oci_config(bundle), 0600);
 }
 
 // It has waited for a back-off, and its last run was short.
@@ -429,12 +448,13 @@ bool is_in_crash_loop(const ContainerState& state) {
 }  // namespace
 
 Result<PreparedContainer> prepare_container(const StartContext& context) {
-  const Surroundings& around = context.around;
-  if (around.options.cri) return prepare_cri_container(context);
-  port::Disk& disk = around.ports.disk;
+  const NodeFiles& files = context.files;
+  TRY(ensure_pod_files(context));
+  if (files.has_cri) return prepare_cri_container(context);
+  port::Disk& disk = files.disk;
   const ContainerState& state = *context.record.find(context.container.name());
-  const PodDirectories pod{around.pod_directory(context.record.uid),
-                           around.pod_run_directory(context.record.uid)};
+  const PodDirectories pod{files.pod_directory(context.record.uid),
+                           files.pod_run_directory(context.record.uid)};
   if (!is_in_crash_loop(state) || !may_keep_layer(disk, pod, context.pod, context.container.node))
     return Starter(context, {}).run();
   if (!state.layer.empty() && KeptLayer(disk, pod, state.layer).is_unchanged()) {
@@ -443,47 +463,40 @@ Result<PreparedContainer> prepare_container(const StartContext& context) {
   return Starter(context, context.id).run();
 }
 
-Result<> write_pod_files(Surroundings& around,
-                         json::Node pod,
-                         const PodRecord& record,
-                         const Place& place) {
-  port::Disk& disk = around.ports.disk;
-  const std::string directory = around.pod_directory(record.uid) + "/etc";
-  TRY(disk.make_directories(directory, 0755));
-  const Result<std::string> node_hosts = disk.read_file("/etc/hosts", 256 * 1024);
-  const Result<std::string> node_resolv = disk.read_file(around.options.resolv_conf, 64 * 1024);
-  const std::string hosts =
-      hosts_file(pod, place.pod_ips, node_hosts ? *node_hosts : "127.0.0.1\tlocalhost\n",
-                 around.options.cluster_domain);
-  TRY(write_open_file(disk, directory + "/hosts", hosts, 0644));
-  TRY(write_open_file(disk, directory + "/hostname", hostname_of(around, pod) + "\n", 0644));
-  const ClusterNames names{around.options.cluster_dns, around.options.cluster_domain};
-  return write_open_file(disk, directory + "/resolv.conf",
-                         resolv_file(pod, node_resolv ? *node_resolv : "", names), 0644);
+Result<> remove_pod_files(const NodeFiles& files, const std::string& uid) {
+  return files.disk.remove(hosts_path(files, uid));
 }
 
-std::string bundle_path(const Surroundings& around, const std::string& uid, const std::string& id) {
-  return join({around.pod_directory(uid), "/containers/", id});
+std::string bundle_path(const NodeFiles& files, const std::string& uid, const std::string& id) {
+  return join({files.pod_directory(uid), "/containers/", id});
 }
 
-std::string log_path(const Surroundings& around,
+// A container that release 0.1.0 started has no bundle in the run directory.
+std::string config_directory(const NodeFiles& files,
+                             const std::string& uid,
+                             const std::string& id) {
+  std::string bundle = join({files.pod_run_directory(uid), "/bundles/", id});
+  return files.disk.stat(bundle) ? bundle : bundle_path(files, uid, id);
+}
+
+std::string log_path(const NodeFiles& files,
                      const std::string& uid,
                      const std::string& container,
                      int64_t attempt) {
   return join(
-      {around.pod_directory(uid), "/logs/", container, "/", std::to_string(attempt), ".log"});
+      {files.pod_directory(uid), "/logs/", container, "/", std::to_string(attempt), ".log"});
 }
 
-std::string termination_path(const Surroundings& around,
+std::string termination_path(const NodeFiles& files,
                              const std::string& uid,
                              const std::string& id) {
-  std::string of_release = join({around.pod_directory(uid), "/termination/", id});  // 0.1.0
-  if (around.ports.disk.stat(of_release)) return of_release;
-  return bundle_path(around, uid, id) + "/termination-log";
+  std::string of_release = join({files.pod_directory(uid), "/termination/", id});  // 0.1.0
+  if (files.disk.stat(of_release)) return of_release;
+  return bundle_path(files, uid, id) + "/termination-log";
 }
 
-std::string shm_path(const Surroundings& around, const std::string& uid) {
-  return around.pod_run_directory(uid) + "/shm";
+std::string shm_path(const NodeFiles& files, const std::string& uid) {
+  return files.pod_run_directory(uid) + "/shm";
 }
 
 }  // namespace coracle::node

@@ -55,12 +55,12 @@ Result<std::string> prepare_bundle_directory(port::Disk& disk,
   return bundle;
 }
 
-void remove_bundle_later(port::Lane& lane,
+void remove_bundle_later(port::JobQueue& job_queue,
                          port::Disk& disk,
                          const PodDirectories& pod,
                          const std::string& id) {
-  remove_later(lane, disk, join({pod.data, "/containers/", id}));
-  remove_later(lane, disk, join({pod.run, "/bundles/", id}));
+  remove_later(job_queue, disk, join({pod.data, "/containers/", id}));
+  remove_later(job_queue, disk, join({pod.run, "/bundles/", id}));
 }
 
 }  // namespace coracle::node

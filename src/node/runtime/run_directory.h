@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -25,8 +26,8 @@ Result<std::string> prepare_bundle_directory(port::Disk& disk,
                                              const PodDirectories& pod,
                                              const std::string& id);
 
-// Removes both on the lane.
-void remove_bundle_later(port::Lane& lane,
+// Removes both in jobs.
+void remove_bundle_later(port::JobQueue& job_queue,
                          port::Disk& disk,
                          const PodDirectories& pod,
                          const std::string& id);

@@ -23,7 +23,7 @@ PodName pod_name_of(const api::Object& pod) {
 StaticPods::StaticPods(const Context& context, Options options)
     : context_(context),
       options_(std::move(options)),
-      records_(context.disk, context.job_queue, options_.data_directory),
+      records_(context.disk, context.queues, options_.data_directory),
       mirrors_(context.client, context.clock, options_.source.node_name, *this),
       timer_(context.clock.timer(*this)) {
   for (auto& [name, record] : records_.read_all()) {
@@ -32,7 +32,7 @@ StaticPods::StaticPods(const Context& context, Options options)
   }
   if (!options_.source.directory.empty())
     watch_ = context_.files.watch(options_.source.directory, *this, port::WatchScope::kContents);
-  on_files_changed();
+  take_scan(scan_static_manifests(context_.disk, options_.source, wanted_));
   api::for_each(context_.client.state(), api::kPod, {}, [this](const api::ObjectRef& pod) {
     if (is_mirror_of_node(*pod, options_.source.node_name)) mirrors_.check(pod_name_of(*pod));
   });
@@ -124,7 +124,16 @@ void StaticPods::on_mirror_refused(const std::string& message) {
 // --- Files
 
 void StaticPods::on_files_changed() {
-  StaticScan scan = scan_static_manifests(context_.disk, options_.source, wanted_);
+  scanning_.cancel();  // It may have seen a file half written.
+  const auto scan = [&disk = context_.disk, source = options_.source, before = wanted_] {
+    return scan_static_manifests(disk, source, before);
+  };
+  job_queue_->submit(scanning_,
+                     port::make_job(port::IfCancelled::kSkip, scan,
+                                    [this](StaticScan found) { take_scan(std::move(found)); }));
+}
+
+void StaticPods::take_scan(StaticScan scan) {
   for (const std::string& problem : scan.problems) {
     if (std::ranges::count(problems_, problem) == 0)
       context_.listener.on_static_pod_problem("InvalidStaticPod", problem);

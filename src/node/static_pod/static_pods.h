@@ -43,7 +43,7 @@ class StaticPods final : public api::Client,
     port::Clock& clock;
     port::Disk& disk;
     port::Random& random;
-    port::JobQueue& job_queue;
+    port::JobQueues& queues;
     port::FileWatcher& files;
     Listener& listener;
   };
@@ -101,6 +101,7 @@ class StaticPods final : public api::Client,
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { reconcile(); }
 
+  void take_scan(StaticScan scan);
   void reconcile();
   bool is_outdated(const PodName& name, const StaticRecord& record) const;
   std::string network_of(const StaticManifest& manifest) const;
@@ -125,6 +126,9 @@ class StaticPods final : public api::Client,
   MirrorPods mirrors_;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<port::FileWatch> watch_;
+  std::unique_ptr<port::JobQueue> job_queue_ =
+      context_.queues.create("static-pods", port::Priority::kNormal);
+  port::JobHandle scanning_;
 };
 
 }  // namespace coracle::node

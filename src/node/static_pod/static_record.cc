@@ -15,24 +15,11 @@ namespace {
 constexpr const char* kStaticRecordFile = "/static.json";
 
 // It fails if the Pod is gone by then, and nothing is lost.
-class SyncStaticRecord final : public port::Job {
- public:
-  SyncStaticRecord(port::Disk& disk, std::string pods, const std::string& uid)
-      : disk_(disk),
-        pods_(std::move(pods)),
-        own_(join({pods_, "/", uid})) {}
-  void run() override {
-    const auto file = disk_.open(own_ + kStaticRecordFile, port::OpenMode::kRead);
-    if (file && (*file)->sync() && disk_.sync_directory(own_))
-      static_cast<void>(disk_.sync_directory(pods_));
-  }
-  void done() override {}
-
- private:
-  port::Disk& disk_;
-  const std::string pods_;
-  const std::string own_;
-};
+void sync_static_record(port::Disk& disk, const std::string& pods, const std::string& own) {
+  const auto file = disk.open(own + kStaticRecordFile, port::OpenMode::kRead);
+  if (file && (*file)->sync() && disk.sync_directory(own))
+    static_cast<void>(disk.sync_directory(pods));
+}
 
 std::string covered_fields(json::Node record) {
   return join({record["created"].string(), record["network"].string(), record["file"].string(),
@@ -46,6 +33,7 @@ json::ChecksumFormat static_checksum(std::string_view uid) {
 }  // namespace
 
 std::map<PodName, StaticRecord> StaticRecords::read_all() const {
+  job_queue().drain();  // An agent before may have left jobs.
   std::map<PodName, StaticRecord> records;
   const Result<std::vector<std::string>> uids = disk_.list(directory_);
   if (!uids) return records;
@@ -79,20 +67,33 @@ void StaticRecords::write(const StaticRecord& record) {
   root.set("hash", record.manifest.hash);
   root.set("pod", *pod.parse(record.manifest.pod));
   const std::string own = join({directory_, "/", record.uid});
-  const std::string path = own + kStaticRecordFile;
-  Result<> written = disk_.make_directories(directory_, 0700);
-  if (written) written = disk_.make_directories(own, 0711);
-  if (written)
-    written = disk_.write_file(path + ".new",
-                               json::write_checked(root, static_checksum(record.uid)), 0600);
-  if (written) written = disk_.rename(path + ".new", path);
-  if (written)
-    return job_queue_.submit(std::make_unique<SyncStaticRecord>(disk_, directory_, record.uid));
-  LOG(kError, "node: cannot record a static Pod", kv("error", written.error().message));
+  const auto replace = [&disk = disk_, pods = directory_, own,
+                        text =
+                            json::write_checked(root, static_checksum(record.uid))]() -> Result<> {
+    const std::string path = own + kStaticRecordFile;
+    TRY(disk.make_directories(pods, 0700));
+    TRY(disk.make_directories(own, 0711));
+    TRY(disk.write_file(path + ".new", text, 0600));
+    return disk.rename(path + ".new", path);
+  };
+  // The sync has another queue, so that no Pod waits for it.
+  const auto sync = [&disk = disk_, pods = directory_, own] {
+    sync_static_record(disk, pods, own);
+    return true;
+  };
+  const auto on_replaced = [&syncs = queues_.queue(port::QueueName::kVolumes),
+                            sync](const Result<>& written) {
+    if (written) return syncs.submit(port::make_job(port::IfCancelled::kRun, sync, [](bool) {}));
+    LOG(kError, "node: cannot record a static Pod", kv("error", written.error().message));
+  };
+  job_queue().submit(port::make_job(port::IfCancelled::kRun, replace, on_replaced));
 }
 
 void StaticRecords::remove(const std::string& uid) {
-  static_cast<void>(disk_.remove(join({directory_, "/", uid, kStaticRecordFile})));
+  const auto unlink = [&disk = disk_, path = join({directory_, "/", uid, kStaticRecordFile})] {
+    return disk.remove(path);
+  };
+  job_queue().submit(port::make_job(port::IfCancelled::kRun, unlink, [](const Result<>&) {}));
 }
 
 }  // namespace coracle::node

@@ -22,19 +22,21 @@ struct StaticRecord {
 
 class StaticRecords {
  public:
-  StaticRecords(port::Disk& disk, port::JobQueue& job_queue, const std::string& data_directory)
+  StaticRecords(port::Disk& disk, port::JobQueues& queues, const std::string& data_directory)
       : disk_(disk),
-        job_queue_(job_queue),
+        queues_(queues),
         directory_(data_directory + "/pods") {}
 
   // Without those that are damaged: their Pods start again under a new UID.
   std::map<PodName, StaticRecord> read_all() const;
-  void write(const StaticRecord& record);  // the job queue makes it durable; a failure is logged
+  void write(const StaticRecord& record);  // in a job; a failure is logged
   void remove(const std::string& uid);
 
  private:
+  port::JobQueue& job_queue() const { return queues_.queue(port::QueueName::kPodFiles); }
+
   port::Disk& disk_;
-  port::JobQueue& job_queue_;
+  port::JobQueues& queues_;
   const std::string directory_;
 };
 

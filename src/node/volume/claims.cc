@@ -126,17 +126,16 @@ std::string claimed_path(const VolumeContext& context, json::Node persistent_vol
   return VolumeDirectory(context.disk, context.node_directory, persistent_volume).path();
 }
 
-void remember_used_claims(const api::State& state,
-                          port::Disk& disk,
-                          const std::string& data_directory,
-                          json::Node pod) {
-  if (!has_run_a_container(pod)) return;
+std::vector<std::string> used_volumes(const api::State& state, json::Node pod) {
+  std::vector<std::string> texts;
+  if (!has_run_a_container(pod)) return texts;
   for (const json::Node volume : pod["spec"]["volumes"]) {
     if (!is_claim(volume)) continue;
     json::Tree tree;
-    const Result<json::Node> found = claimed_volume(state, pod, volume, tree);
-    if (found) static_cast<void>(VolumeDirectory(disk, data_directory, *found).remember());
+    if (const Result<json::Node> found = claimed_volume(state, pod, volume, tree))
+      texts.push_back(json::write(*found));
   }
+  return texts;
 }
 
 std::vector<std::string> new_claim_directories(const VolumeContext& context) {

@@ -21,12 +21,8 @@ Result<json::Node> claimed_volume(const api::State& state,
                                   json::Tree& tree);
 // Of such a one: the directory (or file) on this node.
 std::string claimed_path(const VolumeContext& context, json::Node persistent_volume);
-// For a Pod that this node has no record of, as after a reflash. If its status shows that it has
-// run, its claims have had directories. The next status will not show that any more.
-void remember_used_claims(const api::State& state,
-                          port::Disk& disk,
-                          const std::string& data_directory,
-                          json::Node pod);
+// The PersistentVolumes, as JSON, that a container of this Pod has run with.
+std::vector<std::string> used_volumes(const api::State& state, json::Node pod);
 // Of local-path volumes that no Pod has used yet. prepare_claim() has made them, without a sync.
 std::vector<std::string> new_claim_directories(const VolumeContext& context);
 

@@ -7,6 +7,7 @@
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/volume/claims.h"
 #include "node/volume/volume_directory.h"
 
 namespace coracle::node {
@@ -24,27 +25,18 @@ bool has_finalizer(json::Node volume) {
 
 }  // namespace
 
-class LocalStorage::Removal final : public port::Job {
- public:
-  Removal(LocalStorage& owner, std::string name, VolumeDirectory directory)
-      : owner_(owner),
-        disk_(owner.ports_.disk),
-        name_(std::move(name)),
-        directory_(std::move(directory)) {}
-  void run() override {
-    outcome_ = disk_.remove_tree(directory_.path());
-    if (outcome_) outcome_ = directory_.forget();
-  }
-
- private:
-  void done() override { owner_.removed(name_, outcome_); }
-
-  LocalStorage& owner_;
-  port::Disk& disk_;
-  std::string name_;
-  VolumeDirectory directory_;
-  Result<> outcome_;
-};
+template <class Work, class Done>
+void LocalStorage::use_directory(port::JobQueue& job_queue,
+                                 std::string volume,
+                                 Work work,
+                                 Done done) {
+  auto run = [&disk = ports_.disk, data = data_directory_, text = std::move(volume), work] {
+    json::Tree tree;
+    VolumeDirectory directory(disk, data, *tree.parse(text));
+    return work(disk, directory);
+  };
+  job_queue.submit(jobs_, port::make_job(port::IfCancelled::kRun, std::move(run), std::move(done)));
+}
 
 LocalStorage::LocalStorage(api::Client& client,
                            const StoragePorts& ports,
@@ -87,29 +79,59 @@ void LocalStorage::look(const api::ObjectRef& volume) {
   const json::Node root = volume->parse(tree);
   if (!volume->deleting()) return mark_created(*volume, root);
   if (!is_mine(root)) return;
-  VolumeDirectory directory(ports_.disk, data_directory_, root);
-  if (!directory.is_in_data_directory() || name.find('/') != std::string::npos)
-    return events_.warning(
-        *volume, "VolumeFailedDelete",
-        join({"cannot delete \"", directory.path(), "\": it is not the directory in ",
-              data_directory_, "/storage of node ", node_name_,
-              " that is named after the volume"}));
+  const std::string own_place = join({data_directory_, "/storage of node ", node_name_});
+  const auto remove = [name, own_place](port::Disk& disk, VolumeDirectory& directory) -> Result<> {
+    if (!directory.is_in_data_directory() || name.find('/') != std::string::npos)
+      return fail(Code::kBadRequest,
+                  join({"cannot delete \"", directory.path(), "\": it is not the directory in ",
+                        own_place, " that is named after the volume"}));
+    TRY(disk.remove_tree(directory.path()));
+    return directory.forget();
+  };
   under_way_.insert(name);
-  ports_.job_queue.submit(jobs_, std::make_unique<Removal>(*this, name, std::move(directory)));
+  use_directory(ports_.job_queue, json::write(root), remove,
+                [this, name](const Result<>& outcome) { removed(name, outcome); });
+}
+
+void LocalStorage::remember_used_claims(json::Node pod, port::JobQueue& job_queue) {
+  for (std::string& volume : used_volumes(client_.state(), pod))
+    use_directory(
+        job_queue, std::move(volume),
+        [](port::Disk&, VolumeDirectory& directory) { return directory.remember(); },
+        [](const Result<>&) {});
 }
 
 // The annotation outlives this node's disk.
 void LocalStorage::mark_created(const api::Object& volume, json::Node root) {
   if (!is_on_this_node(root)) return;
-  VolumeDirectory directory(ports_.disk, data_directory_, root);
-  if (!directory.is_provisioned() || !directory.exists()) return;
-  static_cast<void>(directory.remember());  // on a full disk, at the next start
-  if (root["metadata"]["annotations"][api::kDirectoryCreated].string() == "true") return;
+  const auto remember = [](port::Disk&, VolumeDirectory& directory) {
+    if (!directory.is_provisioned() || !directory.exists()) return false;
+    static_cast<void>(directory.remember());  // on a full disk, at the next start
+    return true;
+  };
+  const std::string name(volume.name());
+  const bool is_first = checking_.try_emplace(name, false).second;
+  checking_[name] = !is_first;
+  if (!is_first) return;
+  use_directory(
+      ports_.job_queue, json::write(root), remember,
+      [this, name, version = volume.version()](bool exists) { annotate(name, version, exists); });
+}
+
+void LocalStorage::annotate(const std::string& name, uint64_t version, bool exists) {
+  const bool is_outdated = checking_.extract(name).mapped();
+  const api::ObjectRef volume = client_.state().get(api::kPersistentVolume, {}, name);
+  if (!volume) return;
+  if (is_outdated || volume->version() != version) return look(volume);
   json::Tree tree;
-  const json::Node patch = tree.make_object();
+  if (!exists ||
+      volume->parse(tree)["metadata"]["annotations"][api::kDirectoryCreated].string() == "true")
+    return;
+  json::Tree patch_tree;
+  const json::Node patch = patch_tree.make_object();
   patch.object("metadata").object("annotations").set(api::kDirectoryCreated, "true");
-  under_way_.emplace(volume.name());
-  submit_patch(volume, patch);
+  under_way_.emplace(name);
+  submit_patch(*volume, patch);
 }
 
 void LocalStorage::submit_patch(const api::Object& volume, json::Node patch) {
@@ -126,7 +148,7 @@ void LocalStorage::removed(const std::string& name, const Result<>& outcome) {
   under_way_.erase(name);
   const api::ObjectRef volume = client_.state().get(api::kPersistentVolume, {}, name);
   if (volume) events_.warning(*volume, "VolumeFailedDelete", outcome.error().message);
-  timer_->arm(ports_.clock.now() + kAgain);
+  if (outcome.error().code != Code::kBadRequest) timer_->arm(ports_.clock.now() + kAgain);
 }
 
 void LocalStorage::release(const std::string& name) {

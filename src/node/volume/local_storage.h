@@ -5,6 +5,7 @@
 // annotates each volume whose directory exists.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -36,9 +37,14 @@ class LocalStorage final : api::Caller, port::Alarm {
 
   void look(const api::ObjectRef& volume);
   void look_at_all();
+  // Records that the directories of a Pod that has run existed, so that no other Pod gets empty
+  // ones in their place. The queue is the one that prepares Pods.
+  void remember_used_claims(json::Node pod, port::JobQueue& job_queue);
 
  private:
-  class Removal;
+  template <class Work, class Done>
+  void use_directory(port::JobQueue& job_queue, std::string volume, Work work, Done done);
+  void annotate(const std::string& name, uint64_t version, bool exists);
   bool is_mine(json::Node volume) const;
   bool is_on_this_node(json::Node volume) const;
   void mark_created(const api::Object& volume, json::Node root);
@@ -54,7 +60,8 @@ class LocalStorage final : api::Caller, port::Alarm {
   const std::string node_name_;
   const std::string data_directory_;
   std::unique_ptr<port::Timer> timer_;
-  std::set<std::string> under_way_;  // names of volumes
+  std::set<std::string> under_way_;       // names of volumes
+  std::map<std::string, bool> checking_;  // volumes in a job; true: it must be repeated
   port::JobHandle jobs_;
 };
 

@@ -77,12 +77,12 @@ class VolumeOwner::Walk final : public port::Job {
   Result<> outcome_;
 };
 
-bool VolumeOwner::ensure(const VolumeContext& context) {
-  const auto group = fs_group(context.pod);
+bool VolumeOwner::ensure(json::Node pod, const std::vector<GroupVolume>& volumes) {
+  const auto group = fs_group(pod);
   const bool on_mismatch =
-      context.pod["spec"]["securityContext"]["fsGroupChangePolicy"].string() == "OnRootMismatch";
+      pod["spec"]["securityContext"]["fsGroupChangePolicy"].string() == "OnRootMismatch";
   bool all = true;
-  for (GroupVolume& volume : group_volumes(context)) {
+  for (const GroupVolume& volume : volumes) {
     const auto among = [&](const std::vector<std::string>& names) {
       return std::ranges::find(names, volume.name) != names.end();
     };
@@ -91,8 +91,7 @@ bool VolumeOwner::ensure(const VolumeContext& context) {
     if (among(under_way_)) continue;
     under_way_.push_back(volume.name);
     if (job_queue_ == nullptr) job_queue_ = queues_.create("volume-owner", port::Priority::kNormal);
-    job_queue_->submit(jobs_,
-                       std::make_unique<Walk>(*this, std::move(volume), *group, on_mismatch));
+    job_queue_->submit(jobs_, std::make_unique<Walk>(*this, volume, *group, on_mismatch));
   }
   return all;
 }

@@ -32,7 +32,7 @@ class VolumeOwner {
         listener_(listener) {}
 
   // True when all of them are done; else on_owned() tells of each.
-  bool ensure(const VolumeContext& context);
+  bool ensure(json::Node pod, const std::vector<GroupVolume>& volumes);
 
  private:
   class Walk;

@@ -8,7 +8,6 @@
 #include "base/bytes.h"
 #include "node/pod/spec.h"
 #include "node/volume/claims.h"
-#include "node/volume/volume_directory.h"
 
 namespace coracle::node {
 
@@ -41,10 +40,11 @@ std::vector<FootprintPart> quota_parts(const Surroundings& around, json::Node po
     json::Tree tree;
     const json::Node found = bounding(around.client.state(), pod, volume, tree);
     if (!found) continue;
-    parts.push_back(
-        {std::string(pod["metadata"]["uid"].string()), std::string(volume["name"].string()),
-         VolumeDirectory(around.ports.disk, around.options.data_directory, found).path(),
-         &Footprint::claims});
+    parts.push_back({std::string(pod["metadata"]["uid"].string()),
+                     std::string(volume["name"].string()),
+                     {},
+                     &Footprint::claims,
+                     json::write(found)});
   }
   return parts;
 }

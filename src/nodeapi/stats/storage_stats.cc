@@ -6,7 +6,6 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "node/volume/claims.h"
-#include "node/volume/volume_directory.h"
 #include "node/volume/volume_quota.h"
 
 namespace coracle::nodeapi {
@@ -39,7 +38,7 @@ const PodStorage* StorageStats::find(std::string_view uid) const {
 
 void StorageStats::refresh() {
   const node::AgentPorts& ports = around_.ports;
-  if (jobs_.under_way() > 0 || around_.host.disk_blocks_callers()) return;
+  if (jobs_.is_pending() || around_.host.disk_blocks_callers()) return;
   const uint32_t sum = sum_of_containers(pods_);
   if (sum == containers_sum_ && ports.clock.now() < fresh_until_) return;
   const Result<port::Space> space = ports.disk.space(around_.options.data_directory);
@@ -51,9 +50,7 @@ void StorageStats::refresh() {
       add_pod(*actor, *space, parts);
   }
   if (parts.empty()) return on_footprints({});
-  FootprintListener& listener = *this;
-  ports.unpack.submit(
-      std::make_unique<node::FootprintJob>(jobs_, ports, std::move(parts), listener));
+  node::measure_footprints(around_, jobs_, std::move(parts), *this);
 }
 
 // Each directory is counted as if it were a Pod of its own, which gives it its own inodes.
@@ -68,20 +65,7 @@ void StorageStats::add_pod(const node::PodActor& actor,
     walked_.push_back(&stats);
   };
   for (const json::Node volume : pod["spec"]["volumes"]) {
-    if (node::is_claim(volume)) add_claim(pod, volume, storage);
-  }
-  for (const node::FootprintPart& part : node::quota_parts(around_, pod)) {
-    const auto volume = storage.volumes.find(part.name);
-    if (volume == storage.volumes.end()) continue;
-    const api::ObjectRef claim = around_.client.state().get(
-        api::kPersistentVolumeClaim, actor.record().ns, volume->second.claim);
-    json::Tree claim_tree;
-    const json::Node status = claim ? claim->parse(claim_tree)["status"] : json::Node();
-    const int64_t quota = api::quantity_value(status["capacity"]["storage"].string()).value_or(0);
-    if (quota <= 0) continue;
-    volume->second.space.total = static_cast<uint64_t>(quota);
-    volume->second.used_bytes = volume->second.used_inodes = 0;
-    walk(part.path, volume->second);
+    if (node::is_claim(volume)) add_claim(pod, volume, storage, parts);
   }
   if (scope_ == Scope::kClaims) return;
   std::vector<node::FootprintPart> own;
@@ -95,21 +79,47 @@ void StorageStats::add_pod(const node::PodActor& actor,
 }
 
 // As the kubelet does for a local volume, it reports the file system that holds the directory.
-void StorageStats::add_claim(json::Node pod, json::Node volume, PodStorage& storage) const {
+// With a quota, the claim's capacity is the total, and the directory is walked.
+void StorageStats::add_claim(json::Node pod,
+                             json::Node volume,
+                             PodStorage& storage,
+                             std::vector<node::FootprintPart>& parts) {
+  const api::State& state = around_.client.state();
   json::Tree tree;
-  const Result<json::Node> bound = node::claimed_volume(around_.client.state(), pod, volume, tree);
+  const Result<json::Node> bound = node::claimed_volume(state, pod, volume, tree);
   if (!bound) return;
-  const node::VolumeDirectory directory(around_.ports.disk, around_.options.data_directory, *bound);
-  const Result<port::Space> space = around_.ports.disk.space(directory.path());
-  if (!space) return;
-  FileSystemStats& stats = storage.volumes[std::string(volume["name"].string())];
-  stats = file_system_stats(*space);
+  const std::string name(volume["name"].string());
+  FileSystemStats& stats = storage.volumes[name];
   stats.claim = (*bound)["spec"]["claimRef"]["name"].string();
+  if (std::ranges::count(node::quota_parts(around_, pod), name, &node::FootprintPart::name) > 0) {
+    const api::ObjectRef claim =
+        state.get(api::kPersistentVolumeClaim, pod["metadata"]["namespace"].string(), stats.claim);
+    json::Tree claim_tree;
+    const json::Node status = claim ? claim->parse(claim_tree)["status"] : json::Node();
+    const int64_t quota = api::quantity_value(status["capacity"]["storage"].string()).value_or(0);
+    stats.space.total = static_cast<uint64_t>(std::max<int64_t>(quota, 0));
+  }
+  parts.push_back({std::to_string(walked_.size()),
+                   {},
+                   {},
+                   &node::Footprint::containers,
+                   json::write(*bound),
+                   stats.space.total > 0});
+  walked_.push_back(&stats);
 }
 
 void StorageStats::on_footprints(const node::Footprints& footprints) {
   for (const auto& [number, footprint] : footprints) {
     FileSystemStats& stats = *walked_[static_cast<size_t>(parse_unsigned(number).value_or(0))];
+    if (!stats.claim.empty()) {
+      const uint64_t quota = stats.space.total;
+      FileSystemStats whole = file_system_stats(footprint.space.value_or(port::Space()));
+      whole.claim = stats.claim;
+      stats = std::move(whole);
+      if (quota == 0 || !footprint.space) continue;
+      stats.space.total = quota;
+      stats.used_bytes = stats.used_inodes = 0;
+    }
     stats.used_bytes += footprint.total();
     stats.used_inodes += footprint.files;
     port::Space& space = stats.space;
@@ -117,6 +127,8 @@ void StorageStats::on_footprints(const node::Footprints& footprints) {
         std::min(space.available, space.total - std::min(stats.used_bytes, space.total));
   }
   walked_ = {};
+  for (auto& [uid, storage] : measuring_)  // A claim whose directory is missing is left out.
+    std::erase_if(storage.volumes, [](const auto& each) { return each.second.space.total == 0; });
   known_ = std::exchange(measuring_, {});
   fresh_until_ = around_.ports.clock.now() + kStorageStatsLife;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What Pods use of the disk. Walking directories is slow, so a scrape gets the last result and
-// starts another walk on the unpack job queue if that is a minute old or the containers have
+// starts another walk if that is a minute old or the containers have
 // changed. Without scrapes nothing is walked.
 #pragma once
 
@@ -9,7 +9,6 @@
 #include <string>
 #include <string_view>
 
-#include "node/bound_job.h"
 #include "node/eviction/evictor.h"
 
 namespace coracle::nodeapi {
@@ -49,7 +48,10 @@ class StorageStats final : node::FootprintListener {
   void add_pod(const node::PodActor& actor,
                const port::Space& data_space,
                std::vector<node::FootprintPart>& parts);
-  void add_claim(json::Node pod, json::Node volume, PodStorage& storage) const;
+  void add_claim(json::Node pod,
+                 json::Node volume,
+                 PodStorage& storage,
+                 std::vector<node::FootprintPart>& parts);
   void on_footprints(const node::Footprints& footprints) override;
 
   const node::Surroundings& around_;
@@ -60,7 +62,7 @@ class StorageStats final : node::FootprintListener {
   std::vector<FileSystemStats*> walked_;  // into measuring_, by the number of a part
   uint32_t containers_sum_ = 0;
   Mono fresh_until_;
-  node::BoundJobs jobs_;
+  port::JobHandle jobs_;
 };
 
 }  // namespace coracle::nodeapi

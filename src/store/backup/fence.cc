@@ -63,12 +63,20 @@ Result<> remove_fence(const std::string& directory, port::Disk& disk) {
   return disk.remove(directory + kFenceFile);
 }
 
-// The loop may wait for the disk here: this member serves nobody any more.
+// This member stops serving at once. The fence is on disk before the daemon looks for it, because
+// both use the database's queue.
 void ReplicatedStore::on_superseded(uint64_t later_cluster) {
-  const std::string& directory = parts_.options.directory;
-  if (gone_ || fenced_by(directory, parts_.disk) == later_cluster) return;
-  if (const Result<> kept = fence(directory, later_cluster, parts_.disk); !kept)
-    LOG(kError, "store: cannot write the former-member marker", kv("error", kept.error().message));
+  if (gone_ || std::exchange(superseded_by_, later_cluster) == later_cluster) return;
+  const auto write = [&disk = parts_.disk, directory = parts_.options.directory, later_cluster] {
+    return fenced_by(directory, disk) == later_cluster ? Result<>()
+                                                       : fence(directory, later_cluster, disk);
+  };
+  parts_.database_queue.submit(
+      port::make_job(port::IfCancelled::kRun, write, [](const Result<>& kept) {
+        if (!kept)
+          LOG(kError, "store: cannot write the former-member marker",
+              kv("error", kept.error().message));
+      }));
   LOG(kError, "store: the cluster was reset or restored without this server");
   removed_ = true;
   members_changed_ = true;

@@ -73,12 +73,12 @@ class RowLoader {
                                                  const char* vfs,
                                                  const Vault& vault);
   Result<> add(std::string_view chunk);
+  bool is_complete() const { return decoder_.complete(); }
   // Everything has come. What needs room on the disk happens here: the stream may still fail.
   Result<> finish(const Applied& about, const Identity& identity);
   // Makes the file complete, but not yet durable.
   Result<> seal(const Applied& applied, const Identity& identity);
 
-  raft::EntryId at;        // which state it is
   bool lacks_key = false;  // some row can never be read here
 
  private:

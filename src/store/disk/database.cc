@@ -5,6 +5,7 @@
 
 #include <sqlite3.h>
 
+#include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "store/disk/later_format.h"
@@ -182,6 +183,7 @@ bool is_full(const Error& error) {
 Result<std::unique_ptr<Writer>> Writer::open(const std::string& path,
                                              const char* vfs,
                                              Purpose purpose) {
+  before_blocking_call("open the database for writing");
   std::unique_ptr<Writer> writer(new Writer());
   writer->database_ = TRY(open_database(path, vfs, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE));
   // This takes effect only before the first table; later it would cost a write.
@@ -254,6 +256,7 @@ Result<> Writer::set_meta(uint64_t key, std::string_view value) {
 }
 
 Result<> Writer::begin() {
+  before_blocking_call("write the database");
   return Use(begin_).finish("begin");
 }
 

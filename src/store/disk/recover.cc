@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "store/disk/log.h"
@@ -39,6 +40,7 @@ class Window {
   Result<> fill(uint64_t offset, size_t wanted) {
     buffer_.resize(std::max(wanted, kWindowBytes));
     start_ = offset;
+    const BlockingScope blocking(BlockingReason::kStoreRead);
     buffer_.resize(TRY(file_.read_at(offset, buffer_.data(), buffer_.size())));
     if (buffer_.size() < wanted) return fail(Code::kIo, "log segment is truncated");
     return {};

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "pki/digest.h"
 #include "pki/seal.h"
+#include "port/save.h"
 #include "store/disk/pack.h"
 
 namespace coracle::store {
@@ -55,17 +56,22 @@ std::string Vault::text() const {
   return out;
 }
 
-void Vault::keep() {
-  if (!unsaved_) return;
-  const Result<> kept = disk_->replace_file(sealing_.file, text(), 0600);
-  unsaved_ = !kept;
-  if (!kept)
-    LOG(kError, "store: cannot save the Secrets encryption key", kv("error", kept.error().message));
+void Vault::keep(port::JobQueue& database_queue, port::JobHandle& handle) {
+  if (!std::exchange(unsaved_, false)) return;
+  ++saves_;
+  database_queue.submit(
+      handle, port::make_save_job(*disk_, sealing_.file, text(), [this](const Result<>& saved) {
+        --saves_;
+        if (saved) return;
+        unsaved_ = true;
+        LOG(kError, "store: cannot save the Secrets encryption key",
+            kv("error", saved.error().message));
+      }));
 }
 
 Result<> Vault::check_kept() const {
-  if (!unsaved_) return {};
-  return fail(Code::kIo, join({"cannot write a new key to ", sealing_.file}));
+  if (!unsaved_ && saves_ == 0) return {};
+  return fail(Code::kIo, join({"a new key is not saved yet in ", sealing_.file}));
 }
 
 std::string Vault::wrapping() const {
@@ -93,7 +99,6 @@ void Vault::add(std::string_view payload) {
   keys_.insert(keys_.begin(), std::move(key));
   if (keys_.size() > kKeysMax) keys_.pop_back();
   unsaved_ = true;
-  keep();
 }
 
 const Vault::Key* Vault::key_of(std::string_view text) const {

@@ -58,7 +58,9 @@ class Vault {
   // For the store.
   void serve(Owner& owner) { owner_ = random_ == nullptr ? nullptr : &owner; }
   Result<> load();
-  void keep();  // writes the file, if that is still to be done
+  // Saves the file if it is outdated. The queue is that of the database, so no row that needs a
+  // new key is written before it.
+  void keep(port::JobQueue& database_queue, port::JobHandle& handle);
   Result<> check_kept() const;
   bool lacks_keys() const { return random_ != nullptr && keys_.empty(); }
 
@@ -91,6 +93,7 @@ class Vault {
   Owner* owner_ = nullptr;
   std::vector<Key> keys_;  // the newest first
   bool unsaved_ = false;
+  size_t saves_ = 0;  // that are running
 };
 
 bool is_sealed(std::string_view text);

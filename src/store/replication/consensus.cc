@@ -319,6 +319,7 @@ void ReplicatedStore::apply_normal(const raft::Entry& entry) {
   if (entry.data.size() == 0) return;
   if (Vault::is_new_key(entry.data.view())) {
     vault_.add(entry.data.view());
+    vault_.keep(parts_.database_queue, jobs_);
     seals_again_ = true;
     return;
   }
@@ -363,7 +364,7 @@ void ReplicatedStore::on_log_full() {
 void ReplicatedStore::on_flushed() {
   if (gone_) return;
   blocked_since_.reset();
-  vault_.keep();
+  vault_.keep(parts_.database_queue, jobs_);
   try_install();
   if (stopped()) return;
   apply_waiting();

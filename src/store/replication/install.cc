@@ -47,13 +47,28 @@ Result<> make_shrinkable(ReplicatedStore::Parts& parts) {
   return {};
 }
 
+// Jobs on the database's queue fill the other database file with it.
+struct ReplicatedStore::IncomingSnapshot {
+  raft::NodeId from;
+  Applied about;
+  Vault vault;  // a copy, which the loop does not change
+
+  // Only the loop uses these.
+  size_t jobs = 0;
+  Result<> outcome = {};
+  bool is_finished = false;
+
+  // Only the jobs use this. It is null after a failure.
+  std::unique_ptr<RowLoader> loader = {};
+};
+
 class ReplicatedStore::InstallJob : public port::Job {
  public:
   InstallJob(ReplicatedStore& store, Applied applied)
       : store_(store),
         path_(other_file(store.parts_.path)),
         applied_(std::move(applied)),
-        loader_(std::move(store.loader_)) {}
+        incoming_(std::move(store.incoming_)) {}
   void run() override { result_ = install(); }
   void done() override { store_.on_installed(applied_, std::move(result_)); }
 
@@ -61,7 +76,8 @@ class ReplicatedStore::InstallJob : public port::Job {
   Result<> install() {
     Parts& parts = store_.parts_;
     static_cast<void>(store_.install_room_.release());
-    TRY(loader_->seal(applied_, parts.identity));
+    const std::unique_ptr<RowLoader> loader = std::move(incoming_->loader);
+    TRY(loader->seal(applied_, parts.identity));
     parts.writer.reset();
     TRY(make_current(parts.disk, path_));
     parts.writer = TRY(Writer::open(path_, parts.disk.sqlite_vfs()));
@@ -71,48 +87,103 @@ class ReplicatedStore::InstallJob : public port::Job {
   ReplicatedStore& store_;
   std::string path_;
   Applied applied_;
-  std::unique_ptr<RowLoader> loader_;
+  std::shared_ptr<IncomingSnapshot> incoming_;
   Result<> result_;
 };
 
+// `work` receives the snapshot, and returns whether its file is finished.
+template <class Work>
+void ReplicatedStore::write_snapshot(Work work) {
+  struct Written {
+    Result<bool> is_finished;
+    bool lacks_key;
+  };
+  auto run = [snapshot = incoming_, write = std::move(work)] {
+    Written written{write(*snapshot), snapshot->loader != nullptr && snapshot->loader->lacks_key};
+    if (!written.is_finished) snapshot->loader.reset();
+    return written;
+  };
+  const auto report = [this, snapshot = incoming_](const Written& written) {
+    if (gone_ || snapshot != incoming_) return;
+    snapshot->is_finished = written.is_finished && *written.is_finished;
+    if (!written.is_finished && snapshot->outcome) snapshot->outcome = written.is_finished.error();
+    if (written.lacks_key)
+      give_up(written.is_finished.error().message);  // The others give it the keys.
+    if (--snapshot->jobs == 0) parts_.options.transport->resume_snapshot();
+  };
+  ++incoming_->jobs;
+  parts_.database_queue.submit(jobs_,
+                               port::make_job(port::IfCancelled::kSkip, std::move(run), report));
+}
+
+bool ReplicatedStore::is_writing_snapshot() const {
+  return incoming_ != nullptr && incoming_->jobs > 0;
+}
+
+// It also removes the database that an installed snapshot has replaced. If that fails, the next
+// start does it.
+void ReplicatedStore::discard_snapshot() {
+  const auto discard = [this, snapshot = std::move(incoming_), path = other_file(parts_.path)] {
+    if (snapshot != nullptr) snapshot->loader.reset();
+    static_cast<void>(install_room_.release());
+    return remove_database(parts_.disk, path);
+  };
+  parts_.database_queue.submit(
+      port::make_job(port::IfCancelled::kRun, discard, [](const Result<>&) {}));
+}
+
 Result<> ReplicatedStore::on_snapshot_begin(raft::NodeId from, const raft::Message& message) {
   if (stopped() || closing_) return fail(Code::kUnavailable, "the store has stopped");
-  // Raft may have accepted one whose installation has not begun. Its rows must stay in loader_.
+  // Raft may have accepted one whose installation has not begun. Its rows must stay in incoming_.
   if (installing_ || !core_->machine().log().unstable().snapshot().empty())
     return fail(Code::kUnavailable, "another snapshot is being installed");
   if (message.from != from || message.snapshot.index <= last_applied_.index)
     return fail(Code::kConflict, "the snapshot is older than the local state");
-  const std::string path = other_file(parts_.path);
-  loader_.reset();
-  TRY(remove_database(parts_.disk, path));
-  loader_ = TRY(RowLoader::open(path, parts_.disk.sqlite_vfs(), vault_));
-  loader_->at = {message.snapshot.term, message.snapshot.index};
-  loading_from_ = from;
+  if (incoming_ != nullptr) discard_snapshot();
+  const Applied about{{message.snapshot.term, message.snapshot.index},
+                      parts_.log->end(),
+                      std::string(message.snapshot.data.view())};
+  incoming_ = std::make_shared<IncomingSnapshot>(IncomingSnapshot{from, about, vault_});
+  write_snapshot([&disk = parts_.disk,
+                  path = other_file(parts_.path)](IncomingSnapshot& snapshot) -> Result<bool> {
+    TRY(remove_database(disk, path));
+    snapshot.loader = TRY(RowLoader::open(path, disk.sqlite_vfs(), snapshot.vault));
+    return false;
+  });
   LOG(kInfo, "store: receiving a snapshot", kv("from", from), kv("index", message.snapshot.index));
   return {};
 }
 
 Result<> ReplicatedStore::on_snapshot_chunk(raft::NodeId from, std::string_view chunk) {
-  if (loader_ == nullptr || from != loading_from_ || installing_)
+  if (incoming_ == nullptr || from != incoming_->from || installing_)
     return fail(Code::kConflict, "no snapshot was announced");
   silent_ticks_ = 0;
-  Result<> added = loader_->add(chunk);
-  if (loader_->lacks_key) give_up(added.error().message);  // the others give it the keys
-  if (!added) on_snapshot_broken(from);
-  return added;
+  if (Result<> outcome = incoming_->outcome; !outcome) {
+    discard_snapshot();
+    return outcome;
+  }
+  write_snapshot([&room = install_room_, identity = parts_.identity,
+                  bytes = std::string(chunk)](IncomingSnapshot& snapshot) -> Result<bool> {
+    if (snapshot.loader == nullptr) return false;
+    TRY(snapshot.loader->add(bytes));
+    if (!snapshot.loader->is_complete()) return false;
+    TRY(snapshot.loader->finish(snapshot.about, identity));
+    if (!room.keep()) return fail(Code::kUnavailable, "not enough disk space for the snapshot");
+    return true;
+  });
+  return {};
 }
 
 Result<> ReplicatedStore::on_snapshot_end(raft::NodeId from, raft::Message message) {
-  if (loader_ == nullptr || from != loading_from_ || installing_ || stopped() ||
+  if (incoming_ == nullptr || from != incoming_->from || installing_ || stopped() ||
       message.from != from)
     return fail(Code::kConflict, "no snapshot was announced");
   const raft::EntryId at{message.snapshot.term, message.snapshot.index};
   const std::optional<Roster> roster = Roster::decode(message.snapshot.data.view());
-  const std::string members(message.snapshot.data.view());
-  Result<> whole = loader_->finish({at, parts_.log->end(), members}, parts_.identity);
-  if (whole && !install_room_.keep())
-    whole = fail(Code::kUnavailable, "not enough disk space for the snapshot");
-  if (whole && !(at == loader_->at))
+  Result<> whole = incoming_->outcome;
+  if (whole && !incoming_->is_finished)
+    whole = fail(Code::kCorrupt, "the snapshot stream is damaged");
+  if (whole && !(at == incoming_->about.last))
     whole = fail(Code::kCorrupt, "the snapshot's index does not match its data");
   if (whole && (!roster || roster->cluster() != parts_.identity.cluster))
     whole = fail(Code::kForbidden, "the snapshot is from another cluster");
@@ -126,10 +197,8 @@ Result<> ReplicatedStore::on_snapshot_end(raft::NodeId from, raft::Message messa
 }
 
 void ReplicatedStore::on_snapshot_broken(raft::NodeId from) {
-  if (loader_ == nullptr || from != loading_from_ || installing_) return;
-  loader_.reset();
-  static_cast<void>(install_room_.release());
-  static_cast<void>(remove_database(parts_.disk, other_file(parts_.path)));
+  if (incoming_ == nullptr || from != incoming_->from || installing_) return;
+  discard_snapshot();
 }
 
 // Raft took it; the log rests.
@@ -140,8 +209,8 @@ void ReplicatedStore::on_install(const raft::Snapshot& snapshot) {
 
 void ReplicatedStore::try_install() {
   if (!installing_ || install_runs_ || flusher_.busy() || stopped()) return;
-  const bool loaded =
-      loader_ != nullptr && loader_->at == raft::EntryId{installing_->term, installing_->index};
+  const bool loaded = incoming_ != nullptr && incoming_->is_finished &&
+                      incoming_->about.last == raft::EntryId{installing_->term, installing_->index};
   if (!loaded) return fail_for_good(fail(Code::kInternal, "the snapshot has no data"));
   install_runs_ = true;
   pins_->generation++;
@@ -185,8 +254,7 @@ void ReplicatedStore::finish_install() {
   finishing_install_ = false;
   install_runs_ = false;
   installing_.reset();
-  static_cast<void>(
-      remove_database(parts_.disk, other_file(parts_.path)));  // else at the next start
+  discard_snapshot();
   appender_->install_ended();
   apply_waiting();
 }

@@ -64,6 +64,9 @@ class TransportEvents {
   virtual Result<> on_snapshot_chunk(raft::NodeId from, std::string_view chunk) = 0;
   virtual Result<> on_snapshot_end(raft::NodeId from, raft::Message message) = 0;
   virtual void on_snapshot_broken(raft::NodeId from) = 0;
+  // While true, chunks are waiting for the disk. The transport then lets the sender wait, and holds
+  // back the end until Transport::resume_snapshot().
+  virtual bool is_writing_snapshot() const { return false; }
 
  protected:
   ~TransportEvents() = default;
@@ -86,6 +89,8 @@ class Transport {
   virtual Dialect dialect(raft::NodeId) const { return Dialect::kNewest; }
   // `message` is the kSnapshot message, delivered behind the last chunk.
   virtual void send_snapshot(raft::Message message, std::unique_ptr<SnapshotSource> rows) = 0;
+  // All chunks are written. This may deliver the end of the snapshot before it returns.
+  virtual void resume_snapshot() {}
 };
 
 }  // namespace coracle::store

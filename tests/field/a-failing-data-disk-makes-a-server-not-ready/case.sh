@@ -37,7 +37,6 @@ expect_failure() {  # expect_failure REASON TEXT_OF_STATUS
   equal "the container" "$(container 8)" "$pid"
 }
 
-eventually 20 host 8 test -e "$WORK/h8/data/node-address"  # written once, by the event loop
 eventually 20 on 8 leader transfer h8
 host 8 fsfreeze -f "$WORK/h8/data"
 eventually 60 ks 6 annotate --overwrite namespace default written=during-the-hang

@@ -86,9 +86,8 @@ Result<> Device::start_node_agent(api::Client& client,
   options.run_directory = config_.run_dir;
   options.pod_cidr = pod_cidr;
   options.is_confirmed = is_confirmed;
-  unpack_queue_ = machine_.create_queue();
-  const node::AgentPorts ports{clock(),     disk(),         random(),  links_,
-                               containers_, *unpack_queue_, network(), machine_.queues()};
+  const node::AgentPorts ports{clock(),     disk(),    random(),         links_,
+                               containers_, network(), machine_.queues()};
   client_ = &client;
   client.subscribe(containers_);
   containers_.daemon_started();
@@ -112,7 +111,6 @@ void Device::kill_node_agent() {
   killed_at_ = world_.now();
   std::exchange(client_, nullptr)->unsubscribe(containers_);
   agent_.reset();
-  unpack_queue_.reset();
   machine_.queues().kill();
 }
 

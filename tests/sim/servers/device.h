@@ -45,6 +45,7 @@ class Device {
   port::Network& network() { return machine_.network(); }
   port::Disk& disk() { return machine_.disk(); }
   port::Links& links() { return links_; }
+  port::JobQueues& queues() { return machine_.queues(); }
   void run();
   void stop() { stopped_ = true; }
 
@@ -65,7 +66,6 @@ class Device {
  private:
   node::FakeLinks links_;
   Containers containers_;
-  std::unique_ptr<port::JobQueue> unpack_queue_;
   std::unique_ptr<port::JobQueue> time_queue_;
   api::Client* client_ = nullptr;  // of the node agent
   Mono disk_fast_from_;            // jobs that began on a slow disk have ended by then

@@ -80,6 +80,7 @@ struct ClusterSearchTest : ::testing::Test, port::DatagramEvents {
   port::Network& network() { return asker.network(); }
   port::Disk& disk() { return asker.disk(); }
   port::Links& links() { return link; }
+  port::JobQueues& queues() { return asker.queues(); }
   void run() {}
   void stop() {}
 

@@ -45,6 +45,8 @@ class NodeAddressTest : public ::testing::Test, AddressWatch::Listener, api::Fee
                                    address, R"("}]}})"}));
   }
 
+  port_sim::SimQueue& save_queue() { return machine_.queues().queue(port::QueueName::kNodeState); }
+
   const port::HostAddress lan_ = held("eth0", "192.0.2.5/24");
   const port::HostAddress router_ = held("usb0", "198.51.100.9/24", true);
   const port::HostAddress modem_ = held("wwan0", "10.7.7.7/8", true);
@@ -53,8 +55,9 @@ class NodeAddressTest : public ::testing::Test, AddressWatch::Listener, api::Fee
  private:
   void start() {
     current_ = choose_node_address(config_, machine_.disk(), links_.of_host);
-    watch_.emplace(AddressWatch::Context{config_, machine_.clock(), machine_.disk(), links_,
-                                         cluster_.state(), *this},
+    watch_.emplace(AddressWatch::Context{config_, machine_.clock(), machine_.disk(),
+                                         machine_.queues().queue(port::QueueName::kNodeState),
+                                         links_, cluster_.state(), *this},
                    "gw5", current_);
     watch_->check();
   }
@@ -110,6 +113,16 @@ TEST_F(NodeAddressTest, OfTwoNodesOnTwoNetworksTheEarlierNameWaits) {
   EXPECT_EQ(after(seconds(20)), "198.51.100.9");
   add_node("gw9", "192.0.2.9");
   EXPECT_EQ(after(seconds(11)), "192.0.2.5");
+}
+
+TEST_F(NodeAddressTest, MovesOnlyOnceTheNewAddressIsSaved) {
+  port_sim::SimQueue& saves = save_queue();
+  EXPECT_EQ(boot({router_, lan_}), "198.51.100.9");
+  saves.set_hanging(true);
+  add_node("gw1", "192.0.2.1");
+  EXPECT_EQ(after(seconds(30)), "198.51.100.9");
+  saves.set_hanging(false);
+  EXPECT_EQ(after(seconds(1)), "192.0.2.5");
 }
 
 TEST_F(NodeAddressTest, JoinsWithTheAddressThatReachesTheServer) {

@@ -58,8 +58,13 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
     options.pods_max = 4;
     options.registries.config_path = "/registries.yaml";
     options.is_confirmed = confirmed_;
-    options.runtime = runtime_;
+    options.runtime = {std::shared_ptr<void>(), runtime_};  // The test outlives its jobs.
     return options;
+  }
+  // A daemon that exits lets its queued writes finish.
+  void stop_agent() {
+    agent_.reset();
+    machine_.queues().queue(port::QueueName::kPodFiles).drain();
   }
   void settle() { run(milliseconds(100)); }
   void run(Duration time) {
@@ -104,12 +109,11 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
 
   port_sim::World world_{11};
   port_sim::Machine& machine_ = world_.machine();
-  std::unique_ptr<port::JobQueue> job_queue_ = machine_.create_queue();
   FakeCluster cluster_{machine_.clock()};
   FakeLinks links_;
   FakeSandboxes sandboxes_{machine_.clock()};
-  AgentPorts ports_{machine_.clock(), machine_.disk(), machine_.random(),  links_,
-                    sandboxes_,       *job_queue_,     machine_.network(), machine_.queues()};
+  AgentPorts ports_{machine_.clock(), machine_.disk(),    machine_.random(), links_,
+                    sandboxes_,       machine_.network(), machine_.queues()};
   std::unique_ptr<Agent> agent_;
   json::Tree tree_;
   Networks pods_ = *parse_networks("10.42.3.0/24");

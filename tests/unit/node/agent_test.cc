@@ -222,7 +222,7 @@ spec: {nodeName: gw-1, containers: [{name: c, image: busybox}]}
 )");
   settle();
   ASSERT_EQ(sandboxes_.shims.size(), 2u);
-  agent_.reset();
+  stop_agent();
   EXPECT_EQ(links_.links.size(), 2u) << "the daemon never stops pods";
   cluster_.remove(api::kPod, "default", "other", 0);
   start();
@@ -249,7 +249,7 @@ metadata: {name: other, namespace: default}
 spec: {nodeName: gw-1, containers: [{name: c, image: busybox}]}
 )");
   settle();
-  agent_.reset();
+  stop_agent();
   const api::ObjectRef web = cluster_.hide(api::kPod, "default", "web");
   const api::ObjectRef other = cluster_.hide(api::kPod, "default", "other");
   confirmed_ = false;
@@ -274,7 +274,7 @@ spec: {nodeName: gw-1, containers: [{name: c, image: busybox}]}
 
 TEST_F(AgentTest, SparesAPodThatCannotBeReadUntilItIsMadeAnew) {
   run_web();
-  agent_.reset();
+  stop_agent();
   cluster_.hide(api::kPod, "default", "web");
   cluster_.damaged = "web";
   start();
@@ -290,7 +290,7 @@ TEST_F(AgentTest, SparesAPodThatCannotBeReadUntilItIsMadeAnew) {
 
 TEST_F(AgentTest, NoticesWhatEndedWhileNoDaemonRan) {
   run_web();
-  agent_.reset();
+  stop_agent();
   sandboxes_.exit("web-0", 7);
   sandboxes_.deliver();
   start();
@@ -308,7 +308,7 @@ TEST_F(AgentTest, StartsWhatTheShimNeverHeardOfAsIfForTheFirstTime) {
     world_.run_for(milliseconds(1));
     sandboxes_.deliver();
   }
-  agent_.reset();
+  stop_agent();
   sandboxes_.only().containers.clear();
   start();
   run(seconds(6));

@@ -39,7 +39,7 @@ class StartGateTest : public AgentTest {
     return uids;
   }
   void boot_without_quorum() {
-    agent_.reset();
+    stop_agent();
     sandboxes_.shims.clear();
     confirmed_ = false;
     start();
@@ -51,7 +51,7 @@ TEST_F(StartGateTest, WithoutQuorumOnlyPodsThatRanStart) {
   const api::ObjectRef deleted = put("deleted", "b");
   cluster_.remove(api::kPod, "default", "deleted", 0);
   run(seconds(5));
-  agent_.reset();
+  stop_agent();
   cluster_.show(deleted);  // the state is older than the deletion
   put("new", "c");
   boot_without_quorum();
@@ -74,7 +74,7 @@ TEST_F(StartGateTest, APowerCutDoesNotUndoADeletionThatTookEffect) {
     settle();
     ASSERT_TRUE(has_order(join({"signal ", uid, "-0 15"})));
     machine_.disk().power_off();
-    agent_.reset();
+    stop_agent();
     machine_.disk().power_on();
     cluster_.show(pod);
     boot_without_quorum();
@@ -101,7 +101,7 @@ TEST_F(StartGateTest, ANodeThatCatchesUpKeepsWaiting) {
 
 TEST_F(StartGateTest, PodsOfAnOlderReleaseStartWithoutQuorum) {
   put("web", "a");
-  agent_.reset();
+  stop_agent();
   ASSERT_TRUE(machine_.disk().remove_tree("/data/running"));
   boot_without_quorum();
   run(seconds(8));
@@ -122,7 +122,7 @@ TEST_F(StartGateTest, AReplacedPodEndsBeforeItsSuccessorStarts) {
 
 TEST_F(StartGateTest, ReplayedPredecessorsLeaveARunningPodAlone) {
   put("db-0", "b");
-  agent_.reset();
+  stop_agent();
   const api::ObjectRef current = cluster_.hide(api::kPod, "default", "db-0");
   confirmed_ = false;
   start();

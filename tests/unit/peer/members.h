@@ -89,6 +89,7 @@ struct Recorder final : store::TransportEvents {
     return {};
   }
   void on_snapshot_broken(raft::NodeId) override { broken++; }
+  bool is_writing_snapshot() const override { return is_writing; }
 
   std::vector<raft::Message> messages;
   std::map<raft::NodeId, int> unreachable;
@@ -96,6 +97,7 @@ struct Recorder final : store::TransportEvents {
   std::set<raft::NodeId> removed;
   bool told_of_removal = false;
   bool refuses = false;
+  bool is_writing = false;
   int refuses_chunk = -1;
   raft::Index expected = 0;
   int begun = 0;

@@ -50,6 +50,23 @@ struct Snapshots : ::testing::Test {
   int made = 0;
 };
 
+TEST_F(Snapshots, WaitForTheReceiversDisk) {
+  Recorder& heard = members[2].heard;
+  for (const int chunks : {40, 1}) {
+    heard.is_writing = true;
+    heard.ended = members[1].heard.sent = 0;
+    send(1, 2, chunks);
+    members.world.run_for(seconds(20));
+    EXPECT_LE(heard.rows.size(), kWindowBytes);
+    EXPECT_EQ(heard.ended, 0);
+    heard.is_writing = false;
+    members[2].peers->resume_snapshot();
+    ASSERT_TRUE(settles(1));
+    EXPECT_EQ(heard.ended, 1);
+    EXPECT_EQ(heard.rows.size(), static_cast<size_t>(chunks) * store::kSnapshotChunkBytesMax);
+  }
+}
+
 TEST_F(Snapshots, ArriveWholeWithTheMessageThatAnnouncesThem) {
   send(1, 2, 40);
   ASSERT_TRUE(settles(1));

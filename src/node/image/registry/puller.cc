@@ -35,6 +35,7 @@ struct Puller::Pull : std::enable_shared_from_this<Pull> {
     kQueued,
     kResolving,
     kBetweenLayers,
+    kLookingInStore,
     kAskingPeers,
     kFetching,
     kEnded
@@ -47,6 +48,7 @@ struct Puller::Pull : std::enable_shared_from_this<Pull> {
   bool is_cancelled = false;
   bool holds_files = false;  // Images::begin_pull() was called
   uint64_t available_at_start = 0;
+  std::optional<uint64_t> lacks_layer_at;  // Puller::fetches_ when the store lacked the next layer
   ResolvedImage image;
   std::vector<std::string> layers;  // that are in the store, the lowest first
   std::unique_ptr<port::InterruptibleQueue> job_queue;
@@ -54,7 +56,8 @@ struct Puller::Pull : std::enable_shared_from_this<Pull> {
   std::unique_ptr<PeerFetch> peers;  // once a layer is missing, if there are other nodes
 
   bool has_job() const {
-    return phase == Phase::kResolving || phase == Phase::kAskingPeers || phase == Phase::kFetching;
+    return phase == Phase::kResolving || phase == Phase::kLookingInStore ||
+           phase == Phase::kAskingPeers || phase == Phase::kFetching;
   }
 };
 
@@ -98,7 +101,9 @@ class Puller::PeerJob final : public port::Job {
   void done() override {
     puller_.ports_.clock.at_turn_end(puller_);
     pull_->phase = Pull::Phase::kBetweenLayers;
-    if (layer_) pull_->layers.push_back(std::move(*layer_));
+    if (!layer_) return;
+    pull_->layers.push_back(std::move(*layer_));
+    ++puller_.fetches_;
   }
 
  private:
@@ -283,7 +288,7 @@ void Puller::begin_layers(Pull& pull, ResolvedImage image) {
 
 void Puller::fetch_next_layer(Pull& pull) {
   const ResolvedImage& image = pull.image;
-  while (pull.layers.size() < image.layers.size()) {
+  if (pull.layers.size() < image.layers.size()) {
     const size_t index = pull.layers.size();
     size_t fetching = 0;
     for (const std::shared_ptr<Pull>& other : pulls_) {
@@ -297,14 +302,35 @@ void Puller::fetch_next_layer(Pull& pull) {
           other->image.layers[theirs].diff_id == image.layers[index].diff_id)
         return;
     }
-    if (auto name = find_layer(ports_.disk, images_.paths(), image.layers[index])) {
-      pull.layers.push_back(std::move(*name));
-      continue;
-    }
+    if (pull.lacks_layer_at != fetches_) return look_in_store(pull);
     if (fetching >= kFetchingMax) return;
     return start_layer_job(pull);
   }
   commit(pull);
+}
+
+void Puller::look_in_store(Pull& pull) {
+  const std::vector<LayerIdentity>& all = pull.image.layers;
+  const auto find =
+      [&disk = ports_.disk, paths = images_.paths(),
+       wanted = std::vector(all.begin() + static_cast<ptrdiff_t>(pull.layers.size()), all.end())] {
+        std::vector<std::string> names;
+        for (const LayerIdentity& layer : wanted) {
+          std::optional<std::string> name = find_layer(disk, paths, layer);
+          if (!name) break;
+          names.push_back(std::move(*name));
+        }
+        return names;
+      };
+  pull.phase = Pull::Phase::kLookingInStore;
+  pull.lacks_layer_at = fetches_;
+  images_.job_queue().submit(
+      lookups_, port::make_job(port::IfCancelled::kSkip, find,
+                               [this, &pull](const std::vector<std::string>& names) {
+                                 pull.layers.insert(pull.layers.end(), names.begin(), names.end());
+                                 pull.phase = Pull::Phase::kBetweenLayers;
+                                 ports_.clock.at_turn_end(*this);
+                               }));
 }
 
 void Puller::start_layer_job(Pull& pull) {
@@ -324,6 +350,7 @@ void Puller::start_layer_job(Pull& pull) {
 void Puller::fetched(Pull& pull, Result<std::string> layer) {
   ports_.clock.at_turn_end(*this);
   pull.phase = Pull::Phase::kBetweenLayers;
+  ++fetches_;
   if (layer) return pull.layers.push_back(std::move(*layer));
   const Error error =
       std::move(layer).error().with("layer " + pull.image.blobs[pull.layers.size()].digest);

@@ -62,6 +62,7 @@ class Puller final : port::TurnEnd, port::Alarm {
   bool find_peers(Pull& pull);
   void begin_layers(Pull& pull, ResolvedImage image);
   void fetch_next_layer(Pull& pull);
+  void look_in_store(Pull& pull);
   void start_layer_job(Pull& pull);
   void fetched(Pull& pull, Result<std::string> layer);
   void commit(Pull& pull);
@@ -76,6 +77,8 @@ class Puller final : port::TurnEnd, port::Alarm {
   std::unique_ptr<port::Timer> timer_;       // runs only while there are pulls
   std::map<std::string, Refusal> refusals_;  // by image ID
   std::vector<std::shared_ptr<Pull>> pulls_;
+  uint64_t fetches_ = 0;  // that have ended; each may have added a layer to the store
+  port::JobHandle lookups_;
 };
 
 }  // namespace coracle::node

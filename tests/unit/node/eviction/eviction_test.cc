@@ -183,7 +183,7 @@ TEST_F(FullDiskTest, LogsOfAnEndedPodGoBeforeAnyRunningPod) {
 
 TEST_F(FullDiskTest, APodThatCannotStartAfterARebootIsEvicted) {
   add_hog();
-  agent_.reset();
+  stop_agent();
   sandboxes_.shims.clear();
   fill_disk("/data/pods/hog/containers/hog-0/upper/file");
   machine_.disk().faults().capacity -= kHogBytes / 2;
@@ -241,7 +241,7 @@ TEST_F(EvictionTest, AMachineThatWasRebootedSaysSo) {
   file("/proc/sys/kernel/random/boot_id", "one\n");
   start();
   run(seconds(1));
-  agent_.reset();
+  stop_agent();
   file("/proc/sys/kernel/random/boot_id", "two\n");
   start();
   run(seconds(1));

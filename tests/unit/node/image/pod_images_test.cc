@@ -111,7 +111,7 @@ TEST_F(PodImagesTest, APrivateImageRunsOnlyWithCredentials) {
   put_secret("bad", "alice:guess");
   put_pod("owner", "IfNotPresent", "imagePullSecrets: [{name: bad}, {name: good}], ");
   ASSERT_EQ(state_of("owner"), "running");
-  agent_.reset();
+  stop_agent();
   start();
   put_pod("none", "IfNotPresent");
   put_pod("guess", "IfNotPresent", "imagePullSecrets: [{name: bad}], ");
@@ -143,7 +143,7 @@ TEST_F(PodImagesTest, OnlyAPodThatRanBeforeStartsFromTheCacheAfterAPowerCut) {
   put_pod("web", "Always");
   ASSERT_EQ(state_of("web"), "running");
   machine_.disk().power_off();
-  agent_.reset();
+  stop_agent();
   sandboxes_.shims.clear();
   machine_.disk().power_on();
   const std::string uid(cluster_.state().get(api::kPod, "default", "web")->uid());

@@ -54,7 +54,7 @@ class CrashLoopTest : public AgentTest {
     std::map<std::string, std::string> texts;
     for (const std::string& name : logs)
       texts[name] = read("/logs/web/" + name);
-    agent_.reset();
+    stop_agent();
     write(path("/record.json"), record);
     if (deferred) write(path("/run/deferred-record"), *deferred);
     for (const auto& [name, text] : texts)
@@ -125,7 +125,7 @@ TEST_F(CrashLoopTest, AnotherExitCodeAndTheDaemonsExitAreWrittenWithTheirLogs) {
   EXPECT_EQ(names("/logs/web"), "3.log 4.log");
   restart_and_crash(2);
   EXPECT_EQ(names("/logs/web"), "3.log 4.log");
-  agent_.reset();
+  stop_agent();
   EXPECT_EQ(names("/logs/web"), "4.log 5.log");
   EXPECT_EQ(parse_record(read("/record.json"))->containers[0].attempt, 5);
 }
@@ -201,7 +201,7 @@ TEST_F(CrashLoopTest, ARunThatNoServerHeardOfIsSynced) {
   run_pod("Never");
   run(seconds(1));
   machine_.disk().power_off();
-  agent_.reset();
+  stop_agent();
   machine_.disk().power_on();
   const Result<PodRecord> record = parse_record(read("/record.json"));
   ASSERT_TRUE(record);

@@ -82,7 +82,7 @@ spec:
     return status()["containerStatuses"].at(0)["restartCount"].integer();
   };
   run(seconds(1));
-  agent_.reset();
+  stop_agent();
   sandboxes_.exit("side-0", 1);
   start();
   run(seconds(1));

@@ -18,7 +18,7 @@ class RestartTest : public AgentTest {
 
 TEST_F(RestartTest, APodWhoseRecordIsTornStartsAnew) {
   run_web();
-  agent_.reset();
+  stop_agent();
   tear_record();
   sandboxes_.shims.clear();  // the power cut took them
   start();
@@ -37,7 +37,7 @@ spec: {nodeName: gw-1, activeDeadlineSeconds: 3600, containers: [{name: web, ima
 )");
   settle();
   machine_.clock().set_wall(machine_.clock().wall() + minutes(24 * 60));
-  agent_.reset();
+  stop_agent();
   start();
   run(minutes(59));
   EXPECT_EQ(status()["phase"].string(), "Running");
@@ -47,7 +47,7 @@ spec: {nodeName: gw-1, activeDeadlineSeconds: 3600, containers: [{name: web, ima
 
 TEST_F(RestartTest, WhatRunsBehindATornRecordEndsFirst) {
   run_web();
-  agent_.reset();
+  stop_agent();
   tear_record();
   start();
   run(seconds(5));
@@ -59,7 +59,7 @@ TEST_F(RestartTest, WhatRunsBehindATornRecordEndsFirst) {
 
 TEST_F(RestartTest, ATornRecordOfNoPodLeavesNothing) {
   run_web();
-  agent_.reset();
+  stop_agent();
   tear_record();
   const std::string left = directory();
   cluster_.remove(api::kPod, "default", "web", 0);
@@ -76,7 +76,7 @@ TEST_F(RestartTest, WhatARebootDiscardsIsInTheRunDirectory) {
                                    "/containers/web-0/config.json"};
   for (const char* path : discarded)
     EXPECT_TRUE(disk.stat(directory() + path)) << path;
-  agent_.reset();
+  stop_agent();
   sandboxes_.shims.clear();
   ASSERT_TRUE(disk.remove_tree("/run/pods"));
   for (const char* path : discarded)

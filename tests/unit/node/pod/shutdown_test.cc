@@ -14,7 +14,7 @@ class ShutdownTest : public AgentTest, protected ShutdownListener {
 
   void SetUp() override { boot(); }
   void boot() {
-    agent_.reset();
+    stop_agent();
     sandboxes_.shims.clear();
     ASSERT_TRUE(machine_.disk().make_directories("/proc/sys/kernel/random", 0755));
     ASSERT_TRUE(machine_.disk().write_file("/proc/sys/kernel/random/boot_id",
@@ -175,7 +175,7 @@ TEST_F(ShutdownTest, TenHealthyMinutesEndTheBackOffThoughTheClockWasSetBack) {
 TEST_F(ShutdownTest, APodWithoutDaemonGetsItsHookAndItsOwnGracePeriod) {
   add_pod("web", "terminationGracePeriodSeconds: 8,",
           "lifecycle: {preStop: {sleep: {seconds: 3}}},");
-  agent_.reset();
+  stop_agent();
   DetachedPod pod(
       {machine_.clock(), machine_.disk(), machine_.network(), machine_.random(), sandboxes_},
       "/data/pods/web", "/run/pods/web");
@@ -192,7 +192,7 @@ TEST_F(ShutdownTest, APodWithoutDaemonGetsItsHookAndItsOwnGracePeriod) {
 
 TEST_F(ShutdownTest, APodOfAnOlderReleaseGetsItsSignal) {
   add_pod("web");
-  agent_.reset();
+  stop_agent();
   ASSERT_TRUE(machine_.disk().remove("/data/pods/web/shutdown.json"));
   DetachedPod pod(
       {machine_.clock(), machine_.disk(), machine_.network(), machine_.random(), sandboxes_},

@@ -75,7 +75,7 @@ TEST_F(DualStackTest, PodsFromBeforeAreToldAsTheyAre) {
   run_web();
   EXPECT_EQ(ips("podIPs"), "10.42.3.2 ");
   EXPECT_EQ(ips("hostIPs"), "192.168.7.2 ") << "one family, one address";
-  agent_.reset();
+  stop_agent();
   use_both();
   start();
   run(seconds(6));
@@ -83,7 +83,7 @@ TEST_F(DualStackTest, PodsFromBeforeAreToldAsTheyAre) {
   sandboxes_.lose(sandboxes_.shims.begin()->first);
   run(seconds(2));
   EXPECT_EQ(ips("podIPs"), "10.42.3.2 fd42:0:0:3::2 ");
-  agent_.reset();
+  stop_agent();
   start();
   run(seconds(6));
   EXPECT_EQ(ips("podIPs"), "10.42.3.2 fd42:0:0:3::2 ") << "adopted";

@@ -296,7 +296,7 @@ TEST_F(MovedClaimTest, ANewPodOnAReflashedNodeWaitsUntilTheDirectoryIsBack) {
   bind(kVolume);
   begin();
   ASSERT_TRUE(phase_becomes("Running"));
-  agent_.reset();
+  stop_agent();
   sandboxes_.shims.clear();
   cluster_.remove(api::kPod, "default", "web", 0);
   ASSERT_TRUE(machine_.disk().remove_tree("/data"));

@@ -102,6 +102,7 @@ TEST_F(SealingTest, ANewKeySealsWhatIsThereAgain) {
   EXPECT_GT(group.store(1).get(api::kSecret, "d", "s7")->version(), version);
   ASSERT_TRUE(group.open(group.peer(3)));
   ASSERT_TRUE(group.settle_all());
+  world.run_for(seconds(1));  // A job saves the key.
   EXPECT_EQ(keys(3), keys(1)) << "who was away hears of it";
 
   // With the newest key alone everything opens.

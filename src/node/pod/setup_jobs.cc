@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/pod/setup_jobs.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "node/cri/cri_runtime.h"
+#include "node/device/bundle_devices.h"
+#include "node/runtime/run_directory.h"
+#include "node/volume/nfs.h"
+#include "node/volume/propagation.h"
+
+namespace coracle::node {
+namespace {
+
+class SetupJob : public port::Job {
+ protected:
+  explicit SetupJob(const SetupRequest& request)
+      : Job(port::IfCancelled::kSkip),
+        files_(request.around.files()),
+        state_(*this, request.around.client.state()),
+        pod_text_(json::write(request.pod)),
+        record_(request.record),
+        place_(request.place),
+        tokens_(request.tokens),
+        now_(request.around.ports.clock.wall()),
+        listener_(request.listener) {}
+
+  // The tree exists only while the job runs: many jobs may be waiting.
+  void run() final {
+    json::Tree tree;
+    const Result<json::Node> pod = tree.parse(pod_text_);
+    ASSERT(pod);
+    prepare(*pod);
+  }
+  virtual void prepare(json::Node pod) = 0;
+
+  VolumeContext volume_context(json::Node pod) const {
+    return {pod,
+            state_,
+            files_.disk,
+            files_.pod_directory(record_.uid),
+            files_.pod_run_directory(record_.uid),
+            place_,
+            tokens_,
+            now_,
+            files_.data_directory};
+  }
+
+  const NodeFiles files_;
+  const JobState state_;
+  const std::string pod_text_;
+  const PodRecord record_;
+  const Place place_;
+  const std::vector<TokenText> tokens_;
+  const Wall now_;
+  SetupListener& listener_;
+};
+
+class VolumeJob final : public SetupJob {
+ public:
+  explicit VolumeJob(const SetupRequest& request) : SetupJob(request) {}
+  void done() override { listener_.on_volumes_prepared(std::move(result_)); }
+
+ private:
+  void prepare(json::Node pod) override {
+    const VolumeContext volumes = volume_context(pod);
+    if (const Result<> prepared = prepare_volumes(volumes); !prepared) {
+      result_ = {"FailedMount", prepared.error().message};
+      return;
+    }
+    if (const Result<> made = make_sandbox_directories(volumes); !made) {
+      result_ = {"FailedCreatePodSandBox", "Failed to create pod sandbox: " + made.error().message};
+      return;
+    }
+    sync_new_claims(volumes);
+    result_.group_volumes = group_volumes(volumes);
+    result_.propagation_problems = propagation_problems(volumes);
+    std::vector<port::SandboxMount>& mounts = result_.mounts = memory_volumes(volumes);
+    for (port::SandboxMount& mount : nfs_mounts(volumes))
+      mounts.push_back(std::move(mount));
+    result_.shared_mounts = bidirectional_volumes(volumes);
+  }
+
+  Result<> make_sandbox_directories(const VolumeContext& volumes) const {
+    TRY(prepare_sandbox_directory(files_.disk, {volumes.data_directory, volumes.run_directory}));
+    TRY(remove_pod_files(files_, record_.uid));
+    return files_.disk.make_directories(shm_path(files_, record_.uid), 0755);
+  }
+
+  // Once a claim is known to have been used, a directory that a power cut took would count as lost.
+  // So each directory, <data>/storage and <data> are synced. A disk that fails here fails the Pod's
+  // start, too.
+  void sync_new_claims(const VolumeContext& volumes) {
+    for (std::string& path : new_claim_directories(volumes)) {
+      result_.has_new_claims = true;
+      for (int level = 0; level < 3 && path.find('/') != std::string::npos; ++level) {
+        static_cast<void>(files_.disk.sync_directory(path));
+        path.resize(path.rfind('/'));
+      }
+    }
+  }
+
+  PreparedVolumes result_;
+};
+
+StartFacts start_facts(const SetupRequest& request,
+                       const PreparedStart& start,
+                       const std::string& id) {
+  Surroundings& around = request.around;
+  const std::string& uid = request.record.uid;
+  static_cast<void>(around.cgroups.configure_pod(uid, request.pod, request.place.memory_bytes));
+  StartFacts facts{.machine = around.machine,
+                   .devices = devices_of(around.options, uid, start.container),
+                   .cgroup_path = around.cgroups.container_path(uid, id),
+                   .cgroup_features = around.cgroups.features(),
+                   .names = {around.options.cluster_dns, around.options.cluster_domain},
+                   .resolv_conf = around.options.resolv_conf,
+                   .runtime = around.options.runtime};
+  for (const auto& [reference, image] : start.images)
+    facts.layer_paths[&image] = around.images.store().layer_paths(image);
+  if (CriRuntime* cri = around.options.cri) {
+    facts.cri_pid = cri->ports().host.own_pid();
+    facts.cri_sub_path_directory = cri->sub_path_directory(uid);
+  }
+  return facts;
+}
+
+class StartJob final : public SetupJob {
+ public:
+  StartJob(const SetupRequest& request, PreparedStart start, int64_t first_pid)
+      : SetupJob(request),
+        start_(std::move(start)),
+        id_(join({start_.container, "-", std::to_string(start_.attempt)})),
+        facts_(start_facts(request, start_, id_)),
+        first_pid_(first_pid) {}
+  void done() override { listener_.on_start_prepared(std::move(start_)); }
+
+ private:
+  void prepare(json::Node pod) override {
+    const std::vector<ContainerSpec> specs = containers_of(pod);
+    const ContainerSpec& spec = *std::ranges::find(specs, start_.container, &ContainerSpec::name);
+    const ContainerImages images = start_.image_pointers();
+    const VolumeContext volumes = volume_context(pod);
+    start_.result = prepare_container({files_, facts_, volumes, pod, spec, record_,
+                                       *images.find(start_.image)->second, images, place_, id_,
+                                       start_.attempt, start_.sandbox_pid, first_pid_});
+  }
+
+  PreparedStart start_;
+  const std::string id_;
+  const StartFacts facts_;
+  const int64_t first_pid_;
+};
+
+}  // namespace
+
+ContainerImages PreparedStart::image_pointers() const {
+  ContainerImages pointers;
+  for (const auto& [reference, each] : images)
+    pointers.emplace(reference, &each);
+  return pointers;
+}
+
+std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request) {
+  return std::make_unique<VolumeJob>(request);
+}
+
+std::unique_ptr<port::Job> make_start_job(const SetupRequest& request,
+                                          PreparedStart start,
+                                          int64_t first_pid) {
+  return std::make_unique<StartJob>(request, std::move(start), first_pid);
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The two jobs that prepare a Pod on the data disk: its volumes before the sandbox, and a bundle
+// before each container. Each works on copies of the Pod and of what the agent knows.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "node/eviction/footprint.h"
+#include "node/pod/job_state.h"
+#include "node/runtime/container_start.h"
+#include "node/volume/claims.h"
+
+namespace coracle::node {
+
+struct PreparedVolumes {
+  std::string_view failure_reason = {};  // of the Event; empty: the volumes are ready
+  std::string failure = {};
+  bool has_new_claims = false;  // Their directories are synced.
+  std::vector<GroupVolume> group_volumes = {};
+  std::vector<std::string> propagation_problems = {};
+  std::vector<port::SandboxMount> mounts = {};
+  std::vector<port::SandboxMount> shared_mounts = {};  // made after the user namespace
+};
+
+// What a start was prepared for, and the result.
+struct PreparedStart {
+  std::string container;
+  std::string image;      // as in the spec
+  std::string resources;  // as in ContainerState
+  int64_t attempt = 0;
+  int64_t sandbox_pid = 0;
+  std::map<std::string, Image> images = {};  // by reference, with those of image volumes
+  Result<PreparedContainer> result{fail(Code::kInternal, "the container was not prepared")};
+
+  ContainerImages image_pointers() const;
+};
+
+class SetupListener {
+ public:
+  virtual void on_volumes_prepared(PreparedVolumes volumes) = 0;
+  virtual void on_start_prepared(PreparedStart start) = 0;
+
+ protected:
+  ~SetupListener() = default;
+};
+
+// Borrowed until the job is made.
+struct SetupRequest {
+  Surroundings& around;
+  json::Node pod;
+  const PodRecord& record;
+  Place place;
+  const std::vector<TokenText>& tokens;
+  SetupListener& listener;
+};
+
+std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request);
+std::unique_ptr<port::Job> make_start_job(const SetupRequest& request,
+                                          PreparedStart start,
+                                          int64_t first_pid);
+
+}  // namespace coracle::node
