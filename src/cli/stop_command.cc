@@ -70,7 +70,8 @@ class DetachedPods final : node::StoppablePods, node::ShutdownListener, port::Al
     const std::string directory = config.data_dir + "/pods";
     const std::string socket = node::recorded_runtime_socket(machine.disk(), config.run_dir);
     if (!socket.empty())
-      cri_.emplace(node::CriPorts{machine.clock(), machine.disk(), machine.network(), host_},
+      cri_.emplace(node::CriPorts{machine.clock(), machine.disk(), machine.network(), host_,
+                                  machine.queues()},
                    socket, config.run_dir);
     const node::DetachedPodPorts ports{machine.clock(), machine.disk(), machine.network(),
                                        machine.random(), cri_ ? *cri_ : machine.sandboxes()};

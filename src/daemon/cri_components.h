@@ -17,7 +17,9 @@ struct CriComponents {
                 const std::string& socket,
                 port::JobQueue& job_queue)
       : host(machine.network()),
-        runtime({machine.clock(), machine.disk(), machine.network(), host}, socket, config.run_dir),
+        runtime({machine.clock(), machine.disk(), machine.network(), host, machine.queues()},
+                socket,
+                config.run_dir),
         images(runtime.ports(), runtime.client(), job_queue, config.data_dir) {}
 
   port_linux::RealHostNamespaces host;

@@ -46,17 +46,20 @@ Result<> install_file(port::Disk& disk,
 
 }  // namespace
 
-Result<> install_cni_plugin(port::Disk& disk,
-                            json::Node settings,
-                            const std::string& run_directory) {
+CniDirectories cni_directories(json::Node settings) {
   std::string_view programs = settings["binDir"].string();
   if (programs.empty()) programs = settings["binDirs"].first().string("/opt/cni/bin");
+  return {std::string(programs), std::string(settings["confDir"].string("/etc/cni/net.d"))};
+}
+
+Result<> install_cni_plugin(port::Disk& disk,
+                            const CniDirectories& directories,
+                            const std::string& run_directory) {
   const std::string plugin =
       join({"#!/bin/sh\n# Written by coracle: reports the address that the node gave to a Pod.\n",
             "pods=", shell_word(run_directory + "/pods"), kPluginBody});
-  TRY(install_file(disk, programs, "coracle", plugin, 0755));
-  return install_file(disk, settings["confDir"].string("/etc/cni/net.d"), "00-coracle.conflist",
-                      kNetworkConfig, 0644);
+  TRY(install_file(disk, directories.programs, "coracle", plugin, 0755));
+  return install_file(disk, directories.configuration, "00-coracle.conflist", kNetworkConfig, 0644);
 }
 
 Result<> save_cni_result(port::Disk& disk,

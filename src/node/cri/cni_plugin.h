@@ -13,10 +13,18 @@
 
 namespace coracle::node {
 
+struct CniDirectories {
+  std::string programs;
+  std::string configuration;
+};
+
 // `settings` is the member "cni" of containerd's configuration; without it CNI's default
-// directories are used. Files that are up to date are not written.
+// directories are used.
+CniDirectories cni_directories(json::Node settings);
+
+// Files that are up to date are not written.
 Result<> install_cni_plugin(port::Disk& disk,
-                            json::Node settings,
+                            const CniDirectories& directories,
                             const std::string& run_directory);
 
 // What the plugin will answer for a Pod.

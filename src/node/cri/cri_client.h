@@ -10,6 +10,7 @@
 #include "grpc/client.h"
 #include "port/disk.h"
 #include "port/host_namespaces.h"
+#include "port/jobs.h"
 
 namespace coracle::node {
 
@@ -18,6 +19,7 @@ struct CriPorts {
   port::Disk& disk;
   port::Network& network;
   port::HostNamespaces& host;
+  port::JobQueues& queues;
 };
 
 using CriCall = std::unique_ptr<grpc::Call>;

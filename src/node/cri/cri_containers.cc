@@ -15,6 +15,18 @@ constexpr int kKilledExitCode = 137;
 constexpr int64_t kEndlessGraceSeconds = 1'000'000'000;
 constexpr Duration kFirstRelist = milliseconds(200);  // init containers are often that short
 
+// True: there is no file at `path` now.
+bool rotate_if_full(port::Disk& disk, const std::string& path) {
+  const Result<port::FileStat> log = disk.stat(path);
+  if (log && log->size < limits::kLogBytesMax) return false;
+  const auto name = [&](size_t age) {
+    return age == 0 ? path : join({path, ".", std::to_string(age)});
+  };
+  for (size_t age = limits::kLogFilesMax - 1; log && age > 0; --age)
+    static_cast<void>(disk.rename(name(age - 1), name(age)));
+  return true;
+}
+
 }  // namespace
 
 const CriContainer* CriSandbox::container(const std::string& id) const {
@@ -216,19 +228,21 @@ void CriSandbox::report(CriContainer& container, port::ContainerPhase phase) {
   if (is_announced_ && why_lost_.empty()) events_.on_container(container.record);
 }
 
-// The runtime writes on into the renamed file until it has opened the new one.
+// The runtime writes on into the renamed file until it has opened the new one. If that request
+// cannot be made now, the next relist finds the file missing and makes it.
 void CriSandbox::rotate_log(CriContainer& container) {
-  if (container.call != nullptr || container.log_path.empty()) return;
-  port::Disk& disk = runtime_.ports().disk;
-  const Result<port::FileStat> log = disk.stat(container.log_path);
-  if (log && log->size < limits::kLogBytesMax) return;
-  const auto name = [&](size_t age) {
-    return age == 0 ? container.log_path : join({container.log_path, ".", std::to_string(age)});
+  if (container.log_rotation.is_pending() || container.log_path.empty()) return;
+  const CriPorts& ports = runtime_.ports();
+  const auto rotate = [&disk = ports.disk, path = container.log_path] {
+    return rotate_if_full(disk, path);
   };
-  for (size_t age = limits::kLogFilesMax - 1; log && age > 0; --age)
-    static_cast<void>(disk.rename(name(age - 1), name(age)));
-  call(container, "ReopenContainerLog", grpc::Writer().text(1, container.runtime_id),
-       [](grpc::Message) {});
+  const auto reopen = [this, &container](bool is_missing) {
+    if (!is_missing || container.call != nullptr || container.is_over()) return;
+    call(container, "ReopenContainerLog", grpc::Writer().text(1, container.runtime_id),
+         [](grpc::Message) {});
+  };
+  ports.queues.queue(port::QueueName::kContainerLogs)
+      .submit(container.log_rotation, port::make_job(port::IfCancelled::kSkip, rotate, reopen));
 }
 
 }  // namespace coracle::node

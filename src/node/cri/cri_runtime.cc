@@ -24,6 +24,16 @@ std::string uid_of_directory(std::string_view directory) {
   return std::string(parts[parts.size() - 2]);
 }
 
+std::string condition_problem(grpc::Message reply) {
+  for (const grpc::Message& condition : reply.message(1).messages(1)) {  // status.conditions
+    const std::string_view type = condition.text(1);
+    if (condition.flag(2) || (type != "RuntimeReady" && type != "NetworkReady")) continue;
+    return join({"container runtime ", type == "NetworkReady" ? "network " : "", "not ready: ",
+                 type, "=false reason:", condition.text(3), " message:", condition.text(4)});
+  }
+  return {};
+}
+
 }  // namespace
 
 CriRuntime::CriRuntime(const CriPorts& ports, const std::string& socket, std::string run_directory)
@@ -130,13 +140,14 @@ void CriRuntime::ask(std::string_view method, const grpc::Writer& request, Next 
 
 void CriRuntime::on_disconnected(std::string_view why) {
   poll_.reset();
+  plugin_installation_.cancel();
   is_connected_ = false;
   set_problem(join({"container runtime is down: unix://", socket_, ": ", why}));
   poll_within(kRelistPeriod);
 }
 
 void CriRuntime::on_alarm(port::Timer&) {
-  if (poll_ != nullptr) return;
+  if (poll_ != nullptr || plugin_installation_.is_pending()) return;
   if (!is_connected_) return ask("Version", {}, [this](grpc::Message r) { take_version(r); });
   if (!problem_.empty() || ports_.clock.now() >= status_at_) return check_status();
   list_sandboxes();
@@ -156,35 +167,41 @@ void CriRuntime::check_status() {
       [this](grpc::Message reply) {
         status_at_ = ports_.clock.now() + kStatusPeriod;
         has_groups_policy_ = reply.message(4).flag(1);  // features.supplemental_groups_policy
-        set_problem(status_problem(reply));
-        is_connected_ = true;
-        refresh_images();
-        list_sandboxes();
+        if (images_ != nullptr && (!is_connected_ || !problem_.empty()))
+          return prepare_runtime(reply);
+        finish_status(condition_problem(reply));
       });
 }
 
-std::string CriRuntime::status_problem(grpc::Message reply) {
-  if (images_ != nullptr && (!is_connected_ || !problem_.empty())) {
-    // Only containerd publishes its configuration.
-    json::Tree tree;
-    const Result<json::Node> parsed = tree.parse(reply.lookup(2, "config"));  // info
-    const json::Node config = parsed ? *parsed : json::Node();
-    images_->keep(config["sandboxImage"].string());
-    const json::Node handlers = config["containerd"];
-    if (handlers["runtimes"][handlers["defaultRuntimeName"].string()]["options"]["SystemdCgroup"]
-            .boolean())
-      return "the systemd cgroup driver is not supported; set SystemdCgroup = false in the "
-             "configuration of containerd";
-    const Result<> installed = install_cni_plugin(ports_.disk, config["cni"], run_directory_);
-    if (!installed) return "cannot install the CNI plugin: " + installed.error().message;
-  }
-  for (const grpc::Message& condition : reply.message(1).messages(1)) {  // status.conditions
-    const std::string_view type = condition.text(1);
-    if (condition.flag(2) || (type != "RuntimeReady" && type != "NetworkReady")) continue;
-    return join({"container runtime ", type == "NetworkReady" ? "network " : "", "not ready: ",
-                 type, "=false reason:", condition.text(3), " message:", condition.text(4)});
-  }
-  return {};
+void CriRuntime::prepare_runtime(grpc::Message status) {
+  // Only containerd publishes its configuration.
+  json::Tree tree;
+  const Result<json::Node> parsed = tree.parse(status.lookup(2, "config"));  // info
+  const json::Node config = parsed ? *parsed : json::Node();
+  images_->keep(config["sandboxImage"].string());
+  const json::Node handlers = config["containerd"];
+  if (handlers["runtimes"][handlers["defaultRuntimeName"].string()]["options"]["SystemdCgroup"]
+          .boolean())
+    return finish_status(
+        "the systemd cgroup driver is not supported; set SystemdCgroup = false in the "
+        "configuration of containerd");
+  const auto install = [&disk = ports_.disk, directories = cni_directories(config["cni"]),
+                        run_directory = run_directory_] {
+    return install_cni_plugin(disk, directories, run_directory);
+  };
+  const auto finish = [this, problem = condition_problem(status)](const Result<>& installed) {
+    finish_status(installed ? problem
+                            : "cannot install the CNI plugin: " + installed.error().message);
+  };
+  ports_.queues.queue(port::QueueName::kPodFiles)
+      .submit(plugin_installation_, port::make_job(port::IfCancelled::kSkip, install, finish));
+}
+
+void CriRuntime::finish_status(std::string problem) {
+  set_problem(std::move(problem));
+  is_connected_ = true;
+  refresh_images();
+  list_sandboxes();
 }
 
 void CriRuntime::list_sandboxes() {

@@ -54,7 +54,8 @@ class CriRuntime final : public port::Sandboxes, grpc::ChannelListener, port::Al
   void ask(std::string_view method, const grpc::Writer& request, Next next);
   void take_version(grpc::Message reply);
   void check_status();
-  std::string status_problem(grpc::Message reply);
+  void prepare_runtime(grpc::Message status);
+  void finish_status(std::string problem);
   void list_sandboxes();
   void list_containers(std::set<std::string, std::less<>> running);
   void remove_orphan(grpc::Message sandbox);
@@ -70,6 +71,7 @@ class CriRuntime final : public port::Sandboxes, grpc::ChannelListener, port::Al
   NetworkedPods* node_ = nullptr;
   std::vector<CriSandbox*> sandboxes_;
   CriCall poll_;
+  port::JobHandle plugin_installation_;  // a step of the poll
   CriCall orphan_removal_;
   Mono poll_at_;
   Mono status_at_;

@@ -33,6 +33,7 @@ struct CriContainer {
   bool is_paused = false;  // until the next relist
   CriCall call;
   CriCall stop_call;  // lasts until the container exits
+  port::JobHandle log_rotation;
 
   bool is_over() const { return record.phase >= port::ContainerPhase::kExited; }
 };
