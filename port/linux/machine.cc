@@ -27,6 +27,18 @@
 
 namespace coracle::port_linux {
 
+namespace {
+
+// A job may outlive the machine, and even the destructors of static objects. What jobs use has no
+// state, and is never destroyed.
+template <class Stateless>
+Stateless& everlasting() {
+  static Stateless* const object = new Stateless;
+  return *object;
+}
+
+}  // namespace
+
 struct Machine::Parts {
   explicit Parts(const MachineOptions& options)
       : sandboxes(loop, network, processes, {options.shim_path, options.runtime_path}) {}
@@ -39,7 +51,6 @@ struct Machine::Parts {
   InotifyWatcher files{loop, clock};
   LoopProcesses processes{loop};
   ShimSandboxes sandboxes;
-  RouteLinks links;
   NftPacketFilter packet_filter;
   VxlanTunnel tunnel{loop, packet_filter.tunnel_filter()};
   LoopFrameNetwork frames{loop};
@@ -70,8 +81,7 @@ port::Clock& Machine::clock() {
   return parts_->clock;
 }
 port::Random& Machine::random() {
-  static KernelRandom* const random = new KernelRandom;  // Jobs use it, like the disk.
-  return *random;
+  return everlasting<KernelRandom>();
 }
 port::Network& Machine::network() {
   return parts_->network;
@@ -80,9 +90,7 @@ port::DatagramNetwork& Machine::datagrams() {
   return parts_->datagrams;
 }
 port::Disk& Machine::disk() {
-  // A job that hangs may outlive the machine, and even the destructors of static objects.
-  static RealDisk* const disk = new RealDisk;
-  return *disk;
+  return everlasting<RealDisk>();
 }
 port::FileWatcher& Machine::files() {
   return parts_->files;
@@ -106,10 +114,10 @@ port::Redirect& Machine::redirect() {
   return parts_->packet_filter.redirect();
 }
 port::Links& Machine::links() {
-  return parts_->links;
+  return everlasting<RouteLinks>();
 }
 port::HostNetwork& Machine::host_network() {
-  return parts_->links;
+  return everlasting<RouteLinks>();
 }
 port::Sandboxes& Machine::sandboxes() {
   return parts_->sandboxes;

@@ -72,6 +72,7 @@ struct Surroundings : NodeFiles {
   RunningPods& running;
   PodHost& host;
   StepQueue& steps;
+  port::JobQueue& link_removals;  // The kernel waits for a grace period of RCU in each.
 
   NodeFiles files() const { return *this; }
 };

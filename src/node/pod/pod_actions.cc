@@ -50,11 +50,20 @@ void PodActor::move(Phase to) {
   }
 }
 
+template <class Next>
+void PodActor::remove_link(Next next) {
+  const auto remove = [&links = around_.ports.links,
+                       name = pod_link_name(around_.options.bridge, record_.uid)] {
+    return links.remove_link(name);
+  };
+  around_.link_removals.submit(link_removal_, port::make_job(port::IfCancelled::kRun, remove,
+                                                             [next](const Result<>&) { next(); }));
+}
+
 void PodActor::clean_up() {
   const std::string path = around_.pod_directory(record_.uid);
   around_.cgroups.remove_pod(record_.uid);
-  static_cast<void>(
-      around_.ports.links.remove_link(pod_link_name(around_.options.bridge, record_.uid)));
+  remove_link([this] { around_.host.on_pod_over(); });
   if (record_.ip) around_.addresses.release(*record_.ip);
   record_.ip.reset();
   cost_ = StepQueue::Cost::kHeavy;
@@ -82,7 +91,7 @@ bool PodActor::create_sandbox(json::Node pod) {
                                                  handler, "\" is configured"}));
     return true;
   }
-  if (is_preparing_) return false;
+  if (is_preparing_ || link_removal_.is_pending()) return false;
   if (sandbox_ != nullptr) {  // the one before is still ending
     record_.retry_at = around_.ports.clock.now() + kSandboxEndPoll;
     return true;
@@ -201,14 +210,15 @@ void PodActor::end_sandbox() {
   probes_.clear();
   hooks_.clear();
   if (sandbox_ == nullptr || ending_) return;
-  static_cast<void>(
-      around_.ports.links.remove_link(pod_link_name(around_.options.bridge, record_.uid)));
-  cost_ = StepQueue::Cost::kHeavy;
   ending_ = true;
-  if (record_.shutdown_by) return sandbox_->end();
-  // The sandbox keeps the exit codes until the record has them.
-  jobs_.then([this] {
+  const auto end = [this] {
     if (sandbox_ != nullptr && ending_) sandbox_->end();
+    schedule();
+  };
+  // The sandbox keeps the exit codes until the record has them, unless the node is shutting down.
+  remove_link([this, end] {
+    if (record_.shutdown_by) return end();
+    jobs_.then(end);
   });
 }
 

@@ -79,7 +79,7 @@ class PodActor final : public StoppablePod,
   port::PodLink link() const;  // the record must have an address
   bool removed() const {
     return record_.phase == Phase::kRemoved && sandbox_ == nullptr && !ending_ &&
-           !needs_clean_up_ && !jobs_.is_pending();
+           !needs_clean_up_ && !jobs_.is_pending() && !link_removal_.is_pending();
   }
   void add_images_in_use(std::set<std::string>& ids) const;
 
@@ -163,6 +163,8 @@ class PodActor final : public StoppablePod,
   void delete_object();
   void move(Phase to);
   void clean_up();
+  template <class Next>
+  void remove_link(Next next);
 
   // --- Volumes, before there is a sandbox (pod_volumes.cc)
   void prepare_volumes_later(json::Node pod);
@@ -229,6 +231,7 @@ class PodActor final : public StoppablePod,
   VolumeOwner owner_;
   port::JobHandle counts_;  // of its volumes with a quota
   PodJobs jobs_{around_.ports.queues, around_.disk};
+  port::JobHandle link_removal_;
   bool is_preparing_ = false;                        // A job prepares its volumes or a container.
   std::optional<PreparedVolumes> prepared_volumes_;  // for the next step only
   std::optional<PreparedStart> prepared_start_;      // likewise
