@@ -276,6 +276,7 @@ for run in $(seq 1 "$RUNS"); do
   if is_wanted flash.{one,many}; then apart store bench_store.sh; fi
   if is_wanted flash.{job,crash} && [ "$run" = 1 ]; then apart pod-flash bench/pod_flash.sh; fi  # it counts bytes, for 17 minutes
   if is_wanted leader namespaces; then apart leader bench_leader.sh; fi
+  if is_wanted burst; then apart burst bench/burst.sh; fi
   if is_wanted ha; then apart ha bench_ha.sh; fi
   if is_wanted release; then apart release bench_release.sh; fi
   if is_wanted image; then apart images bench_images.sh; fi
