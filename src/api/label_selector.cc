@@ -138,7 +138,7 @@ std::string joined(const std::vector<std::string>& values) {
 }
 
 bool contains(const std::vector<std::string>& values, std::string_view value) {
-  return std::ranges::find(values, value) != values.end();
+  return std::binary_search(values.begin(), values.end(), value);
 }
 
 }  // namespace
@@ -202,6 +202,7 @@ LabelSelector LabelSelector::from_object(json::Node object) {
     requirement.key = expression["key"].string();
     for (json::Node value : expression["values"])
       requirement.values.emplace_back(value.string());
+    sort(requirement.values);
     const std::string_view op = expression["operator"].string();
     if (op == "In") {
       requirement.op = Operator::kIn;

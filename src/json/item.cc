@@ -6,6 +6,8 @@
 #include <cstring>
 #include <string>
 
+#include "json/member_index.h"
+
 namespace coracle::json {
 
 namespace {
@@ -59,7 +61,7 @@ Item* new_double(Arena& arena, double value) {
 Item* copy_item(Arena& arena, const Item* from) {
   Item* copy = new_item(arena, from->type);
   copy->valuedouble = from->valuedouble;
-  if (from->valuestring != nullptr) {
+  if (from->valuestring != nullptr && !from->is(cJSON_Object)) {
     copy->valuestring = const_cast<char*>(arena.copy(from->text()).data());
     copy->text_size = from->text_size;
   }
@@ -86,6 +88,7 @@ void take_value(Item* to, const Item* from) {
 
 void link_before(Item* parent, Item* successor, Item* child) {
   if (successor == nullptr) return link_last(parent, child);
+  if (parent->valuestring != nullptr) index_inserted_member(parent, child);
   child->next = successor;
   child->prev = successor->prev;
   successor->prev = child;
@@ -97,6 +100,7 @@ void link_before(Item* parent, Item* successor, Item* child) {
 }
 
 void unlink(Item* parent, Item* child) {
+  if (parent->valuestring != nullptr) unindex_member(parent, child);
   if (parent->child == child) {
     parent->child = child->next;
     if (child->next != nullptr) child->next->prev = child->prev;

@@ -61,13 +61,16 @@ inline void link_last(Item* parent, Item* child) {
   parent->child->prev = child;
 }
 
+inline bool has_name(const Item* member, std::string_view name) {  // `name` has data
+  return member->key_size == name.size() && *member->string == *name.data() &&
+         std::memcmp(member->string, name.data(), name.size()) == 0;
+}
+
+// Walks the members. A loop that searches one object again and again needs member_index.h.
 inline Item* find_child(const Item* object, std::string_view name) {
   if (name.data() == nullptr) name = "";  // memcmp takes none
   for (Item* child = object->first(); child != nullptr; child = child->following()) {
-    if (child->key_size == name.size() && *child->string == *name.data() &&
-        std::memcmp(child->string, name.data(), name.size()) == 0) {
-      return child;
-    }
+    if (has_name(child, name)) return child;
   }
   return nullptr;
 }

@@ -51,7 +51,13 @@ Lookup::Lookup(const Item* object) : object_(object) {
 }
 
 Item* Lookup::operator[](std::string_view name) const {
-  if (sorted_.empty()) return find_child(object_, name);
+  if (sorted_.empty()) {  // Members that were appended since are not asked for, and may be many.
+    Item* child = object_->first();
+    for (size_t left = kWalkMax; child != nullptr && left > 0; child = child->following(), --left) {
+      if (compare(child->key(), name) == 0) return child;
+    }
+    return nullptr;
+  }
   const auto at = std::lower_bound(
       sorted_.begin(), sorted_.end(), name,
       [](const Item* item, std::string_view wanted) { return compare(item->key(), wanted) < 0; });

@@ -3,11 +3,13 @@
 // nulls and directives in what a patch adds and lets typed decoding drop them; here they are
 // dropped at once.
 #include <algorithm>
+#include <optional>
 
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "json/item.h"
 #include "json/lookup.h"
+#include "json/member_index.h"
 #include "json/merge.h"
 #include "json/merge_list.h"
 
@@ -64,7 +66,7 @@ class Merge {
  private:
   Result<> marked(Item* target, const Item* patch, const Item* directive);
   Result<> retain_keys(Item* target, const Item* patch);
-  Result<> ordered_list(Item* target, const Item* patch, const Item* order, const void* type);
+  Result<> ordered_list(Item* target, const Lookup& patch, const Item* order, const void* type);
   Result<> delete_from_list(Item* target, const Item* values, const void* type);
   Result<> member(Item* target, Item* before, const Item* change, const void* type);
   Result<> list(Item* target, const Item* patch, const FieldRule& rule);
@@ -98,9 +100,11 @@ Result<> Merge::object(Item* target, const Item* patch, const void* type) {
   if (const Item* directive = find_child(patch, kPatch)) return marked(target, patch, directive);
   TRY(retain_keys(target, patch));
   std::vector<std::string_view> ordered;
+  std::optional<Lookup> changes;
   for (const Item* change = patch->first(); change != nullptr; change = change->following()) {
     if (!change->key().starts_with(kSetElementOrder)) continue;
-    TRY(ordered_list(target, patch, change, type));
+    if (!changes) changes.emplace(patch);
+    TRY(ordered_list(target, *changes, change, type));
     ordered.push_back(change->key().substr(kSetElementOrder.size()));
   }
   sort(ordered);
@@ -176,12 +180,15 @@ Result<> check_order(const Item* patch,
   return {};
 }
 
-Result<> Merge::ordered_list(Item* target, const Item* patch, const Item* order, const void* type) {
+Result<> Merge::ordered_list(Item* target,
+                             const Lookup& patch,
+                             const Item* order,
+                             const void* type) {
   const std::string_view name = order->key().substr(kSetElementOrder.size());
   if (name.empty() || is_directive(name)) return malformed({"$setElementOrder names no field"});
   if (!order->is(cJSON_Array)) return malformed({"$setElementOrder must be a list"});
-  const Item* change = find_child(patch, name);
-  Item* existing = find_child(target, name);
+  const Item* change = patch[name];
+  Item* existing = find_member(arena_, target, name);
   if ((change != nullptr && !change->is(cJSON_Array)) ||
       (existing != nullptr && !existing->is(cJSON_Array))) {
     return malformed({"$setElementOrder names a field that is not a list"});
@@ -197,7 +204,7 @@ Result<> Merge::ordered_list(Item* target, const Item* patch, const Item* order,
   if (existing != nullptr) before = TRY(identities(existing, rule.merge_key));
   if (change != nullptr && existing == nullptr) {
     put(target, nullptr, change);
-    existing = find_child(target, name);
+    existing = find_member(arena_, target, name);
   } else if (change != nullptr) {
     TRY(list(existing, change, rule));
   }
@@ -210,7 +217,7 @@ Result<> Merge::delete_from_list(Item* target, const Item* values, const void* t
   if (name.empty() || !values->is(cJSON_Array)) {
     return malformed({"$deleteFromPrimitiveList must name a field and be a list"});
   }
-  Item* existing = find_child(target, name);
+  Item* existing = find_member(arena_, target, name);
   if (existing == nullptr || !existing->is(cJSON_Array)) return {};
   if (!rule_of(type, name).merge_primitives) {
     return malformed({"$deleteFromPrimitiveList names a field that is not a merged list"});

@@ -7,6 +7,7 @@
 #include "json/append.h"
 #include "json/item.h"
 #include "json/lookup.h"
+#include "json/member_index.h"
 #include "json/scanner.h"
 #include "json/utf8.h"
 
@@ -20,8 +21,9 @@ constexpr double kIntegerMax = 9007199254740992.0;  // 2^53
 Item* slot(Node object, std::string_view name) {
   Item* parent = Inside::item(object);
   if (parent == nullptr || !parent->is(cJSON_Object)) return nullptr;
-  if (Item* found = find_child(parent, name)) return found;
-  Item* made = new_member(Inside::arena(Inside::tree(object)), cJSON_NULL, name);
+  Arena& arena = Inside::arena(Inside::tree(object));
+  if (Item* found = find_member(arena, parent, name)) return found;
+  Item* made = new_member(arena, cJSON_NULL, name);
   link_last(parent, made);
   return made;
 }
@@ -100,7 +102,8 @@ bool Node::is_integer() const {
 }
 
 Node Node::operator[](std::string_view name) const {
-  return is_object() ? Inside::node(find_child(Inside::item(*this), name), tree_) : Node();
+  if (!is_object()) return {};
+  return Inside::node(find_member(Inside::arena(tree_), Inside::item(*this), name), tree_);
 }
 
 Node Node::at(size_t index) const {
@@ -247,7 +250,9 @@ void Node::replace_with(Node value) const {
 }
 
 void Node::clear() const {
-  if (is_object() || is_array()) item_->child = nullptr;
+  if (!is_object() && !is_array()) return;
+  item_->child = nullptr;
+  item_->valuestring = nullptr;  // the index of its members
 }
 
 // --- Tree

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "json/tree.h"
 
+#include <map>
+
 #include <gtest/gtest.h>
 
 #include "base/limits.h"
@@ -21,6 +23,34 @@ std::string refusal(std::string_view text) {
   EXPECT_EQ(root.error().code, Code::kBadRequest);
   EXPECT_FALSE(tree.root());
   return root.error().message;
+}
+
+TEST(LargeObject, FindsItsMembersAfterAnyChange) {
+  Tree tree;
+  Node object = tree.make_object().object("map");
+  std::map<std::string, int64_t> model;
+  uint32_t seed = 1;
+  for (int64_t step = 0; step < 20'000; ++step) {
+    seed = seed * 1'664'525 + 1'013'904'223;
+    const std::string name = std::to_string((seed >> 8) % 200);
+    const uint32_t choice = (seed >> 20) % 1000;
+    const auto known = model.find(name);
+    ASSERT_EQ(object[name].integer(-1), known == model.end() ? -1 : known->second) << step;
+    if (choice == 0) {
+      object.clear();
+      model.clear();
+    } else if (choice == 1) {
+      object = tree.root().set("map", object);
+    } else if (choice < 300) {
+      object.remove(name);
+      model.erase(name);
+    } else {
+      const Node value = tree.detached_object().set("a", step);
+      choice < 400 ? object.prepend(name, value) : static_cast<void>(object.set(name, value));
+      model[name] = step;
+    }
+    ASSERT_EQ(object.size(), model.size());
+  }
 }
 
 TEST(Parse, WritesBackWhatItRead) {
