@@ -2,6 +2,7 @@
 #include "api/apply/field_set.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -28,6 +29,15 @@ void sort_steps(std::span<FieldStep> steps) {
       steps[to] = steps[to - 1];
     steps[to] = step;
   }
+}
+
+// The first step that is not before `element`. It is nearly always one of the next two. Otherwise a
+// binary search keeps the cost of many small sets against a large one low.
+const FieldStep* seek(const FieldStep* at, const FieldStep* end, std::string_view element) {
+  for (int tries = 0; tries < 2; ++tries, ++at) {
+    if (at == end || at->element >= element) return at;
+  }
+  return std::lower_bound(at, end, FieldStep{element, {}}, is_before);
 }
 
 FieldSet read_set(Arena& arena, json::Node fields, size_t depth) {
@@ -70,9 +80,8 @@ bool FieldSet::has(const FieldSet& other) const {
   const FieldStep* at = first;
   const FieldStep* const end = first + count;
   for (const FieldStep& step : other.steps()) {
-    while (at != end && at->element != step.element)
-      ++at;
-    if (at == end || !at->below.has(step.below)) return false;
+    at = seek(at, end, step.element);
+    if (at == end || at->element != step.element || !at->below.has(step.below)) return false;
   }
   return true;
 }
@@ -97,6 +106,12 @@ FieldSet unite(Arena& arena, const FieldSet& a, const FieldSet& b) {
   return steps.set(a.member || b.member);
 }
 
+FieldSet unite_all(Arena& arena, std::span<const FieldSet> sets) {
+  if (sets.size() <= 1) return sets.empty() ? FieldSet() : sets.front();
+  const size_t half = sets.size() / 2;
+  return unite(arena, unite_all(arena, sets.first(half)), unite_all(arena, sets.subspan(half)));
+}
+
 FieldSet subtract(Arena& arena, const FieldSet& from, const FieldSet& what) {
   FieldSet left = from;
   if (what.member) left.member = false;
@@ -105,8 +120,7 @@ FieldSet subtract(Arena& arena, const FieldSet& from, const FieldSet& what) {
   const FieldStep* const end = what.first + what.count;
   for (uint32_t at = 0; at < from.count; ++at) {
     const FieldStep& step = from.first[at];
-    while (other != end && other->element < step.element)
-      ++other;
+    other = seek(other, end, step.element);
     const bool shared = other != end && other->element == step.element;
     const FieldSet below = shared ? subtract(arena, step.below, other->below) : step.below;
     if (steps == nullptr) {
@@ -156,16 +170,18 @@ FieldSet FieldSteps::set(bool member) {
   if (!sorted_) {
     sort_steps(std::span(steps_, count_));
     uint32_t kept = 0;
-    for (uint32_t at = 1; at < count_; ++at) {
-      FieldStep& last = steps_[kept];
-      if (steps_[at].element == last.element) {
-        repeated_ = last.element;
-        last.below = unite(arena_, last.below, steps_[at].below);
-      } else {
-        steps_[++kept] = steps_[at];
+    for (uint32_t at = 0; at < count_;) {
+      FieldStep step = steps_[at++];
+      if (at < count_ && steps_[at].element == step.element) {
+        std::vector<FieldSet> repeats = {step.below};
+        while (at < count_ && steps_[at].element == step.element)
+          repeats.push_back(steps_[at++].below);
+        repeated_ = step.element;
+        step.below = unite_all(arena_, repeats);
       }
+      steps_[kept++] = step;
     }
-    count_ = kept + 1;
+    count_ = kept;
   }
   return {count_ == 0 ? nullptr : steps_, count_, member};
 }

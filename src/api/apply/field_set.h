@@ -46,6 +46,8 @@ inline std::span<const FieldStep> FieldSet::steps() const {
 }
 
 FieldSet unite(Arena& arena, const FieldSet& a, const FieldSet& b);
+// Unlike unite() in a loop, this does not copy the growing result for each set.
+FieldSet unite_all(Arena& arena, std::span<const FieldSet> sets);
 FieldSet subtract(Arena& arena, const FieldSet& from, const FieldSet& what);
 
 FieldSet read_fields(Arena& arena, json::Node fields);   // unknown elements are kept as they are

@@ -3,9 +3,12 @@
 
 #include <algorithm>
 #include <span>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "apiserver/rest/managed_entries.h"
+#include "base/sort.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -39,22 +42,25 @@ void cap_updaters(Arena& arena, Entries& entries) {
   size_t updaters = 0;
   for (const api::ManagedEntry& entry : entries)
     updaters += entry.operation == "Update" ? 1 : 0;
-  for (size_t at = 0; updaters > kUpdatersMax && at < entries.size(); ++at) {
-    if (entries[at].operation != "Update" || entries[at].manager == "ancient-changes") continue;
-    api::ManagedEntry old = std::move(entries[at]);
-    entries.erase(entries.begin() + static_cast<ptrdiff_t>(at--));
+  if (updaters <= kUpdatersMax) return;
+  constexpr std::string_view kAncient = "ancient-changes";
+  const auto stored = std::ranges::find(entries, kAncient, &api::ManagedEntry::manager);
+  api::ManagedEntry* ancient = stored == entries.end() ? nullptr : &*stored;
+  std::vector<api::FieldSet> merged;
+  for (api::ManagedEntry& entry : entries) {
+    if (updaters <= kUpdatersMax) break;
+    if (entry.operation != "Update" || &entry == ancient) continue;
     --updaters;
-    const auto same = std::ranges::find_if(
-        entries, [](const auto& entry) { return entry.manager == "ancient-changes"; });
-    if (same != entries.end()) {
-      same->own(api::unite(arena, same->fields, old.fields));
-      continue;
-    }
-    old.manager = "ancient-changes";
-    old.subresource.clear();
-    entries.insert(entries.begin(), std::move(old));
-    ++at;
+    merged.push_back(entry.fields);
+    entry.own({});
+    if (ancient != nullptr) continue;
+    ancient = &entry;
+    entry.manager = kAncient;
+    entry.subresource.clear();
   }
+  merged.push_back(ancient->fields);
+  ancient->own(api::unite_all(arena, merged));
+  forget_hollow(entries);
 }
 
 }  // namespace
@@ -102,12 +108,21 @@ bool is_as_before(const Request& request) {
 
 bool differs_but_for_times(const Entries& entries, Request& request) {
   const Entries stored = stored_entries(request);
-  const auto is_stored = [&stored](const api::ManagedEntry& entry) {
-    return std::ranges::any_of(stored, [&entry](const api::ManagedEntry& each) {
-      return is_same_owner(each, entry) && each.fields == entry.fields;
+  if (entries.size() != stored.size()) return true;
+  const auto by_owner = [](const Entries& all) {
+    std::vector<const api::ManagedEntry*> sorted;
+    for (const api::ManagedEntry& entry : all)
+      sorted.push_back(&entry);
+    sort(sorted, [](const api::ManagedEntry* a, const api::ManagedEntry* b) {
+      return std::tie(a->manager, a->operation, a->subresource) <
+             std::tie(b->manager, b->operation, b->subresource);
     });
+    return sorted;
   };
-  return entries.size() != stored.size() || !std::ranges::all_of(entries, is_stored);
+  return !std::ranges::equal(by_owner(entries), by_owner(stored),
+                             [](const api::ManagedEntry* a, const api::ManagedEntry* b) {
+                               return is_same_owner(*a, *b) && a->fields == b->fields;
+                             });
 }
 
 // The status of a new Node is not its creator's.

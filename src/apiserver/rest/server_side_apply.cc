@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // decode_applied() of managed_fields.h.
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "api/schema/errors.h"
@@ -217,18 +218,21 @@ Result<> settle_conflicts(Request& request, Entries& others) {
   const api::FieldSet removed =
       api::fields_removed(arena, api::object_type(*request.kind), request.object, request.old);
   std::vector<Conflict> conflicts;
+  std::optional<api::FieldSet> applied_before;
   for (api::ManagedEntry& entry : others) {
     const api::FieldSet left = api::subtract(arena, entry.fields, changed);
     api::FieldSet contested = api::subtract(arena, entry.fields, left);
     entry.own(api::subtract(arena, left, removed));
-    if (!contested.empty()) contested = api::subtract(arena, contested, last_applied(request));
+    if (contested.empty() || request.options.force) continue;
+    if (!applied_before) applied_before = last_applied(request);
+    contested = api::subtract(arena, contested, *applied_before);
     if (contested.empty()) continue;
     Conflict conflict{manager_text(entry), {}};
     api::list_paths(contested, conflict.paths);
     conflicts.push_back(std::move(conflict));
   }
   sort(conflicts, [](const Conflict& a, const Conflict& b) { return a.manager < b.manager; });
-  if (conflicts.empty() || request.options.force) return {};
+  if (conflicts.empty()) return {};
   return conflict_error(conflicts);
 }
 
@@ -252,10 +256,10 @@ Result<> decode_applied(Parts& parts, Request& request) {
   take_own(entries, own);
   const bool same = own.fields == wanted;
   if (!same && !wanted.has(own.fields)) {
-    api::FieldSet keep = wanted;
+    std::vector<api::FieldSet> kept = {wanted};
     for (const api::ManagedEntry& entry : entries)
-      keep = api::unite(arena, keep, entry.fields);
-    api::prune_applied(type, request.object, own.fields, keep);
+      kept.push_back(entry.fields);
+    api::prune_applied(type, request.object, own.fields, api::unite_all(arena, kept));
   }
   TRY(settle_conflicts(request, entries));
   update_last_applied(request);
