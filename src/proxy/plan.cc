@@ -140,7 +140,7 @@ std::optional<std::vector<Cidr>> source_ranges(json::Node service, bool six) {
 
 struct OutsideAddress {
   Ip address;
-  std::optional<std::vector<Cidr>> sources;
+  bool is_restricted = false;  // by the source ranges
 };
 
 // Of the family of `inner`. Of two equal ones the first counts, so the restricted ones come first.
@@ -148,26 +148,47 @@ std::vector<OutsideAddress> outside_addresses(json::Node service,
                                               const Ip& inner,
                                               const Place& here) {
   std::vector<OutsideAddress> addresses;
-  const auto add = [&](json::Node text, const std::optional<std::vector<Cidr>>& sources) {
+  const auto add = [&](json::Node text, bool is_restricted) {
     const auto address = parse_ip(text.string());
     if (address && !address->is_any() && address->is_ip6() == inner.is_ip6())
-      addresses.push_back({*address, sources});
+      addresses.push_back({*address, is_restricted});
   };
   if (service["spec"]["type"].string() == "LoadBalancer") {
-    const std::optional<std::vector<Cidr>> sources = source_ranges(service, inner.is_ip6());
     for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
       // A proxy that ends connections itself must be reached, not stood in for (KEP-1860).
-      if (ingress["ipMode"].string("VIP") == "VIP") add(ingress["ip"], sources);
+      if (ingress["ipMode"].string("VIP") == "VIP") add(ingress["ip"], true);
     }
     const bool lists_this_node = std::ranges::any_of(addresses, [&](const OutsideAddress& each) {
       return std::ranges::count(here.addresses, each.address) > 0;
     });
     if (lists_this_node && api::is_balanced_by_nodes(service))
-      addresses.push_back({any_like(inner), sources});
+      addresses.push_back({any_like(inner), true});
   }
   for (const json::Node ip : service["spec"]["externalIPs"])
-    add(ip, std::nullopt);
+    add(ip, false);
   return addresses;
+}
+
+// What it costs to find the backends of one port. It covers up to seven passes over the slices.
+uint64_t search_cost(const std::vector<json::Node>& slices) {
+  constexpr uint64_t kPortsPerCost = 256;
+  constexpr uint64_t kEndpointsPerCost = 4;
+  uint64_t ports = 0;
+  uint64_t endpoints = 0;
+  for (const json::Node slice : slices) {
+    ports += slice["ports"].size();
+    for (const json::Node endpoint : slice["endpoints"])
+      endpoints +=
+          1 + (endpoint["hints"]["forZones"].size() + endpoint["hints"]["forNodes"].size()) / 4;
+  }
+  return ports / kPortsPerCost + (slices.size() + endpoints) / kEndpointsPerCost;
+}
+
+uint64_t rule_cost(const port::VirtualService& service) {
+  constexpr uint64_t kServiceCost = 4;
+  constexpr uint64_t kSourceCost = 4;
+  return kServiceCost + service.backends.size() + service.inside.size() + service.draining.size() +
+         (service.sources ? service.sources->size() * kSourceCost : 0);
 }
 
 bool is_at_nodes(json::Node spec) {
@@ -180,22 +201,36 @@ bool is_api_service(json::Node service) {
   return metadata["name"].string() == "kubernetes" && metadata["namespace"].string() == "default";
 }
 
+struct ServicePlan {
+  RuleBudget& budget;
+  std::vector<port::VirtualService> services = {};
+
+  bool add(port::VirtualService service) {
+    if (!budget.take(rule_cost(service))) return false;
+    services.push_back(std::move(service));
+    return true;
+  }
+};
+
 // What one of its cluster IPs stands for. `slices` are of that family.
 void plan_family(const Ip& address,
                  json::Node service,
                  const std::vector<json::Node>& slices,
                  const Place& here,
-                 std::vector<port::VirtualService>& planned) {
+                 ServicePlan& planned) {
   const json::Node spec = service["spec"];
   const std::vector<OutsideAddress> outside = outside_addresses(service, address, here);
   const bool inside_local = spec["internalTrafficPolicy"].string() == "Local";
   const bool outside_local = spec["externalTrafficPolicy"].string() == "Local";
   const Choice local{Wanted::kReady, here.node};
   const Choice any = near(slices, here);
+  const uint64_t cost_per_port = search_cost(slices);
+  const std::optional<std::vector<Cidr>> sources = source_ranges(service, address.is_ip6());
   for (const json::Node port : spec["ports"]) {
     const std::string_view protocol = port["protocol"].string("TCP");
     const int64_t number = port["port"].integer();
     if (number < 1 || number > 65535) continue;
+    if (!planned.budget.take(cost_per_port)) return;
     port::VirtualService inner;
     inner.at = {address, transport_of(protocol), static_cast<uint16_t>(number)};
     inner.affinity_seconds = affinity_seconds(spec);
@@ -204,7 +239,7 @@ void plan_family(const Ip& address,
     inner.resets_connections = is_api_service(service);
     port::VirtualService outer = inner;
     inner.backends = backends_of(port, slices, inside_local ? local : any);
-    planned.push_back(std::move(inner));
+    if (!planned.add(std::move(inner))) return;
     const int64_t node_port = is_at_nodes(spec) ? port["nodePort"].integer() : 0;
     if (outside.empty() && node_port == 0) continue;
     outer.backends = backends_of(port, slices, outside_local ? local : any);
@@ -213,15 +248,16 @@ void plan_family(const Ip& address,
     if (outside_local) outer.inside = backends_of(port, slices, any);
     if (outer.inside == outer.backends) outer.inside.clear();
     for (const OutsideAddress& each : outside) {
-      port::VirtualService& added = planned.emplace_back(outer);
+      port::VirtualService added = outer;
       added.at.address = each.address;
-      added.sources = each.sources;
+      if (each.is_restricted) added.sources = sources;
       added.is_fallback = each.address.is_any();  // node ports and host ports were there first
+      if (!planned.add(std::move(added))) return;
     }
     if (node_port < 1 || node_port > 65535) continue;
     outer.at.address = any_like(address);
     outer.at.port = static_cast<uint16_t>(node_port);
-    planned.push_back(std::move(outer));
+    if (!planned.add(std::move(outer))) return;
   }
 }
 
@@ -242,10 +278,12 @@ std::vector<Ip> cluster_ips(json::Node spec) {
 
 std::vector<port::VirtualService> plan_service(json::Node service,
                                                const std::vector<json::Node>& slices,
-                                               const Place& here) {
-  std::vector<port::VirtualService> planned;
-  if (service["spec"]["type"].string() == "ExternalName") return planned;
-  if (service["metadata"]["labels"][kOtherProxy]) return planned;
+                                               const Place& here,
+                                               RuleBudget* budget) {
+  if (service["spec"]["type"].string() == "ExternalName") return {};
+  if (service["metadata"]["labels"][kOtherProxy]) return {};
+  RuleBudget unlimited;
+  ServicePlan planned{budget != nullptr ? *budget : unlimited};
   for (const Ip& address : cluster_ips(service["spec"])) {
     std::vector<json::Node> alike = slices;
     std::erase_if(alike, [type = address.is_ip6() ? "IPv6" : "IPv4"](json::Node slice) {
@@ -253,7 +291,7 @@ std::vector<port::VirtualService> plan_service(json::Node service,
     });
     plan_family(address, service, alike, here, planned);
   }
-  return planned;
+  return std::move(planned.services);
 }
 
 std::vector<port::VirtualService> plan_host_ports(json::Node pod) {

@@ -27,9 +27,23 @@ struct Place {
   std::string_view zone;               // topology.kubernetes.io/zone of the node; empty: unknown
   std::span<const Ip> addresses = {};  // the node's InternalIPs
 };
+// Ports, addresses, source ranges and endpoints multiply, so planning is metered: what does not fit
+// into `budget` (null: no limit) is left out. The unit is one element of a kernel map.
+struct RuleBudget {
+  uint64_t limit = UINT64_MAX;
+  uint64_t used = 0;
+  bool is_exceeded = false;
+
+  bool take(uint64_t cost) {
+    is_exceeded = is_exceeded || cost > limit - used;
+    if (!is_exceeded) used += cost;
+    return !is_exceeded;
+  }
+};
 std::vector<port::VirtualService> plan_service(json::Node service,
                                                const std::vector<json::Node>& slices,
-                                               const Place& here);
+                                               const Place& here,
+                                               RuleBudget* budget = nullptr);
 
 // The ports of the node that lead to a Pod (hostPort), while it has an address, in the families of
 // its addresses. Its containers see who asks.

@@ -21,7 +21,13 @@ constexpr Duration kRetryAfter = seconds(5);
 // The kernel sends no notification when route_localnet is reset.
 constexpr Duration kLookAfter = seconds(30);
 constexpr size_t kChangesMax = 64;  // Services in one turn; more are applied as a whole
-constexpr char kPodMark = '/';      // begins no name of a Service
+// The budget of plan_service(): by the size of a Service and its slices, and half of what the other
+// Services have left of the pool.
+constexpr uint64_t kBytesPerRuleCost = 32;
+constexpr uint64_t kRuleCostMinimum = 512;
+constexpr uint64_t kRuleCostPool = 131'072;
+constexpr size_t kSliceBytesMax = size_t{4} * 1024 * 1024;  // All are parsed at the same time.
+constexpr char kPodMark = '/';                              // begins no name of a Service
 
 constinit metrics::Family sync_durations({metrics::Endpoint::kNode, metrics::Type::kHistogram,
                                           "kubeproxy_sync_proxy_rules_duration_seconds",
@@ -154,6 +160,8 @@ void ServiceProxy::on_turn_end() {
 
 // A contested port may pass to another Service, which only apply() finds.
 bool ServiceProxy::update(Family& family, const port::ServiceChanges& changes) {
+  constexpr size_t kPortsPerUpdateMax = 256;  // An update's cost is quadratic in its ports.
+  if (changes.removed.size() + changes.added.size() > kPortsPerUpdateMax) return false;
   const auto is_contested = [&](const auto& at) { return family.contested.contains(at); };
   if (!family.error.empty() || std::ranges::any_of(changes.removed, is_contested)) return false;
   return (changes.removed.empty() && changes.added.empty()) || filter_.update(changes);
@@ -178,6 +186,7 @@ std::vector<port::ServiceChanges> ServiceProxy::plan_dirty() {
     const api::ObjectRef object =
         client_.state().get(is_pod ? api::kPod : api::kService, name.ns, name.name.substr(is_pod));
     std::vector<port::VirtualService> services;
+    if (const auto returned = borrowed_.extract(name)) borrowed_total_ -= returned.mapped();
     if (object) services = plan(name, *object);
     const auto planned = planned_.try_emplace(name).first;
     for (size_t i = 0; i < families_.size() && !applies_all_ && planned->second != services; i++) {
@@ -194,7 +203,7 @@ std::vector<port::ServiceChanges> ServiceProxy::plan_dirty() {
 }
 
 std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
-                                                     const api::Object& object) const {
+                                                     const api::Object& object) {
   json::Tree tree;
   const json::Node node = object.parse(tree);
   if (&object.kind() == &api::kPod) {
@@ -203,13 +212,35 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
   }
   std::list<json::Tree> trees;
   std::vector<json::Node> slices;
+  size_t slice_bytes = 0;
   if (const std::set<std::string>* of_service = slices_.slices_of(name)) {
     for (const std::string& slice_name : *of_service) {
       const api::ObjectRef slice = client_.state().get(api::kEndpointSlice, name.ns, slice_name);
-      if (slice) slices.push_back(slice->parse(trees.emplace_back()));
+      if (!slice) continue;
+      if (slice_bytes + slice->text().size() > kSliceBytesMax) {
+        report_excess(object, "its EndpointSlices exceed the limit of 4 MiB");
+        break;
+      }
+      slice_bytes += slice->text().size();
+      slices.push_back(slice->parse(trees.emplace_back()));
     }
   }
-  return plan_service(node, slices, {options_.node_name, zone_, addresses_});
+  const uint64_t own = (object.text().size() + slice_bytes) / kBytesPerRuleCost + kRuleCostMinimum;
+  RuleBudget budget{own + (kRuleCostPool - borrowed_total_) / 2};
+  std::vector<port::VirtualService> services =
+      plan_service(node, slices, {options_.node_name, zone_, addresses_}, &budget);
+  if (budget.used > own) borrowed_total_ += borrowed_[name] = budget.used - own;
+  if (budget.is_exceeded) {
+    report_excess(object, join({"its ports times its addresses and endpoints exceed the limit of ",
+                                std::to_string(budget.limit), " rule elements"}));
+  }
+  return services;
+}
+
+void ServiceProxy::report_excess(const api::Object& service, std::string_view why) {
+  const std::string message =
+      join({"Node ", options_.node_name, " serves only a part of this Service: ", why});
+  if (options_.events != nullptr) options_.events->warning(service, "ServiceTooLarge", message);
 }
 
 void ServiceProxy::apply(Family& family) {

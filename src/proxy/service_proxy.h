@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "api/event_recorder.h"
 #include "port/clock.h"
 #include "port/packet_filter.h"
 #include "proxy/slice_index.h"
@@ -21,6 +22,7 @@ struct ProxyOptions {
   std::string node_name;
   // What this node serves itself, whatever Services say of the same ports: the cluster DNS.
   std::vector<port::VirtualService> own;
+  api::EventRecorder* events = nullptr;  // for Services that exceed their budget
 };
 
 class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
@@ -55,7 +57,8 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   void on_alarm(port::Timer& timer) override;
   void mark(ServiceName service);
   void mark_pod(const api::Object& pod);
-  std::vector<port::VirtualService> plan(const ServiceName& name, const api::Object& object) const;
+  std::vector<port::VirtualService> plan(const ServiceName& name, const api::Object& object);
+  void report_excess(const api::Object& service, std::string_view why);
   void mark_all();
   bool learn_node();
   std::vector<port::ServiceChanges> plan_dirty();  // one for each family
@@ -69,6 +72,9 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   ProxyOptions options_;
   std::set<ServiceName> dirty_;
   std::map<ServiceName, std::vector<port::VirtualService>> planned_;  // Pods: see mark_pod
+  // Each Service may use rules in proportion to its size. These have drawn on the common pool too.
+  std::map<ServiceName, uint64_t> borrowed_;
+  uint64_t borrowed_total_ = 0;
   SliceIndex slices_;
   std::string zone_;           // of this node
   std::vector<Ip> addresses_;  // likewise

@@ -68,6 +68,8 @@ PeerSelector parse_selector(json::Node peer, std::string_view ns) {
                         selector_or_all(peer["podSelector"]),
                         {}};
   selector.key = join({selector.ns, "|", selector.namespaces.text(), "|", selector.pods.text()});
+  for (const json::Node each : {peer["namespaceSelector"], peer["podSelector"]})
+    selector.requirements += each["matchLabels"].size() + each["matchExpressions"].size();
   return selector;
 }
 
@@ -100,6 +102,16 @@ std::vector<TrafficRule> parse_rules(json::Node rules,
   return all;
 }
 
+size_t count_entries(json::Node rules, std::string_view peers) {
+  size_t count = 0;
+  for (const json::Node rule : rules) {
+    count += 1 + rule["ports"].size();
+    for (const json::Node peer : rule[peers])
+      count += 1 + peer["ipBlock"]["except"].size();
+  }
+  return count;
+}
+
 }  // namespace
 
 NetworkPolicy parse_policy(const api::Object& object) {
@@ -107,11 +119,17 @@ NetworkPolicy parse_policy(const api::Object& object) {
   const json::Node spec = object.parse(tree)["spec"];
   NetworkPolicy policy{parse_selector(spec, object.ns()), {}, {}};
   bool has_ingress = spec["policyTypes"].size() == 0;  // a policy without a spec has no defaults
+  bool has_egress = false;
   for (const json::Node type : spec["policyTypes"]) {
     has_ingress = has_ingress || type.string() == "Ingress";
-    if (type.string() == "Egress") policy.egress = parse_rules(spec["egress"], "to", object.ns());
+    has_egress = has_egress || type.string() == "Egress";
   }
-  if (has_ingress) policy.ingress = parse_rules(spec["ingress"], "from", object.ns());
+  json::Node ingress = has_ingress ? spec["ingress"] : json::Node();
+  json::Node egress = has_egress ? spec["egress"] : json::Node();
+  policy.entries = count_entries(ingress, "from") + count_entries(egress, "to");
+  if (policy.is_too_large()) ingress = egress = {};
+  if (has_ingress) policy.ingress = parse_rules(ingress, "from", object.ns());
+  if (has_egress) policy.egress = parse_rules(egress, "to", object.ns());
   return policy;
 }
 

@@ -24,7 +24,8 @@ struct PeerSelector {
   std::string ns;  // empty: `namespaces` selects them
   api::LabelSelector namespaces;
   api::LabelSelector pods;
-  std::string key;  // equal for selectors that mean the same
+  std::string key;          // equal for selectors that mean the same
+  size_t requirements = 1;  // one more than the two selectors have
 };
 
 struct AddressRange {
@@ -42,11 +43,17 @@ struct TrafficRule {
   std::vector<PolicyPort> ports;     // empty: all traffic
 };
 
+inline constexpr size_t kPolicyEntriesMax = 8192;
+
 struct NetworkPolicy {
   PeerSelector subjects;  // spec.podSelector, in the policy's namespace
   // Unset: the policy does not isolate in this direction.
   std::optional<std::vector<TrafficRule>> ingress;
   std::optional<std::vector<TrafficRule>> egress;
+  size_t entries = 0;  // its rules, peers, exceptions and ports
+
+  // Such a policy has no rules, but still isolates.
+  bool is_too_large() const { return entries > kPolicyEntriesMax; }
 };
 
 struct PolicyPod {

@@ -30,6 +30,16 @@ struct PolicyInput {
   ClusterDns dns;
 };
 
-port::PolicyRuleset compile_policies(const PolicyInput& input, bool is_ip6);
+// The budget of a node in one address family, counted in kernel rules. Sets, long names and the
+// matching of selectors are paid from it too.
+inline constexpr size_t kPolicyRulesPerNode = 16'384;
+
+struct CompiledPolicies {
+  port::PolicyRuleset ruleset;
+  // These exceed their share of the budget. They isolate their Pods and allow nothing.
+  std::vector<NamespacedName> refused;
+};
+
+CompiledPolicies compile_policies(const PolicyInput& input, bool is_ip6);
 
 }  // namespace coracle::proxy

@@ -50,6 +50,7 @@ void PolicyEnforcer::on_change(const api::Change& change) {
   const bool is_gone = change.type == api::ChangeType::kDeleted;
   if (&object.kind() == &api::kNetworkPolicy) {
     policies_.erase(namespaced_name(object));
+    refused_.erase(namespaced_name(object));
     if (!is_gone) policies_[namespaced_name(object)] = parse_policy(object);
     return context_.clock.at_turn_end(*this);
   }
@@ -117,11 +118,18 @@ Result<> PolicyEnforcer::apply(std::string& warning) {
   }
   local_count_ = pods.size();
   const PolicyInput input{policies_, pods, remote_pods_, namespaces_, options_.dns};
-  Result<> applied = context_.filter.apply(compile_policies(input, false), false);
+  std::set<NamespacedName> refused;
+  const auto apply_family = [&](bool is_ip6) {
+    CompiledPolicies compiled = compile_policies(input, is_ip6);
+    refused.insert(compiled.refused.begin(), compiled.refused.end());
+    return context_.filter.apply(std::move(compiled.ruleset), is_ip6);
+  };
+  Result<> applied = apply_family(false);
   if (options_.has_ip6) {
-    Result<> applied6 = context_.filter.apply(compile_policies(input, true), true).with("IPv6");
+    Result<> applied6 = apply_family(true).with("IPv6");
     if (applied) applied = std::move(applied6);
   }
+  report(std::move(refused));
   // A kernel without the bridge family still enforces the policies for Pods that do not cheat.
   const Result<> checked = context_.filter.apply(sources);
   if (!checked) {
@@ -131,6 +139,26 @@ Result<> PolicyEnforcer::apply(std::string& warning) {
               checked.error().message});
   }
   return applied;
+}
+
+void PolicyEnforcer::report(std::set<NamespacedName> refused) {
+  for (const NamespacedName& name : refused) {
+    if (refused_.contains(name)) continue;
+    const std::string message =
+        join({"On node ", options_.node_name, " this policy isolates its Pods but allows nothing: ",
+              policies_.find(name)->second.is_too_large()
+                  ? join({"it exceeds the limit of ", std::to_string(kPolicyEntriesMax),
+                          " rules, peers, exceptions and ports"})
+                  : join({"it exceeds its namespace's share of the node's limit of ",
+                          std::to_string(kPolicyRulesPerNode), " filter rules"})});
+    LOG(kWarn, "proxy: NetworkPolicy refused", kv("policy", join({name.first, "/", name.second})),
+        kv("error", message));
+    const api::ObjectRef policy =
+        context_.client.state().get(api::kNetworkPolicy, name.first, name.second);
+    if (policy && context_.events != nullptr)
+      context_.events->warning(*policy, "PolicyTooLarge", message);
+  }
+  refused_ = std::move(refused);
 }
 
 }  // namespace coracle::proxy

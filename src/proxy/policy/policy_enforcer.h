@@ -5,10 +5,12 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "api/client.h"
+#include "api/event_recorder.h"
 #include "port/clock.h"
 #include "proxy/policy/policy_compiler.h"
 
@@ -45,6 +47,7 @@ class PolicyEnforcer final : api::Feed, port::TurnEnd, port::Alarm {
     const LocalPods& local;
     port::Clock& clock;
     port::PolicyFilter& filter;
+    api::EventRecorder* events = nullptr;  // for policies that are refused
   };
 
   // Reads the policies, and applies them at the end of the turn.
@@ -65,14 +68,16 @@ class PolicyEnforcer final : api::Feed, port::TurnEnd, port::Alarm {
   void load_peers();
   bool take_peer(const api::Object& object, bool is_gone);
   Result<> apply(std::string& warning);
+  void report(std::set<NamespacedName> refused);
 
   Context context_;
   const EnforcerOptions options_;
   std::map<NamespacedName, NetworkPolicy> policies_;
   std::map<NamespacedName, PolicyPod> remote_pods_;
   std::map<std::string, std::string> namespaces_;
-  bool has_peers_ = false;  // the two above are loaded
-  size_t local_count_ = 0;  // as applied
+  bool has_peers_ = false;            // the two above are loaded
+  size_t local_count_ = 0;            // as applied
+  std::set<NamespacedName> refused_;  // as reported
   std::string problem_;
   std::unique_ptr<port::Timer> retry_;
 };

@@ -38,8 +38,13 @@ class FakeClient final : public api::Client, api::State {
   const api::State& state() const override { return *this; }
   void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
   void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
-  void submit(api::Call, api::Caller&, uint64_t) override { ASSERT(false); }
+  void submit(api::Call call, api::Caller&, uint64_t) override {
+    ASSERT(call.key.kind == &api::kEvent);
+    events.push_back(std::move(call.body));
+  }
   void forget(api::Caller&) override {}
+
+  std::vector<std::string> events;
 
  private:
   using Key = std::tuple<const api::Kind*, std::string, std::string>;

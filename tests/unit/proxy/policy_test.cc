@@ -13,9 +13,11 @@ namespace {
 
 class PolicyTest : public ::testing::Test, LocalPods, port::PolicyFilter {
  protected:
-  void put_policy(std::string_view spec) {
-    client_.put(api::kNetworkPolicy,
-                join({R"({"metadata":{"name":"p","namespace":"shop"},"spec":)", spec, "}"}));
+  void put_policy(std::string_view spec,
+                  std::string_view name = "p",
+                  std::string_view ns = "shop") {
+    client_.put(api::kNetworkPolicy, join({R"({"metadata":{"name":")", name, R"(","namespace":")",
+                                           ns, R"("},"spec":)", spec, "}"}));
     world_.run_for(milliseconds(1));
   }
   void put_remote_pod(std::string_view phase) {
@@ -24,6 +26,24 @@ class PolicyTest : public ::testing::Test, LocalPods, port::PolicyFilter {
       "status":{"podIPs":[{"ip":"10.42.1.2"}],"phase":")",
                       phase, "\"}}"}));
     world_.run_for(milliseconds(1));
+  }
+  static std::string wide_policy(int blocks, int ports) {
+    std::string text = R"({"ingress":[{"from":[)";
+    for (int i = 0; i < blocks; ++i) {
+      text += join({i == 0 ? "" : ",", R"({"ipBlock":{"cidr":"10.1.)", std::to_string(i / 256), ".",
+                    std::to_string(i % 256), R"(/32"}})"});
+    }
+    text += R"(],"ports":[)";
+    for (int i = 0; i < ports; ++i)
+      text += join({i == 0 ? "" : ",", R"({"port":)", std::to_string(1000 + i), "}"});
+    return text + "]}]}";
+  }
+  // The policies that the Pod's ingress chain jumps to, and its last rule.
+  std::string jumps_of(std::string_view address) {
+    std::string text;
+    for (const port::PolicyRule& rule : ruleset_.chains[ruleset_.ingress[*parse_ip(address)]])
+      text += rule.action == port::PolicyRule::Action::kDrop ? "drop" : rule.chain + ", ";
+    return text;
   }
   std::string ranges() {
     std::string text;
@@ -37,14 +57,14 @@ class PolicyTest : public ::testing::Test, LocalPods, port::PolicyFilter {
   port::PolicyRuleset ruleset_;
   int applied_ = 0;
   bool refuses_ = false;
-  PolicyEnforcer enforcer_{{client_, client_, *this, world_.machine().clock(), *this},
+  std::vector<LocalPod> pods_ = {{"shop", {}, "v1", {*parse_ip("10.42.0.2")}}};
+  api::EventRecorder events_{client_, world_.machine().clock(), world_.machine().random(), {}};
+  PolicyEnforcer enforcer_{{client_, client_, *this, world_.machine().clock(), *this, &events_},
                            {"here", "v", {}}};
 
  private:
-  // The API's form of this Pod is not known.
-  std::vector<LocalPod> local_pods() const override {
-    return {{"shop", {}, "v1", {*parse_ip("10.42.0.2")}}};
-  }
+  // The API's form of these Pods is not known.
+  std::vector<LocalPod> local_pods() const override { return pods_; }
   Result<> apply(port::PolicyRuleset ruleset, bool) override {
     if (refuses_) return fail(Code::kIo, "no memory");
     ruleset_ = std::move(ruleset);
@@ -101,6 +121,39 @@ TEST_F(PolicyTest, APodMustWaitWhileTheKernelRefuses) {
   world_.run_for(seconds(6));
   EXPECT_EQ(enforcer_.problem(), "");
   EXPECT_EQ(ruleset_.ingress.size(), 1u);
+}
+
+TEST_F(PolicyTest, PeersAndPortsAddUpAndDoNotMultiply) {
+  put_policy(wide_policy(2000, 2000));
+  EXPECT_EQ(jumps_of("10.42.0.2"), "ingress shop/p, drop");
+  size_t name_bytes = 0;
+  for (const auto& [name, rules] : ruleset_.chains) {
+    for (const port::PolicyRule& rule : rules)
+      name_bytes += rule.chain.size() + rule.set.size();
+  }
+  EXPECT_LT(name_bytes, 2000u * 32);
+  EXPECT_TRUE(client_.events.empty());
+}
+
+TEST_F(PolicyTest, APolicyThatIsTooLargeStillIsolatesAndGetsOneEvent) {
+  put_policy(wide_policy(8192, 1));
+  EXPECT_EQ(jumps_of("10.42.0.2"), "drop");
+  put_policy(wide_policy(1, 1), "small");
+  EXPECT_EQ(jumps_of("10.42.0.2"), "ingress shop/small, drop");
+  ASSERT_EQ(client_.events.size(), 1u);
+  EXPECT_NE(client_.events[0].find("exceeds the limit of 8192 rules"), std::string::npos);
+  EXPECT_TRUE(enforcer_.sync()) << "Pods can still start";
+}
+
+TEST_F(PolicyTest, ANamespaceCannotUseUpTheRulesOfAnother) {
+  pods_.push_back({"zoo", {}, "v2", {*parse_ip("10.42.0.3")}});
+  for (const char* name : {"a", "b", "c", "d", "e", "f"})
+    put_policy(wide_policy(3000, 1), name);
+  put_policy(wide_policy(5000, 1), "p", "zoo");
+  EXPECT_EQ(jumps_of("10.42.0.3"), "ingress zoo/p, drop");
+  EXPECT_EQ(jumps_of("10.42.0.2"), "ingress shop/a, ingress shop/b, drop");
+  ASSERT_FALSE(client_.events.empty());
+  EXPECT_NE(client_.events.back().find("namespace's share"), std::string::npos);
 }
 
 TEST(NetworkView, HasNothingButWhatPoliciesNeed) {

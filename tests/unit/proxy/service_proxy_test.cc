@@ -50,6 +50,7 @@ class ServiceProxyTest : public ::testing::Test {
                          "here",
                          {}};
     options.own.push_back({{*parse_ip("10.43.0.10"), port::Transport::kUdp, 53}, {}});
+    options.events = &events_;
     proxy_ = std::make_unique<ServiceProxy>(client_, world_.machine().clock(), kernel_, options);
     proxy_->start();
     world_.run_for(seconds(1));
@@ -64,6 +65,7 @@ class ServiceProxyTest : public ::testing::Test {
   port_sim::World world_{7};
   FakeClient client_;
   Kernel kernel_;
+  api::EventRecorder events_{client_, world_.machine().clock(), world_.machine().random(), {}};
   std::unique_ptr<ServiceProxy> proxy_;
 };
 
@@ -111,6 +113,29 @@ TEST_F(ServiceProxyTest, AFamilyThatFailsIsTriedAgainAlone) {
   kernel_.refuses_ip6 = false;
   world_.run_for(seconds(15));
   EXPECT_EQ(kernel_.taken(), Texts{"fd43::/112:"});
+}
+
+TEST_F(ServiceProxyTest, PortsTimesAddressesAreMeteredAndOtherServicesStay) {
+  start(false);
+  std::string ports = R"({"port":1})";
+  std::string addresses = R"("192.0.2.0")";
+  for (int i = 1; i < 250; ++i) {
+    ports += join({R"(,{"port":)", std::to_string(i + 1), "}"});
+    addresses += join({R"(,"192.0.2.)", std::to_string(i), "\""});
+  }
+  for (const char* name : {"a", "b", "c", "d"}) {
+    client_.put(api::kService,
+                join({R"({"metadata":{"name":")", name, R"(","namespace":"d"},"spec":{
+      "clusterIPs":["10.43.0.9"],"ports":[)",
+                      ports, R"(],"externalIPs":[)", addresses, "]}}"}));
+  }
+  put_service(R"("10.43.0.7")");
+  const std::string rules = kernel_.taken().back();
+  EXPECT_NE(rules.find(" 10.43.0.7 "), std::string::npos);
+  EXPECT_LT(std::ranges::count(rules, ' '), 17'000) << "of 62,750";
+  ASSERT_EQ(client_.events.size(), 4u);
+  EXPECT_NE(client_.events[0].find("exceed the limit of 66"), std::string::npos);
+  EXPECT_NE(client_.events[1].find("exceed the limit of 33"), std::string::npos);
 }
 
 TEST_F(ServiceProxyTest, TablesThatSomebodyFlushedComeBack) {
