@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "node/pod/spec.h"
 #include "node/runtime/container_start.h"
+#include "node/volume/projection.h"
 #include "node/volume/volume_directory.h"
 
 namespace coracle::node {
@@ -63,6 +64,11 @@ void add_parts(const Surroundings& around,
     const std::string name(volume["name"].string());
     if (is_on_disk(volume))
       parts.push_back({record.uid, name, join({own, "/volumes/", name}), &Footprint::volumes});
+    if (is_projection(volume)) {
+      parts.push_back({record.uid, name,
+                       join({around.pod_run_directory(record.uid), "/volumes/", name}),
+                       &Footprint::in_memory});
+    }
   }
 }
 
@@ -83,7 +89,8 @@ Footprints walk_parts(const NodeFiles& files, const std::vector<FootprintPart>& 
     Count sum;
     count(**tree, ".", 0, sum);
     (footprint.*part.among)[part.name] += sum.bytes;
-    if (part.among != &Footprint::claims) footprint.files += sum.files;
+    if (part.among != &Footprint::claims && part.among != &Footprint::in_memory)
+      footprint.files += sum.files;
   }
   return found;
 }
@@ -124,7 +131,10 @@ std::string storage_excess(json::Node pod, const Footprint& footprint) {
     if (container.init && !container.sidecar) continue;
     all += bytes_of(container.node["resources"]["limits"][kResource].string());
   }
-  if (all > 0 && footprint.total() > all)
+  uint64_t used_by_pod = footprint.total();
+  for (const auto& [name, bytes] : footprint.in_memory)
+    used_by_pod += bytes;
+  if (all > 0 && used_by_pod > all)
     return join({"Pod ephemeral local storage usage exceeds the total limit of containers ",
                  api::bytes_quantity(static_cast<int64_t>(all)), ". "});
   for (const ContainerSpec& container : containers_of(pod)) {

@@ -23,9 +23,10 @@ struct Footprint {
   std::optional<port::Space> space;  // of the file system of a part that is a PersistentVolume
   using Sizes = std::map<std::string, uint64_t>;  // bytes by name
   Sizes containers;
-  Sizes volumes;  // emptyDirs
-  Sizes claims;   // with a quota; they outlive the pod, so `files` and total() leave them out
-  Sizes exited;   // containers: what they wrote counts for the node, but not for a limit
+  Sizes volumes;    // emptyDirs
+  Sizes claims;     // with a quota; they outlive the pod, so `files` and total() leave them out
+  Sizes exited;     // containers: what they wrote counts for the node, but not for a limit
+  Sizes in_memory;  // volumes in the run directory: they count for the Pod's limit alone
   uint64_t files = 0;
   uint64_t total() const {
     uint64_t sum = 0;

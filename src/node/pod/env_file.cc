@@ -67,12 +67,15 @@ Result<std::optional<std::string>> env_file_value(std::string_view text, std::st
 }
 
 Result<std::optional<std::string>> read_file_key(const VolumeContext& context,
-                                                 json::Node selector) {
+                                                 json::Node selector,
+                                                 SourceObjects& budget) {
   const std::string file = join({"file \"", selector["path"].string(), "\" of volume \"",
                                  selector["volumeName"].string(), "\""});
   const bool is_optional = selector["optional"].boolean();
   const std::string_view key = selector["key"].string();
   const Result<std::string> text = read_env_file(context, selector);
+  constexpr size_t kOpenBytes = 16 * 1024;  // Opening a file costs as much as reading this.
+  TRY(budget.charge(kOpenBytes + (text ? text->size() : 0)));
   if (!text && is_optional && text.error().code == Code::kNotFound)
     return std::optional<std::string>();
   if (!text)

@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "json/tree.h"
+#include "node/pod/source_objects.h"
 
 namespace coracle::node {
 
@@ -18,6 +19,8 @@ struct VolumeContext;
 Result<std::optional<std::string>> env_file_value(std::string_view text, std::string_view key);
 
 // None if the selector is optional and the file or the key is missing.
-Result<std::optional<std::string>> read_file_key(const VolumeContext& context, json::Node selector);
+Result<std::optional<std::string>> read_file_key(const VolumeContext& context,
+                                                 json::Node selector,
+                                                 SourceObjects& budget);
 
 }  // namespace coracle::node

@@ -3,6 +3,8 @@
 // them.
 #pragma once
 
+#include <initializer_list>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,9 +20,27 @@ namespace coracle::node {
 
 struct VolumeContext;
 
-using Variables = std::vector<std::pair<std::string, std::string>>;  // in order, names are unique
+// Variables in the order of their first definition. Names are unique.
+class Variables {
+ public:
+  using value_type = std::pair<std::string, std::string>;
+
+  Variables() = default;
+  Variables(std::initializer_list<value_type> all);
+
+  void push_back(value_type variable);  // replaces the value of one with the same name
+  const std::string* find(std::string_view name) const;
+  auto begin() const { return all_.begin(); }
+  auto end() const { return all_.end(); }
+
+ private:
+  std::vector<value_type> all_;
+  std::map<std::string, size_t, std::less<>> positions_;
+};
 
 // The pod's part: Services, envFrom, env. The error is the message of CreateContainerConfigError.
+// It also fails if the variables, the command, the arguments and each subPathExpr together would
+// be too large after expansion, so that the functions below need no limit of their own.
 Result<Variables> pod_variables(const api::State& state,
                                 json::Node pod,
                                 json::Node container,

@@ -2,6 +2,7 @@
 #include "node/pod/pod_files.h"
 
 #include <algorithm>
+#include <map>
 #include <vector>
 
 #include "base/bytes.h"
@@ -56,13 +57,17 @@ void add_dns_config(Resolver& resolver, json::Node config) {
     add_new(resolver.servers, std::string(server.string()));
   for (const json::Node search : config["searches"])
     add_new(resolver.searches, std::string(search.string()));
+  std::map<std::string_view, json::Node> last;  // A later option replaces one of the same name.
+  for (const json::Node option : config["options"])
+    last[option["name"].string()] = option;
+  std::erase_if(resolver.options, [&](std::string_view old) {
+    return last.contains(old) || last.contains(old.substr(0, old.find(':')));
+  });
   for (const json::Node option : config["options"]) {
-    const std::string name(option["name"].string());
-    std::erase_if(resolver.options, [&](const std::string& old) {
-      return old == name || old.starts_with(name + ":");
-    });
+    const std::string_view name = option["name"].string();
     const std::string_view value = option["value"].string();
-    resolver.options.push_back(value.empty() ? name : join({name, ":", value}));
+    if (last[name] == option)
+      resolver.options.push_back(join({name, value.empty() ? "" : ":", value}));
   }
 }
 

@@ -2,6 +2,7 @@
 #include "node/volume/projection.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/bytes.h"
 #include "node/pod/spec.h"
@@ -13,10 +14,15 @@ namespace {
 
 constexpr size_t kFilesMax = 4096;
 constexpr size_t kBytesMax = 8 * 1024 * 1024;
+constexpr size_t kFilesPerPodMax = 8192;
+constexpr size_t kBytesPerPodMax = size_t{32} * 1024 * 1024;
 
 class Projection {
  public:
-  Projection(const VolumeContext& context, AtomicFiles& out) : context_(context), out_(out) {}
+  Projection(const VolumeContext& context, ProjectionCost& cost, AtomicFiles& out)
+      : context_(context),
+        cost_(cost),
+        out_(out) {}
   Result<> config_map(json::Node source, std::string_view name, uint32_t mode) {
     return object(api::kConfigMap, source, name, mode);
   }
@@ -28,15 +34,13 @@ class Projection {
   Result<> projected(json::Node source);
 
  private:
-  struct Entry {
-    std::string key;
-    std::string value;
-  };
   Result<> object(const api::Kind& kind, json::Node source, std::string_view name, uint32_t mode);
-  Result<> add(std::string_view path, std::string content, uint32_t mode);
+  Result<AtomicFile*> add(std::string_view path, std::string content, uint32_t mode);
 
   const VolumeContext& context_;
+  ProjectionCost& cost_;
   AtomicFiles& out_;
+  std::map<std::string, size_t> positions_;  // in out_.files, by path
   size_t bytes_ = 0;
 };
 
@@ -44,30 +48,27 @@ uint32_t mode_or(json::Node mode, uint32_t otherwise) {
   return mode.is_integer() ? static_cast<uint32_t>(mode.integer()) & 0777 : otherwise;
 }
 
-Result<> Projection::add(std::string_view path, std::string content, uint32_t mode) {
-  bytes_ += content.size();
-  if (out_.files.size() >= kFilesMax || bytes_ > kBytesMax)
-    return fail(Code::kTooLarge, "the volume exceeds the limit on files or bytes");
-  const auto same =
-      std::ranges::find_if(out_.files, [&](const AtomicFile& file) { return file.path == path; });
-  if (same != out_.files.end()) out_.files.erase(same);  // a later source wins
-  out_.files.push_back({std::string(path), std::move(content), mode, std::nullopt});
-  return {};
+Result<> check_pod_cost(const ProjectionCost& cost) {
+  if (cost.files <= kFilesPerPodMax && cost.bytes <= kBytesPerPodMax) return {};
+  return fail(Code::kTooLarge, "the Pod's volumes exceed the limit of 8192 files or 32 MiB");
 }
 
-// Every key of data and binaryData, decoded.
-template <class Entry>
-std::vector<Entry> entries_of(const api::Kind& kind, json::Node object) {
-  const bool is_secret = &kind == &api::kSecret;
-  std::vector<Entry> entries;
-  for (const json::Node entry : object["data"]) {
-    entries.push_back({std::string(entry.key()), is_secret
-                                                     ? from_base64(entry.string()).value_or("")
-                                                     : std::string(entry.string())});
-  }
-  for (const json::Node entry : object["binaryData"])
-    entries.push_back({std::string(entry.key()), from_base64(entry.string()).value_or("")});
-  return entries;
+Result<AtomicFile*> Projection::add(std::string_view path, std::string content, uint32_t mode) {
+  bytes_ += content.size();
+  cost_.bytes += content.size();
+  cost_.files += 1 + static_cast<size_t>(std::ranges::count(path, '/'));
+  if (out_.files.size() >= kFilesMax || bytes_ > kBytesMax)
+    return fail(Code::kTooLarge, "the volume exceeds the limit of 4096 files or 8 MiB");
+  TRY(check_pod_cost(cost_));
+  const auto [position, is_new] = positions_.try_emplace(std::string(path), out_.files.size());
+  if (is_new) out_.files.emplace_back();
+  AtomicFile& file = out_.files[position->second];  // a later source wins
+  file = {std::string(path), std::move(content), mode, std::nullopt};
+  return &file;
+}
+
+std::string content_of(json::Node entry, bool is_base64) {
+  return is_base64 ? from_base64(entry.string()).value_or("") : std::string(entry.string());
 }
 
 Result<> Projection::object(const api::Kind& kind,
@@ -77,26 +78,27 @@ Result<> Projection::object(const api::Kind& kind,
   const bool is_secret = &kind == &api::kSecret;
   const std::string_view kind_name = is_secret ? "secret" : "configmap";
   const bool optional = source["optional"].boolean();
-  const std::string_view ns = context_.pod["metadata"]["namespace"].string();
-  const api::ObjectRef found = context_.state.get(kind, ns, name);
+  const json::Node found = TRY(cost_.sources.find(kind, name));
   if (!found) {
     if (optional) return {};
     return fail(Code::kNotFound, join({kind_name, " \"", name, "\" not found"}));
   }
-  json::Tree tree;
-  std::vector<Entry> entries = entries_of<Entry>(kind, found->parse(tree));
+  const json::Node data = found["data"];
+  const json::Node binary = found["binaryData"];
   const json::Node items = source["items"];
-  if (items.size() == 0) {
-    for (Entry& entry : entries)
-      TRY(add(entry.key, std::move(entry.value), mode));
+  if (!items.first()) {
+    for (const json::Node entry : data)
+      TRY(add(entry.key(), content_of(entry, is_secret), mode));
+    for (const json::Node entry : binary)
+      TRY(add(entry.key(), content_of(entry, true), mode));
     return {};
   }
   for (const json::Node item : items) {
     const std::string_view key = item["key"].string();
-    const auto at =
-        std::ranges::find_if(entries, [&](const Entry& entry) { return entry.key == key; });
-    if (at != entries.end())
-      TRY(add(item["path"].string(), at->value, mode_or(item["mode"], mode)));
+    const json::Node text = data[key];
+    if (const json::Node entry = text ? text : binary[key])
+      TRY(add(item["path"].string(), content_of(entry, is_secret || !text),
+              mode_or(item["mode"], mode)));
     else if (!optional)
       return fail(Code::kNotFound,
                   join({is_secret ? "references non-existent secret key: "
@@ -137,8 +139,7 @@ Result<> Projection::token(json::Node source, uint32_t mode) {
                            source["expirationSeconds"].integer(3600)};
   for (const TokenText& token : context_.tokens) {
     if (!(token.wanted == wanted)) continue;
-    TRY(add(source["path"].string(), token.text, mode));
-    AtomicFile& file = out_.files.back();
+    AtomicFile& file = *TRY(add(source["path"].string(), token.text, mode));
     file.uid = only_user(context_.pod);
     if (file.uid || out_.group) file.mode = 0600;  // the group is given the right to read later
     return {};
@@ -170,10 +171,11 @@ bool is_projection(json::Node volume) {
   return volume["configMap"] || volume["secret"] || volume["downwardAPI"] || volume["projected"];
 }
 
-Result<AtomicFiles> project(const VolumeContext& context, json::Node volume) {
+Result<AtomicFiles> project(const VolumeContext& context, json::Node volume, ProjectionCost& cost) {
+  TRY(check_pod_cost(cost));
   AtomicFiles files;
   files.group = fs_group(context.pod);
-  Projection projection(context, files);
+  Projection projection(context, cost, files);
   if (const json::Node map = volume["configMap"]) {
     TRY(projection.config_map(map, map["name"].string(), mode_or(map["defaultMode"], 0644)));
   } else if (const json::Node secret = volume["secret"]) {

@@ -3,13 +3,24 @@
 #pragma once
 
 #include "base/result.h"
+#include "node/pod/source_objects.h"
 #include "node/volume/atomic_files.h"
 #include "node/volume/volumes.h"
 
 namespace coracle::node {
 
+// What the volumes of one Pod have cost so far, in one pass over all of them.
+struct ProjectionCost {
+  explicit ProjectionCost(const VolumeContext& context)
+      : sources(context.state, context.pod["metadata"]["namespace"].string()) {}
+
+  SourceObjects sources;
+  size_t files = 0;  // including directories
+  size_t bytes = 0;
+};
+
 // True for the kinds of volumes that are sets of files from the API.
 bool is_projection(json::Node volume);
-Result<AtomicFiles> project(const VolumeContext& context, json::Node volume);
+Result<AtomicFiles> project(const VolumeContext& context, json::Node volume, ProjectionCost& cost);
 
 }  // namespace coracle::node

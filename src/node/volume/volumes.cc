@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 #include "api/pod/claims.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "node/pod/spec.h"
 #include "node/runtime/cgroup_limits.h"
+#include "node/runtime/run_share.h"
 #include "node/runtime/users.h"
 #include "node/volume/claims.h"
 #include "node/volume/mount_table.h"
@@ -19,6 +21,12 @@
 namespace coracle::node {
 
 namespace {
+
+constexpr size_t kVolumesPerPodMax = 1024;
+constexpr size_t kMountsPerContainerMax = 1024;
+constexpr size_t kTokensPerPodMax = 64;
+constexpr size_t kSubPathBytesMax = 4096;  // PATH_MAX
+constexpr size_t kSubPathPartsMax = 2048;  // Each may have to be created.
 
 std::string volume_path(const std::string& base, json::Node volume) {
   return join({base, "/volumes/", volume["name"].string()});
@@ -84,20 +92,72 @@ Result<> check_host_path(const VolumeContext& context, json::Node host_path) {
 
 namespace {
 
-Result<> prepare_one(const VolumeContext& context, json::Node volume) {
+std::string share_item(json::Node volume) {
+  return join({"volume ", volume["name"].string()});
+}
+
+// Writes the volumes that come from the API, within the Pod's limits.
+class ProjectionWriter {
+ public:
+  explicit ProjectionWriter(const VolumeContext& context)
+      : context_(context),
+        cost_(context),
+        share_(context.disk, context.run_directory, context.pod["metadata"]["namespace"].string()) {
+  }
+
+  Result<> write(json::Node volume) {
+    const AtomicFiles files = TRY(project(context_, volume, cost_));
+    uint64_t bytes = 3 * run_file_bytes(0);  // two directories and ..data
+    for (const AtomicFile& file : files.files) {
+      const auto directories = static_cast<uint64_t>(std::ranges::count(file.path, '/'));
+      bytes += run_file_bytes(file.content.size()) + (directories + 1) * run_file_bytes(0);
+    }
+    TRY(share_.charge(share_item(volume), bytes));
+    const std::string path = volume_path(context_.run_directory, volume);
+    TRY(make_open_directory(context_, path, volume["configMap"] ? 0777 : 01777));
+    TRY(write_atomically(context_.disk, path, files, context_.now));
+    return {};
+  }
+
+  // A Pod that is too large to start must not hold on to its share.
+  void remove_all() {
+    share_.release("pod files");
+    for (const json::Node volume : context_.pod["spec"]["volumes"]) {
+      if (is_projection(volume) &&
+          context_.disk.remove_tree(volume_path(context_.run_directory, volume)))
+        share_.release(share_item(volume));
+    }
+  }
+
+  // The parts of the spec that the node copies into hosts, resolv.conf and its own records.
+  Result<> charge_pod_files() {
+    const json::Node spec = context_.pod["spec"];
+    uint64_t bytes =
+        json::write(spec["hostAliases"]).size() + json::write(spec["dnsConfig"]).size();
+    for (const ContainerSpec& container : containers_of(context_.pod)) {
+      for (const char* part : {"lifecycle", "ports", "resources"})
+        bytes += json::write(container.node[part]).size();
+    }
+    constexpr uint64_t kFiles = 8;
+    return share_.charge("pod files", 2 * bytes + kFiles * run_file_bytes(1));
+  }
+
+  Result<> save() { return share_.save(); }
+
+ private:
+  const VolumeContext& context_;
+  ProjectionCost cost_;
+  RunShare share_;
+};
+
+Result<> prepare_one(const VolumeContext& context, json::Node volume, ProjectionWriter& writer) {
   if (volume["hostPath"]) return check_host_path(context, volume["hostPath"]);
   if (volume["image"]) return {};  // mounted with the container
   if (volume["emptyDir"]) {
     const std::string& base = is_memory(volume) ? context.run_directory : context.data_directory;
     return make_open_directory(context, volume_path(base, volume));
   }
-  if (is_projection(volume)) {
-    const AtomicFiles files = TRY(project(context, volume));
-    const std::string path = volume_path(context.run_directory, volume);
-    TRY(make_open_directory(context, path, volume["configMap"] ? 0777 : 01777));
-    const Result<bool> written = write_atomically(context.disk, path, files, context.now);
-    return written ? Result<>() : Result<>(written.error());
-  }
+  if (is_projection(volume)) return writer.write(volume);
   std::string_view type = "unknown";
   for (const json::Node field : volume) {
     if (field.key() != "name") type = field.key();
@@ -106,9 +166,8 @@ Result<> prepare_one(const VolumeContext& context, json::Node volume) {
               join({"no volume plugin matched: ", type, " volumes are not supported"}));
 }
 
-}  // namespace
-
-std::vector<TokenWanted> tokens_wanted(json::Node pod) {
+// It stops at the first one beyond the limit.
+std::vector<TokenWanted> distinct_tokens(json::Node pod) {
   std::vector<TokenWanted> wanted;
   for (const json::Node volume : pod["spec"]["volumes"]) {
     for (const json::Node source : volume["projected"]["sources"]) {
@@ -117,8 +176,17 @@ std::vector<TokenWanted> tokens_wanted(json::Node pod) {
       TokenWanted one{std::string(token["audience"].string()),
                       token["expirationSeconds"].integer(3600)};
       if (std::ranges::find(wanted, one) == wanted.end()) wanted.push_back(std::move(one));
+      if (wanted.size() > kTokensPerPodMax) return wanted;
     }
   }
+  return wanted;
+}
+
+}  // namespace
+
+std::vector<TokenWanted> tokens_wanted(json::Node pod) {
+  std::vector<TokenWanted> wanted = distinct_tokens(pod);
+  if (wanted.size() > kTokensPerPodMax) wanted.clear();  // prepare_volumes() refuses the Pod.
   return wanted;
 }
 
@@ -175,47 +243,86 @@ Result<> explained(json::Node volume, Result<> prepared) {
                     "\" : ", prepared.error().message}));
 }
 
-}  // namespace
-
-Result<> prepare_volumes(const VolumeContext& context) {
+Result<> prepare_each(const VolumeContext& context, ProjectionWriter& writer) {
+  TRY(writer.charge_pod_files());
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
     if (is_claim(volume)) TRY(prepare_claim(context, volume));
     if (const std::optional<NfsVolume> nfs = nfs_volume(context, volume))
       TRY(explained(volume, prepare_nfs(context, *nfs)));
     else if (!is_claim(volume))
-      TRY(explained(volume, prepare_one(context, volume)));
+      TRY(explained(volume, prepare_one(context, volume, writer)));
   }
   return {};
 }
 
+std::string pod_files_path(const VolumeContext& context) {
+  return context.run_directory + "/pod-files";
+}
+
+}  // namespace
+
+Result<> prepare_volumes(const VolumeContext& context) {
+  if (context.pod["spec"]["volumes"].size() > kVolumesPerPodMax)
+    return fail(Code::kTooLarge, "the Pod exceeds the limit of 1024 volumes");
+  if (distinct_tokens(context.pod).size() > kTokensPerPodMax)
+    return fail(Code::kTooLarge, "the Pod exceeds the limit of 64 different ServiceAccount tokens");
+  ProjectionWriter writer(context);
+  Result<> prepared = prepare_each(context, writer);
+  if (!prepared && prepared.error().code == Code::kTooLarge) writer.remove_all();
+  Result<> saved = writer.save();
+  TRY(std::move(prepared));
+  TRY(std::move(saved));
+  return context.disk.make_directories(pod_files_path(context), 0755);
+}
+
 // Each by itself: what one of them lacks must not keep the others old.
 Result<> update_volumes(const VolumeContext& context) {
+  ProjectionWriter writer(context);
   Result<> all;
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
     if (!is_projection(volume)) continue;
-    Result<> fresh = explained(volume, prepare_one(context, volume));
+    Result<> fresh = explained(volume, writer.write(volume));
     if (all && !fresh) all = std::move(fresh);
   }
-  return all;
+  Result<> saved = writer.save();
+  return all ? std::move(saved) : std::move(all);
 }
 
 std::vector<port::SandboxMount> memory_volumes(const VolumeContext& context) {
   std::vector<port::SandboxMount> mounts;
   const auto group = fs_group(context.pod);
+  const int64_t pod_memory_bytes = pod_limits(context.pod).memory_bytes;
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
     if (!is_memory(volume)) continue;
     std::string options = group ? join({"mode=3777,gid=", std::to_string(*group)}) : "mode=1777";
     const std::string_view limit = volume["emptyDir"]["sizeLimit"].string();
     int64_t bytes = context.place.memory_bytes;
-    for (const int64_t bound :
-         {api::quantity_value(limit).value_or(0), pod_limits(context.pod).memory_bytes}) {
+    for (const int64_t bound : {api::quantity_value(limit).value_or(0), pod_memory_bytes}) {
       if (bound > 0 && (bytes <= 0 || bound < bytes)) bytes = bound;
     }
     if (bytes > 0) options += join({",size=", std::to_string(bytes)});
     mounts.push_back(
         {"tmpfs", "tmpfs", volume_path(context.run_directory, volume), std::move(options)});
   }
+  mounts.push_back({"tmpfs", "etc", pod_files_path(context), "nosuid,nodev,mode=755,size=4m"});
   return mounts;
+}
+
+Result<std::string> pod_file_source(const VolumeContext& context, std::string_view name) {
+  std::string original = join({context.data_directory, "/etc/", name});
+  const Result<std::unique_ptr<port::Tree>> mounted = context.disk.tree(
+      join({"/proc/", std::to_string(context.sandbox_pid), "/root", pod_files_path(context)}));
+  if (!mounted) return original;  // An earlier release has created the sandbox.
+  port::Tree& tree = **mounted;
+  const std::string file(name);
+  if (!tree.stat(file)) {
+    const std::string text = TRY(context.disk.read_file(original));
+    const std::unique_ptr<port::File> copy = TRY(tree.open("new", port::OpenMode::kTruncate, 0644));
+    TRY(copy->append(text));
+    TRY(tree.set_mode("new", 0644));  // whatever the umask is
+    TRY(tree.rename("new", file));
+  }
+  return join({pod_files_path(context), "/", name});
 }
 
 Result<std::string> volume_root(const VolumeContext& context, json::Node volume) {
@@ -367,13 +474,24 @@ std::string restrictions_of(const VolumeContext& context,
 Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,
                                                  json::Node container,
                                                  const Variables& variables) {
+  if (container["volumeMounts"].size() > kMountsPerContainerMax)
+    return fail(Code::kTooLarge, "the container exceeds the limit of 1024 volumeMounts");
+  std::map<std::string_view, json::Node> volumes;
+  for (const json::Node volume : context.pod["spec"]["volumes"])
+    volumes.emplace(volume["name"].string(), volume);
   std::vector<BindMount> mounts;
+  size_t sub_path_parts = 0;
   for (const json::Node mount : container["volumeMounts"]) {
     const std::string_view name = mount["name"].string();
-    const json::Node volume = find_volume(context.pod, name);
+    const json::Node volume = volumes[name];
     if (!volume) return fail(Code::kNotFound, join({"volume \"", name, "\" not found"}));
     std::string sub_path(mount["subPath"].string());
     if (mount["subPathExpr"]) sub_path = expand(mount["subPathExpr"].string(), variables);
+    sub_path_parts += static_cast<size_t>(std::ranges::count(sub_path, '/'));
+    if (sub_path.size() > kSubPathBytesMax || sub_path_parts > kSubPathPartsMax)
+      return fail(
+          Code::kTooLarge,
+          "subPath exceeds the limit of 4096 bytes, or of 2048 directories in one container");
     if (sub_path.starts_with('/'))
       return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must be relative"}));
     const std::optional<NfsVolume> nfs = nfs_volume(context, volume);

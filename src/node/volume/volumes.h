@@ -53,9 +53,13 @@ bool refers_to(json::Node pod, const api::Kind& kind, std::string_view name);
 Result<> prepare_volumes(const VolumeContext& context);
 // While it runs: files made from API objects follow them.
 Result<> update_volumes(const VolumeContext& context);
-// tmpfs mounts of the sandbox: emptyDir with medium Memory. Their targets exist after
-// prepare_volumes.
+// tmpfs mounts of the sandbox: emptyDir with medium Memory, and the one of pod_file_source(). Their
+// targets exist after prepare_volumes.
 std::vector<port::SandboxMount> memory_volumes(const VolumeContext& context);
+
+// What a container mounts as /etc/hosts, /etc/hostname or /etc/resolv.conf. Containers can write to
+// these, so they get a copy on a small tmpfs of the sandbox, whose pages count as their own memory.
+Result<std::string> pod_file_source(const VolumeContext& context, std::string_view name);
 
 // The volume's directory or file on the node. Empty for an image.
 Result<std::string> volume_root(const VolumeContext& context, json::Node volume);

@@ -296,7 +296,7 @@ spec:
   EXPECT_EQ(*disk_.read_file("/run/p/volumes/d/labels"), "k=\"v\"");
   EXPECT_EQ(disk_.stat("/data/p/volumes/e")->gid, 70u);
   const auto mounts = memory_volumes(volumes(root));
-  ASSERT_EQ(mounts.size(), 1u);
+  ASSERT_EQ(mounts.size(), 2u) << "the second is for /etc/hosts and the like";
   EXPECT_EQ(mounts[0].options, "mode=3777,gid=70,size=1048576");
 }
 
