@@ -2,6 +2,7 @@
 #include "api/pod/claims.h"
 
 #include <algorithm>
+#include <set>
 
 #include "api/quantity.h"
 #include "api/selector.h"
@@ -43,10 +44,10 @@ std::string claim_of(json::Node volume, std::string_view pod_name) {
 
 std::vector<std::string> claims_of(json::Node pod) {
   std::vector<std::string> claims;
+  std::set<std::string> seen;
   for (const json::Node volume : pod["spec"]["volumes"]) {
     std::string claim = claim_of(volume, pod["metadata"]["name"].string());
-    if (!claim.empty() && std::ranges::find(claims, claim) == claims.end())
-      claims.push_back(std::move(claim));
+    if (!claim.empty() && seen.insert(claim).second) claims.push_back(std::move(claim));
   }
   return claims;
 }

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/pod/host_ports.h"
 
+#include <set>
+#include <tuple>
+
 #include "base/search.h"
 
 namespace coracle::api {
-
-bool HostPort::conflicts_with(const HostPort& other) const {
-  if (port != other.port || protocol != other.protocol) return false;
-  return address == other.address || address == "0.0.0.0" || other.address == "0.0.0.0";
-}
 
 std::vector<HostPort> host_ports(json::Node pod_spec) {
   std::vector<HostPort> ports;
@@ -39,10 +37,19 @@ std::vector<HostPort> host_ports(const Object& pod) {
 }
 
 bool conflict(const std::vector<HostPort>& wanted, const std::vector<HostPort>& taken) {
-  for (const HostPort& one : wanted) {
-    for (const HostPort& other : taken) {
-      if (one.conflicts_with(other)) return true;
-    }
+  constexpr std::string_view kAnyAddress = "0.0.0.0";
+  if (wanted.empty() || taken.empty()) return false;
+  std::set<std::tuple<int64_t, std::string_view, std::string_view>> index;
+  for (const HostPort& port : wanted)
+    index.emplace(port.port, port.protocol, port.address);
+  for (const HostPort& port : taken) {
+    const auto first = index.lower_bound({port.port, port.protocol, {}});
+    if (first == index.end() || std::get<0>(*first) != port.port ||
+        std::get<1>(*first) != port.protocol)
+      continue;
+    if (port.address == kAnyAddress || index.contains({port.port, port.protocol, kAnyAddress}) ||
+        index.contains({port.port, port.protocol, port.address}))
+      return true;
   }
   return false;
 }

@@ -17,7 +17,6 @@ struct HostPort {
   std::string protocol;
   int64_t port = 0;
   int64_t inside = 0;  // containerPort
-  bool conflicts_with(const HostPort& other) const;
 };
 
 // Those of the containers that stay: sidecars, too.

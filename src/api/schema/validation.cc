@@ -7,6 +7,7 @@
 #include "api/kinds/checks.h"
 #include "api/kinds/cidr.h"
 #include "api/metadata.h"
+#include "api/pod/list_limits.h"
 #include "api/pod/pod_host_rules.h"
 #include "api/quantity.h"
 #include "api/schema/field_cursor.h"
@@ -204,6 +205,10 @@ void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) 
 
 Result<> validate_create(const Kind& kind, json::Node object) {
   Errors errors;
+  if (const auto excess = &kind == &kPod ? find_list_excess(object["spec"]) : std::nullopt) {
+    errors.forbidden(excess->path, excess->message());
+    return outcome(kind, object, errors);
+  }
   validate_first_finalizers(kind, object["metadata"], errors);
   judge(kind, object, {}, errors);
   return outcome(kind, object, errors);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include <map>
+
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
@@ -62,12 +64,13 @@ void validate(json::Node node, Errors& errors) {
 
 // What a driver said once stays, but for how many volumes it takes.
 void validate_update(json::Node node, json::Node old, Errors& errors) {
+  std::map<std::string_view, json::Node> before;
+  for (const json::Node driver : old["spec"]["drivers"])
+    before.emplace(driver["name"].string(), driver);
   for (const json::Node driver : node["spec"]["drivers"]) {
-    for (const json::Node before : old["spec"]["drivers"]) {
-      if (driver["name"].string() == before["name"].string() &&
-          !same_but(driver, before, "allocatable"))
-        errors.invalid("spec.drivers", driver, "field is immutable");
-    }
+    const auto known = before.find(driver["name"].string());
+    if (known != before.end() && !same_but(driver, known->second, "allocatable"))
+      errors.invalid("spec.drivers", driver, "field is immutable");
   }
 }
 
