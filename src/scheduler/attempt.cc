@@ -5,6 +5,7 @@
 
 #include "api/conditions.h"
 #include "api/skim.h"
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/metrics.h"
@@ -14,9 +15,8 @@ namespace coracle::scheduler {
 
 namespace {
 
-constexpr Duration kFirstBackoff =
-    seconds(1);  // upstream podInitialBackoffSeconds, podMaxBackoffSeconds
-constexpr Duration kLastBackoff = seconds(10);
+// Upstream's podInitialBackoffSeconds and podMaxBackoffSeconds.
+constexpr Backoff kPodBackoff(seconds(1), seconds(10));
 constexpr Duration kTellAgain = minutes(5);
 constexpr size_t kToldPerTurn = 64;
 constexpr size_t kBoundMax = 8192;  // whose Events wait; of more nothing is told
@@ -186,9 +186,7 @@ void Scheduler::report_refused(const Binding& binding, const Error& error) {
 
 Scheduler::Stuck& Scheduler::back_off(const PodName& name, Candidate what) {
   Stuck& stuck = stuck_[name];
-  const int64_t doublings = std::min<int64_t>(stuck.attempts++, 4);
-  stuck.not_before =
-      clock_.now() + std::min(kLastBackoff, kFirstBackoff * (int64_t{1} << doublings));
+  stuck.not_before = clock_.now() + kPodBackoff.after(++stuck.attempts);
   stuck.helps_seen = helps_;
   stuck.what = std::move(what);
   return stuck;

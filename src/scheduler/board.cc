@@ -2,9 +2,12 @@
 #include "scheduler/board.h"
 
 #include <algorithm>
+#include <set>
+#include <tuple>
 
 #include "api/device/claims.h"
 #include "api/pod/claims.h"
+#include "api/pod/list_limits.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/sort.h"
@@ -46,6 +49,7 @@ std::string shape_key(json::Node pod, std::string_view controller) {
     add(spec[field]);
   for (const std::string& claim : api::claims_of(pod))
     key += join({claim, "\n"});
+  if (const auto excess = api::find_list_excess(spec)) return key + excess->message();
   for (const json::Node entry : spec["resourceClaims"])
     key += join({"/", api::resource_claim_name(pod, entry), "\n"});
   return key;
@@ -62,12 +66,13 @@ void give_back(NodeOffer& node, const PodNeeds& needs) {
   node.used.subtract(needs.requests);
   node.scored.subtract(needs.scored);
   --node.pods;
-  for (const api::HostPort& port : needs.ports) {
-    const auto taken = std::ranges::find_if(node.ports, [&](const api::HostPort& p) {
-      return p.port == port.port && p.protocol == port.protocol && p.address == port.address;
-    });
-    if (taken != node.ports.end()) node.ports.erase(taken);
-  }
+  if (needs.ports.empty()) return;
+  std::multiset<std::tuple<int64_t, std::string_view, std::string_view>> returned;
+  for (const api::HostPort& port : needs.ports)
+    returned.emplace(port.port, port.protocol, port.address);
+  std::erase_if(node.ports, [&returned](const api::HostPort& port) {
+    return !returned.extract({port.port, port.protocol, port.address}).empty();
+  });
 }
 
 bool is_aloof(const PodNeeds& needs) {
@@ -189,6 +194,7 @@ Shape& Board::shape_of(json::Node pod) {
   shape->needs = read_needs(pod);
   shape->needs.node_name.clear();  // where it is, once it is placed
   for (const json::Node entry : pod["spec"]["resourceClaims"]) {
+    if (!shape->needs.problem.empty()) break;
     const std::string_view claim = api::resource_claim_name(pod, entry);
     if (std::ranges::count(shape->resource_claims, claim) == 0)
       shape->resource_claims.emplace_back(claim);

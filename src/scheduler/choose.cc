@@ -66,6 +66,7 @@ class Chooser {
 
   // What keeps the pod off all nodes alike.
   std::string_view problem() const {
+    if (!survey_.needs().problem.empty()) return survey_.needs().problem;
     if (survey_.volumes() && !survey_.volumes()->problem().empty())
       return survey_.volumes()->problem();
     return survey_.devices() ? survey_.devices()->problem() : std::string_view();

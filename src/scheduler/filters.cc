@@ -41,10 +41,10 @@ void node_ports(const Survey& survey, const NodeOffer& node, Refused& refused) {
 }
 
 int64_t extended_of(const Amounts& amounts, std::string_view name) {
-  for (const auto& [key, value] : amounts.extended) {
-    if (key == name) return value;
-  }
-  return 0;
+  const auto at =
+      std::lower_bound(amounts.extended.begin(), amounts.extended.end(), name,
+                       [](const auto& entry, std::string_view key) { return entry.first < key; });
+  return at != amounts.extended.end() && at->first == name ? at->second : 0;
 }
 
 void node_resources_fit(const Survey& survey, const NodeOffer& node, Refused& refused) {

@@ -5,6 +5,7 @@
 
 #include "api/pod/claims.h"
 #include "api/pod/image_name.h"
+#include "api/pod/list_limits.h"
 #include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
@@ -22,18 +23,11 @@ constexpr int64_t kDefaultMemory = 200 * 1024 * 1024;
 // amount is capped, not their sum.
 constexpr int64_t kAmountMax = int64_t{1} << 48;
 
-int64_t* find_extended(Amounts& amounts, std::string_view name) {
-  for (auto& [key, value] : amounts.extended) {
-    if (key == name) return &value;
-  }
-  return nullptr;
-}
-
 int64_t& extended(Amounts& amounts, const std::string& name) {
-  if (int64_t* found = find_extended(amounts, name)) return *found;
   const auto at =
       std::lower_bound(amounts.extended.begin(), amounts.extended.end(), name,
                        [](const auto& entry, const std::string& key) { return entry.first < key; });
+  if (at != amounts.extended.end() && at->first == name) return at->second;
   return amounts.extended.insert(at, {name, 0})->second;
 }
 
@@ -147,8 +141,9 @@ Amounts read_amounts(json::Node resource_list) {
     else if (name == "ephemeral-storage")
       amounts.storage = amount;
     else if (name != "pods")
-      extended(amounts, std::string(name)) = amount;
+      amounts.extended.emplace_back(name, amount);
   }
+  sort(amounts.extended);
   return amounts;
 }
 
@@ -162,6 +157,16 @@ bool Toleration::tolerates(const Taint& taint) const {
 PodNeeds read_needs(json::Node pod) {
   const json::Node spec = pod["spec"];
   PodNeeds needs;
+  needs.priority = spec["priority"].integer();
+  if (const auto excess = api::find_list_excess(spec)) {
+    needs.problem = excess->message();
+    needs.requests.cpu =
+        std::min(kAmountMax, api::pod_amount(spec, "requests", "cpu", api::quantity_millis));
+    needs.requests.memory =
+        std::min(kAmountMax, api::pod_amount(spec, "requests", "memory", api::quantity_value));
+    needs.scored = needs.requests;
+    return needs;
+  }
   needs.requests = pod_amounts(
       spec, [](json::Node container) { return read_amounts(container["resources"]["requests"]); });
   needs.scored = pod_amounts(spec, scored_requests);
@@ -188,7 +193,6 @@ PodNeeds read_needs(json::Node pod) {
     if (!claim.empty()) needs.claims.push_back({std::move(claim), bool{volume["ephemeral"]}});
   }
   needs.node_name = std::string(spec["nodeName"].string());
-  needs.priority = spec["priority"].integer();
   needs.preempts = spec["preemptionPolicy"].string() != "Never";
   return needs;
 }

@@ -75,6 +75,8 @@ struct PodNeeds {
   std::vector<Spread> spreads;
   std::vector<std::string> images;
   std::vector<ClaimNeed> claims;
+  std::string
+      problem;  // Not empty: the Pod is too large to schedule, and only its requests are read.
   std::string node_name;
   int64_t priority = 0;
   bool preempts = true;  // preemptionPolicy is not Never

@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::string_view kCannotAllocate = "cannot allocate all claims";
 constexpr size_t kNoSlot = SIZE_MAX;
+constexpr size_t kObjectBytesPerCost = 10;
+constexpr size_t kCostPerSourceByte = 4;  // This also bounds the memory of compiled selectors.
 
 struct SliceDevice {
   json::Node node;
@@ -92,6 +94,11 @@ Error claim_problem(std::initializer_list<std::string_view> message) {
   return fail(Code::kUnavailable, join(message));
 }
 
+Error device_cost_exceeded() {
+  return claim_problem({"the Pod's claims and device selectors exceed the total cost limit of ",
+                        std::to_string(kDeviceCostMax)});
+}
+
 }  // namespace
 
 std::string_view lacks_devices(const Board& board,
@@ -151,11 +158,17 @@ PodDevices::PodDevices(const Board& board, const Shape& pod) : board_(board), po
   }
 }
 
+Result<> PodDevices::charge(size_t cost) {
+  cost_left_ -= static_cast<int64_t>(cost);
+  return cost_left_ < 0 ? Result<>(device_cost_exceeded()) : Result<>();
+}
+
 Result<> PodDevices::read_claim(const api::State& state, const api::Key& key) {
   const std::string about = join({"resourceclaim \"", key.name, "\""});
   const api::ObjectRef object = state.get(*key.kind, key.ns, key.name);
   if (!object) return claim_problem({about, " not found"});
   if (object->deleting()) return claim_problem({about, " is being deleted"});
+  TRY(charge(object->text().size() / kObjectBytesPerCost).with(about));
   json::Tree tree;
   const json::Node claim = object->parse(tree);
   if (const json::Node allocation = claim["status"]["allocation"])
@@ -191,11 +204,13 @@ Result<> PodDevices::read_request(const api::State& state,
   const api::ObjectRef device_class = state.get(api::kDeviceClass, {}, class_name);
   if (!device_class)
     return claim_problem({"request ", made.name, ": device class ", class_name, " does not exist"});
+  TRY(charge(device_class->text().size() / kObjectBytesPerCost));
   json::Tree tree;
   for (const json::Node holder : {device_class->parse(tree)["spec"], exactly}) {
     for (const json::Node selector : holder["selectors"]) {
-      api::DeviceSelector compiled =
-          TRY(api::DeviceSelector::compile(selector["cel"]["expression"].string()));
+      const std::string_view source = selector["cel"]["expression"].string();
+      TRY(charge(source.size() * kCostPerSourceByte));
+      api::DeviceSelector compiled = TRY(api::DeviceSelector::compile(source));
       made.selectors.push_back(std::move(compiled));
     }
   }
@@ -207,7 +222,8 @@ Result<> PodDevices::read_request(const api::State& state,
 bool PodDevices::selects(const Request& request, json::Node device) const {
   for (const api::DeviceSelector& selector : request.selectors) {
     if (!problem_.empty()) return false;
-    const Result<bool> matches = selector.matches(api::kDeviceDriver, device);
+    Result<bool> matches = selector.matches(api::kDeviceDriver, device, cost_left_);
+    if (cost_left_ < 0) matches = device_cost_exceeded();
     if (!matches) {
       problem_ = join({"resourceclaim \"", request.claim, "\": request ", request.name, ": ",
                        matches.error().message});
@@ -218,6 +234,15 @@ bool PodDevices::selects(const Request& request, json::Node device) const {
 }
 
 std::string_view PodDevices::allocate(const NodeOffer& node, Allocations& made) const {
+  if (!problem_.empty()) return kCannotAllocate;
+  const int64_t before = cost_left_;
+  cost_left_ += kDeviceCostPerNode;
+  const std::string_view why = match(node, made);
+  cost_left_ = std::min(cost_left_, before);
+  return why;
+}
+
+std::string_view PodDevices::match(const NodeOffer& node, Allocations& made) const {
   for (const std::vector<NodeTerm>& terms : bound_to_) {
     if (std::ranges::none_of(terms, [&](const NodeTerm& term) { return term_matches(term, node); }))
       return "resourceclaim not available on the node";

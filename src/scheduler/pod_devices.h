@@ -27,6 +27,12 @@ std::string_view lacks_devices(const Board& board,
                                std::string_view resource,
                                int64_t count);
 
+// One budget covers all claims of a Pod in one scheduling attempt: reading them, and evaluating
+// their selectors. The unit is CEL's. Each node adds an allowance that cannot be saved up, so that
+// ordinary selectors work in a cluster of any size.
+inline constexpr int64_t kDeviceCostMax = 400'000;
+inline constexpr int64_t kDeviceCostPerNode = 2'000;
+
 class PodDevices {
  public:
   PodDevices(const Board& board, const Shape& pod);
@@ -47,9 +53,11 @@ class PodDevices {
   };
   struct Matching;
 
+  Result<> charge(size_t cost);
   Result<> read_claim(const api::State& state, const api::Key& key);
   Result<> read_allocation(json::Node allocation);
   Result<> read_request(const api::State& state, const std::string& claim, json::Node request);
+  std::string_view match(const NodeOffer& node, Allocations& made) const;
   bool selects(const Request& request, json::Node device) const;
   std::string_view check_resources(const NodeOffer& node, const Matching& matching) const;
   Allocations describe(const NodeOffer& node, const Matching& matching) const;
@@ -60,6 +68,7 @@ class PodDevices {
   std::vector<std::string> pending_;             // claims
   std::vector<Request> requests_;                // of those
   mutable std::string problem_;
+  mutable int64_t cost_left_ = kDeviceCostMax;
 };
 
 }  // namespace coracle::scheduler

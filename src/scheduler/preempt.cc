@@ -40,7 +40,8 @@ class Search {
   Search(Board& board, const Shape& pod, std::span<const Budget> budgets)
       : board_(board),
         pod_(pod),
-        budgets_(budgets) {}
+        budgets_(budgets),
+        devices_(board, pod) {}
 
   // False: why() says what keeps the pod off this node.
   bool try_node(const BoardNode& node, Candidate& out) {
@@ -68,7 +69,7 @@ class Search {
 
  private:
   bool fits(const BoardNode& node) {
-    return !is_refused(Survey(board_, pod_), node.offer, refused_);
+    return !is_refused(Survey(board_, pod_, nullptr, &devices_), node.offer, refused_);
   }
 
   // All lower ones are off; as many as possible come back, those that a budget protects first, then
@@ -114,6 +115,7 @@ class Search {
   Board& board_;
   const Shape& pod_;
   std::span<const Budget> budgets_;
+  const PodDevices devices_;
   Refused refused_;
 };
 

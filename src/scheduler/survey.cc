@@ -7,16 +7,22 @@
 
 namespace coracle::scheduler {
 
-Survey::Survey(const Board& board, const Shape& pod, const Profile* profile)
+Survey::Survey(const Board& board,
+               const Shape& pod,
+               const Profile* profile,
+               const PodDevices* devices)
     : board_(board),
       pod_(pod),
-      profile_(profile) {
+      profile_(profile),
+      devices_(devices) {
   for (const Spread& spread : pod.needs.spreads) {
     if (spread.hard) count_spread(spread);
   }
   count_terms();
   if (!pod.needs.claims.empty()) volumes_ = std::make_unique<PodVolumes>(board, pod);
-  if (!pod.resource_claims.empty()) devices_ = std::make_unique<PodDevices>(board, pod);
+  if (pod.resource_claims.empty() || devices_ != nullptr) return;
+  own_devices_ = std::make_unique<PodDevices>(board, pod);
+  devices_ = own_devices_.get();
 }
 
 bool Survey::counts_for(const Spread& spread, const NodeOffer& node) const {

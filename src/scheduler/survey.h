@@ -33,8 +33,12 @@ class Census {
 
 class Survey {
  public:
-  // `profile` (null: the default one) lives as long as the Survey.
-  Survey(const Board& board, const Shape& pod, const Profile* profile = nullptr);
+  // `profile` (null: the default one) lives as long as the Survey. So does `devices`, through which
+  // several Surveys share one cost budget (null: it has its own).
+  Survey(const Board& board,
+         const Shape& pod,
+         const Profile* profile = nullptr,
+         const PodDevices* devices = nullptr);
 
   const Board& board() const { return board_; }
   const Shape& pod() const { return pod_; }
@@ -42,7 +46,7 @@ class Survey {
 
   const Profile* profile() const { return profile_; }           // null: the default one
   const PodVolumes* volumes() const { return volumes_.get(); }  // null: it has none
-  const PodDevices* devices() const { return devices_.get(); }  // null: it has no claims
+  const PodDevices* devices() const { return devices_; }        // null: it has no claims
 
   enum class Spreading : uint8_t { kFine, kTooMany, kNoLabel };
   Spreading spreading(const NodeOffer& node) const;
@@ -95,7 +99,8 @@ class Survey {
   const Shape& pod_;
   const Profile* profile_;
   std::unique_ptr<PodVolumes> volumes_;
-  std::unique_ptr<PodDevices> devices_;
+  std::unique_ptr<PodDevices> own_devices_;
+  const PodDevices* devices_;
   std::vector<HardSpread> hard_;
   std::vector<Census> near_;  // by term of needs().near
   std::vector<Census> far_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/device/device_selector.h"
 
+#include <algorithm>
 #include <map>
 #include <vector>
 
@@ -76,8 +77,13 @@ Result<DeviceSelector> DeviceSelector::compile(std::string_view source) {
   return DeviceSelector(std::move(*expression));
 }
 
-Result<bool> DeviceSelector::matches(std::string_view driver, json::Node device) const {
-  cel::Evaluation evaluation;
+Result<bool> DeviceSelector::matches(std::string_view driver,
+                                     json::Node device,
+                                     int64_t& cost_left) const {
+  constexpr size_t kBindingCost = 8;
+  const int64_t cost_max = std::min(cost_left, cel::kCallCostMax);
+  cel::Evaluation evaluation(cost_max);
+  evaluation.charge(kBindingCost + device["attributes"].size() + device["capacity"].size());
   const std::vector<cel::Value> members = {cel::text("driver"),
                                            cel::text(driver),
                                            cel::text("attributes"),
@@ -88,6 +94,7 @@ Result<bool> DeviceSelector::matches(std::string_view driver, json::Node device)
                                            cel::boolean(false)};
   evaluation.bind("device", map_value(evaluation, members));
   const cel::Value value = evaluation.run(expression_);
+  cost_left -= cost_max - evaluation.cost_left();
   if (value.failed()) return fail(Code::kInvalid, join({"CEL runtime error: ", value.text()}));
   if (value.type == cel::Type::kBool) return value.is_true();
   return fail(Code::kInvalid, join({"CEL result of type ", cel::type_name(value.type),

@@ -16,7 +16,8 @@ class DeviceSelector {
   // Parses the expression and checks its types.
   static Result<DeviceSelector> compile(std::string_view source);
   // `device` is an item of a ResourceSlice of `driver`. An attribute that it lacks is an error.
-  Result<bool> matches(std::string_view driver, json::Node device) const;
+  // The cost is taken from `cost_left`; the evaluation fails when that becomes negative.
+  Result<bool> matches(std::string_view driver, json::Node device, int64_t& cost_left) const;
 
  private:
   explicit DeviceSelector(cel::Expression expression) : expression_(std::move(expression)) {}

@@ -165,5 +165,19 @@ TEST(Figures, ChoicesAmongNodes) {
   }
 }
 
+TEST_F(Choose, AStoredPodWithTooManyConstraintsIsNotWorkedOn) {
+  node(R"({"metadata":{"name":"a"},"status":{"allocatable":{"pods":"9"}}})");
+  const auto pod = [](size_t constraints) {
+    std::string text = R"({"spec":{"topologySpreadConstraints":[)";
+    for (size_t i = 0; i < constraints; ++i)
+      text += std::string(i == 0 ? "" : ",") + R"({"whenUnsatisfiable":"ScheduleAnyway"})";
+    return text + "]}}";
+  };
+  EXPECT_EQ(chosen(pod(64)), "a");
+  EXPECT_EQ(choice(pod(65)).message,
+            "0/1 nodes are available: the Pod has 65 topology spread constraints, which exceeds "
+            "the limit of 64.");
+}
+
 }  // namespace
 }  // namespace coracle::scheduler

@@ -102,6 +102,24 @@ TEST_F(Claims, AnEarlierRequestLeavesTheDeviceThatALaterOneNeeds) {
   EXPECT_EQ(allocation("c"), "any=b one=a for p");
 }
 
+TEST_F(Claims, AllSelectorsOfAPodShareOneBudget) {
+  const std::string_view list = "[0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17,18,19]";
+  const std::string costly =
+      join({list, ".all(a, ", list, ".all(b, ", list, ".all(c, a + b + c >= 0)))"});
+  std::string many;
+  for (int i = 0; i < 8; ++i)
+    many += join({"{cel: {expression: '", costly, "'}},"});
+  claim("many",
+        join({"{name: r, exactly: {deviceClassName: all, count: 1, selectors: [", many, "]}}"}));
+  pod("p", "many");
+  EXPECT_EQ(outcome("p"),
+            "0/1 nodes are available: resourceclaim \"many\": request r: the Pod's claims and "
+            "device selectors exceed the total cost limit of 400000.");
+  claim("one", request("r", costly));
+  pod("q", "one");
+  EXPECT_EQ(outcome("q"), "n");
+}
+
 TEST_F(Claims, TwoClaimsInOneTurnDoNotGetOneDevice) {
   claim("c", request("r", kIsA));
   claim("e", request("r", kIsA));
