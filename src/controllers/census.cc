@@ -235,7 +235,7 @@ std::vector<Parsed> Census::pods_with(const api::State& state,
   sort(names);
   std::vector<Parsed> pods;
   for (const std::string_view name : names) {
-    if (const api::ObjectRef pod = state.get(api::kPod, ns, name)) pods.push_back(parse(pod));
+    if (const api::ObjectRef pod = state.get(api::kPod, ns, name)) pods.push_back(summarize(pod));
   }
   return pods;
 }

@@ -2,10 +2,12 @@
 // Garbage collector: follows ownerReferences (upstream pkg/controller/garbagecollector). One key is
 // one object, looked at in both roles: as a dependent (are its owners gone?) and as an owner that
 // waits for its dependents (foreground, orphan).
+#include <algorithm>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/search.h"
+#include "base/sort.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/rows.h"
@@ -18,6 +20,7 @@ namespace {
 constexpr std::string_view kForeground = "foregroundDeletion";
 constexpr std::string_view kOrphan = "orphan";
 constexpr size_t kCallsPerPlan = 256;
+constexpr size_t kSearchesPerPlan = 4;  // Each reads all namespaces, only to explain a deletion.
 constexpr Duration kJustMade = seconds(10);
 
 std::vector<api::ObjectRef> dependents_of(const api::State& state, std::string_view uid) {
@@ -62,14 +65,13 @@ OwnerState look_at_owner(const api::State& state, json::Node reference, std::str
                                                         : OwnerState::kThere;
 }
 
-api::Call drop_references(const Parsed& object, const std::vector<std::string_view>& uids) {
+api::Call drop_references(const Parsed& object, std::vector<std::string_view> uids) {
+  sort(uids);
   json::Tree tree;
   const json::Node kept = tree.make_object().object("metadata").array("ownerReferences");
   for (const json::Node reference : object.node["metadata"]["ownerReferences"]) {
-    bool drop = false;
-    for (const std::string_view uid : uids)
-      drop = drop || reference["uid"].string() == uid;
-    if (!drop) kept.append(reference);
+    if (!std::binary_search(uids.begin(), uids.end(), reference["uid"].string()))
+      kept.append(reference);
   }
   if (kept.size() == 0) tree.root()["metadata"].set_null("ownerReferences");
   return merge_patch_call(object, json::write(tree.root()));
@@ -141,7 +143,7 @@ void plan_as_dependent(const Now& now, const Parsed& object, api::Plan& plan) {
   for (const json::Node reference : object.node["metadata"]["ownerReferences"]) {
     switch (look_at_owner(now.state, reference, object.ref->ns())) {
       case OwnerState::kGone:
-        if (lives_elsewhere(now, object, reference))
+        if (dangling.size() < kSearchesPerPlan && lives_elsewhere(now, object, reference))
           plan.notes.push_back(misplaced_owner(object, reference));
         dangling.push_back(reference["uid"].string());
         break;

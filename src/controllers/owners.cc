@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "controllers/owners.h"
 
+#include "api/apply/unmanaged.h"
 #include "api/skim.h"
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/census.h"
@@ -71,6 +73,29 @@ Parsed parse(const api::ObjectRef& object) {
   return parsed;
 }
 
+Parsed summarize(const api::ObjectRef& object) {
+  if (&object->kind() != &api::kPod) return parse(object);
+  json::Tree whole;
+  const json::Node pod = api::parse_unmanaged(object->text(), whole);
+  Parsed summary{object, std::make_unique<json::Tree>(), {}, true};
+  summary.node = summary.tree->make_object();
+  const auto copy = [](json::Node from, json::Node to, std::initializer_list<const char*> names) {
+    for (const char* name : names)
+      to.set(name, from[name]);
+  };
+  copy(pod, summary.node, {"metadata", "status"});
+  const json::Node spec = summary.node.object("spec");
+  copy(pod["spec"], spec, {"nodeName", "hostname", "subdomain", "resources"});
+  if (const json::Node affinity = pod["spec"]["affinity"]; affinity && !spec["nodeName"])
+    copy(affinity, spec.object("affinity"), {"nodeAffinity"});
+  for (const char* list : {"containers", "initContainers"}) {
+    for (const json::Node container : pod["spec"][list])
+      copy(container, spec.array(list).append_object(),
+           {"name", "restartPolicy", "ports", "resources"});
+  }
+  return summary;
+}
+
 const api::Kind* kind_of(json::Node reference) {
   const api::Kind* kind =
       api::find_kind_by_name(reference["apiVersion"].string(), reference["kind"].string());
@@ -118,7 +143,7 @@ std::vector<Parsed> controlled_by(const api::State& state,
   std::vector<Parsed> controlled;
   for_each_owned(state, kind, ns, uid, [&](const api::ObjectRef& object) {
     if (is_wanted != nullptr && !is_wanted(*object)) return;
-    Parsed parsed = parse(object);
+    Parsed parsed = summarize(object);
     if (is_controlled_by(parsed.node, uid)) controlled.push_back(std::move(parsed));
   });
   return controlled;
@@ -138,7 +163,7 @@ std::vector<Parsed> claim(const Now& now,
       now.state, kind, owner.ref->ns(), owner.ref->uid(), [&](const api::ObjectRef& object) {
         if (is_settled != nullptr && is_settled(*object) && matches_labels(selector, *object))
           return;
-        Parsed held = parse(object);
+        Parsed held = summarize(object);
         if (!is_controlled_by(held.node, owner.ref->uid())) return;
         if (selector.matches(held.node["metadata"]["labels"]))
           claimed.push_back(std::move(held));
@@ -166,6 +191,7 @@ api::Call merge_patch_call(const Parsed& object, std::string body) {
 }
 
 api::Call update_call(const Parsed& object, api::Subresource subresource) {
+  ASSERT(!object.is_summary);
   api::Call call;
   call.verb = api::CallVerb::kUpdate;
   call.subresource = subresource;

@@ -20,8 +20,12 @@ struct Parsed {
   api::ObjectRef ref;
   std::unique_ptr<json::Tree> tree;
   json::Node node;
+  bool is_summary = false;  // It lacks fields, and must not be written back.
 };
 Parsed parse(const api::ObjectRef& object);
+// For plans that hold many objects. A Pod keeps its metadata without managedFields, its status, and
+// of its spec only what tells where it runs and which ports and resources it has.
+Parsed summarize(const api::ObjectRef& object);
 
 // The kind that a reference tells by apiVersion and kind; null: it is not served.
 const api::Kind* kind_of(json::Node reference);
@@ -54,8 +58,8 @@ void for_each_owned(const api::State& state,
   state.list_owned_by(uid, each);
 }
 
-// The objects of `kind` in this namespace that `uid` controls. Reads no others. A parsed Pod takes
-// about 35 KiB, so `is_wanted` (null: all) selects by the text first.
+// The objects of `kind` in this namespace that `uid` controls. Reads no others. A Pod's summary
+// takes about 10 KiB, so `is_wanted` (null: all) selects by the text first.
 std::vector<Parsed> controlled_by(const api::State& state,
                                   const api::Kind& kind,
                                   std::string_view ns,

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 
@@ -156,9 +157,8 @@ Duration rest_after_failure(const Now& now,
   Memory::Failures& known = now.memories->of(key).failures[std::string(place)];
   const Duration since = now.mono - known.last;
   if (known.generation != generation || since > kLastRest * 2) known = {{}, 0, generation};
-  const int64_t doublings = std::min<int64_t>(known.times - 1, 10);
   if (known.times > 0) {
-    const Duration left = std::min(kLastRest, kFirstRest * (int64_t{1} << doublings)) - since;
+    const Duration left = Backoff(kFirstRest, kLastRest).after(known.times) - since;
     if (left.ns > 0) return left;
   }
   ++known.times;

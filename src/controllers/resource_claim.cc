@@ -4,6 +4,7 @@
 // are done, and makes the DeviceClass of Coracle's own driver when the first node has devices.
 #include "api/device/claims.h"
 #include "api/device/kinds.h"
+#include "api/pod/list_limits.h"
 #include "api/pod/pod_phase.h"
 #include "api/skim.h"
 #include "base/bytes.h"
@@ -96,6 +97,10 @@ void reserve_for_bound_pod(const Parsed& pod, const Parsed& claim, api::Plan& pl
 api::Plan plan_pod_claims(const Now& now, const Parsed& pod) {
   api::Plan plan;
   if (pod.ref->deleting() || api::has_ended(pod.node)) return plan;
+  if (const auto excess = api::find_list_excess(pod.node["spec"])) {
+    plan.notes.push_back({pod.ref, true, "FailedResourceClaimCreation", excess->message()});
+    return plan;
+  }
   bool has_new_status = false;
   for (const json::Node entry : pod.node["spec"]["resourceClaims"]) {
     const std::string_view name = api::resource_claim_name(pod.node, entry);

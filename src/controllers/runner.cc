@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/turn_budget.h"
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/metrics.h"
@@ -17,9 +18,7 @@ constexpr size_t kKeysPerTurn = 64;  // other inputs get their share of the loop
 // A call for a Pod holds about 30 KiB until it is answered. A controller with this many starts no
 // further plan, and no round of a plan has more. Other controllers do not wait for it.
 constexpr size_t kCallsMax = 64;
-constexpr Duration kFirstRetry = milliseconds(10);
-constexpr Duration kLastRetry = seconds(60);
-constexpr uint32_t kDoublingsMax = 13;
+constexpr Backoff kRetryBackoff(milliseconds(10), seconds(60));
 
 constexpr uint32_t kPlanBounds[] = {1, 10, 100, 1000};
 constinit metrics::Family queue_depths({metrics::Endpoint::kServer, metrics::Type::kGauge,
@@ -329,8 +328,7 @@ void Runner::retry(const Task& task, std::optional<Refusal> refusal) {
   queue_retries.add({task.controller->name});
   Failure& failure = failures_[task];
   failure.refusal = std::move(refusal);
-  const uint32_t doublings = std::min(failure.times++, kDoublingsMax);
-  delay(task, std::min(kLastRetry, kFirstRetry * (int64_t{1} << doublings)));
+  delay(task, kRetryBackoff.after(++failure.times));
 }
 
 // The earliest of several delays of a task counts.

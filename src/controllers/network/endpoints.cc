@@ -119,7 +119,7 @@ Result<api::Plan> plan_endpoints(const Now& now, const api::Key& key) {
   }
   const Parsed service = parse(object);
   if (!selects_pods(service.node)) return plan;
-  const std::vector<ServicePod> pods = service_pods(now, service);
+  const std::vector<ServicePod> pods = service_pods(now, service, &plan.notes);
   plan.refused =
       api::Note{object, true, "FailedToCreateEndpoint",
                 join({"Failed to create endpoint for service ", key.ns, "/", key.name, ": "})};

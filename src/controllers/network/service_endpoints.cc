@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "controllers/network/service_endpoints.h"
 
+#include <algorithm>
+#include <map>
+#include <optional>
+
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -12,40 +16,40 @@ namespace coracle::controllers {
 
 namespace {
 
-// 0: the container has no such port.
-int64_t named_port(json::Node container, std::string_view name, std::string_view protocol) {
-  for (const json::Node port : container["ports"]) {
-    if (port["name"].string() == name && port["protocol"].string("TCP") == protocol)
-      return port["containerPort"].integer();
-  }
-  return 0;
-}
+using NamedPorts = std::map<std::pair<std::string_view, std::string_view>, int64_t>;
 
-// A number stands for itself; a name is looked up among the ports of the containers that stay
-// (sidecars too). -1: this pod does not offer it.
-int64_t target_port(json::Node service_port, json::Node pod) {
-  const json::Node target = service_port["targetPort"];
-  if (target.is_number() && target.integer() > 0) return target.integer();
-  if (!target.is_string() || target.string().empty()) return service_port["port"].integer(-1);
-  const std::string_view protocol = service_port["protocol"].string("TCP");
+// By name and protocol, of the containers that stay (sidecars too).
+NamedPorts named_ports(json::Node pod) {
+  NamedPorts ports;
   for (const char* list : {"containers", "initContainers"}) {
     for (const json::Node container : pod["spec"][list]) {
       const bool runs =
           list == std::string_view("containers") || container["restartPolicy"].string() == "Always";
       if (!runs) continue;
-      if (const int64_t number = named_port(container, target.string(), protocol)) return number;
+      for (const json::Node port : container["ports"]) {
+        ports.try_emplace({port["name"].string(), port["protocol"].string("TCP")},
+                          port["containerPort"].integer());
+      }
     }
   }
-  return -1;
+  return ports;
 }
 
+// A target port that is a number stands for itself. One that is a name may be missing in this Pod.
 std::vector<OfferedPort> offered_ports(json::Node service, json::Node pod) {
   std::vector<OfferedPort> ports;
+  std::optional<NamedPorts> named;
   for (const json::Node port : service["spec"]["ports"]) {
-    const int64_t number = target_port(port, pod);
+    const json::Node target = port["targetPort"];
+    const std::string_view protocol = port["protocol"].string("TCP");
+    int64_t number = target.integer() > 0 ? target.integer() : port["port"].integer();
+    if (!target.string().empty()) {
+      if (!named) named = named_ports(pod);
+      const auto found = named->find({target.string(), protocol});
+      number = found == named->end() ? 0 : found->second;
+    }
     if (number < 1) continue;
-    ports.push_back({std::string(port["name"].string()),
-                     std::string(port["protocol"].string("TCP")),
+    ports.push_back({std::string(port["name"].string()), std::string(protocol),
                      std::string(port["appProtocol"].string()), number});
   }
   return ports;
@@ -71,11 +75,27 @@ bool selects_pods(json::Node service) {
          service["spec"]["type"].string() != "ExternalName";
 }
 
-std::vector<ServicePod> service_pods(const Now& now, const Parsed& service) {
+std::vector<ServicePod> service_pods(const Now& now,
+                                     const Parsed& service,
+                                     std::vector<api::Note>* notes) {
+  // Each Pod may end up in a slice of its own, which repeats the Service's ports and labels.
+  constexpr size_t kPodsTimesPortsMax = 100'000;
+  const size_t per_pod =
+      service.node["spec"]["ports"].size() + service.node["metadata"]["labels"].size() / 16;
+  const size_t limit = kPodsTimesPortsMax / std::max<size_t>(per_pod, 1);
   std::vector<ServicePod> pods;
   const auto selector = api::LabelSelector::from_map(service.node["spec"]["selector"]);
   for (Parsed& pod : now.census.pods_with(now.state, service.ref->ns(), selector)) {
     if (has_ended(pod.node) || pod.node["status"]["podIP"].string().empty()) continue;
+    if (pods.size() == limit) {
+      if (notes != nullptr) {
+        notes->push_back({service.ref, true, "TooManyEndpoints",
+                          join({"Only ", std::to_string(limit),
+                                " Pods are published: the limit for Pods times ports is ",
+                                std::to_string(kPodsTimesPortsMax)})});
+      }
+      break;
+    }
     std::vector<OfferedPort> ports = offered_ports(service.node, pod.node);
     pods.push_back({std::move(pod), std::move(ports)});
   }

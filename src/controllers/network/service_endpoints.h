@@ -29,8 +29,10 @@ struct ServicePod {
 // True for Services whose endpoints are ours to keep: with a selector and not ExternalName.
 bool selects_pods(json::Node service);
 // Pods with an address that have not ended; those without all named ports offer fewer ports. In
-// order of name.
-std::vector<ServicePod> service_pods(const Now& now, const Parsed& service);
+// order of name. If they exceed a limit the list is cut, and `notes` (may be null) gets a warning.
+std::vector<ServicePod> service_pods(const Now& now,
+                                     const Parsed& service,
+                                     std::vector<api::Note>* notes = nullptr);
 bool is_published(json::Node service,
                   json::Node pod);  // ready, or the Service publishes unready addresses
 

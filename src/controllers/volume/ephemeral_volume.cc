@@ -2,6 +2,7 @@
 // Makes the claims of a pod's ephemeral volumes; they go with the pod (upstream
 // pkg/controller/volume/ephemeral).
 #include "api/pod/claims.h"
+#include "api/pod/list_limits.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/controller.h"
@@ -46,6 +47,10 @@ Result<api::Plan> plan_ephemeral(const Now& now, const api::Key& key) {
   const api::ObjectRef object = now.state.get(api::kPod, key.ns, key.name);
   if (!object || object->deleting()) return plan;
   const Parsed pod = parse(object);
+  if (const auto excess = api::find_list_excess(pod.node["spec"])) {
+    plan.notes.push_back({object, true, "FailedCreate", excess->message()});
+    return plan;
+  }
   for (const json::Node volume : pod.node["spec"]["volumes"]) {
     if (volume["ephemeral"]) plan_claim(now, pod, volume, plan);
   }

@@ -2,6 +2,7 @@
 // One DaemonSet with its nodes and pods, as one plan sees them (upstream pkg/controller/daemon).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -60,6 +61,7 @@ class Daemons {
   const Now& now_;
   Parsed set_;
   api::Plan plan_;
+  std::optional<size_t> creatable_;  // by this plan; computed when the first Pod is missing
   Revisions revisions_;
   json::Tree tree_;  // of tolerant_spec
   std::vector<Parsed> pods_;

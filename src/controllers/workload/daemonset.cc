@@ -8,6 +8,7 @@
 #include "base/sort.h"
 #include "controllers/rows.h"
 #include "controllers/workload/daemons.h"
+#include "controllers/workload/pod_limit.h"
 
 namespace coracle::controllers {
 
@@ -191,7 +192,8 @@ void Daemons::replace_ended(const Place& place, const Parsed& pod) {
 }
 
 void Daemons::create(const Place& place) {
-  if (created_ >= kBurst) return;
+  if (!creatable_) creatable_ = creatable_pods(now_, set_, pods_.size(), kBurst, plan_);
+  if (created_ >= *creatable_) return;
   const std::string name = free_name(now_.state, api::kPod, *set_.ref, created_++);
   json::Tree tree;
   const json::Node pod = new_pod(tree, *set_.ref, spec()["template"]);

@@ -4,6 +4,7 @@
 // (backoff_utils.go).
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "controllers/workload/job_run.h"
 
@@ -242,9 +243,7 @@ Duration JobRun::rest_after_failure(std::optional<int64_t> index) const {
     last = std::max(last.value_or(at), at);
   }
   if (streak == 0) return {};
-  const Duration rest =
-      std::min(kLastRest, kFirstRest * (int64_t{1} << std::min<int64_t>(streak - 1, 6)));
-  return rest - (now_.wall - *last);
+  return Backoff(kFirstRest, kLastRest).after(streak) - (now_.wall - *last);
 }
 
 }  // namespace coracle::controllers

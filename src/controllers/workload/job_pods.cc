@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "controllers/workload/job_run.h"
+#include "controllers/workload/pod_limit.h"
 
 namespace coracle::controllers {
 
@@ -54,8 +55,10 @@ void JobRun::balance() {
   else if (succeeded() > 0)  // a work queue that is done: those that run may end
     wanted = std::min(active, parallelism);
   if (active > wanted) return remove_active(static_cast<size_t>(active - wanted), false);
-  const int64_t missing = wanted - active - (replaces_only_failed() ? terminating_ : 0);
+  int64_t missing = wanted - active - (replaces_only_failed() ? terminating_ : 0);
   if (missing <= 0) return;
+  missing = static_cast<int64_t>(
+      creatable_pods(now_, job_, static_cast<size_t>(active), static_cast<size_t>(missing), plan_));
   plan_.refused = api::Note{job_.ref, true, "FailedCreate", "Error creating: ", {}};
   if (is_indexed()) return create_indexed(missing);
   if (const Duration rest = rest_after_failure(std::nullopt); rest.ns > 0) {

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "controllers/census.h"
 #include "controllers/controller.h"
@@ -11,6 +12,7 @@
 #include "controllers/pods.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
+#include "controllers/workload/pod_limit.h"
 
 namespace coracle::controllers {
 
@@ -30,7 +32,7 @@ api::Call create_pod(const Parsed& set, std::string_view name) {
 // for thousands of pods. Twice as long after every time; those of one second are one time.
 Duration rest_after_rejection(const Now& now, const std::vector<Parsed>& pods) {
   constexpr Duration kForgotten = minutes(30);
-  constexpr size_t kDoublingsMax = 9;
+  constexpr Backoff kBackoff(seconds(1), seconds(512));
   std::set<std::string, std::less<>> times;
   Duration last = kForgotten;
   for (const Parsed& pod : pods) {
@@ -41,7 +43,7 @@ Duration rest_after_rejection(const Now& now, const std::vector<Parsed>& pods) {
     last = std::min(last, since);
   }
   if (times.empty()) return {};
-  return seconds(int64_t{1} << std::min(times.size() - 1, kDoublingsMax)) - last;
+  return kBackoff.after(static_cast<int64_t>(times.size())) - last;
 }
 
 void create_missing(const Now& now, const Parsed& set, size_t missing, api::Plan& plan) {
@@ -184,7 +186,8 @@ Result<api::Plan> plan_replicas(const Now& now, const api::Key& key) {
     if (active.size() < wanted && rest.ns > 0)
       plan.again_after = rest;
     else if (active.size() < wanted)
-      create_missing(now, set, wanted - active.size(), plan);
+      create_missing(now, set,
+                     creatable_pods(now, set, active.size(), wanted - active.size(), plan), plan);
     else if (active.size() > wanted)
       delete_surplus(now, set, active, active.size() - wanted, plan);
   }

@@ -3,6 +3,7 @@
 // pkg/controller/statefulset).
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -69,6 +70,7 @@ class Stateful {
   const Now& now_;
   Parsed set_;
   api::Plan plan_;
+  std::optional<size_t> creatable_;  // by this plan; computed when the first Pod is missing
   Revisions revisions_;
   std::vector<Parsed> pods_;
   std::vector<Replica> replicas_;   // by ordinal, all that are wanted

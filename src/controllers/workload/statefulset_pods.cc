@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Pods and claims of a StatefulSet (upstream pkg/controller/statefulset/stateful_set_utils.go,
 // stateful_pod_control.go).
+#include <set>
+
+#include "api/pod/list_limits.h"
 #include "base/bytes.h"
+#include "controllers/workload/pod_limit.h"
 #include "controllers/workload/stateful.h"
 
 namespace coracle::controllers {
@@ -27,16 +31,15 @@ void mount_claims(json::Node spec, json::Node models, std::string_view pod) {
   if (models.size() == 0) return;
   json::Tree tree;
   const json::Node volumes = tree.detached_array();
+  std::set<std::string_view> claimed;
   for (const json::Node model : models) {
+    claimed.insert(model["metadata"]["name"].string());
     const json::Node volume = volumes.append_object();
     volume.set("name", model["metadata"]["name"].string());
     volume.object("persistentVolumeClaim").set("claimName", claim_name(model, pod));
   }
   for (const json::Node volume : spec["volumes"]) {
-    bool claimed = false;
-    for (const json::Node model : models)
-      claimed = claimed || model["metadata"]["name"].string() == volume["name"].string();
-    if (!claimed) volumes.append(volume);
+    if (!claimed.contains(volume["name"].string())) volumes.append(volume);
   }
   spec.set("volumes", volumes);
 }
@@ -78,7 +81,9 @@ void Stateful::create(int64_t ordinal) {
   const std::string name = pod_name(ordinal);
   // A pod of somebody else has the name: its going wakes the set.
   if (now_.state.get(api::kPod, set_.ref->ns(), name)) return;
-  if (has_stale_claim(name)) return;
+  if (!creatable_) creatable_ = creatable_pods(now_, set_, pods_.size(), replicas_.size(), plan_);
+  if (*creatable_ == 0 || has_stale_claim(name)) return;
+  --*creatable_;
   create_claims(name);
   json::Tree tree;
   const std::string what = join({"create Pod ", name, " in StatefulSet ", set_.ref->name()});
@@ -129,6 +134,8 @@ bool Stateful::has_stale_claim(std::string_view pod_name) const {
 
 // True: some were missing and are made now.
 bool Stateful::create_claims(const std::string& pod_name) {
+  // The API refuses such a Pod and names the limit. Its claims would only be left behind.
+  if (spec()["volumeClaimTemplates"].size() > api::kClaimsPerPodMax) return false;
   bool missing = false;
   for (const json::Node model : spec()["volumeClaimTemplates"]) {
     const std::string name = claim_name(model, pod_name);

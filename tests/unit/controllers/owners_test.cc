@@ -7,6 +7,7 @@
 #include "controllers/census.h"
 #include "controllers/pods.h"
 #include "controllers/rows.h"
+#include "controllers/workload/pod_limit.h"
 #include "tests/unit/controllers/census_of.h"
 #include "tests/unit/controllers/cluster.h"
 #include "tests/unit/controllers/manifest.h"
@@ -73,6 +74,32 @@ TEST(Adopters, AreAskedAgainOnlyWhenAnOrphanGetsOtherLabels) {
   EXPECT_EQ(woken("pod d/a labels=app:web"), 1u);
   EXPECT_EQ(woken("pod d/a labels=app:web phase=Running"), 0u);
   EXPECT_EQ(woken("pod d/a labels=app:web,more:yes"), 1u);
+}
+
+TEST(CreatablePods, AreLimitedByTheirNumberAndTheSizeOfTheirTemplate) {
+  const testing::Cluster cluster(Wall{1});
+  const Census census;
+  const Still ages;
+  const Now now{cluster, cluster.now, ages, census, {}};
+  const auto creatable = [&](size_t template_bytes, size_t existing) {
+    const Parsed set = parse(*api::make_object(
+        api::kReplicaSet,
+        join({R"({"kind":"ReplicaSet","apiVersion":"apps/v1","metadata":{"name":"a"},)",
+              R"("spec":{"template":{"a":")", std::string(template_bytes, 'a'), R"("}}})"}),
+        1));
+    api::Plan plan;
+    const size_t count = creatable_pods(now, set, existing, 500, plan);
+    return plan.notes.empty() ? std::to_string(count) : plan.notes[0].message;
+  };
+  EXPECT_EQ(creatable(1000, 1337), "500");
+  EXPECT_EQ(creatable(1000, 2040), "8");
+  EXPECT_EQ(
+      creatable(1000, 2048),
+      "No more Pods are created: the limit is 2048 for a ReplicaSet in a cluster of this size");
+  EXPECT_EQ(creatable(1'000'000, 0), "1") << "in one plan";
+  EXPECT_EQ(
+      creatable(1'000'000, 8),
+      "No more Pods are created: the limit is 8 for a ReplicaSet with a template of this size");
 }
 
 TEST(Claim, ReadsNoPodsOfOthers) {
