@@ -65,8 +65,12 @@ Result<> NodeNetwork::start(api::Client& node_client,
                             node::NetworkedPods& pods) {
   proxy::DnsServerOptions names = TRY(dns_options(config_, layout_));
   port::Clock& clock = machine_.clock();
+  events_ = std::make_unique<api::EventRecorder>(node_client, clock, machine_.random(),
+                                                 api::EventSource{"kube-proxy", layout_.node_name});
+  proxy::ProxyOptions rules = proxy_options(config_, layout_);
+  rules.events = events_.get();
   proxy_ = std::make_unique<proxy::ServiceProxy>(proxy_client, clock, machine_.packet_filter(),
-                                                 proxy_options(config_, layout_));
+                                                 std::move(rules));
   const proxy::DnsPorts ports{clock, machine_.disk(), machine_.random(), machine_.network(),
                               machine_.datagrams()};
   dns_ =
@@ -75,7 +79,7 @@ Result<> NodeNetwork::start(api::Client& node_client,
                                                layout_.node_name, layout_.cluster_cidr, &tunnel_);
   policies_ = std::make_unique<proxy::PolicyEnforcer>(
       proxy::PolicyEnforcer::Context{proxy_client, policy_peers, *this, clock,
-                                     machine_.policy_filter()},
+                                     machine_.policy_filter(), events_.get()},
       proxy::EnforcerOptions{layout_.node_name,
                              node::pod_link_prefix(config_.bridge),
                              {layout_.cluster_dns, {layout_.gateway(), proxy::kDnsListenPort}},

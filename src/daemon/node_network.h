@@ -51,6 +51,7 @@ class NodeNetwork final : public node::PodNetwork,
   const Layout layout_;
   node::NetworkReconciler reconciler_;
   node::NetworkedPods* pods_ = nullptr;
+  std::unique_ptr<api::EventRecorder> events_;
   std::unique_ptr<proxy::ServiceProxy> proxy_;
   std::unique_ptr<proxy::DnsServer> dns_;
   std::unique_ptr<proxy::HealthServer> health_;

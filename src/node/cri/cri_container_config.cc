@@ -11,6 +11,7 @@
 #include "node/log_links.h"
 #include "node/runtime/bundle.h"
 #include "node/runtime/run_directory.h"
+#include "node/runtime/run_share.h"
 #include "node/runtime/seccomp.h"
 
 namespace coracle::node {
@@ -95,6 +96,8 @@ Result<PreparedContainer> CriContainerConfig::prepare() {
   TRY(add_linux(parsed, user));
   // joining_process() reads this file. Of its result, only the arguments reach the runtime.
   TRY(disk_.write_file(start_.bundle + "/config.json", R"({"process":{}})", 0600));
+  TRY(charge_container_config(disk_, volumes.run_directory, c_.record.ns, c_.container.name(),
+                              config_.bytes().size()));
   TRY(disk_.write_file(start_.bundle + kContainerConfigFile, config_.bytes(), 0600));
   return PreparedContainer{std::move(start_), {}};
 }
@@ -141,7 +144,7 @@ Result<std::vector<BindMount>> CriContainerConfig::binds(const VolumeContext& vo
       all.push_back({source, std::string(target), is_read_only_pod_file(spec_, target)});
   };
   for (const std::string_view file : {"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"})
-    add(join({volumes.data_directory, file}), file);
+    add(TRY(pod_file_source(volumes, file.substr(file.rfind('/') + 1))), file);
   add(c_.pod["spec"]["hostIPC"].boolean() ? "/dev/shm" : shm_path(files_, uid_), "/dev/shm");
   const std::string_view message = spec_["terminationMessagePath"].string("/dev/termination-log");
   if (message.empty()) return all;

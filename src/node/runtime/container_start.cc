@@ -19,6 +19,7 @@
 #include "node/runtime/isolation.h"
 #include "node/runtime/kept_layer.h"
 #include "node/runtime/run_directory.h"
+#include "node/runtime/run_share.h"
 #include "node/runtime/seccomp.h"
 #include "node/runtime/user_namespace.h"
 #include "node/runtime/users.h"
@@ -278,11 +279,12 @@ Result<> Starter::keep_layer(const std::vector<BindMount>& all) {
 
 Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
   const json::Node container = c_.container.node;
-  const std::string own = files_.pod_directory(uid_);
+  const VolumeContext volumes = volume_context();
   std::vector<BindMount> all;
   for (const std::string_view name : {"hosts", "hostname", "resolv.conf"}) {
     const std::string target = join({"/etc/", name});
-    if (!is_mounted(container, target)) all.push_back({join({own, "/etc/", name}), target});
+    if (!is_mounted(container, target))
+      all.push_back({TRY(pod_file_source(volumes, name)), target});
   }
   const bool host_ipc = c_.pod["spec"]["hostIPC"].boolean();
   if (!is_mounted(container, "/dev/shm"))
@@ -294,7 +296,6 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
     if (!reuses_layer()) TRY(write_open_file(files_.disk, path, {}, 0666));
     all.push_back({path, std::string(message)});
   }
-  const VolumeContext volumes = volume_context();
   for (BindMount& bind : TRY(container_volumes(volumes, container, variables))) {
     if (!bind.image.empty()) TRY(pin_image(bind));
     if (!bind.sub_path.empty()) TRY(pin_sub_path(bind));
@@ -435,7 +436,10 @@ Result<> Starter::write_bundle(const std::string& directory,
       .root =
           first_host_id_ > 0 ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied) : "rootfs",
       .first_host_id = first_host_id_};
-  return files_.disk.write_file(directory + "/config.json", oci_config(bundle), 0600);
+  const std::string config = oci_config(bundle);
+  TRY(charge_container_config(files_.disk, directories().run, c_.record.ns, c_.container.name(),
+                              config.size()));
+  return files_.disk.write_file(directory + "/config.json", config, 0600);
 }
 
 // It has waited for a back-off, and its last run was short.
