@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/crd/admission_expressions.h"
 
+#include <set>
+
 #include "api/crd/custom_kinds.h"
 #include "api/crd/rules.h"
 #include "api/kinds/checks.h"
@@ -55,9 +57,13 @@ constinit const Message kMatchCondition{"io.k8s.api.admissionregistration.v1.Mat
 Result<cel::Type> check_admission(std::string_view source, const AdmissionTerms& terms) {
   const Result<cel::Expression> expression = cel::Expression::parse(source, kRuleFunctions);
   if (!expression) return expression.error();
+  constexpr size_t kVariableNamesBytesMax = 8192;
   std::string names = " ";
-  for (const json::Node variable : terms.variables)
+  for (const json::Node variable : terms.variables) {
     names += join({variable["name"].string(), "=+ "});
+    if (names.size() > kVariableNamesBytesMax)  // Each expression of the policy repeats this work.
+      return fail(Code::kInvalid, "the names of the policy's variables exceed the limit of 8 KiB");
+  }
   const cel::Declared request = object_with(kRequestMembers);
   const cel::Declared authorizer = object_with(" requestResource=+");
   const cel::Declared variables = object_with(names);
@@ -106,7 +112,7 @@ void check_match_conditions(json::Node conditions,
                             const AdmissionTerms& terms,
                             Errors& errors) {
   if (conditions.size() > kConditionsMax) errors.too_many(path, conditions.size(), kConditionsMax);
-  std::string seen;
+  std::set<std::string_view> seen;
   size_t index = 0;
   for (const json::Node condition : conditions) {
     const std::string at = item(path, index++);
@@ -115,12 +121,12 @@ void check_match_conditions(json::Node conditions,
                                terms, errors);
     if (name.string().empty()) {
       errors.required(field(at, "name"));
-    } else if (is_one_of(name.string(), seen)) {
+    } else if (seen.contains(name.string())) {
       errors.duplicate(field(at, "name"), name);
     } else {
       check_qualified_name(name, field(at, "name"), errors);
     }
-    seen.append("|").append(name.string());
+    seen.insert(name.string());
   }
 }
 

@@ -2,15 +2,18 @@
 #include "api/crd/structural.h"
 
 #include <algorithm>
+#include <map>
 
 #include "api/crd/rules.h"
 #include "api/crd/schema_checks.h"
 #include "api/meta.h"
+#include "api/schema/default_budget.h"
 #include "api/schema/place.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "cel/regex.h"
 #include "cel/schema.h"
+#include "json/extent.h"
 
 namespace coracle::api {
 namespace {
@@ -87,27 +90,52 @@ class Pruning {
   std::vector<std::string>& unknown_;
 };
 
-void fill(json::Node schema, json::Node value, bool root = false) {
-  if (!schema) return;
-  if (is_forbidden_null(schema, value)) value.replace_with(default_of(schema));
-  if (value.is_array()) {
-    for (const json::Node child : value)
-      fill(schema["items"], child);
-    return;
+class Defaulting {
+ public:
+  void fill(json::Node schema, json::Node value, bool root = false) {
+    if (!schema || budget_.is_spent()) return;
+    if (is_forbidden_null(schema, value) && default_of(schema) && charge({}, default_of(schema)))
+      value.replace_with(default_of(schema));
+    if (value.is_array()) {
+      for (const json::Node child : value)
+        fill(schema["items"], child);
+      return;
+    }
+    if (!value.is_object()) return;
+    const json::Node properties = schema["properties"];
+    for (const json::Node property : with_defaults(properties)) {
+      if ((root && is_frame(property.key())) || value[property.key()]) continue;
+      if (root || charge(property.key(), default_of(property)))
+        value.set(property.key(), default_of(property));
+    }
+    const json::Node more = schema["additionalProperties"];
+    for (const json::Node child : value) {
+      if (root && is_frame(child.key())) continue;
+      const json::Node declared = properties[child.key()];
+      fill(declared || !more.is_object() ? declared : more, child);
+      if (root) budget_ = {};
+    }
   }
-  if (!value.is_object()) return;
-  for (const json::Node property : schema["properties"]) {
-    if (root && is_frame(property.key())) continue;
-    json::Node given = value[property.key()];
-    if (!given && default_of(property)) given = value.set(property.key(), default_of(property));
-    if (given) fill(property, given);
+
+ private:
+  // An item of a long list must not cost a pass over all properties of its schema.
+  const std::vector<json::Node>& with_defaults(json::Node properties) {
+    const auto [known, is_new] = with_defaults_.try_emplace(properties.first().key().data());
+    for (const json::Node property : is_new ? properties : json::Node()) {
+      if (default_of(property)) known->second.push_back(property);
+    }
+    return known->second;
   }
-  const json::Node more = schema["additionalProperties"];
-  if (!more.is_object()) return;
-  for (const json::Node child : value) {
-    if (!schema["properties"][child.key()] && !(root && is_frame(child.key()))) fill(more, child);
+
+  bool charge(std::string_view name, json::Node value) {
+    if (budget_.is_spent()) return false;
+    budget_.add(name.size() + json::write(value).size(), json::extent_of(value).nodes);
+    return true;
   }
-}
+
+  std::map<const char*, std::vector<json::Node>> with_defaults_;  // by the first property's name
+  DefaultBudget budget_;
+};
 
 constexpr std::string_view kTypes[] = {"object", "array", "string", "boolean", "integer", "number"};
 
@@ -217,7 +245,7 @@ bool has_unknown_fields(json::Node schema, json::Node value) {
 }
 
 void default_custom(json::Node schema, json::Node object) {
-  fill(schema, object, true);
+  Defaulting().fill(schema, object, true);
 }
 
 json::Node schema_at(json::Node schema, std::string_view path) {

@@ -3,6 +3,7 @@
 // may grow stricter than what is stored (KEP-4008).
 #include <algorithm>
 #include <cmath>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -70,13 +71,35 @@ void check_embedded(json::Node value, json::Node old, const std::string& prefix,
   check_labels(metadata["labels"], prefix + "metadata.labels", errors);
 }
 
+// Items multiply with the enum values, required names and alternatives of their schema. One meter
+// covers a whole validation, including its trials of alternatives.
+struct ValidationCost {
+  static constexpr int64_t kStepsMax = 5'000'000;
+
+  bool take(size_t steps) {
+    return steps_left >= 0 && (steps_left -= static_cast<int64_t>(steps)) >= 0;
+  }
+  void report(Errors& errors) const {
+    if (steps_left < 0)
+      errors.forbidden("", join({"validating it against its schema exceeds the limit of ",
+                                 std::to_string(kStepsMax), " steps"}));
+  }
+
+  int64_t steps_left = kStepsMax;
+  int64_t pattern_steps = cel::kPatternStepsMax;
+  std::string_view pattern;  // the last one, which is compiled in `regex`
+  std::optional<Result<cel::Regex>> regex;
+};
+
 class Validation {
  public:
-  explicit Validation(Errors& errors) : errors_(errors) {}
+  Validation(Errors& errors, ValidationCost& cost) : errors_(errors), cost_(cost) {}
 
   bool blocking() const { return blocking_; }  // rules would stumble over what is wrong
 
   void value(json::Node schema, json::Node value, json::Node old, std::string_view path) {
+    constexpr size_t kValueSteps = 4;
+    if (!cost_.take(kValueSteps + (path.size() + value.string().size()) / 64)) return;
     if (old && json::equal(value, old)) return;
     if (value.is_null() && schema["nullable"].boolean()) return check_enum(schema, value, path);
     if (!check_type(schema, value, path)) return;
@@ -103,13 +126,16 @@ class Validation {
   void check_enum(json::Node schema, json::Node value, std::string_view path) {
     const json::Node list = schema["enum"];
     if (!list.first()) return;
+    for (const json::Node each : list) {
+      if (!cost_.take(1) || (!value.is_null() && json::equal(each, value))) return;
+    }
     std::string names;
     for (const json::Node each : list) {
-      if (!value.is_null() && json::equal(each, value)) return;
       if (!names.empty()) names += "|";
       names += each.is_string() ? std::string(each.string()) : json::write(each);
     }
     blocking_ = true;
+    cost_.take(names.size() / 4);
     errors_.not_supported(path, value, names);
   }
 
@@ -163,11 +189,18 @@ class Validation {
   void check_pattern(std::string_view pattern, json::Node value, std::string_view path) {
     if (pattern.empty()) return;
     // Definitions are refused if theirs cannot be read; what older servers stored passes.
-    const Result<cel::Regex> regex = cel::Regex::compile(pattern);
-    if (!regex || regex->search(value.string(), 0, steps_)) return;
+    if (cost_.pattern.data() != pattern.data()) {
+      cost_.take(pattern.size());
+      cost_.pattern = pattern;
+      cost_.regex = cel::Regex::compile(pattern);
+    }
+    const Result<cel::Regex>& regex = *cost_.regex;
+    if (!regex || regex->search(value.string(), 0, cost_.pattern_steps)) return;
     errors_.invalid(path, value,
-                    steps_ < 0 ? join({path, " in body is too long to be matched"})
-                               : join({path, " in body should match '", pattern, "'"}));
+                    cost_.pattern_steps < 0
+                        ? join({path, " in body is too long to be matched within the limit of ",
+                                std::to_string(cel::kPatternStepsMax), " steps"})
+                        : join({path, " in body should match '", pattern, "'"}));
   }
 
   void check_list(json::Node schema, json::Node value, json::Node old, std::string_view path) {
@@ -181,6 +214,7 @@ class Validation {
     size_t index = 0;
     Correlation correlation(schema, old);
     for (const json::Node child : value) {
+      if (!cost_.take(1)) return;
       if (schema["items"].is_object())
         this->value(schema["items"], child, correlation.find(child), item(path, index));
       ++index;
@@ -204,6 +238,7 @@ class Validation {
         id = child.first() ? json::write_yaml(child) : json::write(child);  // sorts keys
       for (const json::Node key : schema["x-kubernetes-list-map-keys"])
         id += join({json::write(child[key.string()]), "\n"});
+      if (!cost_.take(1 + id.size() / 16)) return;
       if (!seen.insert(id).second) errors_.duplicate(item(path, index), child);
       ++index;
     }
@@ -214,7 +249,7 @@ class Validation {
       return path.empty() ? std::string(name) : field(path, name);
     };
     for (const json::Node name : schema["required"]) {
-      if (value[name.string()]) continue;
+      if (!cost_.take(1) || value[name.string()]) continue;
       blocking_ = true;
       errors_.required(below(name.string()));
     }
@@ -228,6 +263,7 @@ class Validation {
           join({path, " in body should have at least ", json::write(least), " properties"}));
     check_most(most, value, path);
     for (const json::Node child : value) {
+      if (!cost_.take(1)) return;
       // Kind, apiVersion and metadata of the object itself are known to be good.
       if (path.empty() && is_frame(child.key())) continue;
       const json::Node declared = cel::member_schema(schema, child.key());
@@ -238,9 +274,9 @@ class Validation {
     }
   }
 
-  static size_t problems(json::Node schema, json::Node value, std::string_view path) {
+  size_t problems(json::Node schema, json::Node value, std::string_view path) {
     Errors errors;
-    Validation trial(errors);
+    Validation trial(errors, cost_);
     trial.tries_ = true;
     trial.value(schema, value, {}, path);
     return errors.size();
@@ -252,12 +288,10 @@ class Validation {
   }
 
   // How many of these fit. If none does, `nearest` is the one that has least to say.
-  static size_t fitting(json::Node schemas,
-                        json::Node value,
-                        std::string_view path,
-                        json::Node& nearest) {
+  size_t fitting(json::Node schemas, json::Node value, std::string_view path, json::Node& nearest) {
     size_t count = 0, least = SIZE_MAX;
     for (const json::Node each : schemas) {
+      if (!cost_.take(1)) break;
       const size_t wrong = problems(each, value, path);
       if (wrong == 0) ++count;
       if (wrong < least) nearest = each;
@@ -267,7 +301,7 @@ class Validation {
   }
 
   void check_junctors(json::Node schema, json::Node value, std::string_view path) {
-    for (const json::Node each : schema["allOf"])
+    for (json::Node each = schema["allOf"].first(); each && cost_.take(1); each = each.next())
       this->value(each, value, {}, path);
     json::Node nearest;
     if (schema["anyOf"].size() > 0 && fitting(schema["anyOf"], value, path, nearest) == 0) {
@@ -285,7 +319,7 @@ class Validation {
   }
 
   Errors& errors_;
-  int64_t steps_ = cel::kPatternStepsMax;
+  ValidationCost& cost_;
   bool blocking_ = false;
   bool tries_ = false;  // then it only counts, and does not look twice: schemas are nested
 };
@@ -300,12 +334,16 @@ bool has_rules(json::Node schema) {
 }  // namespace
 
 void validate_value(json::Node schema, json::Node value, std::string_view path, Errors& errors) {
-  Validation(errors).value(schema, value, {}, path);
+  ValidationCost cost;
+  Validation(errors, cost).value(schema, value, {}, path);
+  cost.report(errors);
 }
 
 void validate_custom(json::Node schema, json::Node object, json::Node old, Errors& errors) {
-  Validation validation(errors);
+  ValidationCost cost;
+  Validation validation(errors, cost);
   validation.value(schema, object, old, {});
+  if (cost.steps_left < 0) return cost.report(errors);
   if (!validation.blocking()) return validate_rules(schema, object, old, errors);
   if (!has_rules(schema)) return;
   errors.invalid(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/pod/list_limits.h"
 
+#include "api/schema/errors.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -50,6 +51,14 @@ std::optional<ListExcess> find_list_excess(json::Node pod_spec) {
     if (each.count > each.limit) return each;
   }
   return std::nullopt;
+}
+
+Result<> check_list_limits(json::Node pod) {
+  const std::optional<ListExcess> excess = find_list_excess(pod["spec"]);
+  if (!excess) return {};
+  Errors errors;
+  errors.forbidden(excess->path, excess->message());
+  return errors.to_error("Pod", pod["metadata"]["name"].string());
 }
 
 }  // namespace coracle::api

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "base/result.h"
 #include "json/tree.h"
 
 namespace coracle::api {
@@ -24,5 +25,6 @@ struct ListExcess {
 };
 
 std::optional<ListExcess> find_list_excess(json::Node pod_spec);
+Result<> check_list_limits(json::Node pod);  // 422
 
 }  // namespace coracle::api

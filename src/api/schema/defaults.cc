@@ -3,6 +3,7 @@
 #include "api/crd/schema_cache.h"
 #include "api/crd/structural.h"
 #include "api/quantity.h"
+#include "api/schema/default_budget.h"
 #include "api/schema/field_cursor.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -24,7 +25,10 @@ bool is_absent(const Field& field, json::Node value) {
 
 class DefaultsWalk {
  public:
-  void object(const Message& message, json::Node object) {
+  bool is_too_large() const { return is_too_large_; }  // apart from the status
+
+  void object(const Message& message, json::Node object, bool is_root = false) {
+    if (budget_.is_spent()) return;
     FieldCursor fields(message);
     for (json::Node child : object) {
       const Field* field = fields.find(child.key());
@@ -34,6 +38,9 @@ class DefaultsWalk {
       } else {
         value(*field, child);
       }
+      if (!is_root) continue;
+      if (budget_.is_spent() && child.key() != "status") is_too_large_ = true;
+      budget_ = {};
     }
     for (const Field& field : message.fields) {
       if (field.default_json.empty() || !is_absent(field, object[field.name])) continue;
@@ -46,6 +53,7 @@ class DefaultsWalk {
   // The common defaults are words and numbers: no parser for those.
   json::Node set(json::Node object, const Field& field) {
     const std::string_view text = field.default_json;
+    budget_.add(std::string_view(field.name).size() + text.size(), 1);
     if (text == "true" || text == "false") return object.set(field.name, text == "true");
     if (const std::optional<int64_t> number = parse_signed(text))
       return object.set(field.name, *number);
@@ -101,6 +109,8 @@ class DefaultsWalk {
   }
 
   json::Tree scratch_;
+  DefaultBudget budget_;
+  bool is_too_large_ = false;
 };
 
 }  // namespace
@@ -111,8 +121,9 @@ void apply_defaults(const Message& message, json::Node object) {
 
 void apply_defaults(const Kind& kind, json::Node object) {
   if (const json::Node schema = parsed_schema(kind)) default_custom(schema, object);
-  apply_defaults(*kind.message, object);
-  if (kind.fill_defaults != nullptr) kind.fill_defaults(object);
+  DefaultsWalk walk;
+  walk.object(*kind.message, object, true);
+  if (kind.fill_defaults != nullptr && !walk.is_too_large()) kind.fill_defaults(object);
 }
 
 }  // namespace coracle::api

@@ -73,6 +73,7 @@ void Errors::add(std::string_view reason, std::string_view path, std::string mes
 }
 
 void Errors::invalid(std::string_view path, json::Node value, std::string_view detail) {
+  if (causes_.size() >= kCausesMax) return;  // The value may be the whole list that is checked.
   add("FieldValueInvalid", path, with_detail(join({"Invalid value: ", shown(value)}), detail));
 }
 

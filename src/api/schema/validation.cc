@@ -205,10 +205,7 @@ void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) 
 
 Result<> validate_create(const Kind& kind, json::Node object) {
   Errors errors;
-  if (const auto excess = &kind == &kPod ? find_list_excess(object["spec"]) : std::nullopt) {
-    errors.forbidden(excess->path, excess->message());
-    return outcome(kind, object, errors);
-  }
+  if (&kind == &kPod) TRY(check_list_limits(object));
   validate_first_finalizers(kind, object["metadata"], errors);
   judge(kind, object, {}, errors);
   return outcome(kind, object, errors);

@@ -4,6 +4,7 @@
 #include <span>
 
 #include "api/cron.h"
+#include "api/pod/list_limits.h"
 #include "apiserver/admission/certificate_requests.h"
 #include "apiserver/admission/limit_ranger.h"
 #include "apiserver/admission/node_restriction.h"
@@ -121,7 +122,13 @@ void warn_about_member(Parts& parts, Request& request) {
   }
 }
 
+// Later rules add tokens and default resources to each container, so the lists are checked first.
+Result<> admit_list_sizes(Parts&, Request& request) {
+  return api::check_list_limits(request.object);
+}
+
 constexpr AdmissionRule kRules[] = {
+    {"PodListLimits", &api::kPod, true, false, admit_list_sizes},
     {"NamespaceLifecycle", nullptr, true, true, namespace_lifecycle},
     {"EphemeralContainers", &api::kPod, true, false, refuse_ephemeral},
     {"LimitRanger", &api::kPod, true, true, admit_limits},

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,14 +30,16 @@ class NodePorts {
   const Allocations<uint64_t>& allocations() const { return allocations_; }
 
  private:
-  Result<> fill_port(json::Node service, json::Node old, size_t index, const std::string& owner);
-  Result<int64_t> fill_health_port(json::Node service, json::Node old, const std::string& owner);
-  Result<> check_given(json::Node service,
-                       json::Node old,
-                       const std::string& path,
-                       int64_t wanted,
-                       const std::string& owner) const;
-  Result<int64_t> find_free(json::Node service, const std::string& path, const std::string& owner);
+  struct Filling {
+    json::Node service;
+    const std::string& owner;
+    std::set<int64_t> before;  // the node ports of the stored Service
+    std::set<int64_t> used;    // those that `service` has so far
+  };
+
+  Result<int64_t> fill_health_port(Filling& filling);
+  Result<> check_given(const Filling& filling, const std::string& path, int64_t wanted) const;
+  Result<int64_t> find_free(Filling& filling, const std::string& path);
 
   port::Random& random_;
   Allocations<uint64_t> allocations_;

@@ -4,6 +4,8 @@
 // of a policy is found out when it is written.
 #include "api/kinds/admissionregistration/admission_policy.h"
 
+#include <set>
+
 #include "api/kinds/admissionregistration/policy_terms.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
@@ -18,15 +20,15 @@ constexpr size_t kWarningMax = 4096;  // bytes about one expression
 
 void check_actions(json::Node actions, std::string_view path, Errors& errors) {
   constexpr std::string_view kActions = "Audit|Deny|Warn";
-  std::string seen;
+  std::set<std::string_view> seen;
   size_t index = 0;
   for (const json::Node each : actions) {
     const std::string at = item(path, index++);
     if (!is_one_of(each.string(), kActions)) errors.not_supported(at, each, kActions);
-    if (is_one_of(each.string(), seen)) errors.duplicate(at, each);
-    seen.append("|").append(each.string());
+    if (seen.contains(each.string())) errors.duplicate(at, each);
+    seen.insert(each.string());
   }
-  if (is_one_of("Deny", seen) && is_one_of("Warn", seen))
+  if (seen.contains("Deny") && seen.contains("Warn"))
     errors.invalid(path, actions,
                    "must not contain both Deny and Warn (repeating the same validation failure "
                    "information in the API response and headers serves no purpose)");

@@ -142,6 +142,11 @@ AdmissionTerms check_policy_terms(json::Node spec, Errors& errors) {
   }
   AdmissionTerms terms{.params = static_cast<bool>(spec["paramKind"])};
   check_match_conditions(spec["matchConditions"], "spec.matchConditions", terms, errors);
+  constexpr size_t kVariablesMax = 128;
+  if (const size_t count = spec["variables"].size(); count > kVariablesMax) {
+    errors.too_many("spec.variables", count, kVariablesMax);
+    return terms;
+  }
   terms.variables = spec["variables"];
   size_t index = 0;
   for (const json::Node variable : spec["variables"]) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // CustomResourceDefinition. Its schemas are kept as free JSON and judged by structural.cc. Whether
 // names are accepted depends on other definitions: admission decides (apiserver).
+#include <set>
+
 #include "api/crd/schema_zero_values.h"
 #include "api/crd/structural.h"
 #include "api/kind.h"
@@ -215,7 +217,7 @@ void check_scale(json::Node scale, std::string_view path, Errors& errors) {
 void check_selectable(json::Node fields, json::Node schema, std::string_view path, Errors& errors) {
   constexpr size_t kFieldsMax = 8;
   if (fields.size() > kFieldsMax) errors.too_many(path, fields.size(), kFieldsMax);
-  std::string seen;
+  std::set<std::string_view> seen;
   size_t index = 0;
   for (const json::Node each : fields) {
     const std::string at = field(item(path, index++), "jsonPath");
@@ -232,10 +234,10 @@ void check_selectable(json::Node fields, json::Node schema, std::string_view pat
                      "and strings with formats are allowed.");
     } else if (given.string().starts_with(".metadata")) {
       errors.invalid(at, given, "must not point to fields in metadata");
-    } else if (is_one_of(given.string(), seen)) {
+    } else if (seen.contains(given.string())) {
       errors.duplicate(at, given);
     }
-    seen.append("|").append(given.string());
+    seen.insert(given.string());
   }
 }
 
@@ -297,34 +299,38 @@ void check_stored_versions(json::Node definition, Errors& errors) {
   if (!stored) return;  // admission fills it in
   if (stored.size() == 0)
     return errors.invalid(path, stored, "must have at least one stored version");
-  std::string known;
+  std::set<std::string_view> known;
+  std::set<std::string_view> stored_names;
+  for (const json::Node each : stored)
+    stored_names.insert(each.string());
   for (const json::Node version : definition["spec"]["versions"]) {
     const std::string_view name = version["name"].string();
-    known.append("|").append(name);
-    bool there = !version["storage"].boolean();
-    for (const json::Node each : stored)
-      there = there || each.string() == name;
-    if (!there) errors.invalid(path, version, join({"must have the storage version ", name}));
+    known.insert(name);
+    if (version["storage"].boolean() && !stored_names.contains(name))
+      errors.invalid(path, version, join({"must have the storage version ", name}));
   }
   size_t index = 0;
   for (const json::Node each : stored) {
     const std::string at = item(path, index++);
-    if (!is_one_of(each.string(), known)) errors.invalid(at, each, "must appear in spec.versions");
+    if (!known.contains(each.string())) errors.invalid(at, each, "must appear in spec.versions");
   }
 }
 
 void validate(json::Node definition, Errors& errors) {
   const json::Node spec = definition["spec"];
+  constexpr size_t kVersionsMax = 64;  // Each becomes a kind, with discovery and OpenAPI documents.
+  if (const size_t count = spec["versions"].size(); count > kVersionsMax)
+    return errors.too_many("spec.versions", count, kVersionsMax);
   check_names(definition, errors);
   size_t stored = 0;
   size_t index = 0;
-  std::string seen;
+  std::set<std::string_view> seen;
   for (const json::Node version : spec["versions"]) {
     const std::string path = item("spec.versions", index++);
     check_version(version, path, errors);
-    if (is_one_of(version["name"].string(), seen))
+    if (seen.contains(version["name"].string()))
       errors.invalid("spec.versions", spec["versions"], "must contain unique version names");
-    seen.append("|").append(version["name"].string());
+    seen.insert(version["name"].string());
     stored += version["storage"].boolean() ? 1 : 0;
   }
   if (stored != 1)

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include <set>
+
 #include "api/kind.h"
 #include "api/kinds/apps/workload.h"
 #include "api/kinds/cells.h"
@@ -175,13 +177,16 @@ json::Node as_deployed(json::Node set, json::Tree& tree) {
   if (!pod) return root;
   pod.remove("hostname");
   pod.remove("subdomain");
+  std::set<std::string_view> names;
+  for (const json::Node claim : set["spec"]["volumeClaimTemplates"])
+    names.insert(claim["metadata"]["name"].string());
+  for (const json::Node volume : pod["volumes"]) {
+    if (names.contains(volume["name"].string())) pod["volumes"].remove_child(volume);
+  }
   for (const json::Node claim : set["spec"]["volumeClaimTemplates"]) {
     const std::string_view name = claim["metadata"]["name"].string();
-    const json::Node volumes = pod.array("volumes");
-    for (const json::Node volume : volumes) {
-      if (volume["name"].string() == name) volumes.remove_child(volume);
-    }
-    const json::Node volume = volumes.append_object();
+    if (names.erase(name) == 0) continue;
+    const json::Node volume = pod.array("volumes").append_object();
     volume.set("name", name);
     volume.object("persistentVolumeClaim").set("claimName", name);
   }

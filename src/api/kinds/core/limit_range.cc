@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include <set>
+
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
@@ -86,12 +88,12 @@ void check_order(json::Node limit, std::string_view path, Errors& errors) {
 
 void validate(json::Node range, Errors& errors) {
   size_t index = 0;
-  std::string seen;
+  std::set<std::string_view> seen;
   for (const json::Node limit : range["spec"]["limits"]) {
     const std::string path = item("spec.limits", index++);
     const json::Node type = limit["type"];
-    if (is_one_of(type.string(), seen)) errors.duplicate(field(path, "type"), type);
-    seen.append("|").append(type.string());
+    if (seen.contains(type.string())) errors.duplicate(field(path, "type"), type);
+    seen.insert(type.string());
     if (type.string() == "Pod") {
       for (std::string_view name : {"default", "defaultRequest"}) {
         if (limit[name].size() > 0)

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
+#include <map>
 #include <set>
 
 #include "api/kind.h"
@@ -280,11 +281,11 @@ bool needs_node_ports(json::Node spec) {
          spec["allocateLoadBalancerNodePorts"].boolean(true);
 }
 
-bool uses_node_port(json::Node ports, int64_t node_port) {
-  for (const json::Node port : ports) {
-    if (port["nodePort"].integer() == node_port) return true;
-  }
-  return false;
+std::set<int64_t> used_node_ports(json::Node spec) {
+  std::set<int64_t> used;
+  for (const json::Node port : spec["ports"])
+    used.insert(port["nodePort"].integer());
+  return used;
 }
 
 // Ports that an update leaves without one keep theirs, by name; a type that has none drops those
@@ -293,19 +294,20 @@ bool uses_node_port(json::Node ports, int64_t node_port) {
 void keep_node_ports(json::Node spec, json::Node old) {
   if (!needs_node_ports(old)) return;
   if (needs_node_ports(spec)) {
-    for (json::Node port : spec["ports"]) {
-      if (port["nodePort"].integer() != 0) continue;
-      for (const json::Node before : old["ports"]) {
-        const int64_t taken = before["nodePort"].integer();
-        const bool same = before["name"].string() == port["name"].string();
-        if (same && taken != 0 && !uses_node_port(spec["ports"], taken))
-          port.set("nodePort", taken);
-      }
+    std::set<int64_t> used = used_node_ports(spec);
+    std::map<std::string_view, int64_t> by_name;
+    for (const json::Node before : old["ports"])
+      by_name[before["name"].string()] = before["nodePort"].integer();
+    for (const json::Node port : spec["ports"]) {
+      const int64_t taken = by_name[port["name"].string()];
+      if (port["nodePort"].integer() == 0 && taken != 0 && used.insert(taken).second)
+        port.set("nodePort", taken);
     }
     return;
   }
-  for (json::Node port : spec["ports"]) {
-    if (uses_node_port(old["ports"], port["nodePort"].integer())) port.remove("nodePort");
+  const std::set<int64_t> used = used_node_ports(old);
+  for (const json::Node port : spec["ports"]) {
+    if (used.contains(port["nodePort"].integer())) port.remove("nodePort");
   }
 }
 

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // ResourceClaim and ResourceClaimTemplate.
+#include <set>
+
 #include "api/device/kinds.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
@@ -86,15 +88,15 @@ constexpr Message kDeviceClaimConfiguration{"io.k8s.api.resource.v1.DeviceClaimC
 void check_device_requests(json::Node requests, std::string_view path, Errors& errors) {
   if (requests.size() > kClaimDevicesMax)
     return errors.too_many(path, requests.size(), kClaimDevicesMax);
-  std::string seen;
+  std::set<std::string_view> seen;
   size_t index = 0;
   for (const json::Node request : requests) {
     const std::string at = item(path, index++);
     if (!request["exactly"] && request["firstAvailable"].size() == 0)
       errors.required(at, "exactly one of `exactly` or `firstAvailable` is required");
     const json::Node name = request["name"];
-    if (!name.string().empty() && is_one_of(name.string(), seen)) errors.duplicate(at, name);
-    seen.append("|").append(name.string());
+    if (!name.string().empty() && seen.contains(name.string())) errors.duplicate(at, name);
+    seen.insert(name.string());
   }
 }
 

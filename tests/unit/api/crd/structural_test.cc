@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "api/schema/errors.h"
+#include "json/extent.h"
 #include "json/tree.h"
 
 namespace coracle::api {
@@ -20,6 +21,43 @@ TEST(Structural, BoundsMayBeLargerThanAnythingInMemory) {
   Errors errors;
   validate_custom(schema.root(), object.root(), {}, errors);
   EXPECT_TRUE(errors.empty());
+}
+
+// A list of `items` objects, whose schema has 1,000 properties with `keyword`.
+struct WideList {
+  WideList(size_t items, std::string_view keyword) {
+    const json::Node item =
+        schema.make_object().object("properties").object("list").object("items");
+    for (int i = 0; i < 1000; ++i) {
+      const std::string name = "property" + std::to_string(i);
+      item.object("properties").object(name).set(keyword, "some text");
+      item.array("anyOf").append_object().set("minProperties", i == 999 ? 0 : 1);
+    }
+    const json::Node list = object.make_object().array("list");
+    for (size_t i = 0; i < items; ++i)
+      list.append_object();
+  }
+  json::Tree schema, object;
+};
+
+TEST(Structural, DefaultsStopOnceTheObjectIsTooLargeAnyway) {
+  WideList small(10, "default");
+  default_custom(small.schema.root(), small.object.root());
+  EXPECT_EQ(json::extent_of(small.object.root()).nodes, 2u + 10 * 1001);
+  WideList large(1000, "default");
+  default_custom(large.schema.root(), large.object.root());
+  EXPECT_LT(json::extent_of(large.object.root()).nodes, 100'000u);
+  EXPECT_GT(json::write(large.object.root()).size(), 2048u * 1024);
+}
+
+TEST(Structural, ItemsTimesAlternativesAreMetered) {
+  for (const size_t items : {10, 10'000}) {
+    WideList wide(items, "description");
+    Errors errors;
+    validate_custom(wide.schema.root(), wide.object.root(), {}, errors);
+    const std::string message = errors.to_error("A", "a").message;
+    EXPECT_EQ(message.ends_with("exceeds the limit of 5000000 steps"), items > 10) << message;
+  }
 }
 
 TEST(Structural, PathLeadsNowhereBehindTheEndOfAList) {
