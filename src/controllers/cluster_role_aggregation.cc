@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A ClusterRole with an aggregationRule has the rules of the ClusterRoles that it selects (upstream
 // pkg/controller/clusterroleaggregation).
+#include <set>
+
 #include "api/selector.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
@@ -17,11 +19,14 @@ bool selected(json::Node selectors, json::Node labels) {
   return false;
 }
 
-bool contains(json::Node rules, json::Node rule) {
-  for (const json::Node each : rules) {
-    if (json::equal(each, rule)) return true;
+// It is equal for equal rules, whatever the order of their members.
+std::string identity_of(json::Node rule) {
+  std::string identity;
+  for (const char* list : {"verbs", "apiGroups", "resources", "resourceNames", "nonResourceURLs"}) {
+    json::write_to(identity, rule[list]);
+    identity += ',';
   }
-  return false;
+  return identity;
 }
 
 Result<api::Plan> plan(const Now& now, const api::Key& key) {
@@ -31,6 +36,7 @@ Result<api::Plan> plan(const Now& now, const api::Key& key) {
   const Parsed role = parse(object);
   const json::Node selectors = role.node["aggregationRule"]["clusterRoleSelectors"];
   if (selectors.size() == 0) return plan;
+  std::set<std::string> known;
   json::Tree gathered;
   const json::Node rules = gathered.make_object().array("rules");
   api::for_each(now.state, api::kClusterRole, {}, [&](const api::ObjectRef& other) {
@@ -39,7 +45,7 @@ Result<api::Plan> plan(const Now& now, const api::Key& key) {
     const json::Node from = other->parse(tree);
     if (!selected(selectors, from["metadata"]["labels"])) return;
     for (const json::Node rule : from["rules"]) {
-      if (!contains(rules, rule)) rules.append(rule);
+      if (known.insert(identity_of(rule)).second) rules.append(rule);
     }
   });
   if (json::equal(role.node["rules"], rules)) return plan;

@@ -2,6 +2,7 @@
 // EndpointSlice mirroring: Endpoints made by hand, for a Service without a selector, are published
 // as slices, which is all that proxies read (upstream pkg/controller/endpointslicemirroring).
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -76,21 +77,46 @@ void write_mirror(json::Node slice, const Parsed& endpoints, const Side& side) {
 }
 
 // A slice for each family of those who offer the same ports, in whichever subsets they stand.
-std::vector<Side> sides_of(json::Node endpoints) {
+// It stops at the first one beyond `limit`.
+std::vector<Side> sides_of(json::Node endpoints, size_t limit) {
   std::vector<Side> sides;
   for (const json::Node subset : endpoints["subsets"]) {
+    std::map<std::string_view, size_t> by_family;
     for (const char* list : {"addresses", "notReadyAddresses"}) {
       for (const json::Node address : subset[list]) {
         const std::string_view family = ip_family(address["ip"].string());
-        auto side = std::ranges::find_if(sides, [&](const Side& each) {
-          return each.family == family && json::equal(each.ports, subset["ports"]);
-        });
-        if (side == sides.end()) side = sides.insert(side, {subset["ports"], family, {}});
-        if (side->addresses.size() < kAddressesMax)
-          side->addresses.emplace_back(address, list == std::string_view("addresses"));
+        const auto [known, is_new] = by_family.try_emplace(family, 0);
+        size_t& at = known->second;
+        while (is_new && at < sides.size() &&
+               (sides[at].family != family || !json::equal(sides[at].ports, subset["ports"])))
+          ++at;
+        if (at == sides.size()) sides.push_back({subset["ports"], family, {}});
+        if (sides.size() > limit) return sides;
+        if (sides[at].addresses.size() < kAddressesMax)
+          sides[at].addresses.emplace_back(address, list == std::string_view("addresses"));
       }
     }
   }
+  return sides;
+}
+
+// Each slice repeats the labels and annotations of the Endpoints.
+std::vector<Side> mirrored_sides(const Parsed& endpoints, api::Plan& plan) {
+  constexpr size_t kSlicesMax = 100;
+  constexpr size_t kRepeatedBytesMax = size_t{1024} * 1024;
+  const json::Node metadata = endpoints.node["metadata"];
+  size_t repeated = 1;
+  for (const char* map : {"labels", "annotations"}) {
+    for (const json::Node entry : metadata[map])
+      repeated += entry.key() == kApplied ? 0 : entry.key().size() + entry.string().size();
+  }
+  const size_t limit = std::clamp<size_t>(kRepeatedBytesMax / repeated, 2, kSlicesMax);
+  std::vector<Side> sides = sides_of(endpoints.node, limit);
+  if (sides.size() <= limit) return sides;
+  sides.pop_back();
+  plan.notes.push_back({endpoints.ref, true, "TooManySubsetsToMirror",
+                        join({"Some subsets are not mirrored: the limit is ", std::to_string(limit),
+                              " EndpointSlices"})});
   return sides;
 }
 
@@ -102,7 +128,7 @@ Result<api::Plan> plan_mirrors(const Now& now, const api::Key& key) {
   const api::ObjectRef service = now.state.get(api::kService, key.ns, key.name);
   if (wants_mirror(object, service)) {
     const Parsed endpoints = parse(object);
-    for (const Side& side : sides_of(endpoints.node)) {
+    for (const Side& side : mirrored_sides(endpoints, plan)) {
       const auto slice = std::ranges::find_if(slices, [&](const Parsed& each) {
         return each.node["addressType"].string() == side.family;
       });
