@@ -307,6 +307,7 @@ endif()
 
 if(CORACLE_TESTS)
   include(tests/hooks/targets.cmake)
+  include(tests/growth/targets.cmake)
   include(tests/mbedtls3/targets.cmake)
 endif()
 

@@ -37,6 +37,7 @@
 #   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
 #   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
+#   make growth-test       grow each field and request part tenfold, and compare the cost (SEED=n, SAMPLE=n, ONLY=regex, BLOCKS=1)
 #   make foreign-test      run two agents under upstream's control plane (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
 #   make image-test        boot the images of all boards in QEMU: alone, as a cluster, and through an A/B update (CASES="a b")
@@ -125,6 +126,15 @@ large-store-test: coracle
 
 field-test: coracle
 	@SUITE=field tests/cluster/run.sh $(BUILD) $(CASES)
+
+# It resumes an earlier run from $(GROWTH_RESULTS). BLOCKS=1 also counts basic blocks, which needs a build of its own.
+GROWTH_BUILD = $(if $(BLOCKS),build/blocks,$(BUILD))
+GROWTH_RESULTS ?= $(GROWTH_BUILD)/growth-results.jsonl
+.PHONY: growth-test
+growth-test: configure
+	@$(if $(BLOCKS),cmake -S . -B $(GROWTH_BUILD) -G Ninja -DCORACLE_COUNT_BLOCKS=ON > /dev/null,true)
+	@ninja -C $(GROWTH_BUILD) coracle_growth_build
+	@tests/growth/run.sh $(GROWTH_BUILD) --results $(GROWTH_RESULTS) --only '$(ONLY)' $(if $(SEED),--seed $(SEED)) $(if $(SAMPLE),--sample $(SAMPLE))
 
 .PHONY: foreign-test
 foreign-test: coracle

@@ -60,7 +60,7 @@ first=$!
   run_suite history env SUITE=history AGENTS= tests/cluster/run.sh "$build"
 } &
 second=$!
-build_or_exit nice ninja -C "$build"
+build_or_exit nice ninja -C "$build" all coracle_growth_build
 
 # The steps below use one core each, so the checks run beside them.
 run_suite check nice tools/check.sh "$build" &
@@ -72,6 +72,7 @@ step members "$build/coracle_quorum" --worlds "${MEMBERS_WORLDS:-150}" --seconds
 step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
 step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
 step mbedtls3 tests/mbedtls3/run.sh "$build"
+step growth tests/growth/run.sh "$build" --seed "${SEED:-1}" --sample "${GROWTH_SAMPLE:-100}" --bytes 300000
 step access tests/access/run.sh "$build"
 step budget tools/budget.sh "$build" --untimed
 step package tests/package/run.sh "$build"

@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A server and an agent under a memory cap, requests to them, and what they spend."""
+import bisect
+import collections
+import contextlib
+import http.client
+import json
+import mmap
+import os
+import ssl
+import struct
+import subprocess
+import time
+
+WORK = os.environ["WORK"]
+SERVER = "172.30.0.1"
+CAP_BYTES = 64 << 20
+PATIENCE_SECONDS = int(os.environ.get("PATIENCE", "120"))  # It only ends a run that hangs; no verdict depends on speed.
+SAMPLES, SAMPLE_FRAMES = 1024, 12  # as in counters.cc
+
+Answer = collections.namedtuple("Answer", "status text")
+Cost = collections.namedtuple("Cost", "work memory busiest")
+
+
+class Broken(Exception):
+    """The case has failed, and the cluster must be replaced."""
+
+
+def make_memory_cgroup(name):
+    is_v1 = os.path.isdir("/sys/fs/cgroup/memory")
+    path = f"/sys/fs/cgroup{'/memory' if is_v1 else ''}/{os.environ['CGROUP_PARENT']}-{name}"
+    os.makedirs(path, exist_ok=True)
+    limits = {"memory.limit_in_bytes": CAP_BYTES, "memory.swappiness": 0} if is_v1 else {"memory.max": CAP_BYTES, "memory.swap.max": 0}
+    for at, (file, value) in enumerate(limits.items()):
+        if at == 0 or os.path.exists(f"{path}/{file}"):
+            with open(f"{path}/{file}", "w") as out:
+                out.write(str(value))
+    return path
+
+
+def read(path):
+    try:
+        with open(path, errors="replace") as file:
+            return file.read()
+    except OSError:
+        return ""
+
+
+def state_of(task):
+    return read(f"/proc/{task}/stat").rpartition(") ")[2][:1]
+
+
+class Symbols:
+    def __init__(self):
+        listing = subprocess.check_output(["nm", "-nC", "--defined-only", os.environ["CORACLE"]], text=True)
+        rows = [line.split(" ", 2) for line in listing.splitlines()]
+        self.addresses = [int(row[0], 16) for row in rows]
+        self.names = [row[2].replace("(anonymous namespace)::", "").partition("(")[0] for row in rows]
+
+    def busiest(self, stacks):
+        """The commonest innermost functions of the daemon itself."""
+        counts = collections.Counter()
+        for stack in stacks:
+            names = (self.names[bisect.bisect(self.addresses, address) - 1] for address in stack if address)
+            own = [name[9:] for name in names if name.startswith("coracle::") and "::json::Node::" not in name]
+            counts[" < ".join(list(dict.fromkeys(own))[:2])] += 1
+        return "; ".join(f"{100 * count // len(stacks)} % {name}" for name, count in counts.most_common(2))
+
+
+class Daemon:
+    def __init__(self, role, host, cgroup):
+        self.role, self.directory, self.cgroup = role, f"{WORK}/h{host}", cgroup
+        self.pid = next(pid for pid in read(cgroup + "/cgroup.procs").split() if read(f"/proc/{pid}/comm") == "coracle\n")
+        with open(self.directory + "/counters", "r+b") as file:
+            self.counters = mmap.mmap(file.fileno(), 0)
+        self.start = (0, 0, 0)
+        self.excluded = 0
+
+    def work(self):
+        return struct.unpack_from("Q", self.counters)[0]
+
+    def is_running(self):
+        tasks = read(self.cgroup + "/tasks") or read(self.cgroup + "/cgroup.threads")
+        return any(state_of(task) in ("R", "D") for task in tasks.split())
+
+    def check_alive(self):
+        if state_of(self.pid) in ("", "Z", "X"):
+            events = read(self.cgroup + "/memory.oom_control") + read(self.cgroup + "/memory.events")
+            peak = struct.unpack_from("Qqq", self.counters)[2] >> 20
+            kills = [line for line in events.splitlines() if line.startswith("oom_kill ")]
+            raise Broken(f"the {self.role} died with a peak heap of {peak} MiB {kills}: {read(self.directory + '/log')[-160:]!r}")
+
+    def begin(self):
+        work, heap, _, samples = struct.unpack_from("QqqQ", self.counters)
+        struct.pack_into("q", self.counters, 16, heap)
+        self.start, self.excluded = (work, heap, samples), 0
+
+    def cost(self, symbols):
+        work, _, peak, samples = struct.unpack_from("QqqQ", self.counters)
+        stacks = [struct.unpack_from(f"{SAMPLE_FRAMES}I", self.counters, 32 + at % SAMPLES * SAMPLE_FRAMES * 4)
+                  for at in range(max(self.start[2], samples - SAMPLES), samples)]
+        return Cost(work - self.start[0] - self.excluded, peak - self.start[1], lambda: symbols.busiest(stacks))
+
+
+class Cluster:
+    def __init__(self):
+        self.symbols = Symbols()
+        self.daemons = []
+        self.connection = None
+        self.step = ""  # the last request, for reports
+
+    def start(self):
+        cgroups = [make_memory_cgroup(name) for name in ("cap1", "cap2")]
+        with open(WORK + "/start.log", "w") as log:
+            if subprocess.call([os.path.dirname(__file__) + "/start_cluster.sh", *cgroups], stdout=log, stderr=log) != 0:
+                raise SystemExit("cannot start the cluster:\n" + read(WORK + "/start.log") + read(WORK + "/h1/log")[-2000:])
+        self.daemons = [Daemon("server", 1, cgroups[0]), Daemon("agent", 2, cgroups[1])]
+        self.connection = http.client.HTTPSConnection(SERVER, 6443, timeout=PATIENCE_SECONDS, context=self.tls())
+
+    def tls(self, is_administrator=True):
+        context = ssl.create_default_context(cafile=WORK + "/h1/data/pki/ca.crt")
+        if is_administrator:
+            context.load_cert_chain(WORK + "/h1/data/pki/admin.crt", WORK + "/h1/data/pki/admin.key")
+        return context
+
+    def request(self, method, path, body=None, headers=None):
+        self.step = f"{method} {path[:100]}"
+        if body is not None and not isinstance(body, str):
+            body = json.dumps(body)
+        for is_last in (False, True):  # The server closes idle connections.
+            try:
+                self.connection.request(method, path, body, {"Content-Type": "application/json"} | (headers or {}))
+                answer = self.connection.getresponse()
+                return Answer(answer.status, answer.read().decode(errors="replace"))
+            except (OSError, http.client.HTTPException) as error:
+                self.connection.close()
+                time.sleep(0.2)
+                self.check_alive()
+                if is_last or isinstance(error, TimeoutError):
+                    raise Broken(f"no answer: {error!r}") from error
+
+    def get(self, path):
+        answer = self.request("GET", path)
+        return json.loads(answer.text) if answer.status == 200 else None
+
+    def check_alive(self):
+        for daemon in self.daemons:
+            daemon.check_alive()
+
+    def wait_until_idle(self):
+        """No thread runs or waits for the disk, and the counters stand still, three times in a row."""
+        end, before, calm = time.monotonic() + PATIENCE_SECONDS, None, 0
+        while calm < 3:
+            time.sleep(0.002 if calm or before is None else 0.005)
+            now = [daemon.work() for daemon in self.daemons]
+            calm = calm + 1 if now == before and not any(daemon.is_running() for daemon in self.daemons) else 0
+            before = now
+            if time.monotonic() > end:
+                raise Broken("the daemons do not become idle: " + "; ".join(cost.busiest() for cost in self.costs()))
+        self.check_alive()
+
+    @contextlib.contextmanager
+    def not_counted(self):
+        """For polls, whose number depends on time."""
+        before = self.daemons[0].work()
+        yield
+        self.daemons[0].excluded += self.daemons[0].work() - before
+
+    def wait_for(self, what, condition, seconds=PATIENCE_SECONDS, otherwise=None):
+        """Returns the first true result of `condition`, which is asked only while the daemons are idle."""
+        end, pause = time.monotonic() + seconds, 0.005
+        while True:
+            self.wait_until_idle()
+            with self.not_counted():
+                result = condition()
+            if result:
+                return result
+            if time.monotonic() > end:
+                if otherwise:
+                    return otherwise
+                raise Broken(f"waited in vain for {what}")
+            time.sleep(pause)
+            pause = min(2 * pause, 0.25)
+
+    def costs(self):
+        return [daemon.cost(self.symbols) for daemon in self.daemons]
+
+    def measure(self, action):
+        """Returns the action's result, and each daemon's Cost."""
+        self.wait_until_idle()
+        for daemon in self.daemons:
+            daemon.begin()
+        result = action()
+        self.wait_until_idle()
+        return result, self.costs()

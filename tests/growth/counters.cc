@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Counts the daemon's work and heap in a file that the growth test maps too (cluster.py).
+//
+// Work that allocates nothing shows in the calls that the linker wraps: nearly every loop over an
+// object compares, copies or measures strings, or walks a JSON list. A build with
+// CORACLE_COUNT_BLOCKS adds each basic block. It needs glibc and 64 bits.
+#include <atomic>
+#include <cstdint>
+#include <cstdlib>
+
+#include <fcntl.h>
+#include <malloc.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "json/tree.h"
+
+// The linker and glibc choose these names.
+// NOLINTBEGIN(bugprone-reserved-identifier,readability-identifier-naming)
+extern "C" {
+extern const char __executable_start[], etext[];
+void* __libc_malloc(size_t);
+void* __libc_calloc(size_t, size_t);
+void* __libc_realloc(void*, size_t);
+void __libc_free(void*);
+int __real_memcmp(const void*, const void*, size_t);
+int __real_strncmp(const char*, const char*, size_t);
+void* __real_memcpy(void*, const void*, size_t);
+void* __real_memmove(void*, const void*, size_t);
+void* __real_memchr(const void*, int, size_t);
+size_t __real_strlen(const char*);
+size_t __real__ZNK7coracle4json4Node4sizeEv(const coracle::json::Node*);
+coracle::json::Node __real__ZNK7coracle4json4Node2atEm(const coracle::json::Node*, size_t);
+}
+
+namespace {
+
+constexpr size_t kSamples = 1024;
+constexpr size_t kSampleFrames = 12;
+constexpr uint64_t kWorkPerSample = 1 << 16;
+constexpr uint64_t kCallWork = 8;  // A unit of work is about one basic block.
+constexpr uint64_t kAllocationWork = 32;
+constexpr uint64_t kBytesPerWork = 16;
+
+struct Counters {
+  uint64_t work;
+  std::atomic<int64_t> heap;
+  std::atomic<int64_t> peak;  // The test resets it.
+  uint64_t samples;
+  uint32_t frames[kSamples][kSampleFrames];  // a ring of call stacks, as offsets in the program
+};
+
+Counters unshared;
+Counters* counters = &unshared;
+uint64_t next_sample = kWorkPerSample;
+thread_local const uintptr_t* stack_end = nullptr;  // Only the event loop's thread has one.
+
+// The program has no unwind tables, so any word on the stack that points into its code counts as a
+// return address. That is good enough to name the busy function in a report.
+[[gnu::noinline]] void take_sample() {
+  next_sample = counters->work + kWorkPerSample;
+  if (stack_end == nullptr) return;
+  const auto first = reinterpret_cast<uintptr_t>(__executable_start);
+  uint32_t* frames = counters->frames[counters->samples++ % kSamples];
+  size_t found = 0;
+  for (const auto* word = static_cast<const uintptr_t*>(__builtin_frame_address(0));
+       word < stack_end && found < kSampleFrames; ++word) {
+    if (*word > first && *word < reinterpret_cast<uintptr_t>(etext))
+      frames[found++] = static_cast<uint32_t>(*word - first);
+  }
+  while (found < kSampleFrames)
+    frames[found++] = 0;
+}
+
+// Threads may lose a few counts to each other, which is cheaper than an atomic addition.
+void add_work(uint64_t work) {
+  counters->work += work;
+  if (counters->work >= next_sample) take_sample();
+}
+
+void add_call(size_t bytes) {
+  add_work(kCallWork + bytes / kBytesPerWork);
+}
+
+void* add_block(void* block) {
+  const auto bytes = static_cast<int64_t>(malloc_usable_size(block));
+  add_work(kAllocationWork);
+  const int64_t heap = counters->heap += bytes;
+  if (heap > counters->peak) counters->peak = heap;
+  return block;
+}
+
+void remove_block(void* block) {
+  counters->heap -= static_cast<int64_t>(malloc_usable_size(block));
+}
+
+[[gnu::constructor]] void share_counters(int, char** arguments, char**) {
+  const char* path = getenv("CORACLE_COUNTERS");
+  if (path == nullptr) return;
+  const int file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  if (file < 0 || ftruncate(file, sizeof(Counters)) != 0) abort();
+  void* shared = mmap(nullptr, sizeof(Counters), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  if (shared == MAP_FAILED) abort();
+  close(file);
+  unsetenv("CORACLE_COUNTERS");
+  counters = static_cast<Counters*>(shared);
+  stack_end = reinterpret_cast<const uintptr_t*>(arguments);
+}
+
+}  // namespace
+
+extern "C" {
+
+void __sanitizer_cov_trace_pc() {
+  add_work(1);
+}
+
+// These replace the allocator for the shared libraries too.
+void* malloc(size_t size) noexcept {
+  return add_block(__libc_malloc(size));
+}
+void* calloc(size_t nmemb, size_t size) noexcept {
+  return add_block(__libc_calloc(nmemb, size));
+}
+void* realloc(void* ptr, size_t size) noexcept {
+  remove_block(ptr);
+  return add_block(__libc_realloc(ptr, size));
+}
+void free(void* ptr) noexcept {
+  remove_block(ptr);
+  __libc_free(ptr);
+}
+
+int __wrap_memcmp(const void* a, const void* b, size_t bytes) {
+  add_call(bytes);
+  return __real_memcmp(a, b, bytes);
+}
+int __wrap_bcmp(const void* a, const void* b, size_t bytes) {
+  return __wrap_memcmp(a, b, bytes);
+}
+int __wrap_strncmp(const char* a, const char* b, size_t bytes) {
+  add_call(0);
+  return __real_strncmp(a, b, bytes);
+}
+void* __wrap_memcpy(void* to, const void* from, size_t bytes) {
+  add_call(bytes);
+  return __real_memcpy(to, from, bytes);
+}
+void* __wrap_memmove(void* to, const void* from, size_t bytes) {
+  add_call(bytes);
+  return __real_memmove(to, from, bytes);
+}
+void* __wrap_memchr(const void* text, int byte, size_t bytes) {
+  void* found = __real_memchr(text, byte, bytes);
+  add_call(found == nullptr
+               ? bytes
+               : static_cast<size_t>(static_cast<char*>(found) - static_cast<const char*>(text)));
+  return found;
+}
+size_t __wrap_strlen(const char* text) {
+  const size_t bytes = __real_strlen(text);
+  add_call(bytes);
+  return bytes;
+}
+size_t __wrap__ZNK7coracle4json4Node4sizeEv(const coracle::json::Node* node) {
+  const size_t children = __real__ZNK7coracle4json4Node4sizeEv(node);
+  add_work(2 * children);
+  return children;
+}
+coracle::json::Node __wrap__ZNK7coracle4json4Node2atEm(const coracle::json::Node* node,
+                                                       size_t index) {
+  add_work(2 * index);
+  return __real__ZNK7coracle4json4Node2atEm(node, index);
+}
+
+}  // extern "C"
+// NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming)
