@@ -31,6 +31,9 @@ class JobContext {
   virtual Mono now() const = 0;
   virtual Random& random() = 0;
   virtual void set_progress(uint64_t bytes) = 0;
+  // Charges the running job with `bytes` in all, until it is done, and waits for room in the memory
+  // budget. It fails with kTooLarge for more than the whole budget.
+  virtual Result<> reserve_memory(size_t bytes) = 0;
 
  protected:
   ~JobContext() = default;

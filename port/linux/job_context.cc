@@ -8,7 +8,9 @@
 
 namespace coracle::port_linux {
 
-ThreadContext::ThreadContext() : interrupt_event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+ThreadContext::ThreadContext(budget::Pool& memory, RunningJob& job)
+    : memory_(memory, job),
+      interrupt_event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
 
 void ThreadContext::interrupt() {
   is_interrupted_ = true;

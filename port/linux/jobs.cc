@@ -20,6 +20,7 @@
 
 #include "base/blocking.h"
 #include "base/log.h"
+#include "budget/budget.h"
 #include "port/linux/job_context.h"
 #include "port/linux/mutex_lock.h"
 #include "port/linux/os_error.h"
@@ -86,7 +87,7 @@ using JobList = std::list<std::unique_ptr<port::Job>>;
 }  // namespace
 
 // What a queue shares with its thread. A thread that hangs keeps it alive after the queue is gone.
-struct QueueState final : port::LoopCaller {
+struct QueueState final : port::LoopCaller, RunningJob {
   struct Call {
     port::Job& job;
     void (*function)(void*);
@@ -94,6 +95,10 @@ struct QueueState final : port::LoopCaller {
     bool was_made = false;
   };
   bool call(port::Job& job, void (*function)(void*), void* argument) override;
+  // Only the thread changes `running`, and this is called on it.
+  bool call_on_loop(void (*function)(void*), void* argument) override {
+    return call(*running.front(), function, argument);
+  }
 
   std::string name;
   port::Priority priority = port::Priority::kNormal;
@@ -247,7 +252,10 @@ class JobDispatcher::Queue final : public port::InterruptibleQueue {
   Queue& operator=(const Queue&) = delete;
   ~Queue() override {
     JobList dropped;
-    if (state_->context != nullptr) state_->context->interrupt();
+    if (state_->context != nullptr) {
+      state_->context->interrupt();
+      state_->context->release_memory();
+    }
     const MutexLock lock(state_->mutex);
     for (const JobList* jobs : {&state_->todo, &state_->running, &state_->finished}) {
       for (const std::unique_ptr<port::Job>& job : *jobs)
@@ -304,6 +312,7 @@ class JobDispatcher::Queue final : public port::InterruptibleQueue {
         state.finished.pop_front();
       }
       state.waiting--;
+      if (state.context != nullptr) state.context->release_memory();
       complete(*job);
     }
     answer_call(state, true);
@@ -408,7 +417,9 @@ void JobDispatcher::deliver_all() {
   });
 }
 
-ThreadQueues::ThreadQueues(Loop& loop) : dispatcher_(std::make_unique<JobDispatcher>(loop)) {}
+ThreadQueues::ThreadQueues(Loop& loop, const std::unique_ptr<budget::Budget>& budget)
+    : budget_(budget),
+      dispatcher_(std::make_unique<JobDispatcher>(loop)) {}
 
 ThreadQueues::~ThreadQueues() {
   dispatcher_->finish_before_exit();
@@ -432,7 +443,7 @@ std::unique_ptr<port::JobQueue> ThreadQueues::create(std::string_view name,
 std::unique_ptr<port::InterruptibleQueue> ThreadQueues::create_interruptible(
     std::string_view name) {
   auto queue = dispatcher_->create(name, port::Priority::kLow);
-  queue->state().context = std::make_unique<ThreadContext>();
+  queue->state().context = std::make_unique<ThreadContext>(budget_->memory, queue->state());
   queue->state().is_awaited_at_exit = true;
   return queue;
 }

@@ -8,13 +8,17 @@
 #include "port/jobs.h"
 #include "port/linux/loop.h"
 
+namespace coracle::budget {
+struct Budget;
+}
+
 namespace coracle::port_linux {
 
 class JobDispatcher;
 
 class ThreadQueues final : public port::JobQueues {
  public:
-  explicit ThreadQueues(Loop& loop);
+  ThreadQueues(Loop& loop, const std::unique_ptr<budget::Budget>& budget);
   // The program ends or starts anew, so saves and interrupted jobs get a few seconds to finish. A
   // job that still runs after that is leaked. All queues from create() must be gone.
   ~ThreadQueues();
@@ -26,6 +30,7 @@ class ThreadQueues final : public port::JobQueues {
   std::unique_ptr<port::InterruptibleQueue> create_interruptible(std::string_view name) override;
 
  private:
+  const std::unique_ptr<budget::Budget>& budget_;  // The machine replaces it once, at the start.
   std::unique_ptr<JobDispatcher> dispatcher_;
   std::array<std::unique_ptr<port::JobQueue>, port::kQueueNameCount> shared_;
 };

@@ -9,6 +9,7 @@
 #include <array>
 #include <utility>
 
+#include "budget/budget.h"
 #include "port/linux/clock.h"
 #include "port/linux/datagrams.h"
 #include "port/linux/disk.h"
@@ -45,7 +46,8 @@ struct Machine::Parts {
 
   Loop loop;
   LoopClock clock{loop};
-  ThreadQueues queues{loop};
+  std::unique_ptr<budget::Budget> budget = std::make_unique<budget::Budget>(clock);
+  ThreadQueues queues{loop, budget};
   LoopNetwork network{loop, queues};
   LoopDatagramNetwork datagrams{loop};
   InotifyWatcher files{loop, clock};
@@ -124,6 +126,12 @@ port::Sandboxes& Machine::sandboxes() {
 }
 port::JobQueues& Machine::queues() {
   return parts_->queues;
+}
+budget::Budget& Machine::budget() {
+  return *parts_->budget;
+}
+void Machine::set_memory_budget(size_t bytes) {
+  parts_->budget = std::make_unique<budget::Budget>(parts_->clock, bytes);
 }
 
 namespace {

@@ -19,6 +19,10 @@
 #include "port/random.h"
 #include "port/sandbox.h"
 
+namespace coracle::budget {
+struct Budget;
+}
+
 namespace coracle::port {
 class FileWatcher;
 class FrameNetwork;
@@ -75,6 +79,8 @@ class Machine {
   port::Redirect& redirect();
   port::Sandboxes& sandboxes();
   port::JobQueues& queues();
+  budget::Budget& budget();
+  void set_memory_budget(size_t bytes);  // before budget() is used
 
   void watch_signals(SignalEvents& events);  // once; without it signals have their usual effect
   Result<> watch_links(LinkEvents& events);  // once

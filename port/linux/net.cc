@@ -3,13 +3,15 @@
 
 #include <utility>
 
-#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
 #include "port/linux/local_socket.h"
+#include "port/linux/named_stream.h"
 #include "port/linux/socket_address.h"
 #include "port/linux/stream.h"
 
@@ -23,48 +25,21 @@ ino_t inode_of(const std::string& path) {
   return ::lstat(path.c_str(), &status) == 0 ? status.st_ino : 0;
 }
 
+// Otherwise the kernel takes megabytes for a peer that does not read, and charges them to the
+// daemon's cgroup. Bytes in flight do not count, so this does not slow a long link.
+void limit_unsent_bytes(const StreamCore& core) {
+  constexpr int kUnsentBytesMax = 128 * 1024;
+  uv_os_fd_t fd = -1;
+  if (uv_fileno(&core.handle, &fd) == 0)
+    ::setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytesMax, sizeof kUnsentBytesMax);
+}
+
 port::Endpoint tcp_peer(const uv_tcp_t& tcp) {
   sockaddr_storage address{};
   int size = sizeof address;
   uv_tcp_getpeername(&tcp, reinterpret_cast<sockaddr*>(&address), &size);
   return endpoint_of(reinterpret_cast<const sockaddr*>(&address));
 }
-
-// A name on its way to an address, where blocking costs nobody a turn.
-class Lookup final : public port::Job {
- public:
-  Lookup(LoopStream& stream, port::Endpoint to) : for_{&stream, {}}, to_(std::move(to)) {
-    stream.await(&for_);
-  }
-  ~Lookup() override {
-    if (for_.stream != nullptr) for_.stream->await(nullptr);
-    if (found_ != nullptr) freeaddrinfo(found_);
-  }
-
-  void run() override {
-    addrinfo wanted{};
-    wanted.ai_family = AF_INET;  // as all that is served
-    wanted.ai_socktype = SOCK_STREAM;
-    const std::string port = std::to_string(to_.port);
-    error_ = getaddrinfo(to_.host.c_str(), port.c_str(), &wanted, &found_);
-  }
-  void done() override {
-    LoopStream* const stream = for_.stream;
-    if (stream == nullptr) return;
-    stream->await(nullptr);
-    for_.stream = nullptr;
-    if (error_ != 0)
-      return stream->close_later(join({"lookup ", to_.host, ": ", gai_strerror(error_)}));
-    stream->connect_to(found_->ai_addr);
-    stream->send(std::move(for_.early));
-  }
-
- private:
-  Unresolved for_;
-  const port::Endpoint to_;
-  int error_ = 0;
-  addrinfo* found_ = nullptr;
-};
 
 }  // namespace
 
@@ -131,6 +106,7 @@ void LoopListener::accept() {
   OwnedCore core = local ? new_pipe_core(loop_) : new_tcp_core(loop_);
   if (uv_accept(&core_->stream, &core->stream) != 0) return;
   if (!local) tune(core->tcp);
+  if (!local) limit_unsent_bytes(*core);
   port::Endpoint peer = local ? local_ : tcp_peer(core->tcp);
   auto stream = std::make_unique<LoopStream>(loop_, std::move(core), std::move(peer));
   stream->accepted();
@@ -153,14 +129,16 @@ Result<std::unique_ptr<port::Listener>> LoopNetwork::listen_local(const std::str
 
 std::unique_ptr<port::Stream> LoopNetwork::connect(const port::Endpoint& to,
                                                    port::StreamEvents& events) {
+  const Result<sockaddr_storage> address = socket_address(to);
+  if (!address) {
+    auto named = std::make_unique<NamedStream>(*this, clock_, to, events);
+    const Result<> asked = resolver_.resolve(to.host, *named);
+    if (!asked) named->fail_later(asked.error().message);
+    return named;
+  }
   auto stream = std::make_unique<LoopStream>(loop_, new_tcp_core(loop_), to);
   stream->listen_to(events);
-  if (const Result<sockaddr_storage> address = socket_address(to); address) {
-    stream->connect_to(reinterpret_cast<const sockaddr*>(&*address));
-    return stream;
-  }
-  if (resolver_ == nullptr) resolver_ = queues_.create("names", port::Priority::kNormal);
-  resolver_->submit(std::make_unique<Lookup>(*stream, to));
+  stream->connect_to(reinterpret_cast<const sockaddr*>(&*address));
   return stream;
 }
 

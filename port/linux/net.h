@@ -2,15 +2,17 @@
 #pragma once
 
 #include "port/jobs.h"
+#include "port/linux/clock.h"
 #include "port/linux/loop.h"
+#include "port/linux/resolver.h"
 #include "port/net.h"
 
 namespace coracle::port_linux {
 
-// connect() also takes the name of a host: the system's resolver is asked, one name after another.
+// connect() also takes the name of a host.
 class LoopNetwork : public port::Network {
  public:
-  LoopNetwork(Loop& loop, port::JobQueues& queues) : loop_(loop), queues_(queues) {}
+  LoopNetwork(Loop& loop, port::JobQueues& queues) : loop_(loop), clock_(loop), resolver_(queues) {}
   Result<std::unique_ptr<port::Listener>> listen(const port::Endpoint& at,
                                                  port::Acceptor& acceptor) override;
   std::unique_ptr<port::Stream> connect(const port::Endpoint& to,
@@ -22,8 +24,8 @@ class LoopNetwork : public port::Network {
 
  private:
   Loop& loop_;
-  port::JobQueues& queues_;
-  std::unique_ptr<port::JobQueue> resolver_;  // made for the first name
+  LoopClock clock_;
+  Resolver resolver_;
 };
 
 }  // namespace coracle::port_linux

@@ -54,9 +54,7 @@ LoopStream::LoopStream(Loop& loop, OwnedCore core, port::Endpoint peer)
   core_->owner = this;
 }
 
-LoopStream::~LoopStream() {
-  if (unresolved_ != nullptr) unresolved_->stream = nullptr;
-}
+LoopStream::~LoopStream() = default;
 
 void LoopStream::connect_to(const sockaddr* address) {
   if (core_ == nullptr) return;
@@ -73,10 +71,6 @@ void LoopStream::listen_to(port::StreamEvents& events) {
 // What the kernel takes at once needs no request; the rest is queued behind what is queued already.
 void LoopStream::send(std::string bytes) {
   if (core_ == nullptr || finishing_ || half_closed_ || linked() || bytes.empty()) return;
-  if (unresolved_ != nullptr) {
-    unresolved_->early += bytes;
-    return;
-  }
   uv_buf_t buffer = uv_buf_init(bytes.data(), static_cast<unsigned>(bytes.size()));
   const int taken = uv_try_write(&core_->stream, &buffer, 1);
   if (taken < 0 && taken != UV_EAGAIN) return close_later(uv_strerror(taken));

@@ -39,12 +39,6 @@ OwnedCore new_tcp_core(Loop& loop);
 OwnedCore new_pipe_core(Loop& loop);
 void tune(uv_tcp_t& tcp);  // a connected socket
 
-// A stream to a host whose address is being looked up.
-struct Unresolved {
-  LoopStream* stream = nullptr;  // null: it went before
-  std::string early;             // bytes sent meanwhile
-};
-
 class LoopStream : public port::Stream, private Deferred, private port::Alarm {
  public:
   LoopStream(Loop& loop, OwnedCore core, port::Endpoint peer);
@@ -62,8 +56,6 @@ class LoopStream : public port::Stream, private Deferred, private port::Alarm {
   void accepted() { connected_ = true; }
   void close_later(std::string why);  // reports on_closed on the next turn
   void connect_to(const sockaddr* address);
-  // Until connect_to() is called; null: no more.
-  void await(Unresolved* unresolved) { unresolved_ = unresolved; }
 
   static void on_connect(uv_connect_t* request, int status) noexcept;
 
@@ -89,7 +81,6 @@ class LoopStream : public port::Stream, private Deferred, private port::Alarm {
   port::StreamEvents* events_ = nullptr;
   std::unique_ptr<port::Timer> linger_;  // while finish() waits for the peer to close
   std::string why_;
-  Unresolved* unresolved_ = nullptr;
   bool connected_ = false;
   bool paused_ = false;
   bool backlog_ = false;  // queued() was > 0 since the last on_drained

@@ -63,6 +63,7 @@ class SimQueue final : public port::InterruptibleQueue, port::JobContext, port::
   Mono now() const override;
   port::Random& random() override;
   void set_progress(uint64_t bytes) override { progress_ = bytes; }
+  Result<> reserve_memory(size_t) override { return {}; }  // Its jobs cannot wait for the loop.
 
   SimQueues& owner_;
   std::deque<std::unique_ptr<port::Job>> jobs_;

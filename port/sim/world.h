@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 
+#include "budget/budget.h"
 #include "port/jobs.h"
 #include "port/sim/clock.h"
 #include "port/sim/datagrams.h"
@@ -43,6 +44,7 @@ class Machine {
   port::Network& network() { return network_; }
   port::DatagramNetwork& datagrams() { return datagrams_; }
   port::Random& random() { return random_; }
+  budget::Budget& budget() { return budget_; }
   SimQueues& queues() { return queues_; }
   std::unique_ptr<port::JobQueue> create_queue() { return std::make_unique<SimQueue>(queues_); }
   uint32_t number() const { return number_; }
@@ -54,6 +56,7 @@ class Machine {
   Timeline& timeline_;
   Dice dice_;
   SimClock clock_;
+  budget::Budget budget_{clock_};
   Dice random_;
   SimDisk disk_;
   uint32_t number_;

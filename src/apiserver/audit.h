@@ -9,13 +9,15 @@
 
 #include "apiserver/request.h"
 #include "base/time.h"
+#include "budget/owner.h"
 #include "port/random.h"
 
 namespace coracle::apiserver {
 
 class AuditSink {
  public:
-  virtual void on_audit(std::string_view line) = 0;  // JSON, with its newline
+  // `line` is JSON, with its newline.
+  virtual void on_audit(std::string_view line, const budget::Owner& owner) = 0;
 
  protected:
   ~AuditSink() = default;

@@ -33,7 +33,6 @@ struct Consistency {
   Mono began;
   std::optional<Mono> deadline;  // by the parameter `timeout`
   std::optional<Error> refusal;  // held back until it is confirmed
-  bool queued = false;           // it has passed the limit on requests in flight
 };
 
 // What the request needs before it is carried out.

@@ -13,6 +13,7 @@
 #include "apiserver/consistency.h"
 #include "apiserver/request.h"
 #include "base/result.h"
+#include "budget/budget.h"
 #include "http/server.h"
 #include "port/clock.h"
 #include "port/random.h"
@@ -35,6 +36,7 @@ class AdmissionPolicies;
 class Aggregation;
 class Authenticator;
 class Authorizer;
+class Charges;
 class CustomResources;
 class Meter;
 class Outbound;
@@ -51,6 +53,7 @@ struct ServerOptions;
 struct Parts {
   port::Clock& clock;
   port::Random& random;
+  budget::Budget& budget;
   store::Store& store;
   api::PodLogs* logs;
   const ServerOptions& options;
@@ -112,8 +115,8 @@ class Exchange : public store::Waiter {
   virtual http::Response* response() { return nullptr; }  // null in process
   virtual void close() = 0;                               // after the stream's last byte
   virtual void lasts() {}  // watches and followed logs do not count as reads in flight
-  // It is of one who may only take places that are there for everybody, and waits for one.
-  virtual Next take_common_place() { return Next::kGoOn; }
+  // What the request takes of the budget; null in process.
+  virtual Charges* charges() { return nullptr; }
 
   Request request;
   std::unique_ptr<Stream> stream;

@@ -81,7 +81,7 @@ void Meter::time(const Request& request, Duration taken) {
   sli_durations.observe({request.kind->plural, scope_of(request), name_of(request.verb)}, taken);
 }
 
-std::string Meter::text(size_t watches) const {
+std::string Meter::text(const budget::Budget& budget) const {
   std::string out;
   head(out, "apiserver_request_total", "counter", "Requests by verb, resource and status code.");
   for (const Row& row : rows_) {
@@ -111,10 +111,10 @@ std::string Meter::text(size_t watches) const {
   }
   constexpr std::string_view kNow = "apiserver_current_inflight_requests";
   head(out, kNow, "gauge", "Requests in progress.");
-  line(out, {kNow, "{request_kind=\"mutating\""}, writes);
-  line(out, {kNow, "{request_kind=\"readOnly\""}, reads);
+  line(out, {kNow, "{request_kind=\"mutating\""}, budget.writes.used());
+  line(out, {kNow, "{request_kind=\"readOnly\""}, budget.reads.used());
   head(out, "apiserver_longrunning_requests", "gauge", "Open watches.");
-  line(out, {"apiserver_longrunning_requests{verb=\"WATCH\""}, watches);
+  line(out, {"apiserver_longrunning_requests{verb=\"WATCH\""}, budget.watches.used());
   head(out, "apiserver_audit_event_total", "counter", "Events written to the audit log.");
   line(out, {"apiserver_audit_event_total{"}, audited);
   return out;

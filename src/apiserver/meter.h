@@ -11,18 +11,17 @@
 #include "apiserver/request.h"
 #include "base/limits.h"
 #include "base/time.h"
+#include "budget/budget.h"
 
 namespace coracle::apiserver {
 
 class Meter {
  public:
-  size_t reads = 0;  // in flight
-  size_t writes = 0;
   uint64_t audited = 0;
 
   void count(const Request& request, int code);
   void time(const Request& request, Duration taken);
-  std::string text(size_t watches) const;
+  std::string text(const budget::Budget& budget) const;
 
  private:
   static constexpr size_t kRowsMax = 1024;

@@ -20,6 +20,7 @@
 #include "apiserver/auth/impersonation.h"
 #include "apiserver/auth/reviews.h"
 #include "apiserver/auth/token_request.h"
+#include "apiserver/charges.h"
 #include "apiserver/extension/aggregation.h"
 #include "apiserver/extension/conversion.h"
 #include "apiserver/extension/proxy.h"
@@ -59,12 +60,8 @@ Result<Next> route_stage(Parts& parts, Exchange& exchange) {
 
 Result<Next> authenticate_stage(Parts& parts, Exchange& exchange) {
   TRY(parts.authenticator.authenticate(exchange.request));
-  http::Response* response = exchange.response();
-  const User& user = exchange.request.user;
-  if (response != nullptr && user.in("system:authenticated")) response->vouch();
-  const bool first = user.in("system:nodes") || user.in("system:masters");
-  const bool queued = std::exchange(exchange.consistency.queued, true);
-  return first || queued ? Next::kGoOn : exchange.take_common_place();
+  Charges* charges = exchange.charges();
+  return charges != nullptr ? charges->admit() : Next::kGoOn;
 }
 
 Result<Next> authorize_stage(Parts& parts, Exchange& exchange) {
@@ -93,6 +90,11 @@ Result<Next> check_stage(Parts&, Exchange& exchange) {
   return Next::kGoOn;
 }
 
+Result<Next> reserve_stage(Parts&, Exchange& exchange) {
+  Charges* charges = exchange.charges();
+  return charges != nullptr ? charges->reserve() : Next::kGoOn;
+}
+
 Result<Next> read_object(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (const std::string& wanted = request.options.resource_version; !wanted.empty()) {
@@ -106,6 +108,8 @@ Result<Next> read_object(Parts& parts, Exchange& exchange) {
   if (!object) {
     return not_found(qualified_resource(request.group, request.resource), request.name);
   }
+  http::Response* response = exchange.response();
+  if (response != nullptr && !response->reserve(object->text().size())) return Next::kDone;
   exchange.reply({200, std::move(object), {}});
   return Next::kDone;
 }
@@ -230,6 +234,7 @@ Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   } else if (request.verb == Verb::kCreate && !request.connects() && has_reviewers(parts)) {
     track_body(parts, request, reviewed_type(request, requested_resource(request)));
   }
+  if (Charges* charges = exchange.charges()) charges->hold_trees();
   return Next::kGoOn;
 }
 
@@ -364,17 +369,29 @@ struct Stage {
   Result<Next> (*run)(Parts& parts, Exchange& exchange);
 };
 constexpr Stage kStages[] = {
-    {"route", route_stage},         {"authenticate", authenticate_stage},
-    {"authorize", authorize_stage}, {"confirm", confirm_stage},
-    {"check", check_stage},         {"recall", recall},
-    {"read", read_stage},           {"owners", translate_owners},
-    {"decode", decode_stage},       {"default", default_stage},
-    {"track", track_stage},         {"admit", admit_stage},
-    {"mutate", mutate_stage},       {"repeat", repeat_stage},
-    {"prepare", prepare_stage},     {"validate", validate_stage},
-    {"judge", judge_stage},         {"review", review_stage},
-    {"accept", accept_stage},       {"plan", plan_stage},
-    {"convert", convert_written},   {"propose", propose},
+    {"route", route_stage},
+    {"authenticate", authenticate_stage},
+    {"authorize", authorize_stage},
+    {"confirm", confirm_stage},
+    {"check", check_stage},
+    {"reserve", reserve_stage},
+    {"recall", recall},
+    {"read", read_stage},
+    {"owners", translate_owners},
+    {"decode", decode_stage},
+    {"default", default_stage},
+    {"track", track_stage},
+    {"admit", admit_stage},
+    {"mutate", mutate_stage},
+    {"repeat", repeat_stage},
+    {"prepare", prepare_stage},
+    {"validate", validate_stage},
+    {"judge", judge_stage},
+    {"review", review_stage},
+    {"accept", accept_stage},
+    {"plan", plan_stage},
+    {"convert", convert_written},
+    {"propose", propose},
 };
 
 consteval size_t stage(std::string_view name) {
@@ -413,7 +430,7 @@ void Pipeline::run(Exchange& exchange, size_t at) {
 
 // The leadership that the request relied on may have ended.
 void Pipeline::run_again(Exchange& exchange) {
-  exchange.stage = stage("recall");
+  exchange.stage = stage("reserve");
   if (reach(exchange, freshness_to_run(parts_, exchange.request))) run(exchange, exchange.stage);
 }
 

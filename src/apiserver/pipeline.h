@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The life of a request: a table of stages in pipeline.cc, run in order until one answers, waits or
-// fails. A write that lost a race it may run again starts over at recall with the newer object.
+// fails. A write that lost a race it may run again starts over at reserve with the newer object.
 // Nothing is answered from a state that is older than consistency.h demands (pipeline_waits.cc).
 #pragma once
 
@@ -22,11 +22,13 @@ class Pipeline {
   // whole request if the state has moved meanwhile.
   bool reach(Exchange& exchange, Freshness needed);
 
+  // From the route on, after a wait during which kinds, credentials or rights may have changed.
+  void restart(Exchange& exchange);
+
  private:
   void begin(Exchange& exchange);
   void run(Exchange& exchange, size_t stage);
   void run_again(Exchange& exchange);
-  void restart(Exchange& exchange);
   void refuse(Exchange& exchange, Error error);
 
   Parts& parts_;

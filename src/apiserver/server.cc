@@ -13,6 +13,7 @@
 #include "apiserver/auth/rbac.h"
 #include "apiserver/auth/tokens.h"
 #include "apiserver/bootstrap.h"
+#include "apiserver/charges.h"
 #include "apiserver/drawn_ahead.h"
 #include "apiserver/exchange.h"
 #include "apiserver/extension/aggregation.h"
@@ -22,7 +23,6 @@
 #include "apiserver/meter.h"
 #include "apiserver/pages.h"
 #include "apiserver/pipeline.h"
-#include "apiserver/places.h"
 #include "apiserver/resources/duplicate_report.h"
 #include "apiserver/resources/event_expiry.h"
 #include "apiserver/resources/heartbeat.h"
@@ -73,8 +73,8 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
  public:
   State(port::Clock& clock,
         port::Random& random,
+        budget::Budget& budget,
         store::Store& store,
-        api::PodLogs* logs,
         ServerOptions options);
   ~State();
 
@@ -110,8 +110,6 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   Aggregation aggregation;
   Meter meter;
   streams::DetachedSessions detached;
-  Hall reads;
-  Hall writes;
   Parts parts;
   Pipeline pipeline;
   CustomResources custom_resources{parts.store, pages, parts.clock};
@@ -122,49 +120,30 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   AuditSink* audit = nullptr;
 };
 
-class ApiServer::State::HttpExchange final : public Exchange,
-                                             public Link<HttpExchange>,
-                                             public Places::Guest {
+class ApiServer::State::HttpExchange final : public Exchange, public Link<HttpExchange> {
  public:
-  HttpExchange(State& state, http::Response& response, Hall& hall_in)
+  HttpExchange(State& state, http::Response& response)
       : Exchange(state.pipeline),
-        hall(hall_in),
         state_(state),
-        response_(response) {}
-
-  Next enter(Places& places);
-  void leave_place() {
-    if (std::exchange(inside, false)) hall.leave();
-  }
+        response_(response),
+        charges_(state.parts, *this) {}
 
   void reply(Reply reply) override;
   void fail(const Error& why, std::string_view continue_token) override;
   http::Response* response() override { return gone ? nullptr : &response_; }
   void close() override { state_.end(*this); }
-  void lasts() override {
-    state_.note(*this);
-    credential = std::make_unique<http::Request>();
-    credential->peer = request.http.peer;
-    credential->headers = {{"authorization", std::string(request.http.header("authorization"))}};
-    leave_place();
-  }
-  Next take_common_place() override {
-    leave_place();
-    return enter(hall.common);
-  }
+  void lasts() override;
+  // A request whose client has left is only seen through, and waits for nothing.
+  Charges* charges() override { return gone ? nullptr : &charges_; }
+  const Charges& own_charges() const { return charges_; }
 
-  Hall& hall;
   std::unique_ptr<http::Request> credential;  // of a stream: a watch frees the request itself
-  bool inside = false;
-  Places* waits_in = nullptr;
-  bool gone = false;  // nobody is there to be answered
+  bool gone = false;                          // nobody is there to be answered
   bool noted = false;
   int code = 200;
   Mono began;
 
  private:
-  void on_place() override;
-  void on_turned_away() override;
   void send(int status,
             std::string_view type,
             std::string_view body,
@@ -172,7 +151,22 @@ class ApiServer::State::HttpExchange final : public Exchange,
 
   State& state_;
   http::Response& response_;
+  Charges charges_;
 };
+
+void ApiServer::State::HttpExchange::lasts() {
+  state_.note(*this);
+  credential = std::make_unique<http::Request>();
+  credential->peer = request.http.peer;
+  credential->headers = {{"authorization", std::string(request.http.header("authorization"))}};
+  if (request.old) {  // Of the Pod, only its node is looked at again.
+    const std::string node(request.old["spec"]["nodeName"].string());
+    std::destroy_at(&request.old_tree);
+    request.old = std::construct_at(&request.old_tree)->make_object();
+    request.old.object("spec").set("nodeName", std::string_view(node));
+  }
+  charges_.keep_for_stream();
+}
 
 void ApiServer::State::HttpExchange::send(int status,
                                           std::string_view type,
@@ -225,8 +219,8 @@ void ApiServer::State::HttpExchange::fail(const Error& why, std::string_view con
 
 ApiServer::State::State(port::Clock& clock,
                         port::Random& random,
+                        budget::Budget& budget,
                         store::Store& store,
-                        api::PodLogs* logs,
                         ServerOptions given)
     : options(std::move(given)),
       drawn(random),
@@ -239,18 +233,16 @@ ApiServer::State::State(port::Clock& clock,
                 random,
                 configured_ranges(options.service_cidr),
                 configured_ranges(options.pod_cidr)),
-      outbound(clock, random, options.ca_pem),
+      outbound(clock, random, budget.memory, options.ca_pem),
       watches(clock, random, store),
       quotas(store, clock),
       policies(store),
       pages(options, store),
       webhooks(store),
       aggregation(store),
-      reads(clock, meter.reads, limits::kReadsInFlightMax),
-      writes(clock, meter.writes, limits::kWritesInFlightMax),
-      parts{clock,      drawn,     store,       logs,  options,          tokens,  authenticator,
-            authorizer, addresses, watches,     pages, pipeline,         quotas,  policies,
-            outbound,   webhooks,  aggregation, meter, custom_resources, detached},
+      parts{clock,         drawn,      budget,    store,       nullptr, options,          tokens,
+            authenticator, authorizer, addresses, watches,     pages,   pipeline,         quotas,
+            policies,      outbound,   webhooks,  aggregation, meter,   custom_resources, detached},
       pipeline(parts) {
   store.subscribe(*this);
 }
@@ -265,38 +257,14 @@ ApiServer::State::~State() {
   }
 }
 
-Next ApiServer::State::HttpExchange::enter(Places& places) {
-  const Places::Entry entry = places.enter(*this);
-  inside = entry == Places::Entry::kFree;
-  if (inside) return Next::kGoOn;
-  waits_in = &places;
-  if (entry == Places::Entry::kFull) on_turned_away();
-  return Next::kDone;
-}
-
-void ApiServer::State::HttpExchange::on_place() {
-  inside = true;
-  const bool known = std::exchange(waits_in, nullptr) == &hall.common;
-  known ? state_.pipeline.go_on(*this, {}) : state_.pipeline.start(*this);
-}
-
-// apiserver pkg/server/filters/maxinflight.go
-void ApiServer::State::HttpExchange::on_turned_away() {
-  const http::Header headers[] = {{"retry-after", "1"}};
-  response_.answer(429, "text/plain; charset=utf-8", "Too many requests, please try again later.\n",
-                   headers);
-  state_.end(*this);
-}
-
 void ApiServer::State::begin(http::Request&& request, http::Response& response) {
   expand_heartbeat(request);
-  const bool reading = request.method == "GET" || request.method == "HEAD";
-  auto* exchange = new HttpExchange(*this, response, reading ? reads : writes);
+  auto* exchange = new HttpExchange(*this, response);
   running.push_back(*exchange);
   exchange->began = parts.clock.now();
   exchange->request.http = std::move(request);
   response.context = exchange;
-  if (exchange->enter(exchange->hall.all) == Next::kGoOn) pipeline.start(*exchange);
+  pipeline.start(*exchange);
 }
 
 // Once, when its answer is there or will go on for long.
@@ -310,23 +278,22 @@ void ApiServer::State::note(HttpExchange& exchange) {
   if (audit == nullptr || !is_audited(request)) return;
   const Wall now = parts.clock.wall();
   ++meter.audited;
+  const Charges& charges = exchange.own_charges();
   audit->on_audit(
-      audit_line(request, {exchange.code, now + Duration{-taken.ns}, now}, parts.random));
+      audit_line(request, {exchange.code, now + Duration{-taken.ns}, now}, parts.random),
+      charges.owner().name.empty() ? budget::address_owner(request.http.peer_address)
+                                   : charges.owner());
 }
 
 void ApiServer::State::end(HttpExchange& exchange) {
-  if (exchange.waits_in != nullptr)
-    exchange.waits_in->forget(exchange);
-  else
-    note(exchange);
-  exchange.leave_place();
+  note(exchange);
   delete &exchange;
 }
 
 // Its client has left. What was proposed is seen through, for the audit log.
 void ApiServer::State::abandon(HttpExchange& exchange) {
   if (!exchange.waiting) return end(exchange);
-  exchange.leave_place();
+  exchange.charges()->leave_place();
   exchange.gone = true;
 }
 
@@ -340,7 +307,7 @@ void ApiServer::State::cut(HttpExchange& exchange, const Error& why) {
 void ApiServer::State::stop() {
   for (HttpExchange* exchange = running.front(); exchange != nullptr;) {
     HttpExchange* next = running.next(exchange);
-    if (!exchange->inside && exchange->stream && !exchange->gone)
+    if (exchange->credential && exchange->stream && !exchange->gone)
       cut(*exchange, fail(Code::kUnavailable, "the server is stopping"));
     exchange = next;
   }
@@ -373,10 +340,10 @@ void ApiServer::State::on_turn_end() {
 
 ApiServer::ApiServer(port::Clock& clock,
                      port::Random& random,
+                     budget::Budget& budget,
                      store::Store& store,
-                     api::PodLogs* logs,
                      ServerOptions options)
-    : state_(std::make_unique<State>(clock, random, store, logs, std::move(options))) {}
+    : state_(std::make_unique<State>(clock, random, budget, store, std::move(options))) {}
 
 ApiServer::~ApiServer() = default;
 
@@ -442,7 +409,16 @@ void ApiServer::on_request(http::Request&& request, http::Response& response) {
 
 void ApiServer::on_drained(http::Response& response) {
   auto* exchange = static_cast<State::HttpExchange*>(response.context);
-  if (exchange != nullptr && exchange->stream) exchange->stream->on_drained();
+  if (exchange == nullptr) return;
+  if (exchange->stream) return exchange->stream->on_drained();
+  // Nothing was written yet, so it has waited for the memory of its answer.
+  if (!response.is_started()) state_->pipeline.restart(*exchange);
+}
+
+std::optional<budget::Owner> ApiServer::identify(const http::Request& head) {
+  const Result<User> user = state_->authenticator.user_of(head);
+  if (!user || !user->in("system:authenticated")) return std::nullopt;
+  return owner_of(state_->parts, *user, head.peer_address);
 }
 
 // What clients repeat to people comes as a Status; the rest is only read by who speaks broken HTTP.
@@ -451,6 +427,8 @@ std::string ApiServer::refusal(int status, std::string_view why) {
   if (status == 429) {
     error = fail(Code::kTooManyRequests, std::string(why));
     error.retry_after_s = 1;
+  } else if (status == 401) {
+    error = fail(Code::kUnauthorized, "Unauthorized");
   } else if (status != 413) {
     return {};
   }
@@ -463,7 +441,8 @@ void ApiServer::on_gone(http::Response& response) {
 }
 
 ApiServer::Figures ApiServer::figures() const {
-  return {state_->meter.reads, state_->meter.writes, state_->watches.count()};
+  const budget::Budget& budget = state_->parts.budget;
+  return {budget.reads.used(), budget.writes.used(), state_->watches.count()};
 }
 
 }  // namespace coracle::apiserver

@@ -50,11 +50,10 @@ class AuditSink;
 
 class ApiServer final : public http::Site {
  public:
-  // `logs` may be null: there is no node agent here. It may come later by use_pod_logs().
   ApiServer(port::Clock& clock,
             port::Random& random,
+            budget::Budget& budget,
             store::Store& store,
-            api::PodLogs* logs,
             ServerOptions options);
   ~ApiServer();
   ApiServer(const ApiServer&) = delete;
@@ -81,6 +80,7 @@ class ApiServer final : public http::Site {
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
+  std::optional<budget::Owner> identify(const http::Request& head) override;
   std::string refusal(int status, std::string_view why) override;
 
   struct Figures {

@@ -23,10 +23,7 @@ inline constexpr size_t kStreamsPerConnectionMax = 100;  // HTTP/2 REFUSED_STREA
 inline constexpr Duration kHeaderReadTimeout = seconds(10);  // closed
 inline constexpr Duration kIdleTimeout = seconds(90);        // closed
 inline constexpr Duration kRequestTimeout = seconds(60);     // 504 Timeout
-inline constexpr size_t kReadsInFlightMax = 64;              // more wait for their turn
-inline constexpr size_t kWritesInFlightMax = 32 + 64;        // likewise
-inline constexpr size_t kRequestsWaitingMax = 512;           // reads, and writes: 429 + Retry-After
-inline constexpr Duration kRequestWait = seconds(5);         // likewise
+inline constexpr Duration kRequestWait = seconds(5);         // for a place in progress: 429
 inline constexpr size_t kSendBufferBytesMax = 64 * 1024;     // producer is paused until drained
 
 // --- JSON and YAML (reached: 400 BadRequest)
@@ -59,7 +56,6 @@ inline constexpr Duration kLazyWriteDelayMax = seconds(1);  // lazy class shares
 // --- Watches and lists
 // A scan reads this much, plus one object, in one turn of the loop: milliseconds on a slow board.
 inline constexpr size_t kSliceBytes = 128 * 1024;
-inline constexpr size_t kWatchersMax = 2048;  // 429
 inline constexpr size_t kListChunkBytes = 64 * 1024;
 inline constexpr Duration kBookmarkInterval = minutes(1);
 

@@ -29,6 +29,7 @@ void sort(List&& list, Less less = {}) {
     uint32_t from = places[at];
     while (from < at)
       from = places[from];  // where it was swapped to
+    places[at] = from;      // Without this, long chains make the loop quadratic.
     if (from != at) std::swap(list.data()[at], list.data()[from]);
   }
 }

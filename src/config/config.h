@@ -71,6 +71,7 @@ struct Config : ClusterNetworks {
   std::string certificate_life;
   std::string timing;
   std::string max_store_size;
+  std::string memory_budget;
   int64_t audit_log_maxsize = 0;
   std::string load_balancer;
   std::vector<std::string> load_balancer_pool;

@@ -250,11 +250,11 @@ Result<> AgentDaemon::listen_for_logs(const http::TlsServerOptions& tls) {
     return {};
   }
   log_site_ = std::make_unique<nodeapi::LogSite>(
-      *client_, machine_.clock(),
+      *client_, machine_.clock(), machine_.budget(),
       nodeapi::AuthOptions{layout_.node_name, foreign_
                                                   ? nodeapi::ClientCertificates::kAllReviewed
                                                   : nodeapi::ClientCertificates::kServersOnly});
-  log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
+  log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.budget(), *log_site_);
   log_server_->use_tls(std::move(context));
   TRY(log_server_->listen(machine_.network(), {config_.bind_address, api::kAgentPort}));
   return tunnel_ ? tunnel_->serve_kubelet_by(*log_server_) : Result<>();

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "cluster/startup/daemon_status.h"
 #include "config/image_settings.h"
+#include "config/memory_budget.h"
 #include "daemon/agent_daemon.h"
 #include "daemon/node_only_server.h"
 #include "daemon/server.h"
@@ -74,6 +75,7 @@ Result<int> run_daemon(std::string_view command, const Config& config) {
     port_linux::Machine machine({config.shim, config.crun});
     port_linux::Watchdog watchdog(machine.clock());
     if (pid_file != nullptr) watchdog.set_ready();  // in an earlier round
+    machine.set_memory_budget(TRY(memory_budget_bytes(config, machine.disk())));
     TRY(check_image_settings(machine.disk(), config));
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) pid_file = TRY(port_linux::PidFile::take(config.pid_file));

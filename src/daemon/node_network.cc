@@ -71,8 +71,12 @@ Result<> NodeNetwork::start(api::Client& node_client,
   rules.events = events_.get();
   proxy_ = std::make_unique<proxy::ServiceProxy>(proxy_client, clock, machine_.packet_filter(),
                                                  std::move(rules));
-  const proxy::DnsPorts ports{clock, machine_.disk(), machine_.random(), machine_.network(),
-                              machine_.datagrams()};
+  const proxy::DnsPorts ports{clock,
+                              machine_.disk(),
+                              machine_.random(),
+                              machine_.network(),
+                              machine_.datagrams(),
+                              machine_.budget()};
   dns_ =
       std::make_unique<proxy::DnsServer>(proxy_client, proxy_->slices(), ports, std::move(names));
   routes_ = std::make_unique<node::PeerRoutes>(node_client, clock, machine_.links(),
@@ -90,7 +94,8 @@ Result<> NodeNetwork::start(api::Client& node_client,
   proxy_->start();
   dns_->start();
   health_ = std::make_unique<proxy::HealthServer>(
-      proxy::HealthServer::Context{proxy_client, *proxy_, clock, machine_.network()},
+      proxy::HealthServer::Context{proxy_client, *proxy_, clock, machine_.network(),
+                                   machine_.budget().memory},
       proxy::HealthOptions{
           layout_.node_name,
           {config_.bind_address, static_cast<uint16_t>(config_.proxy_health_port)}});

@@ -80,7 +80,7 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   port::Sandboxes& sandboxes = cri_ ? cri_->runtime : machine_.sandboxes();
   const node::AgentPorts ports{machine_.clock(), machine_.disk(), machine_.random(),
                                machine_.links(), sandboxes,       machine_.network(),
-                               machine_.queues()};
+                               machine_.queues(), machine_.budget()};
   node::AgentOptions chosen = TRY(options(layout, role));
   chosen.runtime = std::make_shared<port_linux::Crun>(config_.crun);
   if (cri_) chosen.cri = &cri_->runtime;

@@ -65,6 +65,7 @@ Result<> PeerSide::open(store::Membership& membership,
   peers.newest = kRelease.dialect;
   peers.clocks = this;
   peers.callers = this;
+  peers.memory = &machine_.budget().memory;
   const pki::KeyAndCertificate member = TRY(
       cluster::member_certificate(options, identity.peer_authority, member_name(), machine_.disk(),
                                   machine_.random(), machine_.clock().trusted()));

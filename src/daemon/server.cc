@@ -249,10 +249,10 @@ Result<> Server::start_api() {
   options.version.platform = join({"linux/", node::architecture()});
   options.version.commit = kSource.commit;
   options.version.build_date = kSource.date;
-  api_ = std::make_unique<apiserver::ApiServer>(machine_.clock(), machine_.random(), *store_,
-                                                nullptr, std::move(options));
+  api_ = std::make_unique<apiserver::ApiServer>(machine_.clock(), machine_.random(),
+                                                machine_.budget(), *store_, std::move(options));
   if (config_.audit_log_maxsize > 0) {
-    audit_ = std::make_unique<AuditLog>(
+    audit_ = std::make_unique<apiserver::AuditLog>(
         machine_.clock(), machine_.disk(), machine_.queues().queue(port::QueueName::kAuditLog),
         config_.data_dir + "/audit.log", static_cast<size_t>(config_.audit_log_maxsize) << 20);
     api_->use_audit(audit_.get());
@@ -265,7 +265,8 @@ Result<> Server::start_api() {
       nodeapi::LogRouterOptions{
           layout_.node_name, is_loopback(layout_.bind_address) ? layout_.bind_address.text() : "",
           identity_.ca_bundle, identity_.kubelet_client});
-  usages_ = std::make_unique<nodeapi::UsageRouter>(machine_.clock(), *logs_);
+  usages_ =
+      std::make_unique<nodeapi::UsageRouter>(machine_.clock(), machine_.budget().memory, *logs_);
   api_->use_pod_logs(logs_.get());
   api_->use_usages(usages_.get());
   api_->use_agents(logs_.get());
@@ -304,14 +305,14 @@ Result<> Server::serve_https() {
   logs_->use_dialer(*dialer_);
   join_site_ = std::make_unique<cluster::JoinSite>(
       *tunnels_, *join_client_,
-      cluster::RecordContext{*store_, machine_.clock(), machine_.random()}, identity_,
-      std::move(terms));
+      cluster::RecordContext{*store_, machine_.clock(), machine_.random()}, machine_.budget().joins,
+      identity_, std::move(terms));
   if (peers_->transport() != nullptr) {
     admission_ = std::make_unique<cluster::MemberAdmission>(store_->membership(), machine_.clock(),
                                                             identity_, vault_);
     join_site_->admit_servers_by(admission_.get());
   }
-  http_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *join_site_);
+  http_ = std::make_unique<http::Server>(machine_.clock(), machine_.budget(), *join_site_);
   TRY(use_certificates());
   for (const Ip4 address : layout_.listen_addresses) {
     TRY(http_->listen(machine_.network(), {address.text(), layout_.port}));
@@ -323,9 +324,9 @@ Result<> Server::serve_https() {
 // find the port taken by another server of this machine.
 Result<> Server::serve_logs() {
   log_site_ = std::make_unique<nodeapi::LogSite>(
-      *join_client_, machine_.clock(),
+      *join_client_, machine_.clock(), machine_.budget(),
       nodeapi::AuthOptions{layout_.node_name, nodeapi::ClientCertificates::kUnlessRevoked});
-  log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *log_site_);
+  log_server_ = std::make_unique<http::Server>(machine_.clock(), machine_.budget(), *log_site_);
   TRY(use_certificates());
   Result<> listening =
       log_server_->listen(machine_.network(), {layout_.bind_address.text(), api::kAgentPort});

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "apiserver/audit_log.h"
 #include "apiserver/local_client.h"
 #include "apiserver/server.h"
 #include "base/result.h"
@@ -33,7 +34,6 @@
 #include "control/reboot_handler.h"
 #include "control/stop_control.h"
 #include "daemon/api_vip.h"
-#include "daemon/audit_log.h"
 #include "daemon/leader_side.h"
 #include "daemon/node_side.h"
 #include "daemon/peer_side.h"
@@ -129,7 +129,7 @@ class Server final : port_linux::SignalEvents,
   store::Vault vault_;
   std::unique_ptr<store::Store> store_;
   MemberHealth member_health_{store_};
-  std::unique_ptr<AuditLog> audit_;
+  std::unique_ptr<apiserver::AuditLog> audit_;
   std::unique_ptr<apiserver::ApiServer> api_;
   std::unique_ptr<apiserver::LocalClient> proxy_client_;
   std::unique_ptr<apiserver::LocalClient> node_client_;

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/limits.h"
+#include "budget/budget.h"
 #include "http/response_parser.h"
 #include "http/syntax.h"
 #include "http/tls/secure_stream.h"
@@ -17,6 +18,12 @@ constexpr Duration kConnectTimeout = seconds(10);
 constexpr Duration kAnswerTimeout = seconds(75);  // above the server's own limit of a request
 constexpr Duration kIdleTimeout =
     seconds(60);  // below the server's, so that it rarely closes first
+
+constexpr size_t kConnectionBytes = 8 * 1024;
+constexpr size_t kTlsConnectionBytes = 40 * 1024;
+// Of a head, and of a body that is kept: so much is read without asking.
+constexpr size_t kUsualHeadBytes = 16 * 1024;
+constexpr size_t kUsualBodyBytes = 64 * 1024;
 
 struct Pending {
   std::string bytes;  // of the whole request
@@ -54,7 +61,10 @@ std::string write_request(const Request& request, const port::Endpoint& server) 
 
 // Events go out only from the loop's calls, never from inside send(): work begins at the end of the
 // turn.
-class Client::State final : public SecureEvents, public port::TurnEnd, public port::Alarm {
+class Client::State final : public SecureEvents,
+                            public port::TurnEnd,
+                            public port::Alarm,
+                            budget::Waiter {
  public:
   State(port::Clock& clock,
         port::Network& network,
@@ -69,6 +79,7 @@ class Client::State final : public SecureEvents, public port::TurnEnd, public po
 
   void send(const Request& request, ClientEvents& events);
   void repeat_all() { repeats_all_ = true; }
+  void charge(const ClientCharge& charge);
   void close();
   void pause(bool paused) {
     if (stream_ != nullptr) stream_->pause(paused);
@@ -89,6 +100,11 @@ class Client::State final : public SecureEvents, public port::TurnEnd, public po
   void answered();
   void lose(std::string_view why);
   void disconnect();
+  bool reserve_connection();
+  bool hold_head();
+  void reserve_body(size_t arrived);
+  void on_granted(budget::Reservation& reservation) override;
+  void on_refused(budget::Reservation&, const Error& why) override { lose(why.message); }
 
   port::Clock& clock_;
   port::Network& network_;
@@ -100,6 +116,12 @@ class Client::State final : public SecureEvents, public port::TurnEnd, public po
   std::unique_ptr<SecureStream> old_;  // given up; freed at the end of the turn
   std::vector<Pending> waiting_;       // the first one is in progress if busy_
   ResponseParser parser_;
+  budget::Reservation connection_memory_;
+  budget::Reservation head_memory_{budget::Purpose::kUpstream};
+  budget::Reservation body_memory_{budget::Purpose::kUpstream};
+  size_t gathered_bytes_max_ = 0;
+  size_t body_bytes_ = 0;
+  bool is_urgent_ = false;
   bool open_ = false;
   bool busy_ = false;
   bool reused_ = false;  // an answer came over this connection already
@@ -121,6 +143,10 @@ void Client::State::close() {
 void Client::State::disconnect() {
   timer_->disarm();
   open_ = busy_ = reused_ = false;
+  for (budget::Reservation* each : {&connection_memory_, &head_memory_, &body_memory_}) {
+    each->cancel_request();
+    each->force(0);
+  }
   if (stream_ == nullptr) return;
   old_ = std::move(stream_);
   clock_.at_turn_end(*this);
@@ -128,6 +154,46 @@ void Client::State::disconnect() {
 
 void Client::State::on_turn_end() {
   old_.reset();
+  if (!busy_) {
+    parser_.restart(false);  // It frees the head.
+    head_memory_.force(0);
+    body_memory_.force(0);
+  }
+  begin_next();
+}
+
+void Client::State::charge(const ClientCharge& charge) {
+  for (budget::Reservation* each : {&connection_memory_, &head_memory_, &body_memory_})
+    each->open(charge.memory, charge.owner);
+  gathered_bytes_max_ = charge.gathered_bytes_max;
+  is_urgent_ = charge.is_urgent;
+}
+
+bool Client::State::reserve_connection() {
+  const size_t bytes = tls_ != nullptr ? kTlsConnectionBytes : kConnectionBytes;
+  if (is_urgent_) connection_memory_.force(bytes);
+  return connection_memory_.request(bytes, *this, budget::kMemoryPatience);
+}
+
+bool Client::State::hold_head() {
+  if (parser_.head_bytes() <= kUsualHeadBytes || head_memory_.try_resize(parser_.head_bytes()))
+    return true;
+  lose(head_memory_.refusal().message);
+  return false;
+}
+
+// Reading pauses until the whole body is reserved, so that answers do not block each other halfway.
+void Client::State::reserve_body(size_t arrived) {
+  const size_t bytes = std::min(arrived, gathered_bytes_max_);
+  if (bytes <= body_memory_.amount()) return;
+  if (bytes <= kUsualBodyBytes) return body_memory_.force(bytes);
+  const bool is_whole = body_bytes_ == 0;
+  if (!body_memory_.request(is_whole ? bytes : gathered_bytes_max_, *this, budget::kMemoryPatience))
+    stream_->pause(true);
+}
+
+void Client::State::on_granted(budget::Reservation& reservation) {
+  if (&reservation == &body_memory_) return stream_->pause(false);
   begin_next();
 }
 
@@ -138,9 +204,10 @@ void Client::State::begin_next() {
     events.on_failed("malformed request");
   }
   if (busy_ || waiting_.empty() || old_ != nullptr) return;
-  if (stream_ == nullptr) return connect();
+  if (stream_ == nullptr) return reserve_connection() ? connect() : void();
   if (!open_) return;
   busy_ = true;
+  body_bytes_ = 0;
   parser_.restart(waiting_.front().head_only);
   stream_->write(waiting_.front().bytes);
   timer_->arm(clock_.now() + kAnswerTimeout);
@@ -174,12 +241,18 @@ void Client::State::take_answer(std::string_view& input) {
   for (;;) {
     switch (parser_.next(input, data)) {
       case ResponseParser::Step::kMore:
+        hold_head();
         return;
       case ResponseParser::Step::kHead:
+        if (!hold_head()) return;
         timer_->disarm();
+        reserve_body(
+            static_cast<size_t>(std::min<uint64_t>(parser_.length().value_or(0), SIZE_MAX)));
         events.on_head(parser_.status(), parser_.headers());
         break;
       case ResponseParser::Step::kData:
+        body_bytes_ += data.size();
+        if (!body_memory_.is_waiting()) reserve_body(body_bytes_);
         events.on_body(data);
         break;
       case ResponseParser::Step::kEnd:
@@ -197,6 +270,8 @@ void Client::State::answered() {
   waiting_.erase(waiting_.begin());
   busy_ = false;
   reused_ = true;
+  if (body_memory_.is_waiting()) stream_->pause(false);
+  body_memory_.cancel_request();
   if (parser_.keeps_alive()) {
     timer_->arm(clock_.now() + kIdleTimeout);
   } else {
@@ -249,6 +324,9 @@ Client::Client(port::Clock& clock,
 Client::~Client() = default;
 void Client::send(const Request& request, ClientEvents& events) {
   state_->send(request, events);
+}
+void Client::charge(const ClientCharge& charge) {
+  state_->charge(charge);
 }
 void Client::repeat_all() {
   state_->repeat_all();

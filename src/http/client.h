@@ -7,6 +7,7 @@
 #include <memory>
 #include <string_view>
 
+#include "budget/pool.h"
 #include "http/message.h"
 #include "http/tls/tls.h"
 #include "port/clock.h"
@@ -25,6 +26,15 @@ class ClientEvents {
   ~ClientEvents() = default;
 };
 
+// Who pays for a connection and for the answers that it reads. A request fails if that owner's
+// share stays used up.
+struct ClientCharge {
+  budget::Pool& memory;
+  budget::Owner owner;
+  size_t gathered_bytes_max = 0;  // of a body, if the listener keeps it whole
+  bool is_urgent = false;         // The connection itself never waits for memory.
+};
+
 class Client final {
  public:
   Client(port::Clock& clock,
@@ -34,6 +44,7 @@ class Client final {
   ~Client();
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
+  void charge(const ClientCharge& charge);  // before the first request
   // Queued behind the ones in progress. `request.path` and `request.query` are sent as they are.
   void send(const Request& request, ClientEvents& events);
   // POST too may go out again if a kept connection turns out dead: the server can take it twice.

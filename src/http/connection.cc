@@ -2,6 +2,7 @@
 #include "http/connection.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace coracle::http {
 namespace {
@@ -12,6 +13,11 @@ constexpr Duration kKnownPeerFinishTimeout = seconds(600);
 constexpr size_t kHelloBytesMax = 4 * 1024;  // clients send 200 to 2,000
 constexpr size_t kRecordHeadBytes = 5;       // RFC 8446 5.1: type, version, length
 constexpr uint8_t kHandshakeRecord = 22;
+// Of a first read. A client waits for the answer to its hello, which is at most one record.
+constexpr size_t kFirstFlightBytesMax = 17 * 1024;
+constexpr size_t kAcceptedBytes = 1024;
+// The part of a TLS session and its record buffers that is resident.
+constexpr size_t kSessionBytes = 32 * 1024;
 
 // A slot is not given to who sends nothing, or not enough to go on with. What is no hello at all is
 // left to TLS to refuse.
@@ -34,12 +40,20 @@ Connection::Connection(const Surroundings& around, std::unique_ptr<port::Stream>
       peer_address_(waiting_->peer().host),
       started_(around.clock.now()) {
   expire_after(limits::kHeaderReadTimeout);
+  memory_.open(around.budget.memory, budget::address_owner(peer_address_));
+  memory_.force(kAcceptedBytes);
   waiting_->listen_to(*this);
 }
 
 Connection::~Connection() = default;
 
 void Connection::on_bytes(std::string_view bytes) {
+  const size_t size = hello_.size() + bytes.size();
+  if (size > kFirstFlightBytesMax) return evict();
+  if (!memory_.try_resize(kAcceptedBytes + size)) {
+    static_cast<void>(memory_.refusal());  // It is counted, though nobody can be told.
+    return evict();
+  }
   hello_ += bytes;
   if (!is_whole_hello(hello_)) return;
   greeted_ = true;
@@ -50,6 +64,7 @@ void Connection::on_bytes(std::string_view bytes) {
 void Connection::start(std::shared_ptr<const TlsServerContext> tls) {
   started_ = clock().now();
   expire_after(limits::kHeaderReadTimeout);
+  charge_buffers(0);
   auto session = std::make_unique<TlsSession>(std::move(tls), clock().trusted());
   SecureEvents& events = *this;
   secure_ = std::make_unique<SecureStream>(clock(), std::move(session), events);
@@ -63,15 +78,47 @@ void Connection::stop() {
 }
 
 void Connection::drop() {
-  const bool held_slot = is_shaking_hands();
   if (retired_) return;
+  retired_ = true;
+  waiting_.reset();
+  if (secure_ != nullptr) secure_->abort();
+  timer_->disarm();
+  around_.owner.on_retired();
+}
+
+void Connection::release() {
+  ASSERT(retired_);
+  if (std::exchange(released_, true)) return;
   if (protocol_ != nullptr) protocol_->gone();
-  retire();
-  if (held_slot) around_.owner.on_handshake_over();
+  memory_.close();
+  counted_.close();
+}
+
+void Connection::evict() {
+  drop();
+  release();
+}
+
+void Connection::charge_buffers(size_t bytes) {
+  memory_.force(kSessionBytes + bytes);
+}
+
+void Connection::describe_peer(Request& request) const {
+  request.peer = peer_;
+  request.peer_address = peer_address_;
+}
+
+Result<> Connection::adopt(const budget::Owner& owner) {
+  if (known_ || retired_) return {};
+  TRY(counted_.take(around_.budget.connections, owner, 1));
+  known_ = memory_.try_move(owner);
+  if (known_) return {};
+  counted_.close();
+  return memory_.refusal_for(owner);
 }
 
 void Connection::expire_after(Duration wait) {
-  timer_->arm(clock().now() + wait);
+  if (!retired_) timer_->arm(clock().now() + wait);
 }
 void Connection::expire_never() {
   timer_->disarm();
@@ -85,25 +132,23 @@ void Connection::finish() {
 
 void Connection::on_open() {
   peer_ = secure_->tls().peer();
-  known_ = peer_.verified;
+  if (peer_.verified) {
+    Request head;
+    describe_peer(head);
+    // If the owner's share is used up, the first request is refused with that reason.
+    if (const auto owner = site().identify(head)) static_cast<void>(adopt(*owner));
+  }
   protocol_ = secure_->tls().chose_http2() ? speak_http2(*this) : speak_http1(*this);
   around_.owner.on_handshake_over();
 }
 
 void Connection::on_ended(std::string_view) {
-  drop();
+  evict();
 }
 
 void Connection::on_alarm(port::Timer&) {
-  if (protocol_ == nullptr || secure_->finishing()) return drop();
+  if (protocol_ == nullptr || secure_->finishing()) return evict();
   protocol_->timed_out();
-}
-
-void Connection::retire() {
-  retired_ = true;
-  waiting_.reset();
-  timer_->disarm();
-  around_.owner.on_retired();
 }
 
 }  // namespace coracle::http

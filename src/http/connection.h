@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // One accepted connection: waits for its client's hello, then for a handshake slot, does TLS, then
 // speaks the version of HTTP that was agreed on. Owned by the server, which deletes it at the end
-// of the turn in which it retired.
+// of the turn in which it retired. A retired connection neither reads, writes nor starts a request.
 #pragma once
 
 #include <memory>
 #include <string>
 
 #include "base/limits.h"
-#include "http/body_budget.h"
+#include "budget/budget.h"
 #include "http/server.h"
 #include "http/tls/secure_stream.h"
 
@@ -22,9 +22,11 @@ class Protocol {
  public:
   virtual ~Protocol() = default;
   virtual void receive(std::string_view plain) = 0;
-  virtual void turn() = 0;       // end of the turn: write what is ready
-  virtual void sent() = 0;       // everything written has left
-  virtual void gone() = 0;       // the connection broke: tell the Site about open answers
+  virtual void turn() = 0;  // end of the turn: write what is ready
+  virtual void sent() = 0;  // everything written has left
+  // The connection has retired: tell the Site about open answers, and release their memory. This
+  // frees no object, since the protocol may be on the stack.
+  virtual void gone() = 0;
   virtual void stop() = 0;       // finish what is in progress, take nothing new
   virtual void timed_out() = 0;  // the deadline that this protocol set
 };
@@ -42,12 +44,15 @@ class ConnectionOwner {
   ~ConnectionOwner() = default;
 };
 
-class Connection final : private SecureEvents, private port::StreamEvents, private port::Alarm {
+class Connection final : public budget::Evictable,
+                         private SecureEvents,
+                         private port::StreamEvents,
+                         private port::Alarm {
  public:
   struct Surroundings {
     port::Clock& clock;
     Site& site;
-    BodyBudget& bodies;
+    budget::Budget& budget;
     ConnectionOwner& owner;
   };
   Connection(const Surroundings& around, std::unique_ptr<port::Stream> stream);
@@ -58,7 +63,11 @@ class Connection final : private SecureEvents, private port::StreamEvents, priva
   void start(std::shared_ptr<const TlsServerContext> tls);  // takes a handshake slot
   void step_handshake() { secure_->step_handshake(); }      // while has_handshake_input()
   void stop();
-  void drop();  // at once, without telling the peer
+  // Retires it at once, without telling the peer. It is safe anywhere, also inside a call to the
+  // Site, which hears of it only in release().
+  void drop();
+  void release();  // once retired; it may be repeated
+  void evict() override;
 
   bool is_waiting() const { return greeted_ && secure_ == nullptr && !retired_; }
   bool is_shaking_hands() const { return secure_ != nullptr && protocol_ == nullptr && !retired_; }
@@ -75,17 +84,19 @@ class Connection final : private SecureEvents, private port::StreamEvents, priva
   // For the protocols.
   port::Clock& clock() { return around_.clock; }
   Site& site() { return around_.site; }
-  BodyBudget& bodies() { return around_.bodies; }
+  const budget::Reservation& memory() const { return memory_; }
+  void charge_buffers(size_t bytes);  // those of the protocol
   SecureStream& stream() { return *secure_; }
   const PeerIdentity& peer() const { return peer_; }
-  void vouch() { known_ = true; }
+  void describe_peer(Request& request) const;
+  Result<> adopt(const budget::Owner& owner);  // A connection keeps its first owner.
   void expire_after(Duration wait);  // then Protocol::timed_out(); replaces the earlier deadline
   void expire_never();
   void finish();  // after everything written
 
  private:
-  void on_bytes(std::string_view bytes) override;        // until start()
-  void on_closed(std::string_view) override { drop(); }  // until start()
+  void on_bytes(std::string_view bytes) override;         // until start()
+  void on_closed(std::string_view) override { evict(); }  // until start()
   void on_handshake_input() override { around_.owner.on_handshake_input(); }
   void on_open() override;
   void on_plain(std::string_view bytes) override { protocol_->receive(bytes); }
@@ -93,9 +104,10 @@ class Connection final : private SecureEvents, private port::StreamEvents, priva
   void on_sent() override { protocol_->sent(); }
   void on_ended(std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
-  void retire();
 
   Surroundings around_;
+  budget::Reservation memory_{budget::Purpose::kFixed, this};
+  budget::Reservation counted_;            // among the connections of its owner
   std::unique_ptr<port::Stream> waiting_;  // until start()
   std::string hello_;                      // until start(): what came
   std::unique_ptr<SecureStream> secure_;
@@ -105,7 +117,8 @@ class Connection final : private SecureEvents, private port::StreamEvents, priva
   PeerIdentity peer_;
   Mono started_;
   bool greeted_ = false;  // hello_ is whole
-  bool known_ = false;    // by certificate, or the Site vouched for it
+  bool known_ = false;    // it has an owner
+  bool released_ = false;
   bool retired_ = false;
 };
 

@@ -11,7 +11,8 @@ namespace coracle::http {
 namespace {
 
 constexpr size_t kFieldOverheadBytes = 32;  // RFC 9113 6.5.2
-constexpr size_t kKeptBufferBytes = 4 * 1024;
+constexpr size_t kKeptBufferBytes = 1024;
+constexpr int32_t kOpenWindowBytes = 256 * 1024;
 
 nghttp2_nv field(std::string_view name, std::string_view value) {
   // nghttp2 copies both; its struct only lacks the const.
@@ -27,20 +28,24 @@ Exchange::Exchange(Connection& connection, nghttp2_session* session, int32_t id)
       session_(session),
       id_(id),
       began_(connection.clock().now()),
-      share_(connection.bodies(), *this) {}
+      memory_(connection, *this) {
+  memory_.begin_request();
+}
 
 void Exchange::add_header(std::string_view name, std::string_view value) {
+  if (refusal_ || memory_refusal_) return;
   header_bytes_ += name.size() + value.size() + kFieldOverheadBytes;
   if (header_bytes_ > limits::kHeaderBytesMax ||
       request_.headers.size() >= limits::kHeaderFieldsMax) {
-    refusal_ = {431, "headers too large"};
-    request_.headers.clear();
+    refusal_ = {431, "headers too large: the limit is 1052672 bytes in 1024 fields"};
+  } else if (Result<> held = memory_.hold_head(header_bytes_, request_.headers.size()); !held) {
+    memory_refusal_ = std::move(held).error();
   }
-  if (!refusal_ && !share_.grow_to(header_bytes_)) {
-    refusal_ = {429, "too many large requests"};
-    request_.headers.clear();
+  if (refusal_ || memory_refusal_) {
+    request_ = {};
+    std::string().swap(target_);
+    return memory_.end_request();
   }
-  if (refusal_) return;
   if (name == ":method") {
     request_.method = value;
   } else if (name == ":path") {
@@ -54,57 +59,103 @@ void Exchange::add_header(std::string_view name, std::string_view value) {
 
 Refusal Exchange::check_head() {
   if (refusal_) return refusal_;
-  if (target_.size() > limits::kRequestLineBytesMax) return {414, "request line too long"};
+  if (target_.size() > limits::kRequestLineBytesMax)
+    return {414, "request line too long: the limit is 1048576"};
   if (method_kind(request_.method) != MethodKind::kServed) return {501, "method not implemented"};
   auto target = parse_target(target_);
   if (!target) return {400, "malformed request target"};
   request_.path = std::move(target->path);
   request_.query = std::move(target->query);
-  Framing framing;
-  if (const Refusal refusal = read_framing(request_.headers, framing)) return refusal;
-  if (framing.length > limits::kBodyBytesMax) return {413, "limit is 3145728"};
+  if (const Refusal refusal = read_framing(request_.headers, framing_)) return refusal;
+  if (framing_.length > limits::kBodyBytesMax) return {413, "limit is 3145728"};
   return {};
 }
 
 void Exchange::end_head(bool no_body_follows) {
+  if (memory_refusal_) return refuse(*std::exchange(memory_refusal_, std::nullopt));
   is_duplex_ = !refusal_ && !no_body_follows && request_.method == "CONNECT" &&
                request_.header("host") == kDuplexAuthority && connection_.peer().verified;
   if (is_duplex_) {
     request_.path = "/";
-    share_.give_back();
-    return on_room();
+    open_window();
+    return dispatch();
   }
   const Refusal refusal = check_head();
   std::string().swap(target_);
   if (refusal) return refuse(refusal.status, refusal.why);
-  if (no_body_follows || !is_same_ignoring_case(request_.header("expect"), "100-continue")) return;
+  if (no_body_follows) return;
+  if (const Result<> reserved = reserve_body(0); !reserved) return refuse(reserved.error());
+  if (!is_same_ignoring_case(request_.header("expect"), "100-continue")) return;
   const nghttp2_nv status = field(":status", "100");
   nghttp2_submit_headers(session_, NGHTTP2_FLAG_NONE, id_, nullptr, &status, 1, nullptr);
 }
 
+// While the body waits for memory, the client can send no more than the stream's window.
+Result<> Exchange::reserve_body(size_t arrived) {
+  const size_t needed = body_bytes_needed(framing_, arrived);
+  if (!awaits_memory_ && needed > memory_.body_bytes()) {
+    awaits_memory_ = !TRY(memory_.reserve_body(request_, needed));
+    if (!awaits_memory_) open_window();
+  }
+  if (!awaits_memory_) return {};
+  return memory_.hold_head(header_bytes_ + arrived - memory_.body_bytes(), request_.headers.size());
+}
+
+void Exchange::open_window() {
+  const bool is_whole = framing_.has_length || memory_.body_bytes() == limits::kBodyBytesMax;
+  if (framing_.has_length) request_.body.reserve(static_cast<size_t>(framing_.length));
+  if (is_duplex_ || (is_whole && memory_.body_bytes() > kInitialWindowBytes))
+    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, id_, kOpenWindowBytes);
+}
+
+void Exchange::on_body_reserved() {
+  awaits_memory_ = false;
+  static_cast<void>(memory_.hold_head(header_bytes_, request_.headers.size()));  // It shrinks.
+  if (phase_ == Phase::kWaiting) return dispatch();
+  open_window();
+  nghttp2_session_consume_stream(session_, id_, std::exchange(unconsumed_, 0));
+  connection_.stream().wake();
+}
+
+void Exchange::on_memory_refused(const Error& why) {
+  const bool is_receiving = phase_ == Phase::kReceiving;
+  if (std::exchange(phase_, Phase::kReceiving) == Phase::kAnswering)
+    connection_.site().on_gone(*this);
+  if (started_) {
+    phase_ = Phase::kAnswering;
+    return finish();
+  }
+  refuse(why);
+  receiving_refused_ = is_receiving;
+}
+
 void Exchange::add_body(std::string_view bytes) {
-  if (upgraded_ != nullptr && phase_ == Phase::kAnswering) return upgraded_->on_bytes(bytes);
+  if (upgraded_ != nullptr && phase_ == Phase::kAnswering) {
+    nghttp2_session_consume_stream(session_, id_, bytes.size());
+    return upgraded_->on_bytes(bytes);
+  }
   if (phase_ != Phase::kReceiving) return;  // refused: the rest is not wanted
-  if (request_.body.size() + bytes.size() > limits::kBodyBytesMax)
-    return refuse(413, "limit is 3145728");
+  const size_t arrived = request_.body.size() + bytes.size();
+  if (arrived > limits::kBodyBytesMax) return refuse(413, "limit is 3145728");
+  if (const Result<> reserved = reserve_body(arrived); !reserved) return refuse(reserved.error());
   request_.body.append(bytes);
-  if (!share_.grow_to(header_bytes_ + request_.body.size())) refuse(429, "too many large requests");
+  unconsumed_ += bytes.size();
+  if (!awaits_memory_) nghttp2_session_consume_stream(session_, id_, std::exchange(unconsumed_, 0));
 }
 
 void Exchange::end_body() {
   receiving_refused_ = false;
   if (phase_ != Phase::kReceiving) return;
   phase_ = Phase::kWaiting;
-  // A large head counts only while it arrives: a watch would hold its share for good.
-  if (request_.body.size() <= BodyBudget::kFreeBytes) share_.give_back();
-  if (share_.begin_work()) on_room();
+  if (!awaits_memory_) dispatch();
 }
 
-void Exchange::on_room() {
+void Exchange::dispatch() {
+  if (connection_.is_retired()) return;
   phase_ = Phase::kAnswering;
   head_only_ = request_.method == "HEAD";
-  request_.peer = connection_.peer();
-  request_.peer_address = connection_.peer_address();
+  memory_.end_body(request_.body.size());
+  connection_.describe_peer(request_);
   Request whole = std::move(request_);
   connection_.site().on_request(std::move(whole), *this);
 }
@@ -113,13 +164,13 @@ void Exchange::refuse(int status, std::string_view why) {
   if (phase_ != Phase::kReceiving) return;
   phase_ = Phase::kAnswering;
   receiving_refused_ = true;
-  share_.give_back();
-  request_ = {};
+  static_cast<void>(std::exchange(request_, {}));  // An assignment would keep the buffers.
   answer_refusal(connection_.site(), status, why);
 }
 
 void Exchange::start(int status, std::span<const Header> headers) {
   ASSERT(phase_ == Phase::kAnswering);
+  started_ = true;
   const std::string number = std::to_string(status);
   const std::string date = http_date(connection_.clock().wall());
   std::vector<nghttp2_nv> fields = {field(":status", number), field("date", date),
@@ -152,6 +203,7 @@ void Exchange::write(std::string_view bytes) {
     moved_ = 0;
   }
   body_.append(bytes);
+  memory_.set_backlog(body_.size());
   above_ = above_ || backlog() >= kDrainBytes;
   resume();
 }
@@ -160,7 +212,7 @@ void Exchange::finish() {
   ASSERT(phase_ == Phase::kAnswering);
   phase_ = Phase::kFinished;
   receiving_refused_ = receiving_refused_ || is_duplex_;
-  share_.give_back();
+  memory_.end_request();
   if (has_body_) resume();
 }
 
@@ -196,15 +248,18 @@ void Exchange::move_body_to(SecureStream& stream, size_t bytes) {
   moved_ = 0;
   body_.clear();
   if (body_.capacity() > kKeptBufferBytes) std::string().swap(body_);
+  memory_.set_backlog(0);
 }
 
 void Exchange::tell_drained() {
-  if (phase_ != Phase::kAnswering || backlog() > 0 || !std::exchange(above_, false)) return;
+  if (phase_ != Phase::kAnswering || connection_.is_retired() || backlog() > 0 ||
+      !std::exchange(above_, false))
+    return;
   connection_.site().on_drained(*this);
 }
 
 void Exchange::tell_gone() {
-  share_.give_back();
+  memory_.release();
   if (std::exchange(phase_, Phase::kFinished) == Phase::kAnswering)
     connection_.site().on_gone(*this);
 }

@@ -3,16 +3,21 @@
 // Lives until nghttp2 closes the stream, which may be long after the Site finished the answer.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include <nghttp2/nghttp2.h>
 
 #include "http/connection.h"
 #include "http/head.h"
+#include "http/request_memory.h"
 
 namespace coracle::http {
 
-class Exchange final : public Response, private BodyBudget::Listener {
+// What a client may send on a stream before memory is reserved for the body.
+constexpr uint32_t kInitialWindowBytes = 16 * 1024;
+
+class Exchange final : public Response, private RequestMemory::Listener {
  public:
   Exchange(Connection& connection, nghttp2_session* session, int32_t id);
   Exchange(const Exchange&) = delete;
@@ -33,9 +38,11 @@ class Exchange final : public Response, private BodyBudget::Listener {
   void start(int status, std::span<const Header> headers) override;
   void write(std::string_view bytes) override;
   void finish() override;
-  bool is_started() const override { return phase_ == Phase::kAnswering; }
+  bool is_started() const override { return started_; }
   size_t backlog() const override { return body_.size() - moved_; }
-  void vouch() override { connection_.vouch(); }
+  Result<> vouch(const budget::Owner& owner) override { return memory_.vouch(owner); }
+  bool reserve(size_t bytes) override { return memory_.reserve(bytes, started_); }
+  void hold(size_t bytes) override { memory_.hold(bytes); }
   bool upgrade(std::span<const Header> headers, Upgraded& to) override;  // duplex.h
 
  private:
@@ -48,7 +55,13 @@ class Exchange final : public Response, private BodyBudget::Listener {
                            nghttp2_data_source* source,
                            void*);
   void refuse(int status, std::string_view why);
-  void on_room() override;
+  void refuse(const Error& why) { refuse(status_of(why), why.message); }
+  Result<> reserve_body(size_t arrived);
+  void open_window();
+  void dispatch();
+  void on_body_reserved() override;
+  void on_answer_reserved() override { connection_.site().on_drained(*this); }
+  void on_memory_refused(const Error& why) override;
   Refusal check_head();
   void resume();
 
@@ -56,17 +69,22 @@ class Exchange final : public Response, private BodyBudget::Listener {
   nghttp2_session* session_;
   const int32_t id_;
   const Mono began_;
-  BodyBudget::Share share_;
+  RequestMemory memory_;
   Phase phase_ = Phase::kReceiving;
   bool receiving_refused_ = false;  // answered although the request goes on
   Request request_;
   std::string target_;
   Refusal refusal_;
+  std::optional<Error> memory_refusal_;  // of the head
+  Framing framing_;
+  size_t unconsumed_ = 0;  // of the stream's window
   size_t header_bytes_ = 0;
   std::string body_;  // of the answer
   size_t moved_ = 0;  // of body_
   Upgraded* upgraded_ = nullptr;
   bool is_duplex_ = false;
+  bool awaits_memory_ = false;  // for the body
+  bool started_ = false;
   bool has_body_ = true;
   bool head_only_ = false;
   bool deferred_ = false;

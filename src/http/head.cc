@@ -53,9 +53,10 @@ bool HeadBuffer::take(char c) {
   if (c != '\n' && after_return) return refuse(400, "bare CR");
   text_ += c;
   if (start_line_end_ == 0 && text_.size() > limits::kRequestLineBytesMax) {
-    return refuse(414, "request line too long");
+    return refuse(414, "request line too long: the limit is 1048576");
   }
-  if (text_.size() > limits::kHeaderBytesMax) return refuse(431, "header too large");
+  if (text_.size() > limits::kHeaderBytesMax)
+    return refuse(431, "header too large: the limit is 1052672");
   if (c != '\n') return false;
   const bool empty_line = text_.size() - line_start_ == kLineEnd.size();
   line_start_ = text_.size();
@@ -98,7 +99,8 @@ Refusal parse_fields(std::string_view lines, std::vector<Header>& out) {
     const std::string_view value = trim(line.substr(colon + 1));
     if (!is_token(name)) return {400, "malformed header name"};
     if (!is_field_value(value)) return {400, "control character in header value"};
-    if (out.size() >= limits::kHeaderFieldsMax) return {431, "too many header lines"};
+    if (out.size() >= limits::kHeaderFieldsMax)
+      return {431, "too many header lines: the limit is 1024"};
     out.push_back({lower_case(name), std::string(value)});
   }
   return {};

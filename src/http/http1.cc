@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // HTTP/1.1 on one connection: a request, its answer, the next request.
+#include <algorithm>
 #include <array>
 #include <cstdio>
 
 #include "base/bytes.h"
 #include "http/connection.h"
+#include "http/request_memory.h"
 #include "http/request_parser.h"
 #include "http/syntax.h"
 
@@ -12,12 +14,12 @@ namespace coracle::http {
 namespace {
 
 constexpr size_t kPipelinedBytesMax = 16 * 1024;  // then reading pauses until the answer is out
+// While reading pauses, TLS keeps the rest of the last read.
+constexpr size_t kPausedBytes = 64 * 1024;
 
-class Http1 final : public Protocol, public Response, private BodyBudget::Listener {
+class Http1 final : public Protocol, public Response, private RequestMemory::Listener {
  public:
-  explicit Http1(Connection& connection)
-      : connection_(connection),
-        share_(connection.bodies(), *this) {
+  explicit Http1(Connection& connection) : connection_(connection), memory_(connection, *this) {
     connection.expire_after(limits::kHeaderReadTimeout);
   }
 
@@ -33,7 +35,9 @@ class Http1 final : public Protocol, public Response, private BodyBudget::Listen
   void finish() override;
   bool is_started() const override { return started_; }
   size_t backlog() const override { return connection_.stream().unsent(); }
-  void vouch() override { connection_.vouch(); }
+  Result<> vouch(const budget::Owner& owner) override { return memory_.vouch(owner); }
+  bool reserve(size_t bytes) override { return memory_.reserve(bytes, started_); }
+  void hold(size_t bytes) override { memory_.hold(bytes); }
   bool upgrade(std::span<const Header> headers, Upgraded& to) override;
   void pause(bool paused) override { connection_.stream().pause(paused); }
 
@@ -42,9 +46,19 @@ class Http1 final : public Protocol, public Response, private BodyBudget::Listen
   enum class Awaited : uint8_t { kNothing, kRequest, kHead, kBody };
 
   void process(std::string_view& input);
+  Result<> read_request(std::string_view& input);
+  void keep_for_later(std::string_view input);
   void dispatch();
-  void on_room() override;
+  void on_body_reserved() override;
+  void on_answer_reserved() override { connection_.site().on_drained(*this); }
+  void on_memory_refused(const Error& why) override;
   bool is_busy() const { return answering_ || held_; }
+  bool is_over() const { return connection_.stream().finishing() || connection_.is_retired(); }
+  // A client that does not read its answers is not read either.
+  bool may_read() const {
+    return !is_busy() && !is_over() && backlog() < limits::kSendBufferBytesMax;
+  }
+  void charge_backlog();
   void refuse(int status, std::string_view why);
   void set_deadline();
   std::string head(int status, std::span<const Header> headers);
@@ -52,13 +66,14 @@ class Http1 final : public Protocol, public Response, private BodyBudget::Listen
   Connection& connection_;
   RequestParser parser_;
   Upgraded* upgraded_ = nullptr;
-  BodyBudget::Share share_;
+  RequestMemory memory_;
   std::string pipelined_;
   Delimiter delimiter_ = Delimiter::kLength;
   Awaited awaited_ = Awaited::kHead;  // what the deadline is for
   uint64_t length_left_ = 0;
+  size_t charged_backlog_ = 0;  // The transport frees its buffer only when all of it is sent.
   bool answering_ = false;
-  bool held_ = false;  // the request is whole and waits for room
+  bool held_ = false;  // the body waits for memory
   bool started_ = false;
   bool head_only_ = false;
   bool keeps_alive_ = true;
@@ -68,38 +83,64 @@ class Http1 final : public Protocol, public Response, private BodyBudget::Listen
 };
 
 void Http1::receive(std::string_view plain) {
-  if (connection_.stream().finishing()) return;
+  if (is_over()) return;
   if (upgraded_ != nullptr && pipelined_.empty()) return upgraded_->on_bytes(plain);
-  if (!is_busy() && pipelined_.empty()) process(plain);
-  if (connection_.stream().finishing()) return;
-  pipelined_.append(plain);
-  if (pipelined_.size() > kPipelinedBytesMax) connection_.stream().pause(true);
+  if (pipelined_.empty()) process(plain);
+  if (!plain.empty()) keep_for_later(plain);
+}
+
+void Http1::keep_for_later(std::string_view input) {
+  if (is_over()) return;
+  pipelined_.append(input);
+  const bool is_full = pipelined_.size() > kPipelinedBytesMax;
+  connection_.charge_buffers(pipelined_.size() + (is_full ? kPausedBytes : 0));
+  if (is_full) connection_.stream().pause(true);
 }
 
 // Requests one after another, as long as they are answered at once.
 void Http1::process(std::string_view& input) {
   processing_ = true;
-  while (!is_busy() && !input.empty() && !connection_.stream().finishing()) {
-    const RequestParser::Phase phase = parser_.feed(input);
-    if (phase == RequestParser::Phase::kRefused) {
+  while (may_read() && !input.empty()) {
+    if (const Result<> read = read_request(input); !read) {
+      refuse(status_of(read.error()), read.error().message);
+    } else if (parser_.phase() == RequestParser::Phase::kRefused) {
       refuse(parser_.refusal().status, parser_.refusal().why);
-    } else if (!share_.grow_to(parser_.held_bytes())) {
-      refuse(429, "too many large requests");
-    } else if (phase == RequestParser::Phase::kDone) {
-      // A large head counts only while it arrives: a watch would hold its share for good.
-      if (parser_.request().body.size() <= BodyBudget::kFreeBytes) share_.give_back();
-      held_ = !share_.begin_work();
-      if (held_) {
-        connection_.expire_never();
-      } else {
-        dispatch();
-      }
-    } else if (phase == RequestParser::Phase::kBody && parser_.take_continue()) {
+    } else if (parser_.phase() == RequestParser::Phase::kDone) {
+      dispatch();
+    } else if (!held_ && parser_.take_continue()) {
       connection_.stream().write("HTTP/1.1 100 Continue\r\n\r\n");
     }
   }
   processing_ = false;
-  if (!is_busy() && !connection_.stream().finishing()) set_deadline();
+  if (!answering_ && !is_over()) set_deadline();
+}
+
+Result<> Http1::read_request(std::string_view& input) {
+  Request& request = parser_.request();
+  if (parser_.phase() == RequestParser::Phase::kHead) {
+    if (!parser_.started()) memory_.begin_request();
+    if (parser_.feed_head(input) == RequestParser::Phase::kRefused) return {};
+    TRY(memory_.hold_head(parser_.head_bytes(), request.headers.size()));
+    if (parser_.phase() != RequestParser::Phase::kBody) return {};
+  }
+  const size_t needed = body_bytes_needed(parser_.framing(), request.body.size() + input.size());
+  held_ = needed > memory_.body_bytes() && !TRY(memory_.reserve_body(request, needed));
+  if (!held_) parser_.feed(input);
+  return {};
+}
+
+void Http1::on_body_reserved() {
+  held_ = false;
+  if (pipelined_.empty() && parser_.take_continue())
+    connection_.stream().write("HTTP/1.1 100 Continue\r\n\r\n");
+  connection_.stream().wake();
+}
+
+void Http1::on_memory_refused(const Error& why) {
+  held_ = false;
+  if (std::exchange(answering_, false)) connection_.site().on_gone(*this);
+  if (!std::exchange(started_, false)) return refuse(status_of(why), why.message);
+  connection_.finish();
 }
 
 // Each part of a request has one deadline: bytes that drip in do not move it.
@@ -114,8 +155,8 @@ void Http1::set_deadline() {
 
 void Http1::dispatch() {
   Request request = std::move(parser_.request());
-  request.peer = connection_.peer();
-  request.peer_address = connection_.peer_address();
+  memory_.end_body(request.body.size());
+  connection_.describe_peer(request);
   keeps_alive_ = parser_.keeps_alive() && !stopping_;
   head_only_ = request.method == "HEAD";
   delimiter_ = parser_.is_http10() ? Delimiter::kClose : Delimiter::kChunks;
@@ -127,36 +168,37 @@ void Http1::dispatch() {
   connection_.site().on_request(std::move(request), *this);
 }
 
-void Http1::on_room() {
-  held_ = false;
-  dispatch();
-}
-
 void Http1::turn() {
-  if (upgraded_ != nullptr && !pipelined_.empty()) {
-    const std::string early = std::exchange(pipelined_, {});
-    connection_.stream().pause(false);
-    return upgraded_->on_bytes(early);
-  }
-  if (is_busy() || pipelined_.empty()) return;
-  std::string input = std::exchange(pipelined_, {});
+  if (pipelined_.empty() || (upgraded_ == nullptr && !may_read())) return;
+  const std::string input = std::exchange(pipelined_, {});
   std::string_view rest = input;
-  process(rest);
-  if (connection_.stream().finishing()) return;
-  pipelined_.assign(rest);
-  if (pipelined_.size() <= kPipelinedBytesMax) connection_.stream().pause(false);
+  connection_.stream().pause(false);
+  if (upgraded_ != nullptr) {
+    upgraded_->on_bytes(std::exchange(rest, {}));
+  } else {
+    process(rest);
+  }
+  keep_for_later(rest);
 }
 
 void Http1::sent() {
+  charged_backlog_ = 0;
+  memory_.set_backlog(0);
+  if (!answering_ && !pipelined_.empty()) connection_.stream().wake();
   if (!std::exchange(above_, false) || !answering_) return;
   connection_.site().on_drained(*this);
 }
 
 void Http1::gone() {
   held_ = false;
-  share_.give_back();
+  memory_.release();
   upgraded_ = nullptr;
   if (std::exchange(answering_, false)) connection_.site().on_gone(*this);
+}
+
+void Http1::charge_backlog() {
+  charged_backlog_ = std::max(charged_backlog_, backlog());
+  memory_.set_backlog(charged_backlog_);
 }
 
 void Http1::stop() {
@@ -175,6 +217,7 @@ void Http1::refuse(int status, std::string_view why) {
   delimiter_ = Delimiter::kLength;
   head_only_ = keeps_alive_ = false;
   answering_ = true;
+  parser_.restart();
   answer_refusal(connection_.site(), status, why);
 }
 
@@ -243,6 +286,7 @@ void Http1::write(std::string_view bytes) {
     stream.write("\r\n");
   }
   above_ = above_ || backlog() >= kDrainBytes;
+  charge_backlog();
 }
 
 void Http1::finish() {
@@ -252,7 +296,7 @@ void Http1::finish() {
   length_left_ = 0;
   upgraded_ = nullptr;
   answering_ = started_ = above_ = false;
-  share_.give_back();
+  memory_.end_request();
   if (!keeps_alive_ || cut_short) return connection_.finish();
   if (processing_) return;  // process() goes on with the next request
   set_deadline();

@@ -8,14 +8,16 @@
 #include "base/bytes.h"
 #include "base/owned.h"
 #include "http/connection.h"
+#include "http/counting_allocator.h"
 #include "http/exchange.h"
 #include "http/syntax.h"
 
 namespace coracle::http {
 namespace {
 
-constexpr uint32_t kStreamWindowBytes = 256 * 1024;
 constexpr int32_t kConnectionWindowBytes = 1024 * 1024;
+// nghttp2's frame buffer is not resident, because bodies are not copied through it.
+constexpr size_t kUntouchedBytes = 16 * 1024;
 
 // CVE-2023-44487: streams that the client opens and resets cost the server more than the client.
 constexpr int64_t kResetsBurst = 500;
@@ -67,10 +69,12 @@ class Http2 final : public Protocol {
   }
   bool may_reset_again();
   void tell_drained();
+  void charge_buffers();
   void set_deadline();
   void go_away(uint32_t error);
 
   Connection& connection_;
+  CountingAllocator allocator_;
   Session session_;
   std::vector<std::unique_ptr<Exchange>> exchanges_;
   int64_t resets_left_ = kResetsBurst;
@@ -98,12 +102,14 @@ Http2::Http2(Connection& connection)
   ASSERT(nghttp2_option_new(&option) == 0);
   const Options options(option);
   nghttp2_option_set_no_closed_streams(option, 1);
+  nghttp2_option_set_no_auto_window_update(option, 1);
   nghttp2_session* session = nullptr;
-  ASSERT(nghttp2_session_server_new2(&session, callbacks().get(), this, option) == 0);
+  ASSERT(nghttp2_session_server_new3(&session, callbacks().get(), this, option,
+                                     allocator_.functions()) == 0);
   session_.reset(session);
   const nghttp2_settings_entry settings[] = {
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, limits::kStreamsPerConnectionMax},
-      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kStreamWindowBytes},
+      {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kInitialWindowBytes},
       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, limits::kHeaderBytesMax},
   };
   ASSERT(nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings, std::size(settings)) == 0);
@@ -118,11 +124,18 @@ void Http2::receive(std::string_view plain) {
   if (nghttp2_session_mem_recv(session_.get(), bytes, plain.size()) < 0) {
     go_away(NGHTTP2_PROTOCOL_ERROR);
   }
+  charge_buffers();
   connection_.stream().wake();
 }
 
+void Http2::charge_buffers() {
+  const size_t session = allocator_.bytes() - std::min(allocator_.bytes(), kUntouchedBytes);
+  connection_.charge_buffers(session + exchanges_.size() * sizeof(Exchange) +
+                             connection_.stream().unsent());
+}
+
 void Http2::turn() {
-  while (connection_.stream().unsent() < limits::kSendBufferBytesMax) {
+  while (connection_.stream().unsent() < limits::kSendBufferBytesMax && !connection_.is_retired()) {
     const uint8_t* bytes = nullptr;
     const ssize_t count = nghttp2_session_mem_send(session_.get(), &bytes);
     if (count < 0) return connection_.finish();
@@ -130,6 +143,7 @@ void Http2::turn() {
     connection_.stream().write({reinterpret_cast<const char*>(bytes), static_cast<size_t>(count)});
   }
   tell_drained();
+  charge_buffers();
   const bool over = nghttp2_session_want_read(session_.get()) == 0 &&
                     nghttp2_session_want_write(session_.get()) == 0;
   if (over) return connection_.finish();
@@ -142,7 +156,7 @@ void Http2::tell_drained() {
 }
 
 void Http2::gone() {
-  for (const auto& each : std::exchange(exchanges_, {}))
+  for (const auto& each : exchanges_)
     each->tell_gone();
 }
 
@@ -183,8 +197,8 @@ void Http2::set_deadline() {
 }
 
 int Http2::on_begin_headers(nghttp2_session* session, const nghttp2_frame* frame, void* self) {
-  if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
   Http2& http2 = of(self);
+  if (frame->headers.cat != NGHTTP2_HCAT_REQUEST || http2.connection_.is_retired()) return 0;
   http2.exchanges_.push_back(
       std::make_unique<Exchange>(http2.connection_, session, frame->hd.stream_id));
   nghttp2_session_set_stream_user_data(session, frame->hd.stream_id, http2.exchanges_.back().get());
@@ -215,7 +229,9 @@ int Http2::on_invalid_header(
 }
 
 int Http2::on_data(
-    nghttp2_session*, uint8_t, int32_t id, const uint8_t* data, size_t bytes, void* self) {
+    nghttp2_session* session, uint8_t, int32_t id, const uint8_t* data, size_t bytes, void* self) {
+  nghttp2_session_consume_connection(session, bytes);  // The windows of the streams bound memory.
+  if (of(self).connection_.is_retired()) return 0;
   if (Exchange* exchange = of(self).find(id)) {
     exchange->add_body({reinterpret_cast<const char*>(data), bytes});
   }

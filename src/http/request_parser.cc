@@ -10,9 +10,6 @@
 namespace coracle::http {
 namespace {
 
-// Taken at once from what a client announces; more only as it arrives.
-constexpr size_t kBodyReserveMax = 64 * 1024;
-
 bool is_host(std::string_view value) {
   return std::ranges::none_of(value, [](char c) {
     return static_cast<unsigned char>(c) <= 0x20 ||
@@ -28,14 +25,15 @@ bool is_version(std::string_view text) {
 
 }  // namespace
 
+RequestParser::Phase RequestParser::feed_head(std::string_view& input) {
+  if (phase_ != Phase::kHead || !head_.add(input)) return phase_;
+  if (head_.refusal()) return refuse(head_.refusal());
+  if (const Refusal refusal = read_head()) return refuse(refusal);
+  return phase_ = !framing_.chunked && framing_.length == 0 ? Phase::kDone : Phase::kBody;
+}
+
 RequestParser::Phase RequestParser::feed(std::string_view& input) {
-  if (phase_ == Phase::kHead) {
-    if (!head_.add(input)) return phase_;
-    if (head_.refusal()) return refuse(head_.refusal());
-    if (const Refusal refusal = read_head()) return refuse(refusal);
-    begin_body();
-  }
-  if (phase_ != Phase::kBody) return phase_;
+  if (feed_head(input) != Phase::kBody) return phase_;
   return framing_.chunked ? feed_chunked(input) : feed_sized(input);
 }
 
@@ -43,7 +41,7 @@ void RequestParser::restart() {
   head_bytes_ = 0;
   phase_ = Phase::kHead;
   head_.clear();
-  request_ = {};
+  static_cast<void>(std::exchange(request_, {}));  // An assignment would keep the buffers.
   framing_ = {};
   chunks_ = {};
   keeps_alive_ = true;
@@ -53,13 +51,6 @@ void RequestParser::restart() {
 RequestParser::Phase RequestParser::refuse(Refusal refusal) {
   refusal_ = refusal;
   return phase_ = Phase::kRefused;
-}
-
-RequestParser::Phase RequestParser::begin_body() {
-  const bool none = !framing_.chunked && framing_.length == 0;
-  if (none) return phase_ = Phase::kDone;
-  request_.body.reserve(std::min(static_cast<size_t>(framing_.length), kBodyReserveMax));
-  return phase_ = Phase::kBody;
 }
 
 Refusal RequestParser::read_head() {

@@ -20,20 +20,21 @@ class RequestParser {
   // Takes from the front of `input`; stops behind the end of a request. At kDone take the request
   // and call restart(); after kRefused the stream is of no more use.
   Phase feed(std::string_view& input);
+  Phase feed_head(std::string_view& input);  // likewise, but it stops behind the head
   void restart();
 
   Phase phase() const { return phase_; }
   bool started() const { return phase_ != Phase::kHead || !head_.empty(); }
   Refusal refusal() const { return refusal_; }
   Request& request() { return request_; }
-  size_t held_bytes() const { return head_.size() + head_bytes_ + request_.body.size(); }
+  size_t head_bytes() const { return head_.size() + head_bytes_; }
+  const Framing& framing() const { return framing_; }
   bool keeps_alive() const { return keeps_alive_; }
   bool is_http10() const { return http10_; }
   bool take_continue() { return std::exchange(wants_continue_, false); }  // 100 is due, once
 
  private:
   Phase refuse(Refusal refusal);
-  Phase begin_body();
   Refusal read_head();
   Refusal read_request_line(std::string_view line);
   Refusal read_connection_fields();

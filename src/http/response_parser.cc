@@ -53,6 +53,7 @@ bool ResponseParser::read_head() {
   if (!read_status_line(head_.start_line())) return false;
   headers_.clear();
   if (parse_fields(head_.field_lines(), headers_)) return false;
+  head_bytes_ = head_.size();
   head_.clear();
   if (status_ >= 100 && status_ < 200) return status_ != 101;
   for (const Header& each : headers_) {

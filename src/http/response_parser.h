@@ -3,6 +3,7 @@
 // are handed on in pieces, never gathered.
 #pragma once
 
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -28,6 +29,11 @@ class ResponseParser {
   bool started() const { return phase_ != Phase::kHead || !head_.empty(); }
   int status() const { return status_; }
   const std::vector<Header>& headers() const { return headers_; }
+  size_t head_bytes() const { return head_.size() + head_bytes_; }
+  // Of the body, right after kHead, if the head has announced it.
+  std::optional<uint64_t> length() const {
+    return phase_ == Phase::kLength ? std::optional(left_) : std::nullopt;
+  }
   bool keeps_alive() const { return keeps_alive_; }
 
  private:
@@ -39,6 +45,7 @@ class ResponseParser {
   HeadBuffer head_{HeadBuffer::LineEnds::kLenient};
   ChunkedDecoder chunks_;
   std::vector<Header> headers_;
+  size_t head_bytes_ = 0;  // of the head that is in headers_
   uint64_t left_ = 0;
   int status_ = 0;
   bool head_only_ = false;

@@ -8,6 +8,8 @@
 
 #include "base/log.h"
 #include "base/sort.h"
+#include "budget/busiest.h"
+#include "budget/refusals.h"
 #include "http/connection.h"
 
 namespace coracle::http {
@@ -29,9 +31,8 @@ class Server::State final : public port::Acceptor,
                             public port::TurnEnd,
                             public port::Alarm {
  public:
-  State(port::Clock& clock, Site& site)
-      : bodies_(clock),
-        around_{clock, site, bodies_, *this},
+  State(port::Clock& clock, budget::Budget& budget, Site& site)
+      : around_{clock, site, budget, *this},
         patience_(clock.timer(*this)),
         next_turn_(clock.timer(*this)) {}
   ~State() { around_.clock.cancel_turn_end(*this); }
@@ -51,15 +52,20 @@ class Server::State final : public port::Acceptor,
 
  private:
   Connection* next_waiting() const;
+  bool is_monopolized_against(const Connection& waiting) const;
   Connection* next_to_step();
   void step_handshakes();
   bool make_room_for(const std::string& address);
+  template <class Is>
+  Connection* oldest_of_busiest(Is is) const;
+  static void drop_for_room(Connection& connection);
+  void delete_retired();
+  size_t handshakes_of(const std::string& address) const;
   bool drop_unknown(const std::string* address);
   bool drop_surplus(const std::string& newcomer);
   void drop_strangers_above(size_t most);
   size_t count(bool (Connection::*is)() const) const;
 
-  BodyBudget bodies_;
   Connection::Surroundings around_;
   std::unique_ptr<port::Timer> patience_;
   std::unique_ptr<port::Timer> next_turn_;
@@ -68,7 +74,9 @@ class Server::State final : public port::Acceptor,
 };
 
 void Server::State::on_accept(std::unique_ptr<port::Stream> stream) {
-  if (tls == nullptr || !make_room_for(stream->peer().host)) return;  // closes it
+  if (tls == nullptr) return;  // closes it
+  if (!make_room_for(stream->peer().host))
+    return budget::count_refusal("connections", budget::Tier::kUnauthenticated, {});
   connections_.push_back(std::make_unique<Connection>(around_, std::move(stream)));
 }
 
@@ -106,28 +114,36 @@ bool Server::State::drop_surplus(const std::string& newcomer) {
     last = held[at];
   }
   if (most <= limits::kConnectionsPerAddressMax || last->peer_address() == newcomer) return false;
-  last->drop();
+  drop_for_room(*last);
   return true;
 }
 
-bool Server::State::drop_unknown(const std::string* address) {
+// The oldest connection of the address that has most of those that `is` selects.
+template <class Is>
+Connection* Server::State::oldest_of_busiest(Is is) const {
+  budget::BusiestAddress<Connection> busiest;
   for (const auto& each : connections_) {
-    if (each->is_retired() || each->is_known()) continue;
-    if (address != nullptr && each->peer_address() != *address) continue;
-    each->drop();
-    return true;
+    if (!each->is_retired() && is(*each)) busiest.add(each->peer_address(), *each);
   }
-  return false;
+  return busiest.first();
+}
+
+void Server::State::drop_for_room(Connection& connection) {
+  budget::count_eviction("connections", connection.memory().tier(), {});
+  connection.drop();
+}
+
+bool Server::State::drop_unknown(const std::string* address) {
+  Connection* const victim = oldest_of_busiest([address](const Connection& each) {
+    return !each.is_known() && (address == nullptr || each.peer_address() == *address);
+  });
+  if (victim != nullptr) drop_for_room(*victim);
+  return victim != nullptr;
 }
 
 void Server::State::drop_strangers_above(size_t most) {
-  size_t strangers = count(&Connection::is_stranger);
-  for (const auto& each : connections_) {
-    if (strangers <= most) return;
-    if (!each->is_stranger()) continue;
-    each->drop();
-    strangers--;
-  }
+  for (size_t strangers = count(&Connection::is_stranger); strangers > most; --strangers)
+    drop_for_room(*oldest_of_busiest([](const Connection& each) { return each.is_stranger(); }));
 }
 
 size_t Server::State::count(bool (Connection::*is)() const) const {
@@ -136,15 +152,38 @@ size_t Server::State::count(bool (Connection::*is)() const) const {
   return static_cast<size_t>(found);
 }
 
-// The first that came; under overload the last, whose client will still be there at the end.
+size_t Server::State::handshakes_of(const std::string& address) const {
+  return static_cast<size_t>(std::ranges::count_if(connections_, [&address](const auto& each) {
+    return each->is_shaking_hands() && each->peer_address() == address;
+  }));
+}
+
+// The first that came; under overload the last, whose client will still be there at the end. An
+// address without a handshake in progress goes before the others.
 Connection* Server::State::next_waiting() const {
-  Connection* next = nullptr;
+  std::vector<std::string_view> served;
   for (const auto& each : connections_) {
-    if (!each->is_waiting()) continue;
-    if (next == nullptr && around_.clock.now() - each->started() < kQueueTimeMax) return each.get();
-    next = each.get();
+    if (each->is_shaking_hands()) served.push_back(each->peer_address());
   }
-  return next;
+  for (const bool is_served : {false, true}) {
+    Connection* next = nullptr;
+    for (const auto& each : connections_) {
+      if (!each->is_waiting()) continue;
+      if ((std::ranges::find(served, each->peer_address()) != served.end()) != is_served) continue;
+      if (next == nullptr && around_.clock.now() - each->started() < kQueueTimeMax)
+        return each.get();
+      next = each.get();
+    }
+    if (next != nullptr) return next;
+  }
+  return nullptr;
+}
+
+bool Server::State::is_monopolized_against(const Connection& waiting) const {
+  const Connection* const busiest =
+      oldest_of_busiest([](const Connection& each) { return each.is_shaking_hands(); });
+  return handshakes_of(waiting.peer_address()) == 0 &&
+         handshakes_of(busiest->peer_address()) > limits::kHandshakesMax / 4;
 }
 
 // A handshake that has begun goes before a new one.
@@ -152,9 +191,14 @@ Connection* Server::State::next_to_step() {
   for (const auto& each : connections_) {
     if (each->has_handshake_input()) return each.get();
   }
-  if (count(&Connection::is_shaking_hands) >= limits::kHandshakesMax) return nullptr;
   Connection* next = next_waiting();
-  if (next != nullptr) next->start(tls);
+  if (next == nullptr) return nullptr;
+  // One address may fill all slots. Another then gets one beyond them.
+  const size_t slots = count(&Connection::is_shaking_hands);
+  if (slots >= 2 * limits::kHandshakesMax ||
+      (slots >= limits::kHandshakesMax && !is_monopolized_against(*next)))
+    return nullptr;
+  next->start(tls);
   return next;
 }
 
@@ -177,8 +221,19 @@ void Server::State::step_handshakes() {
   }
 }
 
+// The Site may drop further connections while it hears of one.
+void Server::State::delete_retired() {
+  std::vector<std::unique_ptr<Connection>> retired;
+  for (auto& each : connections_) {
+    if (each->is_retired()) retired.push_back(std::move(each));
+  }
+  std::erase(connections_, nullptr);
+  for (const auto& each : retired)
+    each->release();
+}
+
 void Server::State::on_turn_end() {
-  std::erase_if(connections_, [](const auto& each) { return each->is_retired(); });
+  delete_retired();
   if (!next_turn_->armed()) step_handshakes();
   drop_strangers_above(limits::kStrangersMax);
   if (next_waiting() == nullptr) return patience_->disarm();
@@ -207,8 +262,13 @@ void Server::State::drop_untrusted() {
   }
 }
 
-Server::Server(port::Clock& clock, port::Random&, Site& site)
-    : state_(std::make_unique<State>(clock, site)) {}
+std::optional<budget::Owner> Site::identify(const Request& head) {
+  if (!head.peer.verified) return std::nullopt;
+  return budget::user_owner(head.peer.common_name);
+}
+
+Server::Server(port::Clock& clock, budget::Budget& budget, Site& site)
+    : state_(std::make_unique<State>(clock, budget, site)) {}
 Server::~Server() = default;
 
 void Server::use_tls(std::shared_ptr<const TlsServerContext> tls) {

@@ -1,19 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // HTTPS server: accepts streams, TLS, HTTP/1.1 and HTTP/2, hands whole requests to a Site and sends
-// answers. Bounds and timeouts are those of base/limits.h. Malformed input is answered here (400,
-// 413, 414, 431, 501) and never reaches the Site.
+// answers. Bounds and timeouts are those of base/limits.h; memory is charged to the budget.
+// Malformed input is answered here (400, 413, 414, 431, 501) and never reaches the Site.
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "budget/owner.h"
 #include "http/message.h"
 #include "http/tls/tls.h"
 #include "port/clock.h"
 #include "port/net.h"
-#include "port/random.h"
+
+namespace coracle::budget {
+struct Budget;
+}
 
 namespace coracle::http {
 
@@ -52,8 +57,14 @@ class Response {
   // this version of HTTP cannot.
   virtual bool upgrade(std::span<const Header> /*headers*/, Upgraded& /*to*/) { return false; }
   virtual void pause(bool /*paused*/) {}  // of an upgraded one: nothing more is handed over
-  // Who asks has proven who he is: his connection no longer counts as a stranger's.
-  virtual void vouch() {}
+  // The client has authenticated: the request, and a connection that had no owner, are charged to
+  // `owner` from now on. An error is to be answered; it says that the owner's share is used up.
+  virtual Result<> vouch(const budget::Owner& /*owner*/) { return {}; }
+  // Reserves what the Site is about to allocate for the answer, beside the backlog and instead of
+  // what it held before. False: on_drained() follows once it is reserved. If that takes too long
+  // for an answer that has not started, the client gets 429 and the Site on_gone().
+  virtual bool reserve(size_t /*bytes*/) { return true; }
+  virtual void hold(size_t /*bytes*/) {}  // The same without waiting, for what exists already.
 
   void* context = nullptr;  // the Site's own; never touched by http
 
@@ -68,6 +79,9 @@ class Site {
       Response& response) = 0;  // backlog() fell to 0 after it was above the bound
   virtual void on_gone(
       Response& response) = 0;  // the client left, or the connection broke, before finish()
+  // Who has sent this head, if that can be told at once. It is asked about a client certificate
+  // after the handshake, and before a large body is read from a connection without an owner.
+  virtual std::optional<budget::Owner> identify(const Request& head);
   // The JSON body of an answer that http gives by itself; empty: plain text.
   virtual std::string refusal(int /*status*/, std::string_view /*why*/) { return {}; }
 
@@ -77,7 +91,7 @@ class Site {
 
 class Server final {
  public:
-  Server(port::Clock& clock, port::Random& random, Site& site);
+  Server(port::Clock& clock, budget::Budget& budget, Site& site);
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;

@@ -97,7 +97,7 @@ Machine read_machine(port::Disk& disk) {
   Machine machine;
   machine.cpus =
       std::max<int64_t>(1, count_of_list(first_line(disk, "/sys/devices/system/cpu/online")));
-  machine.memory_bytes = std::max<int64_t>(0, meminfo_bytes(disk, "MemTotal:"));
+  machine.memory_bytes = memory_total(disk);
   machine.kernel_version = first_line(disk, "/proc/sys/kernel/osrelease");
   machine.os_image = os_name(disk);
   machine.machine_id = first_line(disk, "/etc/machine-id");
@@ -108,6 +108,10 @@ Machine read_machine(port::Disk& disk) {
   machine.capabilities = effective_capabilities(disk);
   machine.selinux = disk.read_file("/sys/fs/selinux/enforce").has_value();
   return machine;
+}
+
+int64_t memory_total(port::Disk& disk) {
+  return std::max<int64_t>(0, meminfo_bytes(disk, "MemTotal:"));
 }
 
 int64_t memory_available(port::Disk& disk) {

@@ -33,6 +33,7 @@ struct ProcessIds {
 };
 ProcessIds process_ids(port::Disk& disk);
 Machine read_machine(port::Disk& disk);
+int64_t memory_total(port::Disk& disk);      // in bytes; 0 if it is unknown
 int64_t memory_available(port::Disk& disk);  // bytes; -1: unknown
 uint64_t cpu_time_ns(port::Disk& disk);      // of all that runs here, since boot
 

@@ -7,6 +7,7 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
+#include "budget/budget.h"
 #include "node/image/node_images.h"
 #include "node/machine.h"
 #include "node/node_files.h"
@@ -34,6 +35,7 @@ struct AgentPorts {
   port::Sandboxes& sandboxes;
   port::Network& network;
   port::JobQueues& queues;
+  budget::Budget& budget;
 
   port::JobQueue& volume_queue() const { return queues.queue(port::QueueName::kVolumes); }
 };

@@ -158,6 +158,8 @@ Result<> ImageHandler::authorize(const http::Request& request, http::Response& r
   if (!peer.verified || (!is_server && api::certified_node(peer.common_name).empty()))
     return fail(Code::kForbidden, "forbidden: the client is not a node of this cluster");
   if (request.method != "GET") return fail(Code::kNotFound, "path not found");
+  TRY(response.vouch(is_server ? budget::reserved_owner(peer.common_name)
+                               : budget::user_owner(peer.common_name)));
   Question question;
   question.response = &response;
   question.request = request.path.substr(node::kPeerImagesPath.size());
@@ -208,7 +210,6 @@ struct ImageHandler::Found {
 };
 
 Result<> ImageHandler::answer(const Question& question) {
-  question.response->vouch();
   const node::Images& store = context_.images.store();
   const node::ImageOffer offer = context_.images.offer(question.reference, question.id);
   const bool has_config = question.request == node::kConfigRequest && offer.is_loaded;

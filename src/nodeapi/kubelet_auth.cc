@@ -17,8 +17,8 @@ namespace {
 constexpr Duration kTokenCacheLife = minutes(2);
 constexpr Duration kAccessCacheLife = minutes(5);
 constexpr size_t kCachedReviewsMax = 128;  // then the cache is emptied
-// Well below the limit of an agent's pending API calls, which its heartbeats share. Then 429.
-constexpr size_t kPendingReviewsMax = 32;
+// Each is sent to a server. Those of Coracle have about 1 KiB, those of OIDC providers up to 16.
+constexpr size_t kTokenBytesMax = 32 * 1024;
 
 bool is_below(std::string_view path, std::string_view root) {
   return path.starts_with(root) && (path.size() == root.size() || path[root.size()] == '/');
@@ -68,10 +68,12 @@ std::vector<std::string_view> subresources_of(std::string_view path) {
 
 KubeletAuth::KubeletAuth(api::Client& client,
                          port::Clock& clock,
+                         budget::Pool& reviews,
                          AuthOptions options,
                          Listener& listener)
     : client_(client),
       clock_(clock),
+      reviews_(reviews),
       options_(std::move(options)),
       listener_(listener) {}
 
@@ -83,6 +85,7 @@ void KubeletAuth::check(http::Request&& request, http::Response& response) {
   Check check{std::move(request), &response};
   std::string().swap(check.request.body);  // no path reads one
   const http::PeerIdentity& peer = check.request.peer;
+  check.owner = owner_of(peer).value_or(budget::address_owner(check.request.peer_address));
   if (!peer.verified || peer.common_name.empty()) return advance(std::move(check));
   if (peer.common_name == api::kServersAsClient &&
       options_.certificates != ClientCertificates::kAllReviewed)
@@ -91,6 +94,21 @@ void KubeletAuth::check(http::Request&& request, http::Response& response) {
   if (!user && bearer_token(check.request).empty()) return decide(check, user.error());
   if (user) check.user = std::move(*user);
   advance(std::move(check));
+}
+
+// An agent cannot know whether another node's certificate was revoked, so that gets no reserve.
+std::optional<budget::Owner> KubeletAuth::owner_of(const http::PeerIdentity& peer) const {
+  if (!peer.verified || peer.common_name.empty()) return std::nullopt;
+  if (peer.common_name == api::kServersAsClient) return budget::reserved_owner(peer.common_name);
+  if (api::certified_node(peer.common_name).empty() && !certificate_user(peer)) return std::nullopt;
+  return budget::user_owner(peer.common_name);
+}
+
+void KubeletAuth::set_user(Check& check, std::string user) {
+  json::Tree tree;
+  const Result<json::Node> parsed = tree.parse(user);
+  check.owner = budget::user_owner(parsed ? (*parsed)["username"].string() : "");
+  check.user = std::move(user);
 }
 
 void KubeletAuth::forget(http::Response& response) {
@@ -130,6 +148,8 @@ Result<api::Call> KubeletAuth::next_review(const Check& check) const {
   if (check.user.empty()) {
     const std::string_view token = bearer_token(check.request);
     if (token.empty()) return fail(Code::kUnauthorized, "Unauthorized");
+    if (token.size() > kTokenBytesMax)
+      return fail(Code::kUnauthorized, "Unauthorized: the limit of a bearer token is 32768 bytes");
     review.object("spec").set("token", token);
   } else {
     const std::vector<std::string_view> subresources = subresources_of(check.request.path);
@@ -158,12 +178,13 @@ void KubeletAuth::advance(Check check) {
   const auto cached = cache_.find(check.cache_key);
   if (cached != cache_.end() && clock_.now() < cached->second.until) {
     if (!check.user.empty()) return decide(check, {});
-    check.user = cached->second.user;
+    set_user(check, cached->second.user);
     return advance(std::move(check));
   }
-  if (waiting_.size() >= kPendingReviewsMax)
-    return decide(check, fail(Code::kTooManyRequests,
-                              "too many requests are being authorized; try again later"));
+  check.place = std::make_unique<budget::Reservation>();
+  if (const Result<> taken = check.place->take(reviews_, check.owner, 1); !taken)
+    return decide(check, taken);
+  if (check.response != nullptr) check.response->hold(2 * review->body.size());
   waiting_.emplace(++last_token_, std::move(check));
   client_.submit(std::move(*review), *this, last_token_);
 }
@@ -176,8 +197,9 @@ void KubeletAuth::remember(const Check& check, Duration life) {
 
 void KubeletAuth::decide(const Check& check, const Result<>& decision) {
   if (check.response == nullptr) return;
-  if (decision) check.response->vouch();
-  listener_.on_decision(check.request, *check.response, decision);
+  check.response->hold(0);
+  listener_.on_decision(check.request, *check.response,
+                        decision ? check.response->vouch(check.owner) : decision);
 }
 
 void KubeletAuth::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
@@ -191,7 +213,7 @@ void KubeletAuth::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (check.user.empty()) {
     if (!status["authenticated"].boolean() || !status["user"].is_object())
       return decide(check, fail(Code::kUnauthorized, "Unauthorized"));
-    check.user = json::write(status["user"]);
+    set_user(check, json::write(status["user"]));
     remember(check, kTokenCacheLife);
   } else if (status["allowed"].boolean()) {
     remember(check, kAccessCacheLife);

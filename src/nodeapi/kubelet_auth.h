@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "budget/pool.h"
 #include "http/server.h"
 #include "port/clock.h"
 
@@ -45,13 +46,18 @@ class KubeletAuth final : api::Caller {
     ~Listener() = default;
   };
 
-  KubeletAuth(api::Client& client, port::Clock& clock, AuthOptions options, Listener& listener);
+  KubeletAuth(api::Client& client,
+              port::Clock& clock,
+              budget::Pool& reviews,
+              AuthOptions options,
+              Listener& listener);
   ~KubeletAuth();
   KubeletAuth(const KubeletAuth&) = delete;
   KubeletAuth& operator=(const KubeletAuth&) = delete;
 
   void check(http::Request&& request, http::Response& response);
   void forget(http::Response& response);
+  std::optional<budget::Owner> owner_of(const http::PeerIdentity& peer) const;
 
  private:
   struct Check {
@@ -60,6 +66,8 @@ class KubeletAuth final : api::Caller {
     std::string user = {};               // a UserInfo as JSON; empty until it is known
     std::string cache_key = {};          // of the review under way
     size_t denied = 0;                   // how many of the subresources
+    budget::Owner owner = {};
+    std::unique_ptr<budget::Reservation> place = {};  // among the reviews of that owner
   };
   // A positive answer, by the SHA-256 of the body of its review.
   struct Cached {
@@ -70,12 +78,14 @@ class KubeletAuth final : api::Caller {
   Result<std::string> certificate_user(const http::PeerIdentity& peer) const;
   Result<api::Call> next_review(const Check& check) const;
   void advance(Check check);
+  static void set_user(Check& check, std::string user);
   void remember(const Check& check, Duration life);
   void decide(const Check& check, const Result<>& decision);
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
 
   api::Client& client_;
   port::Clock& clock_;
+  budget::Pool& reviews_;
   const AuthOptions options_;
   Listener& listener_;
   std::map<uint64_t, Check> waiting_;

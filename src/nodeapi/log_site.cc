@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "budget/budget.h"
 #include "cluster/status_answer.h"
 #include "node/agent.h"
 #include "nodeapi/image_handler.h"
@@ -12,7 +13,8 @@ namespace coracle::nodeapi {
 
 namespace {
 
-constexpr size_t kTailsMax = 64;
+constexpr size_t kPageBytes = 256 * 1024;  // before its real size is known
+constexpr size_t kLogBytes = 128 * 1024;
 
 Result<api::LogOptions> read_options(const http::Request& request,
                                      std::string_view container,
@@ -45,6 +47,12 @@ class LogSite::Tail final : api::LogSink {
  public:
   Tail(LogSite& site, http::Response& response) : site_(site), response_(response) {}
 
+  // Servers ask for all their clients, so the Pod's namespace pays.
+  Result<> reserve(budget::Budget& budget, std::string_view ns) {
+    const budget::Owner owner = budget::namespace_owner(ns);
+    TRY(place_.take(budget.logs, owner, 1));
+    return memory_.take(budget.memory, owner, kLogBytes);
+  }
   Result<> open(api::PodLogs& logs, const api::Object& pod, const api::LogOptions& options) {
     stream_ = TRY(logs.open(pod, options, *this));
     const http::Header headers[] = {{"content-type", "text/plain"}};
@@ -73,16 +81,22 @@ class LogSite::Tail final : api::LogSink {
 
   LogSite& site_;
   http::Response& response_;
+  budget::Reservation place_;
+  budget::Reservation memory_;
   std::unique_ptr<api::LogStream> stream_;
   std::string early_;
   bool begun_ = false;
   bool over_ = false;
 };
 
-LogSite::LogSite(api::Client& client, port::Clock& clock, AuthOptions options)
+LogSite::LogSite(api::Client& client,
+                 port::Clock& clock,
+                 budget::Budget& budget,
+                 AuthOptions options)
     : state_(client.state()),
-      auth_(client, clock, std::move(options), *this),
-      sessions_(clock) {}
+      budget_(budget),
+      auth_(client, clock, budget.reviews, std::move(options), *this),
+      sessions_(clock, budget) {}
 LogSite::~LogSite() = default;
 
 void LogSite::share_images(std::unique_ptr<ImageHandler> images) {
@@ -110,6 +124,10 @@ Result<> LogSite::begin(const http::Request& request, http::Response& response) 
   }
   if (NodePages::takes(request.path)) {
     if (agent_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
+    if (!response.reserve(kPageBytes)) {
+      waiting_[&response] = request;
+      return {};
+    }
     if (pages_ == nullptr) pages_ = std::make_unique<NodePages>(*agent_);
     return pages_->answer(request, response);
   }
@@ -117,13 +135,12 @@ Result<> LogSite::begin(const http::Request& request, http::Response& response) 
   if (parts.size() != 5 || parts[1] != "containerLogs" || request.method != "GET")
     return fail(Code::kNotFound, "path not found");
   if (agent_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
-  if (tails_.size() >= kTailsMax)
-    return fail(Code::kTooManyRequests, "too many concurrent log requests; try again later");
   const api::ObjectRef pod = state_.get(api::kPod, parts[2], parts[3]);
   if (!pod) return fail(Code::kNotFound, join({"pod \"", parts[3], "\" not found on this node"}));
   const api::LogOptions options =
       TRY(read_options(request, parts[4], agent_->surroundings().ports.clock.wall()));
   auto tail = std::make_unique<Tail>(*this, response);
+  TRY(tail->reserve(budget_, pod->ns()));
   TRY(tail->open(*agent_, *pod, options));
   if (tail->over()) {
     response.finish();
@@ -149,6 +166,8 @@ void LogSite::ended(http::Response& response) {
 }
 
 void LogSite::on_drained(http::Response& response) {
+  if (const auto waited = waiting_.extract(&response))
+    return on_decision(waited.mapped(), response, {});
   const auto found = tails_.find(&response);
   if (found != tails_.end()) return found->second->on_drained();
   sessions_.on_drained(response);
@@ -157,6 +176,7 @@ void LogSite::on_drained(http::Response& response) {
 
 void LogSite::on_gone(http::Response& response) {
   auth_.forget(response);
+  waiting_.erase(&response);
   tails_.erase(&response);
   sessions_.on_gone(response);
   if (images_ != nullptr) images_->on_gone(response);

@@ -27,7 +27,7 @@ class NodePages;
 class LogSite final : public http::Site, KubeletAuth::Listener {
  public:
   // `client` has the Pods of this node, and may create reviews.
-  LogSite(api::Client& client, port::Clock& clock, AuthOptions options);
+  LogSite(api::Client& client, port::Clock& clock, budget::Budget& budget, AuthOptions options);
   ~LogSite();
   LogSite(const LogSite&) = delete;
   LogSite& operator=(const LogSite&) = delete;
@@ -37,6 +37,9 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
+  std::optional<budget::Owner> identify(const http::Request& head) override {
+    return auth_.owner_of(head.peer);
+  }
 
  private:
   class Tail;
@@ -47,10 +50,12 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   void ended(http::Response& response);
 
   const api::State& state_;
+  budget::Budget& budget_;
   Result<> begin_session(const http::Request& request, http::Response& response);
 
   node::Agent* agent_ = nullptr;
   KubeletAuth auth_;
+  std::map<http::Response*, http::Request> waiting_;  // for the memory of a page
   std::unique_ptr<NodePages> pages_;
   streams::AgentSessions sessions_;
   std::unique_ptr<ImageHandler> images_;

@@ -29,6 +29,7 @@ class UsageRouter::Question final : http::ClientEvents, port::Alarm {
   void ask_remote(const streams::Agent& agent) {
     client_ = std::make_unique<http::Client>(router_.clock_, router_.agents_.network_to(agent.node),
                                              agent.endpoint, agent.tls);
+    client_->charge({router_.memory_, budget::user_owner("upstream:node-usage"), kAnswerBytesMax});
     http::Request request;
     request.method = "GET";
     request.path = "/stats/summary";
@@ -75,8 +76,9 @@ class UsageRouter::Question final : http::ClientEvents, port::Alarm {
   std::optional<Result<api::NodeUsage>> answer_;
 };
 
-UsageRouter::UsageRouter(port::Clock& clock, streams::Agents& agents)
+UsageRouter::UsageRouter(port::Clock& clock, budget::Pool& memory, streams::Agents& agents)
     : clock_(clock),
+      memory_(memory),
       agents_(agents) {}
 
 UsageRouter::~UsageRouter() {

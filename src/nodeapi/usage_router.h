@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/usage.h"
+#include "budget/pool.h"
 #include "port/clock.h"
 #include "streams/relay.h"
 
@@ -15,7 +16,7 @@ namespace coracle::nodeapi {
 
 class UsageRouter final : public api::Usages, port::TurnEnd {
  public:
-  UsageRouter(port::Clock& clock, streams::Agents& agents);
+  UsageRouter(port::Clock& clock, budget::Pool& memory, streams::Agents& agents);
   ~UsageRouter();
   UsageRouter(const UsageRouter&) = delete;
   UsageRouter& operator=(const UsageRouter&) = delete;
@@ -30,6 +31,7 @@ class UsageRouter final : public api::Usages, port::TurnEnd {
   void on_turn_end() override;
 
   port::Clock& clock_;
+  budget::Pool& memory_;
   streams::Agents& agents_;
   api::UsageSource* local_ = nullptr;
   std::vector<std::unique_ptr<Question>> questions_;

@@ -40,6 +40,7 @@ class Inbox {
   // Gives the credit and takes the end that waited for the disk. `answers` sends the frames.
   void resume();
   void answer_by(InboxAnswers& answers) { answers_ = &answers; }
+  size_t bytes() const { return long_message_.size(); }
   void close();  // an unfinished snapshot is reported as broken
 
  private:

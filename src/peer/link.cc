@@ -11,6 +11,8 @@
 namespace coracle::peer {
 namespace {
 
+constexpr size_t kLinkBytes = 40 * 1024;  // a TLS session and its record buffers
+
 // The name that a certificate gives; nothing if it is not one of a member's.
 std::optional<pki::MemberName> certified(const http::PeerIdentity& identity) {
   const auto& groups = identity.organizations;
@@ -53,6 +55,9 @@ void Link::call(port::Network& network,
 void Link::accept(std::unique_ptr<port::Stream> stream,
                   std::shared_ptr<const http::TlsServerContext> tls) {
   address_ = stream->peer();
+  if (around_.memory != nullptr)
+    anonymous_memory_.open(*around_.memory, budget::address_owner(address_.host));
+  anonymous_memory_.force(kLinkBytes);
   use(std::make_unique<http::TlsSession>(std::move(tls), around_.clock.trusted()));
   stream_->accept(std::move(stream), {});
 }
@@ -73,6 +78,9 @@ void Link::on_open() {
   }
   member_ = name->member;
   hello_.cluster = name->cluster;
+  anonymous_memory_.close();
+  if (around_.memory != nullptr)
+    member_memory_.open(*around_.memory, budget::reserved_owner(stream_->tls().peer().common_name));
   // Older releases, too, stop serving when they are told that they were removed.
   if (store::supersedes(around_.own.cluster, name->cluster)) return refuse(removal(member_));
   if (store::supersedes(name->cluster, around_.own.cluster)) {
@@ -99,6 +107,7 @@ void Link::on_plain(std::string_view bytes) {
   asked_ = pinged_ = false;
   reader_.feed(bytes);
   drain();
+  member_memory_.force(kLinkBytes + inbox_.bytes());
 }
 
 // Every frame may end the link, or put it on hold: what came behind it is looked at later.
@@ -263,6 +272,9 @@ void Link::retire(std::string_view why) {
   phase_ = Phase::kRetired;
   if (why_.empty()) why_ = why;
   timer_->disarm();
+  anonymous_memory_.close();
+  if (stream_ != nullptr && member_ == raft::kNobody)
+    stream_->abort();  // before its handshake costs more
   around_.owner.on_retired(*this);
 }
 

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "budget/pool.h"
 #include "http/tls/secure_stream.h"
 #include "peer/hello.h"
 #include "peer/inbox.h"
@@ -44,7 +45,7 @@ class LinkOwner {
   ~LinkOwner() = default;
 };
 
-class Link final : private http::SecureEvents, private port::Alarm, private InboxAnswers {
+class Link final : private http::SecureEvents, private port::Alarm, private InboxAnswers, private budget::Evictable {
  public:
   enum class Phase : uint8_t { kConnecting, kGreeting, kHeld, kOpen, kLeaving, kRetired };
   enum class Side : uint8_t { kCaller, kCalled };
@@ -54,6 +55,7 @@ class Link final : private http::SecureEvents, private port::Alarm, private Inbo
     Delivery& delivery;
     const Hello& own;  // `to` is filled in
     LinkOwner& owner;
+    budget::Pool* memory;  // may be null
   };
 
   Link(const Surroundings& around, raft::NodeId calls);  // kNobody: was called, by whom will show
@@ -102,6 +104,7 @@ class Link final : private http::SecureEvents, private port::Alarm, private Inbo
   void on_sent() override { pump(); }
   void on_ended(std::string_view why) override;
   void on_alarm(port::Timer& timer) override;
+  void evict() override { cut("its address has used up its share of memory"); }
 
   void send_answer(const std::string& frames) override;
   void use(std::unique_ptr<http::TlsSession> session);
@@ -120,6 +123,8 @@ class Link final : private http::SecureEvents, private port::Alarm, private Inbo
   void retire(std::string_view why);
 
   Surroundings around_;
+  budget::Reservation anonymous_memory_{budget::Purpose::kFixed, this};
+  budget::Reservation member_memory_;  // A member's link is never closed to make room.
   Side side_;
   raft::NodeId calls_;
   raft::NodeId member_ = raft::kNobody;

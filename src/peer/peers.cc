@@ -6,6 +6,8 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "budget/busiest.h"
+#include "budget/refusals.h"
 #include "peer/bounds.h"
 #include "peer/remedy.h"
 #include "pki/certificate.h"
@@ -24,7 +26,7 @@ Peers::Peers(PeersOptions options, port::Clock& clock, port::Network& network, p
       clock_(clock),
       network_(network),
       random_(random),
-      around_{clock, delivery_, own_, *this} {
+      around_{clock, delivery_, own_, *this, options_.memory} {
   own_.cluster = options_.cluster;
   own_.from = options_.self;
   own_.instance = random.next();
@@ -205,7 +207,10 @@ void Peers::call(Remote& to) {
 }
 
 void Peers::on_accept(std::unique_ptr<port::Stream> stream) {
-  if (delivery_.events == nullptr || !make_room()) return;  // closes it
+  if (delivery_.events == nullptr) return;  // closes it
+  const std::string address = stream->peer().host;
+  if (!failed_handshakes_.allows(address, clock_.now()) || !make_room())
+    return budget::count_refusal("peer_connections", budget::Tier::kUnauthenticated, address);
   links_.push_back(std::make_unique<Link>(around_, raft::kNobody));
   links_.back()->accept(std::move(stream), server_tls_);
 }
@@ -213,13 +218,13 @@ void Peers::on_accept(std::unique_ptr<port::Stream> stream) {
 // Who has not shown yet what it is gives way to who comes now.
 bool Peers::make_room() {
   size_t greeters = 0;
-  Link* oldest = nullptr;
+  budget::BusiestAddress<Link> busiest;
   for (const auto& each : links_) {
     if (each->side() != Link::Side::kCalled || each->is_open() || each->is_over()) continue;
     greeters++;
-    if (oldest == nullptr) oldest = each.get();
+    busiest.add(each->address().host, *each);
   }
-  if (greeters >= kGreetersMax) oldest->cut("too many connections at once");
+  if (greeters >= kGreetersMax) busiest.first()->cut("too many connections at once");
   return links_.size() < kLinksMax;
 }
 
@@ -310,6 +315,7 @@ void Peers::on_retired(Link& link) {
     }
     if (each->current == &link) return lost(*each, link);
   }
+  if (link.member() == raft::kNobody) failed_handshakes_.spend(link.address().host, clock_.now());
   if (!was_open) say_refused(link);
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "budget/rate_limit.h"
 #include "peer/link.h"
 #include "peer/remote.h"
 #include "port/net.h"
@@ -45,6 +46,7 @@ struct PeersOptions {
   uint8_t newest = kProtocolNewest;    // dialect
   ClockListener* clocks = nullptr;
   CallerListener* callers = nullptr;
+  budget::Pool* memory = nullptr;
 };
 
 // See pki/member_name.h for what the certificate must say.
@@ -135,6 +137,8 @@ class Peers final : public store::Transport,
   Hello own_;
   Delivery delivery_;
   Link::Surroundings around_;
+  // A handshake takes milliseconds, which an address may waste only so often.
+  budget::RateLimit failed_handshakes_{{40, seconds(4)}};
   std::shared_ptr<const http::TlsServerContext> server_tls_;
   std::shared_ptr<const http::TlsClientContext> client_tls_;
   std::vector<std::unique_ptr<port::Listener>> listeners_;

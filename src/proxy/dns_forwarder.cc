@@ -2,6 +2,7 @@
 #include "proxy/dns_forwarder.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/bytes.h"
 
@@ -10,10 +11,11 @@ namespace {
 
 constexpr uint16_t kPort = 53;
 constexpr size_t kServersMax = 3;
-constexpr size_t kFlightsMax = 128;  // beyond: SERVFAIL at once
 constexpr int kTriesMax = 3;
-constexpr Duration kPatience = milliseconds(1500);  // per try; resolvers wait 5 s for all
-constexpr uint64_t kProbes = uint64_t{1} << 63;     // tokens: this and the server's index
+constexpr Duration kPatience = milliseconds(1500);  // before the next try
+// For an answer to any try (RFC 1035 4.2.1). Resolvers give up after 5 s.
+constexpr Duration kAnswerTimeout = milliseconds(4800);
+constexpr uint64_t kProbes = uint64_t{1} << 63;  // tokens: this and the server's index
 constexpr Duration kLeftAlone = seconds(3);
 constexpr Duration kServersAge = seconds(5);  // then the file is read again, when somebody asks
 constexpr size_t kEntries = 256;
@@ -66,69 +68,94 @@ std::vector<std::string> name_servers_in(std::string_view text) {
   return servers;
 }
 
-// One question on its way, to one server after the other.
-class DnsForwarder::Flight final : public port::DatagramEvents, public port::StreamEvents {
+// The socket or connection over which one server is asked.
+class DnsForwarder::Attempt final : port::DatagramEvents, port::StreamEvents {
  public:
-  Flight(DnsForwarder& owner, uint64_t token_in, const DnsQuery& query_in, bool stream_in)
-      : token(token_in),
+  Attempt(Flight& flight, size_t server) : flight_(flight), server_(server) {}
+  bool send(const port::Endpoint& at);  // also a second time
+
+ private:
+  void on_datagram(std::string_view bytes, const port::Endpoint&) override;
+  void on_unreachable() override { on_closed({}); }
+  void on_connected() override;
+  void on_bytes(std::string_view bytes) override;
+  void on_closed(std::string_view) override;
+
+  Flight& flight_;
+  const size_t server_;
+  std::unique_ptr<port::Datagrams> socket_;
+  std::unique_ptr<port::Stream> connection_;
+  std::string inbox_;
+  budget::Reservation memory_;  // of inbox_
+};
+
+// One question on its way, to one server after the other.
+class DnsForwarder::Flight {
+ public:
+  Flight(DnsForwarder& owner_in, uint64_t token_in, const DnsQuery& query_in, bool stream_in)
+      : owner(owner_in),
+        token(token_in),
         query(query_in),
         id(static_cast<uint16_t>(owner.ports_.random.next())),
         stream(stream_in),
-        owner_(owner) {}
+        ends(owner.ports_.clock.now() + kAnswerTimeout) {}
 
-  bool start(const port::Endpoint& at) {
-    close();
-    if (stream) {
-      connection_ = owner_.ports_.network.connect(at, *this);
-      return true;
-    }
-    auto socket = owner_.ports_.datagrams.reach(at, *this);
-    if (!socket) return false;
-    socket_ = std::move(*socket);
-    return static_cast<bool>(socket_->send(encode_question(query, id)));
-  }
-  void close() {
-    socket_.reset();
-    connection_.reset();
-    inbox_.clear();
-  }
-
+  DnsForwarder& owner;
   const uint64_t token;
   const DnsQuery query;
   const uint16_t id;
   const bool stream;
-  size_t server = 0;  // index of the one that is asked
+  const Mono ends;
+  std::map<size_t, Attempt> attempts;  // that may still be answered, by the index of the server
+  size_t server = 0;                   // that was asked last
   int tries = 0;
-  Mono deadline;
-
- private:
-  void on_datagram(std::string_view bytes, const port::Endpoint&) override {
-    if (answers_question(bytes, query.question, id)) owner_.landed(*this, bytes);
-  }
-  void on_unreachable() override { owner_.failed(*this); }
-  void on_connected() override {
-    const std::string question = encode_question(query, id);
-    std::string framed;
-    put_u16(framed, static_cast<uint16_t>(question.size()));
-    connection_->send(framed.append(question));
-  }
-  void on_bytes(std::string_view bytes) override {
-    inbox_.append(bytes.substr(0, kStreamBytesMax - std::min(kStreamBytesMax, inbox_.size())));
-    if (inbox_.size() < 2) return;
-    const size_t length =
-        size_t{static_cast<uint8_t>(inbox_[0])} << 8 | static_cast<uint8_t>(inbox_[1]);
-    if (inbox_.size() < 2 + length) return;
-    const std::string message = inbox_.substr(2, length);
-    if (answers_question(message, query.question, id)) return owner_.landed(*this, message);
-    owner_.failed(*this);
-  }
-  void on_closed(std::string_view) override { owner_.failed(*this); }
-
-  DnsForwarder& owner_;
-  std::unique_ptr<port::Datagrams> socket_;
-  std::unique_ptr<port::Stream> connection_;
-  std::string inbox_;
+  Mono deadline;  // of the last try
 };
+
+bool DnsForwarder::Attempt::send(const port::Endpoint& at) {
+  const DnsPorts& ports = flight_.owner.ports_;
+  if (flight_.stream) {
+    memory_.open(ports.budget.memory, budget::user_owner("upstream:dns"));
+    if (connection_ == nullptr) connection_ = ports.network.connect(at, *this);
+    return true;
+  }
+  if (socket_ == nullptr) {
+    auto socket = ports.datagrams.reach(at, *this);
+    if (!socket) return false;
+    socket_ = std::move(*socket);
+  }
+  return static_cast<bool>(socket_->send(encode_question(flight_.query, flight_.id)));
+}
+
+void DnsForwarder::Attempt::on_datagram(std::string_view bytes, const port::Endpoint&) {
+  if (answers_question(bytes, flight_.query.question, flight_.id))
+    flight_.owner.landed(flight_, server_, bytes);
+}
+
+void DnsForwarder::Attempt::on_connected() {
+  const std::string question = encode_question(flight_.query, flight_.id);
+  std::string framed;
+  put_u16(framed, static_cast<uint16_t>(question.size()));
+  connection_->send(framed.append(question));
+}
+
+void DnsForwarder::Attempt::on_bytes(std::string_view bytes) {
+  bytes = bytes.substr(0, kStreamBytesMax - inbox_.size());
+  if (!memory_.try_resize(inbox_.size() + bytes.size()))
+    return on_closed(memory_.refusal().message);
+  inbox_.append(bytes);
+  if (inbox_.size() < 2) return;
+  const size_t length =
+      size_t{static_cast<uint8_t>(inbox_[0])} << 8 | static_cast<uint8_t>(inbox_[1]);
+  if (inbox_.size() < 2 + length) return;
+  const std::string message = inbox_.substr(2, length);
+  if (!answers_question(message, flight_.query.question, flight_.id)) return on_closed({});
+  flight_.owner.landed(flight_, server_, message);
+}
+
+void DnsForwarder::Attempt::on_closed(std::string_view) {
+  flight_.owner.failed(flight_, server_);
+}
 
 DnsForwarder::DnsForwarder(const DnsPorts& ports,
                            std::string resolv_conf,
@@ -168,7 +195,6 @@ void DnsForwarder::read_servers() {
 }
 
 bool DnsForwarder::ask(uint64_t token, const DnsQuery& query, bool stream) {
-  if (flights_.size() >= kFlightsMax) return false;
   read_servers();
   auto flight = std::make_unique<Flight>(*this, token, query, stream);
   if (!try_next(*flight)) return false;
@@ -190,24 +216,43 @@ bool DnsForwarder::try_next(Flight& flight) {
       if (now < server.resumes || server.silent != silent) continue;
       flight.server = index;
       ++flight.tries;
-      flight.deadline = now + kPatience;
-      if (flight.start(server.at)) return true;
+      flight.deadline = std::min(now + kPatience, flight.ends);
+      if (flight.attempts.try_emplace(index, flight, index).first->second.send(server.at))
+        return true;
+      flight.attempts.erase(index);
       server.resumes = now + kLeftAlone;  // there is no way to it
     }
   }
   return false;
 }
 
-void DnsForwarder::failed(Flight& flight) {
-  flight.close();
-  const bool is_probe = flight.token >= kProbes;
-  if (is_probe && flight.server < servers_.size()) {
-    servers_[flight.server].silent = true;
-    servers_[flight.server].resumes = ports_.clock.now() + kLeftAlone;
+void DnsForwarder::leave_alone(size_t server) {
+  if (server >= servers_.size()) return;
+  servers_[server].silent = true;
+  servers_[server].resumes = ports_.clock.now() + kLeftAlone;
+  for (const auto& each : flights_) {
+    if (each->attempts.erase(server) > 0 && each->attempts.empty())
+      each->deadline = ports_.clock.now();
   }
-  if (!is_probe) probe(flight.server);
-  if (!is_probe && try_next(flight)) return arm();
-  finish(flight, {});
+  arm();
+}
+
+// The last try has failed or is late.
+void DnsForwarder::go_on(Flight& flight) {
+  if (flight.token >= kProbes) {
+    const size_t server = flight.server;
+    finish(flight, {});
+    return leave_alone(server);
+  }
+  probe(flight.server);
+  if (ports_.clock.now() >= flight.ends) return finish(flight, {});
+  if (!try_next(flight)) flight.deadline = flight.ends;
+  flight.attempts.empty() ? finish(flight, {}) : arm();
+}
+
+void DnsForwarder::failed(Flight& flight, size_t server) {
+  flight.attempts.erase(server);
+  if (server == flight.server || flight.attempts.empty()) go_on(flight);
 }
 
 // Whoever is silent about a name may wait for that name's own servers. This question needs nobody
@@ -223,19 +268,23 @@ void DnsForwarder::probe(size_t server) {
   root.question = {std::string(1, '\0'), dns_type::kNs, 1};
   auto flight = std::make_unique<Flight>(*this, token, root, false);
   flight->server = server;
-  flight->deadline = now + kPatience;
-  if (flight->start(servers_[server].at)) flights_.insert(flights_.begin(), std::move(flight));
+  flight->deadline = flight->ends;
+  if (flight->attempts.try_emplace(server, *flight, server).first->second.send(servers_[server].at))
+    flights_.insert(flights_.begin(), std::move(flight));
 }
 
-void DnsForwarder::landed(Flight& flight, std::string_view message) {
-  if (flight.server < servers_.size()) servers_[flight.server].silent = false;
+void DnsForwarder::landed(Flight& flight, size_t server, std::string_view message) {
+  if (server < servers_.size()) servers_[server].silent = false;
   if (flight.token >= kProbes) return finish(flight, {});
+  // The server lives, whatever becomes of its probe.
+  std::erase_if(flights_, [server](const auto& each) { return each->token == kProbes + server; });
   const auto rcode = static_cast<Rcode>(rcode_of(message));
   const bool useless = rcode == Rcode::kServerFailure || rcode == Rcode::kRefused;
   if (useless && servers_.size() > 1) {
     const std::string kept(message);  // the socket that it came from closes
-    if (try_next(flight)) return arm();
-    return finish(flight, kept);
+    flight.attempts.erase(server);
+    if (server == flight.server && !try_next(flight)) flight.deadline = flight.ends;
+    return flight.attempts.empty() ? finish(flight, kept) : arm();
   }
   remember(flight.query, message);
   finish(flight, message);
@@ -266,7 +315,7 @@ void DnsForwarder::on_alarm(port::Timer&) {
   for (const uint64_t token : late) {
     const auto found = std::ranges::find_if(
         flights_, [token](const std::unique_ptr<Flight>& each) { return each->token == token; });
-    if (found != flights_.end()) failed(**found);
+    if (found != flights_.end()) go_on(**found);
   }
   arm();
 }

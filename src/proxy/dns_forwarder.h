@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Asks the name servers of the node (/etc/resolv.conf) on behalf of others, each question from a
-// socket and port of its own. A server that does not answer is left alone for a while, so that a
-// node without a network says so at once; not one that is silent about some names only.
+// socket and port of its own. The next server is asked while earlier ones may still answer. A
+// server that does not answer is left alone for a while, so that a node without a network says so
+// at once; not one that is silent about some names only.
 #pragma once
 
 #include <memory>
@@ -9,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "budget/budget.h"
 #include "port/clock.h"
 #include "port/datagrams.h"
 #include "port/disk.h"
@@ -24,6 +26,7 @@ struct DnsPorts {
   port::Random& random;
   port::Network& network;
   port::DatagramNetwork& datagrams;
+  budget::Budget& budget;
 };
 
 class DnsForwarderEvents {
@@ -59,6 +62,7 @@ class DnsForwarder final : port::Alarm {
   size_t under_way() const { return flights_.size(); }
 
  private:
+  class Attempt;
   class Flight;
   struct Upstream {
     port::Endpoint at;
@@ -75,9 +79,11 @@ class DnsForwarder final : port::Alarm {
   void on_alarm(port::Timer& timer) override;
   void read_servers();
   bool try_next(Flight& flight);
-  void failed(Flight& flight);
+  void go_on(Flight& flight);
+  void failed(Flight& flight, size_t server);
+  void leave_alone(size_t server);
   void probe(size_t server);
-  void landed(Flight& flight, std::string_view message);
+  void landed(Flight& flight, size_t server, std::string_view message);
   void finish(Flight& flight, std::string_view message);
   void remember(const DnsQuery& query, std::string_view message);
   void arm();

@@ -5,13 +5,16 @@
 
 #include "base/log.h"
 #include "base/metrics.h"
+#include "base/sort.h"
+#include "budget/busiest.h"
+#include "budget/refusals.h"
 
 namespace coracle::proxy {
 namespace {
 
 constexpr Duration kListenAgain = seconds(5);
 constexpr Duration kIdleTimeout = seconds(10);
-constexpr size_t kConnectionsMax = 32;         // the one that is silent the longest is closed
+constexpr size_t kConnectionsMax = 32;         // see make_room()
 constexpr size_t kQueryBytesMax = 4096;        // over TCP; longer: closed
 constexpr size_t kUnreadBytesMax = 64 * 1024;  // of answers; a reader that is slower is closed
 constexpr size_t kStreamBytesMax = 65'535;
@@ -48,21 +51,31 @@ std::string_view rcode_label(uint8_t rcode) {
 
 }  // namespace
 
-class DnsServer::Connection final : public port::StreamEvents {
+class DnsServer::Connection final : public port::StreamEvents, public budget::Evictable {
  public:
   Connection(DnsServer& owner, uint64_t id, std::unique_ptr<port::Stream> stream_in)
       : stream(std::move(stream_in)),
+        from(stream->peer()),
         owner_(owner),
-        id_(id) {}
+        id_(id) {
+    memory_.open(owner.ports_.budget.memory, budget::address_owner(from.host));
+    charge();
+  }
+  void charge() { memory_.force(kQueryBytesMax + stream->queued()); }
+  void evict() override { owner_.close(id_); }
+
   std::unique_ptr<port::Stream> stream;
+  const port::Endpoint from;
   std::string inbox;
   Mono heard;
 
  private:
   void on_bytes(std::string_view bytes) override { owner_.heard(id_, bytes); }
   void on_closed(std::string_view) override { owner_.close(id_); }
+  void on_drained() override { charge(); }
   DnsServer& owner_;
   uint64_t id_;
+  budget::Reservation memory_{budget::Purpose::kFixed, this};
 };
 
 DnsServer::DnsServer(api::Client& client,
@@ -124,17 +137,26 @@ void DnsServer::on_datagram(std::string_view bytes, const port::Endpoint& from) 
 
 void DnsServer::on_accept(std::unique_ptr<port::Stream> stream) {
   if (!is_served(stream->peer())) return;
-  if (connections_.size() >= kConnectionsMax) {
-    connections_.erase(std::min_element(
-        connections_.begin(), connections_.end(),
-        [](const auto& a, const auto& b) { return a.second->heard < b.second->heard; }));
-  }
+  if (connections_.size() >= kConnectionsMax) make_room();
   const uint64_t id = next_++;
   auto connection = std::make_unique<Connection>(*this, id, std::move(stream));
   connection->heard = ports_.clock.now();
   connection->stream->listen_to(*connection);
   connections_[id] = std::move(connection);
   if (!idle_->armed()) idle_->arm(ports_.clock.now() + kIdleTimeout);
+}
+
+// The Pod with most connections loses the one that has been silent longest.
+void DnsServer::make_room() {
+  std::vector<Connection*> all;
+  for (const auto& [id, each] : connections_)
+    all.push_back(each.get());
+  sort(all, [](const Connection* a, const Connection* b) { return a->heard < b->heard; });
+  budget::BusiestAddress<Connection> busiest;
+  for (Connection* each : all)
+    busiest.add(each->from.host, *each);
+  budget::count_eviction("dns_connections", budget::Tier::kUnauthenticated, {});
+  busiest.first()->evict();
 }
 
 void DnsServer::close(uint64_t connection) {
@@ -147,6 +169,7 @@ void DnsServer::heard(uint64_t id, std::string_view bytes) {
   const auto found = connections_.find(id);
   if (found == connections_.end()) return;
   found->second->heard = ports_.clock.now();
+  const Asker asker{id, found->second->from};
   std::string inbox = std::move(found->second->inbox.append(bytes));
   size_t at = 0;
   while (inbox.size() - at >= 2) {
@@ -154,7 +177,7 @@ void DnsServer::heard(uint64_t id, std::string_view bytes) {
         size_t{static_cast<uint8_t>(inbox[at])} << 8 | static_cast<uint8_t>(inbox[at + 1]);
     if (length > kQueryBytesMax) return close(id);
     if (inbox.size() - at < 2 + length) break;
-    take({id, {}}, std::string_view(inbox).substr(at + 2, length));
+    take(asker, std::string_view(inbox).substr(at + 2, length));
     at += 2 + length;
     if (!connections_.contains(id)) return;
   }
@@ -195,6 +218,9 @@ void DnsServer::forward(const Asker& asker, const DnsQuery& query, std::vector<D
   const auto known = forwarder.remembered(question, kStreamBytesMax);
   (known ? dns_cache_hits : dns_cache_misses).add();
   if (known) return answer_forwarded(waiting, *known);
+  waiting.place = std::make_unique<budget::Reservation>();
+  if (!waiting.place->take(ports_.budget.dns_queries, budget::address_owner(asker.from.host), 1))
+    return give_up(asker, query);
   const uint64_t token = next_++;
   if (!forwarder.ask(token, question, asker.connection != 0)) return give_up(asker, query);
   waiting_.emplace(token, std::move(waiting));
@@ -260,6 +286,7 @@ void DnsServer::reply(const Asker& asker, const std::string& bytes) {
   std::string framed;
   put_u16(framed, static_cast<uint16_t>(bytes.size()));
   stream.send(framed.append(bytes));
+  found->second->charge();
 }
 
 }  // namespace coracle::proxy

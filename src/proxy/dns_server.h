@@ -47,7 +47,8 @@ class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm, DnsFo
   struct Waiting {
     Asker asker;
     DnsQuery query;
-    std::vector<DnsRecord> aliases;  // that led outside the cluster
+    std::vector<DnsRecord> aliases;                   // that led outside the cluster
+    std::unique_ptr<budget::Reservation> place = {};  // among the queries of its Pod
   };
 
   void on_datagram(std::string_view bytes, const port::Endpoint& from) override;
@@ -65,6 +66,7 @@ class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm, DnsFo
   size_t room_for(const Asker& asker, const DnsQuery& query) const;
   void heard(uint64_t connection, std::string_view bytes);
   void close(uint64_t connection);
+  void make_room();
 
   DnsPorts ports_;
   DnsServerOptions options_;
@@ -74,10 +76,10 @@ class DnsServer final : port::DatagramEvents, port::Acceptor, port::Alarm, DnsFo
   std::unique_ptr<port::Datagrams> datagrams_;
   std::unique_ptr<port::Listener> listener_;
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
-  std::map<uint64_t, Waiting> waiting_;  // as many as the forwarder takes
-  uint64_t next_ = 1;                    // connection or token
-  std::unique_ptr<port::Timer> retry_;   // of listening
-  std::unique_ptr<port::Timer> idle_;    // armed while there are connections
+  std::map<uint64_t, Waiting> waiting_;
+  uint64_t next_ = 1;                   // connection or token
+  std::unique_ptr<port::Timer> retry_;  // of listening
+  std::unique_ptr<port::Timer> idle_;   // armed while there are connections
 };
 
 }  // namespace coracle::proxy

@@ -7,13 +7,15 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/search.h"
+#include "budget/busiest.h"
+#include "budget/refusals.h"
 
 namespace coracle::proxy {
 namespace {
 
 constexpr Duration kHealthListenAgain = seconds(30);
 constexpr Duration kHealthRequestTimeout = seconds(5);
-constexpr size_t kHealthConnectionsMax = 32;  // beyond, the oldest is closed
+constexpr size_t kHealthConnectionsMax = 32;  // beyond, the busiest address loses its oldest
 constexpr size_t kHealthRequestBytesMax = 4096;
 
 std::string http_answer(std::string_view status, std::string_view headers, std::string_view body) {
@@ -45,17 +47,22 @@ class HealthServer::Port final : public port::Acceptor {
   const ServiceName service_;
 };
 
-class HealthServer::Connection final : port::StreamEvents {
+class HealthServer::Connection final : port::StreamEvents, public budget::Evictable {
  public:
   Connection(HealthServer& owner, ServiceName service, std::unique_ptr<port::Stream> stream)
       : deadline(owner.context_.clock.now() + kHealthRequestTimeout),
+        address(stream->peer().host),
         owner_(owner),
         id_(owner.last_connection_),
         service_(std::move(service)),
         stream_(std::move(stream)) {
+    memory_.open(owner.context_.memory, budget::address_owner(address));
+    memory_.force(kHealthRequestBytesMax);
     stream_->listen_to(*this);
   }
+  void evict() override { on_closed({}); }
   const Mono deadline;
+  const std::string address;
 
  private:
   void on_bytes(std::string_view bytes) override {
@@ -80,6 +87,7 @@ class HealthServer::Connection final : port::StreamEvents {
   const uint64_t id_;
   const ServiceName service_;
   std::unique_ptr<port::Stream> stream_;
+  budget::Reservation memory_{budget::Purpose::kFixed, this};
   std::string head_;
   bool is_answered_ = false;
 };
@@ -136,7 +144,13 @@ void HealthServer::listen() {
 }
 
 void HealthServer::accept(const ServiceName& service, std::unique_ptr<port::Stream> stream) {
-  if (connections_.size() >= kHealthConnectionsMax) connections_.erase(connections_.begin());
+  if (connections_.size() >= kHealthConnectionsMax) {
+    budget::BusiestAddress<Connection> busiest;
+    for (const auto& [id, each] : connections_)
+      busiest.add(each->address, *each);
+    budget::count_eviction("health_connections", budget::Tier::kUnauthenticated, {});
+    busiest.first()->evict();
+  }
   const uint64_t id = ++last_connection_;
   connections_[id] = std::make_unique<Connection>(*this, service, std::move(stream));
   if (!expiry_->armed()) expiry_->arm(connections_[id]->deadline);

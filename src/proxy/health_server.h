@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "budget/pool.h"
 #include "port/net.h"
 #include "proxy/service_proxy.h"
 
@@ -25,6 +26,7 @@ class HealthServer final : api::Feed, port::Alarm {
     const ServiceProxy& proxy;
     port::Clock& clock;
     port::Network& network;
+    budget::Pool& memory;
   };
 
   HealthServer(const Context& context, HealthOptions options);

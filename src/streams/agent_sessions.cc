@@ -2,11 +2,12 @@
 #include "streams/agent_sessions.h"
 
 #include "base/bytes.h"
+#include "budget/budget.h"
 
 namespace coracle::streams {
 namespace {
 
-constexpr size_t kSessionsMax = 64;
+constexpr size_t kSessionBytes = 128 * 1024;
 
 bool truth(std::string_view text) {
   return !(text == "0" || text == "false" || text == "False");
@@ -55,6 +56,11 @@ class AgentSessions::Open final : SessionOwner {
  public:
   Open(AgentSessions& all, http::Response& response) : all_(all), response_(response) {}
   ~Open() { all_.detached_.adopt(std::move(session_)); }
+  // Servers ask for all their clients, so the Pod's namespace pays.
+  Result<> reserve(const budget::Owner& owner) {
+    TRY(place_.take(all_.budget_.sessions, owner, 1));
+    return memory_.take(all_.budget_.memory, owner, kSessionBytes);
+  }
   SessionOwner& owner() { return *this; }
   void keep(std::unique_ptr<Session> session) { session_ = std::move(session); }
   void on_drained() { session_->on_drained(); }
@@ -64,10 +70,14 @@ class AgentSessions::Open final : SessionOwner {
 
   AgentSessions& all_;
   http::Response& response_;
+  budget::Reservation place_;
+  budget::Reservation memory_;
   std::unique_ptr<Session> session_;
 };
 
-AgentSessions::AgentSessions(port::Clock& clock) : clock_(clock) {}
+AgentSessions::AgentSessions(port::Clock& clock, budget::Budget& budget)
+    : clock_(clock),
+      budget_(budget) {}
 AgentSessions::~AgentSessions() = default;
 
 bool AgentSessions::takes(std::string_view path) {
@@ -79,10 +89,9 @@ Result<> AgentSessions::begin(api::PodStreams& pods,
                               api::ObjectRef pod,
                               const http::Request& request,
                               http::Response& response) {
-  if (open_.size() >= kSessionsMax)
-    return fail(Code::kTooManyRequests, "too many open streaming sessions; try again later");
   const std::vector<std::string_view> parts = split(request.path, '/');
   auto open = std::make_unique<Open>(*this, response);
+  TRY(open->reserve(budget::namespace_owner(pod->ns())));
   const Place place{clock_, pods, std::move(pod), request, response, open->owner()};
   if (parts[1] == "portForward") {
     const std::vector<uint16_t> ports = TRY(read_ports(request.query));
@@ -95,7 +104,6 @@ Result<> AgentSessions::begin(api::PodStreams& pods,
     if (parts[1] == "attach") command.words.clear();
     open->keep(TRY(open_command(place, std::move(command))));
   }
-  response.vouch();
   open_[&response] = std::move(open);
   return {};
 }

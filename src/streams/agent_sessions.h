@@ -20,7 +20,7 @@ Result<std::vector<uint16_t>> read_ports(std::string_view query);
 
 class AgentSessions {
  public:
-  explicit AgentSessions(port::Clock& clock);
+  AgentSessions(port::Clock& clock, budget::Budget& budget);
   ~AgentSessions();
   AgentSessions(const AgentSessions&) = delete;
   AgentSessions& operator=(const AgentSessions&) = delete;
@@ -37,6 +37,7 @@ class AgentSessions {
  private:
   class Open;
   port::Clock& clock_;
+  budget::Budget& budget_;
   DetachedSessions detached_;
   std::map<http::Response*, std::unique_ptr<Open>> open_;
 };

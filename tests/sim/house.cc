@@ -54,8 +54,8 @@ Result<> House::build(Rooms& rooms) {
   options.server_address = join({machine_.address(), ":", std::to_string(kApiPort)});
   options.service_cidr = "10.43.0.0/16,fd43::/112";
   options.pod_cidr = kPodCidr;
-  rooms.api = std::make_unique<apiserver::ApiServer>(clock, machine_.random(), *rooms.store,
-                                                     nullptr, std::move(options));
+  rooms.api = std::make_unique<apiserver::ApiServer>(clock, machine_.random(), machine_.budget(),
+                                                     *rooms.store, std::move(options));
   rooms.api->start();
   TRY(open_door(rooms));
 
@@ -88,7 +88,7 @@ Result<> House::open_door(Rooms& rooms) {
     tls.client_ca_pem = testing_certificates::kAuthority;
     tls_ = TRY(http::make_tls_server(tls, machine_.random()));
   }
-  rooms.http = std::make_unique<http::Server>(machine_.clock(), machine_.random(), *rooms.api);
+  rooms.http = std::make_unique<http::Server>(machine_.clock(), machine_.budget(), *rooms.api);
   rooms.http->use_tls(tls_);
   return rooms.http->listen(machine_.network(), {machine_.address(), kApiPort});
 }

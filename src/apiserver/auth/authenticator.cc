@@ -3,6 +3,7 @@
 
 #include "api/credential_records.h"
 #include "base/bytes.h"
+#include "budget/refusals.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -54,27 +55,40 @@ bool Authenticator::is_still_valid(const http::Request& request) {
 }
 
 Result<> Authenticator::authenticate(Request& request) {
-  User& user = request.user;
-  const http::PeerIdentity& peer = request.http.peer;
+  request.user = TRY(user_of(request.http));
+  return {};
+}
+
+Result<User> Authenticator::user_of(const http::Request& request) {
+  User user;
+  const http::PeerIdentity& peer = request.peer;
   if (peer.verified && !peer.common_name.empty()) {
     TRY(check_certificate(peer));
     user.name = peer.common_name;
     user.certificate = peer.fingerprint;
     user.groups = peer.organizations;
     user.groups.emplace_back(kAuthenticated);
-    return {};
+    return user;
   }
-  const std::string_view credentials = request.http.header("authorization");
-  if (!credentials.empty()) {
-    const std::string_view token = bearer_of(credentials);
-    if (token.empty()) return fail(Code::kUnauthorized, "Unauthorized");
-    user = TRY(tokens_.verify(token, {})).user;
-    return {};
-  }
-  if (!is_public_path(request.http.path)) return fail(Code::kUnauthorized, "Unauthorized");
+  const std::string_view credentials = request.header("authorization");
+  if (!credentials.empty()) return bearer_of_token(bearer_of(credentials), request.peer_address);
+  if (!is_public_path(request.path)) return fail(Code::kUnauthorized, "Unauthorized");
   user.name = "system:anonymous";
   user.groups = {"system:unauthenticated"};
-  return {};
+  return user;
+}
+
+Result<User> Authenticator::bearer_of_token(std::string_view token, std::string_view address) {
+  if (token.empty()) return fail(Code::kUnauthorized, "Unauthorized");
+  if (!forged_tokens_.allows(address, clock_.now()) && !tokens_.has_checked_signature(token)) {
+    budget::count_refusal("invalid_tokens", budget::Tier::kUnauthenticated, address);
+    return fail(Code::kTooManyRequests,
+                "this address has reached the limit of 5 invalid tokens a second");
+  }
+  Result<Tokens::Bearer> bearer = tokens_.verify(token, {});
+  if (bearer) return std::move(bearer->user);
+  if (!tokens_.has_checked_signature(token)) forged_tokens_.spend(address, clock_.now());
+  return std::move(bearer).error();
 }
 
 std::string Authenticator::extra_key(std::string_view encoded) {

@@ -9,6 +9,7 @@
 #include "apiserver/auth/tokens.h"
 #include "apiserver/request.h"
 #include "base/result.h"
+#include "budget/rate_limit.h"
 
 namespace coracle::apiserver {
 
@@ -20,6 +21,7 @@ class Authenticator {
         clock_(clock) {}
   // Sets request.user; 401 otherwise.
   Result<> authenticate(Request& request);
+  Result<User> user_of(const http::Request& request);  // The same for a head alone.
   // Whether the credential of a request that was authenticated earlier still holds.
   bool is_still_valid(const http::Request& request);
   // Applies Impersonate-* headers; the caller has checked that the user may.
@@ -29,6 +31,7 @@ class Authenticator {
 
  private:
   Result<> check_certificate(const http::PeerIdentity& peer);
+  Result<User> bearer_of_token(std::string_view token, std::string_view address);
 
   Tokens& tokens_;
   const api::State& state_;
@@ -36,6 +39,8 @@ class Authenticator {
   // Certificates that no record spoke against at this version of the state.
   std::set<std::string> accepted_;
   uint64_t accepted_at_ = 0;
+  // Checking a signature takes milliseconds, which an address may waste only so often.
+  budget::RateLimit forged_tokens_{{50, seconds(10)}};
 };
 
 bool is_public_path(std::string_view path);  // /livez, /readyz, /healthz (and below), /version

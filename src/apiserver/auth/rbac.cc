@@ -2,6 +2,7 @@
 #include "apiserver/auth/rbac.h"
 
 #include <algorithm>
+#include <set>
 
 #include "base/bytes.h"
 
@@ -102,8 +103,10 @@ constexpr size_t kMissingBytesMax = 8192;
 }  // namespace
 
 WordSet::WordSet(json::Node list) {
-  for (const json::Node word : list)
-    add(word.string());
+  std::set<std::string_view> seen;
+  for (const json::Node word : list) {
+    if (seen.insert(word.string()).second) text_.append("\n").append(word.string());
+  }
 }
 
 void WordSet::add(std::string_view word) {

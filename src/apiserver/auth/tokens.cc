@@ -156,6 +156,10 @@ void Tokens::use_keys(std::string key_pem) {
   key_pem_ = std::move(key_pem);
 }
 
+bool Tokens::has_checked_signature(std::string_view token) const {
+  return checked_.contains(pki::sha256(token));
+}
+
 Result<std::string> Tokens::claims_of(std::string_view token) {
   std::string digest = pki::sha256(token);
   const auto next = checked_.lower_bound(digest);

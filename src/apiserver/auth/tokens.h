@@ -60,6 +60,7 @@ class Tokens {
   };
   // 401 unless all holds. `audiences` empty: this server's.
   Result<Bearer> verify(std::string_view token, const std::vector<std::string>& audiences);
+  bool has_checked_signature(std::string_view token) const;  // and found it good
 
  private:
   Result<std::string> claims_of(std::string_view token);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "apiserver/charges.h"
 #include "apiserver/extension/html_links.h"
 #include "apiserver/extension/outbound.h"
 #include "apiserver/resources/pod_stream.h"
@@ -139,8 +140,9 @@ Result<Next> forward(Parts& parts, Exchange& exchange, const Forwarding& forward
     return relay(parts, exchange, {agent, target, out.headers});
   }
   out.body = request.http.body;
-  auto answer = std::make_unique<Forward>(
-      parts, exchange, TRY(parts.outbound.connect(forwarding.callee)), forwarding.prefix);
+  std::unique_ptr<http::Client> client = TRY(parts.outbound.connect(forwarding.callee));
+  client->charge({parts.budget.memory, exchange.charges()->owner(), 0, true});
+  auto answer = std::make_unique<Forward>(parts, exchange, std::move(client), forwarding.prefix);
   answer->send(out);
   exchange.stream = std::move(answer);
   exchange.lasts();

@@ -74,6 +74,8 @@ Result<Outbound::Line> Outbound::line_to(const Callee& callee) {
   if (kept == kept_.end()) {
     line.client = TRY(connect(callee));
     line.client->repeat_all();
+    line.client->charge(
+        {memory_, budget::user_owner(join({"upstream:", callee.host})), limits::kBodyBytesMax});
   } else {
     line = std::move(*kept);
     kept_.erase(kept);

@@ -38,9 +38,13 @@ class Outbound final : port::TurnEnd {
  public:
   class Question;
 
-  Outbound(port::Clock& clock, port::Random& random, const std::string& own_authority_pem)
+  Outbound(port::Clock& clock,
+           port::Random& random,
+           budget::Pool& memory,
+           const std::string& own_authority_pem)
       : clock_(clock),
         random_(random),
+        memory_(memory),
         own_authority_pem_(own_authority_pem) {}
   ~Outbound() { clock_.cancel_turn_end(*this); }
   Outbound(const Outbound&) = delete;
@@ -81,6 +85,7 @@ class Outbound final : port::TurnEnd {
 
   port::Clock& clock_;
   port::Random& random_;
+  budget::Pool& memory_;
   const std::string& own_authority_pem_;
   http::SystemCas system_cas_;
   streams::Agents* agents_ = nullptr;  // the way out

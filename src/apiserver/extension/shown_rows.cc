@@ -2,6 +2,7 @@
 #include "apiserver/extension/shown_rows.h"
 
 #include "api/crd/custom_kinds.h"
+#include "apiserver/charges.h"
 #include "base/limits.h"
 
 namespace coracle::apiserver {
@@ -15,11 +16,13 @@ constexpr size_t kAheadBytesMax = 256 * 1024;
 ShownRows::ShownRows(Parts& parts,
                      const api::Kind& as,
                      std::unique_ptr<store::Rows> rows,
-                     Stream& reader)
+                     Stream& reader,
+                     Exchange& exchange)
     : parts_(parts),
       as_(as),
       rows_(std::move(rows)),
       reader_(reader),
+      exchange_(exchange),
       converts_(as.is_custom && !api::custom(as)->converter.empty()) {}
 
 ShownRows::~ShownRows() {
@@ -28,13 +31,32 @@ ShownRows::~ShownRows() {
 
 void ShownRows::on_turn_end() {
   slice_bytes_ = 0;
+  is_reserved_ = false;
+  if (http::Response* response = exchange_.response()) response->hold(held_bytes());
   reader_.on_drained();
+}
+
+// The store keeps a row packed and unpacked, and a conversion keeps what was read ahead.
+size_t ShownRows::held_bytes() const {
+  return kListBytes + 2 * largest_bytes_ + (converts_ ? 2 * kAheadBytesMax : 0);
+}
+
+// The next row may be larger than any before it, so a slice begins only while the share has room.
+bool ShownRows::reserve_slice() {
+  http::Response* response = exchange_.response();
+  is_reserved_ =
+      is_reserved_ || response == nullptr || response->reserve(held_bytes() + limits::kSliceBytes);
+  return is_reserved_;
 }
 
 Result<bool> ShownRows::next_stored(store::Rows::Row& row) {
   const bool found = TRY(rows_->next(row));
-  if (found) slice_bytes_ += row.text.size();
-  return found;
+  if (!found) return false;
+  slice_bytes_ += row.text.size();
+  if (row.text.size() <= largest_bytes_) return true;
+  largest_bytes_ = row.text.size();
+  if (http::Response* response = exchange_.response()) response->hold(held_bytes());
+  return true;
 }
 
 Result<ShownRows::Read> ShownRows::next(store::Rows::Row& row) {
@@ -42,6 +64,7 @@ Result<ShownRows::Read> ShownRows::next(store::Rows::Row& row) {
     parts_.clock.at_turn_end(*this);
     return Read::kWait;
   }
+  if (!reserve_slice()) return Read::kWait;
   if (!converts_) return TRY(next_stored(row)) ? Read::kRow : Read::kEnd;
   if (conversion_) return Read::kWait;
   if (!outcome_) return outcome_.error();

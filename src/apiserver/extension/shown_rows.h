@@ -14,8 +14,13 @@ namespace coracle::apiserver {
 
 class ShownRows final : public Conversion::Taker, port::TurnEnd {
  public:
-  // `reader` is told by on_drained() that what it waited for is there.
-  ShownRows(Parts& parts, const api::Kind& as, std::unique_ptr<store::Rows> rows, Stream& reader);
+  // `reader` is told by on_drained() that what it waited for is there. The rows are charged to the
+  // answer of `exchange`.
+  ShownRows(Parts& parts,
+            const api::Kind& as,
+            std::unique_ptr<store::Rows> rows,
+            Stream& reader,
+            Exchange& exchange);
 
   enum class Read : uint8_t { kRow, kEnd, kWait };
   Result<Read> next(store::Rows::Row& row);
@@ -28,8 +33,12 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
   // little of them the reader has sent.
   void on_turn_end() override;
   Result<bool> next_stored(store::Rows::Row& row);
+  bool reserve_slice();
+  size_t held_bytes() const;
 
   size_t slice_bytes_ = 0;
+  size_t largest_bytes_ = 0;  // of a row
+  bool is_reserved_ = true;   // for this slice
   Result<Read> fill();
   void on_converted(Texts& texts, const Error* why) override;
 
@@ -37,6 +46,7 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
   const api::Kind& as_;
   const std::unique_ptr<store::Rows> rows_;
   Stream& reader_;
+  Exchange& exchange_;
   const bool converts_;
   std::unique_ptr<Conversion> conversion_;
   // What was read ahead, if it is converted.

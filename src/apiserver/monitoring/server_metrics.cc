@@ -87,7 +87,8 @@ std::string server_metrics(Parts& parts) {
   write_store_metrics(parts.store, out);
   write_raft_metrics(parts.store.membership(), out);
   metrics::Family::write_all(metrics::Endpoint::kServer, out);
-  return parts.meter.text(parts.watches.count()) + out.take();
+  parts.budget.write_metrics(out);
+  return parts.meter.text(parts.budget) + out.take();
 }
 
 }  // namespace coracle::apiserver

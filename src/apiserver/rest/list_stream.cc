@@ -47,7 +47,7 @@ ListStream::ListStream(Parts& parts,
 }
 
 void ListStream::read(std::unique_ptr<store::Rows> rows) {
-  rows_ = std::make_unique<ShownRows>(parts_, kind(), std::move(rows), *this);
+  rows_ = std::make_unique<ShownRows>(parts_, kind(), std::move(rows), *this, exchange_);
 }
 
 void ListStream::run() {
@@ -138,7 +138,22 @@ size_t ListStream::chunk_bytes() const {
                                                   : limits::kListChunkBytes;
 }
 
+// A list is a request in progress, and must not keep its place for a client that reads nothing.
+void ListStream::await_client() {
+  if (!stall_) stall_ = parts_.clock.timer(*this);
+  stall_->arm(parts_.clock.now() + limits::kRequestTimeout);
+}
+
+void ListStream::on_alarm(port::Timer& timer) {
+  if (&timer != stall_.get()) return pump();
+  const size_t backlog = exchange_.response()->backlog();
+  if (std::exchange(stalled_backlog_, backlog) != backlog) return await_client();
+  give_up(fail(Code::kTimeout, "the client is not reading"));
+}
+
 void ListStream::pump() {
+  if (stall_) stall_->disarm();
+  stalled_backlog_ = 0;
   for (;;) {
     while (chunk_.size() < chunk_bytes()) {
       const Result<ShownRows::Read> read = step();
@@ -148,7 +163,7 @@ void ListStream::pump() {
     }
     if (measures_) return measure();
     send_chunk(false);
-    if (exchange_.response()->backlog() >= limits::kSendBufferBytesMax) return;
+    if (exchange_.response()->backlog() >= limits::kSendBufferBytesMax) return await_client();
     if (gzip_) return yield();  // many chunks would fit into the send buffer
   }
 }
@@ -169,12 +184,17 @@ void ListStream::send_chunk(bool last) {
   }
   if (gzip_) chunk_ = gzip_->compress(chunk_, last);
   if (!chunk_.empty()) response.write(chunk_);
+  clear_chunk();
+}
+
+void ListStream::clear_chunk() {
   chunk_.clear();
+  if (chunk_.capacity() > 4 * limits::kListChunkBytes) std::string().swap(chunk_);
 }
 
 void ListStream::measure() {
   measured_ += chunk_.size();
-  chunk_.clear();
+  clear_chunk();
   yield();
 }
 

@@ -45,7 +45,9 @@ class ListStream final : public Stream, port::Alarm {
   std::string tail_metadata() const;
   Result<ShownRows::Read> step();
   void pump();
-  void on_alarm(port::Timer&) override { pump(); }
+  void await_client();
+  void on_alarm(port::Timer& timer) override;
+  void clear_chunk();
   size_t chunk_bytes() const;
   void send_chunk(bool last);
   void yield();
@@ -71,6 +73,8 @@ class ListStream final : public Stream, port::Alarm {
   const bool accepts_gzip_;
   std::unique_ptr<http::GzipStream> gzip_;
   std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<port::Timer> stall_;
+  size_t stalled_backlog_ = 0;
 };
 
 }  // namespace coracle::apiserver

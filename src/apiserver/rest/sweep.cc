@@ -17,6 +17,7 @@ namespace coracle::apiserver {
 namespace {
 
 constexpr size_t kInFlightMax = 32;
+constexpr size_t kInFlightBytesMax = 256 * 1024;  // of stored text; one object always goes
 constexpr size_t kWarningsMax = 32;
 
 class Sweep final : public Stream {
@@ -34,7 +35,7 @@ class Sweep final : public Stream {
   class One;
   Result<> begin();
   Result<> fill();
-  void remove(std::string_view key);
+  void remove(const store::Rows::Row& row);
   void done(const One& one, const Error* why);
   void settle(Result<> result);
   void answer();
@@ -45,6 +46,7 @@ class Sweep final : public Stream {
   std::unique_ptr<ShownRows> rows_;  // a field selector speaks of the version that was asked for
   uint64_t version_ = 0;             // before the first was deleted
   std::vector<std::unique_ptr<One>> in_flight_;
+  size_t in_flight_bytes_ = 0;
   bool filling_ = false;
   std::optional<Error> error_;
 };
@@ -55,6 +57,8 @@ class Sweep::One final : public Exchange {
   void reply(Reply) override { sweep_.done(*this, nullptr); }
   void fail(const Error& error, std::string_view) override { sweep_.done(*this, &error); }
   void close() override {}
+
+  size_t bytes = 0;
 
  private:
   Sweep& sweep_;
@@ -75,7 +79,7 @@ Result<> Sweep::begin() {
   std::string prefix = api::storage_prefix(*request.kind);
   if (!request.ns.empty()) prefix += request.ns + "/";
   std::unique_ptr<store::Rows> stored = TRY(parts_.store.rows(prefix, {}, 0));
-  rows_ = std::make_unique<ShownRows>(parts_, *request.kind, std::move(stored), *this);
+  rows_ = std::make_unique<ShownRows>(parts_, *request.kind, std::move(stored), *this, exchange_);
   version_ = rows_->version();
   return fill();
 }
@@ -84,7 +88,8 @@ Result<> Sweep::fill() {
   filling_ = true;
   store::Rows::Row row;
   Result<> result;
-  while (rows_ && !error_ && in_flight_.size() < kInFlightMax) {
+  while (rows_ && !error_ && in_flight_.size() < kInFlightMax &&
+         in_flight_bytes_ < kInFlightBytesMax) {
     const Result<ShownRows::Read> read = rows_->next(row);
     if (read && *read == ShownRows::Read::kWait) break;
     if (!read) {
@@ -93,18 +98,20 @@ Result<> Sweep::fill() {
     } else if (*read == ShownRows::Read::kEnd) {
       rows_.reset();
     } else if (selection_.matches(row.text)) {
-      remove(row.key);
+      remove(row);
     }
   }
   filling_ = false;
   return result;
 }
 
-void Sweep::remove(std::string_view key) {
+void Sweep::remove(const store::Rows::Row& row) {
   const Request& sweep = exchange_.request;
-  const api::StoredName stored = api::parse_storage_key(key);
+  const api::StoredName stored = api::parse_storage_key(row.key);
   in_flight_.push_back(std::make_unique<One>(*this));
   One& one = *in_flight_.back();
+  one.bytes = row.text.size();
+  in_flight_bytes_ += one.bytes;
   Request& request = one.request;
   request.target = Target::kObjects;
   request.verb = Verb::kDelete;
@@ -128,6 +135,7 @@ void Sweep::done(const One& one, const Error* why) {
     if (warnings.size() < kWarningsMax && std::ranges::find(warnings, warning) == warnings.end())
       warnings.push_back(warning);
   }
+  in_flight_bytes_ -= one.bytes;
   std::erase_if(in_flight_, [&one](const auto& each) { return each.get() == &one; });
   if (!filling_) settle(fill());
 }

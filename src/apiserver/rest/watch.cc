@@ -87,11 +87,6 @@ Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
     const uint64_t wanted = parse_unsigned(request.options.resource_version).value_or(0);
     TRY(check_not_in_future(wanted, store_.version()));
   }
-  if (count_ >= limits::kWatchersMax) {
-    Error error = fail(Code::kTooManyRequests, "too many watches, please try again later");
-    error.retry_after_s = 1;
-    return error;
-  }
   const int64_t timeout =
       request.options.timeout_s.value_or(0) > 0
           ? *request.options.timeout_s
@@ -99,9 +94,11 @@ Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
   terms.deadline = clock_.now() + seconds(std::min(timeout, int64_t{24} * 3600));
   auto owned = std::make_unique<Watcher>(parts, exchange, std::move(terms));
   Watcher& watcher = *owned;
+  TRY(watcher.take_place());
   exchange.stream = std::move(owned);
   exchange.lasts();
-  exchange.request.http = {};  // an idle watch keeps nothing that it does not need
+  // An idle watch keeps nothing that it does not need.
+  static_cast<void>(std::exchange(exchange.request.http, {}));
   look_again_at(watcher.next_look());
   watcher.start();
   return Next::kDone;

@@ -6,6 +6,7 @@
 #include "api/crd/custom_kinds.h"
 #include "api/network/agent_link.h"
 #include "api/protobuf/protobuf_answer.h"
+#include "apiserver/charges.h"
 #include "apiserver/rest/list.h"
 #include "apiserver/status.h"
 #include "base/bytes.h"
@@ -104,6 +105,10 @@ Watcher::~Watcher() {
   --watches_.count_;
 }
 
+Result<> Watcher::take_place() {
+  return place_.take(parts_.budget.watches, exchange_.charges()->owner(), 1);
+}
+
 void Watcher::start() {
   const std::string protobuf = join({kProtobuf, ";stream=watch"});
   const http::Header headers[] = {{"content-type", terms_.protobuf ? protobuf : "application/json"},
@@ -114,7 +119,8 @@ void Watcher::start() {
     Result<std::unique_ptr<store::Rows>> rows =
         newest_rows(watches_.store_, request, terms_.selection);
     if (!rows) return send_error(rows.error());
-    rows_ = std::make_unique<ShownRows>(parts_, request.spoken(), std::move(rows).value(), *this);
+    rows_ = std::make_unique<ShownRows>(parts_, request.spoken(), std::move(rows).value(), *this,
+                                        exchange_);
     seen_ = rows_->version();
   } else {
     seen_ = terms_.from;
@@ -155,6 +161,7 @@ bool Watcher::send_initial() {
     if (terms_.selection.matches(row.text) && !send_row(row)) return false;
   }
   rows_.reset();
+  exchange_.response()->hold(0);
   if (terms_.mark_end_of_initial) send_bookmark(seen_, true);
   const Result<store::Position> position = position_after_seen();
   if (!position) {
@@ -192,6 +199,7 @@ bool Watcher::catch_up() {
     switch (watches_.store_.read(position_, change)) {
       case store::RingRead::kEnd:
         phase_ = Phase::kLive;
+        exchange_.response()->hold(0);
         return true;
       case store::RingRead::kLost:
         end();
@@ -201,7 +209,7 @@ bool Watcher::catch_up() {
     }
     SharedChange shared(change, watches_.clock_.wall());
     if (deliver(shared)) continue;
-    if (waits_) position_ = here;
+    if (waits_ || is_deferred_) position_ = here;
     return false;
   }
 }
@@ -218,7 +226,8 @@ void Watcher::fall_behind() {
   phase_ = Phase::kCatchingUp;
 }
 
-// False: the buffer is full now and the event itself was taken, or it waits for the change.
+// False: the buffer is full now and the event itself was taken, or it waits for the change or for
+// memory.
 bool Watcher::deliver(SharedChange& shared) {
   const api::Change& change = shared.change();
   if (change.version <= seen_) return true;
@@ -228,12 +237,17 @@ bool Watcher::deliver(SharedChange& shared) {
   const api::Change* shown = &change;
   if (concerns) shown = watches_.shown_.show(parts_, change, *request.kind);
   waits_ = shown == nullptr;
+  is_deferred_ = false;
   if (waits_) return false;
-  seen_ = change.version;
-  if (!concerns) return true;
-  if (shown == &change) return tell(shared);
-  SharedChange own(*shown, parts_.clock.wall());
-  return tell(own);
+  bool has_room = true;
+  if (concerns && shown == &change) {
+    has_room = tell(shared);
+  } else if (concerns) {
+    SharedChange own(*shown, parts_.clock.wall());
+    has_room = tell(own);
+  }
+  if (!is_deferred_) seen_ = change.version;
+  return has_room;
 }
 
 bool Watcher::tell(SharedChange& shared) {
@@ -261,8 +275,10 @@ bool Watcher::tell(SharedChange& shared) {
     return send_view(kEventNames[static_cast<size_t>(event)], view, change.version);
   }
   const bool columns = terms_.format.shape == Shape::kTable && !columns_sent_;
-  columns_sent_ = true;
-  return send(shared.encoded(event, request.spoken(), left, {terms_.format, columns}));
+  const bool has_room =
+      send(shared.encoded(event, request.spoken(), left, {terms_.format, columns}));
+  columns_sent_ = columns_sent_ || !is_deferred_;
+  return has_room;
 }
 
 void Watcher::write(std::string_view event) {
@@ -273,8 +289,13 @@ void Watcher::write(std::string_view event) {
 }
 
 bool Watcher::send(std::string_view event) {
+  http::Response& response = *exchange_.response();
+  const bool is_row = phase_ == Phase::kInitial;  // which rows_ has reserved
+  is_deferred_ = !is_row && !response.reserve(event.size());
+  if (is_deferred_) return false;
   write(event);
-  return exchange_.response()->backlog() < limits::kSendBufferBytesMax;
+  if (!is_row) response.hold(0);
+  return response.backlog() < limits::kSendBufferBytesMax;
 }
 
 void Watcher::send_bookmark(uint64_t version, bool initial_end) {

@@ -60,6 +60,7 @@ class Watcher final : public Stream, public Link<Watcher> {
   Watcher(Parts& parts, Exchange& exchange, WatchTerms terms);
   ~Watcher() override;
 
+  Result<> take_place();  // among the watches of its owner
   void start();
   void on_drained() override;
   void offer(SharedChange& shared);  // live watchers only
@@ -85,7 +86,7 @@ class Watcher final : public Stream, public Link<Watcher> {
   bool send_view(std::string_view type, std::string_view view, uint64_t version);
   Mono bookmark_after(Mono now) const;
   void write(std::string_view event);
-  bool send(std::string_view event);  // false: the buffer is full
+  bool send(std::string_view event);  // false: the buffer is full, or it waits for memory
   void send_bookmark(uint64_t version, bool initial_end);
   void send_error(const Error& error);
   bool deliver(SharedChange& shared);
@@ -100,6 +101,8 @@ class Watcher final : public Stream, public Link<Watcher> {
   uint64_t seen_ = 0;  // every change up to here was sent or did not concern it
   bool columns_sent_ = false;
   bool waits_ = false;
+  bool is_deferred_ = false;  // The last change waits for memory, and is to be read again.
+  budget::Reservation place_;
   Mono next_bookmark_;
 };
 

@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "apiserver/auth/authorizer.h"
+#include "apiserver/charges.h"
 #include "apiserver/pipeline.h"
 #include "apiserver/resources/subresources.h"
 #include "apiserver/rest/deletion.h"
@@ -124,6 +125,7 @@ Result<Next> propose(Parts& parts, Exchange& exchange) {
       request.kind == &api::kEvent && (request.http.path.empty() || !request.user.node().empty());
   exchange.waiting = true;
   forget_trees(request);
+  if (Charges* charges = exchange.charges()) charges->hold_proposal(proposal.text.size());
   parts.store.propose(std::move(proposal), exchange);
   return Next::kDone;
 }

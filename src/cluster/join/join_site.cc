@@ -30,7 +30,6 @@ constexpr std::string_view kAuthority = "/coracle/v1/authority";
 constexpr std::string_view kJoin = "/coracle/v1/join";
 constexpr std::string_view kRenew = "/coracle/v1/renew";
 constexpr std::string_view kMasters = "system:masters";
-constexpr size_t kJoiningMax = 32;
 constexpr uint32_t kAttemptsMax = 20;  // of a write that others are faster with
 
 // What the device says about itself.
@@ -120,7 +119,8 @@ class JoinSite::Joining final : public api::Caller,
   const Wish wish_;
   const std::string device_;
   RecordUpdate record_;
-  BootstrapToken given_;  // without an ID: a server that comes back
+  budget::Reservation place_;  // among the joins of its address
+  BootstrapToken given_;       // without an ID: a server that comes back
   Step step_ = Step::kCount;
   std::string for_server_;  // JSON
   uint32_t attempts_ = 0;
@@ -130,6 +130,9 @@ class JoinSite::Joining final : public api::Caller,
 
 void JoinSite::Joining::start() {
   step_ = Step::kCount;
+  place_.open(site_.joins_, budget::address_owner(request_.peer_address));
+  // The device asks again after a 503, and gives up after most other refusals.
+  if (!place_.try_resize(1)) return refuse(fail(Code::kUnavailable, place_.refusal().message));
   if (wish_.role == "server" && site_.is_a_server(request_, wish_.node)) return admit();
   const Result<BootstrapToken> token = site_.gate_.check(request_, wish_.role, device_);
   if (!token) return fail_with(token.error());
@@ -265,11 +268,13 @@ void JoinSite::Joining::refuse(const Error& error) {
 JoinSite::JoinSite(http::Site& next,
                    api::Client& client,
                    const RecordContext& context,
+                   budget::Pool& joins,
                    const Identity& identity,
                    JoinTerms terms)
     : next_(next),
       client_(client),
       context_(context),
+      joins_(joins),
       identity_(identity),
       terms_(std::move(terms)),
       gate_(client, context.clock),
@@ -376,18 +381,20 @@ void JoinSite::show_authority(const http::Request& request, http::Response& resp
   answer.set("time", rfc3339(context_.clock.trusted()));
   for (const auto& [name, id] : http::parse_query(request.query)) {
     if (name != "token") continue;
+    if (const Result<> open = gate_.check_patience(request.peer_address); !open)
+      return answer_status(response, open.error());
     const BootstrapToken token = gate_.find(id);
     if (token.secret.empty()) {
       gate_.count_failure(request.peer_address);
       continue;
     }
     answer.set("code", std::string_view(pki::authority_code(identity_.ca_pem, token.secret)));
+    break;
   }
   response.answer(200, "application/json", json::write(answer));
 }
 
 void JoinSite::begin_join(const http::Request& request, http::Response& response) {
-  if (joining_.size() >= kJoiningMax) return answer_status(response, busy());
   json::Tree tree;
   const Result<json::Node> body = tree.parse(request.body);
   if (!body) return answer_status(response, body.error());

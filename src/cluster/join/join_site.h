@@ -12,6 +12,7 @@
 #include <string>
 
 #include "api/client.h"
+#include "budget/pool.h"
 #include "cluster/identity.h"
 #include "cluster/instance_book.h"
 #include "cluster/join/token_gate.h"
@@ -58,6 +59,7 @@ class JoinSite final : public http::Site {
   JoinSite(http::Site& next,
            api::Client& client,
            const RecordContext& context,
+           budget::Pool& joins,
            const Identity& identity,
            JoinTerms terms);
   ~JoinSite();
@@ -72,6 +74,9 @@ class JoinSite final : public http::Site {
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
+  std::optional<budget::Owner> identify(const http::Request& head) override {
+    return next_.identify(head);
+  }
   std::string refusal(int status, std::string_view why) override {
     return next_.refusal(status, why);
   }
@@ -96,6 +101,7 @@ class JoinSite final : public http::Site {
   http::Site& next_;
   api::Client& client_;
   const RecordContext context_;
+  budget::Pool& joins_;
   const Identity& identity_;
   const JoinTerms terms_;
   ServerAdmission* servers_ = nullptr;

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/join/token_gate.h"
 
-#include <algorithm>
-
 #include "base/bytes.h"
+#include "budget/refusals.h"
 #include "pki/digest.h"
 #include "pki/join_token.h"
 
@@ -12,9 +11,6 @@ namespace coracle::cluster {
 namespace {
 
 constexpr std::string_view kBearer = "Bearer ";
-constexpr uint32_t kGuessesPerAddress = 10;  // a minute
-constexpr uint32_t kGuesses = 100;
-constexpr size_t kAddressesMax = 64;
 constexpr size_t kDevicesBytesMax = 1024;
 
 BootstrapToken read(const api::ObjectRef& secret) {
@@ -35,34 +31,16 @@ Error unknown_token() {
            kMakeToken}));
 }
 
-void TokenGate::begin_minute() {
-  const Mono now = clock_.now();
-  if (now - since_ < minutes(1) && since_.ns > 0) return;
-  since_ = now;
-  total_ = 0;
-  by_address_.clear();
-}
-
 Result<> TokenGate::check_patience(std::string_view address) {
-  begin_minute();
-  const bool is_exhausted =
-      total_ >= kGuesses || std::ranges::any_of(by_address_, [&](const Failures& each) {
-        return each.address == address && each.count >= kGuessesPerAddress;
-      });
-  if (!is_exhausted) return {};
-  return fail(Code::kTooManyRequests, "too many invalid tokens; try again in a minute");
+  if (failures_.allows(address, clock_.now())) return {};
+  budget::count_refusal("join_attempts", budget::Tier::kUnauthenticated, address);
+  return fail(
+      Code::kTooManyRequests,
+      "too many invalid tokens from this address (the limit is 10 a minute); try again later");
 }
 
 void TokenGate::count_failure(std::string_view address) {
-  begin_minute();
-  ++total_;
-  for (Failures& each : by_address_) {
-    if (each.address == address) {
-      ++each.count;
-      return;
-    }
-  }
-  if (by_address_.size() < kAddressesMax) by_address_.push_back({std::string(address), 1});
+  failures_.spend(address, clock_.now());
 }
 
 api::ObjectRef TokenGate::secret_of(std::string_view id) const {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Whom a join token lets in. Refuses guessing: a few wrong tokens a minute from one address, some
-// more from all.
+// Whom a join token lets in. Refuses guessing: an address may send a few wrong tokens a minute.
+// No address is refused for what others have sent.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "api/client.h"
+#include "budget/rate_limit.h"
 #include "cluster/join/bootstrap_token.h"
 #include "http/message.h"
 #include "port/clock.h"
@@ -37,18 +37,11 @@ class TokenGate {
   void count_failure(std::string_view address);
 
  private:
-  struct Failures {
-    std::string address;
-    uint32_t count = 0;
-  };
-  void begin_minute();
   api::ObjectRef secret_of(std::string_view id) const;
 
   api::Client& client_;
   port::Clock& clock_;
-  Mono since_;
-  uint32_t total_ = 0;
-  std::vector<Failures> by_address_;
+  budget::RateLimit failures_{{10, minutes(1)}};
 };
 
 }  // namespace coracle::cluster

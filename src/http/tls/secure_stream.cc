@@ -87,7 +87,12 @@ void SecureStream::finish() {
   wake();
 }
 
+void SecureStream::abort() {
+  ended_ = true;
+}
+
 void SecureStream::on_connected() {
+  if (ended_) return;
   if (tls_ != nullptr) return pump();
   open_ = true;
   events_.on_open();

@@ -50,6 +50,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   void wake();              // on_turn() at the end of this turn
   void pause(bool paused);  // no on_plain meanwhile, except just before on_ended
   void finish();            // says goodbye after everything written; on_ended follows
+  void abort();             // no further event, input or output; safe inside an event
   // Makes finish() leave it to the peer to close. A closed socket answers the peer's next ping with
   // a reset, which destroys what the peer has not read yet.
   void let_peer_close() { peer_closes_ = true; }

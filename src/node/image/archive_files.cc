@@ -59,7 +59,7 @@ Result<> ArchiveFiles::open(const std::string& path) {
 Result<> ArchiveFiles::decompress(FileSource compressed, uint64_t size) {
   tar_path_ = temporary_ = context_.paths.temporary(context_.worker.random());
   const auto out = TRY(context_.disk.open(temporary_, port::OpenMode::kTruncate));
-  DecompressedSource decompressed(compressed);
+  DecompressedSource decompressed(compressed, &context_.worker);
   BoundedSource source(decompressed, context_.worker, archive_bytes_max(size));
   std::array<char, 32768> buffer;
   while (const size_t got = TRY(source.read(buffer.data(), buffer.size()))) {

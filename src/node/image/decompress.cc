@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/image/decompress.h"
 
+#include <algorithm>
+
 #include <zlib.h>
 #include <zstd.h>
 #include <zstd_errors.h>
@@ -84,7 +86,9 @@ class GzipCodec final : public Codec {
 // The library allocates the frame's window, and refuses one above 128 MiB.
 class ZstdCodec final : public Codec {
  public:
-  ZstdCodec() : context_(ZSTD_createDCtx()) { ASSERT(context_ != nullptr); }
+  explicit ZstdCodec(port::JobContext* job) : job_(job), context_(ZSTD_createDCtx()) {
+    ASSERT(context_ != nullptr);
+  }
 
   Result<size_t> decode(std::string_view& input, char* out, size_t bytes) override {
     if (input.empty() && frame_ended_) return size_t{0};
@@ -98,6 +102,7 @@ class ZstdCodec final : public Codec {
       return fail(Code::kCorrupt, join({"zstd data cannot be read: ", ZSTD_getErrorName(status)}));
     frame_ended_ = status == 0;
     input.remove_prefix(from.pos);
+    TRY(charge_window(to.pos));
     return to.pos;
   }
   Result<> check_end() const override {
@@ -106,6 +111,23 @@ class ZstdCodec final : public Codec {
   }
 
  private:
+  static constexpr size_t kChargeStep = size_t{1} << 20;
+
+  // The window is allocated whole, but takes memory only where it has been written.
+  Result<> charge_window(size_t written) {
+    produced_ += written;
+    const uint64_t window = ZSTD_sizeof_DCtx(context_.get());
+    if (job_ == nullptr || std::min(produced_, window) <= charged_) return {};
+    charged_ = static_cast<size_t>(std::min(produced_ + kChargeStep, window));
+    const Result<> reserved = job_->reserve_memory(charged_);
+    if (reserved || reserved.error().code != Code::kTooLarge) return reserved;
+    return fail(Code::kTooLarge, join({"the zstd window is too large: ", reserved.error().message,
+                                       "; compress with a smaller window, or with gzip"}));
+  }
+
+  port::JobContext* job_;
+  uint64_t produced_ = 0;
+  size_t charged_ = 0;
   Owned<ZSTD_DCtx, ZSTD_freeDCtx> context_;
   bool frame_ended_ = false;
 };
@@ -116,8 +138,9 @@ bool is_compressed(std::string_view first_bytes) {
   return !compression_name(first_bytes).empty();
 }
 
-DecompressedSource::DecompressedSource(ByteSource& from)
+DecompressedSource::DecompressedSource(ByteSource& from, port::JobContext* job)
     : from_(from),
+      job_(job),
       buffers_(std::make_unique<Buffers>()) {}
 
 DecompressedSource::~DecompressedSource() = default;
@@ -133,7 +156,7 @@ Result<> DecompressedSource::detect() {
   const std::string_view name = compression_name(input_);
   if (name.empty()) codec_ = std::make_unique<PlainCodec>();
   if (name == "gzip") codec_ = std::make_unique<GzipCodec>();
-  if (name == "zstd") codec_ = std::make_unique<ZstdCodec>();
+  if (name == "zstd") codec_ = std::make_unique<ZstdCodec>(job_);
   if (codec_ != nullptr) return {};
   return fail(Code::kUnsupportedMediaType,
               join({name, " compression is not supported; use gzip, zstd or plain tar"}));

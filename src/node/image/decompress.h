@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "node/image/source.h"
+#include "port/job_context.h"
 
 namespace coracle::node {
 
@@ -19,7 +20,8 @@ class Codec;
 
 class DecompressedSource final : public ByteSource {
  public:
-  explicit DecompressedSource(ByteSource& from);
+  // The window of zstd is charged to `job`, as far as it is filled.
+  explicit DecompressedSource(ByteSource& from, port::JobContext* job = nullptr);
   ~DecompressedSource() override;
   Result<size_t> read(char* out, size_t bytes) override;
 
@@ -32,6 +34,7 @@ class DecompressedSource final : public ByteSource {
   Result<bool> refill();  // false: the stream has ended
 
   ByteSource& from_;
+  port::JobContext* job_;
   std::unique_ptr<Buffers> buffers_;
   std::unique_ptr<Codec> codec_;
   std::string_view input_;

@@ -70,7 +70,7 @@ Result<> LayerImport::unpack_verified(ByteSource& compressed,
   TRY(disk.make_directories(directory_, 0755));
   const std::unique_ptr<port::Tree> tree = TRY(disk.tree(directory_));
   TRY(tree->set_mode(".", 0755));
-  DecompressedSource decompressed(compressed);
+  DecompressedSource decompressed(compressed, &context_.worker);
   BoundedSource bounded(decompressed, context_.worker, bytes_max);
   HashedSource plain(bounded);
   const std::unique_ptr<port::File> headers =

@@ -386,7 +386,13 @@ void PodActor::stop_container(size_t index, json::Node pod) {
 
 AttemptPlace PodActor::attempt_place(size_t container) {
   CommandRunner& runner = *this;
-  return {around_.ports.network, around_.ports.clock, around_.ports.random, runner, container};
+  return {around_.ports.network,
+          around_.ports.clock,
+          around_.ports.random,
+          runner,
+          container,
+          &around_.ports.budget.memory,
+          budget::namespace_owner(record_.ns)};
 }
 
 void PodActor::start_hook(size_t index, HookType type, json::Node container, Duration limit) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "budget/pool.h"
 #include "json/tree.h"
 #include "port/clock.h"
 #include "port/net.h"
@@ -52,6 +53,8 @@ struct AttemptPlace {
   port::Random& random;
   CommandRunner& runner;
   size_t container = 0;
+  budget::Pool* memory = nullptr;  // for an HTTP answer
+  budget::Owner owner = {};
 };
 
 // Destroying it gives up.

@@ -118,6 +118,8 @@ void HttpAttempt::ask() {
   request.headers.push_back({"connection", "close"});
   clients_.push_back(
       std::make_unique<http::Client>(place_.clock, place_.network, deed_.endpoint, std::move(tls)));
+  // A probe that waited for memory would fail, and get a healthy container killed.
+  if (place_.memory != nullptr) clients_.back()->charge({*place_.memory, place_.owner, 0, true});
   http::ClientEvents& events = *this;
   clients_.back()->send(request, events);
 }

@@ -38,7 +38,12 @@ class TunnelServer::Session final : public http::Upgraded, streams::TunnelTransp
   bool is_writable = true;
 
  private:
-  void on_bytes(std::string_view bytes) override { multiplexer.receive(bytes); }
+  // The streams of a node are charged to the requests that have opened them. Those of another
+  // server are relayed here, with a window in each direction.
+  void on_bytes(std::string_view bytes) override {
+    multiplexer.receive(bytes);
+    if (node.empty()) response->hold(multiplexer.streams() * 2 * streams::kTunnelWindowBytes);
+  }
   void write(std::string_view bytes) override {
     if (is_writable) response->write(bytes);
   }
@@ -83,6 +88,7 @@ Result<> TunnelServer::check_credential(const http::PeerIdentity& peer) const {
 
 Result<> TunnelServer::accept(const http::Request& request, http::Response& response) {
   TRY(check_credential(request.peer));
+  TRY(response.vouch(budget::reserved_owner(request.peer.common_name)));
   auto session = std::make_unique<Session>(*this, request, response);
   if (!response.upgrade({}, *session)) return fail(Code::kBadRequest, "a tunnel requires HTTP/2");
   if (const auto earlier = nodes_.find(session->node); earlier != nodes_.end())

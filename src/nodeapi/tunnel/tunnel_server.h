@@ -33,6 +33,9 @@ class TunnelServer final : public http::Site,
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
+  std::optional<budget::Owner> identify(const http::Request& head) override {
+    return next_.identify(head);
+  }
   std::string refusal(int status, std::string_view why) override {
     return next_.refusal(status, why);
   }

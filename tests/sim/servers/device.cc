@@ -87,7 +87,7 @@ Result<> Device::start_node_agent(api::Client& client,
   options.pod_cidr = pod_cidr;
   options.is_confirmed = is_confirmed;
   const node::AgentPorts ports{clock(),     disk(),    random(),         links_,
-                               containers_, network(), machine_.queues()};
+                               containers_, network(), machine_.queues(), machine_.budget()};
   client_ = &client;
   client.subscribe(containers_);
   containers_.daemon_started();

@@ -136,8 +136,8 @@ Result<> Server::start_api() {
   options.service_cidr = layout_.service_cidr.text();
   options.pod_cidr = layout_.cluster_cidr.text();
   options.server_address = layout_.advertised;
-  daemon_->api = std::make_unique<apiserver::ApiServer>(clock(), random(), store(), nullptr,
-                                                        std::move(options));
+  daemon_->api = std::make_unique<apiserver::ApiServer>(clock(), random(), machine_.budget(),
+                                                        store(), std::move(options));
   daemon_->api->start();
   daemon_->leader = std::make_unique<daemon::LeaderSide>(
       *this, store(), *daemon_->api, daemon_->usages,
@@ -156,11 +156,11 @@ Result<> Server::serve_https() {
   terms.certificate_life = kCertificateLife;
   daemon_->join_site = std::make_unique<cluster::JoinSite>(
       *daemon_->api, *daemon_->join_client, cluster::RecordContext{store(), clock(), random()},
-      identity_, std::move(terms));
+      machine_.budget().joins, identity_, std::move(terms));
   daemon_->admission = std::make_unique<cluster::MemberAdmission>(store().membership(), clock(),
                                                                   identity_, daemon_->vault);
   daemon_->join_site->admit_servers_by(daemon_->admission.get());
-  daemon_->http = std::make_unique<http::Server>(clock(), random(), *daemon_->join_site);
+  daemon_->http = std::make_unique<http::Server>(clock(), machine_.budget(), *daemon_->join_site);
   TRY(use_certificate());
   return daemon_->http->listen(network(), {machine_.address(), kHttpsPort});
 }

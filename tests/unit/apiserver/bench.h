@@ -13,6 +13,7 @@
 #include "apiserver/server.h"
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "budget/budget.h"
 #include "http/server.h"
 #include "json/tree.h"
 #include "pki/certificate.h"
@@ -33,6 +34,8 @@ class Answer final : public http::Response {
     most_unsent = std::max(most_unsent, unsent);
   }
   void finish() override { finished = true; }
+  bool is_started() const override { return status != 0; }
+  bool reserve(size_t) override { return has_memory; }
   bool upgrade(std::span<const http::Header>, http::Upgraded&) override {
     status = 101;
     return true;
@@ -59,6 +62,7 @@ class Answer final : public http::Response {
   size_t unsent = 0;
   size_t most_unsent = 0;
   bool stuck = false;  // the client does not read
+  bool has_memory = true;
   bool finished = false;
   std::list<json::Tree> trees;
 };
@@ -105,7 +109,7 @@ class Bench {
     options.server_address = "192.0.2.1:6443";
     options.service_cidr = service_cidr;
     server =
-        std::make_unique<ApiServer>(machine.clock(), machine.random(), *store, nullptr, options);
+        std::make_unique<ApiServer>(machine.clock(), machine.random(), budget, *store, options);
     server->start();
     if (!ready) return;
     world.run_until([&] { return server->ready(); }, seconds(30));
@@ -151,6 +155,7 @@ class Bench {
   std::unique_ptr<port::JobQueue> database_queue;
   std::unique_ptr<store::Store> store;
   ServerOptions options;
+  budget::Budget budget{machine.clock(), budget::kMemoryBytesMin};
   std::unique_ptr<ApiServer> server;
 };
 

@@ -15,7 +15,7 @@ class Other final : public http::Site, public streams::Agents {
  public:
   explicit Other(Bench& bench)
       : bench_(bench),
-        server_(bench.machine.clock(), bench.machine.random(), *this) {
+        server_(bench.machine.clock(), bench.machine.budget(), *this) {
     pki::CertificateOptions options;
     options.common_name = "other";
     options.dns_names = {"hook.default.svc"};

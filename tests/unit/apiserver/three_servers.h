@@ -41,8 +41,8 @@ class ThreeServers : public ::testing::Test {
 
   void start_api(Id id) {
     port_sim::Machine& machine = *group_.peer(id).machine;
-    servers_[id] = std::make_unique<ApiServer>(machine.clock(), machine.random(), group_.store(id),
-                                               nullptr, options_);
+    servers_[id] = std::make_unique<ApiServer>(machine.clock(), machine.random(), machine.budget(),
+                                               group_.store(id), options_);
     servers_[id]->start();
   }
   void kill_and_start(Id id) {

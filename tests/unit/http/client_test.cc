@@ -174,7 +174,7 @@ TEST(TlsTicket, OnlyItsServerReadsATicketAndForTwoDaysAtMost) {
   World world;
   TestSite site;
   struct Other {
-    Other(World& world, TestSite& site, uint16_t port) : server(world.clock, world.random, site) {
+    Other(World& world, TestSite& site, uint16_t port) : server(world.clock, world.budget, site) {
       server.use_tls(*make_tls_server({.certificate_pem = testing_certificates::kServer,
                                        .key_pem = testing_certificates::kServerKey,
                                        .client_ca_pem = testing_certificates::kAuthority},

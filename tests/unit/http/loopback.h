@@ -119,6 +119,7 @@ class TestNetwork final : public port::Network {
     port::StreamEvents* events_ = nullptr;
     std::string in_;
     std::string out_;
+    bool is_accepted_ = false;
     bool connecting_ = false;
     bool paused_ = false;
     bool backlog_ = false;
@@ -152,6 +153,7 @@ class TestNetwork final : public port::Network {
     client->other_ = server.get();
     client->connecting_ = true;
     server->other_ = client.get();
+    server->is_accepted_ = true;
     acceptor->second->on_accept(std::move(server));
     return client;
   }
@@ -181,6 +183,7 @@ class TestNetwork final : public port::Network {
   std::string client_address = "10.0.0.1";
   size_t piece_bytes = 64 * 1024;  // moved by a stream in a turn
   bool stuck = false;              // nobody takes anything
+  bool holds_for_clients = false;  // clients take nothing
   size_t sends = 0;
 
  private:
@@ -197,7 +200,7 @@ inline bool TestNetwork::End::step() {
   }
   bool busy = false;
   if (!out_.empty() && other_ != nullptr && !network_.stuck &&
-      other_->in_.size() < network_.piece_bytes) {
+      !(is_accepted_ && network_.holds_for_clients) && other_->in_.size() < network_.piece_bytes) {
     const size_t moved = std::min(out_.size(), network_.piece_bytes);
     other_->in_.append(out_, 0, moved);
     out_.erase(0, moved);

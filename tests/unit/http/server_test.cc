@@ -112,20 +112,6 @@ TEST(Server, ClientChecksTheName) {
   EXPECT_TRUE(has(wrong_address.why, "is not valid for")) << wrong_address.why;
 }
 
-TEST(Server, LargeUnfinishedHeadsShareOneBudget) {
-  World world;
-  std::vector<std::unique_ptr<Peer>> peers;
-  size_t refused = 0;
-  for (int i = 0; i < 10; i++) {
-    peers.push_back(std::make_unique<Peer>(world));
-    world.network.run();
-    peers.back()->stream.write("GET /" + std::string(1'000'000, 'a'));
-    world.network.run();
-    if (peers.back()->take().starts_with("HTTP/1.1 429 ")) refused++;
-  }
-  EXPECT_EQ(refused, 3u);
-}
-
 TEST(Server, MalformedRequestsAreAnsweredAndTheConnectionCloses) {
   const std::pair<std::string, int> rows[] = {
       {"garbage\r\n\r\n", 400},
@@ -169,7 +155,7 @@ TEST(Server, ContinuesWhenTheClientWaits) {
 TEST(Server, LargeBodiesArriveWhole) {
   World world;
   world.network.piece_bytes = 10'007;
-  Peer peer(world);
+  Peer peer(world, alice());
   world.network.run();
   const std::string body(3 * 1024 * 1024, 'b');
   peer.stream.write("POST /sink HTTP/1.1\r\nHost: a\r\nContent-Length: 3145728\r\n\r\n");
@@ -180,56 +166,6 @@ TEST(Server, LargeBodiesArriveWhole) {
   world.site.open[0]->answer(201, "text/plain", "");
   world.network.run();
   EXPECT_TRUE(has(peer.take(), "HTTP/1.1 201 Created\r\n"));
-}
-
-void send_large(Peer& peer) {
-  peer.stream.write("POST /sink HTTP/1.1\r\nHost: a\r\nContent-Length: 1500000\r\n\r\n");
-  peer.stream.write(std::string(1'500'000, 'b'));
-}
-
-TEST(Server, LargeBodiesAreWorkedOnInTurn) {
-  World world;
-  Peer first(world), second(world), left(world), third(world), small(world);
-  world.network.run();
-  for (Peer* each : {&first, &second, &left, &third}) {
-    send_large(*each);
-    world.network.run();
-  }
-  small.stream.write(kHello);
-  world.network.run();
-  EXPECT_TRUE(small.take().ends_with("hello")) << "what is small does not wait";
-  EXPECT_EQ(world.site.open.size(), 1u);
-  left.stream.finish();
-  world.network.run();
-  EXPECT_EQ(world.site.gone, 0) << "the site never heard of it";
-  world.site.open[0]->answer(201, "text/plain", "");
-  world.network.run();
-  EXPECT_TRUE(has(first.take(), "HTTP/1.1 201 Created\r\n"));
-  ASSERT_EQ(world.site.open.size(), 2u);
-  second.stream.finish();
-  world.network.run();
-  EXPECT_EQ(world.site.gone, 1);
-  ASSERT_EQ(world.site.open.size(), 2u) << "whose client left makes room as well";
-  world.site.open.back()->answer(201, "text/plain", "");
-  world.network.run();
-  EXPECT_TRUE(has(third.take(), "HTTP/1.1 201 Created\r\n"));
-}
-
-TEST(Server, MoreLargeBodiesThanMemoryAreRefused) {
-  World world;
-  std::vector<std::unique_ptr<Peer>> peers;
-  for (int i = 0; i < 6; i++)
-    peers.push_back(std::make_unique<Peer>(world));
-  world.network.run();
-  for (const auto& each : peers) {
-    send_large(*each);
-    world.network.run();
-  }
-  EXPECT_EQ(world.site.open.size(), 1u);
-  EXPECT_EQ(peers[4]->take(), "") << "7 MiB hold four that wait";
-  const std::string refused = peers[5]->take();
-  EXPECT_TRUE(has(refused, "HTTP/1.1 429 Too Many Requests\r\n"));
-  EXPECT_TRUE(has(refused, "retry-after: 1\r\n"));
 }
 
 TEST(Server, AWatchSeesItsHeadAndEachEventAtOnce) {
@@ -461,7 +397,7 @@ TEST(Server, StrangersAreBoundedAndTheOldestGivesWay) {
   world.network.run();
   vouched.stream.write("GET /watch HTTP/1.1\r\nHost: a\r\n\r\n");
   world.network.run();
-  world.site.open[0]->vouch();
+  ASSERT_TRUE(world.site.open[0]->vouch(budget::user_owner("bob")));
   std::vector<std::unique_ptr<Peer>> peers;
   for (size_t i = 0; i < limits::kStrangersMax + 3; i++) {
     peers.push_back(std::make_unique<Peer>(world, tls));
@@ -510,6 +446,7 @@ TEST(Server, ConnectionsPerAddressAreBounded) {
 // Agents behind one router keep nobody out who comes from there, and no other address either.
 TEST(Server, KnownClientsOfOneAddressHaveWhatOthersLeave) {
   World world;
+  world.site.are_nodes = true;
   const auto tls = world.client_tls(alice());
   std::vector<std::unique_ptr<Peer>> agents;
   while (agents.size() < limits::kConnectionsMax) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "budget/budget.h"
 #include "http/server.h"
 #include "http/tls/secure_stream.h"
 #include "tests/unit/http/certificates.h"
@@ -36,6 +37,12 @@ class TestSite final : public Site {
     gone++;
     std::erase(open, &response);
   }
+  // Any bearer token is the name of a user.
+  std::optional<budget::Owner> identify(const Request& head) override {
+    if (are_nodes && head.peer.verified) return budget::reserved_owner(std::to_string(++nodes));
+    const std::string_view token = head.header("authorization");
+    return token.empty() ? Site::identify(head) : budget::user_owner(token);
+  }
   // Writes `left` bytes through the window, then finishes.
   void pour(Response& response) {
     const std::string piece(16 * 1024, 'x');
@@ -56,6 +63,8 @@ class TestSite final : public Site {
   size_t most = 0;
   int drained = 0;
   int gone = 0;
+  bool are_nodes = false;  // Each connection with a certificate is another node.
+  int nodes = 0;
 };
 
 struct Identity {
@@ -67,7 +76,9 @@ inline Identity alice() {
 }
 
 struct World {
-  explicit World(bool http2 = false) : offers_http2(http2) {
+  explicit World(bool http2 = false, size_t memory_bytes = budget::kDefaultMemoryBytesMax)
+      : offers_http2(http2),
+        budget(clock, memory_bytes) {
     clock.set_wall(parse_rfc3339("2025-06-01T12:00:00Z").value());
     auto tls = make_tls_server({.certificate_pem = testing_certificates::kServer,
                                 .key_pem = testing_certificates::kServerKey,
@@ -75,6 +86,7 @@ struct World {
                                 .http2 = http2},
                                random);
     ASSERT(tls.has_value());
+    server_tls = *tls;
     server.use_tls(*tls);
     ASSERT(server.listen(network, {"127.0.0.1", kPort}).has_value());
   }
@@ -95,8 +107,10 @@ struct World {
   CountingRandom random;
   TestClock clock;
   TestNetwork network{clock};
+  budget::Budget budget;
+  std::shared_ptr<const TlsServerContext> server_tls;
   TestSite site;
-  Server server{clock, random, site};
+  Server server{clock, budget, site};
 };
 
 // A client end that only knows TLS.

@@ -113,7 +113,7 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
   FakeLinks links_;
   FakeSandboxes sandboxes_{machine_.clock()};
   AgentPorts ports_{machine_.clock(), machine_.disk(),    machine_.random(), links_,
-                    sandboxes_,       machine_.network(), machine_.queues()};
+                    sandboxes_,       machine_.network(), machine_.queues(), machine_.budget()};
   std::unique_ptr<Agent> agent_;
   json::Tree tree_;
   Networks pods_ = *parse_networks("10.42.3.0/24");

@@ -8,6 +8,7 @@
 #include "api/certificate_signers.h"
 #include "api/monitoring/review_kinds.h"
 #include "base/bytes.h"
+#include "budget/budget.h"
 
 namespace coracle::nodeapi {
 namespace {
@@ -35,7 +36,7 @@ class KubeletAuthTest : public testing::Test,
     api::Client& client = *this;
     port::Clock& clock = *this;
     KubeletAuth::Listener& listener = *this;
-    auth.emplace(client, clock, AuthOptions{"gw1", certificates}, listener);
+    auth.emplace(client, clock, budget.reviews, AuthOptions{"gw1", certificates}, listener);
   }
   void send(std::string_view token, std::string_view certificate = {}) {
     http::Request request;
@@ -44,6 +45,7 @@ class KubeletAuthTest : public testing::Test,
     request.headers = {{"authorization", join({"Bearer ", token})}};
     request.peer.verified = !certificate.empty();
     request.peer.common_name = certificate;
+    request.peer_address = address;
     auth->check(std::move(request), response);
   }
   void answer(const api::Kind& kind, std::string_view status) {
@@ -66,6 +68,8 @@ class KubeletAuthTest : public testing::Test,
   int admitted = 0;
   Mono time;
   UnusedResponse response;
+  budget::Budget budget{*this};
+  std::string address = "192.0.2.1";
   std::optional<KubeletAuth> auth;
 
  private:
@@ -124,16 +128,26 @@ TEST_F(KubeletAuthTest, AFloodIsBoundedAndKeepsNoKnownClientOut) {
   send("t");
   authenticate();
   allow();
-  for (int n = 0; n < 33; ++n) {
+  for (int n = 0; n < 12; ++n) {
     send(std::to_string(n));
     auth->forget(response);
   }
-  EXPECT_EQ(reviews.size(), 32u);
+  EXPECT_EQ(reviews.size(), 11u);
+  address = "192.0.2.2";
+  send("of another address");
+  EXPECT_EQ(reviews.size(), 12u);
   send("t");
   send("", api::kServersAsClient);
   EXPECT_EQ(admitted, 3);
   answer(api::kTokenReviewKind, "{}");  // of a client that has left
   EXPECT_EQ(refusals, std::vector{Code::kTooManyRequests});
+}
+
+TEST_F(KubeletAuthTest, ALongTokenIsNotSentToAServer) {
+  start();
+  send(std::string(900'000, 'a'));
+  EXPECT_TRUE(reviews.empty());
+  EXPECT_EQ(refusals, std::vector{Code::kUnauthorized});
 }
 
 TEST_F(KubeletAuthTest, UnderAnotherControlPlaneNoCertificateIsExempt) {

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "budget/budget.h"
 #include "tests/unit/port_linux/linux_port.h"
 
 namespace coracle::port_linux {
@@ -57,6 +58,35 @@ TEST_F(JobContextTest, ConnectsByNameAndTimesOutOnSilence) {
     EXPECT_EQ((*socket)->receive(&byte, 1, milliseconds(20)).error().code, Code::kTimeout);
   });
   EXPECT_TRUE(finishes());
+}
+
+TEST_F(JobContextTest, AJobWaitsForMemoryAndIsChargedUntilItIsDone) {
+  budget::Pool& memory = port_.machine.budget().memory;
+  const budget::Owner other{budget::Tier::kUser, "other"};
+  budget::Reservation all;
+  budget::Reservation overdraft(budget::Purpose::kImage);
+  all.open(memory, other);
+  overdraft.open(memory, other);
+  all.force(memory.capacity());
+  overdraft.force(memory.capacity());
+  std::atomic<bool> is_granted = false;
+  std::atomic<bool> may_end = false;
+  submit([&] {
+    const Result<> too_much = context_.reserve_memory(memory.capacity() * 2);
+    EXPECT_TRUE(too_much.error().message.ends_with("the memory-budget"));
+    is_granted = static_cast<bool>(context_.reserve_memory(memory.capacity() / 2));
+    while (!may_end && context_.wait(milliseconds(5))) {
+    }
+  });
+  EXPECT_FALSE(port_.run_until([&] { return is_granted.load(); }, milliseconds(500)));
+  all.close();
+  overdraft.close();
+  while (!is_granted && !done_)
+    port_.run_until([] { return false; }, milliseconds(5));
+  EXPECT_EQ(memory.used(), memory.capacity() / 2);
+  may_end = true;
+  EXPECT_TRUE(finishes());
+  EXPECT_EQ(memory.used(), 0u);
 }
 
 TEST_F(JobContextTest, ReportsARefusedConnection) {

@@ -23,8 +23,11 @@ struct Outside : port::DatagramEvents {
     answer.answers.push_back(address_record(*parse_ip4("192.0.2.80"), 60));
     std::string reply = encode_answer(parsed.query, answer, 512);
     if (forges) reply[1] ^= 1;
+    if (delays) return held.emplace_back(reply, from), void();
     static_cast<void>(socket->send(reply, from));
   }
+  std::vector<std::pair<std::string, port::Endpoint>> held;
+  bool delays = false;
   std::unique_ptr<port::Datagrams> socket;
   int asked = 0;
   bool silent = false;
@@ -83,15 +86,15 @@ class DnsServerTest : public ::testing::Test {
   SliceIndex slices_;
   Outside outside_;
   Resolver asker_;
-  DnsServer server_{
-      client_,
-      slices_,
-      {node_.clock(), node_.disk(), node_.random(), node_.network(), node_.datagrams()},
-      {*parse_ip4(node_.address()),
-       {"cluster.local", *parse_ip4("10.43.0.10"), *parse_networks("10.43.0.0/16"),
-        *parse_networks("10.0.0.0/16"), *parse_dns_hosts({"PLC.example.=192.0.2.7"})},
-       "/etc/resolv.conf",
-       *parse_dns_stubs({"plant.example=" + far_.address() + ":5353"})}};
+  DnsServer server_{client_,
+                    slices_,
+                    {node_.clock(), node_.disk(), node_.random(), node_.network(),
+                     node_.datagrams(), node_.budget()},
+                    {*parse_ip4(node_.address()),
+                     {"cluster.local", *parse_ip4("10.43.0.10"), *parse_networks("10.43.0.0/16"),
+                      *parse_networks("10.0.0.0/16"), *parse_dns_hosts({"PLC.example.=192.0.2.7"})},
+                     "/etc/resolv.conf",
+                     *parse_dns_stubs({"plant.example=" + far_.address() + ":5353"})}};
   Duration took_;
 };
 
@@ -177,12 +180,42 @@ TEST_F(DnsServerTest, WithoutNameServersItSaysSoAtOnce) {
 TEST_F(DnsServerTest, AServerThatIsSilentIsLeftAloneForAWhile) {
   outside_.silent = true;
   EXPECT_EQ(ask("example.net"), "2");
-  EXPECT_LT(took_.ms(), 4'500);
+  EXPECT_LT(took_.ms(), 5'000);
+  EXPECT_EQ(ask("example.org"), "2");
+  EXPECT_LT(took_.ms(), 2'000) << "it ends with the probe";
   EXPECT_EQ(ask("example.org"), "2");
   EXPECT_LT(took_.ms(), 10) << "nobody is asked";
   outside_.silent = false;
   world_.run_for(seconds(4));
   EXPECT_EQ(ask("example.org"), "0 A 192.0.2.80");
+}
+
+TEST_F(DnsServerTest, AnswersThatTakeFourSecondsArriveOneAfterTheOther) {
+  outside_.delays = true;
+  for (const char* name : {"a.example.net", "b.example.net", "c.example.net"}) {
+    asker_.heard.clear();
+    ASSERT_TRUE(asker_.socket->send(encode_question(query_for(name, kA), 77)));
+    world_.run_for(milliseconds(100));
+    ASSERT_FALSE(outside_.held.empty()) << name;
+    const auto [reply, to] = outside_.held.back();  // Only the first try is answered.
+    world_.run_for(milliseconds(3900));
+    ASSERT_TRUE(outside_.socket->send(reply, to));
+    world_.run_for(milliseconds(100));
+    ASSERT_FALSE(asker_.heard.empty()) << name;
+    EXPECT_EQ(addresses_in(asker_.heard).size(), 1u) << name;
+  }
+}
+
+TEST_F(DnsServerTest, OnePodCannotTakeAllForwardedQueries) {
+  for (int n = 0; n < 400; ++n)
+    ASSERT_TRUE(asker_.socket->send(encode_question(query_for("dead.example.net", kA), 77)));
+  world_.run_for(milliseconds(100));
+  EXPECT_EQ(outside_.asked, 128);
+  Resolver other;
+  other.socket = taken(far_.datagrams().reach({node_.address(), kDnsListenPort}, other));
+  ASSERT_TRUE(other.socket->send(encode_question(query_for("example.net", kA), 78)));
+  ASSERT_TRUE(world_.run_until([&] { return !other.heard.empty(); }, seconds(1)));
+  EXPECT_EQ(addresses_in(other.heard).size(), 1u);
 }
 
 TEST_F(DnsServerTest, ANameThatNobodyAnswersForCostsOthersNothing) {

@@ -47,6 +47,7 @@ class PeerClient::ImpatientWorker final : public port::JobContext {
   Mono now() const override { return worker_.now(); }
   port::Random& random() override { return worker_.random(); }
   void set_progress(uint64_t bytes) override { worker_.set_progress(bytes); }
+  Result<> reserve_memory(size_t bytes) override { return worker_.reserve_memory(bytes); }
 
  private:
   port::JobContext& worker_;

@@ -15,6 +15,7 @@ namespace {
 // needs about 1 MiB for the CA bundle, and a download about 0.5 MiB.
 constexpr size_t kResolvingMax = 2;
 constexpr size_t kFetchingMax = 3;
+constexpr size_t kHeldConfigBytesMax = size_t{1} << 20;  // of pulls that wait for their layers
 constexpr Duration kTick = milliseconds(250);
 constexpr Duration kRefusalLifetime = minutes(60);
 constexpr uint64_t kNoticeableBytes = 1024 * 1024;
@@ -218,6 +219,10 @@ void Puller::start_resolving(Pull& pull) {
   if (static_cast<size_t>(std::ranges::count(pulls_, Pull::Phase::kResolving, &Pull::phase)) >=
       kResolvingMax)
     return;
+  size_t config_bytes = 0;
+  for (const std::shared_ptr<Pull>& other : pulls_)
+    config_bytes += other->phase == Pull::Phase::kEnded ? 0 : other->image.config.size();
+  if (config_bytes > kHeldConfigBytesMax) return;
   const std::string prefix = pull.request.reference.repository() + "@";
   std::vector<std::string> known;
   for (const Image& image : images_.all()) {

@@ -493,7 +493,7 @@ TEST(BadInput, AFullHouseIsToldToWait) {
   Bench bench;
   bench.create(kMaps, config_map("big", std::string(200'000, 'x')));
   std::vector<std::unique_ptr<Answer>> stuck;
-  for (size_t at = 0; at < limits::kReadsInFlightMax; ++at) {
+  for (size_t at = 0; at < 64; ++at) {
     stuck.push_back(std::make_unique<Answer>());
     stuck.back()->stuck = true;
     bench.begin({.path = kMaps}, *stuck.back());
@@ -516,32 +516,6 @@ TEST(BadInput, AFullHouseIsToldToWait) {
   for (auto& answer : stuck)
     bench.server->on_gone(*answer);
   EXPECT_EQ(bench.get(kMaps)->status, 200);
-}
-
-TEST(BadInput, TheLastQuarterOfPlacesIsForNodesAndAdministrators) {
-  Bench bench;
-  bench.create(kMaps, config_map("big", std::string(200'000, 'x')));
-  std::vector<std::unique_ptr<Answer>> stuck;
-  for (size_t at = 0; at < limits::kReadsInFlightMax * 3 / 4; ++at) {
-    stuck.push_back(std::make_unique<Answer>());
-    stuck.back()->stuck = true;
-    bench.begin({.path = kMaps}, *stuck.back());
-  }
-  const Ask herd{.path = "/api", .user = "one-of-many", .groups = {}};
-  EXPECT_EQ(bench.call(herd)->status, 429) << "after it waited";
-  EXPECT_EQ(bench.get("/api")->status, 200);
-  EXPECT_EQ(bench.call({.path = "/api", .groups = {"system:nodes"}})->status, 200);
-  Answer patient;
-  bench.begin(herd, patient);
-  bench.settle();
-  EXPECT_FALSE(patient.finished);
-  bench.server->on_gone(*stuck.back());
-  stuck.pop_back();
-  bench.settle();
-  EXPECT_EQ(patient.status, 200) << "it got the place that became free";
-  EXPECT_EQ(bench.call({.path = "/api"})->status, 200);
-  for (auto& answer : stuck)
-    bench.server->on_gone(*answer);
 }
 
 TEST(LocalClient, WritesAsItsUserAndHearsLater) {
@@ -674,7 +648,7 @@ TEST(Start, MakesWhatEveryClusterHasOnce) {
       << endpoints->body;
   bench.server.reset();
   bench.server = std::make_unique<ApiServer>(bench.machine.clock(), bench.machine.random(),
-                                             *bench.store, nullptr, bench.options);
+                                             bench.machine.budget(), *bench.store, bench.options);
   const uint64_t before = bench.store->version();
   bench.server->start();
   bench.settle();

@@ -164,7 +164,7 @@ TEST(Metrics, CountRequestsByUpstreamsNames) {
 
 TEST(Audit, TellsWhoWroteWhatButNeverTheContent) {
   struct Sink final : AuditSink {
-    void on_audit(std::string_view line) override { lines += line; }
+    void on_audit(std::string_view line, const budget::Owner&) override { lines += line; }
     std::string lines;
   } sink;
   Bench bench;

@@ -215,7 +215,7 @@ TEST(ServiceAddresses, AreKnownAfterARestart) {
   given.insert(make("b"));
   bench.server.reset();
   bench.server = std::make_unique<ApiServer>(bench.machine.clock(), bench.machine.random(),
-                                             *bench.store, nullptr, bench.options);
+                                             bench.machine.budget(), *bench.store, bench.options);
   bench.server->start();
   bench.world.run_until([&] { return bench.server->ready(); }, seconds(30));
   given.insert(make("c"));

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/charges.h"
+
+#include <algorithm>
+
+#include "api/certificate_signers.h"
+#include "apiserver/admission/reviewed_object.h"
+#include "apiserver/auth/authenticator.h"
+#include "apiserver/auth/rbac.h"
+#include "apiserver/pipeline.h"
+#include "base/limits.h"
+
+namespace coracle::apiserver {
+namespace {
+
+// A log, an exec session or a proxied request: a connection onwards, and a buffer each way.
+constexpr size_t kStreamBytes = 128 * 1024;
+constexpr size_t kWatchBytes = 1024;
+// A text is there as the new object, in the log and on its way to the other servers.
+constexpr size_t kTextCopies = 3;
+constexpr size_t kNodeBytes = 112;  // of a tree, with a short key and value
+constexpr size_t kUncountedBytesMax = 16 * 1024;
+
+bool is_administrator(const Parts& parts, const User& user) {
+  if (user.in("system:masters")) return true;
+  Attributes everything;
+  everything.verb = everything.group = everything.resource = "*";
+  return user.certificate && parts.authorizer.rbac().allows(user, everything);
+}
+
+// An estimate of the memory that a JSON, YAML or protobuf text takes while it is processed.
+size_t processing_bytes(std::string_view text) {
+  if (text.size() <= kUncountedBytesMax) return text.size() * 8;
+  const auto separators = std::ranges::count_if(text, [](char c) {
+    return c == ',' || c == '{' || c == '[' || static_cast<unsigned char>(c) < 0x20;
+  });
+  const size_t nodes = std::min(static_cast<size_t>(separators), limits::kJsonNodesMax);
+  return text.size() * kTextCopies + nodes * kNodeBytes;
+}
+
+bool is_stream(const Request& request) {
+  return request.foreign || request.connects() || request.subresource == api::Subresource::kLog;
+}
+
+bool reads_rows(const Request& request) {
+  if (request.verb != Verb::kWatch)
+    return request.verb == Verb::kList || request.verb == Verb::kDeleteCollection;
+  const std::string& version = request.options.resource_version;
+  return request.options.send_initial_events.value_or(version.empty() || version == "0");
+}
+
+}  // namespace
+
+budget::Owner owner_of(const Parts& parts, const User& user, std::string_view address) {
+  if (!user.in("system:authenticated")) return budget::address_owner(address);
+  if (user.in("system:nodes") || user.name == api::kServersAsClient ||
+      is_administrator(parts, user))
+    return budget::reserved_owner(user.name);
+  return budget::user_owner(user.name);
+}
+
+Result<Next> Charges::admit() {
+  if (place_.amount() > 0) return Next::kGoOn;
+  const http::Request& http = exchange_.request.http;
+  owner_ = owner_of(parts_, exchange_.request.user, http.peer_address);
+  if (owner_.tier != budget::Tier::kUnauthenticated) TRY(exchange_.response()->vouch(owner_));
+  const bool is_read = http.method == "GET" || http.method == "HEAD";
+  place_.open(is_read ? parts_.budget.reads : parts_.budget.writes, owner_);
+  return place_.request(1, *this, limits::kRequestWait) ? Next::kGoOn : Next::kDone;
+}
+
+Next Charges::reserve() {
+  const Request& asked = exchange_.request;
+  if (is_stream(asked) && request(stream_, kStreamBytes) == Next::kDone) return Next::kDone;
+  const bool is_page = asked.target == Target::kPage && !is_public_path(asked.http.path);
+  if ((is_page || reads_rows(asked)) && !exchange_.response()->reserve(kListBytes))
+    return Next::kDone;
+  if (asked.verb == Verb::kList || asked.verb == Verb::kWatch) return Next::kGoOn;
+  if (asked.verb == Verb::kGet && !is_stream(asked)) return Next::kGoOn;
+  return request(work_, work_bytes());
+}
+
+size_t Charges::work_bytes() const {
+  const Request& asked = exchange_.request;
+  size_t bytes = processing_bytes(asked.http.body);
+  if (asked.target == Target::kObjects && asked.kind != nullptr && !asked.name.empty()) {
+    // A patch is applied to a copy of the stored object.
+    if (const api::ObjectRef stored = parts_.store.get(*asked.kind, asked.ns, asked.name))
+      bytes += processing_bytes(stored->text()) * (asked.verb == Verb::kPatch ? 2 : 1);
+  }
+  return has_reviewers(parts_) ? 2 * bytes : bytes;
+}
+
+Next Charges::request(budget::Reservation& reservation, size_t bytes) {
+  reservation.open(parts_.budget.memory, owner_);
+  return reservation.request(bytes, *this, budget::kMemoryPatience) ? Next::kGoOn : Next::kDone;
+}
+
+void Charges::hold_trees() {
+  const Request& asked = exchange_.request;
+  const size_t bytes = asked.body_tree.bytes() + asked.object_tree.bytes() +
+                       asked.old_tree.bytes() + asked.owners.bytes_used();
+  if (bytes > work_.amount()) work_.force(bytes);
+}
+
+void Charges::hold_proposal(size_t text_bytes) {
+  const Request& asked = exchange_.request;
+  work_.force(text_bytes * kTextCopies + (asked.stored ? asked.stored->text().size() : 0) +
+              asked.owners.bytes_used());
+}
+
+void Charges::keep_for_stream() {
+  const Request& asked = exchange_.request;
+  place_.close();
+  work_.close();
+  stream_.open(parts_.budget.memory, owner_);
+  // Selectors are kept as text and parsed. A proxied body is copied on its way.
+  stream_.force(std::max(stream_.amount(), kWatchBytes) + 2 * asked.http.query.size() +
+                2 * asked.http.body.size() + (asked.stored ? asked.stored->text().size() : 0));
+}
+
+void Charges::on_granted(budget::Reservation&) {
+  parts_.pipeline.restart(exchange_);
+}
+
+void Charges::on_refused(budget::Reservation&, const Error& why) {
+  exchange_.fail(why);
+}
+
+}  // namespace coracle::apiserver

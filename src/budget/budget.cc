@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "budget/budget.h"
+
+#include <algorithm>
+
+namespace coracle::budget {
+namespace {
+
+// The largest legal request head, and a few dozen connections, fit the part of one address.
+constexpr size_t kUnauthenticatedBytesMin = size_t{3} << 20;
+
+PoolLimits memory_limits(size_t bytes) {
+  ASSERT(bytes >= kMemoryBytesMin);
+  const size_t unauthenticated = std::max(kUnauthenticatedBytesMin, bytes / 16);
+  const size_t reserve = bytes / 4;
+  return {"memory", "memory", unauthenticated, bytes - unauthenticated - reserve, reserve, true};
+}
+
+}  // namespace
+
+size_t default_memory_bytes(uint64_t available_bytes) {
+  return static_cast<size_t>(
+      std::clamp<uint64_t>(available_bytes / 8, kMemoryBytesMin, kDefaultMemoryBytesMax));
+}
+
+// A lone owner gets two thirds of what its tier may use.
+Budget::Budget(port::Clock& clock, size_t memory_bytes)
+    : memory(clock, memory_limits(memory_bytes)),
+      connections(clock, {"connections", "connections", 0, 384, 128}),
+      reads(clock, {"reads", "read requests in progress", 24, 72, 24}),
+      writes(clock, {"writes", "write requests in progress", 12, 108, 36}),
+      watches(clock, {"watches", "open watches", 0, 3072, 1024}),
+      joins(clock, {"joins", "join requests in progress", 48, 0, 0}),
+      // All together stay below the limit of an agent's pending API calls, which heartbeats share.
+      reviews(clock, {"reviews", "pending authorizations", 16, 16, 0}),
+      sessions(clock, {"sessions", "streaming sessions", 0, 96, 0}),
+      logs(clock, {"logs", "open log requests", 0, 96, 0}),
+      dns_queries(clock, {"dns_queries", "DNS queries being forwarded", 192, 0, 0}) {}
+
+void Budget::write_metrics(metrics::Text& out) const {
+  const Pool* const pools[] = {&memory, &connections, &reads,    &writes, &watches,
+                               &joins,  &reviews,     &sessions, &logs,   &dns_queries};
+  out.family("coracle_budget_limit", metrics::Type::kGauge,
+             "What the owners of a tier may use together; bytes for memory, otherwise a count.");
+  for (const Pool* pool : pools)
+    pool->write_limits(out);
+  out.family("coracle_budget_used", metrics::Type::kGauge, "What an owner uses of a resource.");
+  for (const Pool* pool : pools)
+    pool->write_shares(out);
+}
+
+}  // namespace coracle::budget

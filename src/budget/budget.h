@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Everything of one daemon that others can use up, each as a pool of shares.
+#pragma once
+
+#include <cstdint>
+
+#include "budget/pool.h"
+
+namespace coracle::budget {
+
+inline constexpr size_t kMemoryBytesMin = size_t{16} << 20;
+inline constexpr size_t kDefaultMemoryBytesMax = size_t{256} << 20;
+// How long a request waits for memory before it is refused.
+inline constexpr Duration kMemoryPatience = seconds(30);
+
+// The default `memory-budget` of a daemon that may use `available_bytes`.
+size_t default_memory_bytes(uint64_t available_bytes);
+
+struct Budget {
+  explicit Budget(port::Clock& clock, size_t memory_bytes = kDefaultMemoryBytesMax);
+  void write_metrics(metrics::Text& out) const;
+
+  Pool memory;
+  Pool connections;  // that have authenticated
+  Pool reads;        // API requests in progress
+  Pool writes;
+  Pool watches;
+  Pool joins;        // in progress
+  Pool reviews;      // of clients of the kubelet port, in progress
+  Pool sessions;     // exec, attach and port-forward on the kubelet port, by the Pod's namespace
+  Pool logs;         // likewise
+  Pool dns_queries;  // being forwarded, by the Pod's address
+};
+
+}  // namespace coracle::budget
