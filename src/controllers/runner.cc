@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/quarantine/quarantine.h"
 #include "api/turn_budget.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
@@ -14,6 +15,7 @@ namespace coracle::controllers {
 
 namespace {
 
+constexpr std::string_view kComponent = "controller-manager";
 constexpr size_t kKeysPerTurn = 64;  // other inputs get their share of the loop
 // A call for a Pod holds about 30 KiB until it is answered. A controller with this many starts no
 // further plan, and no round of a plan has more. Other controllers do not wait for it.
@@ -77,6 +79,8 @@ void Runner::start() {
 void Runner::on_found(const api::ObjectRef& object) {
   const News news({api::ChangeType::kAdded, object->version(), {}, object}, census_);
   census_.see(news);
+  const api::ObjectWork work(kComponent, *object);
+  if (work.is_quarantined()) return;
   for (const Controller* controller : all_controllers()) {
     if (controller->first_keys == nullptr) wake(*controller, news);
   }
@@ -142,6 +146,8 @@ void Runner::on_change(const api::Change& change) {
   if (change.type == api::ChangeType::kDeleted && !memories_.empty())
     memories_.erase({&change.after->kind(), std::string(change.after->ns()),
                      std::string(change.after->name())});
+  const api::ObjectWork work(kComponent, change);
+  if (work.is_quarantined()) return;
   for (const Controller* controller : all_controllers())
     wake(*controller, news);
 }
@@ -197,6 +203,8 @@ std::optional<Runner::Task> Runner::take_task() {
 
 void Runner::run(Task task) {
   forget_delay(task);  // the plan says when to look again
+  const api::ObjectWork work(task.controller->name, client_.state(), task.key);
+  if (work.is_quarantined()) return;
   const auto failure = failures_.find(task);
   const bool refused = failure != failures_.end() && failure->second.refusal;
   const Now now{client_.state(),

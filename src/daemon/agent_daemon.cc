@@ -350,6 +350,10 @@ void AgentDaemon::on_alarm(port::Timer& timer) {
 // What the servers say is better than memory, but only for a moment worth waiting for.
 void AgentDaemon::try_to_start_node() {
   if (node_->agent() != nullptr && client_->complete()) node_->agent()->confirm();
+  if (client_->complete() && quarantine_report_ == nullptr) {
+    quarantine_report_ = cluster::QuarantineReport::start(*client_, machine_.clock(),
+                                                          machine_.random(), layout_.node_name);
+  }
   if (started_) return;
   if (!client_->complete() && !(remembered_ && patience_over_)) return;
   const api::ObjectRef own = client_->state().get(api::kNode, {}, layout_.node_name);

@@ -17,6 +17,7 @@
 #include "cluster/certificate_renewal.h"
 #include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/node_warnings.h"
+#include "cluster/quarantine_report.h"
 #include "cluster/time/cluster_time.h"
 #include "config/config.h"
 #include "config/layout.h"
@@ -136,6 +137,7 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<cluster::KubeletCredentials> foreign_;  // instead of tunnel_, renewal_, rotation_
   std::unique_ptr<nodeapi::AgentTunnel> tunnel_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
+  std::unique_ptr<cluster::QuarantineReport> quarantine_report_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   std::unique_ptr<cluster::AgentRotation> rotation_;
   std::unique_ptr<StandaloneNode> standalone_;  // until the node starts, if nothing is remembered

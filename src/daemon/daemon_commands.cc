@@ -4,22 +4,32 @@
 #include <memory>
 #include <utility>
 
+#include "api/quarantine/quarantine.h"
 #include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/startup/daemon_status.h"
 #include "config/image_settings.h"
 #include "config/memory_budget.h"
+#include "control/health.h"
 #include "daemon/agent_daemon.h"
 #include "daemon/node_only_server.h"
 #include "daemon/server.h"
 #include "node/disk/start_reserve.h"
+#include "port/linux/service/mapped_file.h"
 #include "port/linux/service/watchdog.h"
 #include "port/save.h"
 
 namespace coracle::daemon {
 
 namespace {
+
+void start_quarantine(port::Disk& disk, const Config& config) {
+  const Result<std::span<char>> memory =
+      port_linux::map_memory_file(config.run_dir + "/quarantine", api::quarantine_bytes());
+  if (memory) return api::attach_quarantine(*memory, control::read_boot_id(disk));
+  LOG(kInfo, "daemon: objects cannot be quarantined", kv("error", memory.error().message));
+}
 
 Result<Level> log_level(const std::string& text) {
   if (text == "error") return Level::kError;
@@ -78,7 +88,10 @@ Result<int> run_daemon(std::string_view command, const Config& config) {
     machine.set_memory_budget(TRY(memory_budget_bytes(config, machine.disk())));
     TRY(check_image_settings(machine.disk(), config));
     TRY(machine.disk().make_directories(config.run_dir, 0755));
-    if (pid_file == nullptr) pid_file = TRY(port_linux::PidFile::take(config.pid_file));
+    if (pid_file == nullptr) {
+      pid_file = TRY(port_linux::PidFile::take(config.pid_file));
+      start_quarantine(machine.disk(), config);
+    }
     node::make_room_to_start(machine.disk(), config.data_dir);
     // On a disk that refuses this, each file is still complete, and pki/rotation.json decides.
     static_cast<void>(port::recover_save(machine.disk(), config.data_dir + "/pki"));

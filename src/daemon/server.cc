@@ -129,6 +129,8 @@ Result<> Server::start() {
   TRY(start_credentials());
   start_search(is_first_start);
   warnings_ = cluster::warn_about_skipped_keys(*join_client_, machine_.clock(), config_);
+  quarantine_report_ = cluster::QuarantineReport::start(*join_client_, machine_.clock(),
+                                                        machine_.random(), layout_.node_name);
   manifests_ = std::make_unique<cluster::ManifestApplier>(
       cluster::ManifestApplier::Context{*store_, *join_client_, machine_.clock(), machine_.disk(),
                                         machine_.queues(), machine_.files()},

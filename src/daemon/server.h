@@ -18,6 +18,7 @@
 #include "cluster/join/member_admission.h"
 #include "cluster/manifests/manifest_applier.h"
 #include "cluster/node_warnings.h"
+#include "cluster/quarantine_report.h"
 #include "cluster/recovery/rollback_copy.h"
 #include "cluster/recovery/store_mending.h"
 #include "cluster/search/former_cluster.h"
@@ -138,6 +139,7 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<StoreFailureWatch> store_failure_;
   std::unique_ptr<cluster::KubeconfigExpiry> kubeconfigs_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
+  std::unique_ptr<cluster::QuarantineReport> quarantine_report_;
   std::unique_ptr<cluster::SearchResponder> search_responder_;
   std::unique_ptr<cluster::FormerClusterWatch> former_cluster_;
   std::unique_ptr<nodeapi::PodLogRouter> logs_;

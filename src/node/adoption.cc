@@ -2,6 +2,7 @@
 // What the agent finds of the one before it: pods that go on, and what none of them owns.
 #include <algorithm>
 
+#include "api/quarantine/quarantine.h"
 #include "base/log.h"
 #include "node/agent.h"
 #include "node/disk/record_file.h"
@@ -38,7 +39,12 @@ void Agent::adopt_directory(const std::string& uid) {
     if (files && files->size() == 1) return;
   }
   auto actor = std::make_unique<PodActor>(around_, std::move(*record));
-  if (pod && pod->uid() == uid && is_ours(*pod))
+  const api::ObjectWork work("kubelet", state,
+                             {&api::kPod, actor->record().ns, actor->record().name});
+  const bool is_same_pod = pod && pod->uid() == uid && is_ours(*pod);
+  if (is_same_pod && work.is_quarantined())
+    actor->spare();
+  else if (is_same_pod)
     actor->see(pod);
   else if (!is_static_uid(uid) && (is_unreadable || !options_.is_confirmed))
     actor->spare();

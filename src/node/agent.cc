@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/pod/pod_phase.h"
+#include "api/quarantine/quarantine.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -258,12 +259,13 @@ void Agent::take_all() {
 
 void Agent::take(const api::ObjectRef& pod) {
   PodActor* actor = find(pod->uid());
-  if (actor != nullptr) {
-    if (actor->object() && actor->object()->version() == pod->version()) return;
-    return actor->see(pod);
-  }
-  end_namesakes(*pod);
-  if (is_ours(*pod) && may_admit(*pod)) admit(pod);
+  if (actor != nullptr && actor->object() && actor->object()->version() == pod->version()) return;
+  if (actor == nullptr) end_namesakes(*pod);
+  if (actor == nullptr && !is_ours(*pod)) return;
+  const api::ObjectWork work("kubelet", *pod);
+  if (work.is_quarantined()) return;
+  if (actor != nullptr) return actor->see(pod);
+  if (may_admit(*pod)) admit(pod);
 }
 
 // Admitting a Pod looks at all others, so many new ones are admitted in slices.

@@ -6,6 +6,7 @@
 
 #include "api/network/service_ranges.h"
 #include "api/pod/host_ports.h"
+#include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/metrics.h"
@@ -204,6 +205,8 @@ std::vector<port::ServiceChanges> ServiceProxy::plan_dirty() {
 
 std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
                                                      const api::Object& object) {
+  const api::ObjectWork work("kube-proxy", object);
+  if (work.is_quarantined()) return {};
   json::Tree tree;
   const json::Node node = object.parse(tree);
   if (&object.kind() == &api::kPod) {

@@ -8,6 +8,7 @@
 #include "api/device/kinds.h"
 #include "api/pod/allocated.h"
 #include "api/pod/pod_phase.h"
+#include "api/quarantine/quarantine.h"
 #include "api/skim.h"
 #include "api/turn_budget.h"
 #include "base/bytes.h"
@@ -184,6 +185,8 @@ void Scheduler::on_found(const api::ObjectRef& object) {
 }
 
 void Scheduler::on_change(const api::Change& change) {
+  const api::ObjectWork work("scheduler", change);
+  if (work.is_quarantined()) return;
   const api::Kind* kind = &change.after->kind();
   if (kind == &api::kNode)
     see_node(change);
@@ -367,7 +370,9 @@ void Scheduler::on_turn_end() {
   for (size_t i = 0; i < kPodsPerTurn && !queue_.empty() && under_way_ < kCallsMax; ++i) {
     const auto next = queue_.extract(queue_.begin());
     queued_.erase(next.value().pod);
-    schedule(next.value());
+    const PodName& pod = next.value().pod;
+    const api::ObjectWork work("scheduler", client_.state(), {&api::kPod, pod.ns, pod.name});
+    if (!work.is_quarantined()) schedule(next.value());
     if (budget.is_spent()) break;
   }
   count_pending(queue_.size(), stuck_.size());

@@ -40,6 +40,15 @@ start_agent() {
   # shellcheck disable=SC2046
   run_daemon "$n" agent $(common_options "$n") "$@"
 }
+with_memory_cap() {  # with_memory_cap BYTES start_server|start_agent N [OPTIONS...]
+  local group=/sys/fs/cgroup/$CGROUP_PARENT-cap$3 limit=memory.max
+  [ ! -d /sys/fs/cgroup/memory ] || group=/sys/fs/cgroup/memory/${group##*/} limit=memory.limit_in_bytes
+  mkdir -p "$group"
+  echo "$1" > "$group/$limit"
+  printf '#!/bin/sh\necho 0 > "%s/cgroup.procs" && exec "%s" "$@"\n' "$group" "$CORACLE" > "$WORK/h$3/capped"
+  chmod +x "$WORK/h$3/capped"
+  CORACLE=$WORK/h$3/capped "${@:2}"
+}
 new_token() { token_on 1 create --role "$1"; }  # new_token ROLE: made on server 1
 token_on() {  # token_on N create|list|revoke ...: on server N
   local n=$1; shift

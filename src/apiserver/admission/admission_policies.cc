@@ -9,6 +9,7 @@
 #include "api/crd/rules.h"
 #include "api/kinds/admissionregistration/admission_policy.h"
 #include "api/kinds/checks.h"
+#include "api/quarantine/quarantine.h"
 #include "api/selector.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/admission_review.h"
@@ -358,8 +359,10 @@ AdmissionPolicies::Policies AdmissionPolicies::read(const api::Kind& policies,
   api::for_each(store_, bindings, {}, [&](const api::ObjectRef& binding) {
     json::Tree tree;
     const std::string_view name = binding->parse(tree)["spec"]["policyName"].string();
-    if (const api::ObjectRef policy = store_.get(policies, {}, name); policy)
-      found.push_back(std::make_unique<Policy>(policy, binding));
+    const api::ObjectRef policy = store_.get(policies, {}, name);
+    if (!policy) return;
+    const api::ObjectWork work("apiserver", *policy);
+    if (!work.is_quarantined()) found.push_back(std::make_unique<Policy>(policy, binding));
   });
   return found;
 }

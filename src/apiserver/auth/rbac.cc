@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
@@ -203,6 +204,8 @@ void Rbac::on_change(const api::Change& change) {
 }
 
 void Rbac::take(const api::ObjectRef& object) {
+  const api::ObjectWork work("apiserver", *object);
+  if (work.is_quarantined()) return;
   json::Tree tree;
   const json::Node root = object->parse(tree);
   const api::Kind* kind = &object->kind();

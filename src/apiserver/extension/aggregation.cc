@@ -5,6 +5,7 @@
 
 #include "api/certificate_signers.h"
 #include "api/discovery/discovery.h"
+#include "api/quarantine/quarantine.h"
 #include "apiserver/extension/forward.h"
 #include "apiserver/extension/outbound.h"
 #include "apiserver/pages.h"
@@ -261,6 +262,8 @@ void Aggregation::on_change(const api::Change& change) {
 }
 
 void Aggregation::take(const api::ObjectRef& service) {
+  const api::ObjectWork work("apiserver", *service);
+  if (work.is_quarantined()) return;
   json::Tree tree;
   if (!service->parse(tree)["spec"]["service"]) return drop(service->name());
   for (const std::unique_ptr<Remote>& each : remotes_) {

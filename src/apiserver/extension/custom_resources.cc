@@ -5,6 +5,7 @@
 
 #include "api/conditions.h"
 #include "api/discovery/resources.h"
+#include "api/quarantine/quarantine.h"
 #include "api/schema/processing.h"
 #include "apiserver/pages.h"
 #include "base/bytes.h"
@@ -155,6 +156,8 @@ void CustomResources::on_change(const api::Change& change) {
 }
 
 void CustomResources::take(json::Node definition, const api::Object& object) {
+  const api::ObjectWork work("apiserver", object);
+  if (work.is_quarantined()) return;
   const json::Node spec = definition["spec"];
   const std::string_view group = spec["group"].string();
   const std::string_view plural = spec["names"]["plural"].string();

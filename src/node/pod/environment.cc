@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 #include "node/pod/env_file.h"
 #include "node/pod/source_objects.h"
@@ -244,6 +245,8 @@ Result<Variables> pod_variables(const api::State& state,
                                 json::Node container,
                                 const Place& place,
                                 const VolumeContext* volumes) {
+  const api::ObjectWork work("kubelet", pod["metadata"]["namespace"].string(),
+                             pod["metadata"]["name"].string());
   ValueSources sources{
       {state, pod["metadata"]["namespace"].string()}, pod, container, place, volumes};
   EnvironmentBuilder out;

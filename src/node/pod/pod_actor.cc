@@ -6,6 +6,7 @@
 
 #include "api/network/agent_link.h"
 #include "api/pod/pod_phase.h"
+#include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/disk/record_file.h"
@@ -282,6 +283,8 @@ void PodActor::shut_down(Mono deadline) {
 // --- The turn
 
 StepQueue::Cost PodActor::step() {
+  std::optional<api::ObjectWork> work;  // A quarantined Pod is never passed to see().
+  if (pod_) work.emplace("kubelet", *pod_);
   cost_ = StepQueue::Cost::kLight;
   dead_probes_.clear();
   dead_hooks_.clear();

@@ -8,6 +8,7 @@
 
 #include "api/pod/pod_amounts.h"
 #include "api/quantity.h"
+#include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/writer.h"
@@ -386,6 +387,8 @@ int64_t counted_memory_request(json::Node pod, json::Node container) {
 }  // namespace
 
 std::string oci_config(const Bundle& bundle) {
+  const json::Node metadata = bundle.pod["metadata"];
+  const api::ObjectWork work("kubelet", metadata["namespace"].string(), metadata["name"].string());
   return Config(bundle).write();
 }
 

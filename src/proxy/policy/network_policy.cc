@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/pod/network_view.h"
+#include "api/quarantine/quarantine.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/sort.h"
@@ -115,6 +116,7 @@ size_t count_entries(json::Node rules, std::string_view peers) {
 }  // namespace
 
 NetworkPolicy parse_policy(const api::Object& object) {
+  const api::ObjectWork work(kPolicyComponent, object);
   json::Tree tree;
   const json::Node spec = object.parse(tree)["spec"];
   NetworkPolicy policy{parse_selector(spec, object.ns()), {}, {}};
@@ -127,7 +129,7 @@ NetworkPolicy parse_policy(const api::Object& object) {
   json::Node ingress = has_ingress ? spec["ingress"] : json::Node();
   json::Node egress = has_egress ? spec["egress"] : json::Node();
   policy.entries = count_entries(ingress, "from") + count_entries(egress, "to");
-  if (policy.is_too_large()) ingress = egress = {};
+  if (policy.is_too_large() || work.is_quarantined()) ingress = egress = {};
   if (has_ingress) policy.ingress = parse_rules(ingress, "from", object.ns());
   if (has_egress) policy.egress = parse_rules(egress, "to", object.ns());
   return policy;

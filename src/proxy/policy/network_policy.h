@@ -43,6 +43,8 @@ struct TrafficRule {
   std::vector<PolicyPort> ports;     // empty: all traffic
 };
 
+// For api::ObjectWork. A quarantined policy has no rules, but still isolates.
+inline constexpr std::string_view kPolicyComponent = "network-policy";
 inline constexpr size_t kPolicyEntriesMax = 8192;
 
 struct NetworkPolicy {

@@ -6,6 +6,7 @@
 #include <span>
 #include <unordered_map>
 
+#include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 
@@ -197,6 +198,11 @@ uint64_t PolicyCompiler::add_namespace(std::span<Selecting> policies, uint64_t s
   });
   uint64_t left = share;
   for (const Selecting& each : policies) {
+    std::optional<api::ObjectWork> work;
+    if (input_.state != nullptr) {
+      work.emplace(kPolicyComponent, *input_.state,
+                   api::Key{&api::kNetworkPolicy, each.name->first, each.name->second});
+    }
     spent_ = 0;
     allowed_ = &each == &policies.back() ? left : left / 2;
     if (!add_policy(each)) result_.refused.push_back(*each.name);

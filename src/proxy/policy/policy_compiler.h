@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/client.h"
 #include "port/policy_filter.h"
 #include "proxy/policy/network_policy.h"
 
@@ -28,6 +29,7 @@ struct PolicyInput {
   const std::map<NamespacedName, PolicyPod>& remote_pods;
   const std::map<std::string, std::string>& namespaces;  // labels as JSON
   ClusterDns dns;
+  const api::State* state = nullptr;  // where the policies are, for api::ObjectWork
 };
 
 // The budget of a node in one address family, counted in kernel rules. Sets, long names and the

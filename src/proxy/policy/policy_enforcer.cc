@@ -117,7 +117,8 @@ Result<> PolicyEnforcer::apply(std::string& warning) {
     sources.addresses[each.link] = std::move(each.addresses);
   }
   local_count_ = pods.size();
-  const PolicyInput input{policies_, pods, remote_pods_, namespaces_, options_.dns};
+  const PolicyInput input{policies_,   pods,         remote_pods_,
+                          namespaces_, options_.dns, &context_.client.state()};
   std::set<NamespacedName> refused;
   const auto apply_family = [&](bool is_ip6) {
     CompiledPolicies compiled = compile_policies(input, is_ip6);
