@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make upgrade-test`: runs this build beside the last release. Usage: run.sh BUILD [fixture | CASE...]
-# With `fixture` it writes the fixture of `make test` instead. $RELEASED names a ready binary of the release, with its
-# coracle-shim beside it; otherwise that commit is built from git, below build/.
+# With `fixture` it writes the fixture of `make test` that $FIXTURE_NAME names instead. $RELEASED names a ready binary of the release,
+# with its coracle-shim beside it; otherwise that commit is built from git, below build/.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
 [ "$(id -u)" != 0 ] || RELEASED=$("$top/tools/released.sh")

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # Sourced by the tests of upgrades and of damaged files: a cluster that runs workloads.yaml, and what shows that it is whole.
 
-FIXTURE=$TOP/tests/upgrade/release-0.1.0.tar.gz
+FIXTURE=$TOP/tests/upgrade/release-${FIXTURE_NAME:-0.1.0}.tar.gz  # "0.1.0" is of 50f4532; later ones have their commit's name
 
 # released COMMAND...: runs a function of lib.sh with the binary $RELEASED and the shim beside it
 released() { CORACLE=$RELEASED BUILD_DIR=$(dirname "$RELEASED") "$@"; }
