@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Every kind of input that is refused, and exactly how."""
 import base64
+import concurrent.futures
 import json
 import os
 import subprocess
@@ -53,18 +54,6 @@ def get(what, path, status, reason="", part="", headers=(), causes=()):
     answer = api.request("GET", path, b"", headers)
     check.answer(what, answer, status, reason, part, causes)
     return answer
-
-
-def first_answer(connections):
-    for each in connections * 200:
-        each.socket.settimeout(0.1)
-        try:
-            each.data += each.socket.recv(65536)
-        except TimeoutError:
-            continue
-        each.socket.settimeout(15)
-        return each.answer()
-    raise TimeoutError("none of the connections was answered")
 
 
 def framing():
@@ -137,17 +126,17 @@ def framing():
         connection.send(b"100000\r\n" + b" " * MIB + b"\r\n")
     check.answer("chunked 4 MiB", connection.answer(), 413, "RequestEntityTooLarge", "limit is 3145728")
     connection.close()
-    busy = [Connection(ADMIN) for _ in range(3)]
-    for each in busy:
-        try:
-            each.send(begin + b"content-length: 3145728\r\n\r\n" + b" " * (3 * MIB - 1))
-        except OSError:
-            pass  # answered before all of it was sent
-    answer = first_answer(busy)  # a busy server reads them in any order
-    check.answer("too many large bodies", answer, 429, "TooManyRequests")
-    check.that("429 says when", ("retry-after", "1") in answer.headers, str(answer.headers))
-    for each in busy:
-        each.close()
+
+    def send_largest_body(_):
+        own = Connection(ADMIN)
+        own.send(begin + b"content-length: 3145728\r\n\r\n" + b" " * (3 * MIB))
+        answer = own.answer()
+        own.close()
+        return answer
+
+    with concurrent.futures.ThreadPoolExecutor(4) as threads:
+        for answer in threads.map(send_largest_body, range(4)):
+            check.answer("large bodies at once are all read", answer, 400, "BadRequest")
 
 
 def bodies():
