@@ -53,6 +53,7 @@ LIBRARY_ROOMS = {
     r"zstd": {"src/node"},
 }
 OS_HEADERS = re.compile(r"sys/|unistd\.h|fcntl\.h|sched\.h|signal\.h|pthread\.h|netinet/|arpa/|net/if|dirent\.h|poll\.h|thread$|mutex$|atomic$|condition_variable$|filesystem$")
+OS_HEADER_EXCEPTIONS = {("src/api/quarantine/quarantine.cc", "atomic")}  # Jobs note their Pod too.
 
 # word -> (where it is banned, what to use instead)
 BANNED = {
@@ -157,7 +158,8 @@ def check_file(path, errors):
             for pattern, rooms in LIBRARY_ROOMS.items():
                 if re.match(pattern, target) and folder_of(path) not in rooms:
                     complain(f"{target} has one room: {', '.join(sorted(rooms))}", number)
-            if OS_HEADERS.match(target) and folder_of(path) != "port/linux" and room not in ("daemon", "cli", "control") and not shim:
+            if OS_HEADERS.match(target) and folder_of(path) != "port/linux" and room not in ("daemon", "cli", "control") and not shim \
+                    and (path, target) not in OS_HEADER_EXCEPTIONS:
                 complain(f"OS header {target} outside port/linux", number)
         if len(line) > COLUMNS and "http" not in line and path.startswith(("src/", "port/")):  # tests hold data
             complain(f"line of {len(line)} columns", number)
