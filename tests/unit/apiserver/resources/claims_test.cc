@@ -89,7 +89,7 @@ TEST_F(ClaimsTest, NothingIsCreatedAfterItsNamespaceIsMarked) {
     ASSERT_EQ(create(leader_, "/api/v1/namespaces", R"({"metadata":{"name":")" + name + "\"}}"),
               201);
     const auto created = begin(follower_, post(path + "/configmaps", config_map("late")));
-    world_.run_for(nanoseconds(int64_t{round} * 400'000));
+    world_.run_for(milliseconds(round));
     const auto deleted = call(leader_, {.method = "DELETE", .path = path});
     finish(*created);
     refused += created->status == 403 ? 1 : 0;
