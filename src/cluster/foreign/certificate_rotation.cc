@@ -60,8 +60,8 @@ Result<pki::CertificateFacts> CertificateRotation::examine(
   return facts;
 }
 
-void CertificateRotation::start(const pki::KeyAndCertificate& given) {
-  const Result<std::string> text = host_.disk().read_file(path_);
+void CertificateRotation::start(const std::optional<std::string>& text,
+                                const pki::KeyAndCertificate& given) {
   const size_t split = text ? text->find("-----BEGIN CERTIFICATE-----") : std::string::npos;
   if (split != std::string::npos) current_ = {text->substr(0, split), text->substr(split)};
   Result<pki::CertificateFacts> facts = examine(current_);
@@ -98,7 +98,17 @@ void CertificateRotation::on_alarm(port::Timer&) {
   const Mono now = host_.clock().now();
   const Duration left = due_by_timer_ ? *due_by_timer_ - now : due_ - host_.clock().trusted();
   if (key_.empty() && left.ns > 0) return timer_->arm(now + std::min(left, kExpiryCheckEvery));
-  if (const Result<> sent = send(); !sent) retry(sent.error().message);
+  if (key_.empty()) {
+    Result<std::string> key = pki::make_key(host_.random());
+    if (!key) return retry(key.error().message);
+    key_ = std::move(*key);
+  }
+  owner_.find_credentials(*this, std::exchange(is_refused_, false));
+}
+
+void CertificateRotation::ask_with(const Result<Kubeconfig>& credentials) {
+  const Result<> sent = credentials ? send(*credentials) : credentials.error();
+  if (!sent) retry(sent.error().message);
 }
 
 Result<std::string> CertificateRotation::request_body() {
@@ -118,9 +128,7 @@ Result<std::string> CertificateRotation::request_body() {
   return json::write(request);
 }
 
-Result<> CertificateRotation::send() {
-  if (key_.empty()) key_ = TRY(pki::make_key(host_.random()));
-  const Kubeconfig config = TRY(owner_.credentials(*this, std::exchange(is_refused_, false)));
+Result<> CertificateRotation::send(const Kubeconfig& config) {
   http::Request request;
   request.method = request_name_.empty() ? "POST" : "GET";
   request.path = join({kRequestsPath, request_name_.empty() ? "" : "/", request_name_});

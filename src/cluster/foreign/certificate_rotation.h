@@ -20,8 +20,8 @@ class CertificateRotation final : http::ClientEvents, port::Alarm {
  public:
   class Owner {
    public:
-    // `is_refused`: the API server has not accepted those that were returned last.
-    virtual Result<Kubeconfig> credentials(CertificateRotation& rotation, bool is_refused) = 0;
+    // Calls ask_with(), now or later. `is_refused`: the API server has not accepted the last ones.
+    virtual void find_credentials(CertificateRotation& rotation, bool is_refused) = 0;
     virtual void on_certificate(CertificateRotation& rotation) = 0;
     virtual void on_waiting(CertificateRotation& rotation, const std::string& why) = 0;
 
@@ -34,8 +34,10 @@ class CertificateRotation final : http::ClientEvents, port::Alarm {
   CertificateRotation(const CertificateRotation&) = delete;
   CertificateRotation& operator=(const CertificateRotation&) = delete;
 
-  // Takes the saved certificate or `given`, whichever fits the subject and ends later.
-  void start(const pki::KeyAndCertificate& given);
+  // Takes the certificate in `text`, which is the saved file, or `given`, whichever fits the
+  // subject and ends later.
+  void start(const std::optional<std::string>& text, const pki::KeyAndCertificate& given);
+  void ask_with(const Result<Kubeconfig>& credentials);  // answers Owner::find_credentials()
   const pki::KeyAndCertificate& current() const { return current_; }  // empty until there is one
   void renew_now();
   void check();  // the clock has been set
@@ -48,7 +50,7 @@ class CertificateRotation final : http::ClientEvents, port::Alarm {
   void on_failed(std::string_view why) override { retry(std::string(why)); }
 
   Result<pki::CertificateFacts> examine(const pki::KeyAndCertificate& pair) const;
-  Result<> send();
+  Result<> send(const Kubeconfig& config);
   Result<std::string> request_body();
   Result<> take_answer();
   void retry(const std::string& why);

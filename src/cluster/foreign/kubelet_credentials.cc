@@ -16,6 +16,20 @@ std::string kubelet_pki(const std::string& data_dir) {
   return data_dir + "/kubelet-pki";
 }
 
+std::string client_path(const Config& config) {
+  return kubelet_pki(config.data_dir) + "/client.pem";
+}
+
+std::string serving_path(const Config& config) {
+  return kubelet_pki(config.data_dir) + "/serving.pem";
+}
+
+std::optional<std::string> read_saved(port::Disk& disk, const std::string& path) {
+  Result<std::string> text = disk.read_file(path);
+  if (!text) return std::nullopt;
+  return std::move(*text);
+}
+
 pki::CertificateOptions kubelet_subject(const Layout& layout, pki::Usage usage) {
   pki::CertificateOptions subject;
   subject.common_name = join({kNodeUserPrefix, layout.node_name});
@@ -48,10 +62,7 @@ KubeletCredentials::KubeletCredentials(Host host,
       config_(config),
       listener_(listener),
       serving_subject_(kubelet_subject(layout, pki::Usage::kServer)),
-      client_(host,
-              kubelet_pki(config.data_dir) + "/client.pem",
-              kubelet_subject(layout, pki::Usage::kClient),
-              *this) {}
+      client_(host, client_path(config), kubelet_subject(layout, pki::Usage::kClient), *this) {}
 
 Result<> KubeletCredentials::start() {
   kubeconfig_ = TRY(read_kubeconfig(host_.disk(), config_.kubeconfig));
@@ -64,7 +75,8 @@ Result<> KubeletCredentials::start() {
         Code::kBadRequest,
         join({"kubeconfig ", config_.kubeconfig, ": its certificate is for ", given->common_name,
               ", but this is ", serving_subject_.common_name, "; set node-name"}));
-  client_.start(kubeconfig_.client);
+  client_.start(read_saved(host_.disk(), client_path(config_)), kubeconfig_.client);
+  saved_serving_ = read_saved(host_.disk(), serving_path(config_));
   if (!has_client_certificate() && !given && kubeconfig_.token.empty())
     return fail(Code::kBadRequest, join({"kubeconfig ", config_.kubeconfig,
                                          ": it has neither a client certificate nor a token"}));
@@ -81,8 +93,8 @@ Result<> KubeletCredentials::start() {
 void KubeletCredentials::start_serving_rotation() {
   if (serving_ || !config_.rotate_server_certificates) return;
   CertificateRotation::Owner& owner = *this;
-  serving_.emplace(host_, kubelet_pki(config_.data_dir) + "/serving.pem", serving_subject_, owner);
-  serving_->start({});
+  serving_.emplace(host_, serving_path(config_), serving_subject_, owner);
+  serving_->start(saved_serving_, {});
 }
 
 Kubeconfig KubeletCredentials::with_own_certificate() const {
@@ -115,11 +127,17 @@ void KubeletCredentials::on_time_step() {
 }
 
 // The file is read each time, so a new token needs no restart.
-Result<Kubeconfig> KubeletCredentials::credentials(CertificateRotation& rotation, bool is_refused) {
-  if (&rotation != &client_) return with_own_certificate();
+void KubeletCredentials::find_credentials(CertificateRotation& rotation, bool is_refused) {
+  if (&rotation != &client_) return rotation.ask_with(with_own_certificate());
   if (is_refused) uses_kubeconfig_ = !uses_kubeconfig_;
-  if (has_client_certificate() && !uses_kubeconfig_) return with_own_certificate();
-  return read_kubeconfig(host_.disk(), config_.kubeconfig);
+  if (has_client_certificate() && !uses_kubeconfig_)
+    return client_.ask_with(with_own_certificate());
+  const auto read = [&disk = host_.disk(), path = config_.kubeconfig] {
+    return read_kubeconfig(disk, path);
+  };
+  const auto ask = [this](const Result<Kubeconfig>& found) { client_.ask_with(found); };
+  host_.queue(port::QueueName::kNodeState)
+      .submit(kubeconfig_read_, port::make_job(port::IfCancelled::kSkip, read, ask));
 }
 
 void KubeletCredentials::on_certificate(CertificateRotation& rotation) {

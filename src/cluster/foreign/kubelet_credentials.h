@@ -40,7 +40,7 @@ class KubeletCredentials final : CertificateRotation::Owner {
   void on_time_step();
 
  private:
-  Result<Kubeconfig> credentials(CertificateRotation& rotation, bool is_refused) override;
+  void find_credentials(CertificateRotation& rotation, bool is_refused) override;
   void on_certificate(CertificateRotation& rotation) override;
   void on_waiting(CertificateRotation& rotation, const std::string& why) override;
   Kubeconfig with_own_certificate() const;
@@ -51,6 +51,8 @@ class KubeletCredentials final : CertificateRotation::Owner {
   Listener& listener_;
   const pki::CertificateOptions serving_subject_;
   Kubeconfig kubeconfig_;
+  std::optional<std::string> saved_serving_;  // as read at the start
+  port::JobHandle kubeconfig_read_;
   bool uses_kubeconfig_ = false;  // for requests, instead of the own certificate
   std::string problem_ = "waiting for the client certificate";
   pki::KeyAndCertificate self_signed_;
