@@ -81,6 +81,7 @@ void name_item(Arena& arena, Item* item, std::string_view name) {
 void take_value(Item* to, const Item* from) {
   to->type = from->type;
   to->child = from->child;
+  to->valueint = from->valueint;
   to->valuestring = from->valuestring;
   to->valuedouble = from->valuedouble;
   to->text_size = from->text_size;
@@ -89,6 +90,7 @@ void take_value(Item* to, const Item* from) {
 void link_before(Item* parent, Item* successor, Item* child) {
   if (successor == nullptr) return link_last(parent, child);
   if (parent->valuestring != nullptr) index_inserted_member(parent, child);
+  ++parent->valueint;
   child->next = successor;
   child->prev = successor->prev;
   successor->prev = child;
@@ -101,6 +103,7 @@ void link_before(Item* parent, Item* successor, Item* child) {
 
 void unlink(Item* parent, Item* child) {
   if (parent->valuestring != nullptr) unindex_member(parent, child);
+  --parent->valueint;
   if (parent->child == child) {
     parent->child = child->next;
     if (child->next != nullptr) child->next->prev = child->prev;

@@ -49,8 +49,9 @@ inline Item* new_item(Arena& arena, int type, size_t bytes_behind = 0) {
 }
 
 // cJSON's invariant for siblings: next ends with null, and the first child's prev is the last
-// child.
+// child. A container's `valueint` is the number of its children.
 inline void link_last(Item* parent, Item* child) {
+  ++parent->valueint;
   child->next = nullptr;
   if (parent->child == nullptr) {
     parent->child = child;

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/item.h"
+#include "json/member_index.h"
 #include "json/merge.h"
 
 namespace coracle::json {
@@ -103,17 +104,17 @@ class Patch {
 Result<Item*> Patch::child(Item* parent, const std::string& token, size_t spare) {
   Item* at = parent->first();
   if (parent->is(cJSON_Object)) {
-    while (at != nullptr && at->key() != token)
-      at = at->following(), steps_++;
+    at = find_member(arena_, parent, token);
   } else if (parent->is(cJSON_Array)) {
-    const auto size = static_cast<size_t>(cJSON_GetArraySize(parent));
-    steps_ += size;
-    for (size_t index = TRY(position(token, size + spare)); index > 0; index--)
+    const auto size = static_cast<size_t>(parent->valueint);
+    for (size_t index = TRY(position(token, size + spare)); index > 0; index--, steps_++)
       at = at->following();
   } else {
     return missing();
   }
-  if (++steps_ > kStepsMax) return fail(Code::kTooLarge, "the patch is too expensive to apply");
+  if (++steps_ > kStepsMax)
+    return fail(Code::kTooLarge, "the patch is too expensive to apply: the limit is " +
+                                     std::to_string(kStepsMax) + " steps");
   return at;
 }
 
@@ -191,7 +192,7 @@ Result<> Patch::copy(const Tokens& from, const Tokens& path) {
   const Item* item = TRY(find(from));
   if (item == nullptr) return add(path, new_item(arena_, cJSON_NULL));
   if (!measure(item, limits::kJsonDepthMax, copied_)) {
-    return fail(Code::kInvalid, "the result is nested too deeply");
+    return fail(Code::kInvalid, "the result is nested too deeply (the limit is 256 levels)");
   }
   if (copied_.nodes > limits::kJsonNodesMax || copied_.bytes > limits::kBodyBytesMax) {
     return fail(Code::kTooLarge, "the copy operations exceed the size limit");
@@ -232,7 +233,8 @@ Result<> Patch::apply(Node operation) {
 Result<> Patch::finish() const {
   Size size;
   if (!measure(root_, limits::kJsonDepthMax, size)) {
-    return fail(Code::kInvalid, "the patched object is nested too deeply");
+    return fail(Code::kInvalid,
+                "the patched object is nested too deeply (the limit is 256 levels)");
   }
   return {};
 }

@@ -6,7 +6,7 @@
 namespace coracle::json {
 namespace {
 
-constexpr int kWalksBeforeIndex = 8;  // An index costs about as much as this many walks.
+constexpr double kWalksBeforeIndex = 8;  // An index costs about as much as this many walks.
 
 template <class T>
 struct ArenaAllocator {
@@ -53,7 +53,7 @@ MemberIndex* index_of(const Item* object) {
 
 Item* find_in_large_object(Arena& arena, Item* object, Item* rest, std::string_view name) {
   if (index_of(object) == nullptr) {
-    if (object->valueint++ < kWalksBeforeIndex) {
+    if (object->valuedouble++ < kWalksBeforeIndex) {  // An object has no other use for this field.
       while (rest != nullptr && !has_name(rest, name))
         rest = rest->following();
       return rest;

@@ -79,6 +79,7 @@ Result<> reorder(Item* list,
   sort(named, [](const Element& a, const Element& b) { return a.wanted < b.wanted; });
   sort(others, [](const Element& a, const Element& b) { return a.before < b.before; });
   list->child = nullptr;
+  list->valueint = 0;
   auto left = others.begin();
   auto right = named.begin();
   while (left != others.end() || right != named.end()) {

@@ -18,6 +18,10 @@ namespace coracle::json {
 
 namespace {
 
+static_assert(limits::kJsonDepthMax == 256 && limits::kJsonNodesMax == 262'144 &&
+                  limits::kJsonKeysMax == 131'072,
+              "the messages of this module name the limits");
+
 constexpr size_t kNotesMax = 100;        // as upstream's strict decoder
 constexpr size_t kEchoMax = 20;          // bytes of the input an error may repeat
 constexpr size_t kNumberBytesMax = 400;  // strtod is handed nothing longer
@@ -99,7 +103,8 @@ Result<Item*> Scanner::document() {
 }
 
 Item* Scanner::value() {
-  if (++nodes_ > limits::kJsonNodesMax) return refuse("too many values in one document");
+  if (++nodes_ > limits::kJsonNodesMax)
+    return refuse("too many values in one document (the limit is 262144)");
   switch (*at_) {
     case '{':
       return object();
@@ -120,7 +125,7 @@ Item* Scanner::value() {
 
 bool Scanner::enter(const Item* container) {
   if (trail_.depth() == limits::kJsonDepthMax) {
-    refuse("nested too deeply");
+    refuse("nested too deeply (the limit is 256 levels)");
     return false;
   }
   trail_.enter(container);
@@ -137,7 +142,8 @@ Item* Scanner::object() {
   bool alike = false;
   if (*at_ != '}') {
     for (;; at_++, skip_space()) {
-      if (++children > limits::kJsonKeysMax) return refuse("too many keys in one object");
+      if (++children > limits::kJsonKeysMax)
+        return refuse("too many keys in one object (the limit is 131072)");
       const Item* child = member(object);
       if (child == nullptr) return nullptr;
       const uint64_t mark = mark_of(child);

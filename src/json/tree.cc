@@ -115,11 +115,7 @@ Node Node::at(size_t index) const {
 }
 
 size_t Node::size() const {
-  if (item_ == nullptr) return 0;
-  size_t children = 0;
-  for (const cJSON* child = item_->child; child != nullptr; child = child->next)
-    ++children;
-  return children;
+  return item_ == nullptr ? 0 : static_cast<size_t>(item_->valueint);
 }
 
 int64_t Node::integer(int64_t otherwise) const {
@@ -252,6 +248,7 @@ void Node::replace_with(Node value) const {
 void Node::clear() const {
   if (!is_object() && !is_array()) return;
   item_->child = nullptr;
+  item_->valueint = 0;
   item_->valuestring = nullptr;  // the index of its members
 }
 

@@ -111,7 +111,8 @@ class Builder {
   bool merge_from(const Item* source, Item* object, Item* before);
   bool attach(Item* item);
   bool count_node() {
-    return ++nodes_ <= limits::kJsonNodesMax || refuse("too many values in one document");
+    return ++nodes_ <= limits::kJsonNodesMax ||
+           refuse("too many values in one document (the limit is 262144)");
   }
   bool expects_key() const {
     return !levels_.empty() && levels_.back().container->is(cJSON_Object) &&
@@ -243,7 +244,8 @@ bool Builder::alias(std::string_view name) {
 bool Builder::charge(const Item* item, size_t depth) {
   alias_bytes_ += size_t{item->text_size} + item->key_size;
   if (alias_bytes_ > limits::kBodyBytesMax) return refuse("aliases expand to too much text");
-  if (item->is_container() && depth == limits::kJsonDepthMax) return refuse("nested too deeply");
+  if (item->is_container() && depth == limits::kJsonDepthMax)
+    return refuse("nested too deeply (the limit is 256 levels)");
   for (const Item* child = item->first(); child != nullptr; child = child->following()) {
     if (!count_node() || !charge(child, depth + 1)) return false;
   }
@@ -261,7 +263,7 @@ bool Builder::key(const Item* value) {
 
 bool Builder::name_next(std::string_view name) {
   if (++levels_.back().children > limits::kJsonKeysMax) {
-    return refuse("too many keys in one object");
+    return refuse("too many keys in one object (the limit is 131072)");
   }
   if (name.find('\0') != std::string_view::npos) return refuse("NUL in a key");
   Item* named = new_item(arena_, cJSON_NULL);
@@ -294,7 +296,8 @@ bool Builder::attach(Item* item) {
 
 bool Builder::start(int type, std::string_view anchor) {
   if (expects_key()) return refuse("a key must be a scalar");
-  if (trail_.depth() == limits::kJsonDepthMax) return refuse("nested too deeply");
+  if (trail_.depth() == limits::kJsonDepthMax)
+    return refuse("nested too deeply (the limit is 256 levels)");
   Item* container = new_item(arena_, type);
   if (!attach(container)) return false;
   if (!anchor.empty()) anchors_[std::string(anchor)] = container;
@@ -330,7 +333,8 @@ bool Builder::merge(Item* object) {
     unlink(object, child);
   }
   const auto size = static_cast<size_t>(cJSON_GetArraySize(object));
-  if (size > limits::kJsonKeysMax) return refuse("too many keys in one object");
+  if (size > limits::kJsonKeysMax)
+    return refuse("too many keys in one object (the limit is 131072)");
   drop_duplicates(
       object, size, [](void*, std::string_view) {}, nullptr);
   return true;
