@@ -113,6 +113,18 @@ TEST_F(InputLimits, OneNamespaceLeavesAPartOfTheRunDirectoryToOthers) {
   EXPECT_TRUE(charges("next", "greedy", 384)) << "a charge goes with its Pod's directory";
 }
 
+TEST_F(InputLimits, ThePoolFollowsTheDaemonsMemoryLimit) {
+  world_.machine().disk().faults().capacity = uint64_t{1} << 30;
+  EXPECT_TRUE(charges("before", "d", 20 * 1024));
+  ASSERT_TRUE(disk_.remove_tree("/run/pods/before"));
+  for (const char* directory : {"/proc/self", "/sys/fs/cgroup/a/b"})
+    ASSERT_TRUE(disk_.make_directories(directory));
+  ASSERT_TRUE(disk_.write_file("/proc/self/cgroup", "0::/a/b\n", 0644));
+  ASSERT_TRUE(disk_.write_file("/sys/fs/cgroup/a/memory.max", "67108864\n", 0644));
+  EXPECT_FALSE(charges("after", "d", 9 * 1024));
+  EXPECT_TRUE(charges("after", "d", 8 * 1024));
+}
+
 TEST_F(InputLimits, VolumesAndTokensAreCounted) {
   EXPECT_EQ(volumes_error("p", numbered_copies("{name: v#, emptyDir: {}},", 1025)),
             "the Pod exceeds the limit of 1024 volumes");
