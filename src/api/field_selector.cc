@@ -111,7 +111,7 @@ Result<FieldSelector> FieldSelector::parse(const Kind& kind, std::string_view te
     if (field != nullptr) term.get = field->value;
     selector.terms_.push_back(std::move(term));
     if (selector.terms_.size() > kTermsMax)
-      return fail(Code::kBadRequest, "field selector is too long");
+      return fail(Code::kBadRequest, "field selector is too long: the limit is 64 terms");
   }
   return selector;
 }

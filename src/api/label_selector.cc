@@ -120,7 +120,7 @@ Result<std::vector<std::string>> take_values(Lexer& lexer) {
   do {
     values.push_back(TRY(take_value(lexer)));
     if (values.size() > kRequirementsMax)
-      return fail(Code::kBadRequest, "label selector is too long");
+      return fail(Code::kBadRequest, "label selector is too long: the limit is 256 values");
   } while (lexer.take(Token::kComma));
   if (!lexer.take(Token::kClose)) return found(lexer, "',' or ')'");
   sort(values);
@@ -177,7 +177,7 @@ Result<LabelSelector> LabelSelector::parse(std::string_view text) {
     }
     selector.requirements_.push_back(std::move(requirement));
     if (selector.requirements_.size() > kRequirementsMax) {
-      return fail(Code::kBadRequest, "label selector is too long");
+      return fail(Code::kBadRequest, "label selector is too long: the limit is 256 requirements");
     }
   } while (lexer.take(Token::kComma));
   if (lexer.token() != Token::kEnd) return found(lexer, "',' or 'end of string'");

@@ -198,8 +198,15 @@ Result<> may_create(Parts& parts, const Request& request) {
 Result<> start_object(Parts& parts, Request& request) {
   Result<> loaded = load_stored(parts, request);
   if (loaded) {
-    request.object = request.object_tree.make_root(request.old);
-    request.object["metadata"].remove("managedFields");
+    // The managedFields can be half of the tree, so they are not copied.
+    request.object = request.object_tree.make_object();
+    for (const json::Node part : request.old) {
+      if (part.key() != "metadata") request.object.set(part.key(), part);
+      for (const json::Node member : part.key() == "metadata" ? part : json::Node()) {
+        if (member.key() != "managedFields")
+          request.object.object("metadata").set(member.key(), member);
+      }
+    }
     return {};
   }
   const bool absent = !request.stored && request.subresource == api::Subresource::kNone;

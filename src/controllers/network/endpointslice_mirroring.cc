@@ -103,7 +103,7 @@ std::vector<Side> sides_of(json::Node endpoints, size_t limit) {
 // Each slice repeats the labels and annotations of the Endpoints.
 std::vector<Side> mirrored_sides(const Parsed& endpoints, api::Plan& plan) {
   constexpr size_t kSlicesMax = 100;
-  constexpr size_t kRepeatedBytesMax = size_t{1024} * 1024;
+  constexpr size_t kRepeatedBytesMax = size_t{128} * 1024;
   const json::Node metadata = endpoints.node["metadata"];
   size_t repeated = 1;
   for (const char* map : {"labels", "annotations"}) {

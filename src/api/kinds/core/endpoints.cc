@@ -49,9 +49,13 @@ constexpr Message kEndpointsMessage{
 // At most three "address:port" pairs, and how many there are.
 class Listing {
  public:
-  void add(std::string_view address, std::string_view port) {
-    if (count_++ >= kShownMax) return;
-    add_listed(text_, port.empty() ? std::string(address) : host_and_port(address, port));
+  void add(json::Node addresses, std::string_view port) {
+    size_t shown = count_;
+    for (json::Node each = addresses.first(); each && shown++ < kShownMax; each = each.next()) {
+      const std::string_view address = each["ip"].string();
+      add_listed(text_, port.empty() ? std::string(address) : host_and_port(address, port));
+    }
+    count_ += addresses.size();
   }
   std::string text() const { return count_ == 0 ? "" : shown_and_more(text_, count_, kShownMax); }
 
@@ -61,14 +65,9 @@ class Listing {
 };
 
 void list_subset(json::Node subset, Listing& listing) {
-  for (json::Node port : subset["ports"]) {
-    const std::string number = std::to_string(port["port"].integer());
-    for (json::Node address : subset["addresses"])
-      listing.add(address["ip"].string(), number);
-  }
-  if (subset["ports"].size() > 0) return;
-  for (json::Node address : subset["addresses"])
-    listing.add(address["ip"].string(), {});
+  for (json::Node port : subset["ports"])
+    listing.add(subset["addresses"], std::to_string(port["port"].integer()));
+  if (subset["ports"].size() == 0) listing.add(subset["addresses"], {});
 }
 
 void endpoints_cell(json::Node object, Wall, json::Writer& out) {
