@@ -17,6 +17,7 @@ SERVER = "172.30.0.1"
 CAP_BYTES = 64 << 20
 PATIENCE_SECONDS = int(os.environ.get("PATIENCE", "120"))  # It only ends a run that hangs; no verdict depends on speed.
 SAMPLES, SAMPLE_FRAMES = 1024, 12  # as in counters.cc
+http.client._MAXHEADERS = 10_000  # Each warning is a header.
 
 Answer = collections.namedtuple("Answer", "status text")
 Cost = collections.namedtuple("Cost", "work memory busiest")
@@ -75,6 +76,7 @@ class Daemon:
             self.counters = mmap.mmap(file.fileno(), 0)
         self.start = (0, 0, 0)
         self.excluded = 0
+        self.earlier_kills = self.oom_kills()
 
     def work(self):
         return struct.unpack_from("Q", self.counters)[0]
@@ -85,10 +87,13 @@ class Daemon:
 
     def check_alive(self):
         if state_of(self.pid) in ("", "Z", "X"):
-            events = read(self.cgroup + "/memory.oom_control") + read(self.cgroup + "/memory.events")
             peak = struct.unpack_from("Qqq", self.counters)[2] >> 20
-            kills = [line for line in events.splitlines() if line.startswith("oom_kill ")]
-            raise Broken(f"the {self.role} died with a peak heap of {peak} MiB {kills}: {read(self.directory + '/log')[-160:]!r}")
+            how = "ran out of memory" if self.oom_kills() > self.earlier_kills else f"died ({read(self.directory + '/log')[-400:]!r})"
+            raise Broken(f"the {self.role} {how} with a peak heap of {peak} MiB")
+
+    def oom_kills(self):
+        events = read(self.cgroup + "/memory.oom_control") + read(self.cgroup + "/memory.events")
+        return sum(int(line.split()[1]) for line in events.splitlines() if line.startswith("oom_kill "))
 
     def begin(self):
         work, heap, _, samples = struct.unpack_from("QqqQ", self.counters)

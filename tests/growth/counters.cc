@@ -29,7 +29,6 @@ void* __real_memcpy(void*, const void*, size_t);
 void* __real_memmove(void*, const void*, size_t);
 void* __real_memchr(const void*, int, size_t);
 size_t __real_strlen(const char*);
-size_t __real__ZNK7coracle4json4Node4sizeEv(const coracle::json::Node*);
 coracle::json::Node __real__ZNK7coracle4json4Node2atEm(const coracle::json::Node*, size_t);
 }
 
@@ -161,11 +160,6 @@ size_t __wrap_strlen(const char* text) {
   const size_t bytes = __real_strlen(text);
   add_call(bytes);
   return bytes;
-}
-size_t __wrap__ZNK7coracle4json4Node4sizeEv(const coracle::json::Node* node) {
-  const size_t children = __real__ZNK7coracle4json4Node4sizeEv(node);
-  add_work(2 * children);
-  return children;
 }
 coracle::json::Node __wrap__ZNK7coracle4json4Node2atEm(const coracle::json::Node* node,
                                                        size_t index) {

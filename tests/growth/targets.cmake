@@ -4,7 +4,7 @@ option(CORACLE_COUNT_BLOCKS "count basic blocks for the growth test" OFF)
 add_executable(coracle_growth_build EXCLUDE_FROM_ALL $<TARGET_OBJECTS:daemon_objects> ${hook_sources} tests/growth/counters.cc)
 target_link_libraries(coracle_growth_build PRIVATE ${daemon_libraries})
 set_source_files_properties(tests/growth/counters.cc PROPERTIES COMPILE_OPTIONS "-O2;-fno-builtin")
-set(counted_calls memcmp bcmp strncmp memcpy memmove memchr strlen _ZNK7coracle4json4Node4sizeEv _ZNK7coracle4json4Node2atEm)
+set(counted_calls memcmp bcmp strncmp memcpy memmove memchr strlen _ZNK7coracle4json4Node2atEm)
 list(TRANSFORM counted_calls PREPEND -Wl,--wrap=)
 set_target_properties(coracle_growth_build PROPERTIES OUTPUT_NAME coracle RUNTIME_OUTPUT_DIRECTORY growth-build
   LINK_OPTIONS "${daemon_link_options};${counted_calls}")

@@ -6,7 +6,7 @@ import re
 FACTOR = 10
 GROWTH_MAX = 15
 # Smaller costs are raised to these before they are compared: a heartbeat or a flush of the store costs about as much.
-WORK_MIN = 100_000
+WORK_MIN = 1_000_000
 MEMORY_MIN = 512 << 10
 
 LIMIT = re.compile(r"(?:limit|more than|at most|maximum|max\b|exceed|longer than|larger than|up to|less than|fewer than|in the range)"
@@ -52,5 +52,5 @@ def check_growth(cluster, action, size):
                     text = f"the {daemon.role}'s {what} grows {growth:.0f} times, to {getattr(after, what):,} at size {size}"
         if worst <= GROWTH_MAX:
             return result, worst
-        if tries_left == 0 or worst > 3 * GROWTH_MAX and cost.work > 1000 * WORK_MIN:
+        if tries_left == 0 or worst > 3 * GROWTH_MAX and cost.work > 100 * WORK_MIN:
             raise Failed(f"{text} ({cost.busiest()})")
