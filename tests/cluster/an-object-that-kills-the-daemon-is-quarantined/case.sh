@@ -42,11 +42,11 @@ survives role kill-apiserver '{apiVersion: rbac.authorization.k8s.io/v1, kind: R
 equal "the other Pod" "$(ks 6 get pod bystander -o 'jsonpath={.status.phase} {..restartCount}')" "Running 0"
 
 # A power cut forgets the first death, so the second one quarantines nothing.
-create "$(pod kill-scheduler.again)" || true
+create "$(pod kill-scheduler-again)" || true
 eventually 20 daemon_gone 6
 crash 6
 boot 6
 start_and_die
 start_and_die
 start
-eventually 20 reports kill-scheduler.again
+eventually 20 reports kill-scheduler-again

@@ -23,7 +23,7 @@ class AuditLogTest : public testing::Test {
     world.run_for(seconds(10));
     std::string all;
     for (const std::string name : {"", ".1", ".overflow", ".overflow.1"}) {
-      if (const Result<std::string> text = machine.disk().read_file("/audit.log" + name))
+      if (const Result<std::string> text = machine.disk().read_file("/audit.log" + name, SIZE_MAX))
         all += *text;
     }
     return all;

@@ -143,14 +143,16 @@ TEST(Clients, SeeAScaleAsATableAndTheStorageVersion) {
 }
 
 TEST(Clients, AreCountedByResourceAlsoWhenTheTableIsFull) {
+  const Bench bench;
   Meter meter;
   Request request;
   request.kind = &api::kPod;
   for (int code = 200; code < 1500; ++code)
     meter.count(request, code);
   meter.count(request, 200);
-  EXPECT_NE(meter.text(0).find(R"(resource="pods",subresource="",verb="GET",version="v1"} 2)"),
-            std::string::npos);
+  EXPECT_NE(
+      meter.text(bench.budget).find(R"(resource="pods",subresource="",verb="GET",version="v1"} 2)"),
+      std::string::npos);
 }
 
 }  // namespace
