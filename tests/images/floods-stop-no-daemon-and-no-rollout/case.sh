@@ -84,7 +84,7 @@ has_flooded() { grep -q sent "$WORK/$CASE.floods" || ! kill -0 $floods; }
 eventually 120 has_flooded
 kill -0 $floods
 
-head -c 500000 /dev/zero > "$WORK/large"
+head -c 500000 /dev/zero | tr "\\0" a > "$WORK/large"
 ks 3 --request-timeout=60s -n "$NS" create configmap large --from-file "$WORK/large"
 deploy 2
 contains "refusals" "$(ks 1 get --raw /metrics)" 'coracle_budget_refusals_total{owner="system:serviceaccounts:team",resource="memory"'
