@@ -36,7 +36,7 @@ survives pod kill-controller-manager "$(pod kill-controller-manager)"
 survives service kill-kube-proxy '{apiVersion: v1, kind: Service, metadata: {name: kill-kube-proxy}, spec: {ports: [{port: 80}]}}'
 survives networkpolicy kill-network-policy \
   '{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: kill-network-policy}, spec: {podSelector: {}}}'
-survives job kill-job "{apiVersion: batch/v1, kind: Job, metadata: {name: kill-job},
+survives job kill-job-controller "{apiVersion: batch/v1, kind: Job, metadata: {name: kill-job-controller},
   spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: 'coracle.local/demo:1'}]}}}}"
 survives role kill-apiserver '{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: kill-apiserver}}'
 equal "the other Pod" "$(ks 6 get pod bystander -o 'jsonpath={.status.phase} {..restartCount}')" "Running 0"
