@@ -104,7 +104,8 @@ uint64_t Pool::ceiling(uint64_t mebibytes) const {
 // An owner may hold a multiple of what stays free, so a newcomer always finds some room. Large
 // transfers stop first, and small ones that cannot wait last: a client whose requests wait for
 // memory can still send further ones.
-bool Pool::fits(const Share& share, Purpose purpose, size_t held, size_t wanted, bool may_wait) const {
+bool Pool::fits(
+    const Share& share, Purpose purpose, size_t held, size_t wanted, bool may_wait) const {
   if (wanted <= held) return true;
   const size_t more = wanted - held;
   const size_t free = free_in(share.tier);
@@ -164,7 +165,8 @@ bool Pool::may_overdraw(const Reservation& reservation) {
   const Share& share = *reservation.share_;
   return overdraft != nullptr && overdraft->holder == nullptr &&
          (reservation.purpose_ != Purpose::kWork ||
-          share.used <= std::min<uint64_t>(limit_of(share.tier) / 8 * 7, ceiling(kUrgent.mebibytes)));
+          share.used <=
+              std::min<uint64_t>(limit_of(share.tier) / 8 * 7, ceiling(kUrgent.mebibytes)));
 }
 
 bool Pool::try_grant(Reservation& reservation, size_t wanted, bool may_wait) {

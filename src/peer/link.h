@@ -45,7 +45,10 @@ class LinkOwner {
   ~LinkOwner() = default;
 };
 
-class Link final : private http::SecureEvents, private port::Alarm, private InboxAnswers, private budget::Evictable {
+class Link final : private http::SecureEvents,
+                   private port::Alarm,
+                   private InboxAnswers,
+                   private budget::Evictable {
  public:
   enum class Phase : uint8_t { kConnecting, kGreeting, kHeld, kOpen, kLeaving, kRetired };
   enum class Side : uint8_t { kCaller, kCalled };

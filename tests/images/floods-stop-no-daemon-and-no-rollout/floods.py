@@ -127,7 +127,8 @@ def costly_objects():
                  "fieldsV1": {"f:data": {"f:a": {}}}} for n in range(8000)]
     create(CORE + "/configmaps", {"metadata": {"name": "managed", "managedFields": managers}, "data": {"a": "a"}}, True)
     create(f"/apis/apps/v1/namespaces/{NAMESPACE}/deployments", {"metadata": {"name": "many"}, "spec": {
-        "replicas": 190, "selector": {"matchLabels": {"app": "many"}}, "template": {"metadata": {"labels": {"app": "many"}}, "spec": pod()}}})
+        "replicas": 190, "selector": {"matchLabels": {"app": "many"}},
+        "template": {"metadata": {"labels": {"app": "many"}}, "spec": pod()}}})
 
 
 def run_together(jobs):

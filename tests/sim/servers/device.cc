@@ -86,7 +86,7 @@ Result<> Device::start_node_agent(api::Client& client,
   options.run_directory = config_.run_dir;
   options.pod_cidr = pod_cidr;
   options.is_confirmed = is_confirmed;
-  const node::AgentPorts ports{clock(),     disk(),    random(),         links_,
+  const node::AgentPorts ports{clock(),     disk(),    random(),          links_,
                                containers_, network(), machine_.queues(), machine_.budget()};
   client_ = &client;
   client.subscribe(containers_);
