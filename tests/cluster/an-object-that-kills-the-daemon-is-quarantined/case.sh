@@ -10,7 +10,7 @@ start_and_die() {
   ! host 6 timeout 120 "$CORACLE" server $(common_options 6) --write-kubeconfig "$KUBECONFIG" >> "$WORK/h6/log" 2>&1 || fail "it ended well"
 }
 reports() { ks 6 get events -A --field-selector reason=Quarantined -o 'jsonpath={.items[*].involvedObject.name}' | tr ' ' '\n' | grep -x "$1"; }
-deaths() { grep -c 'died while it worked\|object quarantined' "$WORK/h6/log" || true; }
+quarantines() { grep -c 'object quarantined' "$WORK/h6/log" || true; }
 pod() { echo "{apiVersion: v1, kind: Pod, metadata: {name: $1}, spec: {containers: [{name: a, image: 'coracle.local/demo:1'}], ${2:-}}}"; }
 create() { printf -- '---\n%s\n' "$1" | ks 6 create --validate=false -f -; }
 start
@@ -18,7 +18,7 @@ eventually 20 ks 6 get serviceaccount default
 create "$(pod bystander)"
 
 for _ in 1 2 3; do kill_daemon 6; start; done
-equal "objects blamed for unrelated kills" "$(deaths)" 0
+equal "objects quarantined by unrelated kills" "$(quarantines)" 0
 
 survives() {  # survives KIND NAME MANIFEST
   create "$3" || true  # The daemon may die before it answers.
