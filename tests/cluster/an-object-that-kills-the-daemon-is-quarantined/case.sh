@@ -11,7 +11,7 @@ start_and_die() {
 }
 reports() { ks 6 get events -A --field-selector reason=Quarantined -o 'jsonpath={.items[*].involvedObject.name}' | tr ' ' '\n' | grep -x "$1"; }
 quarantines() { grep -c 'object quarantined' "$WORK/h6/log" || true; }
-pod() { echo "{apiVersion: v1, kind: Pod, metadata: {name: $1}, spec: {containers: [{name: a, image: 'coracle.local/demo:1'}], ${2:-}}}"; }
+pod() { echo "{apiVersion: v1, kind: Pod, metadata: {name: $1}, spec: {containers: [{name: a, image: 'coracle.local/demo:1', command: [sleep, '9999']}], ${2:-}}}"; }
 create() { printf -- '---\n%s\n' "$1" | ks 6 create --validate=false -f -; }
 start
 eventually 20 ks 6 get serviceaccount default
