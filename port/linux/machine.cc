@@ -34,8 +34,8 @@ namespace {
 // state, and is never destroyed.
 template <class Stateless>
 Stateless& everlasting() {
-  static Stateless* const object = new Stateless;
-  return *object;
+  static Stateless* const kObject = new Stateless;
+  return *kObject;
 }
 
 }  // namespace

@@ -42,11 +42,9 @@ void Agent::adopt_directory(const std::string& uid) {
   const api::ObjectWork work("kubelet", state,
                              {&api::kPod, actor->record().ns, actor->record().name});
   const bool is_same_pod = pod && pod->uid() == uid && is_ours(*pod);
-  if (is_same_pod && work.is_quarantined())
-    actor->spare();
-  else if (is_same_pod)
+  if (is_same_pod && !work.is_quarantined())
     actor->see(pod);
-  else if (!is_static_uid(uid) && (is_unreadable || !options_.is_confirmed))
+  else if (is_same_pod || (!is_static_uid(uid) && (is_unreadable || !options_.is_confirmed)))
     actor->spare();
   else
     actor->lose();

@@ -404,9 +404,9 @@ Result<std::unique_ptr<api::LogStream>> Agent::open(const api::Object& pod,
   LogReader reader(ports_.disk, log_path(around_, record.uid, state->name, attempt), options,
                    log_buffer(around_, record.uid, state->name, attempt));
   const LogLife& life = *this;
-  return std::unique_ptr<api::LogStream>(
-      std::make_unique<LogTail>(ports_.clock, ports_.queues.queue(port::QueueName::kContainerLogs),
-                                std::move(reader), instance, life, options.follow, sink));
+  return std::unique_ptr<api::LogStream>(std::make_unique<LogTail>(
+      LogTail::Ports{ports_.clock, ports_.queues.queue(port::QueueName::kContainerLogs)},
+      std::move(reader), instance, life, options.follow, sink));
 }
 
 bool Agent::may_still_write(const LogInstance& instance) const {

@@ -12,21 +12,20 @@ namespace {
 constexpr Duration kLookEvery = milliseconds(200);
 }  // namespace
 
-LogTail::LogTail(port::Clock& clock,
-                 port::JobQueue& job_queue,
+LogTail::LogTail(Ports ports,
                  LogReader reader,
                  LogInstance instance,
                  const LogLife& life,
                  bool follow,
                  api::LogSink& sink)
-    : clock_(clock),
-      job_queue_(job_queue),
+    : clock_(ports.clock),
+      job_queue_(ports.job_queue),
       reader_(std::make_shared<LogReader>(std::move(reader))),
       instance_(std::move(instance)),
       life_(life),
       follow_(follow),
       sink_(sink),
-      timer_(clock.timer(*this)) {
+      timer_(clock_.timer(*this)) {
   timer_->arm(clock_.now());
 }
 

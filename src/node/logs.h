@@ -31,8 +31,11 @@ class LogLife {
 
 class LogTail final : public api::LogStream, port::Alarm {
  public:
-  LogTail(port::Clock& clock,
-          port::JobQueue& job_queue,
+  struct Ports {
+    port::Clock& clock;
+    port::JobQueue& job_queue;
+  };
+  LogTail(Ports ports,
           LogReader reader,
           LogInstance instance,
           const LogLife& life,

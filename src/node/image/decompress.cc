@@ -119,7 +119,7 @@ class ZstdCodec final : public Codec {
     const uint64_t window = ZSTD_sizeof_DCtx(context_.get());
     if (job_ == nullptr || std::min(produced_, window) <= charged_) return {};
     charged_ = static_cast<size_t>(std::min(produced_ + kChargeStep, window));
-    const Result<> reserved = job_->reserve_memory(charged_);
+    Result<> reserved = job_->reserve_memory(charged_);
     if (reserved || reserved.error().code != Code::kTooLarge) return reserved;
     return fail(Code::kTooLarge, join({"the zstd window is too large: ", reserved.error().message,
                                        "; compress with a smaller window, or with gzip"}));
