@@ -19,7 +19,7 @@ class JobDispatcher;
 class ThreadQueues final : public port::JobQueues {
  public:
   ThreadQueues(Loop& loop, const std::unique_ptr<budget::Budget>& budget);
-  // The program ends or starts anew, so saves and interrupted jobs get a few seconds to finish. A
+  // The program exits or restarts, so saves and interrupted jobs get a few seconds to finish. A
   // job that still runs after that is leaked. All queues from create() must be gone.
   ~ThreadQueues();
   ThreadQueues(const ThreadQueues&) = delete;

@@ -51,7 +51,7 @@ void Connection::on_bytes(std::string_view bytes) {
   const size_t size = hello_.size() + bytes.size();
   if (size > kFirstFlightBytesMax) return evict();
   if (!memory_.try_resize(kAcceptedBytes + size)) {
-    static_cast<void>(memory_.refusal());  // It is counted, though nobody can be told.
+    static_cast<void>(memory_.refusal());  // It is counted, though no answer can be sent.
     return evict();
   }
   hello_ += bytes;

@@ -79,7 +79,7 @@ class Site {
       Response& response) = 0;  // backlog() fell to 0 after it was above the bound
   virtual void on_gone(
       Response& response) = 0;  // the client left, or the connection broke, before finish()
-  // Who has sent this head, if that can be told at once. It is asked about a client certificate
+  // Who has sent this head, if that is known at once. It is asked about a client certificate
   // after the handshake, and before a large body is read from a connection without an owner.
   virtual std::optional<budget::Owner> identify(const Request& head);
   // The JSON body of an answer that http gives by itself; empty: plain text.

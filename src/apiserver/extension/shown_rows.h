@@ -14,7 +14,7 @@ namespace coracle::apiserver {
 
 class ShownRows final : public Conversion::Taker, port::TurnEnd {
  public:
-  // `reader` is told by on_drained() that what it waited for is there. The rows are charged to the
+  // `reader` gets on_drained() when the rows that it awaits are ready. The rows are charged to the
   // answer of `exchange`.
   ShownRows(Parts& parts,
             const api::Kind& as,

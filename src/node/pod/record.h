@@ -81,7 +81,7 @@ struct ContainerState {
   std::optional<Termination> before;     // of the attempt before: status.lastState
   Backoff back_off = kContainerBackoff;  // to wait after the next exit; 0 for the first one
   bool start_probed = false;             // passed its startup probe, or has none
-  bool again = false;                    // was ended to be started anew, whatever its exit code
+  bool again = false;                    // was stopped for a restart, whatever its exit code
   bool interrupted = false;              // by a shutdown or reboot: its next start adds no back-off
 
   // --- Not kept over a restart of the daemon.
