@@ -12,7 +12,7 @@ import sys
 
 BUILDROOT, YOCTO = "board-configs/buildroot", "board-configs/yocto"
 # pkg-config's name -> Buildroot's and Yocto's, where they differ
-BUILDROOT_NAMES = {"sqlite3": "sqlite", "yaml-0.1": "libyaml", "libcjson": "cjson", "libnghttp2": "nghttp2", "libzstd": "zstd"}
+BUILDROOT_NAMES = {"sqlite3": "sqlite", "yaml-0.1": "libyaml", "libnghttp2": "nghttp2", "libzstd": "zstd"}
 YOCTO_NAMES = BUILDROOT_NAMES | {"sqlite3": "sqlite3"}
 
 findings = []

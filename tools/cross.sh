@@ -20,7 +20,7 @@ esac
 shift
 sysroot=$build.sysroot
 export PKG_CONFIG_SYSROOT_DIR=$sysroot PKG_CONFIG_LIBDIR=$sysroot/usr/lib/$triplet/pkgconfig:$sysroot/usr/share/pkgconfig
-packages=(libc6-dev libstdc++-12-dev libuv1-dev libmbedtls-dev libcjson-dev libyaml-dev libsqlite3-dev libmnl-dev libnftnl-dev
+packages=(libc6-dev libstdc++-12-dev libuv1-dev libmbedtls-dev libyaml-dev libsqlite3-dev libmnl-dev libnftnl-dev
   libnghttp2-dev zlib1g-dev libzstd-dev libgtest-dev)
 
 install_package() {  # install_package PROGRAM PACKAGE, unless the program is there

@@ -5,7 +5,7 @@
 # With --only PACKAGE... it installs just those.
 set -eu
 cd "$(dirname "$0")/.."
-packages="g++ cmake ninja-build pkg-config libuv1-dev libmbedtls-dev libcjson-dev libyaml-dev libsqlite3-dev
+packages="g++ cmake ninja-build pkg-config libuv1-dev libmbedtls-dev libyaml-dev libsqlite3-dev
 libmnl-dev libnftnl-dev libnghttp2-dev zlib1g-dev libzstd-dev libgtest-dev python3 curl ca-certificates"
 # Without root nothing can be installed, and `make run` starts no Pods: what builds the program is enough.
 if [ "$(id -u)" = 0 ] || [ "${1:-}" = --tests ]; then

@@ -44,7 +44,7 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
 FILES_PER_FOLDER = 50
 
 LIBRARY_ROOMS = {
-    r"cjson/|cJSON\.h|yaml\.h": {"src/json"},
+    r"yaml\.h": {"src/json"},
     r"sqlite3\.h": {"src/store", "port/sim"},
     r"uv\.h|libmnl/|libnftnl/|linux/": {"port/linux"},
     r"mbedtls/|psa/": {"src/http", "src/pki"},

@@ -45,7 +45,7 @@ END
 
 build_libraries() {
   tools/deps.sh --only tcl  # SQLite's build joins its sources with it
-  tools/debian_unpack.sh trixie source "$work/sources" cjson libuv1 libyaml libzstd mbedtls nghttp2 sqlite3 zlib
+  tools/debian_unpack.sh trixie source "$work/sources" libuv1 libyaml libzstd mbedtls nghttp2 sqlite3 zlib
   tools/debian_unpack.sh trixie amd64 "$work/musl" 'musl!'
   tools/debian_unpack.sh bookworm amd64 "$work/netfilter" {libmnl0,libmnl-dev,libnftnl11,libnftnl-dev}'!'
   [ -e "$work/sources/sqlite3/sqlite3.c" ] || (cd "$work/sources/sqlite3" && ./configure --disable-tcl && make sqlite3.c)

@@ -16,8 +16,7 @@ import cpp_names  # noqa: E402
 import unity  # noqa: E402
 
 FOLDER = "build/tidy"
-CJSON = subprocess.check_output(["pkg-config", "--cflags-only-I", "libcjson"], text=True).replace("-I", "-isystem").split()
-FLAGS = ["-std=c++20", "-fno-exceptions", "-fno-rtti", '-DCORACLE_VERSION="0"', "-Isrc", "-I.", *CJSON]
+FLAGS = ["-std=c++20", "-fno-exceptions", "-fno-rtti", '-DCORACLE_VERSION="0"', "-Isrc", "-I."]
 ENTRY_POINT = re.compile(r"(?<=int )(main|LLVMFuzzerTestOneInput|LLVMFuzzerInitialize)(?=\()")
 
 

@@ -7,6 +7,7 @@
 #include "api/skim.h"
 #include "base/assert.h"
 #include "base/search.h"
+#include "json/stored.h"
 #include "json/writer.h"
 
 namespace coracle::api {
@@ -100,7 +101,7 @@ void Object::write_to(std::string& out) const {
 }
 
 json::Node Object::parse(json::Tree& tree) const {
-  Result<json::Node> root = tree.parse(text_);
+  Result<json::Node> root = json::parse_stored(tree, text_);
   ASSERT(root);
   char version[24];
   const auto end = std::to_chars(version, version + sizeof version, version_);

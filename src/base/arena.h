@@ -13,13 +13,15 @@ namespace coracle {
 
 class Arena {
  public:
+  static constexpr size_t kAlign = 8;  // enough for pointers, doubles and 64-bit integers
+
   Arena() = default;
   Arena(const Arena&) = delete;
   Arena& operator=(const Arena&) = delete;
   Arena(Arena&&) = default;
   Arena& operator=(Arena&&) = default;
 
-  void* allocate(size_t bytes);             // aligned for any object; never null
+  void* allocate(size_t bytes);             // aligned to kAlign; never null
   std::string_view copy(std::string_view);  // NUL-terminated behind the view
   size_t bytes_used() const { return used_; }
 
@@ -33,7 +35,6 @@ class Arena {
 };
 
 inline void* Arena::allocate(size_t bytes) {
-  constexpr size_t kAlign = alignof(std::max_align_t);
   const size_t need = (std::max<size_t>(bytes, 1) + kAlign - 1) / kAlign * kAlign;
   used_ += need;
 #ifdef __SANITIZE_ADDRESS__

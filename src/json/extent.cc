@@ -12,6 +12,7 @@ void add_children(const Item* container, size_t depth, Extent& extent) {
   extent.depth = std::max(extent.depth, depth);
   for (const Item* child = container->first(); child != nullptr; child = child->following()) {
     ++extent.nodes;
+    extent.copy_bytes += sizeof(Item) + child->key_size + child->text().size() + Arena::kAlign + 1;
     if (child->is_container()) add_children(child, depth + 1, extent);
   }
 }

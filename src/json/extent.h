@@ -10,7 +10,8 @@ namespace coracle::json {
 
 struct Extent {
   size_t nodes = 0;
-  size_t depth = 0;  // of nested objects and arrays
+  size_t depth = 0;       // of nested objects and arrays
+  size_t copy_bytes = 0;  // what a copy takes of an arena, at most
 };
 
 Extent extent_of(Node root);

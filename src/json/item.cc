@@ -12,32 +12,45 @@ namespace coracle::json {
 
 namespace {
 
-char* copy_behind(Item* item, std::string_view text) {
-  char* const to = reinterpret_cast<char*>(item + 1);
-  if (!text.empty()) std::memcpy(to, text.data(), text.size());
+// Copies `text` to `offset` bytes behind the item.
+std::string_view copy_behind(Item* item, std::string_view text, size_t offset = 0) {
+  char* const to = reinterpret_cast<char*>(item + 1) + offset;
+  if (!text.empty()) std::memmove(to, text.data(), text.size());
   to[text.size()] = '\0';
-  return to;
+  return {to, text.size()};
+}
+
+// The item, its key and its string are one allocation.
+Item* copy_with_key(Arena& arena, const Item* from, bool has_key) {
+  const size_t key_bytes = has_key ? from->key_size + size_t{1} : 0;
+  const bool is_string = from->is(Type::kString);
+  Item* copy = new_item(arena, from->type, key_bytes + (is_string ? from->size + size_t{1} : 0));
+  if (has_key) share_name(copy, copy_behind(copy, from->key()));
+  if (!from->is_container()) take_value(copy, from);
+  if (is_string) copy->value.characters = copy_behind(copy, from->text(), key_bytes).data();
+  for (const Item* child = from->first(); child != nullptr; child = child->following())
+    link_last(copy, copy_with_key(arena, child, from->is(Type::kObject)));
+  return copy;
 }
 
 }  // namespace
 
 Item* new_text(Arena& arena, std::string_view text) {
-  Item* item = new_item(arena, cJSON_String, text.size() + 1);
-  item->valuestring = copy_behind(item, text);
-  item->text_size = static_cast<uint32_t>(text.size());
+  Item* item = new_item(arena, Type::kString, text.size() + 1);
+  item->value.characters = copy_behind(item, text).data();
+  item->size = static_cast<uint32_t>(text.size());
   return item;
 }
 
-Item* new_member(Arena& arena, int type, std::string_view name) {
+Item* new_member(Arena& arena, Type type, std::string_view name) {
   Item* item = new_item(arena, type, name.size() + 1);
-  item->string = copy_behind(item, name);
-  item->key_size = static_cast<uint32_t>(name.size());
+  share_name(item, copy_behind(item, name));
   return item;
 }
 
 Item* new_number(Arena& arena, double value) {
-  Item* item = new_item(arena, cJSON_Number);
-  item->valuedouble = value;
+  Item* item = new_item(arena, Type::kNumber);
+  item->value.real = value;
   return item;
 }
 
@@ -45,9 +58,8 @@ Item* new_integer(Arena& arena, int64_t value) {
   constexpr int64_t kExactMax = int64_t{1} << 53;
   Item* item = new_number(arena, static_cast<double>(value));
   if (value >= -kExactMax && value <= kExactMax) return item;
-  const std::string_view digits = arena.copy(std::to_string(value));
-  item->valuestring = const_cast<char*>(digits.data());
-  item->text_size = static_cast<uint32_t>(digits.size());
+  item->value.whole = value;
+  item->flag = true;
   return item;
 }
 
@@ -59,59 +71,53 @@ Item* new_double(Arena& arena, double value) {
 }
 
 Item* copy_item(Arena& arena, const Item* from) {
-  Item* copy = new_item(arena, from->type);
-  copy->valuedouble = from->valuedouble;
-  if (from->valuestring != nullptr && !from->is(cJSON_Object)) {
-    copy->valuestring = const_cast<char*>(arena.copy(from->text()).data());
-    copy->text_size = from->text_size;
-  }
-  for (const Item* child = from->first(); child != nullptr; child = child->following()) {
-    Item* made = copy_item(arena, child);
-    if (child->string != nullptr) name_item(arena, made, child->key());
-    link_last(copy, made);
-  }
-  return copy;
+  return copy_with_key(arena, from, false);
 }
 
 void name_item(Arena& arena, Item* item, std::string_view name) {
-  item->string = const_cast<char*>(arena.copy(name).data());
-  item->key_size = static_cast<uint32_t>(name.size());
+  share_name(item, arena.copy(name));
 }
 
 void take_value(Item* to, const Item* from) {
   to->type = from->type;
-  to->child = from->child;
-  to->valueint = from->valueint;
-  to->valuestring = from->valuestring;
-  to->valuedouble = from->valuedouble;
-  to->text_size = from->text_size;
+  to->flag = from->flag;
+  to->walks = from->walks;
+  to->value = from->value;
+  to->size = from->size;
 }
 
 void link_before(Item* parent, Item* successor, Item* child) {
   if (successor == nullptr) return link_last(parent, child);
-  if (parent->valuestring != nullptr) index_inserted_member(parent, child);
-  ++parent->valueint;
+  if (parent->is_indexed()) index_inserted_member(parent, child);
+  ++parent->size;
   child->next = successor;
   child->prev = successor->prev;
   successor->prev = child;
-  if (parent->child == successor) {
-    parent->child = child;
+  if (parent->value.child == successor) {
+    parent->value.child = child;
   } else {
     child->prev->next = child;
   }
 }
 
 void unlink(Item* parent, Item* child) {
-  if (parent->valuestring != nullptr) unindex_member(parent, child);
-  --parent->valueint;
-  if (parent->child == child) {
-    parent->child = child->next;
-    if (child->next != nullptr) child->next->prev = child->prev;
+  if (parent->is_indexed()) unindex_member(parent, child);
+  if (--parent->size == 0) {
+    unlink_all(parent);
+  } else if (parent->value.child == child) {
+    parent->value.child = child->next;
+    child->next->prev = child->prev;
   } else {
     child->prev->next = child->next;
-    (child->next != nullptr ? child->next : parent->child)->prev = child->prev;
+    (child->next != nullptr ? child->next->prev : last_child(parent)) = child->prev;
   }
   child->next = child->prev = nullptr;
+}
+
+void unlink_all(Item* parent) {
+  parent->value.child = nullptr;
+  parent->size = 0;
+  parent->flag = false;
 }
 
 }  // namespace coracle::json

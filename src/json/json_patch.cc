@@ -26,7 +26,7 @@ struct Size {
 // False if `item` is nested deeper than `depth`; never descends further than that.
 bool measure(const Item* item, size_t depth, Size& size) {
   size.nodes++;
-  size.bytes += item->text_size + item->key_size;
+  size.bytes += item->text().size() + item->key_size;
   if (item->is_container() && depth == 0) return false;
   for (const Item* child = item->first(); child != nullptr; child = child->following()) {
     if (!measure(child, depth - 1, size)) return false;
@@ -103,10 +103,10 @@ class Patch {
 
 Result<Item*> Patch::child(Item* parent, const std::string& token, size_t spare) {
   Item* at = parent->first();
-  if (parent->is(cJSON_Object)) {
+  if (parent->is(Type::kObject)) {
     at = find_member(arena_, parent, token);
-  } else if (parent->is(cJSON_Array)) {
-    const auto size = static_cast<size_t>(parent->valueint);
+  } else if (parent->is(Type::kArray)) {
+    const size_t size = parent->size;
     for (size_t index = TRY(position(token, size + spare)); index > 0; index--, steps_++)
       at = at->following();
   } else {
@@ -140,12 +140,12 @@ Result<> Patch::add(const Tokens& path, Item* value) {
   }
   Item* parent = TRY(walk(path, path.size() - 1));
   const std::string& last = path.back();
-  if (parent->is(cJSON_Array) && last == "-") {
+  if (parent->is(Type::kArray) && last == "-") {
     link_last(parent, value);
     return {};
   }
   Item* at = TRY(child(parent, last, 1));
-  if (parent->is(cJSON_Object)) {
+  if (parent->is(Type::kObject)) {
     if (at != nullptr) {
       take_value(at, value);
     } else {
@@ -165,8 +165,7 @@ Result<Item*> Patch::take(const Tokens& path) {
   Item* at = TRY(child(parent, path.back()));
   if (at == nullptr) return missing();
   unlink(parent, at);
-  at->string = nullptr;
-  at->key_size = 0;
+  share_name(at, {});
   return at;
 }
 
@@ -190,7 +189,7 @@ Result<> Patch::move(const Tokens& from, const Tokens& path) {
 // Copies are the only operation whose result may be larger than the patch.
 Result<> Patch::copy(const Tokens& from, const Tokens& path) {
   const Item* item = TRY(find(from));
-  if (item == nullptr) return add(path, new_item(arena_, cJSON_NULL));
+  if (item == nullptr) return add(path, new_item(arena_, Type::kNull));
   if (!measure(item, limits::kJsonDepthMax, copied_)) {
     return fail(Code::kInvalid, "the result is nested too deeply (the limit is 256 levels)");
   }
@@ -202,7 +201,7 @@ Result<> Patch::copy(const Tokens& from, const Tokens& path) {
 
 Result<> Patch::test(const Tokens& path, Node value) {
   const Item* at = TRY(find(path));
-  if ((at == nullptr || at->is(cJSON_NULL)) && (!value || value.is_null())) return {};
+  if ((at == nullptr || at->is(Type::kNull)) && (!value || value.is_null())) return {};
   if (at == nullptr) return missing();
   if (!equal(Inside::node(const_cast<Item*>(at), nullptr), value)) {
     return fail(Code::kInvalid, "the test failed");
@@ -226,7 +225,7 @@ Result<> Patch::apply(Node operation) {
   if (op != "add" && op != "replace") {
     return fail(Code::kInvalid, "op must be add, remove, replace, move, copy or test");
   }
-  Item* item = value ? copy_item(arena_, Inside::item(value)) : new_item(arena_, cJSON_NULL);
+  Item* item = value ? copy_item(arena_, Inside::item(value)) : new_item(arena_, Type::kNull);
   return op == "add" ? add(path, item) : replace(path, item);
 }
 

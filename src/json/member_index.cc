@@ -2,11 +2,12 @@
 #include "json/member_index.h"
 
 #include <set>
+#include <utility>
 
 namespace coracle::json {
 namespace {
 
-constexpr double kWalksBeforeIndex = 8;  // An index costs about as much as this many walks.
+constexpr uint32_t kWalksBeforeIndex = 8;  // An index costs about as much as this many walks.
 
 template <class T>
 struct ArenaAllocator {
@@ -29,9 +30,10 @@ struct ByMemberName {
   bool operator()(std::string_view a, const Item* b) const { return a < b->key(); }
 };
 
-// It is never destroyed: all its memory belongs to the arena.
-struct MemberIndex {
-  explicit MemberIndex(Arena& arena) : members(ArenaAllocator<Item*>(arena)) {}
+// It is never destroyed: all its memory belongs to the arena. It is an Item so that it can stand
+// between the first child and the last (last_child() of item.h).
+struct MemberIndex : Item {
+  explicit MemberIndex(Arena& arena) : Item{}, members(ArenaAllocator<Item*>(arena)) {}
 
   void add_appended(const Item* object) {
     for (Item* child = last == nullptr ? object->first() : last->following(); child != nullptr;
@@ -46,20 +48,22 @@ struct MemberIndex {
 };
 
 MemberIndex* index_of(const Item* object) {
-  return reinterpret_cast<MemberIndex*>(object->valuestring);
+  return static_cast<MemberIndex*>(object->value.child->prev);
 }
 
 }  // namespace
 
 Item* find_in_large_object(Arena& arena, Item* object, Item* rest, std::string_view name) {
-  if (index_of(object) == nullptr) {
-    if (object->valuedouble++ < kWalksBeforeIndex) {  // An object has no other use for this field.
+  if (!object->is_indexed()) {
+    if (object->walks < kWalksBeforeIndex) {
+      ++object->walks;
       while (rest != nullptr && !has_name(rest, name))
         rest = rest->following();
       return rest;
     }
-    object->valuestring =
-        reinterpret_cast<char*>(new (arena.allocate(sizeof(MemberIndex))) MemberIndex(arena));
+    auto* made = new (arena.allocate(sizeof(MemberIndex))) MemberIndex(arena);
+    made->prev = std::exchange(object->value.child->prev, made);
+    object->flag = true;
   }
   MemberIndex& index = *index_of(object);
   index.add_appended(object);
@@ -73,8 +77,7 @@ void index_inserted_member(Item* object, Item* member) {
 
 void unindex_member(Item* object, Item* member) {
   MemberIndex& index = *index_of(object);
-  if (index.last == member)
-    index.last = member == object->first() ? nullptr : static_cast<const Item*>(member->prev);
+  if (index.last == member) index.last = member == object->first() ? nullptr : member->prev;
   if (const auto found = index.members.find(member);
       found != index.members.end() && *found == member)
     index.members.erase(found);

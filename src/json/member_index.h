@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Finds the member of an object by name. A large object that is searched repeatedly gets an index,
 // so that a loop over one map with a lookup in another is not quadratic. The index lives in the
-// tree's arena, and Item::valuestring of the object points to it. Only for src/json.
+// tree's arena. Only for src/json.
 #pragma once
 
 #include <string_view>

@@ -25,7 +25,7 @@ size_t position(const Ranks& ranks, const Item* id) {
 
 const Item* identity(const Item* element, std::string_view merge_key) {
   if (!merge_key.empty()) {
-    if (!element->is(cJSON_Object)) return nullptr;
+    if (!element->is(Type::kObject)) return nullptr;
     element = find_child(element, merge_key);
   }
   return element == nullptr || element->is_container() ? nullptr : element;
@@ -48,11 +48,9 @@ Result<std::vector<const Item*>> identities(const Item* list, std::string_view m
 }
 
 bool ScalarLess::operator()(const Item* a, const Item* b) const {
-  const int x = a->type & 0xFF;
-  const int y = b->type & 0xFF;
-  if (x != y) return x < y;
-  if (x == cJSON_Number) return a->valuedouble < b->valuedouble;
-  return x == cJSON_String && a->text() < b->text();
+  if (a->type != b->type) return a->type < b->type;
+  if (a->is(Type::kNumber)) return a->number() < b->number();
+  return a->text() < b->text();
 }
 
 Ranks rank(const std::vector<const Item*>& identities) {
@@ -78,8 +76,7 @@ Result<> reorder(Item* list,
   }
   sort(named, [](const Element& a, const Element& b) { return a.wanted < b.wanted; });
   sort(others, [](const Element& a, const Element& b) { return a.before < b.before; });
-  list->child = nullptr;
-  list->valueint = 0;
+  unlink_all(list);
   auto left = others.begin();
   auto right = named.begin();
   while (left != others.end() || right != named.end()) {

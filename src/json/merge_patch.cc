@@ -9,21 +9,21 @@ namespace coracle::json {
 namespace {
 
 void merge(Arena& arena, Item* target, const Item* patch) {
-  if (!patch->is(cJSON_Object)) return take_value(target, copy_item(arena, patch));
-  if (!target->is(cJSON_Object)) {
+  if (!patch->is(Type::kObject)) return take_value(target, copy_item(arena, patch));
+  if (!target->is(Type::kObject)) {
     Item empty{};
-    empty.type = cJSON_Object;
+    empty.type = Type::kObject;
     take_value(target, &empty);
   }
   const Lookup members(target);
   for (const Item* change = patch->first(); change != nullptr; change = change->following()) {
     Item* member = members[change->key()];
-    if (change->is(cJSON_NULL)) {
+    if (change->is(Type::kNull)) {
       if (member != nullptr) unlink(target, member);
       continue;
     }
     if (member == nullptr) {
-      member = new_item(arena, cJSON_NULL);
+      member = new_item(arena, Type::kNull);
       name_item(arena, member, change->key());
       link_last(target, member);
     }

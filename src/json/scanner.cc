@@ -22,6 +22,8 @@ static_assert(limits::kJsonDepthMax == 256 && limits::kJsonNodesMax == 262'144 &
                   limits::kJsonKeysMax == 131'072,
               "the messages of this module name the limits");
 
+static_assert(limits::kJsonBytesMax - 1 <= Item::kKeyBytesMax);
+
 constexpr size_t kNotesMax = 100;        // as upstream's strict decoder
 constexpr size_t kEchoMax = 20;          // bytes of the input an error may repeat
 constexpr size_t kNumberBytesMax = 400;  // strtod is handed nothing longer
@@ -42,7 +44,7 @@ bool is_digit(char c) {
 // needs to compare them pair by pair.
 uint64_t mark_of(const Item* child) {
   if (child->key_size == 0) return 1;
-  const auto byte = [child](size_t at) { return static_cast<unsigned char>(child->string[at]); };
+  const auto byte = [child](size_t at) { return static_cast<unsigned char>(child->name[at]); };
   return uint64_t{1} << ((byte(0) + 7u * byte(child->key_size - 1) + 3u * child->key_size) % 64);
 }
 
@@ -52,7 +54,7 @@ std::string Trail::path_of(std::string_view name) const {
   std::string path;
   for (size_t i = 0; i + 1 < depth_; i++) {
     const Step& step = steps_[i];
-    if (step.container->is(cJSON_Array)) {
+    if (step.container->is(Type::kArray)) {
       path += join({"[", std::to_string(step.index - 1), "]"});
     } else {
       path += join({path.empty() ? "" : ".", {step.name, step.name_size}});
@@ -113,11 +115,11 @@ Item* Scanner::value() {
     case '"':
       return string_value();
     case 't':
-      return literal("true", cJSON_True);
+      return literal("true", Type::kTrue);
     case 'f':
-      return literal("false", cJSON_False);
+      return literal("false", Type::kFalse);
     case 'n':
-      return literal("null", cJSON_NULL);
+      return literal("null", Type::kNull);
     default:
       return number();
   }
@@ -135,7 +137,7 @@ bool Scanner::enter(const Item* container) {
 }
 
 Item* Scanner::object() {
-  Item* object = new_item(arena_, cJSON_Object);
+  Item* object = new_item(arena_, Type::kObject);
   if (!enter(object)) return nullptr;
   size_t children = 0;
   uint64_t marks = 0;
@@ -155,7 +157,7 @@ Item* Scanner::object() {
     }
   }
   at_++;
-  if (alike) note_duplicates(object, children, trail_, notes_);
+  if (alike && !has_unique_keys_) note_duplicates(object, children, trail_, notes_);
   trail_.leave();
   return object;
 }
@@ -173,14 +175,13 @@ Item* Scanner::member(Item* object) {
   trail_.at({name, size});
   Item* child = value();
   if (child == nullptr) return nullptr;
-  child->string = name;
-  child->key_size = size;
+  share_name(child, {name, size});
   link_last(object, child);
   return child;
 }
 
 Item* Scanner::array() {
-  Item* array = new_item(arena_, cJSON_Array);
+  Item* array = new_item(arena_, Type::kArray);
   if (!enter(array)) return nullptr;
   if (*at_ != ']') {
     for (;; at_++, skip_space()) {
@@ -198,7 +199,7 @@ Item* Scanner::array() {
   return array;
 }
 
-Item* Scanner::literal(std::string_view word, int type) {
+Item* Scanner::literal(std::string_view word, Type type) {
   const auto left = static_cast<size_t>(end_ - at_);
   if (left < word.size() || std::memcmp(at_, word.data(), word.size()) != 0) {
     return refuse("expected a value");
@@ -256,9 +257,11 @@ Item* Scanner::long_integer(const char* begin) {
 }
 
 Item* Scanner::string_value() {
-  Item* item = new_item(arena_, cJSON_String);
-  if (!text(item->valuestring, item->text_size)) return nullptr;
-  if (std::exchange(saw_nul_, false)) item->type |= kHoldsNul;
+  Item* item = new_item(arena_, Type::kString);
+  char* characters = nullptr;
+  if (!text(characters, item->size)) return nullptr;
+  item->value.characters = characters;
+  if (std::exchange(saw_nul_, false)) item->flag = true;
   return item;
 }
 

@@ -50,12 +50,13 @@ class Scanner {
  public:
   Scanner(Arena& arena, std::string_view text, ParseNotes* notes);
   Result<Item*> document();
+  void assume_unique_keys() { has_unique_keys_ = true; }
 
  private:
   Item* value();
   Item* object();
   Item* array();
-  Item* literal(std::string_view word, int type);
+  Item* literal(std::string_view word, Type type);
   Item* number();
   [[gnu::cold]] Item* long_integer(const char* begin);  // beyond 2^53
   Item* floating(const char* begin);
@@ -78,6 +79,7 @@ class Scanner {
   const char* end_;
   size_t nodes_ = 0;
   bool saw_nul_ = false;  // in the string that was read last
+  bool has_unique_keys_ = false;
   const char* why_ = nullptr;
   Trail trail_;
 };

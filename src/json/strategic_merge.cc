@@ -34,11 +34,11 @@ bool is_directive(std::string_view name) {
 // A copy without null members and directives; null if `from` itself is marked with $patch.
 Item* clean_copy(Arena& arena, const Item* from) {
   if (!from->is_container()) return copy_item(arena, from);
-  if (from->is(cJSON_Object) && find_child(from, kPatch) != nullptr) return nullptr;
+  if (from->is(Type::kObject) && find_child(from, kPatch) != nullptr) return nullptr;
   Item* copy = new_item(arena, from->type);
-  const bool object = from->is(cJSON_Object);
+  const bool object = from->is(Type::kObject);
   for (const Item* child = from->first(); child != nullptr; child = child->following()) {
-    if (object && (child->is(cJSON_NULL) || is_directive(child->key()))) continue;
+    if (object && (child->is(Type::kNull) || is_directive(child->key()))) continue;
     Item* made = clean_copy(arena, child);
     if (made == nullptr) continue;
     if (object) name_item(arena, made, child->key());
@@ -48,11 +48,11 @@ Item* clean_copy(Arena& arena, const Item* from) {
 }
 
 bool is_boolean(const Item* item) {
-  return item->is(cJSON_True) || item->is(cJSON_False);
+  return item->is(Type::kTrue) || item->is(Type::kFalse);
 }
 
 bool same_type(const Item* a, const Item* b) {
-  return (a->type & 0xFF) == (b->type & 0xFF) || (is_boolean(a) && is_boolean(b));
+  return a->type == b->type || (is_boolean(a) && is_boolean(b));
 }
 
 class Merge {
@@ -121,14 +121,14 @@ Result<> Merge::object(Item* target, const Item* patch, const void* type) {
 }
 
 Result<> Merge::marked(Item* target, const Item* patch, const Item* directive) {
-  const std::string_view what = directive->is(cJSON_String) ? directive->text() : "";
+  const std::string_view what = directive->is(Type::kString) ? directive->text() : "";
   if (what != "replace" && what != "delete") {
     return malformed({"$patch of an object must be replace or delete"});
   }
-  Item* made = new_item(arena_, cJSON_Object);
+  Item* made = new_item(arena_, Type::kObject);
   if (what == "replace") {
     for (const Item* child = patch->first(); child != nullptr; child = child->following()) {
-      if (!child->is(cJSON_NULL) && !is_directive(child->key())) put(made, nullptr, child);
+      if (!child->is(Type::kNull) && !is_directive(child->key())) put(made, nullptr, child);
     }
   }
   take_value(target, made);
@@ -138,10 +138,10 @@ Result<> Merge::marked(Item* target, const Item* patch, const Item* directive) {
 Result<> Merge::retain_keys(Item* target, const Item* patch) {
   const Item* keys = find_child(patch, kRetainKeys);
   if (keys == nullptr) return {};
-  if (!keys->is(cJSON_Array)) return malformed({"$retainKeys must be a list of strings"});
+  if (!keys->is(Type::kArray)) return malformed({"$retainKeys must be a list of strings"});
   std::vector<std::string_view> kept;
   for (const Item* key = keys->first(); key != nullptr; key = key->following()) {
-    if (!key->is(cJSON_String)) return malformed({"$retainKeys must be a list of strings"});
+    if (!key->is(Type::kString)) return malformed({"$retainKeys must be a list of strings"});
     kept.push_back(key->text());
   }
   sort(kept);
@@ -149,7 +149,7 @@ Result<> Merge::retain_keys(Item* target, const Item* patch) {
     return std::binary_search(kept.begin(), kept.end(), item->key());
   };
   for (const Item* change = patch->first(); change != nullptr; change = change->following()) {
-    if (change->is(cJSON_NULL) || is_directive(change->key()) || retained(change)) continue;
+    if (change->is(Type::kNull) || is_directive(change->key()) || retained(change)) continue;
     return malformed({"a field of the patch is not in $retainKeys"});
   }
   for (Item* child = target->first(); child != nullptr;) {
@@ -164,11 +164,11 @@ Result<> Merge::retain_keys(Item* target, const Item* patch) {
 Result<> check_order(const Item* patch,
                      const std::vector<const Item*>& wanted,
                      std::string_view key) {
-  if (patch->child == nullptr || wanted.empty()) return {};
+  if (patch->first() == nullptr || wanted.empty()) return {};
   const ScalarLess less;
   size_t at = 0;
   for (const Item* element = patch->first(); element != nullptr; element = element->following()) {
-    if (element->is(cJSON_Object) && find_child(element, kPatch) != nullptr) continue;
+    if (element->is(Type::kObject) && find_child(element, kPatch) != nullptr) continue;
     const Item* id = identity(element, key);
     if (id == nullptr) return malformed({"a list element does not contain the merge key"});
     while (at < wanted.size() && (less(wanted[at], id) || less(id, wanted[at])))
@@ -186,11 +186,11 @@ Result<> Merge::ordered_list(Item* target,
                              const void* type) {
   const std::string_view name = order->key().substr(kSetElementOrder.size());
   if (name.empty() || is_directive(name)) return malformed({"$setElementOrder names no field"});
-  if (!order->is(cJSON_Array)) return malformed({"$setElementOrder must be a list"});
+  if (!order->is(Type::kArray)) return malformed({"$setElementOrder must be a list"});
   const Item* change = patch[name];
   Item* existing = find_member(arena_, target, name);
-  if ((change != nullptr && !change->is(cJSON_Array)) ||
-      (existing != nullptr && !existing->is(cJSON_Array))) {
+  if ((change != nullptr && !change->is(Type::kArray)) ||
+      (existing != nullptr && !existing->is(Type::kArray))) {
     return malformed({"$setElementOrder names a field that is not a list"});
   }
   const FieldRule rule = rule_of(type, name);
@@ -214,11 +214,11 @@ Result<> Merge::ordered_list(Item* target,
 
 Result<> Merge::delete_from_list(Item* target, const Item* values, const void* type) {
   const std::string_view name = values->key().substr(kDeleteFromList.size());
-  if (name.empty() || !values->is(cJSON_Array)) {
+  if (name.empty() || !values->is(Type::kArray)) {
     return malformed({"$deleteFromPrimitiveList must name a field and be a list"});
   }
   Item* existing = find_member(arena_, target, name);
-  if (existing == nullptr || !existing->is(cJSON_Array)) return {};
+  if (existing == nullptr || !existing->is(Type::kArray)) return {};
   if (!rule_of(type, name).merge_primitives) {
     return malformed({"$deleteFromPrimitiveList names a field that is not a merged list"});
   }
@@ -232,7 +232,7 @@ Result<> Merge::delete_from_list(Item* target, const Item* values, const void* t
 }
 
 Result<> Merge::member(Item* target, Item* before, const Item* change, const void* type) {
-  if (change->is(cJSON_NULL)) {
+  if (change->is(Type::kNull)) {
     if (before != nullptr) unlink(target, before);
     return {};
   }
@@ -241,7 +241,7 @@ Result<> Merge::member(Item* target, Item* before, const Item* change, const voi
     return {};
   }
   const FieldRule rule = rule_of(type, change->key());
-  if (change->is(cJSON_Object) && !rule.replace) return object(before, change, rule.type);
+  if (change->is(Type::kObject) && !rule.replace) return object(before, change, rule.type);
   if (rule.replace || (rule.merge_key.empty() && !rule.merge_primitives)) {
     put(target, before, change);
     return {};
@@ -257,10 +257,10 @@ Result<> Merge::list(Item* target, const Item* patch, const FieldRule& rule) {
 Result<> Merge::drop_marked(Item* target, const Item* patch, std::string_view key, bool& replace) {
   std::vector<const Item*> gone;
   for (const Item* element = patch->first(); element != nullptr; element = element->following()) {
-    if (!element->is(cJSON_Object)) return malformed({"list element types are not identical"});
+    if (!element->is(Type::kObject)) return malformed({"list element types are not identical"});
     const Item* directive = find_child(element, kPatch);
     if (directive == nullptr) continue;
-    const std::string_view what = directive->is(cJSON_String) ? directive->text() : "";
+    const std::string_view what = directive->is(Type::kString) ? directive->text() : "";
     if (what == "replace") {
       replace = true;
     } else if (what != "delete") {

@@ -2,7 +2,6 @@
 #include "json/tree.h"
 
 #include <cmath>
-#include <cstdlib>
 
 #include "json/append.h"
 #include "json/item.h"
@@ -20,10 +19,10 @@ constexpr double kIntegerMax = 9007199254740992.0;  // 2^53
 // The member `name` of `object`, ready to be given a value; null if `object` is none.
 Item* slot(Node object, std::string_view name) {
   Item* parent = Inside::item(object);
-  if (parent == nullptr || !parent->is(cJSON_Object)) return nullptr;
+  if (parent == nullptr || !parent->is(Type::kObject)) return nullptr;
   Arena& arena = Inside::arena(Inside::tree(object));
   if (Item* found = find_member(arena, parent, name)) return found;
-  Item* made = new_member(arena, cJSON_NULL, name);
+  Item* made = new_member(arena, Type::kNull, name);
   link_last(parent, made);
   return made;
 }
@@ -36,7 +35,7 @@ Node fill(Node object, std::string_view name, const Item* value) {
 
 Item* array_of(Node node) {
   Item* item = Inside::item(node);
-  return item != nullptr && item->is(cJSON_Array) ? item : nullptr;
+  return item != nullptr && item->is(Type::kArray) ? item : nullptr;
 }
 
 Node push(Node array, Item* value) {
@@ -51,10 +50,11 @@ Arena& arena_of(Node node) {
 bool equal_objects(const Item* a, const Item* b);
 
 bool equal_items(const Item* a, const Item* b) {
-  if ((a->type & 0xFF) != (b->type & 0xFF)) return false;
-  if (a->is(cJSON_Number)) return a->valuedouble == b->valuedouble && a->text() == b->text();
-  if (a->is(cJSON_String)) return a->text() == b->text();
-  if (a->is(cJSON_Object)) return equal_objects(a, b);
+  if (a->type != b->type) return false;
+  if (a->is_long_integer()) return b->is_long_integer() && a->value.whole == b->value.whole;
+  if (a->is(Type::kNumber)) return !b->is_long_integer() && a->number() == b->number();
+  if (a->is(Type::kString)) return a->text() == b->text();
+  if (a->is(Type::kObject)) return equal_objects(a, b);
   const Item* x = a->first();
   const Item* y = b->first();
   for (; x != nullptr && y != nullptr; x = x->following(), y = y->following()) {
@@ -73,7 +73,7 @@ bool equal_objects(const Item* a, const Item* b) {
     if (!equal_items(x, y)) return false;
   }
   if (x == nullptr || y == nullptr) return x == y;
-  if (cJSON_GetArraySize(a) != cJSON_GetArraySize(b)) return false;
+  if (a->size != b->size) return false;
   const Lookup members(b);
   for (; x != nullptr; x = x->following()) {
     const Item* other = members[x->key()];
@@ -85,20 +85,19 @@ bool equal_objects(const Item* a, const Item* b) {
 }  // namespace
 
 bool Node::is_number() const {
-  return item_ != nullptr && Inside::item(*this)->is(cJSON_Number);
+  return item_ != nullptr && Inside::item(*this)->is(Type::kNumber);
 }
 bool Node::is_boolean() const {
-  return cJSON_IsBool(item_) != 0;
+  return item_ != nullptr && (item_->is(Type::kTrue) || item_->is(Type::kFalse));
 }
 bool Node::is_null() const {
-  return item_ != nullptr && Inside::item(*this)->is(cJSON_NULL);
+  return item_ != nullptr && Inside::item(*this)->is(Type::kNull);
 }
 
 bool Node::is_integer() const {
   if (!is_number()) return false;
-  return Inside::item(*this)->text_size != 0 ||
-         (std::fabs(item_->valuedouble) <= kIntegerMax &&
-          std::trunc(item_->valuedouble) == item_->valuedouble);
+  return item_->is_long_integer() || (std::fabs(item_->number()) <= kIntegerMax &&
+                                      std::trunc(item_->number()) == item_->number());
 }
 
 Node Node::operator[](std::string_view name) const {
@@ -115,24 +114,24 @@ Node Node::at(size_t index) const {
 }
 
 size_t Node::size() const {
-  return item_ == nullptr ? 0 : static_cast<size_t>(item_->valueint);
+  return item_ != nullptr && item_->is_container() ? item_->size : 0;
 }
 
 int64_t Node::integer(int64_t otherwise) const {
   if (!is_number()) return otherwise;
-  if (Inside::item(*this)->text_size != 0) return std::strtoll(item_->valuestring, nullptr, 10);
-  const double value = item_->valuedouble;
+  if (item_->is_long_integer()) return item_->value.whole;
+  const double value = item_->number();
   if (value >= 9223372036854775807.0) return INT64_MAX;
   if (value <= -9223372036854775808.0) return INT64_MIN;
   return static_cast<int64_t>(value);
 }
 
 double Node::number(double otherwise) const {
-  return is_number() ? item_->valuedouble : otherwise;
+  return is_number() ? item_->number() : otherwise;
 }
 
 bool Node::boolean(bool otherwise) const {
-  return is_boolean() ? cJSON_IsTrue(item_) != 0 : otherwise;
+  return is_boolean() ? item_->is(Type::kTrue) : otherwise;
 }
 
 // --- Changing objects
@@ -147,20 +146,20 @@ Node Node::set(std::string_view name, int64_t value) const {
 
 Node Node::set(std::string_view name, bool value) const {
   Item item{};
-  item.type = value ? cJSON_True : cJSON_False;
+  item.type = value ? Type::kTrue : Type::kFalse;
   return fill(*this, name, &item);
 }
 
 Node Node::set_number(std::string_view name, double value) const {
   Item item{};
-  item.type = cJSON_Number;
-  item.valuedouble = value;
+  item.type = Type::kNumber;
+  item.value.real = value;
   return fill(*this, name, &item);
 }
 
 Node Node::set_null(std::string_view name) const {
   Item item{};
-  item.type = cJSON_NULL;
+  item.type = Type::kNull;
   return fill(*this, name, &item);
 }
 
@@ -177,20 +176,20 @@ Node Node::object(std::string_view name) const {
   const Node child = (*this)[name];
   if (child.is_object()) return child;
   Item item{};
-  item.type = cJSON_Object;
+  item.type = Type::kObject;
   return fill(*this, name, &item);
 }
 
 Node append_object_member(Node object, std::string_view name) {
   if (!object.is_object()) return {};
-  return push(object, new_member(arena_of(object), cJSON_Object, name));
+  return push(object, new_member(arena_of(object), Type::kObject, name));
 }
 
 Node Node::array(std::string_view name) const {
   const Node child = (*this)[name];
   if (child.is_array()) return child;
   Item item{};
-  item.type = cJSON_Array;
+  item.type = Type::kArray;
   return fill(*this, name, &item);
 }
 
@@ -223,13 +222,19 @@ Node Node::append(Node value) const {
 }
 
 Node Node::append_object() const {
-  return is_array() ? push(*this, new_item(arena_of(*this), cJSON_Object)) : Node();
+  return is_array() ? push(*this, new_item(arena_of(*this), Type::kObject)) : Node();
 }
 
 void Node::insert(size_t index, Node value) const {
   Item* parent = array_of(*this);
   if (parent == nullptr || !value) return;
   link_before(parent, Inside::item(at(index)), copy_item(arena_of(*this), Inside::item(value)));
+}
+
+void Node::move_to_end(Node child) const {
+  if (!is_array() || !child) return;
+  unlink(item_, child.item_);
+  link_last(item_, child.item_);
 }
 
 // --- Changing any node
@@ -246,10 +251,7 @@ void Node::replace_with(Node value) const {
 }
 
 void Node::clear() const {
-  if (!is_object() && !is_array()) return;
-  item_->child = nullptr;
-  item_->valueint = 0;
-  item_->valuestring = nullptr;  // the index of its members
+  if (is_object() || is_array()) unlink_all(item_);
 }
 
 // --- Tree
@@ -271,7 +273,7 @@ Result<Node> Tree::parse(std::string_view text, ParseNotes* notes) {
 }
 
 Node Tree::make_object() {
-  root_ = new_item(arena_, cJSON_Object);
+  root_ = new_item(arena_, Type::kObject);
   return root();
 }
 
@@ -285,10 +287,10 @@ Node Tree::detached(Node value) {
 }
 
 Node Tree::detached_object() {
-  return Inside::node(new_item(arena_, cJSON_Object), this);
+  return Inside::node(new_item(arena_, Type::kObject), this);
 }
 Node Tree::detached_array() {
-  return Inside::node(new_item(arena_, cJSON_Array), this);
+  return Inside::node(new_item(arena_, Type::kArray), this);
 }
 
 bool equal(Node a, Node b) {

@@ -104,6 +104,7 @@ class Node {
   Node append(Node value) const;  // deep copy
   Node append_object() const;
   void insert(size_t index, Node value) const;  // deep copy; index <= size()
+  void move_to_end(Node child) const;           // of this array; nothing is copied
 
   // --- On any node.
   void remove_child(Node child) const;  // of this object or array
@@ -113,30 +114,29 @@ class Node {
  private:
   friend class Tree;
   friend struct Inside;
-  Node(cJSON* item, Tree* tree) : item_(item), tree_(tree) {}
-  const Item* item() const { return static_cast<const Item*>(item_); }
-  cJSON* item_ = nullptr;
+  Node(Item* item, Tree* tree) : item_(item), tree_(tree) {}
+  Item* item_ = nullptr;
   Tree* tree_ = nullptr;
 };
 
 // A walk over a tree calls these several times for each node.
 inline bool Node::is_object() const {
-  return item_ != nullptr && item()->is(cJSON_Object);
+  return item_ != nullptr && item_->is(Type::kObject);
 }
 inline bool Node::is_array() const {
-  return item_ != nullptr && item()->is(cJSON_Array);
+  return item_ != nullptr && item_->is(Type::kArray);
 }
 inline bool Node::is_string() const {
-  return item_ != nullptr && item()->is(cJSON_String);
+  return item_ != nullptr && item_->is(Type::kString);
 }
 inline std::string_view Node::key() const {
-  return item_ == nullptr || item_->string == nullptr ? std::string_view() : item()->key();
+  return item_ == nullptr ? std::string_view() : item_->key();
 }
 inline std::string_view Node::string(std::string_view otherwise) const {
-  return is_string() ? item()->text() : otherwise;
+  return is_string() ? item_->text() : otherwise;
 }
 inline Node Node::first() const {
-  return item_ == nullptr ? Node() : Node(item_->child, tree_);
+  return item_ == nullptr ? Node() : Node(item_->first(), tree_);
 }
 inline Node Node::next() const {
   return item_ == nullptr ? Node() : Node(item_->next, tree_);
@@ -197,7 +197,7 @@ class Tree {
  private:
   friend struct Inside;
   Arena arena_;
-  cJSON* root_ = nullptr;
+  Item* root_ = nullptr;
 };
 
 bool equal(Node a, Node b);  // same JSON value; order of object members does not matter

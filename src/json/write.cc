@@ -246,22 +246,22 @@ void put_string(Pieces& out, std::string_view text, bool keeps_nul = false) {
 }
 
 void write_scalar(Pieces& out, const Item* item) {
-  switch (item->type & 0xFF) {
-    case cJSON_True:
+  switch (item->type) {
+    case Type::kTrue:
       out += "true";
       return;
-    case cJSON_False:
+    case Type::kFalse:
       out += "false";
       return;
-    case cJSON_Number:
-      if (item->text_size != 0) {
-        out += item->text();
+    case Type::kNumber:
+      if (item->is_long_integer()) {
+        out += std::to_string(item->value.whole);
       } else {
-        put_number(out, item->valuedouble);
+        put_number(out, item->number());
       }
       return;
-    case cJSON_String:
-      put_string(out, item->text(), (item->type & kHoldsNul) != 0);
+    case Type::kString:
+      put_string(out, item->text(), item->holds_nul());
       return;
     default:
       out += "null";
@@ -271,17 +271,17 @@ void write_scalar(Pieces& out, const Item* item) {
 
 void write_item(Pieces& out, const Item* item) {
   if (!item->is_container()) return write_scalar(out, item);
-  const bool object = item->is(cJSON_Object);
+  const bool object = item->is(Type::kObject);
   out += object ? '{' : '[';
   for (const Item* child = item->first(); child != nullptr; child = child->following()) {
-    if (child != item->child) out += ',';
+    if (child != item->first()) out += ',';
     if (object) {
       put_string(out, child->key());
       out += ':';
     }
-    if (child->is(cJSON_String)) {
-      put_string(out, child->text(), (child->type & kHoldsNul) != 0);
-    } else if (child->is(cJSON_Object) && child->child == nullptr) {  // most of managedFields
+    if (child->is(Type::kString)) {
+      put_string(out, child->text(), child->holds_nul());
+    } else if (child->is(Type::kObject) && child->first() == nullptr) {  // most of managedFields
       out += '{';
       out += '}';
     } else {
@@ -292,11 +292,11 @@ void write_item(Pieces& out, const Item* item) {
 }
 
 void write_indented(Pieces& out, const Item* item, size_t indent) {
-  if (!item->is_container() || item->child == nullptr) return write_item(out, item);
-  const bool object = item->is(cJSON_Object);
+  if (!item->is_container() || item->first() == nullptr) return write_item(out, item);
+  const bool object = item->is(Type::kObject);
   out += object ? '{' : '[';
   for (const Item* child = item->first(); child != nullptr; child = child->following()) {
-    out += child == item->child ? "\n" : ",\n";
+    out += child == item->first() ? "\n" : ",\n";
     out.indent(indent + 2);
     if (object) {
       put_string(out, child->key());

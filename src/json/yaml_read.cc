@@ -92,7 +92,7 @@ class Builder {
  private:
   struct Level {
     Item* container;
-    Item* named = nullptr;  // carries the key that waits for its value
+    std::string_view name = {};  // the key that waits for its value, if it has data
     size_t children = 0;
     bool merges = false;
   };
@@ -105,7 +105,7 @@ class Builder {
   bool charge(const Item* item, size_t depth);
   bool key(const Item* value);
   bool name_next(std::string_view name);
-  bool start(int type, std::string_view anchor);
+  bool start(Type type, std::string_view anchor);
   bool end();
   bool merge(Item* object);
   bool merge_from(const Item* source, Item* object, Item* before);
@@ -115,8 +115,8 @@ class Builder {
            refuse("too many values in one document (the limit is 262144)");
   }
   bool expects_key() const {
-    return !levels_.empty() && levels_.back().container->is(cJSON_Object) &&
-           levels_.back().named == nullptr;
+    return !levels_.empty() && levels_.back().container->is(Type::kObject) &&
+           levels_.back().name.data() == nullptr;
   }
   bool refuse(const char* why) {
     if (why_ == nullptr) why_ = why;
@@ -146,7 +146,7 @@ Result<Item*> Builder::document() {
     }
     if (event->type == YAML_STREAM_END_EVENT) break;
   }
-  return root_ != nullptr ? root_ : new_item(arena_, cJSON_NULL);
+  return root_ != nullptr ? root_ : new_item(arena_, Type::kNull);
 }
 
 bool Builder::take(const yaml_event_t& event) {
@@ -156,9 +156,9 @@ bool Builder::take(const yaml_event_t& event) {
     case YAML_SCALAR_EVENT:
       return scalar(event);
     case YAML_SEQUENCE_START_EVENT:
-      return start(cJSON_Array, view(event.data.sequence_start.anchor));
+      return start(Type::kArray, view(event.data.sequence_start.anchor));
     case YAML_MAPPING_START_EVENT:
-      return start(cJSON_Object, view(event.data.mapping_start.anchor));
+      return start(Type::kObject, view(event.data.mapping_start.anchor));
     case YAML_SEQUENCE_END_EVENT:
     case YAML_MAPPING_END_EVENT:
       return end();
@@ -178,11 +178,11 @@ bool Builder::scalar(const yaml_event_t& event) {
   if (value == nullptr) return false;
   if (value->text().find('\0') != std::string_view::npos) {
     if (as_text_) return refuse("NUL in a string");
-    value->type |= kHoldsNul;
+    value->flag = true;
   }
   if (scalar.anchor != nullptr) anchors_[std::string(view(scalar.anchor))] = value;
   if (!expects_key()) return attach(value);
-  return as_text_ && value->is(cJSON_NULL) ? name_next(view(event)) : key(value);
+  return as_text_ && value->is(Type::kNull) ? name_next(view(event)) : key(value);
 }
 
 // Null if it is refused.
@@ -204,7 +204,7 @@ Item* Builder::scalar_value(const yaml_event_t& event) {
   if (as_text_ && value.kind != Kind::kNull) return new_text(arena_, text);
   switch (value.kind) {
     case Kind::kNull:
-      return new_item(arena_, cJSON_NULL);
+      return new_item(arena_, Type::kNull);
     case Kind::kInteger:
       return new_integer(arena_, value.whole);
     case Kind::kNumber:
@@ -217,7 +217,7 @@ Item* Builder::scalar_value(const yaml_event_t& event) {
     case Kind::kBoolean:
       break;
   }
-  return new_item(arena_, value.boolean ? cJSON_True : cJSON_False);
+  return new_item(arena_, value.boolean ? Type::kTrue : Type::kFalse);
 }
 
 Item* Builder::binary(std::string_view text) {
@@ -242,7 +242,7 @@ bool Builder::alias(std::string_view name) {
 
 // Counts a copy of `item` at `depth` towards the bounds, before it is made.
 bool Builder::charge(const Item* item, size_t depth) {
-  alias_bytes_ += size_t{item->text_size} + item->key_size;
+  alias_bytes_ += item->text().size() + item->key_size;
   if (alias_bytes_ > limits::kBodyBytesMax) return refuse("aliases expand to too much text");
   if (item->is_container() && depth == limits::kJsonDepthMax)
     return refuse("nested too deeply (the limit is 256 levels)");
@@ -256,8 +256,8 @@ bool Builder::charge(const Item* item, size_t depth) {
 // {"true":1}.
 bool Builder::key(const Item* value) {
   if (value->is_container()) return refuse("a key must be a scalar");
-  if (value->is(cJSON_NULL)) return refuse("a key must not be null");
-  if (value->is(cJSON_String)) return name_next(value->text());
+  if (value->is(Type::kNull)) return refuse("a key must not be null");
+  if (value->is(Type::kString)) return name_next(value->text());
   return name_next(write(Inside::node(const_cast<Item*>(value), nullptr)));
 }
 
@@ -266,10 +266,9 @@ bool Builder::name_next(std::string_view name) {
     return refuse("too many keys in one object (the limit is 131072)");
   }
   if (name.find('\0') != std::string_view::npos) return refuse("NUL in a key");
-  Item* named = new_item(arena_, cJSON_NULL);
-  name_item(arena_, named, name);
-  levels_.back().named = named;
-  trail_.at(name.starts_with(kMergeMark) ? "<<" : named->key());
+  if (name.size() > Item::kKeyBytesMax) return refuse("a key is too long (the limit is 16 MiB)");
+  levels_.back().name = arena_.copy(name);
+  trail_.at(name.starts_with(kMergeMark) ? "<<" : levels_.back().name);
   return true;
 }
 
@@ -277,16 +276,15 @@ bool Builder::name_next(std::string_view name) {
 bool Builder::attach(Item* item) {
   if (!count_node()) return false;
   if (levels_.empty()) {
-    if (item->is(cJSON_NULL)) return true;  // an empty document, as behind a closing `---`
+    if (item->is(Type::kNull)) return true;  // an empty document, as behind a closing `---`
     if (root_ != nullptr) return refuse("more than one document");
     root_ = item;
     return true;
   }
   Level& level = levels_.back();
-  if (level.container->is(cJSON_Object)) {
-    item->string = level.named->string;
-    item->key_size = level.named->key_size;
-    level.named = nullptr;
+  if (level.container->is(Type::kObject)) {
+    share_name(item, level.name);
+    level.name = {};
   } else {
     trail_.at({});
   }
@@ -294,7 +292,7 @@ bool Builder::attach(Item* item) {
   return true;
 }
 
-bool Builder::start(int type, std::string_view anchor) {
+bool Builder::start(Type type, std::string_view anchor) {
   if (expects_key()) return refuse("a key must be a scalar");
   if (trail_.depth() == limits::kJsonDepthMax)
     return refuse("nested too deeply (the limit is 256 levels)");
@@ -322,8 +320,8 @@ bool Builder::merge(Item* object) {
     next = child->following();
     if (!child->key().starts_with(kMergeMark)) continue;
     std::vector<const Item*> sources;
-    if (!child->is(cJSON_Array)) sources.push_back(child);
-    for (const Item* item = child->first(); child->is(cJSON_Array) && item != nullptr;
+    if (!child->is(Type::kArray)) sources.push_back(child);
+    for (const Item* item = child->first(); child->is(Type::kArray) && item != nullptr;
          item = item->following()) {
       sources.push_back(item);
     }
@@ -332,7 +330,7 @@ bool Builder::merge(Item* object) {
     }
     unlink(object, child);
   }
-  const auto size = static_cast<size_t>(cJSON_GetArraySize(object));
+  const size_t size = object->size;
   if (size > limits::kJsonKeysMax)
     return refuse("too many keys in one object (the limit is 131072)");
   drop_duplicates(
@@ -342,13 +340,12 @@ bool Builder::merge(Item* object) {
 
 // The source leaves the tree, so its values are shared and not copied.
 bool Builder::merge_from(const Item* source, Item* object, Item* before) {
-  if (!source->is(cJSON_Object)) return refuse("`<<` needs a mapping or a list of mappings");
+  if (!source->is(Type::kObject)) return refuse("`<<` needs a mapping or a list of mappings");
   for (const Item* member = source->first(); member != nullptr; member = member->following()) {
     if (!count_node()) return false;
-    Item* made = new_item(arena_, cJSON_NULL);
+    Item* made = new_item(arena_, Type::kNull);
     take_value(made, member);
-    made->string = member->string;
-    made->key_size = member->key_size;
+    share_name(made, member->key());
     link_before(object, before, made);
   }
   return true;

@@ -62,7 +62,7 @@ std::vector<const Item*> children(const Item* parent) {
   for (const Item* child = parent->first(); child != nullptr; child = child->following()) {
     list.push_back(child);
   }
-  if (parent->is(cJSON_Object)) {
+  if (parent->is(Type::kObject)) {
     sort(list, [](const Item* a, const Item* b) { return a->key() < b->key(); });
   }
   return list;
@@ -114,16 +114,16 @@ class Emitter {
 };
 
 void Emitter::value(const Item* item) {
-  if ((item->type & kHoldsNul) != 0) return scalar(item->text(), YAML_DOUBLE_QUOTED_SCALAR_STYLE);
-  if (item->is(cJSON_String)) return string(item->text());
+  if (item->holds_nul()) return scalar(item->text(), YAML_DOUBLE_QUOTED_SCALAR_STYLE);
+  if (item->is(Type::kString)) return string(item->text());
   if (!item->is_container()) {
     std::string text;
     write_to(text, Inside::node(const_cast<Item*>(item), nullptr));
     return scalar(text, YAML_PLAIN_SCALAR_STYLE);
   }
   yaml_event_t event;
-  const bool object = item->is(cJSON_Object);
-  const bool flow = item->child == nullptr;  // {} and []
+  const bool object = item->is(Type::kObject);
+  const bool flow = item->first() == nullptr;  // {} and []
   emit(event, object ? yaml_mapping_start_event_initialize(
                            &event, nullptr, nullptr, 1,
                            flow ? YAML_FLOW_MAPPING_STYLE : YAML_BLOCK_MAPPING_STYLE)

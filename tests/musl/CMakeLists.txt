@@ -22,10 +22,6 @@ function(library name package)
   describe(${package} -l${name})
 endfunction()
 
-library(cjson libcjson cjson/cJSON.c)
-install(FILES ${SOURCES}/cjson/cJSON.h DESTINATION include/cjson)
-install(FILES ${SOURCES}/cjson/cJSON.h DESTINATION include)
-
 library(sqlite3 sqlite3 sqlite3/sqlite3.c)
 install(FILES ${SOURCES}/sqlite3/sqlite3.h DESTINATION include)
 

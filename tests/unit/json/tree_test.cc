@@ -53,6 +53,34 @@ TEST(LargeObject, FindsItsMembersAfterAnyChange) {
   }
 }
 
+TEST(LargeObject, KeepsItsOrderWhileItIsIndexed) {
+  Tree tree;
+  const Node object = tree.make_object();
+  for (int round = 0; round < 2; ++round) {  // The first one leaves it empty.
+    for (int at = 0; at < 100; ++at)
+      object.set(std::to_string(at), at);
+    object.remove("99");
+    object.remove("0");
+    object.set("last", 0);
+    object.prepend("first", object["last"]);
+    for (int at = 2; at < 99; ++at)
+      object.remove(std::to_string(at));
+    EXPECT_EQ(write(object), R"({"first":0,"1":1,"last":0})");
+    for (const Node child : object)
+      object.remove_child(child);
+  }
+}
+
+TEST(Node, MovesAnItemWithoutACopy) {
+  Tree tree;
+  const Node list = tree.parse("[1,[2],3]").value();
+  const size_t bytes = tree.bytes();
+  for (const size_t index : {0, 2, 1})
+    list.move_to_end(list.at(index));
+  EXPECT_EQ(write(list), "[[2],1,3]");
+  EXPECT_EQ(tree.bytes(), bytes);
+}
+
 TEST(Parse, WritesBackWhatItRead) {
   for (const char* text : {"{}", "[]", "null", "true", "false", "0", "-1", "\"\"", "[[],{}]",
                            R"({"a":1,"b":[1,2,{"c":null}],"d":"x\ny\t\"\\/"})", R"({"":{"":[]}})",

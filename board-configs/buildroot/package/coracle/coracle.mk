@@ -14,7 +14,7 @@ CORACLE_LICENSE = GPL-2.0-or-later
 CORACLE_LICENSE_FILES = LICENSE
 CORACLE_SUPPORTS_IN_SOURCE_BUILD = NO
 CORACLE_DEPENDENCIES = \
-	host-pkgconf cjson libmnl libnftnl libuv libyaml mbedtls nghttp2 sqlite zlib zstd
+	host-pkgconf libmnl libnftnl libuv libyaml mbedtls nghttp2 sqlite zlib zstd
 CORACLE_CONF_OPTS = -DCORACLE_TESTS=OFF -DCORACLE_WERROR=OFF
 
 # A Python script groups the sources, which halves the time of the build.

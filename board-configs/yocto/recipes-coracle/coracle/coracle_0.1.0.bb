@@ -3,7 +3,7 @@ SUMMARY = "Kubernetes for devices where Kubernetes does not fit"
 LICENSE = "GPL-2.0-or-later"
 LIC_FILES_CHKSUM = "file://LICENSE;md5=b234ee4d69f5fce4486a80fdaf4a4263"
 
-DEPENDS = "cjson libmnl libnftnl libuv libyaml mbedtls nghttp2 sqlite3 zlib zstd"
+DEPENDS = "libmnl libnftnl libuv libyaml mbedtls nghttp2 sqlite3 zlib zstd"
 RDEPENDS:${PN} = "ca-certificates crun tzdata"
 RDEPENDS:${PN} += "${@'' if d.getVar('VIRTUAL-RUNTIME_init_manager') == 'systemd' else 'cgroup2-mount'}"
 
