@@ -8,6 +8,7 @@
 #include "apiserver/auth/authenticator.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/pipeline.h"
+#include "apiserver/request_memory.h"
 #include "base/limits.h"
 
 namespace coracle::apiserver {
@@ -18,7 +19,7 @@ constexpr size_t kStreamBytes = 128 * 1024;
 constexpr size_t kWatchBytes = 1024;
 // A text is there as the new object, in the log and on its way to the other servers.
 constexpr size_t kTextCopies = 3;
-constexpr size_t kNodeBytes = 112;  // of a tree, with a short key and value
+constexpr size_t kNodeBytes = 104;  // in a tree, and as a managed field
 constexpr size_t kUncountedBytesMax = 16 * 1024;
 
 bool is_administrator(const Parts& parts, const User& user) {
@@ -97,16 +98,13 @@ Next Charges::request(budget::Reservation& reservation, size_t bytes) {
 }
 
 void Charges::hold_trees() {
-  const Request& asked = exchange_.request;
-  const size_t bytes = asked.body_tree.bytes() + asked.object_tree.bytes() +
-                       asked.old_tree.bytes() + asked.owners.bytes_used();
+  const size_t bytes = held_bytes(exchange_.request);
   if (bytes > work_.amount()) work_.force(bytes);
 }
 
 void Charges::hold_proposal(size_t text_bytes) {
   const Request& asked = exchange_.request;
-  work_.force(text_bytes * kTextCopies + (asked.stored ? asked.stored->text().size() : 0) +
-              asked.owners.bytes_used());
+  work_.force(text_bytes * kTextCopies + (asked.stored ? asked.stored->text().size() : 0));
 }
 
 void Charges::keep_for_stream() {

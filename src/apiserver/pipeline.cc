@@ -29,6 +29,7 @@
 #include "apiserver/monitoring/server_metrics.h"
 #include "apiserver/options.h"
 #include "apiserver/pages.h"
+#include "apiserver/request_memory.h"
 #include "apiserver/resources/service_addresses.h"
 #include "apiserver/resources/subresources.h"
 #include "apiserver/resources/usage_answer.h"
@@ -230,6 +231,9 @@ Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (writes_object(request)) {
     settle_zero_values(request, request.object);
+    // A new object and its managed fields always fit. A change adds to what the old one had.
+    if (!request.applied && request.old["metadata"]["managedFields"])
+      TRY(check_memory(parts, request, {.object = 1, .old = 1}));
     track_update(parts, request);
   } else if (request.verb == Verb::kCreate && !request.connects() && has_reviewers(parts)) {
     track_body(parts, request, reviewed_type(request, requested_resource(request)));

@@ -23,6 +23,13 @@ size_t default_memory_bytes(uint64_t available_bytes) {
       std::clamp<uint64_t>(available_bytes / 8, kMemoryBytesMin, kDefaultMemoryBytesMax));
 }
 
+// The rest is for the daemon itself, the request's texts and other clients. The minimum lets the
+// largest object be patched, and so lose its finalizers.
+size_t request_bytes_max(uint64_t available_bytes) {
+  constexpr uint64_t kMinimum = uint64_t{40} << 20;
+  return static_cast<size_t>(std::clamp<uint64_t>(available_bytes / 8 * 5, kMinimum, SIZE_MAX));
+}
+
 // A lone owner gets two thirds of what its tier may use.
 Budget::Budget(port::Clock& clock, size_t memory_bytes)
     : memory(clock, memory_limits(memory_bytes)),

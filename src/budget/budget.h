@@ -16,9 +16,16 @@ inline constexpr Duration kMemoryPatience = seconds(30);
 // The default `memory-budget` of a daemon that may use `available_bytes`.
 size_t default_memory_bytes(uint64_t available_bytes);
 
+// Budget::request_bytes_max of such a daemon.
+size_t request_bytes_max(uint64_t available_bytes);
+
 struct Budget {
   explicit Budget(port::Clock& clock, size_t memory_bytes = kDefaultMemoryBytesMax);
   void write_metrics(metrics::Text& out) const;
+
+  // The most that one request may take while it is processed. It follows the memory that the daemon
+  // really has, because a request may exceed the budget.
+  size_t request_bytes_max = SIZE_MAX;
 
   Pool memory;
   Pool connections;  // that have authenticated

@@ -148,7 +148,7 @@ class Comparison {
   FieldSet members(
       const FieldType& type, json::Node value, json::Node other, bool there, bool top) {
     std::optional<Children> others;
-    if (other.is_object()) others.emplace(arena_, type, other);
+    if (other.is_object()) others.emplace(scratch_, type, other);
     FieldSteps steps(arena_, value.size());
     for (json::Node child = value.first(); child; child = child.next()) {
       const std::string_view name = child.key();
@@ -164,7 +164,7 @@ class Comparison {
 
   FieldSet items(const FieldType& type, json::Node value, json::Node other) {
     const FieldType item = type.item();
-    Children others(arena_, type, other.is_array() ? other : json::Node());
+    Children others(scratch_, type, other.is_array() ? other : json::Node());
     FieldSteps steps(arena_, value.size());
     std::string element;
     for (const json::Node child : value) {
@@ -179,6 +179,7 @@ class Comparison {
   }
 
   Arena& arena_;
+  Arena scratch_;  // for what the result does not refer to
   const bool modified_;
 };
 
@@ -245,23 +246,26 @@ class Merger {
     // structured-merge-diff typed/merge.go: applied items take the applied order, and the others
     // stay behind the shared item that they followed.
     Children applieds(arena_, type, applied);
-    json::Tree tree;
-    const json::Node ordered = tree.detached_array();
+    std::vector<json::Node> ordered;
     size_t next = 0;
     auto awaited = shared.begin();
     for (json::Node each = live.first(); lives_left > 0; each = each.next(), --lives_left) {
       if (!type.element_of(each, element) || !applieds.find(element)) {
-        ordered.append(each);
+        ordered.push_back(each);
       } else if (awaited != shared.end() && each == *awaited) {
         do {
-          ordered.append(merged[next]);
+          ordered.push_back(merged[next]);
         } while (!(merged[next++] == each));
         ++awaited;
       }
     }
     for (; next < merged.size(); ++next)
-      ordered.append(merged[next]);
-    live.replace_with(ordered);
+      ordered.push_back(merged[next]);
+    for (const json::Node each : ordered)
+      live.move_to_end(each);
+    // What is left in front repeats the key of an applied item.
+    while (live.size() > ordered.size())
+      live.remove_child(live.first());
   }
 
   Arena arena_;

@@ -135,6 +135,14 @@ FieldSet subtract(Arena& arena, const FieldSet& from, const FieldSet& what) {
   return left;
 }
 
+void add_size(const FieldSet& set, FieldSetSize& size) {
+  size.values += set.count + (set.member && set.count > 0 ? 1 : 0);
+  for (const FieldStep& step : set.steps()) {
+    size.bytes += step.element.size() + std::string_view(R"("":{})").size();
+    add_size(step.below, size);
+  }
+}
+
 FieldSet read_fields(Arena& arena, json::Node fields) {
   FieldSet set = read_set(arena, fields, 0);
   if (set.count == 0) set.member = false;  // {} is the empty set

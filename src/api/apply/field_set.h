@@ -50,6 +50,13 @@ FieldSet unite(Arena& arena, const FieldSet& a, const FieldSet& b);
 FieldSet unite_all(Arena& arena, std::span<const FieldSet> sets);
 FieldSet subtract(Arena& arena, const FieldSet& from, const FieldSet& what);
 
+// What write_fields() would make of a set: its JSON values, and a lower bound for its text.
+struct FieldSetSize {
+  size_t values = 0;
+  size_t bytes = 0;
+};
+void add_size(const FieldSet& set, FieldSetSize& size);
+
 FieldSet read_fields(Arena& arena, json::Node fields);   // unknown elements are kept as they are
 void write_fields(json::Node out, const FieldSet& set);  // into an empty object
 

@@ -16,6 +16,7 @@
 #include "apiserver/admission/admission_variables.h"
 #include "apiserver/admission/policy_rules.h"
 #include "apiserver/extension/conversion.h"
+#include "apiserver/request_memory.h"
 #include "base/bytes.h"
 #include "json/merge.h"
 #include "json/writer.h"
@@ -119,6 +120,11 @@ class AdmissionPolicies::Judgement {
     if (!is_matched(parts_, request_, spec_["matchConstraints"]) ||
         (also && !is_matched(parts_, request_, also)))
       return;
+    Result<> fits = check_memory(parts_, request_, changes_ ? kMutatingCopies : kValidatingCopies);
+    if (!fits) {  // whatever the failurePolicy, or a large object would pass unjudged
+      if (!denied_) denied_ = std::move(fits).error();
+      return;
+    }
     inquiry_ = {
         {}, operation_of(request_), version_matched(request_, spec_["matchConstraints"]), changes_};
     if (inquiry_.as == nullptr) inquiry_.as = &requested_resource(request_);

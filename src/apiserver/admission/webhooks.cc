@@ -14,6 +14,7 @@
 #include "apiserver/extension/webhook_call.h"
 #include "apiserver/format.h"
 #include "apiserver/pipeline.h"
+#include "apiserver/request_memory.h"
 #include "base/bytes.h"
 #include "base/log.h"
 
@@ -107,6 +108,7 @@ Result<bool> Webhooks::Round::ask() {
   const bool exact = hook_["matchPolicy"].string() == "Exact";
   inquiry_.as = version_named(hook_["rules"], request, inquiry_.operation, exact);
   if (inquiry_.as == nullptr || !is_selected(parts_, request, hook_)) return false;
+  TRY(check_memory(parts_, request, mutating_ ? kMutatingCopies : kValidatingCopies));
   if (const json::Node conditions = hook_["matchConditions"]; conditions.size() > 0) {
     AdmissionVariables variables(parts_, request, inquiry_);
     Expressions expressions;

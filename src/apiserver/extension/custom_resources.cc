@@ -2,6 +2,7 @@
 #include "apiserver/extension/custom_resources.h"
 
 #include <algorithm>
+#include <set>
 
 #include "api/conditions.h"
 #include "api/discovery/resources.h"
@@ -100,6 +101,23 @@ void read_deprecations(json::Node spec) {
   }
 }
 
+// A kind stays known until the daemon ends. What was large in its definition must not.
+void free_dropped_versions(json::Node spec, json::Node kept_versions) {
+  for (api::CustomKind* kind : api::custom_kinds()) {
+    bool is_kept =
+        kind->group != spec["group"].string() || kind->plural != spec["names"]["plural"].string();
+    for (const json::Node version : kept_versions)
+      is_kept = is_kept || version["name"].string() == kind->version;
+    if (is_kept) continue;
+    for (std::string* text :
+         {&kind->schema_text, &kind->converter, &kind->selectable_text, &kind->deprecation,
+          &kind->replicas_path, &kind->status_replicas_path, &kind->selector_path})
+      std::string().swap(*text);
+    kind->scale = {};
+    std::vector<api::CustomColumn>().swap(kind->own_columns);
+  }
+}
+
 void note_stored_version(json::Node spec, json::Node status) {
   const json::Node stored = status.array("storedVersions");
   for (const json::Node version : spec["versions"]) {
@@ -149,6 +167,7 @@ void CustomResources::on_change(const api::Change& change) {
     accepted_names_[std::string(definition["spec"]["group"].string())].erase(
         std::string(change.after->name()));
     retire(definition["spec"]["group"].string(), definition["spec"]["names"]["plural"].string());
+    free_dropped_versions(definition["spec"], {});
   } else {
     take(definition, *change.after);
   }
@@ -186,6 +205,7 @@ void CustomResources::take(json::Node definition, const api::Object& object) {
     if (kind->group == group && kind->plural == plural) kind->storage = storage;
   }
   read_deprecations(spec);
+  free_dropped_versions(spec, spec["versions"]);
 }
 
 std::string CustomResources::taken_name(json::Node definition) const {
@@ -201,10 +221,11 @@ std::string CustomResources::taken_name(json::Node definition) const {
       const std::string_view wanted = names[name].string();
       if (!wanted.empty() && (*accepted)[name].string() == wanted) taken = wanted;
     }
+    std::set<std::string_view> theirs;
+    for (const json::Node name : (*accepted)["shortNames"])
+      theirs.insert(name.string());
     for (const json::Node name : names["shortNames"]) {
-      for (const json::Node their_name : (*accepted)["shortNames"]) {
-        if (name.string() == their_name.string()) taken = name.string();
-      }
+      if (theirs.contains(name.string())) taken = name.string();
     }
     if (!taken.empty()) return std::string(taken);
   }

@@ -134,7 +134,7 @@ Result<> decode_scale(Parts& parts, Request& request) {
   json::Node scale = tree.make_object();
   if (request.verb == Verb::kPatch) {
     build_scale(scale, *request.kind, request.old, request.stored->version());
-    TRY(apply_patch(request, scale, {}));
+    TRY(apply_patch(parts, request, scale, {}));
   } else {
     TRY(decode_body(request, {"autoscaling/v1", "Scale"}));
     scale = request.body;

@@ -8,6 +8,7 @@
 #include "api/schema/processing.h"
 #include "apiserver/admission/reviewed_object.h"
 #include "apiserver/options.h"
+#include "apiserver/request_memory.h"
 #include "apiserver/rest/managed_fields.h"
 #include "apiserver/rest/metadata.h"
 #include "base/bytes.h"
@@ -228,13 +229,13 @@ Result<> decode_whole(Request& request) {
   return settle_fields(request, request.object, notes);
 }
 
-Result<> decode_patched(Request& request) {
+Result<> decode_patched(const Parts& parts, Request& request) {
   request.object = request.object_tree.make_root(request.old);
   const api::Kind& kind = request.spoken();
   if (request.twin != nullptr) kind.from_stored(request.object);
   const std::string version = api::group_version(kind);
   request.object.set("apiVersion", std::string_view(version));
-  TRY(apply_patch(request, request.object, api::merge_schema(kind)));
+  TRY(apply_patch(parts, request, request.object, api::merge_schema(kind)));
   if (!request.object.is_object()) {
     return fail(Code::kBadRequest, "the result of the patch is not a JSON object");
   }
@@ -302,7 +303,10 @@ Result<> check_applied(Request& request, json::Node applied, const json::ParseNo
   return check_place(request, metadata);
 }
 
-Result<> apply_patch(Request& request, json::Node target, json::MergeSchema schema) {
+Result<> apply_patch(const Parts& parts,
+                     Request& request,
+                     json::Node target,
+                     json::MergeSchema schema) {
   json::ParseNotes notes;
   request.body = TRY(request.body_tree.parse(request.http.body, &notes));
   if (!notes.duplicates.empty() && request.options.field_validation == FieldValidation::kStrict) {
@@ -312,6 +316,7 @@ Result<> apply_patch(Request& request, json::Node target, json::MergeSchema sche
     }
     return strict_error(request, problems);
   }
+  TRY(check_memory(parts, request, {.body = 1}));
   if (request.patch_type == PatchType::kJson) return apply_json_patch(request, target);
   if (!request.body.is_object()) {
     return fail(Code::kBadRequest, "json: cannot unmarshal the patch into an object");
@@ -361,7 +366,7 @@ Result<> decode_object(Parts& parts, Request& request) {
       TRY(decode_applied(parts, request));
     } else {
       TRY(load_stored(parts, request));
-      TRY(decode_patched(request));
+      TRY(decode_patched(parts, request));
     }
   } else {
     TRY(decode_whole(request));
@@ -376,7 +381,10 @@ Result<> decode_object(Parts& parts, Request& request) {
   }
   if (request.verb != Verb::kPatch) take_twin(request, request.object);
   if (!request.applied) note_managed(request);
-  if (has_mutators(parts)) keep_as_sent(request);
+  if (has_mutators(parts)) {
+    TRY(check_memory(parts, request, {.object = 1}));
+    keep_as_sent(request);
+  }
   return request.creating() ? settle_create(request) : settle_update(request);
 }
 

@@ -25,7 +25,10 @@ Result<> decode_body(Request& request, BodyKind expected);
 Result<> read_patch_type(Request& request);
 // Applies the patch in the request's body to `target` (request.patch_type is set from the content
 // type).
-Result<> apply_patch(Request& request, json::Node target, json::MergeSchema schema);
+Result<> apply_patch(const Parts& parts,
+                     Request& request,
+                     json::Node target,
+                     json::MergeSchema schema);
 
 // The stored object into request.stored and request.old; 404 if there is none.
 Result<> load_stored(Parts& parts, Request& request);

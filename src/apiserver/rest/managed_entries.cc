@@ -57,6 +57,13 @@ void take_own(Entries& entries, api::ManagedEntry& own) {
   std::erase_if(entries, [&](const auto& entry) { return is_same_owner(entry, own); });
 }
 
+api::FieldSet without_status(Arena& arena, const api::FieldSet& fields) {
+  const api::FieldSet* status = fields.find("f:status");
+  if (status == nullptr) return fields;
+  const api::FieldStep step{"f:status", *status};
+  return api::subtract(arena, fields, {&step, 1});
+}
+
 void forget_hollow(Entries& entries) {
   std::erase_if(entries, [](const api::ManagedEntry& entry) { return entry.fields.empty(); });
 }

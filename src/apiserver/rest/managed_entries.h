@@ -19,6 +19,7 @@ bool is_same_owner(const api::ManagedEntry& a, const api::ManagedEntry& b);
 Entries stored_entries(Request& request);
 // Takes the entry of the owner of `own` out of the others, if there is one.
 void take_own(Entries& entries, api::ManagedEntry& own);
+api::FieldSet without_status(Arena& arena, const api::FieldSet& fields);
 void forget_hollow(Entries& entries);
 
 }  // namespace coracle::apiserver

@@ -8,15 +8,29 @@
 #include <vector>
 
 #include "apiserver/rest/managed_entries.h"
+#include "base/limits.h"
 #include "base/sort.h"
+#include "json/extent.h"
 
 namespace coracle::apiserver {
 namespace {
 
 constexpr size_t kUpdatersMax = 10;  // apimachinery managedfields: DefaultMaxUpdateManagers
 
+// An object that is too large with its managers is stored without them (write.cc). This finds the
+// large cases before their tree is built.
+bool exceeds_object_limits(const Request& request, const Entries& entries) {
+  if (request.owners.bytes_used() < limits::kObjectBytesMax / 2) return false;
+  api::FieldSetSize size{.values = json::extent_of(request.object).nodes};
+  size.values -= json::extent_of(request.object["metadata"]["managedFields"]).nodes;
+  for (const api::ManagedEntry& entry : entries)
+    api::add_size(entry.fields, size);
+  return size.values > limits::kJsonNodesMax || size.bytes > limits::kObjectBytesMax;
+}
+
 // Those whose fields are what they were stay as they were noted.
 void write_entries(const Request& request, Entries entries, json::Node metadata) {
+  if (exceeds_object_limits(request, entries)) entries.clear();
   for (api::ManagedEntry& entry : entries) {
     for (const TranslatedEntry& known : request.translated) {
       if (is_same_owner(entry, known.stored) && entry.time == known.stored.time &&
@@ -125,14 +139,6 @@ bool differs_but_for_times(const Entries& entries, Request& request) {
                              });
 }
 
-// The status of a new Node is not its creator's.
-api::FieldSet without_status(Arena& arena, const api::FieldSet& fields) {
-  const api::FieldSet* status = fields.find("f:status");
-  if (status == nullptr) return fields;
-  const api::FieldStep step{"f:status", *status};
-  return api::subtract(arena, fields, {&step, 1});
-}
-
 }  // namespace
 
 void track_update(Parts& parts, Request& request) {
@@ -145,6 +151,7 @@ void track_update(Parts& parts, Request& request) {
   Arena& arena = request.owners;
   api::FieldSet changed =
       api::fields_changed(arena, api::object_type(*request.kind), request.object, request.old);
+  // The status of a new Node is not its creator's.
   if (request.creating() && request.kind->has_status) changed = without_status(arena, changed);
   const api::FieldSet removed =
       api::fields_removed(arena, api::object_type(*request.kind), request.object, request.old);

@@ -8,6 +8,7 @@
 #include "api/schema/processing.h"
 #include "apiserver/admission/reviewed_object.h"
 #include "apiserver/auth/authorizer.h"
+#include "apiserver/request_memory.h"
 #include "apiserver/resources/scale.h"
 #include "apiserver/rest/decode.h"
 #include "apiserver/rest/managed_entries.h"
@@ -129,24 +130,25 @@ Entries entries_before(Request& request) {
   // A release that Helm patched until now is Helm's own; it would rename its entry, were there one.
   if (manager_of(request) == "helm" && request.old["metadata"]["annotations"][kHelmRelease])
     return entries;
-  json::Tree tree;
-  const json::Node rest = tree.make_root(request.old);
-  if (request.kind->has_status) rest.remove("status");
+  const json::Node old = request.old;
+  const auto changed_from = [&](json::Node other) {
+    const api::FieldSet fields =
+        api::fields_changed(request.owners, api::object_type(*request.kind), old, other);
+    return request.kind->has_status ? without_status(request.owners, fields) : fields;
+  };
   const auto add = [&](const char* manager, const api::FieldSet& fields) {
     entries.push_back({manager,
                        "Update",
                        api::group_version(*request.kind),
                        {},
-                       std::string(rest["metadata"]["creationTimestamp"].string()),
+                       std::string(old["metadata"]["creationTimestamp"].string()),
                        fields});
   };
-  api::FieldSet others =
-      api::fields_changed(request.owners, api::object_type(*request.kind), rest, {});
-  if (const json::Node text = rest["metadata"]["annotations"][kLastApplied]) {
+  api::FieldSet others = changed_from({});
+  if (const json::Node text = old["metadata"]["annotations"][kLastApplied]) {
     json::Tree applied;
     const api::FieldSet all = others;
-    others = api::fields_changed(request.owners, api::object_type(*request.kind), rest,
-                                 applied_by_client(request, text.string(), applied));
+    others = changed_from(applied_by_client(request, text.string(), applied));
     add("kubectl-client-side-apply", api::subtract(request.owners, all, others));
   }
   add("before-first-apply", others);
@@ -198,6 +200,7 @@ Result<> may_create(Parts& parts, const Request& request) {
 Result<> start_object(Parts& parts, Request& request) {
   Result<> loaded = load_stored(parts, request);
   if (loaded) {
+    TRY(check_memory(parts, request, {.body = 1, .old = 2}));  // the copy, and both sides' fields
     // The managedFields can be half of the tree, so they are not copied.
     request.object = request.object_tree.make_object();
     for (const json::Node part : request.old) {
@@ -258,6 +261,7 @@ Result<> decode_applied(Parts& parts, Request& request) {
   if (!fields) return not_typed(request, fields.error().message);
   const api::FieldSet& wanted = *fields;
   Entries entries = entries_before(request);
+  TRY(check_memory(parts, request, {.body = 1}));
   api::merge_applied(type, request.object, applied);
   api::ManagedEntry own = own_entry(request, "Apply");
   take_own(entries, own);
@@ -268,6 +272,7 @@ Result<> decode_applied(Parts& parts, Request& request) {
       kept.push_back(entry.fields);
     api::prune_applied(type, request.object, own.fields, api::unite_all(arena, kept));
   }
+  if (!entries.empty()) TRY(check_memory(parts, request, {.body = 1}));
   TRY(settle_conflicts(request, entries));
   update_last_applied(request);
   if (!same) own.own(wanted);

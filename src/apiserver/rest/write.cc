@@ -32,6 +32,9 @@ void forget_trees(Request& request) {
     std::destroy_at(tree);
     std::construct_at(tree);
   }
+  request.managed.clear();
+  request.translated.clear();
+  request.owners = Arena();
   if (!creating) request.old = request.old_tree.make_object();
 }
 

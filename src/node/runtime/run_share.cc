@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "node/memory_limit.h"
 
 namespace coracle::node {
 namespace {
@@ -33,43 +34,12 @@ RunCharges read_run_charges(port::Disk& disk, const std::string& pod_run_directo
   return charges;
 }
 
-std::string text_or_empty(port::Disk& disk, const std::string& path) {
-  Result<std::string> text = disk.read_file(path);
-  return text ? std::move(*text) : std::string();
-}
-
-uint64_t ram_bytes(port::Disk& disk) {
-  const std::string text = text_or_empty(disk, "/proc/meminfo");  // "MemTotal: N kB" comes first.
-  const std::string_view line = std::string_view(text).substr(0, text.find(" kB"));
-  const std::optional<uint64_t> kib = parse_unsigned(line.substr(line.rfind(' ') + 1));
-  return kib ? *kib * 1024 : UINT64_MAX;
-}
-
 // The pages of these files count for the daemon's cgroup, and cannot be reclaimed.
-uint64_t daemon_memory_bytes(port::Disk& disk) {
-  uint64_t lowest = ram_bytes(disk);
-  const std::string groups = text_or_empty(disk, "/proc/self/cgroup");
-  for (const std::string_view line : split(groups, '\n')) {
-    const bool is_v2 = line.starts_with("0::");
-    if (!is_v2 && line.find(":memory:") == std::string_view::npos) continue;
-    std::string_view group = line.substr(std::min(line.find('/'), line.size()));
-    while (true) {
-      const std::string limit = text_or_empty(
-          disk, is_v2 ? join({"/sys/fs/cgroup", group, "/memory.max"})
-                      : join({"/sys/fs/cgroup/memory", group, "/memory.limit_in_bytes"}));
-      lowest = std::min(lowest, parse_unsigned(trim(limit)).value_or(UINT64_MAX));
-      if (group.empty()) break;
-      group = group.substr(0, group.rfind('/'));
-    }
-  }
-  return lowest;
-}
-
 // The other half of the file system is for the Pods' minimum shares, the daemon and the host.
 uint64_t run_pool_bytes(port::Disk& disk, const std::string& directory) {
   constexpr uint64_t kMebibyte = uint64_t{1024} * 1024;
   const uint64_t by_memory =
-      std::clamp(daemon_memory_bytes(disk) / 8, 16 * kMebibyte, 256 * kMebibyte);
+      std::clamp(daemon_memory_limit(disk) / 8, 16 * kMebibyte, 256 * kMebibyte);
   const Result<port::Space> space = disk.space(directory);
   return space && space->total > 0 ? std::min(space->total / 2, by_memory) : by_memory;
 }

@@ -316,11 +316,26 @@ void check_stored_versions(json::Node definition, Errors& errors) {
   }
 }
 
+// Each version has a copy of the names and of the conversion webhook.
+void check_version_copies(json::Node spec, Errors& errors) {
+  constexpr size_t kNamesMax = 64;
+  constexpr size_t kConversionBytesMax = size_t{2} << 20;
+  const size_t versions = spec["versions"].size();
+  for (const char* list : {"shortNames", "categories"}) {
+    if (const size_t count = spec["names"][list].size(); count > kNamesMax)
+      errors.too_many(join({"spec.names.", list}), count, kNamesMax);
+  }
+  if (uint64_t{versions} * json::write(spec["conversion"]).size() > kConversionBytesMax)
+    errors.forbidden("spec.conversion",
+                     "its size times the number of versions may be at most 2 MiB");
+}
+
 void validate(json::Node definition, Errors& errors) {
   const json::Node spec = definition["spec"];
   constexpr size_t kVersionsMax = 64;  // Each becomes a kind, with discovery and OpenAPI documents.
   if (const size_t count = spec["versions"].size(); count > kVersionsMax)
     return errors.too_many("spec.versions", count, kVersionsMax);
+  check_version_copies(spec, errors);
   check_names(definition, errors);
   size_t stored = 0;
   size_t index = 0;

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "api/crd/custom_kinds.h"
 #include "tests/unit/apiserver/bench.h"
 
 namespace coracle::apiserver {
@@ -282,6 +283,19 @@ TEST(Custom, EndsWithItsDefinition) {
   EXPECT_EQ(freed->status, 200) << freed->body;
   EXPECT_EQ(bench.get(kBoats)->status, 404);
   EXPECT_EQ(bench.get("/apis/sea.example.com/v1")->status, 404);
+  const api::CustomKind* known = api::find_custom_kind("sea.example.com", "boats", "v1");
+  EXPECT_EQ(known->schema_text, "") << "It stays known, so it must not hold its definition.";
+  EXPECT_EQ(known->own_columns.size(), 0u);
+}
+
+TEST(Custom, WhatEachVersionCopiesHasALimit) {
+  Bench bench;
+  std::string text = definition();
+  for (int at = 0; at < 64; ++at)
+    text.insert(text.find(R"("bt")"), join({"\"b", std::to_string(at), "\","}));
+  const auto refused = bench.create(kDefinitions, text);
+  EXPECT_NE(refused->message().find("spec.names.shortNames: Too many: 65"), std::string_view::npos)
+      << refused->message();
 }
 
 std::string with_rule(std::string_view rule) {

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The limit on what one write takes while it is processed (Budget::request_bytes_max). The estimate
+// of charges.h comes from the texts. This check has the trees, and precedes each step that copies
+// them.
+#pragma once
+
+#include "apiserver/exchange.h"
+
+namespace coracle::apiserver {
+
+// What the next step allocates, in copies of the request's trees. The managed fields of an object
+// take about as much as a copy of it.
+struct TreeCopies {
+  size_t body = 0;
+  size_t object = 0;
+  size_t old = 0;
+};
+
+// For a webhook or policy that matches. One that mutates has the object as sent, as shown and as
+// patched, and the request then takes the result.
+inline constexpr TreeCopies kValidatingCopies{.object = 1, .old = 1};
+inline constexpr TreeCopies kMutatingCopies{.object = 4, .old = 1};
+
+size_t held_bytes(const Request& request);
+Result<> check_memory(const Parts& parts, const Request& request, TreeCopies next);
+
+}  // namespace coracle::apiserver

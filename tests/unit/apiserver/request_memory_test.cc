@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/request_memory.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/apiserver/bench.h"
+
+namespace coracle::apiserver {
+namespace {
+
+constexpr std::string_view kTemplates = "/api/v1/namespaces/default/podtemplates";
+
+// A server with 64 MiB.
+class RequestMemoryTest : public testing::Test {
+ protected:
+  RequestMemoryTest() { bench_.budget.request_bytes_max = budget::request_bytes_max(64 << 20); }
+
+  // It has two values for each variable.
+  static std::string with_variables(size_t count) {
+    std::string list;
+    for (size_t at = 0; at < count; ++at)
+      list += join({at == 0 ? "" : ",", R"({"name":")", std::to_string(at), "\"}"});
+    return join({R"({"apiVersion":"v1","kind":"PodTemplate","metadata":{"name":"a"},)"
+                 R"("template":{"spec":{"containers":[{"name":"c","image":"i","env":[)",
+                 list, "]}]}}}"});
+  }
+  std::unique_ptr<Answer> apply(const std::string& body) {
+    return bench_.call({.method = "PATCH",
+                        .path = join({kTemplates, "/a?fieldManager=test"}),
+                        .body = body,
+                        .type = "application/apply-patch+yaml"});
+  }
+
+  Bench bench_;
+};
+
+TEST_F(RequestMemoryTest, AnApplyOfAHundredThousandValuesFits) {
+  EXPECT_EQ(apply(with_variables(50'000))->status, 201);
+  EXPECT_EQ(apply(with_variables(50'001))->status, 200);
+}
+
+TEST_F(RequestMemoryTest, OneThatWouldExceedTheMemoryIsRefusedAndTheObjectStaysRemovable) {
+  const std::string largest = with_variables(115'000);
+  ASSERT_EQ(bench_.create(kTemplates, largest)->status, 201);
+  const auto refused = apply(largest);
+  EXPECT_EQ(refused->status, 413);
+  EXPECT_NE(refused->message().find("the limit for one request is 40 MiB"), std::string_view::npos)
+      << refused->message();
+  const std::string path = join({kTemplates, "/a"});
+  EXPECT_EQ(bench_.merge(path, R"({"metadata":{"finalizers":["example.com/a"]}})")->status, 200);
+
+  bench_.budget.request_bytes_max = budget::request_bytes_max(128 << 20);
+  EXPECT_EQ(apply(largest)->status, 200);
+
+  bench_.budget.request_bytes_max = budget::request_bytes_max(16 << 20);
+  EXPECT_EQ(bench_.remove(path)->status, 200);
+  EXPECT_EQ(bench_.merge(path, R"({"metadata":{"finalizers":null}})")->status, 200);
+  EXPECT_EQ(bench_.get(path)->status, 404);
+}
+
+TEST_F(RequestMemoryTest, APolicyThatCannotBeEvaluatedForLackOfMemoryLetsNothingPass) {
+  const std::string root = "/apis/admissionregistration.k8s.io/v1/";
+  ASSERT_EQ(bench_
+                .create(root + "mutatingadmissionpolicies", R"({"metadata":{"name":"p"},"spec":{
+      "failurePolicy":"Ignore","reinvocationPolicy":"Never","matchConstraints":{"resourceRules":[{
+      "apiGroups":[""],"apiVersions":["*"],"operations":["CREATE"],"resources":["podtemplates"]}]},
+      "mutations":[{"patchType":"JSONPatch","jsonPatch":{"expression":"[]"}}]}})")
+                ->status,
+            201);
+  bench_.create(root + "mutatingadmissionpolicybindings",
+                R"({"metadata":{"name":"p"},"spec":{"policyName":"p"}})");
+  bench_.settle();
+  EXPECT_EQ(bench_.create(kTemplates, with_variables(100'000))->status, 413);
+  EXPECT_EQ(bench_.create(kTemplates, with_variables(20'000))->status, 201);
+}
+
+}  // namespace
+}  // namespace coracle::apiserver
