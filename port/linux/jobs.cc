@@ -24,6 +24,7 @@
 #include "port/linux/job_context.h"
 #include "port/linux/mutex_lock.h"
 #include "port/linux/os_error.h"
+#include "port/linux/service/fatal_signals.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -190,7 +191,9 @@ bool ensure_thread(const std::shared_ptr<QueueState>& state) {
   sigset_t all;
   sigset_t before;
   sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);  // Signals belong to the loop's thread.
+  for (const int fatal : kFatalSignals)
+    sigdelset(&all, fatal);
+  pthread_sigmask(SIG_SETMASK, &all, &before);  // Other signals belong to the loop's thread.
   pthread_attr_t attributes;
   pthread_attr_init(&attributes);
   pthread_attr_setstacksize(&attributes, kStackBytes);

@@ -8,6 +8,7 @@
 #include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "budget/budget.h"
 #include "cluster/startup/daemon_status.h"
 #include "config/image_settings.h"
 #include "config/memory_budget.h"
@@ -16,6 +17,8 @@
 #include "daemon/node_only_server.h"
 #include "daemon/server.h"
 #include "node/disk/start_reserve.h"
+#include "node/memory_limit.h"
+#include "port/linux/service/fatal_signals.h"
 #include "port/linux/service/mapped_file.h"
 #include "port/linux/service/watchdog.h"
 #include "port/save.h"
@@ -27,8 +30,12 @@ namespace {
 void start_quarantine(port::Disk& disk, const Config& config) {
   const Result<std::span<char>> memory =
       port_linux::map_memory_file(config.run_dir + "/quarantine", api::quarantine_bytes());
-  if (memory) return api::attach_quarantine(*memory, control::read_boot_id(disk));
-  LOG(kInfo, "daemon: objects cannot be quarantined", kv("error", memory.error().message));
+  if (!memory) {
+    LOG(kInfo, "daemon: objects cannot be quarantined", kv("error", memory.error().message));
+    return;
+  }
+  api::attach_quarantine(*memory, control::read_boot_id(disk), node::count_oom_kills(disk));
+  port_linux::on_fatal_signal(api::note_crash);
 }
 
 Result<Level> log_level(const std::string& text) {
@@ -86,6 +93,8 @@ Result<int> run_daemon(std::string_view command, const Config& config) {
     port_linux::Watchdog watchdog(machine.clock());
     if (pid_file != nullptr) watchdog.set_ready();  // in an earlier round
     machine.set_memory_budget(TRY(memory_budget_bytes(config, machine.disk())));
+    machine.budget().request_bytes_max =
+        budget::request_bytes_max(node::daemon_memory_limit(machine.disk()));
     TRY(check_image_settings(machine.disk(), config));
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) {

@@ -45,6 +45,7 @@ with_memory_cap() {  # with_memory_cap BYTES start_server|start_agent N [OPTIONS
   [ ! -d /sys/fs/cgroup/memory ] || group=/sys/fs/cgroup/memory/${group##*/} limit=memory.limit_in_bytes
   mkdir -p "$group"
   echo "$1" > "$group/$limit"
+  for limit in memory.swappiness memory.swap.max; do [ ! -e "$group/$limit" ] || echo 0 > "$group/$limit"; done
   printf '#!/bin/sh\necho 0 > "%s/cgroup.procs" && exec "%s" "$@"\n' "$group" "$CORACLE" > "$WORK/h$3/capped"
   chmod +x "$WORK/h$3/capped"
   CORACLE=$WORK/h$3/capped "${@:2}"

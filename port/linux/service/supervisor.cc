@@ -101,6 +101,7 @@ class Supervisor {
   std::optional<Mono> deadline_;  // for a message of the daemon, or else for its next start
   Duration timeout_;              // between two such messages
   Backoff restart_backoff_{seconds(1), kRestartDelayMax};
+  bool is_aborting_ = false;
   bool stopping_ = false;
   bool done_ = false;
 };
@@ -225,6 +226,7 @@ void Supervisor::read_signals() {
 
 void Supervisor::on_daemon_exit(int status) {
   daemon_ = 0;
+  is_aborting_ = false;
   read_output();
   log_.end_line();
   const bool is_invalid = WIFEXITED(status) && WEXITSTATUS(status) == kInvalidConfigurationStatus;
@@ -239,9 +241,15 @@ void Supervisor::on_daemon_exit(int status) {
 
 void Supervisor::on_deadline() {
   if (daemon_ == 0) return start_daemon();
+  if (std::exchange(is_aborting_, true)) {
+    ::kill(daemon_, SIGKILL);
+    return deadline_.reset();
+  }
   set_state(join({"killing the daemon: no response for ", human_duration(timeout_)}));
-  ::kill(daemon_, SIGKILL);
-  deadline_.reset();
+  // As with systemd, SIGABRT comes first: the daemon then notes that it did not die by chance.
+  ::kill(daemon_, SIGABRT);
+  ::kill(daemon_, SIGCONT);
+  deadline_ = monotonic_now() + seconds(2);
 }
 
 void Supervisor::set_state(const std::string& state) {

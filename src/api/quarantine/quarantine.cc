@@ -75,6 +75,8 @@ struct Record {
 struct Table {
   uint32_t size;
   uint32_t records_used;  // Those from here on are free.
+  uint64_t oom_kills;     // when the process started
+  volatile bool has_crashed;
   Text<47> boot_id;
   Mark marks[2];  // of the event loop, and of the thread that prepares Pods
   Record records[16];
@@ -150,7 +152,9 @@ size_t quarantine_bytes() {
   return sizeof(Table);
 }
 
-void attach_quarantine(std::span<char> memory, std::string_view boot_id) {
+void attach_quarantine(std::span<char> memory,
+                       std::string_view boot_id,
+                       std::optional<uint64_t> oom_kills) {
   ASSERT(memory.size() >= sizeof(Table));
   table = reinterpret_cast<Table*>(memory.data());
   if (table->size != sizeof(Table) || !table->boot_id.is(boot_id)) {
@@ -161,10 +165,17 @@ void attach_quarantine(std::span<char> memory, std::string_view boot_id) {
   Mark* const marks = table->marks;
   if (marks[0].is_set && marks[1].is_set && marks[0].name.is(marks[1].name))
     marks[1].is_set = false;
+  const bool may_be_own_fault = table->has_crashed || oom_kills != table->oom_kills;
   for (Mark& mark : table->marks) {
-    if (mark.is_set) count_death(mark);
+    if (mark.is_set && may_be_own_fault) count_death(mark);
     mark.is_set = false;
   }
+  table->has_crashed = false;
+  table->oom_kills = oom_kills.value_or(0);
+}
+
+void note_crash() {
+  if (table != nullptr) table->has_crashed = true;
 }
 
 void detach_quarantine() {

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -18,9 +19,13 @@
 namespace coracle::api {
 
 size_t quarantine_bytes();
-// `memory` is zeroed, or as an earlier process left it. What another boot left is ignored: a power
-// cut says nothing about an object.
-void attach_quarantine(std::span<char> memory, std::string_view boot_id);
+// `memory` is zeroed, or as an earlier process left it. That process's death counts only if it
+// crashed, or if the kernel's count of OOM kills has changed or is unknown. A kill from outside
+// says nothing about an object, and neither does a power cut.
+void attach_quarantine(std::span<char> memory,
+                       std::string_view boot_id,
+                       std::optional<uint64_t> oom_kills);
+void note_crash();  // async-signal-safe
 void detach_quarantine();
 
 // While it lives, a death of the process counts against the object. Of nested ones the outer

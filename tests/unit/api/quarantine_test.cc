@@ -10,7 +10,7 @@ namespace {
 
 class QuarantineTest : public testing::Test {
  protected:
-  QuarantineTest() { attach_quarantine(memory_, "boot"); }
+  QuarantineTest() { attach_quarantine(memory_, "boot", oom_kills_); }
   ~QuarantineTest() override { detach_quarantine(); }
 
   static ObjectRef pod(std::string_view name,
@@ -25,7 +25,7 @@ class QuarantineTest : public testing::Test {
   // The next process finds the memory as it is now.
   void restart(std::vector<char> left, std::string_view boot = "boot") {
     memory_ = std::move(left);
-    attach_quarantine(memory_, boot);
+    attach_quarantine(memory_, boot, oom_kills_);
   }
   void die_at(const ObjectRef& object, std::string_view boot = "boot") {
     std::vector<char> left;
@@ -33,6 +33,8 @@ class QuarantineTest : public testing::Test {
       const ObjectWork work("scheduler", *object);
       ASSERT_FALSE(work.is_quarantined());
       const ObjectWork inner("kubelet", *pod("inner", 1));
+      if (cause_ == Cause::kCrash) note_crash();
+      if (cause_ == Cause::kOom) ++*oom_kills_;
       left = memory_;
     }
     restart(std::move(left), boot);
@@ -41,6 +43,9 @@ class QuarantineTest : public testing::Test {
     return ObjectWork(component, *object).is_quarantined();
   }
 
+  enum class Cause { kCrash, kOom, kKill };
+  Cause cause_ = Cause::kCrash;
+  std::optional<uint64_t> oom_kills_ = 7;
   std::vector<char> memory_ = std::vector<char>(quarantine_bytes());
 };
 
@@ -72,6 +77,25 @@ TEST_F(QuarantineTest, DeathsBetweenObjectsAndPowerCutsCountForNothing) {
   for (const char* boot : {"second", "third", "fourth"})
     die_at(pod("good", 5), boot);
   EXPECT_FALSE(has_quarantine_records());
+}
+
+TEST_F(QuarantineTest, AKillCountsOnlyIfTheKernelMayHaveSentIt) {
+  die_at(pod("good", 5));
+  cause_ = Cause::kKill;
+  for (int death = 0; death < 3; ++death)
+    die_at(pod("good", 5));
+  EXPECT_FALSE(is_skipped(pod("good", 5)));
+
+  cause_ = Cause::kOom;
+  die_at(pod("large", 5));
+  die_at(pod("large", 5));
+  EXPECT_TRUE(is_skipped(pod("large", 5)));
+
+  cause_ = Cause::kKill;
+  oom_kills_.reset();
+  die_at(pod("unknown", 5));
+  die_at(pod("unknown", 5));
+  EXPECT_TRUE(is_skipped(pod("unknown", 5)));
 }
 
 TEST_F(QuarantineTest, ASingleDeathIsForgottenAfterAWhile) {
