@@ -59,6 +59,7 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
               running_,
               *this,
               steps_,
+              pod_trees_,
               *link_removals_},
       node_events_(events_, options_.node_name),
       registration_(client, ports_.clock, ports_.disk, ports_.links, options_),

@@ -154,6 +154,7 @@ class Agent final : public api::PodLogs,
   api::EventRecorder events_;
   RunningPods running_;
   StepQueue steps_;
+  PodTreeCache pod_trees_{ports_.clock};
   std::unique_ptr<port::JobQueue> link_removals_;
   Surroundings around_;
   NodeEvents node_events_;

@@ -12,6 +12,7 @@
 #include "node/machine.h"
 #include "node/node_files.h"
 #include "node/options.h"
+#include "node/pod/pod_tree_cache.h"
 #include "node/remove_later.h"
 #include "node/running_pods.h"
 #include "node/runtime/addresses.h"
@@ -74,6 +75,7 @@ struct Surroundings : NodeFiles {
   RunningPods& running;
   PodHost& host;
   StepQueue& steps;
+  PodTreeCache& pod_trees;
   port::JobQueue& link_removals;  // The kernel waits for a grace period of RCU in each.
 
   NodeFiles files() const { return *this; }

@@ -27,6 +27,7 @@ namespace {
 constexpr Duration kSandboxEndPoll = milliseconds(500);
 constexpr Duration kShowBackOffAfter = seconds(2);
 constexpr size_t kKernelHostnameMax = 64;
+constexpr int kLiveContainersMax = 64;  // A shim ignores further ones.
 
 }  // namespace
 
@@ -257,6 +258,13 @@ bool PodActor::prepare_start(size_t index, json::Node pod) {
     state.back_off = state.image_back_off = kContainerBackoff;
   state.image = spec.node["image"].string();
   state.show_back_off_at = {};
+  if (around_.options.cri == nullptr &&
+      std::ranges::count_if(record_.containers, &ContainerState::alive) >= kLiveContainersMax) {
+    refuse_start(state, "CreateContainerError",
+                 join({"the Pod has reached the limit of ", std::to_string(kLiveContainersMax),
+                       " running containers"}));
+    return true;
+  }
   const EnsuredImages ensured = images_.ensure(pod, spec.node);
   state.pulling = ensured.state == EnsuredImages::State::kPulling;
   if (state.pulling) {
@@ -267,7 +275,7 @@ bool PodActor::prepare_start(size_t index, json::Node pod) {
     refuse_image(state, ensured);
     return true;
   }
-  const int64_t attempt = state.ended ? restart_count(pod, state) + 1 : state.attempt;
+  const int64_t attempt = state.ended ? restart_count(pod, record_, state) + 1 : state.attempt;
   if (!has_devices(state, pod, spec.node, join({state.name, "-", std::to_string(attempt)})))
     return true;
   PreparedStart start{state.name, state.image, resources_text(spec.node), attempt, sandbox_->pid()};
@@ -405,8 +413,8 @@ void PodActor::on_hook(size_t container, HookType type, bool ok, std::string_vie
   schedule();
   if (container >= record_.containers.size()) return;
   ContainerState& state = record_.containers[container];
-  json::Tree tree;
-  const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
+  const auto tree = pod_tree();
+  const json::Node pod = tree->root;
   if (type == HookType::kPreStop) {
     if (!ok) warn("FailedPreStopHook", join({"PreStopHook failed: ", why}), state.name);
     if (state.hook_until) state.hook_until = around_.ports.clock.now();

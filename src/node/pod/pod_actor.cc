@@ -96,8 +96,8 @@ PodActor::~PodActor() {
 void PodActor::see(api::ObjectRef pod) {
   const bool is_first = !std::exchange(pod_, std::move(pod));
   volumes_dirty_ = true;  // labels and annotations may be files
-  json::Tree tree;
-  const json::Node seen = pod_->parse(tree);
+  const auto tree = pod_tree();
+  const json::Node seen = tree->root;
   if (record_.name.empty()) {  // a torn record whose Pod the state did not hold at the start
     record_.ns = pod_->ns();
     record_.name = pod_->name();
@@ -158,8 +158,8 @@ void PodActor::stand(json::Node pod) {
 void PodActor::adopt() {
   schedule();
   if (record_.phase == Phase::kNew || record_.phase == Phase::kRemoved) return;
-  json::Tree tree;
-  if (pod_) take_readiness(pod_->parse(tree)["status"]);
+  const auto tree = pod_tree();
+  if (pod_) take_readiness(tree->root["status"]);
   for (const ContainerState& state : record_.containers) {
     if (state.alive()) unconfirmed_.push_back(state.id());
   }
@@ -178,8 +178,8 @@ void PodActor::adopt() {
 
 void PodActor::object_changed(const api::Kind& kind, std::string_view name) {
   if (!pod_) return;
-  json::Tree tree;
-  const json::Node pod = pod_->parse(tree);
+  const auto tree = pod_tree();
+  const json::Node pod = tree->root;
   const Mono now = around_.ports.clock.now();
   if (&kind == &api::kSecret && names_pull_secret(pod, name)) {
     for (ContainerState& state : record_.containers) {
@@ -200,8 +200,8 @@ void PodActor::object_changed(const api::Kind& kind, std::string_view name) {
 void PodActor::images_changed() {
   images_.cancel_pulls_of_loaded_images();
   if (!pod_ || std::ranges::none_of(record_.containers, waits_for_image)) return;
-  json::Tree tree;
-  const json::Node pod = pod_->parse(tree);
+  const auto tree = pod_tree();
+  const json::Node pod = tree->root;
   const std::vector<ContainerSpec> specs = containers_of(pod);
   for (size_t i = 0; i < specs.size(); ++i) {
     ContainerState& state = record_.containers[i];
@@ -215,8 +215,8 @@ void PodActor::add_images_in_use(std::set<std::string>& ids) const {
   if (record_.phase == Phase::kEnded || record_.phase == Phase::kRemoved) return;
   for (const ContainerState& state : record_.containers)
     ids.insert(state.image_id);  // its name may be another image's by now
-  json::Tree tree;
-  images_.add_images_in_use(pod_ ? pod_->parse(tree) : json::Node(), ids);
+  const auto tree = pod_tree();
+  images_.add_images_in_use(tree->root, ids);
 }
 
 void PodActor::on_image_event(Severity severity,
@@ -268,8 +268,8 @@ void PodActor::preempt() {
 }
 
 bool PodActor::is_critical() const {
-  json::Tree tree;
-  return pod_ && is_critical_pod(pod_->parse(tree));
+  const auto tree = pod_tree();
+  return pod_ && is_critical_pod(tree->root);
 }
 
 void PodActor::shut_down(Mono deadline) {
@@ -291,8 +291,8 @@ StepQueue::Cost PodActor::step() {
   std::erase_if(hooks_, [](const auto& hook) { return hook->over(); });
   if (sandbox_over_) sandbox_.reset();
   sandbox_over_ = false;
-  json::Tree tree;
-  const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
+  const auto tree = pod_tree();
+  const json::Node pod = tree->root;
   wake_at_.reset();
   take_sandbox_events(pod);
   if (confirm_by_ && around_.ports.clock.now() >= *confirm_by_) confirm_adopted();
@@ -500,8 +500,8 @@ void PodActor::set_timer() {
 
 Place PodActor::place() const {
   const bool on_host = [&] {
-    json::Tree tree;
-    return pod_ && pod_->parse(tree)["spec"]["hostNetwork"].boolean();
+    const auto tree = pod_tree();
+    return pod_ && tree->root["spec"]["hostNetwork"].boolean();
   }();
   const AgentOptions& options = around_.options;
   return {options.node_name, around_.node_ip, on_host ? around_.node_ip : record_.ips(),
@@ -516,8 +516,8 @@ void PodActor::on_ready() {
   if (!adopting_) return;
   adopting_ = false;
   confirm_by_ = around_.ports.clock.now() + kConfirmWithin;
-  json::Tree tree;
-  if (pod_) stand(pod_->parse(tree));
+  const auto tree = pod_tree();
+  if (pod_) stand(tree->root);
 }
 
 }  // namespace coracle::node

@@ -203,6 +203,7 @@ class PodActor final : public StoppablePod,
   void resize(json::Node pod);
   bool is_resized(json::Node pod);
   void resize_container(ContainerState& state, const ContainerSpec& container, json::Node pod);
+  std::shared_ptr<const PodTree> pod_tree() const { return around_.pod_trees.get(pod_); }
   json::Node with_resources_in_force(json::Node pod, json::Tree& tree);
 
   // --- Status and volumes (pod_actor.cc)
@@ -265,6 +266,7 @@ class PodActor final : public StoppablePod,
   bool delete_pending_ = false;
   bool delete_done_ = false;  // finalizers may keep the object all the same
   Mono starting_since_;
+  Mono status_paused_until_;
   Mono call_not_before_;  // after a refused call
   Backoff call_backoff_{milliseconds(100), seconds(30)};
   std::string sent_patch_;  // the last one

@@ -95,8 +95,8 @@ void PodActor::container_running(size_t index, const port::ContainerRecord& now)
   if (state.run == RunState::kRunning) return;  // adopted
   state.running_since = around_.ports.clock.now();
   event("Started", "Container started", state.name);
-  json::Tree tree;
-  const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
+  const auto tree = pod_tree();
+  const json::Node pod = tree->root;
   const std::vector<ContainerSpec> specs = containers_of(pod);
   count_container_start(record_, specs, index, around_.ports.clock.now());
   if (pod && restart_policy(pod) == RestartPolicy::kNever && !report_by_)
@@ -118,8 +118,8 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
     if (hook->container() == index) dead_hooks_.push_back(std::move(hook));
   }
   std::erase(hooks_, nullptr);
-  json::Tree tree;
-  const json::Node pod = pod_ ? pod_->parse(tree) : json::Node();
+  const auto tree = pod_tree();
+  const json::Node pod = tree->root;
   Termination end;
   end.attempt = state.attempt;
   end.runtime_id = state.runtime_id;
@@ -257,8 +257,8 @@ void PodActor::lose_container(size_t index) {
 
 // The sandbox took them along. Init containers run again in the next one.
 void PodActor::lose_containers() {
-  json::Tree tree;
-  const std::vector<ContainerSpec> specs = containers_of(pod_ ? pod_->parse(tree) : json::Node());
+  const auto tree = pod_tree();
+  const std::vector<ContainerSpec> specs = containers_of(tree->root);
   for (size_t i = 0; i < record_.containers.size(); ++i) {
     ContainerState& state = record_.containers[i];
     if (state.alive()) lose_container(i);
@@ -326,8 +326,8 @@ void PodActor::on_probe(size_t container, ProbeType type, bool healthy) {
   if (state.run != RunState::kRunning || (state.stopped_at && type != ProbeType::kReadiness))
     return;
   schedule();
-  json::Tree tree;
-  const json::Node pod = pod_->parse(tree);
+  const auto tree = pod_tree();
+  const json::Node pod = tree->root;
   // The runtime cannot run a command meanwhile, which says nothing about the container.
   if (!healthy && (around_.host.disk_blocks_callers() || is_cri_down(around_)) &&
       !state.stopped_at && containers_of(pod)[container].node[probe_field(type)]["exec"]) {

@@ -17,6 +17,14 @@ constexpr uint64_t kDeleteCall = 2;
 constexpr Duration kQuietStart = milliseconds(250);
 constexpr Duration kQuietRestart = seconds(1);  // a kubelet looks at its containers no more often
 
+// Each container's start changes the status, and each write costs the size of the whole Pod. A Pod
+// with many containers therefore pauses between its writes, so that their number does not grow too.
+Duration status_pause(const PodRecord& record) {
+  constexpr size_t kFewContainers = 8;
+  if (record.containers.size() <= kFewContainers) return {};
+  return milliseconds(50 * static_cast<int64_t>(record.containers.size() - kFewContainers));
+}
+
 }  // namespace
 
 void PodActor::write_status(json::Node pod) {
@@ -25,6 +33,8 @@ void PodActor::write_status(json::Node pod) {
     return;
   }
   if (status_pending_) return;
+  if (around_.ports.clock.now() < status_paused_until_ && record_.phase < Phase::kStopping)
+    return wake(status_paused_until_);
   json::Tree tree;
   const json::Node wanted =
       make_status(tree, {pod, record_, around_.ports.clock.wall(), around_.node_ip});
@@ -48,6 +58,7 @@ void PodActor::write_status(json::Node pod) {
   call.expected_version = pod_->version();
   sent_patch_ = std::move(patch);
   status_pending_ = true;
+  status_paused_until_ = around_.ports.clock.now() + status_pause(record_);
   around_.client.submit(std::move(call), *this, kStatusCall);
 }
 
@@ -84,8 +95,8 @@ void PodActor::delete_object() {
 
 std::string PodActor::field_path(std::string_view container) const {
   if (container.empty() || !pod_) return {};
-  json::Tree tree;
-  for (const ContainerSpec& spec : containers_of(pod_->parse(tree))) {
+  const auto tree = pod_tree();
+  for (const ContainerSpec& spec : containers_of(tree->root)) {
     if (spec.name() == container)
       return join({spec.init        ? "spec.initContainers{"
                    : spec.ephemeral ? "spec.ephemeralContainers{"

@@ -78,9 +78,9 @@ Result<std::unique_ptr<port::Command>> PodActor::attach(const api::PodCommand& c
                                                         port::CommandEvents& events) {
   if (!runs(command.container) || !pod_)
     return fail(Code::kBadRequest, join({"container not found (\"", command.container, "\")"}));
-  json::Tree tree;
+  const auto tree = pod_tree();
   json::Node spec;
-  for (const ContainerSpec& each : containers_of(pod_->parse(tree))) {
+  for (const ContainerSpec& each : containers_of(tree->root)) {
     if (each.name() == command.container) spec = each.node;
   }
   AttachInput input = spec["stdinOnce"].boolean() ? AttachInput::kOnce : AttachInput::kShared;

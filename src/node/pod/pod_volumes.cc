@@ -112,9 +112,9 @@ bool PodActor::ensure_room(json::Node pod) {
 void PodActor::on_footprints(const Footprints& footprints) {
   schedule();
   if (record_.phase != Phase::kNew || !pod_) return;
-  json::Tree tree;
+  const auto tree = pod_tree();
   const std::string excess =
-      quota_excess(around_.client.state(), pod_->parse(tree), footprints.begin()->second);
+      quota_excess(around_.client.state(), tree->root, footprints.begin()->second);
   has_room_ = excess.empty();
   record_.retry_at = around_.ports.clock.now();
   if (!has_room_) fail_sandbox("FailedMount", excess + "Expand the claim, or mount it read-only.");

@@ -75,8 +75,8 @@ RecordWriter::Loops RecordWriter::find_loops(const api::ObjectRef& pod) const {
   if (!pod || record_.phase != Phase::kRunning || record_.shutdown_by ||
       std::ranges::none_of(record_.containers, has_layer))
     return {};
-  json::Tree tree;
-  const json::Node parsed = pod->parse(tree);
+  const auto tree = around_.pod_trees.get(pod);
+  const json::Node parsed = tree->root;
   PodRecord reduced = record_;
   Loops loops;
   for (size_t i = 0; i < reduced.containers.size(); ++i) {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "json/stored.h"
 #include "node/cri/cri_runtime.h"
 #include "node/device/bundle_devices.h"
 #include "node/runtime/run_directory.h"
@@ -30,7 +31,7 @@ class SetupJob : public port::Job {
   // The tree exists only while the job runs: many jobs may be waiting.
   void run() final {
     json::Tree tree;
-    const Result<json::Node> pod = tree.parse(pod_text_);
+    const Result<json::Node> pod = json::parse_stored(tree, pod_text_);
     ASSERT(pod);
     prepare(*pod);
   }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 #include "api/conditions.h"
 #include "api/pod/pod_phase.h"
@@ -64,22 +65,45 @@ std::string pod_phase(json::Node pod, const PodRecord& record) {
   return ready_to_run && all && !record.failed ? "Succeeded" : "Failed";
 }
 
-Waiting waiting_of(json::Node pod, const PodRecord& record, const ContainerState& state) {
-  if (!state.waiting_reason.empty()) return {state.waiting_reason, state.waiting_message};
-  const bool has_init = pod["spec"]["initContainers"].size() > 0;
-  return {has_init && !is_initialized(pod, record) ? "PodInitializing" : "ContainerCreating", ""};
-}
+namespace {
 
-int64_t restart_count(json::Node pod, const ContainerState& state) {
-  int64_t count = state.attempt;
-  if (!state.ended && !state.before) return count;
-  for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
-    for (const json::Node known : pod["status"][list]) {
-      if (known["name"].string() == state.name)
-        count = std::max(count, known["restartCount"].integer());
+// What the status of each container needs to know of the whole Pod. It is found once for all.
+class PodFacts {
+ public:
+  PodFacts(json::Node pod, const PodRecord& record) : is_initialized_(is_initialized(pod, record)) {
+    for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
+      for (const json::Node known : pod["status"][list])
+        reported_restarts_[known["name"].string()] = known["restartCount"].integer();
     }
   }
-  return count;
+
+  bool has_initialized() const { return is_initialized_; }
+
+  Waiting waiting_of(const ContainerState& state) const {
+    if (!state.waiting_reason.empty()) return {state.waiting_reason, state.waiting_message};
+    return {is_initialized_ ? "ContainerCreating" : "PodInitializing", ""};
+  }
+
+  int64_t restart_count(const ContainerState& state) const {
+    const auto reported = reported_restarts_.find(state.name);
+    if ((!state.ended && !state.before) || reported == reported_restarts_.end())
+      return state.attempt;
+    return std::max<int64_t>(state.attempt, reported->second);
+  }
+
+ private:
+  const bool is_initialized_;
+  std::map<std::string_view, int64_t> reported_restarts_;
+};
+
+}  // namespace
+
+Waiting waiting_of(json::Node pod, const PodRecord& record, const ContainerState& state) {
+  return PodFacts(pod, record).waiting_of(state);
+}
+
+int64_t restart_count(json::Node pod, const PodRecord& record, const ContainerState& state) {
+  return PodFacts(pod, record).restart_count(state);
 }
 
 // --- Container statuses
@@ -106,20 +130,23 @@ void put_termination(json::Node into,
   at.set("containerID", container_url(record, state, end));
 }
 
-void put_state(json::Node into, json::Node pod, const PodRecord& record, const ContainerState& at) {
+void put_state(json::Node into,
+               const PodFacts& facts,
+               const PodRecord& record,
+               const ContainerState& at) {
   const json::Node state = into.object("state");
   const json::Node last = into.object("lastState");
   if (at.run == RunState::kRunning) {
     state.object("running").set("startedAt", rfc3339(at.started));
   } else if (at.run == RunState::kTerminated && at.ended && !in_crash_loop(record, at)) {
     put_termination(state, record, at, *at.ended);
-  } else if (is_over(record) && !at.ended && is_initialized(pod, record)) {
+  } else if (is_over(record) && !at.ended && facts.has_initialized()) {
     const json::Node end = state.object("terminated");  // upstream TerminatePod
     end.set("exitCode", kUnknownExit);
     end.set("reason", kUnknownReason);
     end.set("message", kUnknownMessage);
   } else {
-    const Waiting why = waiting_of(pod, record, at);
+    const Waiting why = facts.waiting_of(at);
     const json::Node waiting = state.object("waiting");
     waiting.set("reason", why.reason);
     if (!why.message.empty()) waiting.set("message", why.message);
@@ -164,12 +191,13 @@ void put_resources(json::Node row, const ContainerSpec& spec, const ContainerSta
 void put_container(json::Node list,
                    const ContainerSpec& spec,
                    const ContainerState& at,
-                   const StatusContext& context) {
+                   const StatusContext& context,
+                   const PodFacts& facts) {
   const json::Node row = list.append_object();
   row.set("name", spec.name());
-  put_state(row, context.pod, context.record, at);
+  put_state(row, facts, context.record, at);
   row.set("ready", is_ready(spec, at));
-  row.set("restartCount", restart_count(context.pod, at));
+  row.set("restartCount", facts.restart_count(at));
   row.set("image", spec.node["image"].string());
   row.set("imageID", at.image_ref.empty() ? at.image_id : at.image_ref);
   const bool was_made = at.run != RunState::kWaiting && at.run != RunState::kStarting;
@@ -200,6 +228,7 @@ void put_containers(json::Node status, const StatusContext& context) {
   status.remove("containerStatuses");
   status.remove("ephemeralContainerStatuses");
   if (is_rejected(context.record)) return;
+  const PodFacts facts(context.pod, context.record);
   const size_t known = std::min(specs.size(), context.record.containers.size());
   for (size_t i = 0; i < known; ++i) {
     if (!specs[i].init && !specs[i].ephemeral) {
@@ -208,13 +237,13 @@ void put_containers(json::Node status, const StatusContext& context) {
     }
     const json::Node list =
         status.array(specs[i].init ? "initContainerStatuses" : "ephemeralContainerStatuses");
-    put_container(list, specs[i], context.record.containers[i], context);
+    put_container(list, specs[i], context.record.containers[i], context, facts);
   }
   // Upstream sorts these by name and keeps the init containers in spec order.
   sort(main, [&](size_t a, size_t b) { return specs[a].name() < specs[b].name(); });
   for (const size_t i : main)
     put_container(status.array("containerStatuses"), specs[i], context.record.containers[i],
-                  context);
+                  context, facts);
 }
 
 // --- Conditions

@@ -33,6 +33,6 @@ struct Waiting {
 Waiting waiting_of(json::Node pod, const PodRecord& record, const ContainerState& state);
 
 // The attempt, or the count in the Pod's status if a power cut has set the record back.
-int64_t restart_count(json::Node pod, const ContainerState& state);
+int64_t restart_count(json::Node pod, const PodRecord& record, const ContainerState& state);
 
 }  // namespace coracle::node
