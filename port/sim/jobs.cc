@@ -76,6 +76,11 @@ Result<std::unique_ptr<port::Socket>> SimQueue::connect(const port::Endpoint& to
   return owner_.peer->accept(to);
 }
 
+Result<> SimQueue::reserve_memory(size_t bytes) {
+  if (bytes > owner_.job_bytes_max) return fail(Code::kTooLarge, "the memory budget is too small");
+  return {};
+}
+
 Result<> SimQueue::wait(Duration time) {
   TRY(check_cancelled());
   owner_.blocked = owner_.blocked + time;

@@ -63,7 +63,7 @@ class SimQueue final : public port::InterruptibleQueue, port::JobContext, port::
   Mono now() const override;
   port::Random& random() override;
   void set_progress(uint64_t bytes) override { progress_ = bytes; }
-  Result<> reserve_memory(size_t) override { return {}; }  // Its jobs cannot wait for the loop.
+  Result<> reserve_memory(size_t bytes) override;
 
   SimQueues& owner_;
   std::deque<std::unique_ptr<port::Job>> jobs_;
@@ -86,8 +86,9 @@ class SimQueues final : public port::JobQueues {
   std::unique_ptr<port::InterruptibleQueue> create_interruptible(std::string_view) override;
   void kill();  // The process dies, so the shared queues lose their jobs.
 
-  SocketPeer* peer = nullptr;  // null: the network is unreachable
-  Duration blocked;            // the time that jobs have spent waiting; a peer may add to it
+  SocketPeer* peer = nullptr;       // null: the network is unreachable
+  Duration blocked;                 // the time that jobs have spent waiting; a peer may add to it
+  size_t job_bytes_max = SIZE_MAX;  // A job cannot wait for the loop here: it gets memory or fails.
 
  private:
   friend class SimQueue;

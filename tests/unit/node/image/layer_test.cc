@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/image/decompress.h"
 #include "node/image/lower_directories.h"
+#include "port/sim/world.h"
 #include "tests/unit/node/image/store_fixture.h"
 #include "tests/unit/node/image/string_source.h"
 
@@ -127,6 +128,24 @@ std::string decompressed(const std::string& bytes) {
   DecompressedSource plain(source);
   const Result<std::string> text = read_whole(plain, SIZE_MAX / 2);
   return text ? *text : text.error().message;
+}
+
+TEST(Decompress, ChargesAZstdWindowAsFarAsItIsFilled) {
+  port_sim::World world{1};
+  port_sim::SimQueues& queues = world.machine().queues();
+  queues.job_bytes_max = 4 << 20;
+  const auto queue = queues.create_interruptible("pull");
+  const auto outcome = [&](size_t blocks) {
+    std::string frame = *from_hex("28b52ffd0080");  // with a window of 64 MiB
+    for (size_t at = 1; at <= blocks; ++at)         // each of 128 KiB of "a"
+      frame += *from_hex(at == blocks ? "03001061" : "02001061");
+    StringSource source(frame);
+    DecompressedSource plain(source, &queue->context());
+    const Result<std::string> text = read_whole(plain, SIZE_MAX / 2);
+    return text ? std::to_string(text->size() >> 20) + " MiB" : text.error().message;
+  };
+  EXPECT_EQ(outcome(16), "2 MiB");
+  EXPECT_CONTAINS(outcome(64), "the zstd window is too large");
 }
 
 TEST(Decompress, ReadsConcatenatedStreamsAndNamesWhatItCannot) {

@@ -30,6 +30,17 @@ TEST_F(PullTest, ListsTheImageUnderItsTagAndItsDigestAndLeavesNoDownload) {
   EXPECT_EQ(registry_.connects, 1u);
 }
 
+TEST_F(PullTest, ALargeManifestIsChargedBeforeItIsHeld) {
+  TestImage padded = app_;
+  padded.manifest.append(500'000, ' ');
+  registry_.put("library/app", "padded", padded);
+  machine_.queues().job_bytes_max = 1 << 20;
+  EXPECT_CONTAINS(pull("app:padded"), "the memory budget is too small");
+  EXPECT_EQ(pull("app:1"), kApp);
+  machine_.queues().job_bytes_max = SIZE_MAX;
+  EXPECT_EQ(pull("app:padded"), "docker.io/library/app:padded");
+}
+
 TEST_F(PullTest, ARepeatedPullCostsOneHeadRequestAndNoWrite) {
   pull("app:1");
   registry_.requests.clear();
