@@ -14,7 +14,7 @@ import time
 
 WORK = os.environ["WORK"]
 SERVER = "172.30.0.1"
-CAP_BYTES = 64 << 20
+KEPT_BYTES_MAX = 20 << 20  # the watch history, the store's cache and the daemon itself
 PATIENCE_SECONDS = int(os.environ.get("PATIENCE", "120"))  # It only ends a run that hangs; no verdict depends on speed.
 SAMPLES, SAMPLE_FRAMES = 1024, 12  # as in counters.cc
 http.client._MAXHEADERS = 10_000  # Each warning is a header.
@@ -27,16 +27,9 @@ class Broken(Exception):
     """The case has failed, and the cluster must be replaced."""
 
 
-def make_memory_cgroup(name):
-    is_v1 = os.path.isdir("/sys/fs/cgroup/memory")
-    path = f"/sys/fs/cgroup{'/memory' if is_v1 else ''}/{os.environ['CGROUP_PARENT']}-{name}"
-    os.makedirs(path, exist_ok=True)
-    limits = {"memory.limit_in_bytes": CAP_BYTES, "memory.swappiness": 0} if is_v1 else {"memory.max": CAP_BYTES, "memory.swap.max": 0}
-    for at, (file, value) in enumerate(limits.items()):
-        if at == 0 or os.path.exists(f"{path}/{file}"):
-            with open(f"{path}/{file}", "w") as out:
-                out.write(str(value))
-    return path
+def memory_cgroup(host):
+    """The one that with_memory_cap of tests/cluster/lib.sh makes."""
+    return f"/sys/fs/cgroup{'/memory' if os.path.isdir('/sys/fs/cgroup/memory') else ''}/{os.environ['CGROUP_PARENT']}-cap{host}"
 
 
 def read(path):
@@ -69,17 +62,20 @@ class Symbols:
 
 
 class Daemon:
-    def __init__(self, role, host, cgroup):
-        self.role, self.directory, self.cgroup = role, f"{WORK}/h{host}", cgroup
-        self.pid = next(pid for pid in read(cgroup + "/cgroup.procs").split() if read(f"/proc/{pid}/comm") == "coracle\n")
+    def __init__(self, role, host):
+        self.role, self.directory, self.cgroup = role, f"{WORK}/h{host}", memory_cgroup(host)
+        self.pid = next(pid for pid in read(self.cgroup + "/cgroup.procs").split() if read(f"/proc/{pid}/comm") == "coracle\n")
         with open(self.directory + "/counters", "r+b") as file:
             self.counters = mmap.mmap(file.fileno(), 0)
-        self.start = (0, 0, 0)
+        self.start = (0, 0)
         self.excluded = 0
         self.earlier_kills = self.oom_kills()
 
     def work(self):
         return struct.unpack_from("Q", self.counters)[0]
+
+    def heap(self):
+        return struct.unpack_from("Qq", self.counters)[1]
 
     def is_running(self):
         tasks = read(self.cgroup + "/tasks") or read(self.cgroup + "/cgroup.threads")
@@ -87,24 +83,23 @@ class Daemon:
 
     def check_alive(self):
         if state_of(self.pid) in ("", "Z", "X"):
-            peak = struct.unpack_from("Qqq", self.counters)[2] >> 20
             how = "ran out of memory" if self.oom_kills() > self.earlier_kills else f"died ({read(self.directory + '/log')[-400:]!r})"
-            raise Broken(f"the {self.role} {how} with a peak heap of {peak} MiB")
+            raise Broken(f"the {self.role} {how} with a heap of {self.heap() >> 20} MiB")
 
     def oom_kills(self):
         events = read(self.cgroup + "/memory.oom_control") + read(self.cgroup + "/memory.events")
         return sum(int(line.split()[1]) for line in events.splitlines() if line.startswith("oom_kill "))
 
     def begin(self):
-        work, heap, _, samples = struct.unpack_from("QqqQ", self.counters)
-        struct.pack_into("q", self.counters, 16, heap)
-        self.start, self.excluded = (work, heap, samples), 0
+        work, heap, _, _, samples = struct.unpack_from("QqqqQ", self.counters)
+        struct.pack_into("qq", self.counters, 16, heap, 0)
+        self.start, self.excluded = (work, samples), 0
 
     def cost(self, symbols):
-        work, _, peak, samples = struct.unpack_from("QqqQ", self.counters)
-        stacks = [struct.unpack_from(f"{SAMPLE_FRAMES}I", self.counters, 32 + at % SAMPLES * SAMPLE_FRAMES * 4)
-                  for at in range(max(self.start[2], samples - SAMPLES), samples)]
-        return Cost(work - self.start[0] - self.excluded, peak - self.start[1], lambda: symbols.busiest(stacks))
+        work, _, _, rise, samples = struct.unpack_from("QqqqQ", self.counters)
+        stacks = [struct.unpack_from(f"{SAMPLE_FRAMES}I", self.counters, 40 + at % SAMPLES * SAMPLE_FRAMES * 4)
+                  for at in range(max(self.start[1], samples - SAMPLES), samples)]
+        return Cost(work - self.start[0] - self.excluded, rise, lambda: symbols.busiest(stacks))
 
 
 class Cluster:
@@ -115,11 +110,10 @@ class Cluster:
         self.step = ""  # the last request, for reports
 
     def start(self):
-        cgroups = [make_memory_cgroup(name) for name in ("cap1", "cap2")]
         with open(WORK + "/start.log", "w") as log:
-            if subprocess.call([os.path.dirname(__file__) + "/start_cluster.sh", *cgroups], stdout=log, stderr=log) != 0:
+            if subprocess.call([os.path.dirname(__file__) + "/start_cluster.sh"], stdout=log, stderr=log) != 0:
                 raise SystemExit("cannot start the cluster:\n" + read(WORK + "/start.log") + read(WORK + "/h1/log")[-2000:])
-        self.daemons = [Daemon("server", 1, cgroups[0]), Daemon("agent", 2, cgroups[1])]
+        self.daemons = [Daemon("server", 1), Daemon("agent", 2)]
         self.connection = http.client.HTTPSConnection(SERVER, 6443, timeout=PATIENCE_SECONDS, context=self.tls())
 
     def tls(self, is_administrator=True):
@@ -151,6 +145,10 @@ class Cluster:
     def check_alive(self):
         for daemon in self.daemons:
             daemon.check_alive()
+
+    def check_released(self):
+        """A case has removed its objects, so only caches of a fixed size may be left."""
+        self.wait_for(f"the heaps to shrink to {KEPT_BYTES_MAX >> 20} MiB", lambda: all(each.heap() <= KEPT_BYTES_MAX for each in self.daemons), 60)
 
     def wait_until_idle(self):
         """No thread runs or waits for the disk, and the counters stand still, three times in a row."""

@@ -29,8 +29,10 @@ void* __real_memcpy(void*, const void*, size_t);
 void* __real_memmove(void*, const void*, size_t);
 void* __real_memchr(const void*, int, size_t);
 size_t __real_strlen(const char*);
-coracle::json::Node __real__ZNK7coracle4json4Node2atEm(const coracle::json::Node*, size_t);
 }
+using coracle::json::Node;
+Node real_node_at(const Node*, size_t) asm("__real__ZNK7coracle4json4Node2atEm");
+Node counted_node_at(const Node*, size_t) asm("__wrap__ZNK7coracle4json4Node2atEm");
 
 namespace {
 
@@ -44,7 +46,10 @@ constexpr uint64_t kBytesPerWork = 16;
 struct Counters {
   uint64_t work;
   std::atomic<int64_t> heap;
-  std::atomic<int64_t> peak;  // The test resets it.
+  // The test resets these two. The rise is measured from the lowest point, so that it does not
+  // shrink by what the daemon frees of an earlier case.
+  std::atomic<int64_t> lowest;
+  std::atomic<int64_t> rise;
   uint64_t samples;
   uint32_t frames[kSamples][kSampleFrames];  // a ring of call stacks, as offsets in the program
 };
@@ -85,12 +90,13 @@ void* add_block(void* block) {
   const auto bytes = static_cast<int64_t>(malloc_usable_size(block));
   add_work(kAllocationWork);
   const int64_t heap = counters->heap += bytes;
-  if (heap > counters->peak) counters->peak = heap;
+  if (heap - counters->lowest > counters->rise) counters->rise = heap - counters->lowest;
   return block;
 }
 
 void remove_block(void* block) {
-  counters->heap -= static_cast<int64_t>(malloc_usable_size(block));
+  const int64_t heap = counters->heap -= static_cast<int64_t>(malloc_usable_size(block));
+  if (heap < counters->lowest) counters->lowest = heap;
 }
 
 [[gnu::constructor]] void share_counters(int, char** arguments, char**) {
@@ -161,11 +167,11 @@ size_t __wrap_strlen(const char* text) {
   add_call(bytes);
   return bytes;
 }
-coracle::json::Node __wrap__ZNK7coracle4json4Node2atEm(const coracle::json::Node* node,
-                                                       size_t index) {
-  add_work(2 * index);
-  return __real__ZNK7coracle4json4Node2atEm(node, index);
-}
 
 }  // extern "C"
+
+Node counted_node_at(const Node* node, size_t index) {
+  add_work(2 * index);
+  return real_node_at(node, index);
+}
 // NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming)

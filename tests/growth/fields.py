@@ -21,6 +21,7 @@ class Kind:
     definitions: dict
     subresources: set
     repairs: dict = dataclasses.field(default_factory=dict)  # by field, as far as they are known
+    sizes: dict = dataclasses.field(default_factory=dict)  # the largest, by field and bytes
 
     def resolve(self, schema):
         """The schema behind a reference, and the last part of its name."""

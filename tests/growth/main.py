@@ -67,7 +67,9 @@ def start(cluster):
 
 def run_case(cluster, case):
     try:
-        return {"result": "passed"} | case()
+        result = case()
+        cluster.check_released()
+        return {"result": "passed", "heap": cluster.daemons[0].heap() >> 20} | result
     except NotExercised as error:
         return {"result": "not exercised", "why": str(error)}
     except Failed as error:

@@ -6,7 +6,7 @@ import re
 import examples
 from cluster import Broken
 from fields import ITEM, Builder, Repairs, shape_of
-from verdicts import Failed, NotExercised, check_growth, message_of, named_limit
+from verdicts import FACTOR, Failed, NotExercised, check_growth, message_of, named_limit
 
 CORE = f"/api/v1/namespaces/{examples.NAMESPACE}"
 CLAIMS = f"/apis/resource.k8s.io/v1/namespaces/{examples.NAMESPACE}/resourceclaims"
@@ -15,6 +15,9 @@ MERGE = {"Content-Type": "application/merge-patch+json"}
 TABLE = {"Accept": "application/json;as=Table;v=v1;g=meta.k8s.io"}
 PROBE_SIZE = 3
 WORKLOADS = {"Pod", "Deployment", "ReplicaSet", "DaemonSet", "StatefulSet", "Job", "ReplicationController"}
+# Each item of these lists is started or created by itself, and that reads its Pod. The work is their number, which has a limit, times the
+# size of the Pod. In pairs they therefore keep one length while the rest grows, and a last run has everything at its full size.
+ACTED_ON_SINGLY = {"containers", "initContainers", "ephemeralContainers", "resourceClaims", "volumeClaimTemplates"}
 DEVICE_USERS = {"ResourceClaim": "resourceClaimName", "ResourceClaimTemplate": "resourceClaimTemplateName"}
 STRINGS = {"type": "array", "maxItems": 1000000, "items": {"type": "string"}}
 CUSTOM_SCHEMA = {"type": "object", "properties": {"spec": {"type": "object", "properties": {
@@ -79,7 +82,7 @@ class Subject:
             return self.cluster.request("POST", self.kind.url + query, text)
         direct = {field: size for field, size in sizes.items() if not self.subresource_for(field)}
         own = [each for field, each in zip(sizes, repairs) if field in direct]
-        answer = self.cluster.request("POST", self.kind.url, self.text(direct, own))
+        answer = created = self.cluster.request("POST", self.kind.url, self.text(direct, own))
         if answer.status < 300:
             url = f"{self.kind.url}/{json.loads(answer.text)['metadata']['name']}"
             for subresource in subresources:
@@ -88,6 +91,8 @@ class Subject:
                     part = ({"status": whole["status"]} if subresource == "status" else
                             {"spec": {"ephemeralContainers": whole["spec"]["ephemeralContainers"]}})
                     answer = self.cluster.request("PATCH", f"{url}/{subresource}{query}", json.dumps(part, separators=(",", ":")), MERGE)
+            if answer.status == 404:  # It has been collected as garbage, as a Pod on an unknown node is.
+                return created
             if query or answer.status >= 300:
                 self.remove(url)
         return answer
@@ -259,10 +264,14 @@ class Subject:
     def check(self, sizes, repairs):
         top = max(sizes.values())
 
+        acted_on = [field for field in sizes if len(sizes) > 1 and field.shape == "list" and field.path[-1] in ACTED_ON_SINGLY]
+
         def scaled(size):
-            return {field: -(-full * size // top) for field, full in sizes.items()}
+            return {field: -(-full * (top // FACTOR + 1 if field in acted_on else size) // top) for field, full in sizes.items()}
 
         progress, growth = check_growth(self.cluster, lambda size: self.live(scaled(size), repairs), top)
+        if acted_on:
+            self.live(sizes, repairs)
         return {"growth": round(growth, 1)} | ({} if progress == "running" else {"stopped": progress})
 
     def check_single(self, field, object_bytes):
@@ -279,7 +288,10 @@ class Subject:
         for field in fields:
             try:
                 repair, least = self.find_repairs(field)
-                size, _ = self.largest_size(field, repair, least, object_bytes // 4 * weights[field] // sum(weights.values()))
+                share = object_bytes // 4 * weights[field] // sum(weights.values())
+                if (field, share) not in self.kind.sizes:
+                    self.kind.sizes[field, share] = self.largest_size(field, repair, least, share)[0]
+                size = self.kind.sizes[field, share]
             except (NotExercised, Failed):  # The field's own case reports it.
                 continue
             if size:

@@ -71,6 +71,7 @@ class Http2Peer final : public SecureEvents {
   }
   int32_t send_fields(std::vector<Header> all, std::string body) {
     std::vector<nghttp2_nv> fields;
+    fields.reserve(all.size());
     for (Header& each : all) {
       fields.push_back({reinterpret_cast<uint8_t*>(each.name.data()),
                         reinterpret_cast<uint8_t*>(each.value.data()), each.name.size(),

@@ -114,9 +114,9 @@ TEST(Memory, ALoneClientsLargeBodiesAllArriveOverHttp2) {
     world.network.run();
     std::vector<Header> length;
     if (has_length) length.push_back({"content-length", "400000"});
-    std::vector<int32_t> ids;
-    for (int i = 0; i < 40; ++i)
-      ids.push_back(peer.send("POST", "/sink", std::string(400'000, 'b'), length));
+    std::vector<int32_t> ids(40);
+    for (int32_t& id : ids)
+      id = peer.send("POST", "/sink", std::string(400'000, 'b'), length);
     const int32_t small = peer.send("GET", "/hello");
     world.network.run();
     EXPECT_EQ(peer.answers[small].status, "200");
