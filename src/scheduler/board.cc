@@ -18,6 +18,16 @@ namespace {
 
 constexpr std::string_view kZone = "topology.kubernetes.io/zone";
 
+// A shape takes up to seven times the bytes of its key. What keys have beyond the size of an
+// ordinary one comes from a pool, of which a namespace gets a third.
+constexpr size_t kOrdinaryKeyBytes = size_t{8} * 1024;
+constexpr size_t kNamespaceKeyBytesMax = size_t{512} * 1024;
+constexpr size_t kPoolKeyBytesMax = 3 * kNamespaceKeyBytesMax;
+
+size_t pooled_bytes(std::string_view key) {
+  return key.size() - std::min(key.size(), kOrdinaryKeyBytes);
+}
+
 json::Node controller_of(json::Node pod) {
   for (const json::Node reference : pod["metadata"]["ownerReferences"]) {
     if (reference["controller"].boolean()) return reference;
@@ -183,15 +193,29 @@ Shape& Board::shape_of(json::Node pod) {
       owner ? join({owner["kind"].string(), "/", owner["name"].string()}) : std::string();
   std::string key = shape_key(pod, controller);
   if (const auto known = shapes_.find(key); known != shapes_.end()) return *known->second;
-  if (shapes_.size() >= sweep_at_) sweep();
+  if (shapes_.size() >= sweep_at_ || pooled_bytes(key) > 0) sweep();
   auto shape = std::make_unique<Shape>();
   shape->ns = std::string(pod["metadata"]["namespace"].string());
+  json::Node labels = pod["metadata"]["labels"];
+  if (fits_pool(shape->ns, pooled_bytes(key))) {
+    shape->needs = read_needs(pod);
+  } else {
+    shape->needs = read_requests_only(pod,
+                                      "the labels, ports and scheduling constraints of the large "
+                                      "Pods exceed the limit of 512 KiB "
+                                      "for a namespace, or of 1536 KiB for all");
+    if (json::write(labels).size() > kOrdinaryKeyBytes / 2) labels = {};
+    const PodNeeds& needs = shape->needs;
+    key = join({"\n", shape->ns, "\n", controller, "\n", std::to_string(needs.priority), "\n",
+                std::to_string(needs.requests.cpu), "\n", std::to_string(needs.requests.memory),
+                "\n", json::write(labels)});
+    if (const auto known = shapes_.find(key); known != shapes_.end()) return *known->second;
+  }
   shape->controller = controller;
   shape->tree = std::make_unique<json::Tree>();
   const json::Node root = shape->tree->make_object();
-  root.set("labels", pod["metadata"]["labels"]);
+  root.set("labels", labels);
   shape->labels = root["labels"];
-  shape->needs = read_needs(pod);
   shape->needs.node_name.clear();  // where it is, once it is placed
   for (const json::Node entry : pod["spec"]["resourceClaims"]) {
     if (!shape->needs.problem.empty()) break;
@@ -203,6 +227,17 @@ Shape& Board::shape_of(json::Node pod) {
   by_ns_[made.ns].push_back(&made);
   shapes_.emplace(std::move(key), std::move(shape));
   return made;
+}
+
+bool Board::fits_pool(std::string_view ns, size_t bytes) const {
+  if (bytes == 0) return true;
+  size_t of_namespace = bytes;
+  size_t of_all = bytes;
+  for (const auto& [key, shape] : shapes_) {
+    of_all += pooled_bytes(key);
+    if (shape->ns == ns) of_namespace += pooled_bytes(key);
+  }
+  return of_namespace <= kNamespaceKeyBytesMax && of_all <= kPoolKeyBytesMax;
 }
 
 // Shapes that no pod has are kept for the next pod that is like them, but not for ever.

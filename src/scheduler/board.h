@@ -145,6 +145,7 @@ class Board {
   void count(const Placed& pod, int by);
   void forget_areas();
   void forget_images(const NodeOffer& offer);
+  bool fits_pool(std::string_view ns, size_t bytes) const;
   void sweep();
 
   const api::State* state_;

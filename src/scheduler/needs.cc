@@ -154,19 +154,25 @@ bool Toleration::tolerates(const Taint& taint) const {
   return !key.empty() && value == taint.value;
 }
 
-PodNeeds read_needs(json::Node pod) {
+PodNeeds read_requests_only(json::Node pod, std::string problem) {
   const json::Node spec = pod["spec"];
   PodNeeds needs;
   needs.priority = spec["priority"].integer();
-  if (const auto excess = api::find_list_excess(spec)) {
-    needs.problem = excess->message();
-    needs.requests.cpu =
-        std::min(kAmountMax, api::pod_amount(spec, "requests", "cpu", api::quantity_millis));
-    needs.requests.memory =
-        std::min(kAmountMax, api::pod_amount(spec, "requests", "memory", api::quantity_value));
-    needs.scored = needs.requests;
-    return needs;
-  }
+  needs.problem = std::move(problem);
+  needs.requests.cpu =
+      std::min(kAmountMax, api::pod_amount(spec, "requests", "cpu", api::quantity_millis));
+  needs.requests.memory =
+      std::min(kAmountMax, api::pod_amount(spec, "requests", "memory", api::quantity_value));
+  needs.scored = needs.requests;
+  return needs;
+}
+
+PodNeeds read_needs(json::Node pod) {
+  const json::Node spec = pod["spec"];
+  if (const auto excess = api::find_list_excess(spec))
+    return read_requests_only(pod, excess->message());
+  PodNeeds needs;
+  needs.priority = spec["priority"].integer();
   needs.requests = pod_amounts(
       spec, [](json::Node container) { return read_amounts(container["resources"]["requests"]); });
   needs.scored = pod_amounts(spec, scored_requests);

@@ -84,6 +84,7 @@ struct PodNeeds {
   bool tolerates(const Taint& taint) const;
 };
 PodNeeds read_needs(json::Node pod);
+PodNeeds read_requests_only(json::Node pod, std::string problem);
 
 struct NodeOffer {
   std::string name;

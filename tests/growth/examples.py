@@ -87,6 +87,9 @@ OBJECTS = {
                                "pool": {"name": "p", "generation": 1, "resourceSliceCount": 1}}},
     "CertificateSigningRequest": {"spec": {"signerName": "example.com/s", "usages": ["client auth"],
                                            "request": base64.b64encode(REQUEST_PEM).decode()}},
+    "Event": {"involvedObject": {"namespace": NAMESPACE}},
+    "Event.events.k8s.io/v1": {"eventTime": "2020-01-01T00:00:00.000000Z", "type": "Normal", "action": "a", "reason": "a",
+                               "reportingController": "example.com/c", "reportingInstance": "a", "regarding": {"namespace": NAMESPACE}},
     "Binding": {"target": {"kind": "Node", "name": "%node"}}, "TokenReview": {"spec": {"token": "t"}},
     "SubjectAccessReview": {"metadata": {}, "spec": ACCESS["spec"] | {"user": "tester"}},
     "LocalSubjectAccessReview": {"metadata": {}, "spec": ACCESS["spec"] | {"user": "tester"}},
@@ -209,6 +212,13 @@ VARIANTS = {
     "anyOf": ("CustomResourceDefinition", SCHEMA + "anyOf", ([], '{"required":["p%i"]}')),
     "rules": ("CustomResourceDefinition", SCHEMA + "x-kubernetes-validations", ([], '{"rule":"\'%i\' != \'\'"}')),
 }
+# What some fields need beside them: by the start of their path, the values of other paths.
+CONTEXTS = [(re.compile(pattern), values) for pattern, values in {
+    r"((.*\.)?spec\.initContainers\.\[\])\.(\w+Probe|lifecycle)": {r"\1.restartPolicy": "Always"},
+    r"spec\.conversion\.webhook": {"spec.conversion.strategy": "Webhook", "spec.conversion.webhook.conversionReviewVersions.[]": "v1",
+                                   "spec.conversion.webhook.clientConfig.service.name": "a"},
+    r"(spec|status)\.loadBalancer(Class|SourceRanges|IP|\.ingress\.\[\]\.ipMode)": {"spec.type": "LoadBalancer"},
+}.items()]
 # What a variant adds to the spec.
 VARIANT_SPECS = {"node ports": {"type": "NodePort"}}
 

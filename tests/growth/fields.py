@@ -52,6 +52,12 @@ class Repairs:
     added: list = dataclasses.field(default_factory=list)  # paths that are required after all
     values: dict = dataclasses.field(default_factory=dict)  # path -> a valid value
 
+    @staticmethod
+    def around(field):
+        found = ((pattern.match(".".join(field.path)), values) for pattern, values in examples.CONTEXTS)
+        return Repairs(values={tuple(match.expand(path).split(".")): value
+                               for match, values in found if match for path, value in values.items()})
+
 
 def read_kinds(cluster):
     kinds = []
@@ -120,7 +126,7 @@ class Builder:
         self.values = {path: value for each in repairs for path, value in each.values.items()}
         self.added = [path for each in repairs for path in each.added]
         self.root = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": {"name": examples.NAME}}
-        self.root |= json.loads(json.dumps(examples.OBJECTS.get(kind.kind, {})).replace("%node", node))
+        self.root |= json.loads(json.dumps(examples.OBJECTS.get(kind.name) or examples.OBJECTS.get(kind.kind, {})).replace("%node", node))
         self.markers = []
         self.slots = {}
 

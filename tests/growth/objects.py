@@ -118,7 +118,7 @@ class Subject:
 
     def follow_causes(self, field):
         """Follows the causes of refusals until a small object with this field is accepted. A string may stay at its example."""
-        repairs, tried, first = Repairs(), {}, None
+        repairs, tried, first = Repairs.around(field), {}, None
         size = 0 if field.shape == "string" else PROBE_SIZE
         for _ in range(30):
             answer = self.dry_run({field: size}, [repairs])
@@ -130,7 +130,7 @@ class Subject:
                 continue
             if size <= 1:
                 break
-            repairs, tried, size = Repairs(), {}, 1
+            repairs, tried, size = Repairs.around(field), {}, 1
         raise NotExercised(message_of(first)[:300])
 
     def repair(self, cause, repairs, tried):

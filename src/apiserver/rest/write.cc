@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "apiserver/admission/large_pods.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/charges.h"
 #include "apiserver/pipeline.h"
@@ -156,6 +157,7 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
     return fail(Code::kTooLarge, join({"Request entity too large: limit is ",
                                        std::to_string(limits::kObjectBytesMax)}));
   }
+  TRY(admit_large_pod(parts, request));
   if (request.stored && is_same_content(request.effect.text, request.stored->text())) {
     request.effect.what = Effect::What::kNothing;
   }

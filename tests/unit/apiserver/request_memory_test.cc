@@ -74,5 +74,28 @@ TEST_F(RequestMemoryTest, APolicyThatCannotBeEvaluatedForLackOfMemoryLetsNothing
   EXPECT_EQ(bench_.create(kTemplates, with_variables(20'000))->status, 201);
 }
 
+TEST_F(RequestMemoryTest, TheLargePodsOfANamespaceShareALimit) {
+  const std::string pods = "/api/v1/namespaces/default/pods";
+  bench_.create("/api/v1/namespaces/default/serviceaccounts", R"({"metadata":{"name":"default"}})");
+  const auto create = [&](int number, size_t bytes) {
+    return bench_.create(pods,
+                         join({R"({"metadata":{"name":"p)", std::to_string(number),
+                               R"("},"spec":{"containers":[{"name":"c","image":"i","args":[")",
+                               std::string(bytes, 'a'), "\"]}]}}"}));
+  };
+  for (int number = 0; number < 12; ++number)
+    ASSERT_EQ(create(number, 1'100'000)->status, 201);
+  const auto refused = create(12, 1'100'000);
+  EXPECT_EQ(refused->status, 403);
+  EXPECT_NE(refused->message().find("the limit is 12 MiB"), std::string_view::npos);
+  EXPECT_EQ(create(13, 60'000)->status, 201);
+  const std::string note = std::string(250'000, 'a');
+  EXPECT_EQ(
+      bench_.merge(pods + "/p13", R"({"metadata":{"annotations":{"a":")" + note + "\"}}}")->status,
+      403);
+  EXPECT_EQ(bench_.merge(pods + "/p0/status", R"({"status":{"phase":"Succeeded"}})")->status, 200);
+  EXPECT_EQ(create(12, 1'100'000)->status, 201);
+}
+
 }  // namespace
 }  // namespace coracle::apiserver

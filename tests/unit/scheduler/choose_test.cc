@@ -62,6 +62,28 @@ TEST_F(Choose, HonoursNodeSelectorAndRequiredAffinity) {
       "small");
 }
 
+TEST_F(Choose, KeepsTheConstraintsOfLargePodsWithinAPool) {
+  node(kLarge);
+  const auto large_pod = [](const std::string& ns, const std::string& id) {  // of 200 KB
+    std::string tolerations = R"({"key":")" + id + "\"}";
+    for (int at = 0; at < 2000; ++at)
+      tolerations += R"(,{"key":")" + std::string(90, 'k') + "\"}";
+    return R"({"metadata":{"namespace":")" + ns + R"("},"spec":{"tolerations":[)" + tolerations +
+           "]}}";
+  };
+  for (int at = 0; at < 20; ++at)  // Nothing holds these.
+    ASSERT_EQ(chosen(large_pod("a", std::to_string(at))), "large");
+  EXPECT_EQ(board_.shapes().size(), 1u);
+  place("1", "large", large_pod("a", "1"));
+  place("2", "large", large_pod("a", "2"));
+  EXPECT_NE(refusal(large_pod("a", "3")).find("the limit of 512 KiB"), std::string::npos);
+  EXPECT_EQ(chosen(large_pod("a", "2")), "large") << "It is like one that is known.";
+  EXPECT_EQ(chosen(large_pod("b", "3")), "large");
+  EXPECT_EQ(chosen(R"({"metadata":{"namespace":"a"}})"), "large");
+  board_.release({"d", "1"});
+  EXPECT_EQ(chosen(large_pod("a", "3")), "large");
+}
+
 TEST_F(Choose, TellsWhyNothingFits) {
   node(kSmall);
   node(

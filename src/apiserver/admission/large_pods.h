@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Each node holds the text of its Pods in memory, so the large Pods of a namespace share a limit.
+#pragma once
+
+#include "apiserver/exchange.h"
+
+namespace coracle::apiserver {
+
+// Call it when the text to be stored is known. Like a check by a webhook, it does not see writes
+// that are still under way.
+Result<> admit_large_pod(const Parts& parts, const Request& request);
+
+}  // namespace coracle::apiserver
