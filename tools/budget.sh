@@ -70,6 +70,7 @@ k create deployment idle --image=coracle.local/demo:1 --replicas=0 -- sleep 1000
 scale 10
 daemon_10=$(settled_rss "$server") shims_10=$(shims_pss 10)
 report node.rss.10pods "$daemon_10"
+report node.rss.anonymous "$(awk '/^RssAnon/ {print $2}' "/proc/$server/status")"
 report shim.pss $((shims_10 / 10))
 
 # All that one more Pod adds beside its workload: the daemon's growth and a shim. The first Pods also load code, once.

@@ -27,7 +27,7 @@ Expression::~Expression() = default;
 
 Result<Expression> Expression::parse(std::string_view source, Functions more) {
   if (source.size() > kSourceBytesMax)
-    return source_error({}, 0, "expression code point size exceeds limit");
+    return source_error({}, 0, "expression code point size exceeds limit: at most 32768 bytes");
   Expression made;
   made.source_ = made.arena_.copy(source);
   made.root_ = TRY(Parser(made.source_, made.arena_, more).parse());

@@ -10,6 +10,7 @@ namespace {
 
 void add_children(const Item* container, size_t depth, Extent& extent) {
   extent.depth = std::max(extent.depth, depth);
+  if (container->is(Type::kObject)) extent.keys = std::max<size_t>(extent.keys, container->size);
   for (const Item* child = container->first(); child != nullptr; child = child->following()) {
     ++extent.nodes;
     extent.copy_bytes += sizeof(Item) + child->key_size + child->text().size() + Arena::kAlign + 1;

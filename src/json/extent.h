@@ -11,6 +11,7 @@ namespace coracle::json {
 struct Extent {
   size_t nodes = 0;
   size_t depth = 0;       // of nested objects and arrays
+  size_t keys = 0;        // of the largest object
   size_t copy_bytes = 0;  // what a copy takes of an arena, at most
 };
 

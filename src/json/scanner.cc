@@ -144,7 +144,7 @@ Item* Scanner::object() {
   bool alike = false;
   if (*at_ != '}') {
     for (;; at_++, skip_space()) {
-      if (++children > limits::kJsonKeysMax)
+      if (++children > limits::kJsonKeysMax && !is_stored_)
         return refuse("too many keys in one object (the limit is 131072)");
       const Item* child = member(object);
       if (child == nullptr) return nullptr;
@@ -157,7 +157,7 @@ Item* Scanner::object() {
     }
   }
   at_++;
-  if (alike && !has_unique_keys_) note_duplicates(object, children, trail_, notes_);
+  if (alike && !is_stored_) note_duplicates(object, children, trail_, notes_);
   trail_.leave();
   return object;
 }

@@ -50,7 +50,7 @@ class Scanner {
  public:
   Scanner(Arena& arena, std::string_view text, ParseNotes* notes);
   Result<Item*> document();
-  void assume_unique_keys() { has_unique_keys_ = true; }
+  void read_as_stored() { is_stored_ = true; }  // stored.h
 
  private:
   Item* value();
@@ -79,7 +79,7 @@ class Scanner {
   const char* end_;
   size_t nodes_ = 0;
   bool saw_nul_ = false;  // in the string that was read last
-  bool has_unique_keys_ = false;
+  bool is_stored_ = false;
   const char* why_ = nullptr;
   Trail trail_;
 };

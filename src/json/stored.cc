@@ -7,7 +7,7 @@ namespace coracle::json {
 
 Result<Node> parse_stored(Tree& tree, std::string_view text) {
   Scanner scanner(Inside::arena(&tree) = Arena(), text, nullptr);
-  scanner.assume_unique_keys();
+  scanner.read_as_stored();
   const Result<Item*> root = scanner.document();
   if (!root) return tree.parse(text);  // which repairs UTF-8, or says what is wrong
   Inside::root(tree) = *root;

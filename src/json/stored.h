@@ -8,7 +8,8 @@
 
 namespace coracle::json {
 
-// As Tree::parse(), without the search for duplicate keys, which sorts each large object.
+// As Tree::parse(), without the search for duplicate keys, which sorts each large object. The
+// number of keys has no limit, because release 0.1.0 let patches exceed it.
 Result<Node> parse_stored(Tree& tree, std::string_view text);
 
 }  // namespace coracle::json

@@ -124,7 +124,7 @@ class Cluster:
 
     def request(self, method, path, body=None, headers=None):
         self.step = f"{method} {path[:100]}"
-        if body is not None and not isinstance(body, str):
+        if body is not None and not isinstance(body, (str, bytes)):
             body = json.dumps(body)
         for is_last in (False, True):  # The server closes idle connections.
             try:

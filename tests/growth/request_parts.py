@@ -66,6 +66,29 @@ def patch_pod_template(cluster, body, count):
     return answer
 
 
+def add_members_twice(cluster, count):
+    """Two patches can make an object that one body could not."""
+    cluster.request("POST", MAPS, {"metadata": {"name": "patched"}})
+    for prefix in "ab":
+        body = '{"data":{' + ",".join(f'"{prefix}{index:x}":""' for index in range(count)) + "}}"
+        answer = cluster.request("PATCH", MAPS + "/patched", body, {"Content-Type": "application/merge-patch+json"})
+    cluster.request("DELETE", MAPS + "/patched")
+    return answer
+
+
+def protobuf_field(number, data):
+    size, head = len(data), bytes([number << 3 | 2])
+    while size >= 128:
+        head, size = head + bytes([size & 127 | 128]), size >> 7
+    return head + bytes([size]) + data
+
+
+def create_by_protobuf(cluster, count):
+    entries = b"".join(protobuf_field(2, protobuf_field(1, b"%x" % index)) for index in range(count))
+    envelope = b"k8s\0" + protobuf_field(2, protobuf_field(1, protobuf_field(1, b"a")) + entries)
+    return cluster.request("POST", MAPS + "?dryRun=All", envelope, {"Content-Type": "application/vnd.kubernetes.protobuf"})
+
+
 def hpack_literal(name, value):
     def text(data):
         rest, head = len(data) - 127, b"\x7f"
@@ -135,6 +158,8 @@ PARTS = {
     "patch: merged members": (50_000, lambda c, n: patch(c, "merge-patch+json", '{"data":{' + many('"%i":""', n) + "}}")),
     "patch: removed members": (100_000, lambda c, n: patch(c, "strategic-merge-patch+json", '{"data":{' + many('"%i":null', n) + "}}")),
     "patch: unknown members": (100_000, lambda c, n: patch(c, "merge-patch+json", "{" + many('"%i":1', n) + "}")),
+    "patch: members of two patches": (65_000, add_members_twice),
+    "body: map in protobuf": (130_000, create_by_protobuf),
     "patch: depth": (250, lambda c, n: patch(c, "merge-patch+json", '{"a":' * n + "1" + "}" * n)),
     "patch: merged items": (10_000, lambda c, n: patch_pod_template(c, '"env":[' + many('{"name":"V%i","value":"a"}', n) + "]", n)),
     "patch: deleted items": (10_000, lambda c, n: patch_pod_template(c, '"env":[' + many('{"name":"V%i","$patch":"delete"}', n) + "]", n)),

@@ -16,9 +16,7 @@ namespace coracle::api {
 namespace {
 
 constexpr std::string_view kMagic{"k8s\0", 4};
-// Setting a map entry walks the map: bounds the walk of one body, not its entries (6,000 in one map
-// pass).
-constexpr size_t kMapStepsMax = 20'000'000;
+constexpr const char* kTooManyValues = "too many values (the limit is 262144)";
 
 Error malformed(std::string_view why) {
   return fail(Code::kBadRequest, join({"unable to decode protobuf body: ", why}));
@@ -116,14 +114,13 @@ class ProtobufWalk {
                    std::string_view raw,
                    json::Node into,
                    uint16_t embedded_in) {
-    if (++depth_ > limits::kJsonDepthMax) return malformed("too deep");
+    if (++depth_ > limits::kJsonDepthMax) return malformed("too deep (the limit is 256 levels)");
     WireReader reader(raw);
     WireField wire;
-    size_t entries = 0;
     while (reader.next(wire)) {
       const Field* field = find_number(message, wire.number, embedded_in);
       if (field != nullptr && field->number != 0) {
-        TRY(value(*field, wire, into, entries));
+        TRY(value(*field, wire, into));
         if (field->shape == Shape::kOne && wire.wire == Wire::kBytes && wire.bytes.empty() &&
             is_written_empty(message, *field))
           into.set(field->name, "");
@@ -139,15 +136,15 @@ class ProtobufWalk {
   }
 
  private:
-  Result<> value(const Field& field, const WireField& wire, json::Node into, size_t& entries) {
-    if (++nodes_ > limits::kJsonNodesMax) return malformed("too many values");
+  Result<> value(const Field& field, const WireField& wire, json::Node into) {
+    if (++nodes_ > limits::kJsonNodesMax) return malformed(kTooManyValues);
     switch (field.shape) {
       case Shape::kOne:
         return one(field, wire, into);
       case Shape::kList:
         return element(field, wire, into.array(field.name));
       case Shape::kMap:
-        return entry(field, wire, into.object(field.name), entries);
+        return entry(field, wire, into.object(field.name));
     }
     return {};
   }
@@ -181,7 +178,7 @@ class ProtobufWalk {
     WireReader reader(bytes);
     WireField wire;
     while (!reader.at_end()) {
-      if (++nodes_ > limits::kJsonNodesMax) return malformed("too many values");
+      if (++nodes_ > limits::kJsonNodesMax) return malformed(kTooManyValues);
       if (!reader.varint(wire.value)) return malformed("bad varint");
       TRY(scalar(field, wire, {list, {}}));
     }
@@ -189,10 +186,8 @@ class ProtobufWalk {
   }
 
   // Maps are repeated messages of key = 1 and value = 2; either may be left out.
-  Result<> entry(const Field& field, const WireField& wire, json::Node map, size_t& entries) {
+  Result<> entry(const Field& field, const WireField& wire, json::Node map) {
     if (wire.wire != Wire::kBytes) return malformed("wrong wire type");
-    steps_ += ++entries;
-    if (steps_ > kMapStepsMax) return malformed("too many map entries");
     WireReader reader(wire.bytes);
     WireField part;
     WireField content;
@@ -348,7 +343,7 @@ class ProtobufWalk {
     if (text.empty() && slot.parent.is_object()) return {};
     if (text.empty()) text = "null";  // in an enum
     nodes_ += text.size() / 2;        // no JSON text has more values
-    if (nodes_ > limits::kJsonNodesMax) return malformed("too many values");
+    if (nodes_ > limits::kJsonNodesMax) return malformed(kTooManyValues);
     json::Tree tree;
     slot.node(TRY(tree.parse(text)));
     return {};
@@ -361,7 +356,7 @@ class ProtobufWalk {
     const json::Node list = slot.parent.is_object() ? slot.parent.array(slot.name) : json::Node();
     while (reader.next(part)) {
       if (part.number != 1) continue;
-      if (++nodes_ > limits::kJsonNodesMax) return malformed("too many values");
+      if (++nodes_ > limits::kJsonNodesMax) return malformed(kTooManyValues);
       if (part.wire != Wire::kBytes || !is_text(part.bytes))
         return malformed("bad list of strings");
       list.append(part.bytes);
@@ -372,7 +367,6 @@ class ProtobufWalk {
 
   size_t depth_ = 0;
   size_t nodes_ = 0;
-  size_t steps_ = 0;
 };
 
 }  // namespace

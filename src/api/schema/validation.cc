@@ -169,7 +169,8 @@ void check_size(json::Node object, Errors& errors) {
   constexpr size_t kMost = limits::kJsonNodesMax - 4096;
   const json::Extent extent = json::extent_of(object);
   if (extent.nodes > kMost) errors.too_many("", extent.nodes, kMost);
-  if (extent.depth > limits::kJsonDepthMax) errors.forbidden("", "the object is nested too deeply");
+  if (extent.depth > limits::kJsonDepthMax)
+    errors.forbidden("", "the object is nested too deeply (the limit is 256 levels)");
 }
 
 Result<> outcome(const Kind& kind, json::Node object, const Errors& errors) {

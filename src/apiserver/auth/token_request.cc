@@ -82,7 +82,8 @@ Result<TokenTerms> read_terms(Parts& parts, const Request& request) {
   for (const json::Node audience : spec["audiences"]) {
     terms.audiences.emplace_back(audience.string());
   }
-  if (terms.audiences.size() > 16) return fail(Code::kBadRequest, "too many audiences");
+  if (terms.audiences.size() > 16)
+    return fail(Code::kBadRequest, "too many audiences (the limit is 16)");
   terms.seconds = spec["expirationSeconds"].integer();
   TRY(read_bound(parts, request, spec["boundObjectRef"], terms));
   return terms;

@@ -35,7 +35,9 @@ Result<std::unique_ptr<Outbound::Question>> Outbound::ask(Callee callee,
                                                           Duration patience,
                                                           Listener& listener) {
   if (waiting_count_ >= kQuestionsWaitingMax)
-    return fail(Code::kTooManyRequests, "too many concurrent outbound requests");
+    return fail(Code::kTooManyRequests,
+                join({"too many concurrent outbound requests (the limit is ",
+                      std::to_string(kQuestionsWaitingMax), " that wait)"}));
   auto question =
       std::make_unique<Question>(*this, std::move(callee), std::move(request), patience, listener);
   if (asking_ < kQuestionsMax) {
@@ -137,7 +139,7 @@ void Outbound::Question::on_body(std::string_view bytes) {
     return;
   }
   line_.client->close();
-  end("the response is too large");
+  end("the response is too large (the limit is 3 MiB)");
 }
 
 bool Outbound::failed_lately(std::string_view address) const {

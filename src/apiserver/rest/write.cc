@@ -89,7 +89,17 @@ bool is_storable(std::string_view text, json::Node object) {
   if (text.size() < 6 * kDepthMax) return true;  // each level takes `"f:":{}`
   if (text.size() > limits::kObjectBytesMax) return false;
   const json::Extent extent = json::extent_of(object);
-  return extent.depth <= kDepthMax && extent.nodes <= limits::kJsonNodesMax - 4096;
+  return extent.depth <= kDepthMax && extent.nodes <= limits::kJsonNodesMax - 4096 &&
+         extent.keys <= limits::kJsonKeysMax;
+}
+
+// Patches and protobuf can make what the JSON parser would refuse, and stored text must parse.
+Result<> check_parser_limits(std::string_view text, json::Node object) {
+  if (text.size() < 2 * limits::kJsonNodesMax) return {};
+  const json::Extent extent = json::extent_of(object);
+  if (extent.keys <= limits::kJsonKeysMax && extent.nodes < limits::kJsonNodesMax - 16) return {};
+  return fail(Code::kTooLarge,
+              "Request entity too large: the limit is 131072 keys in a map, and 262144 values");
 }
 
 void warn_if_nearly_full(Parts& parts, Request& request) {
@@ -157,6 +167,7 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
     return fail(Code::kTooLarge, join({"Request entity too large: limit is ",
                                        std::to_string(limits::kObjectBytesMax)}));
   }
+  TRY(check_parser_limits(request.effect.text, request.object));
   TRY(admit_large_pod(parts, request));
   if (request.stored && is_same_content(request.effect.text, request.stored->text())) {
     request.effect.what = Effect::What::kNothing;

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/limits.h"
+#include "json/stored.h"
 
 namespace coracle::json {
 namespace {
@@ -215,6 +216,15 @@ TEST(Parse, KeepsItsBounds) {
     values += "1,";
   values.back() = ']';
   EXPECT_NE(refusal(values).find("too many values"), std::string::npos);
+}
+
+TEST(Parse, ReadsAStoredObjectWithTooManyKeys) {
+  std::string text = "{\"a\":0";
+  for (size_t key = 0; key < limits::kJsonKeysMax; ++key)
+    text += ",\"" + std::to_string(key) + "\":0";
+  Tree tree;
+  EXPECT_FALSE(tree.parse(text += "}"));
+  EXPECT_EQ(parse_stored(tree, text).value().size(), limits::kJsonKeysMax + 1);
 }
 
 TEST(Parse, LastDuplicateCountsAndIsNoted) {

@@ -191,7 +191,7 @@ TEST(Protobuf, BoundsTheNumberOfValues) {
   std::string many;
   for (int i = 0; i < 300'000; i++)
     many += std::string_view("\x18\x01", 2);
-  EXPECT_EQ(decoded(many), "unable to decode protobuf body: too many values");
+  EXPECT_EQ(decoded(many), "unable to decode protobuf body: too many values (the limit is 262144)");
 }
 
 TEST(Protobuf, RefusesBodiesWithoutTheMagic) {

@@ -51,6 +51,22 @@ TEST(LargeObjects, AreReadOneATurnHoweverLittleIsSent) {
             kObjects - 1);
 }
 
+TEST(LargeObjects, PatchesCannotAddMoreKeysThanCanBeParsed) {
+  Bench bench;
+  bench.create(kMaps, config_map("keys", ""));
+  const auto add_keys = [&](int first) {
+    std::string members;
+    for (int key = first; key < first + 70'000; ++key)
+      members += join({members.empty() ? "\"" : ",\"", std::to_string(key), "\":\"\""});
+    return bench.merge(join({kMaps, "/keys"}), join({R"({"data":{)", members, "}}"}));
+  };
+  ASSERT_EQ(add_keys(0)->status, 200);
+  const auto refused = add_keys(70'000);
+  ASSERT_EQ(refused->status, 413);
+  EXPECT_NE(refused->message().find("131072 keys"), std::string_view::npos);
+  EXPECT_EQ(bench.remove(join({kMaps, "/keys"}))->status, 200);
+}
+
 TEST(LargeObjects, EscapesDoNotCountAgainstTheSize) {
   Bench bench;
   std::string sent;
