@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/conditions.h"
 
+#include "json/utf8.h"
+
 namespace coracle::api {
 
 void set_or_remove(json::Node object, std::string_view name, std::string_view text) {
@@ -31,7 +33,8 @@ void set_condition(json::Node status, const ConditionValue& value, Wall now) {
   condition.set("status", value.status);
   if (moved) condition.set("lastTransitionTime", rfc3339(now));
   set_or_remove(condition, "reason", value.reason);
-  set_or_remove(condition, "message", value.message);
+  constexpr size_t kMessageBytesMax = 32 * 1024;  // It may quote a field of any length.
+  set_or_remove(condition, "message", json::utf8_prefix(value.message, kMessageBytesMax));
 }
 
 void set_pod_condition(json::Node pod, const ConditionValue& value, Wall now) {

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "json/utf8.h"
 #include "json/writer.h"
 
 namespace coracle::api {
@@ -18,13 +19,6 @@ constexpr size_t kMessageMax = 1024;     // bytes
 constexpr size_t kNameBaseMax = 253 - 17;
 constexpr int64_t kBurst = 25;
 constexpr Duration kRefill = minutes(5);  // one more event an object
-
-std::string_view cut(std::string_view text, size_t most) {
-  if (text.size() <= most) return text;
-  while (most > 0 && (static_cast<unsigned char>(text[most]) & 0xC0) == 0x80)
-    most--;
-  return text.substr(0, most);
-}
 
 struct Pending {  // what an event needs while a call is under way
   uint64_t token = 0;
@@ -90,7 +84,7 @@ class EventRecorder::State {
               std::string_view reason,
               std::string_view message,
               std::string_view field_path) {
-    message = cut(message, kMessageMax);
+    message = json::utf8_prefix(message, kMessageMax);
     if (!allows(about.uid())) return;
     const size_t identity = mark_of(join({about.uid(), "\n", about.ns(), "\n", about.name(), "\n",
                                           type, "\n", reason, "\n", field_path, "\n", message}));

@@ -356,7 +356,8 @@ void RemoteClient::take_pod(api::ObjectRef pod) {
 }
 
 bool RemoteClient::may_show(const std::set<api::Key>& needs) const {
-  return std::ranges::all_of(needs, [this](const api::Key& key) {
+  // They are asked for in their order, so the last one is the likeliest to be missing.
+  return std::all_of(needs.rbegin(), needs.rend(), [this](const api::Key& key) {
     const auto found = needed_.find(key);
     return found != needed_.end() && found->second->reflector.answered();
   });

@@ -69,4 +69,11 @@ std::string repair_utf8(std::string_view text) {
   return valid;
 }
 
+std::string_view utf8_prefix(std::string_view text, size_t bytes) {
+  if (text.size() <= bytes) return text;
+  while (bytes > 0 && (static_cast<unsigned char>(text[bytes]) & 0xC0) == 0x80)
+    bytes--;
+  return text.substr(0, bytes);
+}
+
 }  // namespace coracle::json

@@ -18,4 +18,7 @@ size_t utf8_put(char* to, uint32_t code);
 // The text with NUL and every byte that is not part of a character replaced by U+FFFD.
 std::string repair_utf8(std::string_view text);
 
+// At most `bytes` of `text`, without a part of a character.
+std::string_view utf8_prefix(std::string_view text, size_t bytes);
+
 }  // namespace coracle::json

@@ -216,6 +216,7 @@ const std::string* NodeOffer::label(std::string_view key) const {
 }
 
 NodeOffer read_offer(json::Node node) {
+  constexpr size_t kImageNamesMax = 4096;  // A kubelet reports 250.
   NodeOffer offer;
   offer.name = std::string(node["metadata"]["name"].string());
   const json::Node allocatable = node["status"]["allocatable"];
@@ -233,6 +234,7 @@ NodeOffer read_offer(json::Node node) {
     // Nodes list the digest of a pulled image first, as the kubelet does.
     const bool is_pulled = image["names"].first().string().find('@') != std::string_view::npos;
     for (const json::Node name : image["names"]) {
+      if (offer.images.size() == kImageNamesMax) break;
       offer.images.emplace_back(name.string(), image["sizeBytes"].integer());
       if (!is_pulled) offer.loaded_images.emplace_back(name.string());
     }

@@ -10,7 +10,7 @@ WORK_MIN = 1_000_000
 MEMORY_MIN = 512 << 10
 
 LIMIT = re.compile(r"(?:limit|more than|at most|maximum|max\b|exceed|longer than|larger than|up to|less than|fewer than|in the range)"
-                   r"\D{0,60}?(\d[\d,]*|\bone\b|\btwo\b)", re.I)
+                   r"\D{0,60}?(\d[\d,]*|\bone\b|\btwo\b)|(\d+) \w+ or (?:less|fewer)", re.I)
 
 
 class Failed(Exception):
@@ -35,7 +35,8 @@ def named_limit(answer):
     found = LIMIT.search(message_of(answer))
     if not found:
         raise Failed("the refusal names no limit: " + message_of(answer)[:400])
-    return {"one": 1, "two": 2}.get(found[1]) or int(found[1].replace(",", ""))
+    number = found[1] or found[2]
+    return {"one": 1, "two": 2}.get(number) or int(number.replace(",", ""))
 
 
 def check_growth(cluster, action, size):

@@ -5,6 +5,7 @@
 
 #include "api/crd/custom_kinds.h"
 #include "api/crd/rules.h"
+#include "api/crd/schema_cache.h"
 #include "api/kinds/checks.h"
 #include "api/meta.h"
 #include "base/bytes.h"
@@ -59,8 +60,9 @@ Result<cel::Type> check_admission(std::string_view source, const AdmissionTerms&
   if (!expression) return expression.error();
   constexpr size_t kVariableNamesBytesMax = 8192;
   std::string names = " ";
-  for (const json::Node variable : terms.variables) {
-    names += join({variable["name"].string(), "=+ "});
+  for (const json::Node variable :
+       expression->names("variables") ? terms.variables : json::Node()) {
+    names.append(variable["name"].string()).append("=+ ");
     if (names.size() > kVariableNamesBytesMax)  // Each expression of the policy repeats this work.
       return fail(Code::kInvalid, "the names of the policy's variables exceed the limit of 8 KiB");
   }
@@ -72,9 +74,8 @@ Result<cel::Type> check_admission(std::string_view source, const AdmissionTerms&
   const CustomKind* const own = terms.object == nullptr ? nullptr : custom(*terms.object);
   const Field whole =
       api::object("", 0, terms.object == nullptr ? kObjectMeta : *terms.object->message);
-  json::Tree tree;
   if (own != nullptr) {
-    if (const auto schema = tree.parse(own->schema_text); schema) object = cel::declared(*schema);
+    if (const json::Node schema = parsed_schema(*own)) object = cel::declared(schema);
   } else if (terms.object != nullptr) {
     object = declare(whole);
   }

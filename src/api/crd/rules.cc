@@ -3,7 +3,8 @@
 #include "api/crd/rules.h"
 
 #include <algorithm>
-#include <vector>
+#include <map>
+#include <optional>
 
 #include "api/schema/place.h"
 #include "base/bytes.h"
@@ -17,6 +18,10 @@ constexpr std::string_view kRules = "x-kubernetes-validations";
 constexpr std::string_view kBudget =
     "validation failed due to running out of cost budget, no further validation rules will be run";
 constexpr size_t kMessageMax = 5 * 1024;
+// An estimate of what a parsed rule takes, and the most that all of one write may take.
+constexpr size_t kProgramBytes = 2048;
+constexpr size_t kProgramBytesPerCharacter = 40;
+constexpr size_t kProgramsBytesMax = size_t{4} << 20;
 
 // What a rule is called in errors.
 std::string_view name_of(json::Node rule) {
@@ -33,10 +38,13 @@ class Rules {
     json::Node now;
     json::Node old;
     const Subject* anchor;
+    mutable std::optional<bool> is_equal = {};  // Each of many rules may ask.
 
     bool unchanged() const {
       const Subject* judge = old ? this : anchor;
-      return judge != nullptr && judge->old && json::equal(judge->now, judge->old);
+      if (judge == nullptr || !judge->old) return false;
+      if (!judge->is_equal) judge->is_equal = json::equal(judge->now, judge->old);
+      return *judge->is_equal;
     }
   };
 
@@ -70,7 +78,6 @@ class Rules {
 
  private:
   struct Program {
-    json::Node source;
     cel::Expression expression;
     bool transition;  // reads oldSelf
   };
@@ -78,14 +85,23 @@ class Rules {
   // Null if it cannot be read: then it was refused when the definition was written.
   const Program* program(json::Node source) {
     if (source.string().empty()) return nullptr;
-    for (const Program& each : programs_) {
-      if (each.source == source) return &each;
-    }
-    Result<cel::Expression> made = cel::Expression::parse(source.string(), kRuleFunctions);
+    const std::string_view text = source.string();
+    if (const auto known = programs_.find(text.data()); known != programs_.end())
+      return &known->second;
+    Result<cel::Expression> made = cel::Expression::parse(text, kRuleFunctions);
     if (!made) return nullptr;
+    program_bytes_ += kProgramBytes + kProgramBytesPerCharacter * text.size();
+    // Only a schema with too many rules to keep pays for parsing them.
+    if (has_dropped_programs_) budget_ -= static_cast<int64_t>(text.size());
     const bool transition = made->names("oldSelf");
-    programs_.push_back({source, std::move(*made), transition});
-    return &programs_.back();
+    return &programs_.emplace(text.data(), Program{std::move(*made), transition}).first->second;
+  }
+
+  void trim_programs() {
+    if (program_bytes_ <= kProgramsBytesMax) return;
+    programs_.clear();
+    program_bytes_ = 0;
+    has_dropped_programs_ = true;
   }
 
   cel::Value run(const Program& program,
@@ -101,12 +117,13 @@ class Rules {
     }
     const int64_t before = evaluation.cost_left();
     const cel::Value value = evaluation.run(program.expression);
-    budget_ -= before - evaluation.cost_left();
+    budget_ -= std::max<int64_t>(before - evaluation.cost_left(), 1);
     return value;
   }
 
   void apply(json::Node rule, json::Node types, const Subject& subject, const Place* place) {
     if (budget_ < 0) return;
+    trim_programs();
     // Most rules of a large object are about parts that a write leaves alone: those are not parsed.
     const bool may_compare = rule["rule"].string().find("oldSelf") != std::string_view::npos;
     if (!may_compare && subject.unchanged()) return;
@@ -163,7 +180,9 @@ class Rules {
   }
 
   Errors& errors_;
-  std::vector<Program> programs_;
+  std::map<const char*, Program> programs_;  // by where their sources are
+  size_t program_bytes_ = 0;
+  bool has_dropped_programs_ = false;
   int64_t budget_ = cel::kObjectCostMax;
 };
 

@@ -84,18 +84,26 @@ std::string name_of(json::Node object) {
 }  // namespace
 
 struct AdmissionPolicies::Policy {
-  Policy(api::ObjectRef policy, api::ObjectRef its_binding)
-      : object(std::move(policy)),
-        binding(std::move(its_binding)),
-        spec(object->parse(trees[0])["spec"]),
-        bound(binding->parse(trees[1])["spec"]) {}
+  // What all bindings of a policy share.
+  struct Parsed {
+    explicit Parsed(api::ObjectRef policy)
+        : object(std::move(policy)),
+          spec(object->parse(tree)["spec"]) {}
+    const api::ObjectRef object;
+    json::Tree tree;
+    const json::Node spec;
+    Expressions expressions;
+  };
 
-  const api::ObjectRef object;
+  Policy(std::shared_ptr<Parsed> policy, api::ObjectRef its_binding)
+      : parsed(std::move(policy)),
+        binding(std::move(its_binding)),
+        bound(binding->parse(tree)["spec"]) {}
+
+  const std::shared_ptr<Parsed> parsed;
   const api::ObjectRef binding;
-  json::Tree trees[2];
-  const json::Node spec;
+  json::Tree tree;
   const json::Node bound;
-  Expressions expressions;
 };
 
 // One policy in force and one request.
@@ -107,13 +115,13 @@ class AdmissionPolicies::Judgement {
         seen_(seen) {}
 
   void run(Policy& policy, bool again) {
-    policy_ = policy.object->name();
+    policy_ = policy.parsed->object->name();
     binding_ = policy.binding->name();
-    changes_ = &policy.object->kind() == &api::kMutatingAdmissionPolicy;
+    changes_ = &policy.parsed->object->kind() == &api::kMutatingAdmissionPolicy;
     again_ = again;
-    spec_ = policy.spec;
+    spec_ = policy.parsed->spec;
     bound_ = policy.bound;
-    expressions_ = &policy.expressions;
+    expressions_ = &policy.parsed->expressions;
     const api::Kind* other = changes_ ? nullptr : version_to_make(request_, spec_);
     if (other != (seen_ == nullptr ? nullptr : seen_->kind)) return;
     const json::Node also = bound_["matchResources"];
@@ -362,13 +370,17 @@ void AdmissionPolicies::on_change(const api::Change& change) {
 AdmissionPolicies::Policies AdmissionPolicies::read(const api::Kind& policies,
                                                     const api::Kind& bindings) const {
   Policies found;
+  std::map<std::string, std::shared_ptr<Policy::Parsed>> by_name;
   api::for_each(store_, bindings, {}, [&](const api::ObjectRef& binding) {
     json::Tree tree;
     const std::string_view name = binding->parse(tree)["spec"]["policyName"].string();
     const api::ObjectRef policy = store_.get(policies, {}, name);
     if (!policy) return;
     const api::ObjectWork work("apiserver", *policy);
-    if (!work.is_quarantined()) found.push_back(std::make_unique<Policy>(policy, binding));
+    if (work.is_quarantined()) return;
+    std::shared_ptr<Policy::Parsed>& parsed = by_name[std::string(name)];
+    if (!parsed) parsed = std::make_shared<Policy::Parsed>(policy);
+    found.push_back(std::make_unique<Policy>(parsed, binding));
   });
   return found;
 }
@@ -389,7 +401,7 @@ Result<> AdmissionPolicies::apply(Parts& parts, Request& request, const Terms& t
 std::vector<const api::Kind*> AdmissionPolicies::versions_to_make(const Request& request) const {
   std::vector<const api::Kind*> versions;
   for (const std::unique_ptr<Policy>& policy : validating_) {
-    const api::Kind* as = version_to_make(request, policy->spec);
+    const api::Kind* as = version_to_make(request, policy->parsed->spec);
     if (as != nullptr && std::ranges::find(versions, as) == versions.end()) versions.push_back(as);
   }
   return versions;

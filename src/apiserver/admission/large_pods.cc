@@ -2,9 +2,11 @@
 #include "apiserver/admission/large_pods.h"
 
 #include <algorithm>
+#include <set>
 
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
+#include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
@@ -25,11 +27,29 @@ bool may_be_refused(const Request& request) {
          request.effect.text.size() > request.stored->text().size();
 }
 
+size_t count_references(json::Node pod) {
+  size_t count = 0;
+  for (const auto& names : {secrets_of(pod), config_maps_of(pod)})
+    count += std::set(names.begin(), names.end()).size();
+  return count;
+}
+
+// The Pod's node follows each of them.
+Result<> check_references(const Request& request) {
+  constexpr size_t kReferencesMax = 1024;
+  if (request.effect.text.size() < 10 * kReferencesMax) return {};
+  const size_t count = count_references(request.object);
+  if (count <= kReferencesMax || count <= count_references(request.old)) return {};
+  return forbidden(request, "a Pod may refer to at most 1024 Secrets and ConfigMaps");
+}
+
 }  // namespace
 
 Result<> admit_large_pod(const Parts& parts, const Request& request) {
-  size_t excess = request.kind == &api::kPod ? excess_of(request.effect.text) : 0;
-  if (excess == 0 || !may_be_refused(request)) return {};
+  if (request.kind != &api::kPod || !may_be_refused(request)) return {};
+  TRY(check_references(request));
+  size_t excess = excess_of(request.effect.text);
+  if (excess == 0) return {};
   api::for_each(parts.store, api::kPod, request.ns, [&](const api::ObjectRef& other) {
     if (excess_of(other->text()) == 0 || other->name() == request.name) return;
     const std::string_view phase = api::skim(other->text(), {"status", "phase"});

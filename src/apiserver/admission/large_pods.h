@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Each node holds the text of its Pods in memory, so the large Pods of a namespace share a limit.
+// A node holds its Pods, and what they refer to, in memory. These limits keep that small.
 #pragma once
 
 #include "apiserver/exchange.h"

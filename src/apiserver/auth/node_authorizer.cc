@@ -85,20 +85,27 @@ bool mounts_with_secret(const Question& question, json::Node pod) {
   return false;
 }
 
-bool is_own_secret(const Question& question) {
+bool is_named_by_pod(const Question& question, const api::Kind& kind) {
   const Attributes& asked = question.asked;
-  if (asked.ns.empty()) return false;
-  return any_pod(question, asked.ns, asked.name,
-                 [&](json::Node pod) { return has(secrets_of(pod), asked.name); }) ||
+  const api::Key key{&kind, std::string(asked.ns), std::string(asked.name)};
+  return question.pods.has_cached_reference(question.node, key) ||
+         any_pod(question, asked.ns, asked.name, [&](json::Node pod) {
+           if (!has(&kind == &api::kSecret ? secrets_of(pod) : config_maps_of(pod), asked.name))
+             return false;
+           question.pods.cache_references(question.node, pod);
+           return true;
+         });
+}
+
+bool is_own_secret(const Question& question) {
+  if (question.asked.ns.empty()) return false;
+  return is_named_by_pod(question, api::kSecret) ||
          any_pod(question, {}, "\"volumes\"",
                  [&](json::Node pod) { return mounts_with_secret(question, pod); });
 }
 
 bool is_own_config_map(const Question& question) {
-  const Attributes& asked = question.asked;
-  return !asked.ns.empty() && any_pod(question, asked.ns, asked.name, [&](json::Node pod) {
-    return has(config_maps_of(pod), asked.name);
-  });
+  return !question.asked.ns.empty() && is_named_by_pod(question, api::kConfigMap);
 }
 
 bool is_own_account(const Question& question) {

@@ -2,6 +2,7 @@
 #include "apiserver/auth/node_pods.h"
 
 #include "api/skim.h"
+#include "apiserver/auth/pod_references.h"
 
 namespace coracle::apiserver {
 
@@ -25,6 +26,7 @@ void NodePods::add(std::string_view node, const api::Object& pod) {
 void NodePods::on_change(const api::Change& change) {
   const api::Object& pod = *change.after;
   if (&pod.kind() != &api::kPod) return;
+  if (cached_ && cached_->pod.name == pod.name() && cached_->pod.ns == pod.ns()) cached_.reset();
   const std::string_view node = api::node_of(pod);
   if (change.type != api::ChangeType::kDeleted) return add(node, pod);
   const auto found = names_.find(node);
@@ -43,6 +45,24 @@ void NodePods::visit(std::string_view node, std::string_view ns, api::Visitor& v
     const api::ObjectRef pod = store_.get(api::kPod, each->ns, each->name);
     if (pod && !visitor.visit(pod)) return;
   }
+}
+
+void NodePods::cache_references(std::string_view node, json::Node pod) {
+  constexpr size_t kFew = 16;
+  const std::vector<std::string_view> secrets = secrets_of(pod);
+  const std::vector<std::string_view> config_maps = config_maps_of(pod);
+  if (secrets.size() + config_maps.size() <= kFew) return;
+  const std::string ns(pod["metadata"]["namespace"].string());
+  cached_ = {
+      std::string(node), {&api::kPod, ns, std::string(pod["metadata"]["name"].string())}, {}};
+  for (const std::string_view name : secrets)
+    cached_->objects.insert({&api::kSecret, ns, std::string(name)});
+  for (const std::string_view name : config_maps)
+    cached_->objects.insert({&api::kConfigMap, ns, std::string(name)});
+}
+
+bool NodePods::has_cached_reference(std::string_view node, const api::Key& key) const {
+  return cached_ && cached_->node == node && cached_->objects.contains(key);
 }
 
 }  // namespace coracle::apiserver

@@ -4,6 +4,8 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -23,7 +25,18 @@ class NodePods final : api::Feed {
   // enough. Reads all Pods when it is asked for the first time.
   void visit(std::string_view node, std::string_view ns, api::Visitor& visitor);
 
+  // A node asks for each Secret and ConfigMap of a Pod in turn. Those of the last Pod with many are
+  // kept until it changes, so that it is not read for each.
+  void cache_references(std::string_view node, json::Node pod);
+  bool has_cached_reference(std::string_view node, const api::Key& key) const;
+
  private:
+  struct References {
+    std::string node;
+    api::Key pod;
+    std::set<api::Key> objects;
+  };
+
   void on_change(const api::Change& change) override;
   void start();
   void add(std::string_view node, const api::Object& pod);
@@ -31,6 +44,7 @@ class NodePods final : api::Feed {
   store::Store& store_;
   bool started_ = false;
   std::map<std::string, api::PodNames, std::less<>> names_;  // by node
+  std::optional<References> cached_;
 };
 
 }  // namespace coracle::apiserver

@@ -179,16 +179,28 @@ bool lists(json::Node list, std::string_view word) {
   return false;
 }
 
-// What is wrong with an expression for each of the kinds that the rules name.
-std::string find_misfits(json::Node spec, std::string_view expression) {
-  std::string wrong;
+// The kinds that the rules name. As upstream, ten are enough for a type check.
+std::vector<const Kind*> kinds_to_check(json::Node spec) {
+  constexpr size_t kKindsMax = 10;
+  std::vector<const Kind*> kinds;
   for (const Kind* kind : all_kinds()) {
     bool named = false;
     for (const json::Node rule : spec["matchConstraints"]["resourceRules"])
       named = named ||
               (lists(rule["apiGroups"], kind->group) && lists(rule["apiVersions"], kind->version) &&
                lists(rule["resources"], kind->plural));
-    if (!named || wrong.size() > kWarningMax) continue;
+    if (named && kinds.size() < kKindsMax) kinds.push_back(kind);
+  }
+  return kinds;
+}
+
+// What is wrong with an expression for each of the kinds.
+std::string find_misfits(json::Node spec,
+                         const std::vector<const Kind*>& kinds,
+                         std::string_view expression) {
+  std::string wrong;
+  for (const Kind* kind : kinds) {
+    if (wrong.size() > kWarningMax) break;
     const Result<cel::Type> type = check_admission(
         expression, {static_cast<bool>(spec["paramKind"]), spec["variables"], kind});
     if (!type)
@@ -205,11 +217,14 @@ void note_types(json::Node policy, json::Node old) {
   status.set("observedGeneration", old && json::equal(spec, old["spec"]) ? before : before + 1);
   status.remove("typeChecking");
   const json::Node found = status.object("typeChecking");
+  constexpr size_t kWarningsMax = 64;
+  const std::vector<const Kind*> kinds = kinds_to_check(spec);
   size_t index = 0;
   for (const json::Node validation : spec["validations"]) {
+    if (found["expressionWarnings"].size() >= kWarningsMax) break;
     const std::string path = item("spec.validations", index++);
     for (const char* name : {"expression", "messageExpression"}) {
-      const std::string wrong = find_misfits(spec, validation[name].string("true"));
+      const std::string wrong = find_misfits(spec, kinds, validation[name].string("true"));
       if (wrong.empty()) continue;
       const json::Node warning = found.array("expressionWarnings").append_object();
       warning.set("fieldRef", std::string_view(field(path, name)));

@@ -131,7 +131,28 @@ void param_kind_cell(json::Node object, Wall, json::Writer& out) {
   out.value(kind ? join({kind["apiVersion"].string(), "/", kind["kind"].string()}) : "<unset>");
 }
 
+// A policy in force keeps its parsed expressions, which take up to fifty times their text.
+static void check_expression_totals(json::Node spec, Errors& errors) {
+  constexpr size_t kSourceBytesMax = 128 * 1024;
+  size_t bytes = 0;
+  for (const auto& [list, most] : {std::pair("validations", size_t{1024}), {"mutations", 64}}) {
+    if (spec[list].size() > most) errors.too_many(field("spec", list), spec[list].size(), most);
+  }
+  for (const char* list :
+       {"matchConditions", "variables", "validations", "mutations", "auditAnnotations"}) {
+    for (const json::Node each : spec[list]) {
+      for (const json::Node source :
+           {each["expression"], each["messageExpression"], each["valueExpression"],
+            each["jsonPatch"]["expression"], each["applyConfiguration"]["expression"]})
+        bytes += source.string().size();
+    }
+  }
+  if (bytes > kSourceBytesMax)
+    errors.forbidden("spec", "all expressions together may have at most 131072 bytes");
+}
+
 AdmissionTerms check_policy_terms(json::Node spec, Errors& errors) {
+  check_expression_totals(spec, errors);
   const json::Node match = spec["matchConstraints"];
   if (!match) errors.required("spec.matchConstraints");
   if (match && match["resourceRules"].size() == 0)

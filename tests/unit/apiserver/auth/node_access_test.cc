@@ -145,6 +145,30 @@ TEST_F(NodeAccess, TokensAreForTheAudiencesOfItsOwnPods) {
   EXPECT_EQ(token("", "another"), 403);
 }
 
+TEST_F(NodeAccess, TheManySecretsOfAPodAreReadableByItsNodeAloneAndUntilItIsGone) {
+  const auto create = [&](int count) {
+    std::string list = R"({"name":"s"})";
+    for (int at = 1; at < count; ++at)
+      list += join({R"(,{"name":"s)", std::to_string(at), "\"}"});
+    return bench_.create(kPods, join({R"({"metadata":{"name":"p"},"spec":{"nodeName":"n1",
+        "containers":[{"name":"c","image":"i"}],"imagePullSecrets":[)",
+                                      list, "]}}"}));
+  };
+  EXPECT_NE(create(1025)->message().find("at most 1024 Secrets"), std::string_view::npos);
+  ASSERT_EQ(create(1000)->status, 201);
+  const std::string secret = join({kSecrets, "/s"});
+  for (int round = 0; round < 2; ++round)
+    EXPECT_EQ(as_node("GET", secret), 200);
+  EXPECT_EQ(as_node("GET", "/api/v1/namespaces/default/configmaps/s"), 403);
+  EXPECT_EQ(as_node("GET", "/api/v1/namespaces/kube-system/secrets/s"), 403);
+  bench_.create("/api/v1/nodes",
+                R"({"metadata":{"name":"n2","annotations":{"coracle.io/identity":"a"}}})");
+  EXPECT_EQ(bench_.call({.path = secret, .user = "system:node:n2", .groups = groups_})->status,
+            403);
+  bench_.remove(join({kPods, "/p?gracePeriodSeconds=0"}));
+  EXPECT_EQ(as_node("GET", secret), 403);
+}
+
 TEST_F(NodeAccess, ANodeReadsTheClaimOfAnEphemeralVolume) {
   constexpr std::string_view kSpec =
       R"("spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1"}}})";
