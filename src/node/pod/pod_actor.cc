@@ -47,6 +47,12 @@ bool may_need_later_start(json::Node pod, const PodRecord& record) {
          std::ranges::any_of(containers_of(pod), is_special);
 }
 
+// A Pod that was over before this agent saw it has no files here either.
+UsedImages::Origin origin_of(const PodRecord& record) {
+  const bool is_new = record.since.empty() && (record.phase == Phase::kNew || record.foreign);
+  return is_new ? UsedImages::Origin::kNew : UsedImages::Origin::kAdopted;
+}
+
 }  // namespace
 
 PodActor::PodActor(Surroundings& around, PodRecord record)
@@ -57,14 +63,12 @@ PodActor::PodActor(Surroundings& around, PodRecord record)
               around.ports.clock,
               *this,
               around.options.remote_heartbeat >= api::kMeteredHeartbeat),
-      images_(
-          around.client,
-          around.ports.clock,
-          around.images,
-          {around.ports.disk, around.ports.volume_queue(), around.pod_directory(record_.uid),
-           record_.since.empty() && record_.phase == Phase::kNew ? UsedImages::Origin::kNew
-                                                                 : UsedImages::Origin::kAdopted},
-          *this),
+      images_(around.client,
+              around.ports.clock,
+              around.images,
+              {around.ports.disk, around.ports.volume_queue(), around.pod_directory(record_.uid),
+               origin_of(record_)},
+              *this),
       owner_(around.ports.disk, around.ports.queues, *this) {
   recall_start();
   record_.stopping_since = around_.ports.clock.now();
