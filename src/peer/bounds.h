@@ -28,6 +28,7 @@ inline constexpr Duration kSilenceAsked = seconds(3);  // nothing heard since we
 inline constexpr Duration kPongTime = seconds(3);      // no answer to the ping: cut
 inline constexpr Duration kContestTime = seconds(2);   // two instances of a member: who answers?
 inline constexpr Duration kFarewellTime = seconds(2);  // for the last words to be read
+inline constexpr Duration kReplaceTime = seconds(12);  // an outdated link is cut after this
 inline constexpr Duration kPatience =
     milliseconds(100);  // the higher id waits for the lower's call
 inline constexpr Duration kRetryFirst = milliseconds(50);

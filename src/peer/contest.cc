@@ -18,7 +18,7 @@ bool Peers::prefers(const Link& fresh, const Link& old) const {
   const auto caller = [&](const Link& link) {
     return link.side() == Link::Side::kCaller ? options_.self : link.member();
   };
-  if (clock_.now() - old.opened() > kGreetingTime) return true;
+  if (old.is_outdated() || clock_.now() - old.opened() > kGreetingTime) return true;
   return caller(fresh) <= caller(old);
 }
 

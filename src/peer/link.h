@@ -80,6 +80,9 @@ class Link final : private http::SecureEvents,
   void tell(const Sighting& sighting);
   void send_clock_report(std::string_view report);
   void probe();  // shows soon whether the other side is there
+  // It was authenticated under a CA that is no longer trusted.
+  void mark_outdated() { is_outdated_ = true; }
+  bool is_outdated() const { return is_outdated_; }
 
   Phase phase() const { return phase_; }
   bool is_open() const { return phase_ == Phase::kOpen; }
@@ -149,6 +152,7 @@ class Link final : private http::SecureEvents,
   bool draining_ = false;
   bool refused_ = false;
   bool in_peace_ = false;
+  bool is_outdated_ = false;
 };
 
 }  // namespace coracle::peer

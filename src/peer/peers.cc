@@ -18,6 +18,7 @@ namespace coracle::peer {
 namespace {
 
 constexpr std::string_view kNobodyListens = "connection refused";  // in the words of port/net.h
+constexpr std::string_view kCaChanged = "the peer CA changed";
 
 }  // namespace
 
@@ -26,7 +27,8 @@ Peers::Peers(PeersOptions options, port::Clock& clock, port::Network& network, p
       clock_(clock),
       network_(network),
       random_(random),
-      around_{clock, delivery_, own_, *this, options_.memory} {
+      around_{clock, delivery_, own_, *this, options_.memory},
+      replace_timer_(clock.timer(*this)) {
   own_.cluster = options_.cluster;
   own_.from = options_.self;
   own_.instance = random.next();
@@ -93,7 +95,7 @@ void Peers::hint(raft::NodeId member, const port::Endpoint& at) {
     if (clock_.now() - known->calling->began() < kHintPatience) return;
     known->calling->cut("the peer was discovered at another address");
   }
-  known->call_now();
+  known->call_at(clock_.now());
 }
 
 port::Endpoint Peers::local() const {
@@ -198,7 +200,8 @@ void Peers::send_snapshot(raft::Message message, std::unique_ptr<store::Snapshot
 }
 
 void Peers::call(Remote& to) {
-  if (delivery_.events == nullptr || to.current != nullptr || to.calling != nullptr) return;
+  if (delivery_.events == nullptr || to.calling != nullptr) return;
+  if (to.current != nullptr && !to.current->is_outdated()) return;
   const std::optional<port::Endpoint> endpoint = to.next_endpoint();
   if (!endpoint) return;
   links_.push_back(std::make_unique<Link>(around_, to.id()));
@@ -277,8 +280,24 @@ void Peers::on_clock_report(Link& link, std::string_view report) {
 }
 
 void Peers::reconnect() {
-  for (size_t i = 0; i < links_.size(); i++)
-    links_[i]->cut("the peer CA changed");
+  for (size_t i = 0; i < links_.size(); i++) {
+    if (!links_[i]->is_open()) links_[i]->cut(kCaChanged);
+  }
+  for (const auto& [id, each] : remotes_) {
+    Link* const old = each->current;
+    if (old == nullptr) continue;
+    old->mark_outdated();
+    // For a while, the other side keeps a link that the lower id opened: see prefers().
+    const bool is_kept = id < options_.self && old->side() == Link::Side::kCalled;
+    each->call_at(is_kept ? old->opened() + kGreetingTime + kPatience : clock_.now());
+  }
+  if (!replace_timer_->armed()) replace_timer_->arm(clock_.now() + kReplaceTime);
+}
+
+void Peers::on_alarm(port::Timer&) {
+  for (size_t i = 0; i < links_.size(); i++) {
+    if (links_[i]->is_outdated()) links_[i]->cut(kCaChanged);
+  }
 }
 
 store::Dialect Peers::dialect(raft::NodeId member) const {
@@ -308,7 +327,7 @@ void Peers::on_retired(Link& link) {
     if (each->contender == &link) each->contender = nullptr;
     if (each->calling == &link) {
       each->calling = nullptr;
-      each->absent = link.why() == kNobodyListens;
+      each->absent = each->current == nullptr && link.why() == kNobodyListens;
       say_lost(*each, link);
       each->failed(random_, link.was_refused());
       return;

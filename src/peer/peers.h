@@ -68,7 +68,8 @@ class Peers final : public store::Transport,
                     private port::Acceptor,
                     private LinkOwner,
                     private RemoteOwner,
-                    private port::TurnEnd {
+                    private port::TurnEnd,
+                    private port::Alarm {
  public:
   static Result<std::unique_ptr<Peers>> open(PeersOptions options,
                                              const Credentials& credentials,
@@ -93,7 +94,9 @@ class Peers final : public store::Transport,
   void send(raft::Message message) override;
   void send_now(raft::Message message) override;
   store::Dialect dialect(raft::NodeId member) const override;
-  void reconnect();  // closes every link; they are made again with the present credentials
+  // Replaces every link by one with the present credentials. An open link carries messages until
+  // its successor is open, but for no longer than kReplaceTime.
+  void reconnect();
   void send_snapshot(raft::Message message, std::unique_ptr<store::SnapshotSource> rows) override;
   void resume_snapshot() override {
     if (delivery_.receiving != nullptr) delivery_.receiving->resume();
@@ -114,6 +117,7 @@ class Peers final : public store::Transport,
   void on_clock_report(Link& link, std::string_view report) override;
   void on_own_removal() override;
   void on_turn_end() override;
+  void on_alarm(port::Timer& timer) override;
 
   bool make_room();
   Remote& remote(raft::NodeId id);
@@ -137,6 +141,7 @@ class Peers final : public store::Transport,
   Hello own_;
   Delivery delivery_;
   Link::Surroundings around_;
+  std::unique_ptr<port::Timer> replace_timer_;
   // A handshake takes milliseconds, which an address may waste only so often.
   budget::RateLimit failed_handshakes_{{40, seconds(4)}};
   std::shared_ptr<const http::TlsServerContext> server_tls_;

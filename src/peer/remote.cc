@@ -56,9 +56,9 @@ void Remote::want_call() {
   retry_->arm(clock_.now() + patience_);
 }
 
-void Remote::call_now() {
+void Remote::call_at(Mono at) {
   if (!listed_) return;
-  retry_->arm(clock_.now());
+  retry_->arm(std::max(at, clock_.now()));
 }
 
 std::optional<port::Endpoint> Remote::next_endpoint() {

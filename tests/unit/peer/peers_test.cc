@@ -306,5 +306,58 @@ TEST(Peers, RenewedCertificatesServeTheNextConnection) {
   EXPECT_TRUE(members.connected());
 }
 
+// How long member 2 goes without a message, at most, while member 1 sends one each 5 ms.
+Duration longest_silence(Members& members, Duration during) {
+  constexpr Duration kInterval = milliseconds(5);
+  Duration longest;
+  Duration silence;
+  for (Duration past; past < during; past = past + kInterval) {
+    members[2].heard.messages.clear();
+    members[1].peers->send(beat(1, 2));
+    members.world.run_for(kInterval);
+    silence = members[2].heard.messages.empty() ? silence + kInterval : Duration();
+    longest = std::max(longest, silence);
+  }
+  return longest;
+}
+
+// The member gets a certificate of the other authority, and trusts that one alone.
+void change_authority(Member& member) {
+  ASSERT_TRUE(member.peers->use_credentials(Authority::others().member(member.id)));
+}
+
+TEST(Peers, ReconnectingOpensTheNewLinkBeforeItEndsTheOld) {
+  for (const raft::NodeId first : {1u, 2u}) {
+    for (const Duration age : {seconds(1), seconds(60)}) {
+      for (const Duration lag : {Duration(), milliseconds(200), seconds(6)}) {
+        SCOPED_TRACE(testing::Message() << first << " " << age.ns << " " << lag.ns);
+        Members members(3, 2);
+        ASSERT_TRUE(members.connect());
+        members.world.run_for(age);
+        change_authority(members[1]);
+        change_authority(members[2]);
+        members[first].peers->reconnect();
+        EXPECT_LT(longest_silence(members, lag), milliseconds(15));
+        members[3 - first].peers->reconnect();
+        // A link that was not replaced would be cut within this time.
+        EXPECT_LT(longest_silence(members, seconds(13)), milliseconds(15));
+        EXPECT_TRUE(members[1].heard.absent.empty() && members[2].heard.absent.empty());
+      }
+    }
+  }
+}
+
+TEST(Peers, ALinkOfARetiredAuthorityEndsThoughNoNewOneOpens) {
+  for (const raft::NodeId changed : {1u, 2u}) {
+    Members members(3, 2);
+    ASSERT_TRUE(members.connect());
+    change_authority(members[changed]);
+    members[changed].peers->reconnect();
+    members.world.run_for(seconds(13));
+    EXPECT_FALSE(members[1].sees(2));
+    EXPECT_FALSE(members[2].sees(1));
+  }
+}
+
 }  // namespace
 }  // namespace coracle::peer
