@@ -25,7 +25,7 @@ CRDS, BALLAST = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "/api
 EVENTS = {(False, True): "ADDED", (True, True): "MODIFIED", (True, False): "DELETED"}  # by: selected before, selected now
 UNSENT, LOST = 0, 1  # in place of an HTTP status
 UNKNOWN = (LOST, 500, 504)  # after any other refusal nothing may have been written
-ops, watches, tls, newest = [], [], {}, [0]
+ops, watches, wipes, tls, newest = [], [], [], {}, [0]
 faults_over, over, lock, mine = threading.Event(), threading.Event(), threading.Lock(), threading.local()
 found, tried = collections.defaultdict(list), collections.Counter()
 
@@ -77,7 +77,8 @@ def digest(thing):
         newest[0] = max(newest[0], int(meta["resourceVersion"]))
     return {"name": meta.get("name"), "uid": meta.get("uid"), "rv": int(meta["resourceVersion"]),
             "content": [meta.get("labels", {}).get("side"), thing.get("data", {})], "most": owner_label(meta),
-            "ended": "deletionTimestamp" in meta or phase in ("Succeeded", "Failed")}
+            "ended": "deletionTimestamp" in meta or phase in ("Succeeded", "Failed"), "phase": phase,
+            "node": thing.get("spec", {}).get("nodeName")}
 
 
 def client(rng, me, server, pause, stale):
@@ -197,6 +198,7 @@ def inject_faults(rng, kinds, seconds):
         kind, hold, anyone, aim = bag.pop(), rng.uniform(1.5, 3), rng.choice(SERVERS), rng.random()
         victim = int(shell(f"leader_by {anyone}") or anyone) if aim < 0.7 or kind in ("pause", "stall") else anyone
         print(f"{time.monotonic() - began:5.1f} s, version {newest[0]}: {kind} h{victim}", flush=True)
+        version_before = newest[0]
         shell(f"begin_{kind} {victim}")
         time.sleep(0.5 if kind in ("slow_disk", "transfer", "rejoin", "blackout") else hold)
         for _ in range(24 * (kind == "snapshot")):
@@ -204,6 +206,8 @@ def inject_faults(rng, kinds, seconds):
         shell(f"[ -z \"$(type -t end_{kind})\" ] || end_{kind} {victim}; heal")
         for server in SERVERS:
             retry("GET", BALLAST + "?limit=1", servers=[server])
+        if kind == "rejoin":
+            wipes.append({"node": f"h{victim}", "from": version_before, "to": newest[0]})
         tried["faults"] += 1
 
 
@@ -218,7 +222,28 @@ def model(op, state):
                  "patch": [content[0], content[1] | op["data"]]}[verb]
 
 
-def judge(ops, watches):
+def judge_pods(watches, wipes):
+    """A Job replaces a Pod that was lost when its host was switched off and wiped. No other fault may cost a Pod."""
+    lives = collections.defaultdict(list)
+    for event in (event for watch in watches if watch["path"] == PODS for event in watch["events"] if event["name"]):
+        lives[event["most"], event["uid"]].append(event)
+    spans, kept = [], collections.defaultdict(list)
+    for (most, _), life in lives.items():
+        born, last = min(event["rv"] for event in life), max(life, key=lambda event: event["rv"])
+        ended = min((event["rv"] for event in life if event["ended"] or event["type"] == "DELETED"), default=sys.maxsize)
+        spans.append((most, born, ended))
+        was_wiped = any(wipe["node"] == last["node"] and born <= wipe["to"] and wipe["from"] < ended < sys.maxsize for wipe in wipes)
+        if most.startswith("job") and (last["phase"] == "Succeeded" or not was_wiped):
+            kept[most].append(f"{last['name']} on {last['node']} from {born} to {ended}: {last['phase']}")
+    tried["Pods"] = len(spans)
+    for most, born, _ in spans:
+        beside = sum(other == most and since <= born < until for other, since, until in spans)
+        expect(beside <= int(most.split(".")[1]), "a controller has too many Pods", f"{most}: {beside} at version {born}")
+    for its_pods in kept.values():
+        expect(len(its_pods) <= 3, "a Job made too many Pods", its_pods)
+
+
+def judge(ops, watches, wipes):
     # The past of each name: what anybody was shown, and the deletions that watches without a selector told.
     plain = [watch for watch in watches if watch["path"] == MAPS and not watch["side"] and watch["events"]]
     events = sorted((event for watch in plain for event in watch["events"] if event["name"]), key=lambda event: -event["rv"])
@@ -280,15 +305,7 @@ def judge(ops, watches):
         sound = told == due if rvs[-1] <= horizon else watch["side"] or {each[0] for each in due} <= set(rvs)
         expect(sound and rvs == sorted(rvs), "a watch skips, repeats or disorders events",
                f"h{watch['server']} lacks {sorted(set(due) - set(told))[:2]}, adds {sorted(set(told) - set(due))[:2]}")
-    lives = collections.defaultdict(list)
-    for event in (event for watch in watches if watch["path"] == PODS for event in watch["events"] if event["name"]):
-        lives[event["most"], event["uid"]].append((event["rv"], event["ended"] or event["type"] == "DELETED"))
-    spans = [(most, min(life)[0], min((rv for rv, ended in life if ended), default=sys.maxsize)) for (most, _), life in lives.items()]
-    tried["Pods"] = len(spans)
-    for most, born, _ in spans:
-        beside = sum(other == most and since <= born < until for other, since, until in spans)
-        expect(beside <= int(most.split(".")[1]), "a controller has too many Pods", f"{most}: {beside} at version {born}")
-        expect(not most.startswith("job") or sum(span[0] == most for span in spans) <= 3, "a Job made too many Pods", most)
+    judge_pods(watches, wipes)
 
 
 def main():
@@ -326,7 +343,7 @@ def main():
         expect(all(retry("GET", same, servers=[n])["items"] == first["items"] for n in SERVERS), "servers differ in the end", path)
     time.sleep(1)
     over.set()
-    pathlib.Path(options.save).write_text(history := json.dumps([ops, watches]), encoding="utf-8")
+    pathlib.Path(options.save).write_text(history := json.dumps([ops, watches, wipes]), encoding="utf-8")
     judge(*json.loads(history))
     for promise, evidence in found.items():
         print(f"WRONG, {len(evidence)} times: {promise}: {str(evidence[0])[:400]}")
