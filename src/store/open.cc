@@ -180,6 +180,7 @@ Store::Figures ReplicatedStore::figures() const {
 
 Result<> ReplicatedStore::close() {
   closing_ = true;
+  if (resumes_applying_) apply_waiting();
   const auto finished = [this] {
     const bool waits = sole_voter() && proposer_.in_flight() > 0;
     return proposer_.idle() && appender_->idle() && !waits;

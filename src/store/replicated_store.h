@@ -298,6 +298,8 @@ class ReplicatedStore final : public Store,
   std::optional<raft::Snapshot> installing_;
   std::deque<raft::Message> applying_;  // committed, in order
   size_t applied_in_first_ = 0;         // entries of the first one
+  size_t applied_in_turn_ = 0;
+  bool resumes_applying_ = false;  // The last turn reached its limit of entries.
   uint64_t entries_ = 0;
   uint64_t snapshots_installed_ = 0;
   // The end of the log that was found at the start: an earlier process may have applied all of it.

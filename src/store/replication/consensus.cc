@@ -15,6 +15,8 @@ namespace {
 // After this long without a leader a read waits only briefly, so that requests do not pile up.
 constexpr Duration kElectionMax = seconds(4);
 constexpr Duration kShortReadWait = seconds(1);
+// Each change also goes to all controllers and watches in the turn that applies it.
+constexpr size_t kEntriesPerTurn = 64;
 
 Error disk_stalled() {
   return unavailable("the disk of this server does not respond");
@@ -70,6 +72,10 @@ bool ReplicatedStore::may_serve_cached() const {
 void ReplicatedStore::on_turn_end() {
   if (gone_) return;
   if (finishing_install_ && !failed_) finish_install();
+  if (std::exchange(resumes_applying_, false)) {
+    apply_waiting();
+    try_install();
+  }
   state_.deliver_changes();
   proposer_.release_deferred(state_.applied());
   proposer_.deliver_refusals();
@@ -91,7 +97,8 @@ void ReplicatedStore::on_turn_end() {
   release_reads();
   tell_standing();
   arm_tick();
-  if (proposer_.has_refusals() || desk_.has_answers() || state_.has_fresh())
+  applied_in_turn_ = 0;
+  if (resumes_applying_ || proposer_.has_refusals() || desk_.has_answers() || state_.has_fresh())
     parts_.clock.at_turn_end(*this);
 }
 
@@ -265,7 +272,12 @@ void ReplicatedStore::apply_waiting() {
   while (!applying_.empty() && !stopped()) {
     const raft::Message& message = applying_.front();
     for (; applied_in_first_ < message.entries.size(); ++applied_in_first_) {
+      if (applied_in_turn_ >= kEntriesPerTurn && !closing_) {
+        resumes_applying_ = true;
+        return parts_.clock.at_turn_end(*this);
+      }
       if (!may_apply(message.entries[applied_in_first_])) return;
+      if (!starting_) ++applied_in_turn_;
       apply_entry(message.entries[applied_in_first_]);
       if (flusher_.over()) flusher_.consider();
     }

@@ -208,7 +208,7 @@ void ReplicatedStore::on_install(const raft::Snapshot& snapshot) {
 }
 
 void ReplicatedStore::try_install() {
-  if (!installing_ || install_runs_ || flusher_.busy() || stopped()) return;
+  if (!installing_ || install_runs_ || flusher_.busy() || resumes_applying_ || stopped()) return;
   const bool loaded = incoming_ != nullptr && incoming_->is_finished &&
                       incoming_->about.last == raft::EntryId{installing_->term, installing_->index};
   if (!loaded) return fail_for_good(fail(Code::kInternal, "the snapshot has no data"));

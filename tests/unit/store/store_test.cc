@@ -28,6 +28,22 @@ TEST_F(StoreTest, AWriteIsReadBackWithItsLogIndexAsVersion) {
   EXPECT_FALSE(bench.store->get(api::kConfigMap, "d", "b"));
 }
 
+TEST_F(StoreTest, ALargeBatchIsAppliedOverSeveralTurns) {
+  std::vector<std::unique_ptr<Outcome>> outcomes;
+  for (int i = 0; i < 500; ++i)
+    outcomes.push_back(bench.propose_put("k" + std::to_string(i), "1", 0));
+  uint64_t version = bench.store->version();
+  uint64_t most = 0;
+  const auto is_done = [&] {
+    most = std::max(most, bench.store->version() - std::exchange(version, bench.store->version()));
+    return outcomes.back()->count > 0;
+  };
+  ASSERT_TRUE(bench.world.run_until(is_done, seconds(30)));
+  EXPECT_LE(most, 64u);
+  for (const auto& outcome : outcomes)
+    EXPECT_TRUE(outcome->ok());
+}
+
 TEST_F(StoreTest, ExpectationsAreHeldToTheVersion) {
   const uint64_t first = bench.put("a", "1");
   const auto exists = bench.propose_put("a", "2", 0);
