@@ -21,7 +21,7 @@ namespace coracle::scheduler {
 
 namespace {
 
-constexpr size_t kPodsPerTurn = 256;
+constexpr size_t kPodsPerTurn = 32;
 constexpr size_t kEarlyMax = 16;  // pods tried again before their back-off ends
 constexpr size_t kCallsMax = limits::kProposalsMax / 2;  // the rest is for others
 constexpr std::string_view kSchedulerName = "default-scheduler";
