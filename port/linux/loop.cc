@@ -53,9 +53,15 @@ void Loop::on_idle(uv_idle_t* handle) noexcept {
   static_cast<Loop*>(handle->data)->run_deferred();
 }
 
+// Turn ends run a second time before the poll. After a long turn they wait until it is done, or
+// everything that works in slices would get two of them between two polls.
 void Loop::on_prepare(uv_prepare_t* handle) noexcept {
+  constexpr Duration kLongTurn = milliseconds(5);
   Loop* loop = static_cast<Loop*>(handle->data);
-  loop->run_turn_ends();
+  if (loop->now() - loop->polled_at_ < kLongTurn)
+    loop->run_turn_ends();
+  else if (!loop->turn_ends_.empty())
+    loop->stay_awake();
   loop->end_measured_turn();
   const bool stays_awake = uv_is_active(reinterpret_cast<uv_handle_t*>(&loop->idle_)) != 0;
   if (!stays_awake && loop->sleep_listener_ != nullptr) loop->sleep_listener_->before_sleep();
@@ -64,6 +70,7 @@ void Loop::on_prepare(uv_prepare_t* handle) noexcept {
 void Loop::on_check(uv_check_t* handle) noexcept {
   Loop* loop = static_cast<Loop*>(handle->data);
   loop->turns_++;
+  loop->polled_at_ = loop->now();
   loop->run_turn_ends();
 }
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The one event loop. A turn is: deferred calls, due timers, then input from the kernel; turn ends
 // run after the timers and again after the input, so each batch is closed before the loop may
-// sleep. An idle loop has no timer of its own and never wakes up.
+// sleep. After a long turn they run only after the input. An idle loop has no timer of its own and
+// never wakes up.
 #pragma once
 
 #include <array>
@@ -79,6 +80,7 @@ class Loop {
   std::vector<port::TurnEnd*> turn_ends_running_;
   SleepListener* sleep_listener_ = nullptr;
   uint64_t turns_ = 0;
+  Mono polled_at_;
   std::optional<Duration> cpu_time_;  // of this thread, when the turn began
   Duration longest_turn_;
   std::array<char, 64 * 1024> buffer_;
