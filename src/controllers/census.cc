@@ -50,6 +50,7 @@ void Census::see(const News& change) {
     else
       orphans_.insert(object.key());
   }
+  see_owners(change);
   if (&object.kind() == &api::kNode)
     see_node(change);
   else if (&object.kind() == &api::kPod)
@@ -58,6 +59,40 @@ void Census::see(const News& change) {
     see_service(change);
   else if (counts(object.kind()))
     see_counted(change);
+}
+
+void Census::see_owners(const api::Change& change) {
+  const bool deleted = change.type == api::ChangeType::kDeleted;
+  const bool had_owners = change.before && change.before->has_owners();
+  if (had_owners && !deleted && has_same_owners(*change.before, *change.after)) return;
+  if (had_owners) index_dependent(*change.before, false);
+  if (!deleted && change.after->has_owners()) index_dependent(*change.after, true);
+}
+
+void Census::index_dependent(const api::Object& object, bool is_added) {
+  api::Skimmer skimmer(object.text());
+  if (!skimmer.enter("metadata") || !skimmer.enter("ownerReferences") || !skimmer.take('[')) return;
+  do {
+    const std::string_view owner = skimmer.take_value();
+    if (&object.kind() == &api::kPod && contains(owner, "\"controller\":true")) continue;
+    const size_t hash = std::hash<std::string_view>{}(api::skim(owner, {"uid"}));
+    if (is_added)
+      other_dependents_.emplace(hash, object.key());
+    else
+      other_dependents_.erase({hash, object.key()});
+  } while (skimmer.take(','));
+}
+
+std::vector<api::Key> Census::other_dependents(std::string_view uid) const {
+  std::vector<api::Key> keys;
+  const size_t hash = std::hash<std::string_view>{}(uid);
+  for (auto at = other_dependents_.lower_bound({hash, {}});
+       at != other_dependents_.end() && at->first == hash; ++at) {
+    const api::StoredName name = api::parse_storage_key(at->second);
+    if (name.kind != nullptr)
+      keys.push_back({name.kind, std::string(name.ns), std::string(name.name)});
+  }
+  return keys;
 }
 
 bool Census::counts(const api::Kind& kind) {
@@ -142,7 +177,10 @@ Census::Node Census::read(const api::Object& stored) {
 // A pod is bound once: most changes of pods are none of that kind.
 void Census::see_pod(const News& change) {
   see_labels(change);
+  see_controller(change);
   const bool deleted = change.type == api::ChangeType::kDeleted;
+  pod_count_ += change.type == api::ChangeType::kAdded ? 1 : 0;
+  pod_count_ -= deleted ? 1 : 0;
   ended_ += !deleted && change.has_ended() ? 1 : 0;
   ended_ -= change.had_ended() ? 1 : 0;
   const std::string_view on = change.node();
@@ -169,6 +207,18 @@ void Census::see_labels(const api::Change& change) {
     }
   }
   if (!after.empty()) alike_[after].add(*change.after);
+}
+
+void Census::see_controller(const News& change) {
+  const std::string_view before = change.owner_before().uid;
+  const std::string_view after =
+      change.type == api::ChangeType::kDeleted ? std::string_view() : change.owner().uid;
+  if (before == after) return;
+  if (const auto group = controlled_.find(before); group != controlled_.end()) {
+    group->second.remove(*change.after);
+    if (group->second.empty()) controlled_.erase(group);
+  }
+  if (!after.empty()) controlled_[std::string(after)].add(*change.after);
 }
 
 // Behind a label that is no other's, if there is one: what all of a release have tells them little
@@ -219,9 +269,18 @@ std::vector<Parsed> Census::pods_on(const api::State& state, std::string_view no
   return pods;
 }
 
-std::vector<Parsed> Census::pods_with(const api::State& state,
-                                      std::string_view ns,
-                                      const api::LabelSelector& selector) const {
+std::vector<std::string_view> Census::names_controlled_by(const api::Object& owner) const {
+  std::vector<std::string_view> names;
+  const auto group = controlled_.find(owner.uid());
+  if (group == controlled_.end()) return names;
+  for (const auto& pod : group->second.list()) {
+    if (pod.ns == owner.ns()) names.push_back(pod.name);
+  }
+  return names;
+}
+
+std::vector<std::string_view> Census::names_with(std::string_view ns,
+                                                 const api::LabelSelector& selector) const {
   std::vector<std::string_view> names;
   const std::string prefix = join({ns, "/"});
   for (auto group = alike_.lower_bound(prefix);
@@ -233,8 +292,14 @@ std::vector<Parsed> Census::pods_with(const api::State& state,
       names.push_back(pod.name);
   }
   sort(names);
+  return names;
+}
+
+std::vector<Parsed> Census::pods_with(const api::State& state,
+                                      std::string_view ns,
+                                      const api::LabelSelector& selector) const {
   std::vector<Parsed> pods;
-  for (const std::string_view name : names) {
+  for (const std::string_view name : names_with(ns, selector)) {
     if (const api::ObjectRef pod = state.get(api::kPod, ns, name)) pods.push_back(summarize(pod));
   }
   return pods;

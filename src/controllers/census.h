@@ -51,6 +51,13 @@ class Census {
   const Nodes& nodes() const { return nodes_; }
   size_t ended_pods() const { return ended_; }  // at most so many have
   std::vector<Parsed> pods_on(const api::State& state, std::string_view node) const;
+  size_t pod_count() const { return pod_count_; }
+  // Names of Pods, in order. They are valid until the next change.
+  std::vector<std::string_view> names_controlled_by(const api::Object& owner) const;
+  std::vector<std::string_view> names_with(std::string_view ns,
+                                           const api::LabelSelector& selector) const;
+  // The objects that name this owner, apart from the Pods that it controls, and hardly any others.
+  std::vector<api::Key> other_dependents(std::string_view uid) const;
   // Those of a namespace that the selector matches, in order of name.
   std::vector<Parsed> pods_with(const api::State& state,
                                 std::string_view ns,
@@ -76,14 +83,21 @@ class Census {
   void see_node(const api::Change& change);
   void see_pod(const News& change);
   void see_labels(const api::Change& change);
+  void see_owners(const api::Change& change);
+  void index_dependent(const api::Object& object, bool is_added);
+  void see_controller(const News& change);
   void see_service(const api::Change& change);
 
   Nodes nodes_;
   // Pods with the same labels: behind "namespace/" and these as text.
   std::map<std::string, api::PodNames, std::less<>> alike_;
+  std::map<std::string, api::PodNames, std::less<>> controlled_;  // by the controller's uid
+  // Storage keys behind the hash of an owner's uid.
+  std::set<std::pair<size_t, std::string>> other_dependents_;
   std::set<std::string, std::less<>> orphans_;  // storage keys
   // Names of Services behind the hash of their namespace and one label that they select.
   std::set<std::pair<size_t, std::string>> selecting_;
+  size_t pod_count_ = 0;
   size_t ended_ = 0;
   // By storage prefix and namespace: all versions of a custom kind have one prefix.
   std::map<std::string, int64_t> counts_;

@@ -28,6 +28,8 @@ class TimeZones;
 
 namespace coracle::controllers {
 
+class ReadAhead;
+
 // How long ago the runner saw an object change. Measured with the monotonic clock: what wall clocks
 // say on other nodes does not count (ARCHITECTURE D10).
 class Ages {
@@ -134,6 +136,7 @@ struct Now {
   bool balances = true;                    // Services of type LoadBalancer get the nodes' addresses
   Wall cluster_time = wall;                // for credentials
   const api::AddressPool* pool = nullptr;  // null: there is no load-balancer-pool
+  ReadAhead* read_ahead = nullptr;         // null: the plan reads its Pods itself
 };
 
 using Keys = std::set<api::Key>;
@@ -153,6 +156,8 @@ struct Controller {
   // Keys to look at when the runner starts on a new leader; null: every object of every watched
   // kind wakes its keys.
   void (*first_keys)(const api::State& state, Keys& keys) = nullptr;
+  // Names the Pods that the plan will read, so that the runner can read many of them in slices.
+  void (*read_ahead)(const Now& now, const api::Key& key, ReadAhead& pods) = nullptr;
 };
 
 // --- Wake functions that several controllers use.

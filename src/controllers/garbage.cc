@@ -8,8 +8,10 @@
 #include "base/bytes.h"
 #include "base/search.h"
 #include "base/sort.h"
+#include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
+#include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
 
@@ -249,7 +251,12 @@ void wake(const News& change, const api::State& state, Keys& keys) {
       }
       Keys& keys;
     } visitor(keys);
-    state.list_owned_by(object.uid(), visitor);
+    if (wake_many_pods(change.census, object, keys)) {
+      for (api::Key& key : change.census.other_dependents(object.uid()))
+        keys.insert(std::move(key));
+    } else {
+      state.list_owned_by(object.uid(), visitor);
+    }
   }
   if (change.before) wake_owners(*change.before, state, keys);
   if (deleted) wake_owners(object, state, keys);

@@ -26,7 +26,7 @@ News::Owner owner_of(const api::ObjectRef& object) {
     const std::string_view owner = skimmer.take_value();
     if (contains(owner, kControls))
       return {api::skim(owner, {"apiVersion"}), api::skim(owner, {"kind"}),
-              api::skim(owner, {"name"})};
+              api::skim(owner, {"name"}), api::skim(owner, {"uid"})};
   } while (skimmer.take(','));
   return {};
 }

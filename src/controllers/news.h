@@ -18,6 +18,7 @@ class News final : public api::Change {
     std::string_view api_version;
     std::string_view kind;
     std::string_view name;
+    std::string_view uid;
     bool controls() const { return !name.empty(); }
   };
 

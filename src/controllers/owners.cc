@@ -8,6 +8,8 @@
 #include "base/search.h"
 #include "controllers/census.h"
 #include "controllers/controller.h"
+#include "controllers/read_ahead.h"
+#include "controllers/skim.h"
 #include "controllers/workload/job_run.h"
 
 namespace coracle::controllers {
@@ -45,13 +47,6 @@ api::Call release_call(const Parsed& object, std::string_view owner_uid) {
     if (reference["uid"].string() != owner_uid) references.append(reference);
   }
   return merge_patch_call(object, json::write(tree.root()));
-}
-
-bool matches_labels(const api::LabelSelector& selector, const api::Object& object) {
-  json::Tree tree;
-  const Result<json::Node> labels =
-      tree.parse(api::skim_value(object.text(), {"metadata", "labels"}));
-  return selector.matches(labels ? *labels : json::Node());
 }
 
 std::string name_suffix(std::string_view uid, uint64_t version, size_t index) {
@@ -149,6 +144,18 @@ std::vector<Parsed> controlled_by(const api::State& state,
   return controlled;
 }
 
+std::vector<Parsed> controlled_pods(const Now& now,
+                                    const api::Object& owner,
+                                    bool (*is_wanted)(const api::Object&)) {
+  std::optional<std::vector<Parsed>> read = take_read_ahead(now, owner.uid());
+  if (!read) return controlled_by(now.state, api::kPod, owner.ns(), owner.uid(), is_wanted);
+  std::erase_if(*read, [&](const Parsed& pod) {
+    return !is_controlled_by(pod.node, owner.uid()) ||
+           (is_wanted != nullptr && !is_wanted(*pod.ref));
+  });
+  return std::move(*read);
+}
+
 std::vector<Parsed> claim(const Now& now,
                           const api::Kind& kind,
                           const Parsed& owner,
@@ -159,17 +166,28 @@ std::vector<Parsed> claim(const Now& now,
   const auto is_settled = filters.is_settled;
   std::vector<Parsed> claimed;
   const bool owner_deleting = owner.ref->deleting();
-  for_each_owned(
-      now.state, kind, owner.ref->ns(), owner.ref->uid(), [&](const api::ObjectRef& object) {
-        if (is_settled != nullptr && is_settled(*object) && matches_labels(selector, *object))
-          return;
-        Parsed held = summarize(object);
-        if (!is_controlled_by(held.node, owner.ref->uid())) return;
-        if (selector.matches(held.node["metadata"]["labels"]))
-          claimed.push_back(std::move(held));
-        else if (!owner_deleting)
-          plan.calls.push_back(release_call(held, owner.ref->uid()));
-      });
+  const auto keep_or_release = [&](Parsed held) {
+    if (!is_controlled_by(held.node, owner.ref->uid())) return;
+    if (selector.matches(held.node["metadata"]["labels"]))
+      claimed.push_back(std::move(held));
+    else if (!owner_deleting)
+      plan.calls.push_back(release_call(held, owner.ref->uid()));
+  };
+  const auto consider = [&](const api::ObjectRef& object) {
+    if (is_settled == nullptr || !is_settled(*object) || !matches_labels(selector, *object))
+      keep_or_release(summarize(object));
+  };
+  if (auto read = &kind == &api::kPod ? take_read_ahead(now, owner.ref->uid()) : std::nullopt) {
+    for (Parsed& pod : *read)
+      keep_or_release(std::move(pod));
+  } else if (&kind != &api::kPod && now.read_ahead != nullptr) {
+    // The index of owners would lead through all the Pods of this large owner.
+    api::for_each(now.state, kind, owner.ref->ns(), [&](const api::ObjectRef& object) {
+      if (contains(object->text(), owner.ref->uid())) consider(object);
+    });
+  } else {
+    for_each_owned(now.state, kind, owner.ref->ns(), owner.ref->uid(), consider);
+  }
   if (owner_deleting) return claimed;
   for (const api::ObjectRef& orphan : now.census.orphans(now.state, kind, owner.ref->ns())) {
     if (orphan->deleting() || (may_adopt != nullptr && !may_adopt(*owner.ref, *orphan))) continue;

@@ -66,6 +66,11 @@ std::vector<Parsed> controlled_by(const api::State& state,
                                   std::string_view uid,
                                   bool (*is_wanted)(const api::Object&) = nullptr);
 
+// The same for Pods, which may have been read ahead.
+std::vector<Parsed> controlled_pods(const Now& now,
+                                    const api::Object& owner,
+                                    bool (*is_wanted)(const api::Object&) = nullptr);
+
 // {"apiVersion":..,"kind":..,"name":..,"uid":..,"controller":true,"blockOwnerDeletion":true} into
 // `array`.
 void append_controller_reference(json::Node array, const api::Object& owner);

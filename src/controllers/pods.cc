@@ -166,10 +166,14 @@ Duration rest_after_failure(const Now& now,
   return {};
 }
 
-void rank_for_deletion(std::vector<Parsed>& pods, const Crowding& crowding, Wall now) {
-  sort(pods, [&](const Parsed& a, const Parsed& b) {
-    return rank_of(a, crowding, now) < rank_of(b, crowding, now);
-  });
+void rank_for_deletion(std::vector<const Parsed*>& pods, const Crowding& crowding, Wall now) {
+  std::vector<std::pair<Rank, const Parsed*>> ranked;
+  ranked.reserve(pods.size());
+  for (const Parsed* pod : pods)
+    ranked.emplace_back(rank_of(*pod, crowding, now), pod);
+  sort(ranked, [](const auto& a, const auto& b) { return a.first < b.first; });
+  for (size_t i = 0; i < pods.size(); ++i)
+    pods[i] = ranked[i].second;
 }
 
 void replace_condition(json::Node status, const ConditionValue& value, Wall now, UpdateTime time) {

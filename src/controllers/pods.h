@@ -51,7 +51,7 @@ using Crowding = std::map<std::string, int64_t, std::less<>>;
 // Orders pods so that those to delete first come first (upstream ActivePodsWithRanks): unassigned,
 // pending, not ready, cheap to delete, on a crowded node, ready recently, restarted often, young.
 // Ages count by their order of magnitude; within one, the uid decides.
-void rank_for_deletion(std::vector<Parsed>& pods, const Crowding& crowding, Wall now);
+void rank_for_deletion(std::vector<const Parsed*>& pods, const Crowding& crowding, Wall now);
 
 // Deployments and ReplicaSets: equal status and reason keep the old one, whatever the message; a
 // new one goes to the end of the list. Only the conditions of Deployments know lastUpdateTime.

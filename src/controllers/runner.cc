@@ -87,6 +87,7 @@ void Runner::on_found(const api::ObjectRef& object) {
 }
 
 void Runner::on_synced() {
+  seen_version_ = client_.state().version();
   for (const Controller* controller : all_controllers()) {
     if (controller->first_keys == nullptr) continue;
     Keys keys;
@@ -118,6 +119,9 @@ void Runner::stop() {
   queue_.clear();
   queued_.clear();
   loads_.clear();
+  reading_.reset();
+  waiting_to_read_.clear();
+  answered_version_ = seen_version_ = 0;
   running_.clear();
   running_tasks_.clear();
   failures_.clear();
@@ -142,6 +146,8 @@ void Runner::heard_of(std::string_view node) {
 void Runner::on_change(const api::Change& change) {
   const News news(change, census_);
   census_.see(news);
+  seen_version_ = std::max(seen_version_, change.version);
+  if (reading_) clock_.at_turn_end(*this);
   chronicle_.see(change);
   if (change.type == api::ChangeType::kDeleted && !memories_.empty())
     memories_.erase({&change.after->kind(), std::string(change.after->ns()),
@@ -162,6 +168,10 @@ void Runner::enqueue(Task task) {
     running_.find(running->second)->second.woken = true;
     return;
   }
+  if (reading_ && reading_->task == task) {
+    reading_->woken = true;
+    return;
+  }
   if (!queued_.insert(task).second) return;
   queue_adds.add({task.controller->name});
   queue_depths.add({task.controller->name});
@@ -173,15 +183,26 @@ void Runner::on_turn_end() {
   // What a plan would not know yet, it would do once more.
   if (!informer_.synced() || overdue_ > 0) return;
   const api::TurnBudget budget(clock_);
+  if (reading_) read_slice();
   for (size_t i = 0; i < kKeysPerTurn; ++i) {
     std::optional<Task> task = take_task();
     if (!task) return;
+    const bool reads_ahead = needs_many_pods(*task);
+    if (reads_ahead && reading_) {
+      waiting_to_read_.push_back(std::move(*task));
+      continue;
+    }
     queued_.erase(*task);
     queue_depths.subtract({task->controller->name});
-    run(std::move(*task));
+    if (reads_ahead) {
+      reading_.emplace(Reading{std::move(*task), answered_version_});
+      clock_.at_turn_end(*this);
+    } else {
+      run(std::move(*task), nullptr);
+    }
     if (budget.is_spent()) break;
   }
-  if (!queued_.empty()) clock_.at_turn_end(*this);
+  if (queued_.size() > (reading_ ? waiting_to_read_.size() : 0)) clock_.at_turn_end(*this);
 }
 
 std::optional<Runner::Task> Runner::take_task() {
@@ -193,6 +214,7 @@ std::optional<Runner::Task> Runner::take_task() {
   for (auto& [controller, load] : loads_) {
     if (load.calls < kCallsMax && !load.held.empty()) return pop(load.held);
   }
+  if (!reading_ && !waiting_to_read_.empty()) queue_.push_front(pop(waiting_to_read_));
   while (!queue_.empty()) {
     Load& load = loads_[queue_.front().controller];
     if (load.calls < kCallsMax) return pop(queue_);
@@ -201,27 +223,61 @@ std::optional<Runner::Task> Runner::take_task() {
   return std::nullopt;
 }
 
-void Runner::run(Task task) {
+Now Runner::now_for(const Task& task, ReadAhead* pods) {
+  const auto failure = failures_.find(task);
+  const bool refused = failure != failures_.end() && failure->second.refusal;
+  return {client_.state(),
+          clock_.corrected_wall(),
+          chronicle_,
+          census_,
+          ca_pem_,
+          refused ? &*failure->second.refusal : nullptr,
+          pod_cidr_,
+          this,
+          clock_.now(),
+          metrics_,
+          this,
+          signer_,
+          balances_,
+          clock_.trusted(),
+          pool_,
+          pods};
+}
+
+ReadAhead Runner::pods_of(const Task& task) {
+  ReadAhead pods;
+  const api::ObjectWork work(task.controller->name, client_.state(), task.key);
+  if (!work.is_quarantined()) task.controller->read_ahead(now_for(task, nullptr), task.key, pods);
+  return pods;
+}
+
+bool Runner::needs_many_pods(const Task& task) {
+  return task.controller->read_ahead != nullptr && census_.pod_count() > ReadAhead::kPodsPerSlice &&
+         pods_of(task).unread() > ReadAhead::kPodsPerSlice;
+}
+
+// The plan has a turn of its own, after the last slice.
+void Runner::read_slice() {
+  // An answer can come before its change, and a Pod that is overlooked would be created twice.
+  if (seen_version_ < reading_->own_writes) return;
+  clock_.at_turn_end(*this);
+  if (!reading_->pods) reading_->pods = pods_of(reading_->task);
+  if (reading_->pods->unread() > 0) {
+    const api::ObjectWork work(reading_->task.controller->name, client_.state(),
+                               reading_->task.key);
+    return reading_->pods->read_slice(client_.state());
+  }
+  Reading done = std::move(*reading_);
+  reading_.reset();
+  run(done.task, &*done.pods);
+  if (done.woken) enqueue(std::move(done.task));
+}
+
+void Runner::run(Task task, ReadAhead* pods) {
   forget_delay(task);  // the plan says when to look again
   const api::ObjectWork work(task.controller->name, client_.state(), task.key);
   if (work.is_quarantined()) return;
-  const auto failure = failures_.find(task);
-  const bool refused = failure != failures_.end() && failure->second.refusal;
-  const Now now{client_.state(),
-                clock_.corrected_wall(),
-                chronicle_,
-                census_,
-                ca_pem_,
-                refused ? &*failure->second.refusal : nullptr,
-                pod_cidr_,
-                this,
-                clock_.now(),
-                metrics_,
-                this,
-                signer_,
-                balances_,
-                clock_.trusted(),
-                pool_};
+  const Now now = now_for(task, pods);
   const Wall began = clock_.wall();  // only this clock advances within a turn
   Result<api::Plan> plan = task.controller->plan(now, task.key);
   plan_durations.observe({task.controller->name}, clock_.wall() - began);
@@ -280,6 +336,7 @@ void Runner::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (call >= run.sent) return;
   Load& load = loads_[run.task.controller];
   if (--load.calls < kCallsMax && !load.held.empty()) clock_.at_turn_end(*this);
+  if (answer && *answer) answered_version_ = std::max(answered_version_, (*answer)->version());
   if (answer)
     note_success(run, call);
   else

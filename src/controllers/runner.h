@@ -18,6 +18,7 @@
 #include "controllers/census.h"
 #include "controllers/chronicle.h"
 #include "controllers/controller.h"
+#include "controllers/read_ahead.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/random.h"
@@ -48,7 +49,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void stop();
   void heard_of(std::string_view node);  // it lives, though its Lease was not written
   bool idle() const {
-    return informer_.synced() && overdue_ == 0 && queued_.empty() && running_.empty();
+    return informer_.synced() && overdue_ == 0 && queued_.empty() && running_.empty() && !reading_;
   }  // nothing to do now; delayed keys may wait
 
  private:
@@ -66,6 +67,12 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
     std::optional<Refusal> refusal;
     bool failed = false;
     bool woken = false;  // changed meanwhile: look again
+  };
+  struct Reading {  // a task whose Pods are read before it is planned
+    Task task;
+    uint64_t own_writes = 0;  // the version that the census must have reached to name the Pods
+    std::optional<ReadAhead> pods = {};
+    bool woken = false;
   };
   struct Load {            // of one controller
     size_t calls = 0;      // without an answer
@@ -88,7 +95,11 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void enqueue(const Controller& controller, const Keys& keys);
   void enqueue(Task task);
   std::optional<Task> take_task();
-  void run(Task task);
+  Now now_for(const Task& task, ReadAhead* pods);
+  ReadAhead pods_of(const Task& task);
+  bool needs_many_pods(const Task& task);
+  void read_slice();
+  void run(Task task, ReadAhead* pods);
   void apply(Task task, api::Plan plan);
   void send_round(uint64_t number);
   void note_success(Run& run, size_t call);
@@ -108,6 +119,11 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   std::deque<Task> queue_;
   std::set<Task> queued_;  // also those that are held
   std::map<const Controller*, Load> loads_;
+  // One task reads at a time, as its Pods take much memory. The others stay in queued_.
+  std::optional<Reading> reading_;
+  std::list<Task> waiting_to_read_;
+  uint64_t answered_version_ = 0;  // the newest that a call was answered with
+  uint64_t seen_version_ = 0;      // the newest that the census shows
   std::map<uint64_t, Run> running_;
   std::map<Task, uint64_t> running_tasks_;
   std::map<Task, Failure> failures_;

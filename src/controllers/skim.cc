@@ -53,6 +53,13 @@ bool has_same_labels(const api::Object& before, const api::Object& after) {
   return part(before, {"metadata", "labels"}) == part(after, {"metadata", "labels"});
 }
 
+bool matches_labels(const api::LabelSelector& selector, const api::Object& object) {
+  json::Tree tree;
+  const Result<json::Node> labels =
+      tree.parse(api::skim_value(object.text(), {"metadata", "labels"}));
+  return selector.matches(labels ? *labels : json::Node());
+}
+
 bool is_news_of_pod(const api::Change& change) {
   if (change.type != api::ChangeType::kModified || !change.before) return true;
   const api::Object& before = *change.before;

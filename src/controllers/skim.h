@@ -14,6 +14,7 @@ namespace coracle::controllers {
 json::Node parse_head(const api::Object& object, json::Tree& tree);
 bool has_same_owners(const api::Object& before, const api::Object& after);
 bool has_same_labels(const api::Object& before, const api::Object& after);
+bool matches_labels(const api::LabelSelector& selector, const api::Object& object);
 // False: nothing changed of what those look at who count pods or lead traffic to them. Where a pod
 // runs is no such thing.
 bool is_news_of_pod(const api::Change& change);

@@ -151,6 +151,7 @@ constexpr Watch kWatches[] = {
 
 }  // namespace
 
-const Controller kEndpointsController{"endpoint-controller", kWatches, plan_endpoints, nullptr};
+const Controller kEndpointsController{"endpoint-controller", kWatches, plan_endpoints, nullptr,
+                                      read_service_pods};
 
 }  // namespace coracle::controllers

@@ -303,6 +303,6 @@ constexpr Watch kWatches[] = {
 }  // namespace
 
 const Controller kEndpointSliceController{"endpoint-slice-controller", kWatches,
-                                          plan_endpoint_slices, nullptr};
+                                          plan_endpoint_slices, nullptr, read_service_pods};
 
 }  // namespace coracle::controllers

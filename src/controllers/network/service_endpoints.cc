@@ -10,6 +10,7 @@
 #include "base/ip.h"
 #include "controllers/census.h"
 #include "controllers/pods.h"
+#include "controllers/read_ahead.h"
 #include "controllers/skim.h"
 
 namespace coracle::controllers {
@@ -75,6 +76,18 @@ bool selects_pods(json::Node service) {
          service["spec"]["type"].string() != "ExternalName";
 }
 
+void read_service_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
+  const api::ObjectRef object = now.state.get(api::kService, key.ns, key.name);
+  if (!object) return;
+  const Parsed service = parse(object);
+  if (!selects_pods(service.node)) return;
+  const auto selector = api::LabelSelector::from_map(service.node["spec"]["selector"]);
+  const auto lacks_address = [](const api::Object& pod) {
+    return api::skim(pod.text(), {"status", "podIP"}).empty();
+  };
+  pods.add(selector.text(), key.ns, now.census.names_with(key.ns, selector), {lacks_address, {}});
+}
+
 std::vector<ServicePod> service_pods(const Now& now,
                                      const Parsed& service,
                                      std::vector<api::Note>* notes) {
@@ -85,7 +98,10 @@ std::vector<ServicePod> service_pods(const Now& now,
   const size_t limit = kPodsTimesPortsMax / std::max<size_t>(per_pod, 1);
   std::vector<ServicePod> pods;
   const auto selector = api::LabelSelector::from_map(service.node["spec"]["selector"]);
-  for (Parsed& pod : now.census.pods_with(now.state, service.ref->ns(), selector)) {
+  // What was read for another selector is of no use.
+  std::optional<std::vector<Parsed>> selected = take_read_ahead(now, selector.text());
+  if (!selected) selected = now.census.pods_with(now.state, service.ref->ns(), selector);
+  for (Parsed& pod : *selected) {
     if (has_ended(pod.node) || pod.node["status"]["podIP"].string().empty()) continue;
     if (pods.size() == limit) {
       if (notes != nullptr) {

@@ -2,10 +2,12 @@
 // DaemonSet: one pod on every node that suits (upstream
 // pkg/controller/daemon/daemon_controller.go).
 #include <algorithm>
+#include <map>
 
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/workload/daemons.h"
 #include "controllers/workload/pod_limit.h"
@@ -104,6 +106,9 @@ json::Node Daemons::tolerant_spec() {
 
 void Daemons::find_places() {
   const json::Node model = tolerant_spec();
+  std::map<std::string_view, std::vector<const Parsed*>> pods_by_node;
+  for (const Parsed& pod : pods_)
+    pods_by_node[node_of(pod.node)].push_back(&pod);
   api::for_each(now_.state, api::kNode, {}, [&](const api::ObjectRef& object) {
     json::Tree tree;
     const json::Node node = object->parse(tree);
@@ -113,9 +118,8 @@ void Daemons::find_places() {
       place.should_run = api::tolerates_node(model, node, "NoSchedule|NoExecute");
       place.may_stay = api::tolerates_node(model, node, "NoExecute");
     }
-    for (const Parsed& pod : pods_) {
-      if (node_of(pod.node) == object->name()) place.pods.push_back(&pod);
-    }
+    if (const auto there = pods_by_node.find(object->name()); there != pods_by_node.end())
+      place.pods = std::move(there->second);
     sort(place.pods, is_older);
     places_.push_back(std::move(place));
   });
@@ -299,6 +303,7 @@ constexpr Watch kWatches[] = {
 
 }  // namespace
 
-const Controller kDaemonSetController{"daemonset-controller", kWatches, plan_daemonset, nullptr};
+const Controller kDaemonSetController{"daemonset-controller", kWatches, plan_daemonset, nullptr,
+                                      read_controlled_pods};
 
 }  // namespace coracle::controllers

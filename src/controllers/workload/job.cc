@@ -6,6 +6,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
+#include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/workload/job_run.h"
 
@@ -54,8 +55,7 @@ api::Plan JobRun::plan() {
   const std::string_view manager = spec()["managedBy"].string();
   if (!manager.empty() && manager != kOwnName) return {};
   if (is_finished_job(job_.node)) {
-    for (const Parsed& pod :
-         controlled_by(now_.state, api::kPod, job_.ref->ns(), job_.ref->uid(), may_be_held)) {
+    for (const Parsed& pod : controlled_pods(now_, *job_.ref, may_be_held)) {
       if (has_finalizer(pod.node, kJobFinalizer)) plan_.calls.push_back(release_job_pod(pod));
     }
     return std::move(plan_);
@@ -273,6 +273,16 @@ Result<api::Plan> plan_job(const Now& now, const api::Key& key) {
   return JobRun(now, parse(object)).plan();
 }
 
+void read_job_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
+  if (key.kind != &api::kJob) return;
+  const api::ObjectRef job = now.state.get(api::kJob, key.ns, key.name);
+  if (!job) return;
+  json::Tree tree;
+  pods.add_controlled(
+      now.census, *job,
+      {is_counted_success, api::LabelSelector::from_object(job->parse(tree)["spec"]["selector"])});
+}
+
 void wake_orphan(const News& change, const api::State& state, Keys& keys) {
   const api::Object& object = *change.after;
   if (change.type == api::ChangeType::kDeleted || !may_be_held(object)) return;
@@ -286,8 +296,11 @@ void wake_orphan(const News& change, const api::State& state, Keys& keys) {
 void wake_pods_of_gone_job(const News& change, const api::State& state, Keys& keys) {
   if (change.type != api::ChangeType::kDeleted) return wake_itself(change, state, keys);
   const api::Object& job = *change.after;
-  for (const Parsed& pod : controlled_by(state, api::kPod, job.ns(), job.uid(), may_be_held))
-    keys.insert({&api::kPod, std::string(job.ns()), std::string(pod.ref->name())});
+  if (wake_many_pods(change.census, job, keys)) return;
+  for_each_owned(state, api::kPod, job.ns(), job.uid(), [&](const api::ObjectRef& pod) {
+    if (may_be_held(*pod))
+      keys.insert({&api::kPod, std::string(job.ns()), std::string(pod->name())});
+  });
 }
 
 constexpr Watch kWatches[] = {
@@ -299,6 +312,6 @@ constexpr Watch kWatches[] = {
 
 }  // namespace
 
-const Controller kJobController{"job-controller", kWatches, plan_job, nullptr};
+const Controller kJobController{"job-controller", kWatches, plan_job, nullptr, read_job_pods};
 
 }  // namespace coracle::controllers

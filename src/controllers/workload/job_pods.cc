@@ -143,12 +143,10 @@ void JobRun::create_pod(std::optional<int64_t> index) {
 }
 
 void JobRun::remove_active(size_t surplus, bool counted) {
-  std::vector<Parsed> ranked;
-  for (const Parsed* pod : active_)
-    ranked.push_back(parse(pod->ref));
+  std::vector<const Parsed*> ranked = active_;
   rank_for_deletion(ranked, {}, now_.wall);
   for (size_t i = 0; i < std::min(surplus, kBurst); ++i)
-    remove(ranked[i], counted);
+    remove(*ranked[i], counted);
 }
 
 // Pods that are counted keep their finalizer and end as failures; the others are let go of first,

@@ -10,6 +10,7 @@
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
+#include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
 #include "controllers/workload/pod_limit.h"
@@ -57,33 +58,44 @@ void create_missing(const Now& now, const Parsed& set, size_t missing, api::Plan
   }
 }
 
-// Active pods a node, of this set and of its siblings: those that the same Deployment controls.
-Crowding count_family(const api::State& state, const Parsed& set) {
-  const std::string_view ns = set.ref->ns();
-  std::set<std::string, std::less<>> family{std::string(set.ref->uid())};
-  if (const std::string_view parent = controller_of(set.node)["uid"].string(); !parent.empty()) {
-    for (const Parsed& sibling : controlled_by(state, api::kReplicaSet, ns, parent))
-      family.emplace(sibling.ref->uid());
-  }
+// The other ReplicaSets that the same Deployment controls.
+std::vector<Parsed> siblings_of(const api::State& state, const Parsed& set) {
+  const std::string_view parent = controller_of(set.node)["uid"].string();
+  if (parent.empty()) return {};
+  std::vector<Parsed> siblings = controlled_by(state, api::kReplicaSet, set.ref->ns(), parent);
+  std::erase_if(siblings, [&](const Parsed& each) { return each.ref->uid() == set.ref->uid(); });
+  return siblings;
+}
+
+// Active pods a node, of this set and of its siblings.
+Crowding count_family(const Now& now, const Parsed& set, const std::vector<Parsed>& active) {
   Crowding crowding;
-  for (const std::string& uid : family) {
-    for (const Parsed& pod : controlled_by(state, api::kPod, ns, uid))
+  const auto add = [&](const std::vector<Parsed>& pods) {
+    for (const Parsed& pod : pods)
       if (is_active(pod.node)) ++crowding[std::string(pod.node["spec"]["nodeName"].string())];
-  }
+  };
+  add(active);
+  for (const Parsed& sibling : siblings_of(now.state, set))
+    add(controlled_pods(now, *sibling.ref));
   return crowding;
 }
 
 void delete_surplus(const Now& now,
                     const Parsed& set,
-                    std::vector<Parsed>& active,
+                    const std::vector<Parsed>& active,
                     size_t surplus,
                     api::Plan& plan) {
-  if (surplus < active.size()) rank_for_deletion(active, count_family(now.state, set), now.wall);
+  std::vector<const Parsed*> ranked;
+  ranked.reserve(active.size());
+  for (const Parsed& pod : active)
+    ranked.push_back(&pod);
+  if (surplus < active.size()) rank_for_deletion(ranked, count_family(now, set, active), now.wall);
   const size_t count = std::min(surplus, kBurst);
   plan.refused = api::Note{set.ref, true, "FailedDelete", "Error deleting: "};
   for (size_t i = 0; i < count; ++i) {
-    plan.add(delete_call(*active[i].ref),
-             {set.ref, false, "SuccessfulDelete", join({"Deleted pod: ", active[i].ref->name()})});
+    const api::Object& pod = *ranked[i]->ref;
+    plan.add(delete_call(pod),
+             {set.ref, false, "SuccessfulDelete", join({"Deleted pod: ", pod.name()})});
   }
 }
 
@@ -198,6 +210,19 @@ Result<api::Plan> plan_replicas(const Now& now, const api::Key& key) {
   return plan;
 }
 
+// A set that may have to choose among its Pods needs those of its siblings, too.
+void read_replicas(const Now& now, const api::Key& key, ReadAhead& pods) {
+  const api::ObjectRef object = now.state.get(*key.kind, key.ns, key.name);
+  if (!object) return;
+  pods.add_controlled(now.census, *object);
+  const Parsed set = parse(object);
+  const int64_t wanted = set.node["spec"]["replicas"].integer(1);
+  const int64_t active = set.node["status"]["replicas"].integer();  // as the last plan counted
+  if (wanted == 0 || active <= wanted) return;
+  for (const Parsed& sibling : siblings_of(now.state, set))
+    pods.add_controlled(now.census, *sibling.ref);
+}
+
 // Sets are large: that one of a thousand pods was bound is no reason to read all of them.
 template <const api::Kind& kOwners>
 void wake_counting(const News& change, const api::State& state, Keys& keys) {
@@ -237,8 +262,9 @@ constexpr Watch kOldWatches[] = {
 
 }  // namespace
 
-const Controller kReplicaSetController{"replicaset-controller", kWatches, plan_replicas, nullptr};
+const Controller kReplicaSetController{"replicaset-controller", kWatches, plan_replicas, nullptr,
+                                       read_replicas};
 const Controller kReplicationControllerController{"replication-controller", kOldWatches,
-                                                  plan_replicas, nullptr};
+                                                  plan_replicas, nullptr, read_replicas};
 
 }  // namespace coracle::controllers

@@ -66,6 +66,23 @@ bool copy_annotations(json::Node from, json::Node metadata) {
   return changed;
 }
 
+// It stops at the first, as a set may have thousands.
+bool has_running_pod(const api::State& state, const api::Object& set) {
+  struct Search final : api::Visitor {
+    explicit Search(const api::Object& of) : owner(of) {}
+    bool visit(const api::ObjectRef& object) override {
+      if (&object->kind() != &api::kPod || object->ns() != owner.ns()) return true;
+      const Parsed pod = parse(object);
+      found = is_controlled_by(pod.node, owner.uid()) && !has_ended(pod.node);
+      return !found;
+    }
+    const api::Object& owner;
+    bool found = false;
+  } search(set);
+  state.list_owned_by(set.uid(), search);
+  return search.found;
+}
+
 }  // namespace
 
 Rollout::Rollout(const Now& now, Parsed deployment)
@@ -308,8 +325,7 @@ void Rollout::delete_history() {
 bool Rollout::old_pods_run() const {
   return std::ranges::any_of(old_, [this](const Parsed* set) {
     if (set->node["status"]["replicas"].integer() > 0) return true;
-    const auto pods = controlled_by(now_.state, api::kPod, set->ref->ns(), set->ref->uid());
-    return std::ranges::any_of(pods, [](const Parsed& pod) { return !has_ended(pod.node); });
+    return has_running_pod(now_.state, *set->ref);
   });
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/workload/rollout.h"
 #include "controllers/workload/stateful.h"
@@ -244,6 +245,6 @@ constexpr Watch kWatches[] = {
 }  // namespace
 
 const Controller kStatefulSetController{"statefulset-controller", kWatches, plan_statefulset,
-                                        nullptr};
+                                        nullptr, read_controlled_pods};
 
 }  // namespace coracle::controllers

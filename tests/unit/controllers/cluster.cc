@@ -37,7 +37,9 @@ api::ObjectRef Cluster::get(const api::Kind& kind,
                             std::string_view ns,
                             std::string_view name) const {
   const auto found = objects_.find(Place{kind.plural, std::string(ns), std::string(name)});
-  return found == objects_.end() ? api::ObjectRef() : found->second;
+  if (found == objects_.end()) return {};
+  if (&kind == &api::kPod) ++pods_read;
+  return found->second;
 }
 
 void Cluster::list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const {
@@ -49,9 +51,11 @@ void Cluster::list(const api::Kind& kind, std::string_view ns, api::Visitor& vis
 
 void Cluster::list_owned_by(std::string_view uid, api::Visitor& visitor) const {
   for (const auto& [place, object] : objects_) {
+    if (object->text().find(uid) == std::string_view::npos) continue;
     json::Tree tree;
     for (const json::Node reference : object->parse(tree)["metadata"]["ownerReferences"]) {
       if (reference["uid"].string() != uid) continue;
+      if (&object->kind() == &api::kPod) ++pods_read;
       if (!visitor.visit(object)) return;
       break;
     }
@@ -223,7 +227,7 @@ void ClusterClient::on_turn_end() {
     Waiting one = std::move(now.front());
     now.pop_front();
     Result<api::ObjectRef> answer = cluster_.apply(one.call);
-    tell();
+    if (!delays_changes) tell();
     one.caller->on_answer(one.token, std::move(answer));
   }
 }

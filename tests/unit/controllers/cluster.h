@@ -37,6 +37,7 @@ class Cluster final : public api::State {
   std::vector<api::Change> take_changes() { return std::exchange(changes_, {}); }
 
   Wall now;
+  mutable size_t pods_read = 0;  // by name or by owner
   // Creates of this kind are refused with this error.
   const api::Kind* refused_kind = nullptr;
   std::string refused_with;
@@ -69,6 +70,7 @@ class ClusterClient final : public api::Client, port::TurnEnd {
 
   void tell();                       // subscribers of changes that a test made itself
   bool hold = false;                 // keep calls unanswered
+  bool delays_changes = false;       // Calls are answered, but their changes wait for tell().
   void release();                    // answer those kept
   std::vector<api::Call> submitted;  // all but events, in order
   std::vector<size_t> rounds;        // calls that arrived together, without events

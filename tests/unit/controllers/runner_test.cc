@@ -32,6 +32,21 @@ class RunnerRuns : public ::testing::Test {
     world_.run_for(time);
     cluster_.now = machine_.clock().wall();
   }
+  // Like settle(). Returns the most Pods that were read in one turn, or by the changes before it.
+  size_t settle_counting_reads() {
+    size_t most = 0;
+    world_.run_until(
+        [&] {
+          most = std::max(most, std::exchange(cluster_.pods_read, 0));
+          return false;
+        },
+        milliseconds(100));
+    return most;
+  }
+  void remove(const api::Kind& kind, const char* name) {
+    cluster_.remove(*cluster_.get(kind, "d", name));
+    client_.tell();
+  }
   size_t count(const api::Kind& kind) const {
     size_t found = 0;
     api::for_each(cluster_, kind, {}, [&](const api::ObjectRef&) { ++found; });
@@ -295,6 +310,104 @@ TEST_F(RunnerRuns, BoundsTheCallsOfOneControllerWithoutDelayingOthers) {
   client_.release();
   settle();
   EXPECT_EQ(count(api::kPod), 0u);
+  EXPECT_TRUE(runner_.idle());
+}
+
+// A turn has one slice of 128, one round of 64 calls, and 64 keys of one Pod each.
+constexpr size_t kPodsReadMax = 400;
+
+TEST_F(RunnerRuns, ReadsThePodsOfALargeOwnerInSlices) {
+  const struct {
+    const api::Kind& kind;
+    std::string before;
+    std::string after;
+  } owners[] = {
+      {api::kReplicaSet, "replicaset d/big replicas=", ""},
+      {api::kJob, R"(job d/big spec={"completions":900,"parallelism":)", "}"},
+      {api::kStatefulSet,
+       "statefulset d/big replicas=", R"( spec={"podManagementPolicy":"Parallel"})"},
+  };
+  runner_.start();
+  for (const auto& owner : owners) {
+    SCOPED_TRACE(owner.before);
+    client_.submitted.clear();
+    put(owner.before + "700" + owner.after);
+    EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+    EXPECT_EQ(creates(api::kPod), 700u);
+    put(owner.before + "650" + owner.after);
+    EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+    EXPECT_EQ(creates(api::kPod), 700u);
+    EXPECT_EQ(count(api::kPod), 650u);
+    remove(owner.kind, "big");
+    EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+    EXPECT_EQ(count(api::kPod), 0u);
+    EXPECT_TRUE(runner_.idle());
+  }
+}
+
+TEST_F(RunnerRuns, ReadsThePodsOfALargeServiceInSlices) {
+  for (int i = 0; i < 700; ++i) {
+    put("pod d/p" + std::to_string(i) + " labels=app:web phase=Running ready ip=10.42." +
+        std::to_string(i / 200) + "." + std::to_string(1 + i % 200));
+  }
+  runner_.start();
+  settle();
+  cluster_.pods_read = 0;
+  put(R"(service d/web spec={"selector":{"app":"web"},"clusterIP":"10.43.0.5","ports":[{"port":80}]})");
+  EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+  size_t endpoints = 0;
+  api::for_each(cluster_, api::kEndpointSlice, "d", [&](const api::ObjectRef& slice) {
+    json::Tree tree;
+    endpoints += slice->parse(tree)["endpoints"].size();
+  });
+  EXPECT_EQ(endpoints, 700u);
+}
+
+TEST_F(RunnerRuns, CollectsTheOtherDependentsOfALargeOwner) {
+  runner_.start();
+  put("replicaset d/big replicas=200");
+  put("configmap d/kept-by-it owner=ReplicaSet/big");
+  settle();
+  ASSERT_TRUE(cluster_.get(api::kConfigMap, "d", "kept-by-it"));
+  remove(api::kReplicaSet, "big");
+  settle();
+  EXPECT_FALSE(cluster_.get(api::kConfigMap, "d", "kept-by-it"));
+  EXPECT_EQ(count(api::kPod), 0u);
+}
+
+TEST_F(RunnerRuns, PlansAgainForAPodThatChangedAfterItsSlice) {
+  runner_.start();
+  put("replicaset d/big replicas=300");
+  settle();
+  api::ObjectRef first;
+  api::for_each(cluster_, api::kPod, "d", [&](const api::ObjectRef& pod) {
+    if (!first) first = pod;
+  });
+  put("replicaset d/big replicas=300");
+  cluster_.pods_read = 0;
+  ASSERT_TRUE(world_.run_until([&] { return cluster_.pods_read > 0; }, seconds(1)));
+  cluster_.remove(*first);
+  client_.tell();
+  settle();
+  EXPECT_EQ(count(api::kPod), 300u);
+  EXPECT_EQ(creates(api::kPod), 301u);
+}
+
+TEST_F(RunnerRuns, ReadsAheadOnlyWhenItHasSeenItsOwnWrites) {
+  runner_.start();
+  put("replicaset d/big replicas=300");
+  settle();
+  client_.hold = true;
+  put("replicaset d/big replicas=310");
+  settle();
+  put("pod d/stray owner=ReplicaSet/big phase=Failed");  // It wakes the key during its plan.
+  client_.delays_changes = true;
+  client_.release();
+  settle();
+  client_.delays_changes = false;
+  client_.tell();
+  settle();
+  EXPECT_EQ(creates(api::kPod), 310u);
   EXPECT_TRUE(runner_.idle());
 }
 
