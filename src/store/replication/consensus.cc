@@ -15,7 +15,8 @@ namespace {
 // After this long without a leader a read waits only briefly, so that requests do not pile up.
 constexpr Duration kElectionMax = seconds(4);
 constexpr Duration kShortReadWait = seconds(1);
-// Each change also goes to all controllers and watches in the turn that applies it.
+// On the leader, each change also goes to all controllers in the turn that applies it. A follower
+// has no such limit: it must keep up with the leader, or its reads time out.
 constexpr size_t kEntriesPerTurn = 64;
 
 Error disk_stalled() {
@@ -277,7 +278,7 @@ void ReplicatedStore::apply_waiting() {
         return parts_.clock.at_turn_end(*this);
       }
       if (!may_apply(message.entries[applied_in_first_])) return;
-      if (!starting_) ++applied_in_turn_;
+      if (!starting_ && leads()) ++applied_in_turn_;
       apply_entry(message.entries[applied_in_first_]);
       if (flusher_.over()) flusher_.consider();
     }
