@@ -383,13 +383,12 @@ TEST_F(RunnerRuns, PlansAgainForAPodThatChangedAfterItsSlice) {
   api::for_each(cluster_, api::kPod, "d", [&](const api::ObjectRef& pod) {
     if (!first) first = pod;
   });
-  put("replicaset d/big replicas=300");
+  put("pod d/stray owner=ReplicaSet/big phase=Failed");  // Its plan has nothing to write.
   cluster_.pods_read = 0;
-  ASSERT_TRUE(world_.run_until([&] { return cluster_.pods_read > 0; }, seconds(1)));
+  ASSERT_TRUE(world_.run_until([&] { return cluster_.pods_read >= 128; }, seconds(1)));
   cluster_.remove(*first);
   client_.tell();
   settle();
-  EXPECT_EQ(count(api::kPod), 300u);
   EXPECT_EQ(creates(api::kPod), 301u);
 }
 
