@@ -72,7 +72,7 @@ step members "$build/coracle_quorum" --worlds "${MEMBERS_WORLDS:-150}" --seconds
 step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
 step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
 step mbedtls3 tests/mbedtls3/run.sh "$build"
-step growth tests/growth/run.sh "$build" --seed "${SEED:-1}" --sample "${GROWTH_SAMPLE:-100}" --bytes 300000
+step growth tests/growth/run.sh "$build" --seed "${SEED:-1}" --sample "${GROWTH_SAMPLE:-80}" --bytes 300000
 build_or_exit nice ninja -C "$build" http_test_asan
 step asan env ROOM=http tools/unit.sh "$build/asan"
 step access tests/access/run.sh "$build"

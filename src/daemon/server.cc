@@ -371,7 +371,7 @@ Result<> Server::start_credentials() {
     own_node_ = std::make_unique<cluster::ServerNode>(*join_client_, machine_.clock(),
                                                       layout_.node_name, !config_.disable_agent);
   records_ = std::make_unique<cluster::ServerRecords>(context, std::move(options));
-  join_tokens_ = std::make_unique<cluster::JoinTokenCorrection>(*join_client_);
+  join_tokens_ = std::make_unique<cluster::JoinTokenCorrection>(*join_client_, machine_.clock());
   join_site_->await_token_of(records_.get());
   credentials_ = std::make_unique<control::CredentialHandler>(context, control_);
   reboots_ = std::make_unique<control::RebootHandler>(

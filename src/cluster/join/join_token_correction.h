@@ -4,16 +4,21 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 
 #include "api/client.h"
+#include "base/backoff.h"
 #include "base/time.h"
+#include "port/clock.h"
 
 namespace coracle::cluster {
 
-class JoinTokenCorrection final : api::Caller {
+class JoinTokenCorrection final : api::Caller, port::Alarm {
  public:
-  explicit JoinTokenCorrection(api::Client& client)
+  JoinTokenCorrection(api::Client& client, port::Clock& clock)
       : client_(client),
+        clock_(clock),
+        timer_(clock.timer(*this)),
         since_version_(client.state().version()) {}
   ~JoinTokenCorrection() { client_.forget(*this); }
   JoinTokenCorrection(const JoinTokenCorrection&) = delete;
@@ -24,8 +29,15 @@ class JoinTokenCorrection final : api::Caller {
 
  private:
   void on_answer(uint64_t, Result<api::ObjectRef>) override {}
+  void on_alarm(port::Timer&) override;
+  void correct();
 
   api::Client& client_;
+  port::Clock& clock_;
+  std::unique_ptr<port::Timer> timer_;
+  Backoff backoff_{seconds(1), minutes(2)};
+  Wall estimate_;  // at the step
+  Duration step_;
   const uint64_t since_version_;  // older tokens may have expired while the servers were off
 };
 

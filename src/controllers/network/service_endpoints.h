@@ -40,8 +40,9 @@ bool is_published(json::Node service,
 std::vector<std::string_view> ip_families(json::Node service);
 std::string_view pod_ip(json::Node pod, std::string_view family);  // empty: it has none
 
-// No cluster IP: labelled service.kubernetes.io/headless.
 void read_service_pods(const Now& now, const api::Key& key, ReadAhead& pods);
+
+// No cluster IP: labelled service.kubernetes.io/headless.
 bool is_headless(json::Node service);
 
 // --- EndpointSlices, which carry the name of the Service and that of the controller that keeps

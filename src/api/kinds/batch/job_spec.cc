@@ -226,7 +226,9 @@ void validate_job_spec(json::Node spec, std::string_view path, Errors& errors) {
   const json::Node manager = spec["managedBy"];
   if (!manager.string().empty()) {
     const std::string problem = label_key_problem(manager.string());
-    if (!problem.empty() || manager.string().find('/') == std::string_view::npos)
+    if (!problem.empty() && manager.string().size() > 63)
+      errors.too_long(field(path, "managedBy"), 63);
+    else if (!problem.empty() || manager.string().find('/') == std::string_view::npos)
       errors.invalid(field(path, "managedBy"), manager,
                      "must be a domain-prefixed path (such as \"acme.io/foo\")");
   }
