@@ -89,6 +89,12 @@ std::optional<api::Change> Cache::remove(const api::Key& key, uint64_t version) 
   return change;
 }
 
+void Cache::doubt(const api::Key& key) {
+  Objects& objects = kinds_[api::group_resource(*key.kind)];
+  if (const auto found = objects.find({key.ns, key.name}); found != objects.end())
+    found->second.is_doubted = true;
+}
+
 void Cache::doubt_all() {
   for (auto& [kind, objects] : kinds_) {
     for (auto& [name, entry] : objects)

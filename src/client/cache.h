@@ -28,6 +28,7 @@ class Cache final : public api::State {
   // Whatever is put or removed next wins over what is here now: the server may have been restored
   // from an image, and have older versions, or the same ones with other contents.
   void doubt_all();
+  void doubt(const api::Key& key);
 
  private:
   using Name = std::pair<std::string, std::string>;  // namespace, name

@@ -50,14 +50,26 @@ Result<std::vector<api::ObjectRef>> read_memory(port::Disk& disk, const std::str
 }
 
 std::string memory_text(const api::State& state, const std::vector<const api::Kind*>& kinds) {
-  std::string rest;
+  constexpr size_t kLineStartBytesMax = 128;
+  size_t bytes = kLineStartBytesMax;  // The text is large, so it is allocated once.
+  for (const api::Kind* kind : kinds) {
+    api::for_each(state, *kind, {}, [&](const api::ObjectRef& object) {
+      bytes += kLineStartBytesMax + object->text().size();
+    });
+  }
+  std::string text = join({kHead, checksum({}), "\n"});
+  const size_t start = text.size();
+  text.reserve(bytes);
   for (const api::Kind* kind : kinds) {
     const std::string head = join({api::group_version(*kind), " ", kind->plural, " "});
     api::for_each(state, *kind, {}, [&](const api::ObjectRef& object) {
-      rest += join({head, std::to_string(object->version()), " ", object->text(), "\n"});
+      text.append(head).append(std::to_string(object->version())).append(" ");
+      text.append(object->text()).append("\n");
     });
   }
-  return join({kHead, checksum(rest), "\n", rest});
+  const std::string sum = checksum(std::string_view(text).substr(start));
+  text.replace(kHead.size(), sum.size(), sum);
+  return text;
 }
 
 }  // namespace coracle::client

@@ -12,12 +12,14 @@
 #include "client/foreign.h"
 #include "client/memory.h"
 #include "client/needs.h"
+#include "client/source_limit.h"
 
 namespace coracle::client {
 
 namespace {
 
-constexpr size_t kWatchesMax = 80;                  // of the 100 streams that a server grants
+constexpr size_t kWatchesMax = 80;  // of the 100 streams that a server grants
+constexpr size_t kFetchesMax = 8;   // Their answers arrive interleaved, and each may be large.
 constexpr Duration kListedEvery = seconds(60);      // what is beyond them
 constexpr Duration kLeaseEvery = minutes(24 * 60);  // a heartbeat notices that it is gone
 // Within the servers' history. Only the list of Pods is costly for a server, which scans all.
@@ -112,8 +114,15 @@ void RemoteClient::unsubscribe(api::Feed& feed) {
   std::erase(feeds_, &feed);
 }
 
+void RemoteClient::note_freed(const std::optional<api::Change>& change) {
+  if (!change || !frees_source_memory(*change)) return;
+  has_freed_sources_ = true;
+  ports_.clock.at_turn_end(*this);
+}
+
 void RemoteClient::tell(std::optional<api::Change> change) {
   if (!change) return;
+  note_freed(change);
   for (size_t i = 0; i < feeds_.size(); ++i)
     feeds_[i]->on_change(*change);
   plan_save(*change);
@@ -160,7 +169,8 @@ void RemoteClient::on_link_up(http::Channel& channel) {
   for (const auto& each : base_)
     each->reflector.run(channel);
   for (const auto& [key, each] : needed_)
-    each->reflector.run(channel);
+    each->is_due = true;
+  run_needed();
   calls_.link_up(channel);
   listener_->on_connection(true);
 }
@@ -207,18 +217,35 @@ void RemoteClient::on_stopped(Reflector& from) {
   ports_.clock.at_turn_end(*this);
 }
 
+std::optional<Mono> RemoteClient::run_needed() {
+  std::optional<Mono> next;
+  auto fetches = static_cast<size_t>(std::ranges::count_if(
+      needed_, [](const auto& each) { return each.second->reflector.is_fetching(); }));
+  for (const auto& [key, each] : needed_) {
+    Reflector& reflector = each->reflector;
+    if (reflector.running()) continue;
+    if (!each->is_due && reflector.due() > ports_.clock.now()) {
+      next = std::min(next.value_or(reflector.due()), reflector.due());
+    } else if (fetches < kFetchesMax) {  // The end of a fetch leads here again.
+      each->is_due = false;
+      reflector.run(*channel_);
+      fetches += reflector.is_fetching() ? 1 : 0;
+    }
+  }
+  return next;
+}
+
 void RemoteClient::run_due() {
   if (channel_ == nullptr) return;
-  std::optional<Mono> next;
-  const auto look = [&](Reflector& reflector) {
-    if (reflector.running()) return;
-    if (reflector.due() <= ports_.clock.now()) return reflector.run(*channel_);
-    next = next ? std::min(*next, reflector.due()) : reflector.due();
-  };
-  for (const auto& each : base_)
-    look(each->reflector);
-  for (const auto& [key, each] : needed_)
-    look(each->reflector);
+  std::optional<Mono> next = run_needed();
+  for (const auto& each : base_) {
+    Reflector& reflector = each->reflector;
+    if (reflector.running()) continue;
+    if (reflector.due() <= ports_.clock.now())
+      reflector.run(*channel_);
+    else
+      next = std::min(next.value_or(reflector.due()), reflector.due());
+  }
   if (next) retry_->arm(*next);
 }
 
@@ -252,6 +279,7 @@ void RemoteClient::on_alarm(port::Timer& timer) {
 
 void RemoteClient::on_turn_end() {
   settle_needs();
+  fetch_omitted_again();
   leave_if_useless();
   run_due();
   if (complete_ || listener_ == nullptr || !held_.empty()) return;
@@ -288,7 +316,7 @@ void RemoteClient::on_object(Reflector& from, api::ObjectRef object) {
   if (&object->kind() == &api::kPod) return take_pod(std::move(object));
   if (&object->kind() == &api::kNode && object->name() != options_.node_name)
     object = slim_node(object);
-  tell(cache_.put(object));
+  tell(cache_.put(fit_source(cache_, std::move(object), options_.memory_budget)));
 }
 
 void RemoteClient::on_gone(Reflector&, const api::Object& last) {
@@ -387,7 +415,7 @@ void RemoteClient::settle_needs() {
       continue;
     }
     if (channel_ != nullptr) at->second->reflector.forget(*channel_);
-    cache_.remove(at->first, 0);
+    note_freed(cache_.remove(at->first, 0));
     at = needed_.erase(at);
   }
   for (const api::Key& key : wanted) {
@@ -404,8 +432,22 @@ void RemoteClient::settle_needs() {
     Reflector& reflector = made->reflector;
     reflector.remember(cache_.version());
     needed_.emplace(key, std::move(made));
-    if (channel_ != nullptr) reflector.run(*channel_);
   }
+  if (channel_ != nullptr) run_needed();
+}
+
+// A new reflector lists its object, which may fit now.
+void RemoteClient::fetch_omitted_again() {
+  if (!std::exchange(has_freed_sources_, false)) return;
+  std::erase_if(needed_, [this](const auto& each) {
+    const api::Key& key = each.first;
+    const api::ObjectRef object = cache_.get(*key.kind, key.ns, key.name);
+    if (!object || !is_placeholder(*object) || !each.second->reflector.answered()) return false;
+    if (channel_ != nullptr) each.second->reflector.forget(*channel_);
+    cache_.doubt(key);
+    return needs_changed_ = true;
+  });
+  settle_needs();
 }
 
 // --- What writes tell

@@ -35,10 +35,11 @@ struct RemoteOptions {
   std::string node_name;
   std::vector<port::Endpoint> servers;
   std::string memory_path;
-  http::Header mark;         // of every request; may be empty
-  Duration heartbeat = {};   // of the node; pings are sent only if heartbeats stay away
-  bool has_devices = false;  // it follows its ResourceSlices
-  bool is_foreign = false;   // the server is an ordinary kube-apiserver
+  http::Header mark;                // of every request; may be empty
+  Duration heartbeat = {};          // of the node; pings are sent only if heartbeats stay away
+  bool has_devices = false;         // it follows its ResourceSlices
+  bool is_foreign = false;          // the server is an ordinary kube-apiserver
+  size_t memory_budget = SIZE_MAX;  // source_limit.h
 };
 
 struct Connection {
@@ -95,6 +96,7 @@ class RemoteClient final : public api::Client,
   struct Followed {
     Reflector reflector;
     std::set<Name> seen;  // of the list under way
+    bool is_due = true;   // whatever its reflector says: it is new, or the link is
     Followed(port::Clock& clock, Reflected& reflected, Selection selection)
         : reflector(clock, reflected, std::move(selection)) {}
   };
@@ -122,7 +124,9 @@ class RemoteClient final : public api::Client,
   bool may_show(const std::set<api::Key>& needs) const;
   void show_held();
   void settle_needs();
+  void fetch_omitted_again();
   void forget_all_but(Reflector& from, uint64_t version);
+  void note_freed(const std::optional<api::Change>& change);
   void tell(std::optional<api::Change> change);
   void learn_servers(const api::Object& slice);
   void plan_save(const api::Change& change);
@@ -132,6 +136,7 @@ class RemoteClient final : public api::Client,
   void save();
   void on_saved(const Result<>& outcome);
   void run_due();
+  std::optional<Mono> run_needed();  // Returns when the next one is due.
   void list_all_again();
   bool is_metered() const;
   bool knows_too_little() const;  // the server
@@ -156,6 +161,7 @@ class RemoteClient final : public api::Client,
   Mono save_earliest_;
   uint32_t saved_sum_ = 0;
   bool needs_changed_ = false;
+  bool has_freed_sources_ = false;
   bool complete_ = false;
   bool alone_ = false;       // the server, without the others
   Mono useful_;              // the server was, or is new

@@ -73,6 +73,7 @@ Result<> AgentDaemon::start() {
                                   machine_.disk(),
                                   machine_.queues().queue(port::QueueName::kNodeState)};
   options.has_devices = !config_.device.empty();
+  options.memory_budget = machine_.budget().memory.capacity();
   client_ = std::make_unique<client::RemoteClient>(ports, std::move(options));
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);

@@ -13,7 +13,7 @@ namespace coracle::apiserver {
 namespace {
 
 constexpr size_t kOrdinaryPodBytes = size_t{64} * 1024;
-constexpr size_t kNamespaceExcessMax = size_t{12} << 20;
+constexpr size_t kNamespaceExcessMax = size_t{8} << 20;
 
 size_t excess_of(std::string_view text) {
   return text.size() - std::min(text.size(), kOrdinaryPodBytes);
@@ -57,7 +57,7 @@ Result<> admit_large_pod(const Parts& parts, const Request& request) {
   });
   if (excess <= kNamespaceExcessMax) return {};
   return forbidden(request,
-                   "the Pods of the namespace are too large: the limit is 12 MiB for all that they "
+                   "the Pods of the namespace are too large: the limit is 8 MiB for all that they "
                    "have beyond 64 KiB each");
 }
 

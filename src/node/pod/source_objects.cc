@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/pod/source_objects.h"
 
+#include "api/omitted_source.h"
+
 namespace coracle::node {
 
 Result<json::Node> SourceObjects::find(const api::Kind& kind, std::string_view name) {
@@ -17,7 +19,11 @@ Result<json::Node> SourceObjects::find(const api::Kind& kind, std::string_view n
   }
   parsed_bytes_ += bytes;
   json::Tree& tree = parsed_[key];
-  return object ? object->parse(tree) : json::Node();
+  const json::Node root = object ? object->parse(tree) : json::Node();
+  if (!root[api::kOmittedField]) return root;
+  Error omitted = fail(Code::kTooLarge, std::string(root[api::kOmittedField].string()));
+  parsed_.erase(key);
+  return omitted;
 }
 
 Result<> SourceObjects::charge(size_t bytes) {

@@ -83,11 +83,11 @@ TEST_F(RequestMemoryTest, TheLargePodsOfANamespaceShareALimit) {
                                R"("},"spec":{"containers":[{"name":"c","image":"i","args":[")",
                                std::string(bytes, 'a'), "\"]}]}}"}));
   };
-  for (int number = 0; number < 12; ++number)
+  for (int number = 0; number < 8; ++number)
     ASSERT_EQ(create(number, 1'100'000)->status, 201);
   const auto refused = create(12, 1'100'000);
   EXPECT_EQ(refused->status, 403);
-  EXPECT_NE(refused->message().find("the limit is 12 MiB"), std::string_view::npos);
+  EXPECT_NE(refused->message().find("the limit is 8 MiB"), std::string_view::npos);
   EXPECT_EQ(create(13, 60'000)->status, 201);
   const std::string note = std::string(250'000, 'a');
   EXPECT_EQ(
