@@ -43,6 +43,7 @@ class Outbound;
 class Pages;
 class Pipeline;
 class Quotas;
+class ResidentObjects;
 class ServiceAddresses;
 class Tokens;
 class Watches;
@@ -72,6 +73,7 @@ struct Parts {
   Meter& meter;
   const CustomResources& custom_resources;
   streams::DetachedSessions& detached;
+  ResidentObjects& resident;
   api::PodStreams* streams = nullptr;  // of this node
   streams::Agents* agents = nullptr;   // of the others
   api::Usages* usages = nullptr;       // what nodes use

@@ -5,6 +5,7 @@
 #include "api/credential_records.h"
 #include "apiserver/admission/admission_policies.h"
 #include "apiserver/admission/quotas.h"
+#include "apiserver/admission/resident_objects.h"
 #include "apiserver/admission/webhooks.h"
 #include "apiserver/audit.h"
 #include "apiserver/auth/authenticator.h"
@@ -110,6 +111,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   Aggregation aggregation;
   Meter meter;
   streams::DetachedSessions detached;
+  ResidentObjects resident;
   Parts parts;
   Pipeline pipeline;
   CustomResources custom_resources{parts.store, pages, parts.clock};
@@ -240,9 +242,11 @@ ApiServer::State::State(port::Clock& clock,
       pages(options, store),
       webhooks(store),
       aggregation(store),
+      resident(store),
       parts{clock,         drawn,      budget,    store,       nullptr, options,          tokens,
             authenticator, authorizer, addresses, watches,     pages,   pipeline,         quotas,
-            policies,      outbound,   webhooks,  aggregation, meter,   custom_resources, detached},
+            policies,      outbound,   webhooks,  aggregation, meter,   custom_resources, detached,
+            resident},
       pipeline(parts) {
   store.subscribe(*this);
 }

@@ -292,8 +292,10 @@ constexpr Option kOptions[] = {
         .help("least severe level that is logged"),
     OptionRow("memory-budget", "SIZE", &Config::memory_budget)
         .of(kDaemons)
-        .computed_default("an eighth of the RAM or of the cgroup's limit, from 16Mi to 256Mi")
-        .help("memory that clients, peers, webhooks and registries can make the daemon use"),
+        .computed_default(
+            "an eighth of the RAM or of the cgroup's limit, but between 16Mi and 256Mi")
+        .help("memory that clients, peers, webhooks and registries can make the daemon use, from "
+              "16Mi to 1Gi"),
     OptionRow("max-store-size", "SIZE", &Config::max_store_size)
         .of(kServer)
         .default_value("2Gi")

@@ -173,6 +173,14 @@ void check_size(json::Node object, Errors& errors) {
     errors.forbidden("", "the object is nested too deeply (the limit is 256 levels)");
 }
 
+// Servers index each reference in memory.
+void check_owner_count(json::Node metadata, json::Node old, Errors& errors) {
+  constexpr size_t kOwnersMax = 256;
+  const size_t count = metadata["ownerReferences"].size();
+  if (count > std::max(kOwnersMax, old["ownerReferences"].size()))
+    errors.too_many("metadata.ownerReferences", count, kOwnersMax);
+}
+
 Result<> outcome(const Kind& kind, json::Node object, const Errors& errors) {
   if (errors.empty()) return {};
   return errors.to_error(group_kind(kind), object["metadata"]["name"].string());

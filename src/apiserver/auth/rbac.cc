@@ -179,7 +179,9 @@ bool covers(const Rules& held, const Rules& wanted, std::string& missing) {
     if (!missing.empty()) missing += "\n";
     missing += rule.text();
   }
-  if (atoms > kAtomsMax) missing += "\ntoo many rules to compare";
+  if (atoms > kAtomsMax)
+    missing +=
+        "\ntoo many rules to compare (the limit is 20000 combinations of verb, resource and name)";
   return missing.empty();
 }
 

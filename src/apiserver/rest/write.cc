@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "apiserver/admission/large_pods.h"
+#include "apiserver/admission/resident_objects.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/charges.h"
 #include "apiserver/pipeline.h"
@@ -164,11 +165,13 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
     request.effect.text = api::normal_text(*request.kind, request.object);
   }
   if (request.effect.text.size() > limits::kObjectBytesMax) {
-    return fail(Code::kTooLarge, join({"Request entity too large: limit is ",
-                                       std::to_string(limits::kObjectBytesMax)}));
+    return fail(Code::kTooLarge,
+                join({"Request entity too large: limit is ",
+                      std::to_string(limits::kObjectBytesMax), " bytes for a stored object"}));
   }
   TRY(check_parser_limits(request.effect.text, request.object));
   TRY(admit_large_pod(parts, request));
+  TRY(parts.resident.admit(parts, request));
   if (request.stored && is_same_content(request.effect.text, request.stored->text())) {
     request.effect.what = Effect::What::kNothing;
   }

@@ -14,6 +14,9 @@ namespace {
 // Separate limits, so that checking a cached image never waits for a download. A TLS handshake
 // needs about 1 MiB for the CA bundle, and a download about 0.5 MiB.
 constexpr size_t kResolvingMax = 2;
+// A pull that takes this long is waiting, as for a silent name server, and makes way for the next.
+constexpr Duration kSlowResolve = seconds(1);
+constexpr size_t kSlowResolvingMax = 8;
 constexpr size_t kFetchingMax = 3;
 constexpr size_t kHeldConfigBytesMax = size_t{1} << 20;  // of pulls that wait for their layers
 constexpr Duration kTick = milliseconds(250);
@@ -46,6 +49,7 @@ struct Puller::Pull : std::enable_shared_from_this<Pull> {
   PullRequest request;
   ImageTasks tasks;
   Phase phase = Phase::kQueued;
+  Mono resolving_since;
   bool is_cancelled = false;
   bool holds_files = false;  // Images::begin_pull() was called
   uint64_t available_at_start = 0;
@@ -216,9 +220,14 @@ void Puller::advance(Pull& pull) {
 }
 
 void Puller::start_resolving(Pull& pull) {
-  if (static_cast<size_t>(std::ranges::count(pulls_, Pull::Phase::kResolving, &Pull::phase)) >=
-      kResolvingMax)
-    return;
+  const Mono now = ports_.clock.now();
+  size_t recent = 0;
+  size_t slow = 0;
+  for (const std::shared_ptr<Pull>& other : pulls_) {
+    if (other->phase == Pull::Phase::kResolving)
+      ++(now - other->resolving_since < kSlowResolve ? recent : slow);
+  }
+  if (recent >= kResolvingMax || recent + slow >= kSlowResolvingMax) return;
   size_t config_bytes = 0;
   for (const std::shared_ptr<Pull>& other : pulls_)
     config_bytes += other->phase == Pull::Phase::kEnded ? 0 : other->image.config.size();
@@ -231,6 +240,7 @@ void Puller::start_resolving(Pull& pull) {
     }
   }
   pull.phase = Pull::Phase::kResolving;
+  pull.resolving_since = now;
   pull.job_queue = ports_.queues.create_interruptible("image-pull");
   pull.fetch = std::make_unique<ImageFetch>(ports_.disk, pull.job_queue->context(),
                                             host_.fetch_settings(), pull.request);

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "apiserver/admission/resident_objects.h"
+
+#include <gtest/gtest.h>
+
+#include "tests/unit/apiserver/bench.h"
+
+namespace coracle::apiserver {
+namespace {
+
+class ResidentObjectsTest : public testing::Test {
+ protected:
+  static std::string path(std::string_view ns, std::string_view plural = "networkpolicies") {
+    return join({plural == "roles" ? "/apis/rbac.authorization.k8s.io" : "/apis/networking.k8s.io",
+                 "/v1/namespaces/", ns, "/", plural});
+  }
+  std::unique_ptr<Answer> create(const std::string& collection, int number, size_t bytes) {
+    return bench_.create(collection,
+                         join({R"({"metadata":{"name":"o)", std::to_string(number),
+                               R"(","annotations":{"a":")", std::string(bytes, 'a'), "\"}}}"}));
+  }
+  int fill(const std::string& collection) {  // with objects of 250 KB
+    int count = 0;
+    while (count < 40 && create(collection, count, 250'000)->status == 201)
+      ++count;
+    return count;
+  }
+
+  Bench bench_;
+};
+
+TEST_F(ResidentObjectsTest, ANamespaceHasAShareAndOthersKeepAMinimum) {
+  EXPECT_EQ(fill(path("default")), 8);
+  EXPECT_TRUE(create(path("default"), 99, 250'000)->message().ends_with("2 MiB for a namespace"));
+  EXPECT_EQ(fill(path("kube-system")), 8);
+  EXPECT_TRUE(
+      create(path("kube-public"), 0, 250'000)->message().ends_with("4 MiB for the cluster"));
+  EXPECT_EQ(create(path("kube-public"), 0, 170'000)->status, 201);
+  EXPECT_EQ(create(path("kube-node-lease"), 0, 50'000)->status, 201);
+  EXPECT_EQ(bench_.merge(path("default") + "/o0", R"({"metadata":{"annotations":null}})")->status,
+            200);
+  EXPECT_EQ(bench_.remove(path("default") + "/o1")->status, 200);
+  EXPECT_EQ(create(path("default"), 99, 250'000)->status, 201);
+}
+
+TEST_F(ResidentObjectsTest, AServerWithMoreMemoryTakesMoreRoles) {
+  bench_.budget.request_bytes_max = budget::request_bytes_max(64 << 20);
+  EXPECT_EQ(fill(path("default", "roles")), 12);
+  bench_.budget.request_bytes_max = budget::request_bytes_max(128 << 20);
+  EXPECT_EQ(create(path("default", "roles"), 99, 250'000)->status, 201);
+}
+
+TEST_F(ResidentObjectsTest, AnObjectHasALimitedNumberOfOwners) {
+  std::string owners;
+  for (int at = 0; at < 257; ++at)
+    owners += join({at == 0 ? "" : ",", R"({"apiVersion":"a/v1","kind":"A","name":"a","uid":")",
+                    std::to_string(at), "\"}"});
+  const auto refused =
+      bench_.create(kMaps, join({R"({"metadata":{"name":"m","ownerReferences":[)", owners, "]}}"}));
+  EXPECT_NE(refused->message().find("ownerReferences: Too many: 257"), std::string_view::npos);
+}
+
+}  // namespace
+}  // namespace coracle::apiserver
