@@ -78,8 +78,9 @@ Result<std::string> BackupSchedule::prepare(port::Disk& disk, Wall now, uint64_t
   const uint64_t needed = bytes + std::min(space.total / 10, kFreeBytesMax);
   if (space.available < needed) {
     return fail(Code::kUnavailable,
-                join({directory_, " has ", mebibytes(space.available), " free and a backup needs ",
-                      mebibytes(needed), ": free space, or remove old backups"}));
+                join({directory_, " has ", std::to_string(space.available >> 20),
+                      " MiB free and a backup needs ", mebibytes(needed),
+                      ": free space, or remove old backups"}));
   }
   const std::vector<Entry> backups = list(disk, kSuffix);
   std::string number = std::to_string(backups.empty() ? 1 : backups.back().number + 1);

@@ -201,6 +201,7 @@ void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) 
   SchemaRules(errors).root(*kind.message, object);
   check_size(object, errors);
   check_custom(kind, object, old, errors);
+  check_owner_count(object["metadata"], old["metadata"], errors);
   if (kind.validate != nullptr) kind.validate(object, errors);
   if (old && kind.validate_update != nullptr) kind.validate_update(object, old, errors);
   check_ranges_of(kind, object, old, errors);
