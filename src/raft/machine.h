@@ -32,6 +32,7 @@ class Machine {
 
   NodeId id() const { return options_.id; }
   Term term() const { return term_; }
+  uint64_t proposable_bytes() const;  // A leader drops a proposal that is larger.
   NodeId vote() const { return vote_; }
   NodeId leader() const { return leader_; }
   Role role() const { return role_; }

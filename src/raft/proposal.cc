@@ -69,6 +69,12 @@ bool Machine::append(std::vector<Entry> entries) {
   return true;
 }
 
+uint64_t Machine::proposable_bytes() const {
+  if (uncommitted_bytes_ == 0) return UINT64_MAX;
+  return options_.uncommitted_bytes_max -
+         std::min(uncommitted_bytes_, options_.uncommitted_bytes_max);
+}
+
 void Machine::reduce_uncommitted(uint64_t bytes) {
   uncommitted_bytes_ -= std::min(bytes, uncommitted_bytes_);
 }

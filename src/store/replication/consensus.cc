@@ -143,8 +143,8 @@ void ReplicatedStore::propose_batch() {
   proposer_.may_forward_claims(now == Stance::kFollowing && parts_.options.transport != nullptr &&
                                parts_.options.transport->dialect(machine.leader()) >=
                                    Dialect::kClaims);
-  std::vector<raft::Payload> batch =
-      proposer_.form(now, machine.log().last_index() + 1, machine.term());
+  std::vector<raft::Payload> batch = proposer_.form(now, machine.log().last_index() + 1,
+                                                    machine.term(), machine.proposable_bytes());
   if (batch.empty()) return;
   raft::Input input{.kind = raft::Input::Kind::kPropose};
   input.data = std::move(batch.front());

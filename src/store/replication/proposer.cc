@@ -130,7 +130,10 @@ bool Proposer::has_room(const Pending& pending, Stance stance) const {
   return needed <= parts_.log.room() || parts_.flusher.full();
 }
 
-std::vector<raft::Payload> Proposer::form(Stance stance, raft::Index first_index, raft::Term term) {
+std::vector<raft::Payload> Proposer::form(Stance stance,
+                                          raft::Index first_index,
+                                          raft::Term term,
+                                          uint64_t bytes_max) {
   std::vector<raft::Payload> batch;
   size_t bytes = 0;
   formed_from_ = next_.sequence;
@@ -139,6 +142,8 @@ std::vector<raft::Payload> Proposer::form(Stance stance, raft::Index first_index
   while (stance != Stance::kWaiting && !queue_.empty() && bytes < kFormBytes) {
     if (!has_room(queue_.front(), stance)) break;
     if (bytes > 0 && bytes + queue_.front().bytes() + kKeyRoom > parts_.log.room()) break;
+    const uint64_t most = bytes + queue_.front().bytes() + kKeyRoom * (batch.size() + 1);
+    if (stance == Stance::kLeading && most > bytes_max) break;
     Pending pending = queue_.pop();
     if (waits_for_turn(pending)) continue;
     const raft::Index index = first_index + batch.size();

@@ -47,8 +47,13 @@ class Proposer {
   bool has_refusals() const { return !refusals_.empty(); }
   void deliver_refusals();
 
-  // Entries for what may wait no longer, the first with this index if this member leads.
-  std::vector<raft::Payload> form(Stance stance, raft::Index first_index, raft::Term term);
+  // Entries for what may wait no longer, the first with this index if this member leads. A
+  // leader forms no more than `bytes_max`: nobody would tell a follower that its proposal was
+  // dropped.
+  std::vector<raft::Payload> form(Stance stance,
+                                  raft::Index first_index,
+                                  raft::Term term,
+                                  uint64_t bytes_max);
   bool idle() const { return queue_.empty(); }
   // When form() has something to do though nothing happens; nothing: not at all.
   std::optional<Mono> due(Stance stance) const;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Elections on disks whose syncs take longer than an election timeout.
 #include <cstdint>
+#include <random>
 #include <string_view>
 #include <tuple>
 
@@ -48,6 +49,36 @@ TEST_P(SlowDiskTest, SurvivorsElectALeaderWithinAFewSyncsAndKeepIt) {
     ASSERT_NE(group.leader(), nullptr) << seed;
     EXPECT_EQ(group.leader()->store->leading_term(), term) << seed;
   }
+}
+
+TEST(SlowFollowers, LargeWritesThroughAllMembersWaitInsteadOfBeingDropped) {
+  set_log_sink([](Level, std::string_view) {});
+  port_sim::World world(1);
+  sim::StoreGroup group(world, 1);
+  const StoreOptions usual;
+  group.segment_bytes = usual.segment_bytes;
+  group.segments = usual.segments;
+  group.message_bytes = usual.message_bytes;
+  ASSERT_TRUE(group.grow(3));
+  ASSERT_TRUE(group.settle_all());
+  for (raft::NodeId member = 1; member <= 3; ++member) {
+    if (member != group.leader()->id)
+      group.peer(member).machine->job_latency = {milliseconds(100), milliseconds(100)};
+  }
+  std::mt19937 random(1);
+  Outcome outcomes[18];
+  for (size_t at = 0; at < std::size(outcomes); ++at) {
+    std::string value(400'000, 'a');  // It must not shrink much when it is packed.
+    for (char& c : value)
+      c = static_cast<char>('a' + random() % 26);
+    const std::string name = std::to_string(at);
+    group.store(at % 3 + 1)
+        .propose({Operation::kPut, &api::kConfigMap, "d", name, config_map("d", name, value)},
+                 outcomes[at]);
+  }
+  world.run_for(seconds(60));
+  for (const Outcome& outcome : outcomes)
+    EXPECT_TRUE(outcome.ok()) << &outcome - outcomes;
 }
 
 INSTANTIATE_TEST_SUITE_P(Syncs,
