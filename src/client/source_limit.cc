@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "api/omitted_source.h"
+#include "api/network/omitted_source.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 

@@ -81,10 +81,10 @@ class Daemon:
         tasks = read(self.cgroup + "/tasks") or read(self.cgroup + "/cgroup.threads")
         return any(state_of(task) in ("R", "D") for task in tasks.split())
 
-    def check_alive(self):
+    def check_alive(self, symbols):
         if state_of(self.pid) in ("", "Z", "X"):
             how = "ran out of memory" if self.oom_kills() > self.earlier_kills else f"died ({read(self.directory + '/log')[-400:]!r})"
-            raise Broken(f"the {self.role} {how} with a heap of {self.heap() >> 20} MiB")
+            raise Broken(f"the {self.role} {how} with a heap of {self.heap() >> 20} MiB ({self.cost(symbols).busiest()})")
 
     def oom_kills(self):
         events = read(self.cgroup + "/memory.oom_control") + read(self.cgroup + "/memory.events")
@@ -144,11 +144,12 @@ class Cluster:
 
     def check_alive(self):
         for daemon in self.daemons:
-            daemon.check_alive()
+            daemon.check_alive(self.symbols)
 
     def check_released(self):
         """A case has removed its objects, so only caches of a fixed size may be left."""
-        self.wait_for(f"the heaps to shrink to {KEPT_BYTES_MAX >> 20} MiB", lambda: all(each.heap() <= KEPT_BYTES_MAX for each in self.daemons), 60)
+        self.wait_for(f"the heaps to shrink to {KEPT_BYTES_MAX >> 20} MiB",
+                      lambda: all(each.heap() <= KEPT_BYTES_MAX for each in self.daemons), 60)
 
     def wait_until_idle(self):
         """No thread runs or waits for the disk, and the counters stand still, three times in a row."""

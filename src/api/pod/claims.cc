@@ -18,12 +18,12 @@ std::string_view storage_of(json::Node list) {
   return list["storage"].string("0");
 }
 
-bool has_modes(json::Node have, json::Node wanted) {
-  for (const json::Node mode : wanted) {
-    bool found = false;
-    for (const json::Node each : have)
-      found = found || each.string() == mode.string();
-    if (!found) return false;
+bool has_modes(json::Node has, json::Node wants) {
+  std::set<std::string_view> offered;  // Each list may repeat a mode any number of times.
+  for (const json::Node mode : has)
+    offered.insert(mode.string());
+  for (const json::Node mode : wants) {
+    if (!offered.contains(mode.string())) return false;
   }
   return true;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/pod/source_objects.h"
 
-#include "api/omitted_source.h"
+#include "api/network/omitted_source.h"
 
 namespace coracle::node {
 
