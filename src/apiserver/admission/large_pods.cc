@@ -43,11 +43,21 @@ Result<> check_references(const Request& request) {
   return forbidden(request, "a Pod may refer to at most 1024 Secrets and ConfigMaps");
 }
 
+// The limits of a new Pod (api/pod/list_limits.h) do not see these.
+Result<> check_ephemeral_containers(const Request& request) {
+  constexpr size_t kEphemeralMax = 256;
+  const size_t before = request.old["spec"]["ephemeralContainers"].size();
+  if (request.object["spec"]["ephemeralContainers"].size() <= std::max(before, kEphemeralMax))
+    return {};
+  return forbidden(request, "a Pod may have at most 256 ephemeral containers");
+}
+
 }  // namespace
 
 Result<> admit_large_pod(const Parts& parts, const Request& request) {
   if (request.kind != &api::kPod || !may_be_refused(request)) return {};
   TRY(check_references(request));
+  TRY(check_ephemeral_containers(request));
   size_t excess = excess_of(request.effect.text);
   if (excess == 0) return {};
   api::for_each(parts.store, api::kPod, request.ns, [&](const api::ObjectRef& other) {

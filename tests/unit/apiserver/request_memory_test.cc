@@ -97,5 +97,22 @@ TEST_F(RequestMemoryTest, TheLargePodsOfANamespaceShareALimit) {
   EXPECT_EQ(create(12, 1'100'000)->status, 201);
 }
 
+TEST_F(RequestMemoryTest, EphemeralContainersHaveALimit) {
+  bench_.create("/api/v1/namespaces/default/serviceaccounts", R"({"metadata":{"name":"default"}})");
+  bench_.create(kPods,
+                R"({"metadata":{"name":"p"},"spec":{"containers":[{"name":"c","image":"i"}]}})");
+  const auto add = [&](int count) {
+    std::string list;
+    for (int at = 0; at < count; ++at)
+      list += join({at == 0 ? "" : ",", R"({"image":"i","name":"e)", std::to_string(at), "\"}"});
+    return bench_
+        .merge(join({kPods, "/p/ephemeralcontainers"}),
+               join({R"({"spec":{"ephemeralContainers":[)", list, "]}}"}))
+        ->status;
+  };
+  EXPECT_EQ(add(257), 403);
+  EXPECT_EQ(add(256), 200);
+}
+
 }  // namespace
 }  // namespace coracle::apiserver
