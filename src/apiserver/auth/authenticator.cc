@@ -79,7 +79,8 @@ Result<User> Authenticator::user_of(const http::Request& request) {
 }
 
 Result<User> Authenticator::bearer_of_token(std::string_view token, std::string_view address) {
-  if (token.empty()) return fail(Code::kUnauthorized, "Unauthorized");
+  // What is not a JWT has no signature to check, and so needs no limit.
+  if (std::ranges::count(token, '.') != 2) return fail(Code::kUnauthorized, "Unauthorized");
   if (!forged_tokens_.allows(address, clock_.now()) && !tokens_.has_checked_signature(token)) {
     budget::count_refusal("invalid_tokens", budget::Tier::kUnauthenticated, address);
     return fail(Code::kTooManyRequests,
