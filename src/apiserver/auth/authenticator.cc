@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/auth/authenticator.h"
 
+#include <algorithm>
+
 #include "api/credential_records.h"
 #include "base/bytes.h"
 #include "budget/refusals.h"

@@ -128,9 +128,9 @@ TEST_F(ChargesTest, SmallPatchesOfALargeObjectTakeTurns) {
 }
 
 TEST_F(ChargesTest, AnAddressMayPresentOnlySoManyForgedTokens) {
-  const auto forged = [&](std::string address) {
+  const auto forged = [&](std::string address, const char* token = "Bearer a.b.c") {
     http::Request request =
-        request_of({.path = "/api", .user = "", .headers = {{"authorization", "Bearer a.b.c"}}});
+        request_of({.path = "/api", .user = "", .headers = {{"authorization", token}}});
     request.peer_address = std::move(address);
     bench.server->on_request(std::move(request), answers.emplace_back());
     return answers.back().status;
@@ -138,6 +138,7 @@ TEST_F(ChargesTest, AnAddressMayPresentOnlySoManyForgedTokens) {
   for (int n = 0; n < 50; ++n)
     ASSERT_EQ(forged("192.0.2.1"), 401);
   EXPECT_EQ(forged("192.0.2.1"), 429);
+  EXPECT_EQ(forged("192.0.2.1", "Bearer no.jwt"), 401);
   EXPECT_EQ(forged("192.0.2.2"), 401);
 }
 

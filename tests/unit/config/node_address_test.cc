@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes.h"
 #include "port/sim/world.h"
 #include "tests/unit/node/fakes.h"
 #include "tests/unit/proxy/fake_client.h"
