@@ -2,6 +2,7 @@
 #include "apiserver/admission/certificate_requests.h"
 
 #include <algorithm>
+#include <map>
 
 #include "api/certificate_signers.h"
 #include "apiserver/admission/admission.h"
@@ -92,8 +93,11 @@ Result<> keep_decisions(const Request& request) {
 }
 
 void date_conditions(json::Node object, json::Node old, const std::string& now) {
+  std::map<std::string_view, json::Node> earlier;
+  for (const json::Node each : old["status"]["conditions"])
+    earlier.emplace(each["type"].string(), each);
   for (const json::Node each : object["status"]["conditions"]) {
-    const json::Node before = api::request_condition(old, each["type"].string());
+    const json::Node before = earlier[each["type"].string()];
     if (!each["lastUpdateTime"]) each.set("lastUpdateTime", std::string_view(now));
     if (each["lastTransitionTime"]) continue;
     const bool same = before["status"].string() == each["status"].string();

@@ -234,6 +234,9 @@ void check_webhook(json::Node hook, const std::string& path, Errors& errors) {
 }
 
 void validate(json::Node object, Errors& errors) {
+  constexpr size_t kWebhooksMax = 1024;  // Each write reads them all.
+  if (const size_t count = object["webhooks"].size(); count > kWebhooksMax)
+    return errors.too_many("webhooks", count, kWebhooksMax);
   std::set<std::string_view> names;
   size_t index = 0;
   for (const json::Node hook : object["webhooks"]) {
