@@ -72,6 +72,19 @@ void Errors::add(std::string_view reason, std::string_view path, std::string mes
       {std::string(reason), std::move(message), std::string(path.substr(0, kPathMax))});
 }
 
+bool Errors::is_complete() const {
+  return causes_.size() < kCausesMax;
+}
+
+void Errors::subtract(const Errors& other) {
+  for (const Cause& cause : other.causes_) {
+    const auto same = std::ranges::find_if(causes_, [&cause](const Cause& own) {
+      return own.field == cause.field && own.message == cause.message;
+    });
+    if (same != causes_.end()) causes_.erase(same);
+  }
+}
+
 void Errors::invalid(std::string_view path, json::Node value, std::string_view detail) {
   if (causes_.size() >= kCausesMax) return;  // The value may be the whole list that is checked.
   add("FieldValueInvalid", path, with_detail(join({"Invalid value: ", shown(value)}), detail));

@@ -31,6 +31,8 @@ class Errors {
   void too_many(std::string_view path, size_t actual, size_t most);
   bool empty() const { return causes_.empty(); }
   size_t size() const { return causes_.size(); }
+  bool is_complete() const;            // false if some were dropped because there are too many
+  void subtract(const Errors& other);  // removes one equal error for each of `other`
 
   // The 422 as upstream words it: `Pod "web" is invalid: [spec.x: Required value, ...]`; bounded in
   // size.

@@ -163,13 +163,10 @@ class SchemaRules {
   bool formats_only_ = false;
 };
 
-// Stored text must always parse again, with room for what the server adds. Defaults, and JSON
-// inside of protobuf, can nest an object deeper than its body was.
-void check_size(json::Node object, Errors& errors) {
-  constexpr size_t kMost = limits::kJsonNodesMax - 4096;
-  const json::Extent extent = json::extent_of(object);
-  if (extent.nodes > kMost) errors.too_many("", extent.nodes, kMost);
-  if (extent.depth > limits::kJsonDepthMax)
+// Stored text must always parse again. Defaults, and JSON inside of protobuf, can nest an object
+// deeper than its body was.
+void check_depth(json::Node object, Errors& errors) {
+  if (json::extent_of(object).depth > limits::kJsonDepthMax)
     errors.forbidden("", "the object is nested too deeply (the limit is 256 levels)");
 }
 
@@ -196,10 +193,10 @@ void check_custom(const Kind& kind, json::Node object, json::Node old, Errors& e
   if (const json::Node schema = parsed_schema(kind)) validate_custom(schema, object, old, errors);
 }
 
-void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
+void check_fields(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
   validate_metadata(kind, object["metadata"], errors);
   SchemaRules(errors).root(*kind.message, object);
-  check_size(object, errors);
+  check_depth(object, errors);
   check_custom(kind, object, old, errors);
   check_owner_count(object["metadata"], old["metadata"], errors);
   if (kind.validate != nullptr) kind.validate(object, errors);
@@ -207,6 +204,29 @@ void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) 
   check_ranges_of(kind, object, old, errors);
   check_host_sysctls(kind, object, old, errors);
   if (&kind == &kPod) check_mirror_annotation(object, old, errors);
+}
+
+bool has_same_content(json::Node object, json::Node old) {
+  for (const json::Node member : object) {
+    if (member.key() != "metadata" && !json::equal(member, old[member.key()])) return false;
+  }
+  return object.size() == old.size() &&
+         json::equal(object["metadata"]["labels"], old["metadata"]["labels"]) &&
+         json::equal(object["metadata"]["annotations"], old["metadata"]["annotations"]);
+}
+
+// Validation ratcheting. A stored object may be invalid, because an earlier release or a write to
+// its status accepted it. An update is refused only for the errors that it adds.
+void drop_stored_errors(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
+  if (!errors.is_complete() && !has_same_content(object, old)) return;
+  Errors stored;
+  check_fields(kind, old, old, stored);
+  errors.subtract(stored);
+}
+
+void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
+  check_fields(kind, object, old, errors);
+  if (old && !errors.empty()) drop_stored_errors(kind, object, old, errors);
   if (&kind == &kCustomResourceDefinition && errors.empty())
     check_changed_schemas(object, old, errors);
 }
@@ -241,7 +261,7 @@ Result<> validate_status_update(const Kind& kind, json::Node object, json::Node 
   SchemaRules rules(errors);
   rules.one_field(*kind.message, object, "metadata");
   rules.one_field(*kind.message, object, "status");
-  check_size(object, errors);
+  check_depth(object, errors);
   check_custom(kind, object, old, errors);
   if (&kind == &kPod) check_mirror_annotation(object, old, errors);
   if (kind.validate_status != nullptr) kind.validate_status(object, old, errors);

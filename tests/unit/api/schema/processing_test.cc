@@ -381,6 +381,27 @@ TEST(Errors, AreBounded) {
   EXPECT_LT(errors.to_error("Pod", "a").message.size(), 100'000U);
 }
 
+TEST(ValidateUpdate, RefusesOnlyTheErrorsThatItAdds) {
+  const auto thing = [](size_t odd_parts, std::string_view more, std::string_view finalizer) {
+    std::string parts;
+    for (size_t at = 0; at < odd_parts; ++at)
+      parts += join({R"({"size":1,"name":"p)", std::to_string(at), "\"},"});
+    return join({R"({"metadata":{"name":"a","finalizers":[")", finalizer,
+                 R"("]},"spec":{"parts":[)", parts, R"({"name":"last")", more, "}]}}"});
+  };
+  const auto is_accepted = [](const std::string& old, const std::string& changed) {
+    json::Tree old_tree;
+    json::Tree tree;
+    return validate_update(kThing, *tree.parse(changed), *old_tree.parse(old)).has_value();
+  };
+  EXPECT_TRUE(is_accepted(thing(1, "", "a/b"), thing(1, R"(,"size":2)", "a/b")));
+  EXPECT_FALSE(is_accepted(thing(1, "", "a/b"), thing(1, R"(,"size":3)", "a/b")));
+  // Where errors are dropped, a new one could hide among them.
+  EXPECT_FALSE(is_accepted(thing(100, "", "a/b"), thing(100, R"(,"size":3)", "a/b")));
+  EXPECT_TRUE(is_accepted(thing(100, "", "a/b"), thing(100, "", "c/d")));
+  EXPECT_FALSE(is_accepted(thing(100, "", "a/b"), thing(100, "", "not a name")));
+}
+
 TEST(Errors, DoNotRepeatLongKeys) {
   Errors errors;
   errors.required(entry("spec", std::string(1'000'000, 'k')));
