@@ -209,6 +209,8 @@ Shape& Board::shape_of(json::Node pod) {
     key = join({"\n", shape->ns, "\n", controller, "\n", std::to_string(needs.priority), "\n",
                 std::to_string(needs.requests.cpu), "\n", std::to_string(needs.requests.memory),
                 "\n", json::write(labels)});
+    for (const api::HostPort& port : needs.ports)
+      key += join({"\n", port.address, " ", port.protocol, " ", std::to_string(port.port)});
     if (const auto known = shapes_.find(key); known != shapes_.end()) return *known->second;
   }
   shape->controller = controller;

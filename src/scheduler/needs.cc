@@ -164,6 +164,12 @@ PodNeeds read_requests_only(json::Node pod, std::string problem) {
   needs.requests.memory =
       std::min(kAmountMax, api::pod_amount(spec, "requests", "memory", api::quantity_value));
   needs.scored = needs.requests;
+  constexpr size_t kPortsMax = 32;  // The node refuses a Pod that collides with one of the others.
+  constexpr size_t kAddressBytesMax = 64;
+  for (api::HostPort& port : api::host_ports(spec)) {
+    if (needs.ports.size() == kPortsMax) break;
+    if (port.address.size() <= kAddressBytesMax) needs.ports.push_back(std::move(port));
+  }
   return needs;
 }
 

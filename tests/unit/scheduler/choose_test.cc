@@ -80,6 +80,10 @@ TEST_F(Choose, KeepsTheConstraintsOfLargePodsWithinAPool) {
   EXPECT_EQ(chosen(large_pod("a", "2")), "large") << "It is like one that is known.";
   EXPECT_EQ(chosen(large_pod("b", "3")), "large");
   EXPECT_EQ(chosen(R"({"metadata":{"namespace":"a"}})"), "large");
+  const std::string on_port = R"("containers":[{"ports":[{"hostPort":80}]}])";
+  std::string bound = large_pod("a", "4");
+  place("4", "large", bound.insert(bound.size() - 2, "," + on_port));
+  EXPECT_NE(refusal(R"({"spec":{)" + on_port + "}}").find("free ports"), std::string::npos);
   board_.release({"d", "1"});
   EXPECT_EQ(chosen(large_pod("a", "3")), "large");
 }
