@@ -5,6 +5,7 @@
 
 #include "api/kind.h"
 #include "base/bytes.h"
+#include "node/pod/source_objects.h"
 #include "node/pod/spec.h"
 
 namespace coracle::node {
@@ -40,6 +41,13 @@ std::string digest_hint(const Images& store, std::string_view reference) {
   return join({"; the node has ", tagged,
                ", but not with this digest (if it is the same image, load it with --name ",
                reference, ")"});
+}
+
+Result<std::vector<PullSecret>> read_named_secret(SourceObjects& sources, std::string_view name) {
+  const Result<json::Node> secret = sources.find(api::kSecret, name);
+  if (!secret) return secret.error();
+  if (!*secret) return fail(Code::kNotFound, std::string(name));
+  return read_pull_secret(*secret).with(name);
 }
 
 }  // namespace
@@ -194,15 +202,11 @@ EnsuredImages PodImages::finish_pull(const Need& need, Pull& pull) {
 
 std::vector<PullSecret> PodImages::secrets_of(json::Node pod, std::string& problems) const {
   std::vector<PullSecret> all;
+  SourceObjects sources(client_.state(), pod["metadata"]["namespace"].string());
   for (const json::Node entry : pod["spec"]["imagePullSecrets"]) {
     const std::string_view name = entry["name"].string();
     if (name.empty()) continue;
-    const api::ObjectRef secret =
-        client_.state().get(api::kSecret, pod["metadata"]["namespace"].string(), name);
-    json::Tree tree;
-    Result<std::vector<PullSecret>> entries = secret
-                                                  ? read_pull_secret(secret->parse(tree)).with(name)
-                                                  : fail(Code::kNotFound, std::string(name));
+    const Result<std::vector<PullSecret>> entries = read_named_secret(sources, name);
     if (entries)
       all.insert(all.end(), entries->begin(), entries->end());
     else
