@@ -232,9 +232,12 @@ Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   if (writes_object(request)) {
     settle_zero_values(request, request.object);
     // A new object and its managed fields always fit. A change adds to what the old one had.
-    if (!request.applied && request.old["metadata"]["managedFields"])
-      TRY(check_memory(parts, request, {.object = 1, .old = 1}));
-    track_update(parts, request);
+    const bool adds = !request.applied && request.old["metadata"]["managedFields"];
+    const Result<> fits = adds ? check_memory(parts, request, {.object = 1, .old = 1}) : Result<>();
+    // An object that is being deleted loses its managedFields instead, or its finalizers would
+    // stay.
+    if (!fits && !request.stored->deleting()) return fits.error();
+    if (fits) track_update(parts, request);
   } else if (request.verb == Verb::kCreate && !request.connects() && has_reviewers(parts)) {
     track_body(parts, request, reviewed_type(request, requested_resource(request)));
   }

@@ -9,6 +9,14 @@
 #include "budget/budget.h"
 
 namespace coracle::apiserver {
+namespace {
+
+uint64_t percent_of_smallest(const budget::Budget& budget) {
+  const uint64_t smallest = budget::request_bytes_max(0);
+  return 100 * std::clamp<uint64_t>(budget.request_bytes_max, smallest, 1024 * smallest) / smallest;
+}
+
+}  // namespace
 
 struct ResidentObjects::Group {
   const char* name;
@@ -40,59 +48,65 @@ ResidentObjects::~ResidentObjects() {
   if (!totals_.empty()) store_.unsubscribe(*this);
 }
 
+void ResidentObjects::Totals::add(const api::Object& object) {
+  all += object.text().size();
+  by_namespace[std::string(object.ns())] += object.text().size();
+}
+
+void ResidentObjects::Totals::subtract(const api::Object& object) {
+  const auto own = by_namespace.find(object.ns());
+  if (own == by_namespace.end()) return;
+  const size_t bytes = std::min(own->second, object.text().size());
+  all -= bytes;
+  own->second -= bytes;
+  if (own->second == 0) by_namespace.erase(own);
+}
+
 ResidentObjects::Totals ResidentObjects::count(const Group& group) const {
   Totals totals;
+  totals.counted_at = store_.version();
   for (const api::Kind* kind : group.kinds) {
     if (kind == nullptr) break;
-    api::for_each(store_, *kind, {}, [&](const api::ObjectRef& object) {
-      totals.all += object->text().size();
-      totals.by_namespace[std::string(object->ns())] += object->text().size();
-    });
+    api::for_each(store_, *kind, {}, [&](const api::ObjectRef& object) { totals.add(*object); });
   }
   return totals;
 }
 
 void ResidentObjects::on_change(const api::Change& change) {
   const auto found = totals_.find(group_of(change.after->kind()));
-  if (found == totals_.end() || change.type == api::ChangeType::kDeleted) return;
-  const size_t size = change.after->text().size();
-  const size_t added = size - std::min(size, change.before ? change.before->text().size() : 0);
-  found->second.all += added;
-  found->second.by_namespace[std::string(change.after->ns())] += added;
+  if (found == totals_.end() || change.version <= found->second.counted_at) return;
+  if (change.before) found->second.subtract(*change.before);
+  if (change.type != api::ChangeType::kDeleted) found->second.add(*change.after);
 }
 
 Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
   constexpr uint64_t kGuaranteedBytes = 64 * 1024;  // of each namespace, whatever others have
   const Group* group = group_of(*request.kind);
   const size_t before = request.stored ? request.stored->text().size() : 0;
-  if (group == nullptr || request.http.path.empty() || request.effect.text.size() <= before ||
-      (request.stored && request.stored->deleting()))
-    return {};
-  const uint64_t added = request.effect.text.size() - before;
-  const uint64_t scale =
-      group->grows_with_memory
-          ? std::min<uint64_t>(parts.budget.request_bytes_max / budget::request_bytes_max(0), 1024)
-          : 1;
-  const uint64_t namespace_mib = group->namespace_mib * scale;
-  const uint64_t cluster_mib = group->cluster_mib * scale;
-  const auto excess = [&](const Totals& totals) -> std::string {
-    const auto own = totals.by_namespace.find(request.ns);
-    const uint64_t of_namespace = added + (own == totals.by_namespace.end() ? 0 : own->second);
-    if (!request.ns.empty() && of_namespace > namespace_mib << 20)
-      return join({std::to_string(namespace_mib), " MiB for a namespace"});
-    if (of_namespace > kGuaranteedBytes && totals.all + added > cluster_mib << 20)
-      return join({std::to_string(cluster_mib), " MiB for the cluster"});
-    return {};
-  };
+  if (group == nullptr || request.effect.text.size() <= before) return {};
   if (totals_.empty()) store_.subscribe(*this);
-  const auto [totals, is_new] = totals_.try_emplace(group);
-  if (is_new || !excess(totals->second).empty()) totals->second = count(*group);
-  const std::string limit = excess(totals->second);
-  if (limit.empty()) return {};
-  return forbidden(request, join({"the ", group->name,
-                                  " would take too much memory: the limit for "
-                                  "their total size is ",
-                                  limit}));
+  const auto [entry, is_new] = totals_.try_emplace(group);
+  if (is_new) entry->second = count(*group);
+  const Totals& totals = entry->second;
+  const uint64_t added = request.effect.text.size() - before;
+  const auto own = totals.by_namespace.find(request.ns);
+  const uint64_t of_namespace = added + (own == totals.by_namespace.end() ? 0 : own->second);
+
+  const uint64_t percent = group->grows_with_memory ? percent_of_smallest(parts.budget) : 100;
+  // Controllers, and whoever finalizes an object, go on when clients have reached the limit.
+  const bool has_reserve =
+      request.http.path.empty() || (request.stored && request.stored->deleting());
+  const auto check = [&](uint64_t used, uint64_t base_mib, const char* scope) -> Result<> {
+    const uint64_t mib = base_mib * percent / 100;
+    if (used <= (mib << 20) + (has_reserve ? mib << 18 : 0)) return {};
+    return forbidden(request,
+                     join({"the ", group->name,
+                           " would take too much memory: the limit for their total size is ",
+                           std::to_string(mib), " MiB for ", scope}));
+  };
+  if (!request.ns.empty()) TRY(check(of_namespace, group->namespace_mib, "a namespace"));
+  if (of_namespace <= kGuaranteedBytes) return {};
+  return check(totals.all + added, group->cluster_mib, "the cluster");
 }
 
 }  // namespace coracle::apiserver

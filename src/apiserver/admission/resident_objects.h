@@ -20,14 +20,16 @@ class ResidentObjects final : api::Feed {
   ResidentObjects(const ResidentObjects&) = delete;
   ResidentObjects& operator=(const ResidentObjects&) = delete;
 
-  // Call it when the text to be stored is known. It refuses only a client's write that adds bytes,
-  // and does not see writes that are still under way.
+  // Call it when the text to be stored is known. It refuses only a write that adds bytes, and does
+  // not see writes that are still under way.
   Result<> admit(const Parts& parts, const Request& request);
 
  private:
   struct Group;
-  // Upper bounds: changes only add to them, and they are counted again before a refusal.
   struct Totals {
+    void add(const api::Object& object);
+    void subtract(const api::Object& object);
+    uint64_t counted_at = 0;  // The feed may still deliver changes up to this version.
     size_t all = 0;
     std::map<std::string, size_t, std::less<>> by_namespace;
   };

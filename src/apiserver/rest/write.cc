@@ -10,10 +10,9 @@
 #include "apiserver/pipeline.h"
 #include "apiserver/resources/subresources.h"
 #include "apiserver/rest/deletion.h"
+#include "apiserver/rest/object_limits.h"
 #include "apiserver/status.h"
 #include "base/bytes.h"
-#include "base/limits.h"
-#include "json/extent.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -83,26 +82,6 @@ bool is_same_content(std::string_view a, std::string_view b) {
          json::equal(one.root(), other.root());
 }
 
-// Validation has seen the object without managedFields, which have as many nodes again and lie
-// deeper. Lists and watch events nest it further.
-bool is_storable(std::string_view text, json::Node object) {
-  constexpr size_t kDepthMax = limits::kJsonDepthMax - 8;
-  if (text.size() < 6 * kDepthMax) return true;  // each level takes `"f:":{}`
-  if (text.size() > limits::kObjectBytesMax) return false;
-  const json::Extent extent = json::extent_of(object);
-  return extent.depth <= kDepthMax && extent.nodes <= limits::kJsonNodesMax - 4096 &&
-         extent.keys <= limits::kJsonKeysMax;
-}
-
-// Patches and protobuf can make what the JSON parser would refuse, and stored text must parse.
-Result<> check_parser_limits(std::string_view text, json::Node object) {
-  if (text.size() < 2 * limits::kJsonNodesMax) return {};
-  const json::Extent extent = json::extent_of(object);
-  if (extent.keys <= limits::kJsonKeysMax && extent.nodes < limits::kJsonNodesMax - 16) return {};
-  return fail(Code::kTooLarge,
-              "Request entity too large: the limit is 131072 keys in a map, and 262144 values");
-}
-
 void warn_if_nearly_full(Parts& parts, Request& request) {
   const store::Store::Figures figures = parts.store.figures();
   if (!figures.nearly_full()) return;
@@ -160,16 +139,11 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
   request.effect.text = api::normal_text(*request.kind, request.object);
   // As upstream: an object that is too large with its managers is stored without them.
   if (request.object["metadata"]["managedFields"] &&
-      !is_storable(request.effect.text, request.object)) {
+      !fits_with_managed_fields(request.effect.text, request.object)) {
     request.object["metadata"].remove("managedFields");
     request.effect.text = api::normal_text(*request.kind, request.object);
   }
-  if (request.effect.text.size() > limits::kObjectBytesMax) {
-    return fail(Code::kTooLarge,
-                join({"Request entity too large: limit is ",
-                      std::to_string(limits::kObjectBytesMax), " bytes for a stored object"}));
-  }
-  TRY(check_parser_limits(request.effect.text, request.object));
+  TRY(check_object_limits(request));
   TRY(admit_large_pod(parts, request));
   TRY(parts.resident.admit(parts, request));
   if (request.stored && is_same_content(request.effect.text, request.stored->text())) {

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "store/stored_size.h"
 
 namespace coracle::store {
 namespace {
@@ -124,8 +125,7 @@ Result<bool> RowDecoder::next(RowFields& row) {
   if (bytes.size() < kHeadBytes) return false;
   const size_t key_bytes = get_u32(&bytes[4]);
   const size_t value_bytes = get_u32(&bytes[8]);
-  if (key_bytes > kKeyBytesMax || value_bytes > limits::kObjectBytesMax + kSealedMore)
-    return broken();
+  if (key_bytes > kKeyBytesMax || value_bytes > kStoredBytesMax + kSealedMore) return broken();
   const size_t whole = kHeadBytes + key_bytes + value_bytes;
   if (bytes.size() < whole) return false;
   const uint32_t crc = get_u32(bytes.data());

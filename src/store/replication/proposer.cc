@@ -8,6 +8,7 @@
 #include "base/tooth.h"
 #include "store/disk/pack.h"
 #include "store/replication/heartbeat.h"
+#include "store/stored_size.h"
 #include "store/unavailable.h"
 #include "store/write_effect.h"
 
@@ -196,10 +197,9 @@ void Proposer::release_deferred(raft::Index applied) {
 
 Result<> Proposer::check_room(const Mutation& mutation, size_t text_bytes) const {
   const size_t most = parts_.log.batch_bytes_max() - 2 * kRecordHeaderBytes - kKeyRoom;
-  if (text_bytes > limits::kObjectBytesMax || text_bytes > most) {
-    return fail(Code::kTooLarge,
-                join({"the object is larger than ",
-                      std::to_string(std::min(limits::kObjectBytesMax, most)), " bytes"}));
+  if (text_bytes > kStoredBytesMax || text_bytes > most) {
+    return fail(Code::kTooLarge, join({"the object is larger than ",
+                                       std::to_string(std::min(kStoredBytesMax, most)), " bytes"}));
   }
   if (parts_.flusher.stuck()) return full_error();
   const uint64_t needed =

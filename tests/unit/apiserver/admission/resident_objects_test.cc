@@ -43,10 +43,26 @@ TEST_F(ResidentObjectsTest, ANamespaceHasAShareAndOthersKeepAMinimum) {
   EXPECT_EQ(create(path("default"), 99, 250'000)->status, 201);
 }
 
+TEST_F(ResidentObjectsTest, AnObjectThatIsBeingDeletedGrowsOnlyIntoAReserve) {
+  const std::string policies = path("default");
+  for (const char* name : {"a", "b", "c"}) {
+    bench_.create(policies,
+                  join({R"({"metadata":{"name":")", name, R"(","finalizers":["x/y"]}})"}));
+    bench_.remove(join({policies, "/", name}));
+  }
+  ASSERT_EQ(fill(policies), 8);
+  const std::string patch =
+      join({R"({"metadata":{"annotations":{"a":")", std::string(250'000, 'a'), "\"}}}"});
+  EXPECT_EQ(bench_.merge(policies + "/a", patch)->status, 200);
+  EXPECT_EQ(bench_.merge(policies + "/b", patch)->status, 200);
+  EXPECT_EQ(bench_.merge(policies + "/c", patch)->status, 403);
+  EXPECT_EQ(bench_.merge(policies + "/c", R"({"metadata":{"finalizers":null}})")->status, 200);
+}
+
 TEST_F(ResidentObjectsTest, AServerWithMoreMemoryTakesMoreRoles) {
   bench_.budget.request_bytes_max = budget::request_bytes_max(64 << 20);
   EXPECT_EQ(fill(path("default", "roles")), 12);
-  bench_.budget.request_bytes_max = budget::request_bytes_max(128 << 20);
+  bench_.budget.request_bytes_max = budget::request_bytes_max(96 << 20);
   EXPECT_EQ(create(path("default", "roles"), 99, 250'000)->status, 201);
 }
 

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "port/clock.h"
 #include "tests/unit/apiserver/bench.h"
 
@@ -65,6 +66,42 @@ TEST(LargeObjects, PatchesCannotAddMoreKeysThanCanBeParsed) {
   ASSERT_EQ(refused->status, 413);
   EXPECT_NE(refused->message().find("131072 keys"), std::string_view::npos);
   EXPECT_EQ(bench.remove(join({kMaps, "/keys"}))->status, 200);
+}
+
+TEST(LargeObjects, OneOfTheLargestSizeCanBeFinalized) {
+  Bench bench;
+  constexpr std::string_view kRevisions = "/apis/apps/v1/namespaces/default/controllerrevisions";
+  const std::string path = join({kRevisions, "/full"});
+  const auto body = [](size_t bytes) {
+    return join({R"({"metadata":{"name":"full","finalizers":["a/b","c/d"]},"data":{"a":")",
+                 std::string(bytes, 'x'), "\"}}"});
+  };
+  size_t bytes = limits::kObjectBytesMax;
+  while (bytes > limits::kObjectBytesMax - 1024 &&
+         bench.create(kRevisions, body(bytes))->status == 413)
+    bytes -= 16;
+  EXPECT_EQ(bench.remove(path)->status, 200);
+  EXPECT_EQ(bench.merge(path, R"({"metadata":{"labels":{"a":"b"}}})")->status, 413);
+  EXPECT_EQ(bench.merge(path, R"({"metadata":{"finalizers":["c/d"]}})")->status, 200);
+  EXPECT_EQ(bench.merge(path, R"({"metadata":{"finalizers":null}})")->status, 200);
+  EXPECT_EQ(bench.get(path)->status, 404);
+}
+
+TEST(LargeObjects, OneThatIsTooLargeToChangeCanBeFinalized) {
+  Bench bench;
+  bench.budget.request_bytes_max = budget::request_bytes_max(64 << 20);
+  constexpr std::string_view kRevisions = "/apis/apps/v1/namespaces/default/controllerrevisions";
+  const std::string path = join({kRevisions, "/many"});
+  std::string values = "0";
+  for (int at = 0; at < 250'000; ++at)
+    values += ",0";
+  bench.create(
+      kRevisions,
+      join({R"({"metadata":{"name":"many","finalizers":["a/b"]},"data":{"a":[)", values, "]}}"}));
+  EXPECT_EQ(bench.merge(path, R"({"metadata":{"labels":{"a":"b"}}})")->status, 413);
+  EXPECT_EQ(bench.remove(path)->status, 200);
+  EXPECT_EQ(bench.merge(path, R"({"metadata":{"finalizers":null}})")->status, 200);
+  EXPECT_EQ(bench.get(path)->status, 404);
 }
 
 TEST(LargeObjects, EscapesDoNotCountAgainstTheSize) {
