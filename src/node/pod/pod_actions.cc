@@ -6,6 +6,7 @@
 #include "api/pod/runtime_handler.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "json/utf8.h"
 #include "node/cri/cri_pod.h"
 #include "node/image/stop_signal.h"
 #include "node/log_buffers.h"
@@ -28,6 +29,15 @@ constexpr Duration kSandboxEndPoll = milliseconds(500);
 constexpr Duration kShowBackOffAfter = seconds(2);
 constexpr size_t kKernelHostnameMax = 64;
 constexpr int kLiveContainersMax = 64;  // A shim ignores further ones.
+
+// A message can quote a field of any size, and the status repeats it for each container. The cause
+// is at its end.
+std::string shorten_message(std::string_view message) {
+  constexpr size_t kPartBytes = 1024;
+  if (message.size() <= 2 * kPartBytes) return std::string(message);
+  const size_t tail = json::utf8_prefix(message, message.size() - kPartBytes).size();
+  return join({json::utf8_prefix(message, kPartBytes), "...", message.substr(tail)});
+}
 
 }  // namespace
 
@@ -82,7 +92,7 @@ bool PodActor::create_sandbox(json::Node pod) {
   if (!sysctl.empty()) {
     record_.failed = true;
     record_.reason = "SysctlForbidden";
-    record_.message = sysctl;
+    record_.message = shorten_message(sysctl);
     warn("SysctlForbidden", sysctl);
     return true;
   }
@@ -354,7 +364,7 @@ void PodActor::back_off_start(ContainerState& state,
                               const std::string& message) {
   state.run = state.ended ? RunState::kTerminated : RunState::kWaiting;
   state.waiting_reason = reason;
-  state.waiting_message = message;
+  state.waiting_message = shorten_message(message);
   state.not_before = around_.ports.clock.now() + state.image_back_off.next();
 }
 

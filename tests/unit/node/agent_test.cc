@@ -405,6 +405,21 @@ spec:
   EXPECT_TRUE(container_state()["running"]);
 }
 
+TEST_F(AgentTest, ShortensAMessageThatQuotesALargeField) {
+  start();
+  load_busybox();
+  cluster_.put(api::kPod, join({R"(
+metadata: {name: web, namespace: default}
+spec:
+  nodeName: gw-1
+  containers: [{name: web, image: busybox, envFrom: [{configMapRef: {name: )",
+                                std::string(100'000, 'a'), "}}]}]"}));
+  settle();
+  const std::string message(container_state()["waiting"]["message"].string());
+  EXPECT_LT(message.size(), 4096u);
+  EXPECT_TRUE(message.starts_with("configmap \"a") && message.ends_with("a\" not found"));
+}
+
 TEST_F(AgentTest, FetchesAndRenewsServiceAccountTokens) {
   start();
   load_busybox();
