@@ -56,6 +56,8 @@ void SimQueue::fire() {
 void SimQueue::advance() {
   if (!std::exchange(has_first_run_, true)) {
     jobs_.front()->run();
+    const Duration delay = std::exchange(owner_.report_delay, {});
+    if (delay > Duration{}) schedule(owner_.timeline_.now() + delay);
     return plan();
   }
   const std::unique_ptr<port::Job> job = std::move(jobs_.front());

@@ -86,8 +86,9 @@ class SimQueues final : public port::JobQueues {
   std::unique_ptr<port::InterruptibleQueue> create_interruptible(std::string_view) override;
   void kill();  // The process dies, so the shared queues lose their jobs.
 
-  SocketPeer* peer = nullptr;       // null: the network is unreachable
-  Duration blocked;                 // the time that jobs have spent waiting; a peer may add to it
+  SocketPeer* peer = nullptr;  // null: the network is unreachable
+  Duration blocked;            // the time that jobs have spent waiting; a peer may add to it
+  Duration report_delay;       // A peer sets it to delay the report of the job that is running.
   size_t job_bytes_max = SIZE_MAX;  // A job cannot wait for the loop here: it gets memory or fails.
 
  private:

@@ -48,6 +48,7 @@ class FakeRegistry final : public port_sim::SocketPeer {
   bool times_out = false;
   uint64_t down_after_bytes = UINT64_MAX;
   Duration time_for_each_read;        // of 16 KiB
+  Duration time_for_slow_names;       // of a request for a repository that begins with "slow"
   std::vector<std::string> requests;  // "GET /v2/..."
   uint64_t bytes_sent = 0;
   size_t connects = 0;
@@ -57,6 +58,8 @@ class FakeRegistry final : public port_sim::SocketPeer {
    public:
     explicit Connection(FakeRegistry& registry) : registry_(registry) {}
     Result<> send(std::string_view bytes, Duration) override {
+      if (bytes.find("/slow") != bytes.npos)
+        registry_.workers_.report_delay = registry_.time_for_slow_names;
       response_ = registry_.respond(bytes);
       sent_ = 0;
       return {};

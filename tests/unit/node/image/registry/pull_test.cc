@@ -140,6 +140,16 @@ TEST_F(PullTest, OneTimeoutFailsThePullsThatWaitForTheSameRegistry) {
   EXPECT_EQ(registry_.connects, 4u) << "two pulls, each with a mirror and the default endpoint";
 }
 
+TEST_F(PullTest, SlowManifestsDelayNoOtherPull) {
+  registry_.time_for_slow_names = seconds(25);
+  std::vector<AwaitedTask> tasks(4);
+  for (size_t at = 0; at < tasks.size(); ++at)
+    images_->pull({*api::parse_image_reference("slow:" + std::to_string(at))}, tasks[at].task);
+  const Mono began = machine_.clock().now();
+  EXPECT_EQ(pull("app:1"), kApp);
+  EXPECT_LT(machine_.clock().now() - began, seconds(10));
+}
+
 TEST_F(PullTest, AnImageThatDoesNotFitIsNotDownloadedAgainUntilThereIsMoreRoom) {
   registry_.put(
       "library/big", "1",
