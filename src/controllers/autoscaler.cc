@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "controllers/census.h"
 #include "controllers/rows.h"
+#include "controllers/summary.h"
 
 namespace coracle::controllers {
 
@@ -124,7 +125,7 @@ bool Autoscaling::find_target() {
 std::vector<Parsed> Autoscaling::pods() const {
   const auto matches = read_selector(target_.selector);
   if (!matches) return {};
-  return now_.census.pods_with(now_.state, scaler_.ref->ns(), *matches);
+  return selected_pods(now_, scaler_.ref->ns(), *matches);
 }
 
 // " d/a d/b": who else would scale by these pods. They would undo what the others do.

@@ -31,6 +31,11 @@ size_t mark_of(std::string_view ns, json::Node label) {
 
 }  // namespace
 
+size_t excess_bytes(const api::Object& pod) {
+  constexpr size_t kOrdinaryBytes = size_t{16} * 1024;
+  return pod.text().size() - std::min(pod.text().size(), kOrdinaryBytes);
+}
+
 bool says_ended(const api::Object& pod) {
   return contains(pod.after_metadata(), "\"phase\":\"Succeeded\"") ||
          contains(pod.after_metadata(), "\"phase\":\"Failed\"");
@@ -183,6 +188,8 @@ void Census::see_pod(const News& change) {
   pod_count_ -= deleted ? 1 : 0;
   ended_ += !deleted && change.has_ended() ? 1 : 0;
   ended_ -= change.had_ended() ? 1 : 0;
+  ended_excess_ += !deleted && change.has_ended() ? excess_bytes(*change.after) : 0;
+  ended_excess_ -= change.had_ended() ? excess_bytes(*change.before) : 0;
   const std::string_view on = change.node();
   if (on.empty() || (!deleted && on == change.node_before())) return;
   const auto node = nodes_.try_emplace(std::string(on)).first;
@@ -256,19 +263,6 @@ std::vector<api::ObjectRef> Census::services_for(const api::State& state,
   return services;
 }
 
-std::vector<Parsed> Census::pods_on(const api::State& state, std::string_view node) const {
-  std::vector<Parsed> pods;
-  const auto found = nodes_.find(node);
-  if (found == nodes_.end()) return pods;
-  for (const auto& [ns, name] : found->second.pods.list()) {
-    const api::ObjectRef pod = state.get(api::kPod, ns, name);
-    if (!pod) continue;
-    Parsed parsed = parse(pod);
-    if (parsed.node["spec"]["nodeName"].string() == node) pods.push_back(std::move(parsed));
-  }
-  return pods;
-}
-
 std::vector<std::string_view> Census::names_controlled_by(const api::Object& owner) const {
   std::vector<std::string_view> names;
   const auto group = controlled_.find(owner.uid());
@@ -295,27 +289,14 @@ std::vector<std::string_view> Census::names_with(std::string_view ns,
   return names;
 }
 
-std::vector<Parsed> Census::pods_with(const api::State& state,
-                                      std::string_view ns,
-                                      const api::LabelSelector& selector) const {
-  std::vector<Parsed> pods;
-  for (const std::string_view name : names_with(ns, selector)) {
-    if (const api::ObjectRef pod = state.get(api::kPod, ns, name)) pods.push_back(summarize(pod));
-  }
-  return pods;
-}
-
-std::vector<api::ObjectRef> Census::orphans(const api::State& state,
-                                            const api::Kind& kind,
-                                            std::string_view ns) const {
-  std::vector<api::ObjectRef> orphans;
+std::vector<std::string_view> Census::orphan_names(const api::Kind& kind,
+                                                   std::string_view ns) const {
+  std::vector<std::string_view> names;
   const std::string prefix = join({api::storage_prefix(kind), ns, "/"});
   for (auto key = orphans_.lower_bound(prefix); key != orphans_.end() && key->starts_with(prefix);
-       ++key) {
-    const api::ObjectRef object = state.get(kind, ns, key->substr(prefix.size()));
-    if (object && !has_controller(*object)) orphans.push_back(object);
-  }
-  return orphans;
+       ++key)
+    names.push_back(std::string_view(*key).substr(prefix.size()));
+  return names;
 }
 
 }  // namespace coracle::controllers

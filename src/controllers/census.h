@@ -49,8 +49,18 @@ class Census {
   void see(const News& change);
   void clear() { *this = {}; }
   const Nodes& nodes() const { return nodes_; }
-  size_t ended_pods() const { return ended_; }  // at most so many have
-  std::vector<Parsed> pods_on(const api::State& state, std::string_view node) const;
+  size_t ended_pods() const { return ended_; }                 // at most so many have
+  size_t ended_excess_bytes() const { return ended_excess_; }  // of these Pods
+  // The Pods that are bound to the node, parsed one at a time.
+  template <class F>
+  void for_each_pod_on(const api::State& state, std::string_view node, F&& f) const {
+    const auto found = nodes_.find(node);
+    if (found == nodes_.end()) return;
+    for (const auto& [ns, name] : found->second.pods.list()) {
+      const api::ObjectRef pod = state.get(api::kPod, ns, name);
+      if (pod && api::node_of(*pod) == node) f(parse(pod));
+    }
+  }
   size_t pod_count() const { return pod_count_; }
   // Names of Pods, in order. They are valid until the next change.
   std::vector<std::string_view> names_controlled_by(const api::Object& owner) const;
@@ -58,14 +68,17 @@ class Census {
                                            const api::LabelSelector& selector) const;
   // The objects that name this owner, apart from the Pods that it controls, and hardly any others.
   std::vector<api::Key> other_dependents(std::string_view uid) const;
-  // Those of a namespace that the selector matches, in order of name.
-  std::vector<Parsed> pods_with(const api::State& state,
-                                std::string_view ns,
-                                const api::LabelSelector& selector) const;
   // Those of a kind that others adopt which nobody controls.
-  std::vector<api::ObjectRef> orphans(const api::State& state,
-                                      const api::Kind& kind,
-                                      std::string_view ns) const;
+  template <class F>
+  void for_each_orphan(const api::State& state,
+                       const api::Kind& kind,
+                       std::string_view ns,
+                       F&& f) const {
+    for (const std::string_view name : orphan_names(kind, ns)) {
+      const api::ObjectRef object = state.get(kind, ns, name);
+      if (object && !has_controller(*object)) f(object);
+    }
+  }
   // Those that may select an object with these labels, perhaps twice, and few others.
   std::vector<api::ObjectRef> services_for(const api::State& state,
                                            std::string_view ns,
@@ -78,6 +91,7 @@ class Census {
   std::vector<api::Key> account_tokens(std::string_view ns) const;
 
  private:
+  std::vector<std::string_view> orphan_names(const api::Kind& kind, std::string_view ns) const;
   void see_counted(const api::Change& change);
   static Node read(const api::Object& node);
   void see_node(const api::Change& change);
@@ -99,6 +113,7 @@ class Census {
   std::set<std::pair<size_t, std::string>> selecting_;
   size_t pod_count_ = 0;
   size_t ended_ = 0;
+  size_t ended_excess_ = 0;
   // By storage prefix and namespace: all versions of a custom kind have one prefix.
   std::map<std::string, int64_t> counts_;
   std::set<api::Key> account_tokens_;
@@ -106,6 +121,8 @@ class Census {
 
 // Seen without parsing: true for every pod that has ended, and hardly for another.
 bool says_ended(const api::Object& pod);
+// The size of its text beyond that of an ordinary Pod.
+size_t excess_bytes(const api::Object& pod);
 std::string zone_of(json::Node node);
 
 }  // namespace coracle::controllers

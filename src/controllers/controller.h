@@ -28,6 +28,7 @@ class TimeZones;
 
 namespace coracle::controllers {
 
+class PlanMemory;
 class ReadAhead;
 
 // How long ago the runner saw an object change. Measured with the monotonic clock: what wall clocks
@@ -137,6 +138,7 @@ struct Now {
   Wall cluster_time = wall;                // for credentials
   const api::AddressPool* pool = nullptr;  // null: there is no load-balancer-pool
   ReadAhead* read_ahead = nullptr;         // null: the plan reads its Pods itself
+  PlanMemory* memory = nullptr;            // null: no limit
 };
 
 using Keys = std::set<api::Key>;

@@ -13,6 +13,7 @@
 #include "controllers/pods.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
+#include "controllers/summary.h"
 #include "controllers/workload/rollout.h"
 
 namespace coracle::controllers {
@@ -70,8 +71,8 @@ class Disruption {
 };
 
 void Disruption::find_pods() {
-  pods_ = now_.census.pods_with(now_.state, budget_.ref->ns(),
-                                api::LabelSelector::from_object(spec()["selector"]));
+  pods_ =
+      selected_pods(now_, budget_.ref->ns(), api::LabelSelector::from_object(spec()["selector"]));
 }
 
 // Pods whose eviction was allowed a moment ago count as gone already.

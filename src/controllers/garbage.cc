@@ -25,24 +25,29 @@ constexpr size_t kCallsPerPlan = 256;
 constexpr size_t kSearchesPerPlan = 4;  // Each reads all namespaces, only to explain a deletion.
 constexpr Duration kJustMade = seconds(10);
 
-std::vector<api::ObjectRef> dependents_of(const api::State& state, std::string_view uid) {
-  struct Collect final : api::Visitor {
+// Whether `is_wanted` is true for a dependent. It sees them one at a time, as they may be large,
+// and no more than kCallsPerPlan. If there are that many, the result is `otherwise`.
+template <class F>
+bool any_dependent(const api::State& state, std::string_view uid, bool otherwise, F&& is_wanted) {
+  struct Search final : api::Visitor {
+    explicit Search(F& f) : is_wanted(f) {}
     bool visit(const api::ObjectRef& object) override {
-      found.push_back(object);
-      return found.size() < kCallsPerPlan;
+      found = is_wanted(object);
+      return !found && ++seen < kCallsPerPlan;
     }
-    std::vector<api::ObjectRef> found;
-  };
-  Collect collect;
-  state.list_owned_by(uid, collect);
-  return std::move(collect.found);
+    F& is_wanted;
+    size_t seen = 0;
+    bool found = false;
+  } search(is_wanted);
+  state.list_owned_by(uid, search);
+  return search.found || (otherwise && search.seen == kCallsPerPlan);
 }
 
 bool has_dependents(const api::State& state, std::string_view uid) {
-  return !dependents_of(state, uid).empty();
+  return any_dependent(state, uid, true, [](const api::ObjectRef&) { return true; });
 }
 
-json::Node reference_to(json::Node object, std::string_view uid) {
+json::Node owner_reference(json::Node object, std::string_view uid) {
   for (const json::Node reference : object["metadata"]["ownerReferences"]) {
     if (reference["uid"].string() == uid) return reference;
   }
@@ -87,11 +92,10 @@ api::Call drop_finalizer(const Parsed& object, std::string_view name) {
 
 // A dependent that waits for `object` itself closes a circle: then its owners stop waiting for it.
 bool is_in_circle(const Now& now, const Parsed& object) {
-  for (const api::ObjectRef& dependent : dependents_of(now.state, object.ref->uid())) {
+  return any_dependent(now.state, object.ref->uid(), false, [](const api::ObjectRef& dependent) {
     json::Tree tree;
-    if (dependent->deleting() && has_finalizer(dependent->parse(tree), kForeground)) return true;
-  }
-  return false;
+    return dependent->deleting() && has_finalizer(parse_head(*dependent, tree), kForeground);
+  });
 }
 
 api::Call unblock_owners(const Parsed& object) {
@@ -184,23 +188,23 @@ void plan_as_dependent(const Now& now, const Parsed& object, api::Plan& plan) {
 }
 
 void plan_orphaning(const Now& now, const Parsed& owner, api::Plan& plan) {
-  for (const api::ObjectRef& dependent : dependents_of(now.state, owner.ref->uid())) {
+  any_dependent(now.state, owner.ref->uid(), false, [&](const api::ObjectRef& dependent) {
     plan.calls.push_back(drop_references(parse(dependent), {owner.ref->uid()}));
-  }
+    return defer_if_full(plan);
+  });
   if (plan.calls.empty()) plan.calls.push_back(drop_finalizer(owner, kOrphan));
 }
 
 // The dependents were woken by the owner's deletion and see to themselves.
 void plan_foreground(const Now& now, const Parsed& owner, api::Plan& plan) {
-  const std::vector<api::ObjectRef> dependents = dependents_of(now.state, owner.ref->uid());
-  bool blocked = dependents.size() >= kCallsPerPlan;  // there may be more
-  for (const api::ObjectRef& dependent : dependents) {
-    if (dependent->uid() == owner.ref->uid()) continue;  // would wait for ever
+  const std::string_view uid = owner.ref->uid();
+  const auto blocks = [uid](const api::ObjectRef& dependent) {
+    if (dependent->uid() == uid) return false;  // would wait for ever
     json::Tree tree;
-    const json::Node reference = reference_to(dependent->parse(tree), owner.ref->uid());
-    blocked = blocked || reference["blockOwnerDeletion"].boolean();
-  }
-  if (!blocked) plan.calls.push_back(drop_finalizer(owner, kForeground));
+    return owner_reference(parse_head(*dependent, tree), uid)["blockOwnerDeletion"].boolean();
+  };
+  if (!any_dependent(now.state, uid, true, blocks))
+    plan.calls.push_back(drop_finalizer(owner, kForeground));
 }
 
 Result<api::Plan> plan_garbage(const Now& now, const api::Key& key) {

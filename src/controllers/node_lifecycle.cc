@@ -12,6 +12,7 @@
 #include "controllers/owners.h"
 #include "controllers/pods.h"
 #include "controllers/rows.h"
+#include "controllers/summary.h"
 
 namespace coracle::controllers {
 
@@ -145,14 +146,14 @@ bool mark_unknown(const Now& now, json::Node node) {
 
 // Pods of a silent node stop being ready: their addresses leave the Services.
 void mark_pods(const Now& now, std::string_view node_name, api::Plan& plan) {
-  for (const Parsed& pod : now.census.pods_on(now.state, node_name)) {
-    if (!is_ready(pod.node)) continue;
+  now.census.for_each_pod_on(now.state, node_name, [&](const Parsed& pod) {
+    if (!is_ready(pod.node) || defer_if_full(plan)) return;
     const json::Node condition = find_condition(pod.node["status"], "Ready");
     condition.set("status", "False");
     condition.set("lastTransitionTime", rfc3339(now.wall));
     plan.add(update_call(pod, api::Subresource::kStatus),
-             {pod.ref, true, "NodeNotReady", "Node is not ready", {}});
-  }
+             {reference_to(*pod.ref), true, "NodeNotReady", "Node is not ready", {}});
+  });
 }
 
 // How long nothing was heard of a node, and how long that may be.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "controllers/owners.h"
 
-#include "api/apply/unmanaged.h"
 #include "api/skim.h"
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -10,6 +9,7 @@
 #include "controllers/controller.h"
 #include "controllers/read_ahead.h"
 #include "controllers/skim.h"
+#include "controllers/summary.h"
 #include "controllers/workload/job_run.h"
 
 namespace coracle::controllers {
@@ -61,34 +61,12 @@ std::string name_suffix(std::string_view uid, uint64_t version, size_t index) {
 }  // namespace
 
 Parsed parse(const api::ObjectRef& object) {
+  ASSERT(!is_reference(*object));
   Parsed parsed;
   parsed.ref = object;
   parsed.tree = std::make_unique<json::Tree>();
   parsed.node = object->parse(*parsed.tree);
   return parsed;
-}
-
-Parsed summarize(const api::ObjectRef& object) {
-  if (&object->kind() != &api::kPod) return parse(object);
-  json::Tree whole;
-  const json::Node pod = api::parse_unmanaged(object->text(), whole);
-  Parsed summary{object, std::make_unique<json::Tree>(), {}, true};
-  summary.node = summary.tree->make_object();
-  const auto copy = [](json::Node from, json::Node to, std::initializer_list<const char*> names) {
-    for (const char* name : names)
-      to.set(name, from[name]);
-  };
-  copy(pod, summary.node, {"metadata", "status"});
-  const json::Node spec = summary.node.object("spec");
-  copy(pod["spec"], spec, {"nodeName", "hostname", "subdomain", "resources"});
-  if (const json::Node affinity = pod["spec"]["affinity"]; affinity && !spec["nodeName"])
-    copy(affinity, spec.object("affinity"), {"nodeAffinity"});
-  for (const char* list : {"containers", "initContainers"}) {
-    for (const json::Node container : pod["spec"][list])
-      copy(container, spec.array(list).append_object(),
-           {"name", "restartPolicy", "ports", "resources"});
-  }
-  return summary;
 }
 
 const api::Kind* kind_of(json::Node reference) {
@@ -130,16 +108,16 @@ bool has_controller(const api::Object& object) {
          contains(skimmer.take_value(), "\"controller\":true");
 }
 
-std::vector<Parsed> controlled_by(const api::State& state,
+std::vector<Parsed> controlled_by(const Now& now,
                                   const api::Kind& kind,
                                   std::string_view ns,
                                   std::string_view uid,
                                   bool (*is_wanted)(const api::Object&)) {
   std::vector<Parsed> controlled;
-  for_each_owned(state, kind, ns, uid, [&](const api::ObjectRef& object) {
+  for_each_owned(now.state, kind, ns, uid, [&](const api::ObjectRef& object) {
     if (is_wanted != nullptr && !is_wanted(*object)) return;
-    Parsed parsed = summarize(object);
-    if (is_controlled_by(parsed.node, uid)) controlled.push_back(std::move(parsed));
+    Parsed summary = summarize(*object);
+    if (is_controlled_by(summary.node, uid)) hold(now, std::move(summary), controlled);
   });
   return controlled;
 }
@@ -148,11 +126,8 @@ std::vector<Parsed> controlled_pods(const Now& now,
                                     const api::Object& owner,
                                     bool (*is_wanted)(const api::Object&)) {
   std::optional<std::vector<Parsed>> read = take_read_ahead(now, owner.uid());
-  if (!read) return controlled_by(now.state, api::kPod, owner.ns(), owner.uid(), is_wanted);
-  std::erase_if(*read, [&](const Parsed& pod) {
-    return !is_controlled_by(pod.node, owner.uid()) ||
-           (is_wanted != nullptr && !is_wanted(*pod.ref));
-  });
+  if (!read) return controlled_by(now, api::kPod, owner.ns(), owner.uid(), is_wanted);
+  std::erase_if(*read, [&](const Parsed& pod) { return !is_controlled_by(pod.node, owner.uid()); });
   return std::move(*read);
 }
 
@@ -166,20 +141,22 @@ std::vector<Parsed> claim(const Now& now,
   const auto is_settled = filters.is_settled;
   std::vector<Parsed> claimed;
   const bool owner_deleting = owner.ref->deleting();
-  const auto keep_or_release = [&](Parsed held) {
-    if (!is_controlled_by(held.node, owner.ref->uid())) return;
-    if (selector.matches(held.node["metadata"]["labels"]))
-      claimed.push_back(std::move(held));
-    else if (!owner_deleting)
+  const auto is_kept = [&](const Parsed& held) {
+    if (!is_controlled_by(held.node, owner.ref->uid())) return false;
+    if (selector.matches(held.node["metadata"]["labels"])) return true;
+    if (!owner_deleting && !defer_if_full(plan))
       plan.calls.push_back(release_call(held, owner.ref->uid()));
+    return false;
   };
   const auto consider = [&](const api::ObjectRef& object) {
-    if (is_settled == nullptr || !is_settled(*object) || !matches_labels(selector, *object))
-      keep_or_release(summarize(object));
+    if (is_settled != nullptr && is_settled(*object) && matches_labels(selector, *object)) return;
+    if (Parsed summary = summarize(*object); is_kept(summary))
+      hold(now, std::move(summary), claimed);
   };
   if (auto read = &kind == &api::kPod ? take_read_ahead(now, owner.ref->uid()) : std::nullopt) {
-    for (Parsed& pod : *read)
-      keep_or_release(std::move(pod));
+    for (Parsed& pod : *read) {
+      if (is_kept(pod)) claimed.push_back(std::move(pod));
+    }
   } else if (&kind != &api::kPod && now.read_ahead != nullptr) {
     // The index of owners would lead through all the Pods of this large owner.
     api::for_each(now.state, kind, owner.ref->ns(), [&](const api::ObjectRef& object) {
@@ -189,12 +166,11 @@ std::vector<Parsed> claim(const Now& now,
     for_each_owned(now.state, kind, owner.ref->ns(), owner.ref->uid(), consider);
   }
   if (owner_deleting) return claimed;
-  for (const api::ObjectRef& orphan : now.census.orphans(now.state, kind, owner.ref->ns())) {
-    if (orphan->deleting() || (may_adopt != nullptr && !may_adopt(*owner.ref, *orphan))) continue;
-    const Parsed candidate = parse(orphan);
-    if (selector.matches(candidate.node["metadata"]["labels"]))
-      plan.calls.push_back(adopt_call(candidate, *owner.ref));
-  }
+  now.census.for_each_orphan(now.state, kind, owner.ref->ns(), [&](const api::ObjectRef& orphan) {
+    if (orphan->deleting() || (may_adopt != nullptr && !may_adopt(*owner.ref, *orphan))) return;
+    if (matches_labels(selector, *orphan) && !defer_if_full(plan))
+      plan.calls.push_back(adopt_call(summarize(*orphan), *owner.ref));
+  });
   return claimed;
 }
 
@@ -238,6 +214,16 @@ void write_status_first(api::Plan& plan, const Parsed& object) {
 
 void look_again(api::Plan& plan, Duration after) {
   if (!plan.again_after || after < *plan.again_after) plan.again_after = after;
+}
+
+bool defer_if_full(api::Plan& plan) {
+  constexpr size_t kBodyBytesMax = size_t{2} * 1024 * 1024;
+  size_t bytes = 0;
+  for (const api::Call& call : plan.calls)
+    bytes += call.body.size();
+  if (bytes < kBodyBytesMax) return false;
+  look_again(plan, {});
+  return true;
 }
 
 bool has_finalizer(json::Node object, std::string_view name) {

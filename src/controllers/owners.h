@@ -20,12 +20,9 @@ struct Parsed {
   api::ObjectRef ref;
   std::unique_ptr<json::Tree> tree;
   json::Node node;
-  bool is_summary = false;  // It lacks fields, and must not be written back.
+  bool is_summary = false;  // It lacks fields (summary.h), and must not be written back.
 };
 Parsed parse(const api::ObjectRef& object);
-// For plans that hold many objects. A Pod keeps its metadata without managedFields, its status, and
-// of its spec only what tells where it runs and which ports and resources it has.
-Parsed summarize(const api::ObjectRef& object);
 
 // The kind that a reference tells by apiVersion and kind; null: it is not served.
 const api::Kind* kind_of(json::Node reference);
@@ -58,15 +55,15 @@ void for_each_owned(const api::State& state,
   state.list_owned_by(uid, each);
 }
 
-// The objects of `kind` in this namespace that `uid` controls. Reads no others. A Pod's summary
-// takes about 10 KiB, so `is_wanted` (null: all) selects by the text first.
-std::vector<Parsed> controlled_by(const api::State& state,
+// Summaries of the objects of `kind` in this namespace that `uid` controls. Reads no others.
+// `is_wanted` (null: all) selects by the text first.
+std::vector<Parsed> controlled_by(const Now& now,
                                   const api::Kind& kind,
                                   std::string_view ns,
                                   std::string_view uid,
                                   bool (*is_wanted)(const api::Object&) = nullptr);
 
-// The same for Pods, which may have been read ahead.
+// The same for Pods. `is_wanted` does not apply to those that were read ahead.
 std::vector<Parsed> controlled_pods(const Now& now,
                                     const api::Object& owner,
                                     bool (*is_wanted)(const api::Object&) = nullptr);
@@ -82,7 +79,7 @@ struct ClaimFilters {
   bool (*is_settled)(const api::Object&) = nullptr;
 };
 
-// The objects of `kind` in the owner's namespace that the owner controls and its selector matches.
+// Summaries of the objects of `kind` that the owner controls and its selector matches.
 // Orphans that match are adopted and controlled ones that no longer match are released: those calls
 // are added to the plan, and such objects are not returned before the API shows the change.
 std::vector<Parsed> claim(const Now& now,
@@ -99,6 +96,8 @@ api::Call delete_call(const api::Object& object);
 // Before all other calls: one of them that is refused must not keep it from being written.
 void write_status_first(api::Plan& plan, const Parsed& object);
 void look_again(api::Plan& plan, Duration after);  // at the latest
+// True if the calls of the plan take enough memory. The rest is then left to another plan.
+bool defer_if_full(api::Plan& plan);
 
 bool has_finalizer(json::Node object, std::string_view name);
 void remove_finalizer(json::Node object, std::string_view name);

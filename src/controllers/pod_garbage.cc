@@ -4,6 +4,7 @@
 // pkg/controller/podgc).
 #include <algorithm>
 
+#include "api/skim.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "base/sort.h"
@@ -13,6 +14,7 @@
 #include "controllers/pods.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
+#include "controllers/summary.h"
 
 namespace coracle::controllers {
 
@@ -21,6 +23,8 @@ namespace {
 constexpr Duration kQuarantine = seconds(40);  // a node may come back under its name
 // Upstream keeps 12,500; a gateway's store and memory are smaller.
 constexpr size_t kEndedMax = 1000;
+// A node keeps its Pods in memory until they are deleted.
+constexpr size_t kEndedExcessBytesMax = size_t{8} << 20;
 constexpr size_t kCallsMax = 256;
 constexpr std::string_view kOutOfService = "node.kubernetes.io/out-of-service";
 
@@ -64,26 +68,40 @@ void plan_node(const Now& now, const std::string& node, api::Plan& plan) {
     plan.again_after = left;
     return;
   }
-  for (const Parsed& pod : now.census.pods_on(now.state, node)) {
-    if (plan.calls.size() >= kCallsMax) return;
+  now.census.for_each_pod_on(now.state, node, [&](const Parsed& pod) {
+    if (plan.calls.size() >= kCallsMax || defer_if_full(plan)) return;
     if (!there || pod.ref->deleting()) end(now, pod, !there, plan);
-  }
+  });
 }
 
+// Large Pods displace only other large ones.
 void plan_ended(const Now& now, api::Plan& plan) {
-  if (now.census.ended_pods() <= kEndedMax) return;
-  std::vector<std::pair<std::string, api::ObjectRef>> ended;
+  if (now.census.ended_pods() <= kEndedMax &&
+      now.census.ended_excess_bytes() <= kEndedExcessBytesMax)
+    return;
+  struct Ended {
+    std::string created;
+    api::ObjectRef pod;
+    size_t excess = 0;
+  };
+  std::vector<Ended> ended;
+  size_t excess = 0;
   api::for_each(now.state, api::kPod, {}, [&](const api::ObjectRef& object) {
     if (!says_ended(*object) || object->deleting()) return;
-    json::Tree tree;
-    const json::Node pod = object->parse(tree);
-    if (has_ended(pod)) ended.emplace_back(pod["metadata"]["creationTimestamp"].string(), object);
+    const std::string_view phase = api::skim(object->text(), {"status", "phase"});
+    if (phase != "Succeeded" && phase != "Failed") return;
+    ended.push_back({std::string(api::skim(object->text(), {"metadata", "creationTimestamp"})),
+                     reference_to(*object), excess_bytes(*object)});
+    excess += ended.back().excess;
   });
-  if (ended.size() <= kEndedMax) return;
-  sort(ended, [](const auto& a, const auto& b) { return a.first < b.first; });
-  const size_t surplus = std::min(ended.size() - kEndedMax, kCallsMax);
-  for (size_t i = 0; i < surplus; ++i) {
-    plan.calls.push_back(delete_call(*ended[i].second));
+  sort(ended, [](const Ended& a, const Ended& b) { return a.created < b.created; });
+  size_t count = ended.size();
+  for (const Ended& each : ended) {
+    if (plan.calls.size() == kCallsMax) return look_again(plan, {});
+    if (count <= kEndedMax && (excess <= kEndedExcessBytesMax || each.excess == 0)) continue;
+    --count;
+    excess -= each.excess;
+    plan.calls.push_back(delete_call(*each.pod));
     force(plan);
   }
 }
@@ -120,7 +138,9 @@ void wake_node(const News& change, const api::State&, Keys& keys) {
 void wake_for_pod(const News& change, const api::State&, Keys& keys) {
   const api::Object& object = *change.after;
   if (change.type == api::ChangeType::kDeleted) return;
-  if (change.has_ended() && !change.had_ended()) keys.insert({&api::kPod, {}, {}});
+  if (change.has_ended() &&
+      (!change.had_ended() || excess_bytes(object) > excess_bytes(*change.before)))
+    keys.insert({&api::kPod, {}, {}});
   const std::string_view on = change.node();
   const bool leaves = object.deleting() && !(change.before && change.before->deleting());
   if (on.empty() && leaves)

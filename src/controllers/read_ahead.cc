@@ -23,7 +23,7 @@ void ReadAhead::add_controlled(const Census& census, const api::Object& owner, O
   add(owner.uid(), owner.ns(), census.names_controlled_by(owner), std::move(omission));
 }
 
-void ReadAhead::read_slice(const api::State& state) {
+void ReadAhead::read_slice(const api::State& state, PlanMemory& memory) {
   constexpr size_t kBytesPerSlice = 4 * limits::kSliceBytes;
   size_t pods = 0;
   size_t bytes = 0;
@@ -37,7 +37,7 @@ void ReadAhead::read_slice(const api::State& state) {
       bytes += pod->bytes();
       const bool is_omitted = omission.applies != nullptr && omission.applies(*pod) &&
                               matches_labels(omission.selector, *pod);
-      if (!is_omitted) group.pods.push_back(summarize(pod));
+      if (!is_omitted) memory.hold(summarize(*pod), group.pods);
     }
   }
   unread_ -= pods;

@@ -11,7 +11,7 @@
 
 #include "api/client.h"
 #include "api/selector.h"
-#include "controllers/owners.h"
+#include "controllers/summary.h"
 
 namespace coracle::controllers {
 
@@ -34,7 +34,7 @@ class ReadAhead {
   // Asks for the Pods that `owner` controls. Their id is its uid.
   void add_controlled(const Census& census, const api::Object& owner, Omission omission = {});
   size_t unread() const { return unread_; }
-  void read_slice(const api::State& state);
+  void read_slice(const api::State& state, PlanMemory& memory);
   // The summaries, in the order of their names. Unset if they were not asked for or are taken.
   std::optional<std::vector<Parsed>> take(std::string_view id);
 

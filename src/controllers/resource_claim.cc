@@ -56,7 +56,7 @@ api::Call claim_from_template(const Parsed& pod, json::Node entry, const Parsed&
 bool plan_template(const Now& now, const Parsed& pod, json::Node entry, api::Plan& plan) {
   const std::string_view name = entry["name"].string();
   for (const Parsed& claim :
-       controlled_by(now.state, api::kResourceClaimKind, pod.ref->ns(), pod.ref->uid())) {
+       controlled_by(now, api::kResourceClaimKind, pod.ref->ns(), pod.ref->uid())) {
     if (claim.node["metadata"]["annotations"][api::kPodClaimName].string() != name) continue;
     const json::Node statuses = pod.node.object("status").array("resourceClaimStatuses");
     for (const json::Node status : statuses) {

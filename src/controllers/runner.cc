@@ -20,6 +20,8 @@ constexpr size_t kKeysPerTurn = 64;  // other inputs get their share of the loop
 // A call for a Pod holds about 30 KiB until it is answered. A controller with this many starts no
 // further plan, and no round of a plan has more. Other controllers do not wait for it.
 constexpr size_t kCallsMax = 64;
+// Likewise for the bodies of its plans, and of one round.
+constexpr size_t kBodyBytesMax = size_t{1024} * 1024;
 constexpr Backoff kRetryBackoff(milliseconds(10), seconds(60));
 
 constexpr uint32_t kPlanBounds[] = {1, 10, 100, 1000};
@@ -43,6 +45,10 @@ bool is_ending_namespace(const Error& error) {
 }
 
 }  // namespace
+
+bool Runner::Load::is_full() const {
+  return calls >= kCallsMax || bytes >= kBodyBytesMax;
+}
 
 Runner::Runner(api::Client& client,
                port::Clock& clock,
@@ -195,10 +201,10 @@ void Runner::on_turn_end() {
     queued_.erase(*task);
     queue_depths.subtract({task->controller->name});
     if (reads_ahead) {
-      reading_.emplace(Reading{std::move(*task), answered_version_});
+      reading_.emplace(Reading{std::move(*task), answered_version_, PlanMemory(plan_bytes_max_)});
       clock_.at_turn_end(*this);
     } else {
-      run(std::move(*task), nullptr);
+      run(std::move(*task), nullptr, PlanMemory(plan_bytes_max_));
     }
     if (budget.is_spent()) break;
   }
@@ -212,18 +218,18 @@ std::optional<Runner::Task> Runner::take_task() {
     return task;
   };
   for (auto& [controller, load] : loads_) {
-    if (load.calls < kCallsMax && !load.held.empty()) return pop(load.held);
+    if (!load.is_full() && !load.held.empty()) return pop(load.held);
   }
   if (!reading_ && !waiting_to_read_.empty()) queue_.push_front(pop(waiting_to_read_));
   while (!queue_.empty()) {
     Load& load = loads_[queue_.front().controller];
-    if (load.calls < kCallsMax) return pop(queue_);
+    if (!load.is_full()) return pop(queue_);
     load.held.push_back(pop(queue_));
   }
   return std::nullopt;
 }
 
-Now Runner::now_for(const Task& task, ReadAhead* pods) {
+Now Runner::now_for(const Task& task, ReadAhead* pods, PlanMemory& memory) {
   const auto failure = failures_.find(task);
   const bool refused = failure != failures_.end() && failure->second.refusal;
   return {client_.state(),
@@ -241,13 +247,16 @@ Now Runner::now_for(const Task& task, ReadAhead* pods) {
           balances_,
           clock_.trusted(),
           pool_,
-          pods};
+          pods,
+          &memory};
 }
 
 ReadAhead Runner::pods_of(const Task& task) {
   ReadAhead pods;
   const api::ObjectWork work(task.controller->name, client_.state(), task.key);
-  if (!work.is_quarantined()) task.controller->read_ahead(now_for(task, nullptr), task.key, pods);
+  PlanMemory memory(plan_bytes_max_);
+  if (!work.is_quarantined())
+    task.controller->read_ahead(now_for(task, nullptr, memory), task.key, pods);
   return pods;
 }
 
@@ -262,25 +271,27 @@ void Runner::read_slice() {
   if (seen_version_ < reading_->own_writes) return;
   clock_.at_turn_end(*this);
   if (!reading_->pods) reading_->pods = pods_of(reading_->task);
-  if (reading_->pods->unread() > 0) {
+  if (reading_->pods->unread() > 0 && !reading_->memory.is_exceeded()) {
     const api::ObjectWork work(reading_->task.controller->name, client_.state(),
                                reading_->task.key);
-    return reading_->pods->read_slice(client_.state());
+    return reading_->pods->read_slice(client_.state(), reading_->memory);
   }
   Reading done = std::move(*reading_);
   reading_.reset();
-  run(done.task, &*done.pods);
+  run(done.task, &*done.pods, done.memory);
   if (done.woken) enqueue(std::move(done.task));
 }
 
-void Runner::run(Task task, ReadAhead* pods) {
+void Runner::run(Task task, ReadAhead* pods, PlanMemory memory) {
   forget_delay(task);  // the plan says when to look again
   const api::ObjectWork work(task.controller->name, client_.state(), task.key);
   if (work.is_quarantined()) return;
-  const Now now = now_for(task, pods);
+  if (memory.is_exceeded()) return report_exceeded(task);
+  const Now now = now_for(task, pods, memory);
   const Wall began = clock_.wall();  // only this clock advances within a turn
   Result<api::Plan> plan = task.controller->plan(now, task.key);
   plan_durations.observe({task.controller->name}, clock_.wall() - began);
+  if (memory.is_exceeded()) return report_exceeded(task);
   if (!plan) {
     LOG(kWarn, "controllers: reconciliation failed", kv("controller", task.controller->name),
         kv("key", task.key.name), kv("error", plan.error().message));
@@ -288,6 +299,18 @@ void Runner::run(Task task, ReadAhead* pods) {
     return;
   }
   apply(std::move(task), std::move(plan).value());
+}
+
+void Runner::report_exceeded(const Task& task) {
+  if (const api::ObjectRef object =
+          client_.state().get(*task.key.kind, task.key.ns, task.key.name)) {
+    record(*task.controller,
+           {object, true, "TooManyObjects",
+            join({"It is not reconciled: the objects that it owns or selects take too much memory "
+                  "(the limit is ",
+                  std::to_string(plan_bytes_max_ >> 20), " MiB). Delete some of them"})});
+  }
+  retry(task, std::nullopt);
 }
 
 void Runner::apply(Task task, api::Plan plan) {
@@ -303,6 +326,12 @@ void Runner::apply(Task task, api::Plan plan) {
   Run& run = running_[number];
   run.task = task;
   run.batch = plan.slow_start ? 1 : kCallsMax;
+  for (const api::Call& call : plan.calls)
+    run.bytes += call.body.size();
+  loads_[task.controller].bytes += run.bytes;
+  for (api::Note& note : plan.notes)
+    note.about = reference_to(*note.about);
+  if (plan.refused) plan.refused->about = reference_to(*plan.refused->about);
   run.plan = std::move(plan);
   running_tasks_[std::move(task)] = number;
   send_round(number);
@@ -310,7 +339,10 @@ void Runner::apply(Task task, api::Plan plan) {
 
 void Runner::send_round(uint64_t number) {
   Run& run = running_.find(number)->second;
-  const size_t end = std::min(run.sent + run.batch, run.plan.calls.size());
+  const size_t most = std::min(run.sent + run.batch, run.plan.calls.size());
+  size_t end = run.sent;
+  for (size_t bytes = 0; end < most && bytes < kBodyBytesMax; ++end)
+    bytes += run.plan.calls[end].body.size();
   run.batch = std::min(run.batch * 2, kCallsMax);
   loads_[run.task.controller].calls += end - run.sent;
   // The verb and name stay behind for the answer; only the body travels.
@@ -335,7 +367,8 @@ void Runner::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   const auto call = static_cast<size_t>(token - found->first);
   if (call >= run.sent) return;
   Load& load = loads_[run.task.controller];
-  if (--load.calls < kCallsMax && !load.held.empty()) clock_.at_turn_end(*this);
+  --load.calls;
+  if (!load.held.empty()) clock_.at_turn_end(*this);
   if (answer && *answer) answered_version_ = std::max(answered_version_, (*answer)->version());
   if (answer)
     note_success(run, call);
@@ -346,6 +379,7 @@ void Runner::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     send_round(found->first);
     return;
   }
+  load.bytes -= run.bytes;
   Run finished = std::move(run);
   running_.erase(found);
   running_tasks_.erase(finished.task);

@@ -45,6 +45,8 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   // Somebody else sees to Services of type LoadBalancer.
   void leave_load_balancers() { balances_ = false; }
   void allocate_from(const api::AddressPool& pool) { pool_ = &pool; }
+  // For the objects that one plan holds at once.
+  void limit_plan_memory(size_t bytes) { plan_bytes_max_ = bytes; }
   void start();
   void stop();
   void heard_of(std::string_view node);  // it lives, though its Lease was not written
@@ -64,6 +66,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
     size_t batch = 0;  // calls of the next round
     size_t sent = 0;
     size_t answered = 0;
+    size_t bytes = 0;  // of the bodies of its calls
     std::optional<Refusal> refusal;
     bool failed = false;
     bool woken = false;  // changed meanwhile: look again
@@ -71,11 +74,14 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   struct Reading {  // a task whose Pods are read before it is planned
     Task task;
     uint64_t own_writes = 0;  // the version that the census must have reached to name the Pods
+    PlanMemory memory;
     std::optional<ReadAhead> pods = {};
     bool woken = false;
   };
-  struct Load {            // of one controller
+  struct Load {  // of one controller
+    bool is_full() const;
     size_t calls = 0;      // without an answer
+    size_t bytes = 0;      // of its plans that are being applied
     std::list<Task> held;  // taken from the queue while it had too many
   };
   struct Failure {
@@ -95,11 +101,12 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void enqueue(const Controller& controller, const Keys& keys);
   void enqueue(Task task);
   std::optional<Task> take_task();
-  Now now_for(const Task& task, ReadAhead* pods);
+  Now now_for(const Task& task, ReadAhead* pods, PlanMemory& memory);
   ReadAhead pods_of(const Task& task);
   bool needs_many_pods(const Task& task);
   void read_slice();
-  void run(Task task, ReadAhead* pods);
+  void run(Task task, ReadAhead* pods, PlanMemory memory);
+  void report_exceeded(const Task& task);
   void apply(Task task, api::Plan plan);
   void send_round(uint64_t number);
   void note_success(Run& run, size_t call);
@@ -138,6 +145,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   Metrics* metrics_ = nullptr;
   Signer* signer_ = nullptr;
   port::Disk* disk_ = nullptr;
+  size_t plan_bytes_max_ = SIZE_MAX;
   uint64_t next_token_ = 1;
   size_t overdue_ = 0;          // calls of the time before stop() whose outcome is not known yet
   uint64_t overdue_below_ = 0;  // their tokens are

@@ -14,6 +14,7 @@
 #include "controllers/pods.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
+#include "controllers/summary.h"
 
 namespace coracle::controllers {
 
@@ -57,7 +58,7 @@ Stay stay_with(const Now& now, const Parsed& pod, json::Node taints) {
 }
 
 api::Note tell(const Parsed& pod, std::string_view what) {
-  return {pod.ref, false, "TaintManagerEviction",
+  return {reference_to(*pod.ref), false, "TaintManagerEviction",
           join({what, " Pod ", pod.ref->ns(), "/", pod.ref->name()})};
 }
 
@@ -79,8 +80,8 @@ Result<api::Plan> plan_eviction(const Now& now, const api::Key& key) {
   const json::Node taints = node->parse(tree)["spec"]["taints"];
   std::string& doomed = now.memories->of(key).doomed;
   const std::string doomed_before = std::exchange(doomed, {});
-  for (const Parsed& pod : now.census.pods_on(now.state, key.name)) {
-    if (pod.ref->deleting()) continue;
+  now.census.for_each_pod_on(now.state, key.name, [&](const Parsed& pod) {
+    if (pod.ref->deleting()) return;
     const Stay stay = stay_with(now, pod, taints);
     if (stay.for_ever) {
       if (contains(doomed_before, pod.ref->uid()))
@@ -88,10 +89,10 @@ Result<api::Plan> plan_eviction(const Now& now, const api::Key& key) {
     } else if (stay.left.ns > 0) {
       doomed += pod.ref->uid();
       look_again(plan, stay.left);
-    } else {
+    } else if (!defer_if_full(plan)) {
       evict(now, pod, plan);
     }
-  }
+  });
   return plan;
 }
 

@@ -99,6 +99,7 @@ LeaderSide::LeaderSide(cluster::Host machine,
   controllers_.read_zones_from(machine.disk());
   controllers_.read_metrics_from(metrics_);
   controllers_.sign_with(*this);
+  controllers_.limit_plan_memory(options_.plan_bytes_max);
   if (!options_.balances) controllers_.leave_load_balancers();
   if (!options_.pool.empty()) controllers_.allocate_from(options_.pool);
   for (const scheduler::Profile& profile : options_.profiles)

@@ -27,6 +27,7 @@ struct LeaderOptions {
   bool balances = true;       // nodes stand in for load balancers
   bool is_agentless = false;  // it hands leadership to a server that has an agent
   api::AddressPool pool = {};
+  size_t plan_bytes_max = SIZE_MAX;
 };
 
 class LeaderSide final : store::StandingListener,

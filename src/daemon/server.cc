@@ -349,7 +349,8 @@ void Server::make_leader_side() {
                                                        profiles_,
                                                        config_.load_balancer == "nodes",
                                                        config_.disable_agent,
-                                                       pool_});
+                                                       pool_,
+                                                       machine_.budget().request_bytes_max / 2});
 }
 
 Result<> Server::start_credentials() {

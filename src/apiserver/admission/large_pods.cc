@@ -63,7 +63,9 @@ Result<> admit_large_pod(const Parts& parts, const Request& request) {
   api::for_each(parts.store, api::kPod, request.ns, [&](const api::ObjectRef& other) {
     if (excess_of(other->text()) == 0 || other->name() == request.name) return;
     const std::string_view phase = api::skim(other->text(), {"status", "phase"});
-    if (phase != "Succeeded" && phase != "Failed") excess += excess_of(other->text());
+    // The garbage collector bounds those that have ended, unless a finalizer keeps them.
+    if (other->deleting() || (phase != "Succeeded" && phase != "Failed"))
+      excess += excess_of(other->text());
   });
   if (excess <= kNamespaceExcessMax) return {};
   return forbidden(request,

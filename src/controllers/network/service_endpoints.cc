@@ -12,6 +12,7 @@
 #include "controllers/pods.h"
 #include "controllers/read_ahead.h"
 #include "controllers/skim.h"
+#include "controllers/summary.h"
 
 namespace coracle::controllers {
 
@@ -100,7 +101,7 @@ std::vector<ServicePod> service_pods(const Now& now,
   const auto selector = api::LabelSelector::from_map(service.node["spec"]["selector"]);
   // What was read for another selector is of no use.
   std::optional<std::vector<Parsed>> selected = take_read_ahead(now, selector.text());
-  if (!selected) selected = now.census.pods_with(now.state, service.ref->ns(), selector);
+  if (!selected) selected = selected_pods(now, service.ref->ns(), selector);
   for (Parsed& pod : *selected) {
     if (has_ended(pod.node) || pod.node["status"]["podIP"].string().empty()) continue;
     if (pods.size() == limit) {
@@ -157,14 +158,22 @@ std::vector<Parsed> slices_of(const Now& now,
                               const api::ObjectRef& owner,
                               std::string_view manager) {
   std::vector<Parsed> slices;
-  if (owner) slices = controlled_by(now.state, api::kEndpointSlice, service.ns, owner->uid());
-  for (const api::ObjectRef& lost : now.census.orphans(now.state, api::kEndpointSlice, service.ns))
-    slices.push_back(parse(lost));
-  std::erase_if(slices, [&](const Parsed& slice) {
-    const json::Node labels = slice.node["metadata"]["labels"];
-    return labels[kServiceName].string() != service.name ||
-           labels[kSliceManagedBy].string() != manager || slice.ref->deleting();
-  });
+  const auto consider = [&](const api::ObjectRef& object) {
+    json::Tree tree;
+    const json::Node head = parse_head(*object, tree);
+    const json::Node labels = head["metadata"]["labels"];
+    const bool is_claimed = !controller_of(head) || (owner && is_controlled_by(head, owner->uid()));
+    if (is_claimed && !object->deleting() && labels[kServiceName].string() == service.name &&
+        labels[kSliceManagedBy].string() == manager)
+      hold(now, parse(object), slices);
+  };
+  if (owner) {
+    for_each_owned(now.state, api::kEndpointSlice, service.ns, owner->uid(),
+                   [&](const api::ObjectRef& object) {
+                     if (has_controller(*object)) consider(object);
+                   });
+  }
+  now.census.for_each_orphan(now.state, api::kEndpointSlice, service.ns, consider);
   return slices;
 }
 

@@ -96,8 +96,8 @@ bool ClaimPlan::take_default_class() {
 
 void ClaimPlan::wait_for_consumer() {
   std::string pods;
-  for (const Parsed& pod : users_of(now_.state, *claim_.ref))
-    pods += join({pods.empty() ? "" : ",", pod.ref->name()});
+  for (const ClaimUser& user : users_of(now_.state, claim_))
+    pods += join({pods.empty() ? "" : ",", user.pod});
   if (pods.empty())
     note(false, "WaitForFirstConsumer", "waiting for first consumer to be created before binding");
   else

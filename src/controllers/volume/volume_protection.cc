@@ -20,28 +20,26 @@ constexpr std::string_view kShutDown = "\"deletionGracePeriodSeconds\":0";
 
 }  // namespace
 
-std::vector<Parsed> users_of(const api::State& state, const api::Object& claim) {
-  std::vector<Parsed> users;
-  api::for_each(state, api::kPod, claim.ns(), [&](const api::ObjectRef& object) {
+std::vector<ClaimUser> users_of(const api::State& state, const Parsed& claim) {
+  const std::string_view name = claim.ref->name();
+  std::vector<ClaimUser> users;
+  api::for_each(state, api::kPod, claim.ref->ns(), [&](const api::ObjectRef& pod) {
     // The claim of an ephemeral volume is named nowhere in the pod.
-    if (!contains(object->text(), claim.name()) && !contains(object->text(), kClaimTemplate))
-      return;
-    Parsed pod = parse(object);
-    const std::vector<std::string> claims = api::claims_of(pod.node);
-    if (std::ranges::find(claims, claim.name()) != claims.end()) users.push_back(std::move(pod));
+    if (!contains(pod->text(), name) && !contains(pod->text(), kClaimTemplate)) return;
+    const std::vector<std::string> claims = api::claims_of(parse(pod).node);
+    if (std::ranges::find(claims, name) == claims.end()) return;
+    // The kubelet starts no Pod that uses a claim being deleted, so only one with a node counts.
+    // One that is shut down may itself wait for the claims that it owns.
+    const bool waits = contains(pod->text(), kShutDown) && is_controlled_by(claim.node, pod->uid());
+    users.push_back({std::string(pod->name()), !api::node_of(*pod).empty() && !waits});
   });
   return users;
 }
 
 namespace {
 
-// By a pod that has a node: the kubelet lets none begin that uses a claim being deleted. One that
-// is shut down may itself wait for the claims that it owns.
 bool is_used(const Now& now, const Parsed& claim) {
-  return std::ranges::any_of(users_of(now.state, *claim.ref), [&](const Parsed& pod) {
-    return !pod.node["spec"]["nodeName"].string().empty() &&
-           !(contains(pod.ref->text(), kShutDown) && is_controlled_by(claim.node, pod.ref->uid()));
-  });
+  return std::ranges::any_of(users_of(now.state, claim), &ClaimUser::protects);
 }
 
 Result<api::Plan> plan_protection(const Now& now, const api::Key& key) {

@@ -2,6 +2,7 @@
 // What the controllers of volumes share: binder, local-path provisioner, protection.
 #pragma once
 
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -15,6 +16,10 @@ inline constexpr std::string_view kOldStorageProvisioner =
 inline constexpr std::string_view kClaimProtection = "kubernetes.io/pvc-protection";
 inline constexpr std::string_view kVolumeProtection = "kubernetes.io/pv-protection";
 
-std::vector<Parsed> users_of(const api::State& state, const api::Object& claim);  // pods
+struct ClaimUser {
+  std::string pod;
+  bool protects = false;  // It keeps the claim from being deleted.
+};
+std::vector<ClaimUser> users_of(const api::State& state, const Parsed& claim);
 
 }  // namespace coracle::controllers

@@ -87,7 +87,7 @@ std::string_view end_of(json::Node job) {
 }
 
 void Cron::find_jobs() {
-  jobs_ = controlled_by(now_.state, api::kJob, cron_.ref->ns(), cron_.ref->uid());
+  jobs_ = controlled_by(now_, api::kJob, cron_.ref->ns(), cron_.ref->uid());
   sort(jobs_, [](const Parsed& a, const Parsed& b) { return a.ref->name() < b.ref->name(); });
   for (const json::Node reference : status_["active"]) {
     const bool there = std::ranges::any_of(

@@ -59,10 +59,10 @@ void create_missing(const Now& now, const Parsed& set, size_t missing, api::Plan
 }
 
 // The other ReplicaSets that the same Deployment controls.
-std::vector<Parsed> siblings_of(const api::State& state, const Parsed& set) {
+std::vector<Parsed> siblings_of(const Now& now, const Parsed& set) {
   const std::string_view parent = controller_of(set.node)["uid"].string();
   if (parent.empty()) return {};
-  std::vector<Parsed> siblings = controlled_by(state, api::kReplicaSet, set.ref->ns(), parent);
+  std::vector<Parsed> siblings = controlled_by(now, api::kReplicaSet, set.ref->ns(), parent);
   std::erase_if(siblings, [&](const Parsed& each) { return each.ref->uid() == set.ref->uid(); });
   return siblings;
 }
@@ -75,7 +75,7 @@ Crowding count_family(const Now& now, const Parsed& set, const std::vector<Parse
       if (is_active(pod.node)) ++crowding[std::string(pod.node["spec"]["nodeName"].string())];
   };
   add(active);
-  for (const Parsed& sibling : siblings_of(now.state, set))
+  for (const Parsed& sibling : siblings_of(now, set))
     add(controlled_pods(now, *sibling.ref));
   return crowding;
 }
@@ -219,7 +219,7 @@ void read_replicas(const Now& now, const api::Key& key, ReadAhead& pods) {
   const int64_t wanted = set.node["spec"]["replicas"].integer(1);
   const int64_t active = set.node["status"]["replicas"].integer();  // as the last plan counted
   if (wanted == 0 || active <= wanted) return;
-  for (const Parsed& sibling : siblings_of(now.state, set))
+  for (const Parsed& sibling : siblings_of(now, set))
     pods.add_controlled(now.census, *sibling.ref);
 }
 

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "controllers/pods.h"
+#include "controllers/summary.h"
 
 namespace coracle::controllers {
 
@@ -52,18 +53,18 @@ const Parsed* Revisions::named(std::string_view name) const {
 bool Revisions::settle(api::Plan& plan) {
   const int64_t last = all_.empty() ? 0 : number_of(all_.back());
   const json::Node model = owner_.node["spec"]["template"];
-  for (const Parsed& revision : all_) {
-    json::Tree tree;
-    const json::Node held = tree.detached(model_of(revision));
-    held.remove("$patch");
-    if (json::equal(held, model)) current_ = &revision;
+  for (auto revision = all_.rbegin(); revision != all_.rend() && current_ == nullptr; ++revision) {
+    const Parsed whole = read_whole(now_.state, *revision);
+    model_of(whole).remove("$patch");
+    if (json::equal(model_of(whole), model)) current_ = &*revision;
   }
   if (current_ == nullptr) {
     make(last + 1, plan);
     return false;
   }
   if (number_of(*current_) == last) return true;
-  const Parsed next = parse(current_->ref);
+  const Parsed next = read_whole(now_.state, *current_);
+  if (!next.ref) return false;
   next.node.set("revision", last + 1);
   plan.calls.push_back(update_call(next));
   return false;

@@ -36,7 +36,7 @@ class Revisions {
     return &owner_.ref->kind() == &api::kDaemonSet ? kRevisionHash
                                                    : "controller.kubernetes.io/hash";
   }
-  // The template that a revision holds.
+  // The template that a revision holds. It needs the whole object; this class has summaries.
   static json::Node model_of(const Parsed& revision) {
     return revision.node["data"]["spec"]["template"];
   }

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "controllers/pods.h"
+#include "controllers/summary.h"
 
 namespace coracle::controllers {
 
@@ -18,9 +19,12 @@ int64_t revision_of(const Parsed& set) {
 // Templates are the same if they differ in nothing but the hash label that the controller itself
 // adds.
 bool same_template(json::Node a, json::Node b) {
+  if (!json::equal(a["spec"], b["spec"])) return false;
   json::Tree tree;
-  const json::Node left = tree.detached(a);
-  const json::Node right = tree.detached(b);
+  const json::Node left = tree.detached_object();
+  const json::Node right = tree.detached_object();
+  left.set("metadata", a["metadata"]);
+  right.set("metadata", b["metadata"]);
   for (const json::Node side : {left, right}) {
     const json::Node labels = side["metadata"]["labels"];
     if (!labels) continue;
@@ -106,7 +110,8 @@ void Rollout::find_sets() {
   // Of several equal ones the oldest is taken, as upstream does, so that clients with other
   // defaults converge.
   for (const Parsed& set : sets_) {
-    if (fresh_ == nullptr && same_template(set.node["spec"]["template"], spec()["template"]))
+    if (fresh_ == nullptr &&
+        same_template(read_whole(now_.state, set).node["spec"]["template"], spec()["template"]))
       fresh_ = &set;
     else
       old_.push_back(&set);
@@ -160,7 +165,8 @@ bool Rollout::keep_fresh_set() {
   if (fresh_ == nullptr) return false;
   const int64_t before = revision_of(*fresh_);
   const int64_t revision = std::max(before, next_revision());
-  Parsed next = parse(fresh_->ref);
+  const Parsed next = read_whole(now_.state, *fresh_);
+  if (!next.ref) return true;
   const json::Node metadata = next.node["metadata"];
   bool changed = copy_annotations(deployment_.node["metadata"]["annotations"], metadata);
   if (before < revision) {

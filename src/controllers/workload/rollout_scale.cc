@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "controllers/summary.h"
 #include "controllers/workload/rollout.h"
 
 namespace coracle::controllers {
@@ -58,7 +59,9 @@ bool Rollout::scale_to(const Parsed& set, int64_t to) {
   const bool annotated = annotations[kDesiredReplicas].string() == desired &&
                          annotations[kMaxReplicas].string() == most;
   if (from == to && annotated) return false;
-  const Parsed next = parse(set.ref);
+  if (defer_if_full(plan_)) return true;
+  const Parsed next = read_whole(now_.state, set);
+  if (!next.ref) return true;
   next.node["spec"].set("replicas", to);
   next.node["metadata"].object("annotations").set(kDesiredReplicas, desired);
   next.node["metadata"].object("annotations").set(kMaxReplicas, most);

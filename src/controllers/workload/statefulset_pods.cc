@@ -5,6 +5,7 @@
 
 #include "api/pod/list_limits.h"
 #include "base/bytes.h"
+#include "controllers/summary.h"
 #include "controllers/workload/pod_limit.h"
 #include "controllers/workload/stateful.h"
 
@@ -64,7 +65,8 @@ const Parsed& Stateful::revision_for(int64_t ordinal) const {
 json::Node Stateful::write_pod(json::Tree& tree, int64_t ordinal) const {
   const std::string name = pod_name(ordinal);
   const Parsed& revision = revision_for(ordinal);
-  const json::Node pod = new_pod(tree, *set_.ref, Revisions::model_of(revision));
+  const json::Node pod =
+      new_pod(tree, *set_.ref, Revisions::model_of(read_whole(now_.state, revision)));
   const json::Node metadata = pod["metadata"];
   metadata.set("name", name);
   metadata.object("labels").set(kPodName, name);

@@ -48,8 +48,8 @@ TEST(Census, FindsPodsByTheLabelsThatTheyHaveNow) {
     for (const api::Change& change : cluster.take_changes())
       census.see({change, census});
     std::string names;
-    for (const Parsed& pod : census.pods_with(cluster, "d", *api::LabelSelector::parse(selector)))
-      names += join({pod.ref->name(), " "});
+    for (const std::string_view name : census.names_with("d", *api::LabelSelector::parse(selector)))
+      names += join({name, " "});
     return names;
   };
   for (const char* line : {"pod d/b labels=app:web", "pod d/a labels=app:web,part:x",

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/bytes.h"
 #include "port/sim/world.h"
 #include "tests/unit/controllers/cluster.h"
 #include "tests/unit/controllers/manifest.h"
@@ -46,6 +47,26 @@ class RunnerRuns : public ::testing::Test {
   void remove(const api::Kind& kind, const char* name) {
     cluster_.remove(*cluster_.get(kind, "d", name));
     client_.tell();
+  }
+  void put_json(const api::Kind& kind, const std::string& text) {
+    json::Tree tree;
+    cluster_.put(kind, *tree.parse(text));
+    client_.tell();
+  }
+  // A ClusterRole of about 50 bytes for each rule, and roles that aggregate it.
+  void put_roles(int rules, int aggregating) {
+    std::string list;
+    for (int i = 0; i < rules; ++i)
+      list += join({i == 0 ? "" : ",", R"({"resources":["resource-)", std::to_string(i),
+                    R"("],"verbs":["get"]})"});
+    put_json(api::kClusterRole,
+             join({R"({"metadata":{"name":"part","labels":{"a":"b"}},"rules":[)", list, "]}"}));
+    for (int i = 0; i < aggregating; ++i) {
+      put_json(
+          api::kClusterRole,
+          join({R"({"metadata":{"name":"all-)", std::to_string(i),
+                R"("},"aggregationRule":{"clusterRoleSelectors":[{"matchLabels":{"a":"b"}}]}})"}));
+    }
   }
   size_t count(const api::Kind& kind) const {
     size_t found = 0;
@@ -311,6 +332,63 @@ TEST_F(RunnerRuns, BoundsTheCallsOfOneControllerWithoutDelayingOthers) {
   settle();
   EXPECT_EQ(count(api::kPod), 0u);
   EXPECT_TRUE(runner_.idle());
+}
+
+TEST_F(RunnerRuns, BoundsTheBytesOfOneControllersCalls) {
+  put_roles(12'000, 6);
+  client_.hold = true;
+  runner_.start();
+  settle();
+  EXPECT_EQ(client_.submitted.size(), 2u);
+  client_.release();
+  settle();
+  EXPECT_EQ(client_.submitted.size(), 6u);
+  EXPECT_TRUE(runner_.idle());
+}
+
+TEST_F(RunnerRuns, AggregatesTheRulesThatFitAndReportsTheRest) {
+  put_roles(25'000, 1);
+  runner_.start();
+  settle();
+  const size_t bytes = cluster_.get(api::kClusterRole, {}, "all-0")->text().size();
+  EXPECT_GT(bytes, 1'000'000u);
+  EXPECT_LT(bytes, 1'050'000u);
+  ASSERT_FALSE(client_.events.empty());
+  EXPECT_TRUE(client_.events[0].starts_with("Warning TooManyRules all-0")) << client_.events[0];
+  EXPECT_EQ(client_.submitted.size(), 1u);
+}
+
+TEST_F(RunnerRuns, DeletesTheOldestOfTooManyLargeEndedPods) {
+  runner_.start();
+  put("pod d/small phase=Succeeded age=100");
+  for (int i = 0; i < 10; ++i) {
+    put(join({"pod d/large-", std::to_string(i), " phase=Failed age=", std::to_string(50 - i),
+              " annotations=a:", std::string(1'000'000, 'a')}));
+  }
+  settle();
+  EXPECT_EQ(count(api::kPod), 9u);
+  EXPECT_TRUE(cluster_.get(api::kPod, "d", "small"));
+  EXPECT_FALSE(cluster_.get(api::kPod, "d", "large-1"));
+}
+
+class RunnerWithManyPods : public RunnerRuns, public ::testing::WithParamInterface<size_t> {};
+INSTANTIATE_TEST_SUITE_P(ReadAtOnceOrAhead, RunnerWithManyPods, ::testing::Values(100, 300));
+
+// An incomplete list of Pods would make it create more.
+TEST_P(RunnerWithManyPods, DiscardsAPlanWhosePodsExceedItsMemory) {
+  put(join({"replicaset d/web replicas=", std::to_string(GetParam())}));
+  runner_.start();
+  settle();
+  ASSERT_EQ(count(api::kPod), GetParam());
+  runner_.stop();
+  settle(minutes(30));  // An object's Events have a rate limit.
+  client_.events.clear();
+  runner_.limit_plan_memory(50'000);
+  runner_.start();
+  settle(seconds(10));
+  EXPECT_EQ(creates(api::kPod), GetParam());
+  ASSERT_FALSE(client_.events.empty());
+  EXPECT_TRUE(client_.events[0].starts_with("Warning TooManyObjects web")) << client_.events[0];
 }
 
 // A turn has one slice of 128, one round of 64 calls, and 64 keys of one Pod each.
