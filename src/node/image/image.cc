@@ -44,19 +44,60 @@ std::string Image::reference_in(std::string_view repository) const {
   return id;
 }
 
-Result<> read_image_config(std::string_view text, Image& image) {
-  json::Tree tree;
-  const json::Node config = TRY(tree.parse(text))["config"];
+namespace {
+
+void copy_process_config(json::Node config, Image& image) {
   image.env = strings_of(config["Env"]);
   image.entrypoint = strings_of(config["Entrypoint"]);
   image.command = strings_of(config["Cmd"]);
-  image.volumes.clear();
+  std::vector<std::string> volumes;
   for (const json::Node volume : config["Volumes"])
-    image.volumes.emplace_back(volume.key());
-  image.work_directory = config["WorkingDir"].string();
-  image.user = config["User"].string();
-  image.stop_signal = config["StopSignal"].string();
+    volumes.emplace_back(volume.key());
+  image.volumes = std::move(volumes);
+  image.work_directory = std::string(config["WorkingDir"].string());
+  image.user = std::string(config["User"].string());
+}
+
+// What copy_process_config() would allocate.
+size_t process_config_bytes(json::Node config) {
+  size_t bytes = config["WorkingDir"].string().size() + config["User"].string().size();
+  for (const char* list : {"Env", "Entrypoint", "Cmd", "Volumes"}) {
+    for (const json::Node each : config[list])
+      bytes += 32 + each.key().size() + each.string().size();
+  }
+  return bytes;
+}
+
+}  // namespace
+
+Result<> read_image_config(std::string_view text, Image& image) {
+  constexpr size_t kResidentBytesMax = 4096;
+  constexpr size_t kSignalBytesMax = 64;
+  json::Tree tree;
+  const json::Node config = TRY(tree.parse(text))["config"];
+  image.stop_signal = config["StopSignal"].string().substr(0, kSignalBytesMax);
+  image.has_large_config = process_config_bytes(config) > kResidentBytesMax;
+  if (!image.has_large_config) copy_process_config(config, image);
   return {};
+}
+
+Result<> read_large_config(std::string_view text, Image& image) {
+  constexpr size_t kVolumesMax = 256;
+  constexpr size_t kBytesMax = size_t{1024} * 1024;
+  json::Tree tree;
+  const json::Node config = TRY(tree.parse(text))["config"];
+  if (config["Volumes"].size() > kVolumesMax)
+    return fail(Code::kTooLarge, "the image declares too many volumes (the limit is 256)");
+  if (process_config_bytes(config) > kBytesMax)
+    return fail(
+        Code::kTooLarge,
+        "the variables, command and volumes of the image are too large (the limit is 1 MiB)");
+  copy_process_config(config, image);
+  return {};
+}
+
+void drop_large_config(Image& image) {
+  if (image.has_large_config) copy_process_config({}, image);
 }
 
 }  // namespace coracle::node

@@ -39,6 +39,7 @@ struct Image {
   std::string work_directory;
   std::string user;
   std::string stop_signal;
+  bool has_large_config = false;  // Only stop_signal is in memory; see read_large_config().
 
   // Not stored:
   std::optional<Mono> pulled_at;
@@ -62,7 +63,11 @@ struct NewImage {
 
 bool is_digest_name(std::string_view name);
 
-// Fills in what a container needs from the text of an image config.
+// Fills in what a container needs from the text of an image config, unless that is too much to keep
+// in memory for every image of the node.
 Result<> read_image_config(std::string_view text, Image& image);
+// Fills it in for one start of a container. It fails beyond the limits of a container.
+Result<> read_large_config(std::string_view text, Image& image);
+void drop_large_config(Image& image);
 
 }  // namespace coracle::node

@@ -254,6 +254,10 @@ std::vector<std::string> Images::layer_paths(const Image& image) const {
   return (image.source == ImageSource::kFirmware ? firmware_ : paths_).layers(image.layers);
 }
 
+std::string Images::config_path(const Image& image) const {
+  return (image.source == ImageSource::kFirmware ? firmware_ : paths_).config(image.id);
+}
+
 void Images::mark_used(std::string_view id) {
   if (Image* image = find_stored(id)) image->last_used = ports_.clock.now();
 }

@@ -54,6 +54,7 @@ class Images {
   const Image* find(std::string_view name) const;
   const Image* find_id(std::string_view id) const;
   std::vector<std::string> layer_paths(const Image& image) const;  // lowest first
+  std::string config_path(const Image& image) const;
   const StorePaths& paths() const { return paths_; }
   uint64_t version() const { return version_; }  // moves with every change of the table
   void mark_used(std::string_view id);

@@ -8,6 +8,7 @@
 #include "json/stored.h"
 #include "node/cri/cri_runtime.h"
 #include "node/device/bundle_devices.h"
+#include "node/image/manifest.h"
 #include "node/runtime/run_directory.h"
 #include "node/volume/nfs.h"
 #include "node/volume/propagation.h"
@@ -135,24 +136,36 @@ class StartJob final : public SetupJob {
         start_(std::move(start)),
         id_(join({start_.container, "-", std::to_string(start_.attempt)})),
         facts_(start_facts(request, start_, id_)),
-        first_pid_(first_pid) {}
+        first_pid_(first_pid),
+        config_path_(request.around.images.store().config_path(own_image())) {}
   void done() override { listener_.on_start_prepared(std::move(start_)); }
 
  private:
+  Image& own_image() { return start_.images.find(start_.image)->second; }
+
   void prepare(json::Node pod) override {
+    start_.result = prepare_with_config(pod);
+    drop_large_config(own_image());
+  }
+
+  Result<PreparedContainer> prepare_with_config(json::Node pod) {
+    if (own_image().has_large_config) {
+      const std::string config = TRY(files_.disk.read_file(config_path_, kImageMetaBytesMax));
+      TRY(read_large_config(config, own_image()));
+    }
     const std::vector<ContainerSpec> specs = containers_of(pod);
     const ContainerSpec& spec = *std::ranges::find(specs, start_.container, &ContainerSpec::name);
     const ContainerImages images = start_.image_pointers();
     const VolumeContext volumes = volume_context(pod);
-    start_.result = prepare_container({files_, facts_, volumes, pod, spec, record_,
-                                       *images.find(start_.image)->second, images, place_, id_,
-                                       start_.attempt, start_.sandbox_pid, first_pid_});
+    return prepare_container({files_, facts_, volumes, pod, spec, record_, own_image(), images,
+                              place_, id_, start_.attempt, start_.sandbox_pid, first_pid_});
   }
 
   PreparedStart start_;
   const std::string id_;
   const StartFacts facts_;
   const int64_t first_pid_;
+  const std::string config_path_;
 };
 
 }  // namespace

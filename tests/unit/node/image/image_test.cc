@@ -61,6 +61,27 @@ TEST(Tar, RefusesDamage) {
   EXPECT_FALSE(tar.next(entry));
 }
 
+TEST(ImageConfig, ThatIsLargeIsReadForEachStartWithinLimits) {
+  const auto config = [](size_t variable_bytes, int volumes) {
+    std::string names;
+    for (int i = 0; i < volumes; ++i)
+      names += join({i == 0 ? "" : ",", "\"/", std::to_string(i), "\":{}"});
+    return join({R"({"config":{"StopSignal":"SIGINT","Env":["A=)", std::string(variable_bytes, 'a'),
+                 R"("],"Volumes":{)", names, "}}}"});
+  };
+  Image image;
+  ASSERT_TRUE(read_image_config(config(100'000, 256), image));
+  EXPECT_TRUE(image.has_large_config && image.env.empty() && image.volumes.empty());
+  EXPECT_EQ(image.stop_signal, "SIGINT");
+  ASSERT_TRUE(read_large_config(config(100'000, 256), image));
+  EXPECT_EQ(image.env.at(0).size(), 100'002u);
+  EXPECT_EQ(image.volumes.size(), 256u);
+  drop_large_config(image);
+  EXPECT_TRUE(image.env.empty() && image.volumes.empty());
+  EXPECT_FALSE(read_large_config(config(1, 257), image));
+  EXPECT_FALSE(read_large_config(config(1'100'000, 0), image));
+}
+
 class ImageTest : public StoreFixture {};
 
 TEST_F(ImageTest, LoadsAnArchiveAndFindsItAgainAfterARestart) {
