@@ -37,6 +37,7 @@ Budget::Budget(port::Clock& clock, size_t memory_bytes)
       reads(clock, {"reads", "read requests in progress", 24, 72, 24}),
       writes(clock, {"writes", "write requests in progress", 12, 108, 36}),
       watches(clock, {"watches", "open watches", 0, 3072, 1024}),
+      outbound_calls(clock, {"outbound_calls", "calls to webhooks in progress", 4, 36, 12}),
       joins(clock, {"joins", "join requests in progress", 48, 0, 0}),
       // All together stay below the limit of an agent's pending API calls, which heartbeats share.
       reviews(clock, {"reviews", "pending authorizations", 16, 16, 0}),
@@ -45,8 +46,9 @@ Budget::Budget(port::Clock& clock, size_t memory_bytes)
       dns_queries(clock, {"dns_queries", "DNS queries being forwarded", 192, 0, 0}) {}
 
 void Budget::write_metrics(metrics::Text& out) const {
-  const Pool* const pools[] = {&memory, &connections, &reads,    &writes, &watches,
-                               &joins,  &reviews,     &sessions, &logs,   &dns_queries};
+  const Pool* const pools[] = {&memory,   &connections,    &reads,      &writes,
+                               &watches,  &outbound_calls, &joins,      &reviews,
+                               &sessions, &logs,           &dns_queries};
   out.family("coracle_budget_limit", metrics::Type::kGauge,
              "What the owners of a tier may use together; bytes for memory, otherwise a count.");
   for (const Pool* pool : pools)

@@ -32,11 +32,12 @@ struct Budget {
   Pool reads;        // API requests in progress
   Pool writes;
   Pool watches;
-  Pool joins;        // in progress
-  Pool reviews;      // of clients of the kubelet port, in progress
-  Pool sessions;     // exec, attach and port-forward on the kubelet port, by the Pod's namespace
-  Pool logs;         // likewise
-  Pool dns_queries;  // being forwarded, by the Pod's address
+  Pool outbound_calls;  // to webhooks and aggregated APIs
+  Pool joins;           // in progress
+  Pool reviews;         // of clients of the kubelet port, in progress
+  Pool sessions;        // exec, attach and port-forward on the kubelet port, by the Pod's namespace
+  Pool logs;            // likewise
+  Pool dns_queries;     // being forwarded, by the Pod's address
 };
 
 }  // namespace coracle::budget

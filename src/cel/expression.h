@@ -81,6 +81,7 @@ class Expression {
 
   const Term& root() const { return *root_; }
   std::string_view source() const { return source_; }
+  size_t bytes() const { return arena_.bytes_used(); }
   bool names(std::string_view variable) const;  // whether it reads this variable
 
  private:

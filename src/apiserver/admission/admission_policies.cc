@@ -18,6 +18,7 @@
 #include "apiserver/extension/conversion.h"
 #include "apiserver/request_memory.h"
 #include "base/bytes.h"
+#include "budget/budget.h"
 #include "json/merge.h"
 #include "json/writer.h"
 
@@ -104,6 +105,7 @@ struct AdmissionPolicies::Policy {
   const api::ObjectRef binding;
   json::Tree tree;
   const json::Node bound;
+  bool is_first_binding = false;
 };
 
 // One policy in force and one request.
@@ -361,10 +363,14 @@ void AdmissionPolicies::start() {
 
 void AdmissionPolicies::on_change(const api::Change& change) {
   const api::Kind* kind = &change.after->kind();
-  if (kind == &api::kValidatingAdmissionPolicy || kind == &api::kValidatingAdmissionPolicyBinding)
+  if (kind == &api::kValidatingAdmissionPolicy || kind == &api::kValidatingAdmissionPolicyBinding) {
+    validating_.clear();  // so that they are not in memory twice
     validating_ = read(api::kValidatingAdmissionPolicy, api::kValidatingAdmissionPolicyBinding);
-  if (kind == &api::kMutatingAdmissionPolicy || kind == &api::kMutatingAdmissionPolicyBinding)
+  }
+  if (kind == &api::kMutatingAdmissionPolicy || kind == &api::kMutatingAdmissionPolicyBinding) {
+    mutating_.clear();
     mutating_ = read(api::kMutatingAdmissionPolicy, api::kMutatingAdmissionPolicyBinding);
+  }
 }
 
 AdmissionPolicies::Policies AdmissionPolicies::read(const api::Kind& policies,
@@ -379,8 +385,9 @@ AdmissionPolicies::Policies AdmissionPolicies::read(const api::Kind& policies,
     const api::ObjectWork work("apiserver", *policy);
     if (work.is_quarantined()) return;
     std::shared_ptr<Policy::Parsed>& parsed = by_name[std::string(name)];
-    if (!parsed) parsed = std::make_shared<Policy::Parsed>(policy);
-    found.push_back(std::make_unique<Policy>(parsed, binding));
+    const bool is_first = !parsed;
+    if (is_first) parsed = std::make_shared<Policy::Parsed>(policy);
+    found.emplace_back(std::make_unique<Policy>(parsed, binding))->is_first_binding = is_first;
   });
   return found;
 }
@@ -392,8 +399,15 @@ Result<> AdmissionPolicies::apply(Parts& parts, Request& request, const Terms& t
       request.resource.find("admissionpolic") != std::string::npos)
     return {};
   Judgement judgement(parts, request, terms.seen);
-  for (const std::unique_ptr<Policy>& policy : terms.policies)
+  // A parsed expression takes many times its text. Those beyond this are parsed for each request.
+  const size_t cached_bytes_max = parts.budget.memory.capacity() / 8;
+  size_t cached_bytes = 0;
+  for (const std::unique_ptr<Policy>& policy : terms.policies) {
     judgement.run(*policy, terms.again);
+    Expressions& expressions = policy->parsed->expressions;
+    if (cached_bytes + expressions.bytes() > cached_bytes_max) expressions = {};
+    if (policy->is_first_binding) cached_bytes += expressions.bytes();
+  }
   return judgement.outcome();
 }
 

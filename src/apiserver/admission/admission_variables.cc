@@ -85,10 +85,13 @@ bool AdmissionVariables::allows(const Question& question, std::string& reason) {
 }
 
 const Result<cel::Expression>& Expressions::operator[](std::string_view source) {
+  constexpr size_t kOverheadBytes = 1024;
   auto known = parsed_.find(source.data());
-  if (known == parsed_.end())
+  if (known == parsed_.end()) {
     known =
         parsed_.emplace(source.data(), cel::Expression::parse(source, api::kRuleFunctions)).first;
+    bytes_ += kOverheadBytes + (known->second ? known->second->bytes() : source.size());
+  }
   return known->second;
 }
 

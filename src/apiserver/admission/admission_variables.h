@@ -25,9 +25,11 @@ struct Seen {
 class Expressions {
  public:
   const Result<cel::Expression>& operator[](std::string_view source);
+  size_t bytes() const { return bytes_; }  // an estimate
 
  private:
   std::map<const char*, Result<cel::Expression>> parsed_;  // by where the source lies
+  size_t bytes_ = 0;
 };
 
 class AdmissionVariables final : public api::AccessJudge {

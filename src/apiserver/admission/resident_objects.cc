@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/kinds/admissionregistration/webhook_configuration.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/exchange.h"
 #include "base/bytes.h"
@@ -37,6 +38,17 @@ const ResidentObjects::Group* ResidentObjects::group_of(const api::Kind& kind) {
        true},
       {"Services and EndpointSlices", {&api::kService, &api::kEndpointSlice}, 6, 10, true},
       {"CustomResourceDefinitions", {&api::kCustomResourceDefinition}, 0, 8, true},
+      {"admission policies and their bindings",
+       {&api::kValidatingAdmissionPolicy, &api::kValidatingAdmissionPolicyBinding,
+        &api::kMutatingAdmissionPolicy, &api::kMutatingAdmissionPolicyBinding},
+       0,
+       2,
+       true},
+      {"webhook configurations",
+       {&api::kValidatingWebhookConfiguration, &api::kMutatingWebhookConfiguration},
+       0,
+       2,
+       true},
   };
   for (const Group& group : kGroups) {
     if (std::ranges::find(group.kinds, &kind) != std::end(group.kinds)) return &group;

@@ -5,11 +5,13 @@
 
 #include "api/kinds/admissionregistration/webhook_configuration.h"
 #include "api/schema/processing.h"
+#include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/admission_review.h"
 #include "apiserver/admission/admission_variables.h"
 #include "apiserver/admission/policy_rules.h"
 #include "apiserver/auth/tokens.h"
+#include "apiserver/charges.h"
 #include "apiserver/extension/conversion.h"
 #include "apiserver/extension/webhook_call.h"
 #include "apiserver/format.h"
@@ -17,8 +19,30 @@
 #include "apiserver/request_memory.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "json/stored.h"
 
 namespace coracle::apiserver {
+
+namespace {
+
+json::Node parse_webhooks(const api::Object& configuration, json::Tree& tree) {
+  const Result<json::Node> list =
+      json::parse_stored(tree, api::skim_value(configuration.text(), {"webhooks"}));
+  return list ? *list : json::Node();
+}
+
+}  // namespace
+
+struct Webhooks::Configuration {
+  explicit Configuration(const api::Object& object)
+      : name(object.name()),
+        version(object.version()),
+        webhooks(parse_webhooks(object, tree)) {}
+  const std::string name;
+  const uint64_t version;
+  json::Tree tree;
+  const json::Node webhooks;
+};
 
 class Webhooks::Round final : public Pending, public Conversion::Taker, Listener {
  public:
@@ -58,7 +82,6 @@ class Webhooks::Round final : public Pending, public Conversion::Taker, Listener
   const bool mutating_;
   const bool repeating_;
   size_t read_ = 0;  // configurations
-  json::Tree tree_;  // of the last of them
   json::Node hook_;
   Inquiry inquiry_;
   std::string url_;
@@ -73,12 +96,12 @@ class Webhooks::Round final : public Pending, public Conversion::Taker, Listener
 bool Webhooks::Round::next() {
   hook_ = hook_.next();
   while (!hook_ && read_ < configurations_.size())
-    hook_ = configurations_[read_++]->parse(tree_)["webhooks"].first();
+    hook_ = configurations_[read_++]->webhooks.first();
   return static_cast<bool>(hook_);
 }
 
 std::string Webhooks::Round::name() const {
-  return join({"webhook ", configurations_[read_ - 1]->name(), "/", hook_["name"].string()});
+  return join({"webhook ", configurations_[read_ - 1]->name, "/", hook_["name"].string()});
 }
 
 // Who was not asked before is not asked in the second round either (apiserver
@@ -165,10 +188,13 @@ Result<bool> Webhooks::Round::take_converted(const Texts& texts) {
 // False: it cannot be asked, and does not matter.
 Result<bool> Webhooks::Round::send() {
   std::string review = write_review(exchange_.request, inquiry_, sent_);
-  HookCall call{hook_["clientConfig"],
-                std::clamp<int64_t>(hook_["timeoutSeconds"].integer(), 1, 30),
-                std::move(review),
-                {}};
+  const Charges* charges = exchange_.charges();
+  HookCall call{
+      charges != nullptr ? charges->owner() : budget::reserved_owner(exchange_.request.user.name),
+      hook_["clientConfig"],
+      std::clamp<int64_t>(hook_["timeoutSeconds"].integer(), 1, 30),
+      std::move(review),
+      {}};
   auto question = ask_hook(parts_, call, *this);
   url_ = std::move(call.url);
   if (!question) {
@@ -280,8 +306,13 @@ void Webhooks::read(const api::Kind& kind) {
   const bool mutating = &kind == &api::kMutatingWebhookConfiguration;
   if (!mutating && &kind != &api::kValidatingWebhookConfiguration) return;
   Configurations& all = mutating ? mutating_ : validating_;
-  all.clear();
-  api::for_each(store_, kind, {}, [&all](const api::ObjectRef& each) { all.push_back(each); });
+  const Configurations before = std::exchange(all, {});
+  api::for_each(store_, kind, {}, [&](const api::ObjectRef& object) {
+    const auto same = std::ranges::find_if(before, [&](const auto& each) {
+      return each->version == object->version() && each->name == object->name();
+    });
+    all.push_back(same != before.end() ? *same : std::make_shared<const Configuration>(*object));
+  });
 }
 
 Result<Next> Webhooks::begin(Parts& parts, Exchange& exchange, const Terms& terms) {

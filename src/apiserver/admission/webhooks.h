@@ -4,6 +4,7 @@
 // waits (Exchange::pending); a write that lost a race asks again.
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "api/client.h"
@@ -29,7 +30,8 @@ class Webhooks final : api::Feed {
 
  private:
   class Round;
-  using Configurations = std::vector<api::ObjectRef>;
+  struct Configuration;  // It is parsed once, and shared with the requests that wait.
+  using Configurations = std::vector<std::shared_ptr<const Configuration>>;
   struct Terms {
     const Configurations& configurations;
     std::string_view operation;

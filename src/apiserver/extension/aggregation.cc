@@ -155,7 +155,8 @@ Result<> Aggregation::Remote::send(const Callee& to, std::string path) {
   request.path = std::move(path);
   request.headers = identity_of({"system:kube-aggregator", "", {"system:masters"}, {}});
   request.headers.push_back({"accept", "application/json"});
-  question_ = TRY(owner_.parts_->outbound.ask(to, std::move(request), kPatience, *this));
+  question_ = TRY(owner_.parts_->outbound.ask(budget::user_owner("system:kube-aggregator"), to,
+                                              std::move(request), kPatience, *this));
   return {};
 }
 

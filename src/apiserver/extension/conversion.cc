@@ -77,7 +77,12 @@ Result<> Conversion::send() {
   const json::Node webhook = TRY(tree.parse(api::custom(to_)->converter));
   review_ = review_version(webhook["conversionReviewVersions"]);
   uid_ = make_uuid(parts_.random);
-  HookCall call{webhook["clientConfig"], kPatienceSeconds, {}, {}};
+  // A watch has no request in progress, so the calls for a group share one owner.
+  HookCall call{budget::user_owner(join({"conversion:", to_.group})),
+                webhook["clientConfig"],
+                kPatienceSeconds,
+                {},
+                {}};
   for (const std::string& each : texts_) {
     if (version_in(each) == wanted_) continue;
     if (from_.empty()) from_ = version_in(each);

@@ -30,22 +30,20 @@ Result<std::unique_ptr<http::Client>> Outbound::connect(const Callee& callee) {
                                         std::move(tls));
 }
 
-Result<std::unique_ptr<Outbound::Question>> Outbound::ask(Callee callee,
+Result<std::unique_ptr<Outbound::Question>> Outbound::ask(const budget::Owner& owner,
+                                                          Callee callee,
                                                           http::Request request,
                                                           Duration patience,
                                                           Listener& listener) {
-  if (waiting_count_ >= kQuestionsWaitingMax)
-    return fail(Code::kTooManyRequests,
-                join({"too many concurrent outbound requests (the limit is ",
-                      std::to_string(kQuestionsWaitingMax), " that wait)"}));
   auto question =
       std::make_unique<Question>(*this, std::move(callee), std::move(request), patience, listener);
-  if (asking_ < kQuestionsMax) {
+  question->place_.open(budget_.outbound_calls, owner);
+  if (question->place_.request(1, *question, std::nullopt)) {
     TRY(question->begin());
-  } else {
-    waiting_.push_back(*question);
-    ++waiting_count_;
+    return question;
   }
+  question->waits_as_ = owner.name;
+  if (++waiting_[owner.name] > kQuestionsWaitingMax) return question->place_.refusal();
   return question;
 }
 
@@ -59,14 +57,6 @@ Result<std::unique_ptr<Outbound::Question>> Outbound::ask_again(Callee callee,
   return question;
 }
 
-void Outbound::ask_next() {
-  Question* next = waiting_.front();
-  if (next == nullptr || asking_ >= kQuestionsMax) return;
-  next->unlink();
-  --waiting_count_;
-  if (const Result<> begun = next->begin(); !begun) next->end(begun.error().message);
-}
-
 Result<Outbound::Line> Outbound::line_to(const Callee& callee) {
   Line line;
   line.to = join({callee.endpoint.host, ":", std::to_string(callee.endpoint.port), " ", callee.node,
@@ -76,8 +66,8 @@ Result<Outbound::Line> Outbound::line_to(const Callee& callee) {
   if (kept == kept_.end()) {
     line.client = TRY(connect(callee));
     line.client->repeat_all();
-    line.client->charge(
-        {memory_, budget::user_owner(join({"upstream:", callee.host})), limits::kBodyBytesMax});
+    line.client->charge({budget_.memory, budget::user_owner(join({"upstream:", callee.host})),
+                         limits::kBodyBytesMax});
   } else {
     line = std::move(*kept);
     kept_.erase(kept);
@@ -111,7 +101,6 @@ Outbound::Question::Question(
 }
 
 Result<> Outbound::Question::begin() {
-  ++outbound_.asking_;
   begun_ = true;
   line_ = TRY(outbound_.line_to(callee_));
   timer_->arm(outbound_.clock_.now() + patience_);
@@ -122,15 +111,24 @@ Result<> Outbound::Question::begin() {
 
 Outbound::Question::~Question() {
   outbound_.clock_.cancel_turn_end(*this);
-  if (linked()) --outbound_.waiting_count_;
+  stop_waiting();
   if (!begun_) return;
-  --outbound_.asking_;
   if (over_ && failure_.empty()) {
     outbound_.give_back(std::move(line_));
   } else if (line_.client) {
     outbound_.retire(std::move(line_.client));
   }
-  outbound_.ask_next();
+}
+
+void Outbound::Question::stop_waiting() {
+  if (waits_as_.empty()) return;
+  const auto count = outbound_.waiting_.find(std::exchange(waits_as_, {}));
+  if (--count->second == 0) outbound_.waiting_.erase(count);
+}
+
+void Outbound::Question::on_granted(budget::Reservation&) {
+  stop_waiting();
+  if (const Result<> begun = begin(); !begun) end(begun.error().message);
 }
 
 void Outbound::Question::on_body(std::string_view bytes) {

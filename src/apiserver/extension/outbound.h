@@ -4,20 +4,20 @@
 // connections are kept, so that a webhook costs no handshake each time.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "apiserver/extension/callee.h"
-#include "base/list.h"
+#include "budget/budget.h"
 #include "http/client.h"
 #include "http/tls/system_cas.h"
 #include "streams/relay.h"
 
 namespace coracle::apiserver {
 
-inline constexpr size_t kQuestionsMax = 32;          // at a time; others wait
-inline constexpr size_t kQuestionsWaitingMax = 256;  // more are refused: 429
+inline constexpr size_t kQuestionsWaitingMax = 256;  // of one owner; more are refused with 429
 inline constexpr size_t kLinesKeptMax = 4;           // connections for questions to come
 
 struct Heard {
@@ -40,11 +40,11 @@ class Outbound final : port::TurnEnd {
 
   Outbound(port::Clock& clock,
            port::Random& random,
-           budget::Pool& memory,
+           budget::Budget& budget,
            const std::string& own_authority_pem)
       : clock_(clock),
         random_(random),
-        memory_(memory),
+        budget_(budget),
         own_authority_pem_(own_authority_pem) {}
   ~Outbound() { clock_.cancel_turn_end(*this); }
   Outbound(const Outbound&) = delete;
@@ -57,8 +57,9 @@ class Outbound final : port::TurnEnd {
   // Errors: nobody can be called from here, or too many are being called.
   Result<std::unique_ptr<http::Client>> connect(const Callee& callee);
   // Destroying the Question is giving up. `request.path` may be empty: that of the callee.
-  // `patience` begins when it is its turn.
-  Result<std::unique_ptr<Question>> ask(Callee callee,
+  // `patience` begins when the owner's share has room for it.
+  Result<std::unique_ptr<Question>> ask(const budget::Owner& owner,
+                                        Callee callee,
                                         http::Request request,
                                         Duration patience,
                                         Listener& listener);
@@ -80,27 +81,21 @@ class Outbound final : port::TurnEnd {
   void on_turn_end() override { retired_.clear(); }
   Result<Line> line_to(const Callee& callee);
   void give_back(Line line);
-  void ask_next();
   void forget_failure(const std::string& address);
 
   port::Clock& clock_;
   port::Random& random_;
-  budget::Pool& memory_;
+  budget::Budget& budget_;
   const std::string& own_authority_pem_;
   http::SystemCas system_cas_;
   streams::Agents* agents_ = nullptr;  // the way out
   std::vector<Line> kept_;
   std::vector<std::unique_ptr<http::Client>> retired_;
   std::vector<std::pair<std::string, Mono>> failures_;  // by address, oldest first
-  size_t asking_ = 0;
-  List<Question> waiting_;
-  size_t waiting_count_ = 0;
+  std::map<std::string, size_t> waiting_;               // by the name of the owner
 };
 
-class Outbound::Question final : public Link<Question>,
-                                 http::ClientEvents,
-                                 port::Alarm,
-                                 port::TurnEnd {
+class Outbound::Question final : budget::Waiter, http::ClientEvents, port::Alarm, port::TurnEnd {
  public:
   Question(Outbound& outbound,
            Callee callee,
@@ -116,6 +111,9 @@ class Outbound::Question final : public Link<Question>,
  private:
   friend class Outbound;
   Result<> begin();
+  void stop_waiting();
+  void on_granted(budget::Reservation&) override;
+  void on_refused(budget::Reservation&, const Error& why) override { end(why.message); }
   void on_head(int status, const std::vector<http::Header>&) override { heard_.status = status; }
   void on_body(std::string_view bytes) override;
   void on_end() override { end({}); }
@@ -129,6 +127,8 @@ class Outbound::Question final : public Link<Question>,
   http::Request request_;
   const Duration patience_;
   Listener& listener_;
+  budget::Reservation place_;
+  std::string waits_as_;  // the key in Outbound::waiting_, while it waits
   Line line_;
   std::unique_ptr<port::Timer> timer_;
   Heard heard_;

@@ -30,7 +30,8 @@ Result<> WebhookCall::start(HookCall& call) {
     timer_ = parts_.clock.timer(*this);
     timer_->arm(parts_.clock.now() + Duration{timeout.ns / 4});
   }
-  first_.question = TRY(parts_.outbound.ask(callee, std::move(request), timeout, first_));
+  first_.question =
+      TRY(parts_.outbound.ask(call.owner, callee, std::move(request), timeout, first_));
   return {};
 }
 

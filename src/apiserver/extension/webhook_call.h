@@ -14,7 +14,8 @@ namespace coracle::apiserver {
 
 // A webhook as configurations and definitions name it.
 struct HookCall {
-  json::Node client;  // clientConfig
+  budget::Owner owner;  // whose share of outbound calls it takes
+  json::Node client;    // clientConfig
   int64_t timeout_s = 10;
   std::string review;
   std::string url;  // told, as errors name it

@@ -43,6 +43,26 @@ TEST_F(ResidentObjectsTest, ANamespaceHasAShareAndOthersKeepAMinimum) {
   EXPECT_EQ(create(path("default"), 99, 250'000)->status, 201);
 }
 
+TEST_F(ResidentObjectsTest, WebhookConfigurationsShareOneTotal) {
+  bench_.budget.request_bytes_max = budget::request_bytes_max(0);
+  const std::string group = "/apis/admissionregistration.k8s.io/v1/";
+  EXPECT_EQ(fill(group + "validatingwebhookconfigurations"), 8);
+  EXPECT_TRUE(create(group + "mutatingwebhookconfigurations", 0, 250'000)
+                  ->message()
+                  .ends_with("2 MiB for the cluster"));
+}
+
+TEST_F(ResidentObjectsTest, PolicyBindingsHaveATotal) {
+  bench_.budget.request_bytes_max = budget::request_bytes_max(0);
+  for (int i = 0; i < 9; ++i) {
+    const auto answer = bench_.create(
+        "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicybindings",
+        join({R"({"metadata":{"generateName":"b","annotations":{"a":")", std::string(250'000, 'a'),
+              R"("}},"spec":{"policyName":"p","validationActions":["Deny"]}})"}));
+    EXPECT_EQ(answer->status, i < 8 ? 201 : 403) << i;
+  }
+}
+
 TEST_F(ResidentObjectsTest, AnObjectThatIsBeingDeletedGrowsOnlyIntoAReserve) {
   const std::string policies = path("default");
   for (const char* name : {"a", "b", "c"}) {

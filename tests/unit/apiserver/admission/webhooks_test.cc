@@ -148,6 +148,35 @@ TEST(Webhooks, AreForgottenWithTheirClient) {
   EXPECT_EQ(bench.server->figures().writes, 0u);
 }
 
+TEST(Webhooks, CallsOfOneUserDelayNoOtherUser) {
+  Bench bench;
+  bench.create("/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings",
+               R"({"metadata":{"name":"a"},"subjects":[{"kind":"Group","name":"team"}],)"
+               R"("roleRef":{"kind":"ClusterRole","name":"cluster-admin"}})");
+  Other other(bench);
+  other.configure("validatingwebhookconfigurations", "a", "/", R"(,"timeoutSeconds":20)");
+  std::vector<std::unique_ptr<Answer>> answers;
+  const auto begin = [&](std::string_view user, std::string group) -> Answer& {
+    const std::string body = config_map(join({"m", std::to_string(answers.size())}));
+    return *answers.emplace_back(bench.begin(
+        {.method = "POST", .path = kMaps, .body = body, .user = user, .groups = {group}}));
+  };
+  other.silent = true;
+  for (int i = 0; i < 40; ++i)
+    begin("alice", "team");
+  bench.world.run_for(seconds(3));
+  EXPECT_EQ(other.asked.size(), 24u);
+  other.silent = false;
+  const Answer& of_bob = begin("bob", "team");
+  const Answer& of_admin = begin("admin", "system:masters");
+  bench.world.run_for(seconds(3));
+  EXPECT_EQ(of_bob.status, 201);
+  EXPECT_EQ(of_admin.status, 201);
+  bench.world.run_for(seconds(20));
+  EXPECT_EQ(answers[0]->status, 500);
+  EXPECT_EQ(answers[39]->status, 201) << "It has waited for its turn.";
+}
+
 TEST(Webhooks, AreAskedOnlyIfTheirConditionsHold) {
   Bench bench;
   Other other(bench);
