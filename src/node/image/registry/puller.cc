@@ -18,6 +18,9 @@ constexpr size_t kResolvingMax = 2;
 constexpr Duration kSlowResolve = seconds(1);
 constexpr size_t kSlowResolvingMax = 8;
 constexpr size_t kFetchingMax = 3;
+// A download that takes this long makes way for those from other registries.
+constexpr Duration kSlowFetch = seconds(10);
+constexpr size_t kSlowFetchingMax = 8;
 constexpr size_t kHeldConfigBytesMax = size_t{1} << 20;  // of pulls that wait for their layers
 constexpr Duration kTick = milliseconds(250);
 constexpr Duration kRefusalLifetime = minutes(60);
@@ -50,6 +53,7 @@ struct Puller::Pull : std::enable_shared_from_this<Pull> {
   ImageTasks tasks;
   Phase phase = Phase::kQueued;
   Mono resolving_since;
+  Mono fetching_since;
   bool is_cancelled = false;
   bool holds_files = false;  // Images::begin_pull() was called
   uint64_t available_at_start = 0;
@@ -305,12 +309,17 @@ void Puller::fetch_next_layer(Pull& pull) {
   const ResolvedImage& image = pull.image;
   if (pull.layers.size() < image.layers.size()) {
     const size_t index = pull.layers.size();
+    const Mono now = ports_.clock.now();
     size_t fetching = 0;
+    size_t competing = 0;
     for (const std::shared_ptr<Pull>& other : pulls_) {
       // One pull of an image takes part in the election for this node.
       if (other->phase == Pull::Phase::kAskingPeers && other->image.id == image.id) return;
       if (other->phase != Pull::Phase::kFetching) continue;
       ++fetching;
+      if (now - other->fetching_since < kSlowFetch ||
+          other->request.reference.domain == pull.request.reference.domain)
+        ++competing;
       const size_t theirs = other->layers.size();
       if (other->image.id == image.id ||
           other->image.blobs[theirs].digest == image.blobs[index].digest ||
@@ -318,7 +327,8 @@ void Puller::fetch_next_layer(Pull& pull) {
         return;
     }
     if (pull.lacks_layer_at != fetches_) return look_in_store(pull);
-    if (fetching >= kFetchingMax) return;
+    if (competing >= kFetchingMax || fetching >= kSlowFetchingMax) return;
+    pull.fetching_since = now;
     return start_layer_job(pull);
   }
   commit(pull);

@@ -150,6 +150,20 @@ TEST_F(PullTest, SlowManifestsDelayNoOtherPull) {
   EXPECT_LT(machine_.clock().now() - began, seconds(10));
 }
 
+TEST_F(PullTest, SlowLayersDelayNoPullFromAnotherRegistry) {
+  registry_.time_for_slow_names = seconds(100);
+  std::vector<AwaitedTask> tasks(3);
+  for (size_t at = 0; at < tasks.size(); ++at) {
+    const std::string tag = std::to_string(at);
+    registry_.put("slow", tag, TestImage({tar_entry("own", tag)}));
+    images_->pull({*api::parse_image_reference("other.example/slow:" + tag)}, tasks[at].task);
+  }
+  world_.run_for(seconds(120));  // Their manifests have come.
+  const Mono began = machine_.clock().now();
+  EXPECT_EQ(pull("app:1"), kApp);
+  EXPECT_LT(machine_.clock().now() - began, seconds(10));
+}
+
 TEST_F(PullTest, AnImageThatDoesNotFitIsNotDownloadedAgainUntilThereIsMoreRoom) {
   registry_.put(
       "library/big", "1",
