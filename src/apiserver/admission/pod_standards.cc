@@ -2,6 +2,8 @@
 #include "apiserver/admission/pod_standards.h"
 
 #include <algorithm>
+#include <optional>
+#include <set>
 
 #include "base/bytes.h"
 #include "base/sort.h"
@@ -11,6 +13,12 @@ namespace {
 
 using Names = std::vector<std::string_view>;
 using Test = bool (*)(json::Node container);
+
+struct Subject {
+  json::Node annotations;
+  json::Node spec;
+  uint32_t minor;  // of the version of the standards
+};
 
 template <class F>
 void each_container(json::Node spec, F&& f) {
@@ -87,11 +95,26 @@ std::string unconfined(json::Node spec, std::string_view profile) {
   return setters(is_unconfined(spec, profile), names);
 }
 
-void check_app_armor(json::Node pod, Violations& found) {
-  const std::string who = unconfined(pod["spec"], "appArmorProfile");
-  if (!who.empty())
-    add(found, "forbidden AppArmor profile",
-        join({who, " must not set AppArmor profile type to \"Unconfined\""}));
+std::string annotation_text(json::Node annotation) {
+  return join({annotation.key(), "=", json::write(annotation)});
+}
+
+void check_app_armor(const Subject& pod, Violations& found) {
+  std::set<std::string> annotations;
+  for (const json::Node each : pod.annotations) {
+    const std::string_view value = each.string();
+    if (each.key().starts_with("container.apparmor.security.beta.kubernetes.io/") &&
+        !value.empty() && value != "runtime/default" && !value.starts_with("localhost/"))
+      annotations.insert(annotation_text(each));
+  }
+  std::string who = unconfined(pod.spec, "appArmorProfile");
+  Names values(annotations.begin(), annotations.end());
+  if (!who.empty()) values.insert(values.begin(), "Unconfined");
+  if (values.empty()) return;
+  if (!annotations.empty())
+    who += join({who.empty() ? "" : " and ", "annotation", annotations.size() == 1 ? "" : "s"});
+  add(found, values.size() == 1 ? "forbidden AppArmor profile" : "forbidden AppArmor profiles",
+      join({who, " must not set AppArmor profile type to ", quoted(values)}));
 }
 
 constexpr std::string_view kDefaultCapabilities =
@@ -116,31 +139,31 @@ std::string added_capabilities(json::Node spec, std::string_view allowed) {
                " in securityContext.capabilities.add"});
 }
 
-void check_capabilities(json::Node pod, Violations& found) {
-  std::string detail = added_capabilities(pod["spec"], kDefaultCapabilities);
+void check_capabilities(const Subject& pod, Violations& found) {
+  std::string detail = added_capabilities(pod.spec, kDefaultCapabilities);
   if (!detail.empty()) add(found, "non-default capabilities", std::move(detail));
 }
 
-void check_host_namespaces(json::Node pod, Violations& found) {
+void check_host_namespaces(const Subject& pod, Violations& found) {
   std::string detail;
   for (std::string_view name : {"hostNetwork", "hostPID", "hostIPC"}) {
-    if (pod["spec"][name].boolean()) extend(detail, join({name, "=true"}));
+    if (pod.spec[name].boolean()) extend(detail, join({name, "=true"}));
   }
   if (!detail.empty()) add(found, "host namespaces", std::move(detail));
 }
 
-void check_host_paths(json::Node pod, Violations& found) {
+void check_host_paths(const Subject& pod, Violations& found) {
   Names names;
-  for (const json::Node volume : pod["spec"]["volumes"]) {
+  for (const json::Node volume : pod.spec["volumes"]) {
     if (volume["hostPath"]) names.push_back(volume["name"].string());
   }
   if (!names.empty()) add(found, "hostPath volumes", plural("volume", names));
 }
 
-void check_host_ports(json::Node pod, Violations& found) {
+void check_host_ports(const Subject& pod, Violations& found) {
   Names names;
   std::vector<int64_t> ports;
-  each_container(pod["spec"], [&](json::Node container) {
+  each_container(pod.spec, [&](json::Node container) {
     const size_t before = ports.size();
     for (const json::Node port : container["ports"]) {
       if (port["hostPort"].integer() != 0) ports.push_back(port["hostPort"].integer());
@@ -160,51 +183,118 @@ void check_host_ports(json::Node pod, Violations& found) {
             ports.size() == 1 ? "hostPort " : "hostPorts ", listed}));
 }
 
-void check_privileged(json::Node pod, Violations& found) {
+// The node sends these requests from its own network namespace.
+void check_probe_hosts(const Subject& pod, Violations& found) {
+  Names names;
+  Names hosts;
+  each_container(pod.spec, [&](json::Node container) {
+    const json::Node hooks = container["lifecycle"];
+    for (const json::Node handler :
+         {container["livenessProbe"], container["readinessProbe"], container["startupProbe"],
+          hooks["postStart"], hooks["preStop"]}) {
+      for (const std::string_view action : {"httpGet", "tcpSocket"}) {
+        const std::string_view host = handler[action]["host"].string();
+        if (host.empty()) continue;
+        add_once(names, container["name"].string());
+        add_once(hosts, host);
+      }
+    }
+  });
+  if (names.empty()) return;
+  add(found, "probe or lifecycle host",
+      join({plural("container", names), names.size() == 1 ? " uses " : " use ",
+            plural("probe or lifecycle host", hosts)}));
+}
+
+void check_privileged(const Subject& pod, Violations& found) {
   const Names names = those(
-      pod["spec"], [](json::Node container) { return context(container)["privileged"].boolean(); });
+      pod.spec, [](json::Node container) { return context(container)["privileged"].boolean(); });
   if (names.empty()) return;
   add(found, "privileged",
       join({plural("container", names), " must not set securityContext.privileged=true"}));
 }
 
-bool check_seccomp_set(json::Node pod, Violations& found) {
-  const std::string who = unconfined(pod["spec"], "seccompProfile");
+void check_proc_mount(const Subject& pod, Violations& found) {
+  const Names names = those(pod.spec, [](json::Node container) {
+    return context(container)["procMount"].string() == "Unmasked";
+  });
+  if (names.empty()) return;
+  add(found, "procMount",
+      join(
+          {plural("container", names), " must not set securityContext.procMount to \"Unmasked\""}));
+}
+
+void check_seccomp_annotations(const Subject& pod, Violations& found) {
+  std::set<std::string> forbidden;
+  const auto check = [&](std::string_view key) {
+    const json::Node annotation = pod.annotations[key];
+    const std::string_view value = annotation.string();
+    if (annotation && !is_listed(value, "runtime/default,docker/default") &&
+        !value.starts_with("localhost/"))
+      forbidden.insert(annotation_text(annotation));
+  };
+  check("seccomp.security.alpha.kubernetes.io/pod");
+  each_container(pod.spec, [&](json::Node container) {
+    check(join({"container.seccomp.security.alpha.kubernetes.io/", container["name"].string()}));
+  });
+  if (forbidden.empty()) return;
+  std::string listed;
+  for (const std::string& each : forbidden)
+    extend(listed, each);
+  add(found, "seccompProfile",
+      join({"forbidden annotation", forbidden.size() == 1 ? " " : "s ", listed}));
+}
+
+bool check_seccomp_set(const Subject& pod, Violations& found) {
+  const std::string who = unconfined(pod.spec, "seccompProfile");
   if (who.empty()) return false;
   add(found, "seccompProfile",
       join({who, " must not set securityContext.seccompProfile.type to \"Unconfined\""}));
   return true;
 }
 
-void check_seccomp(json::Node pod, Violations& found) {
+void check_seccomp(const Subject& pod, Violations& found) {
+  if (pod.minor < 19) return check_seccomp_annotations(pod, found);
   check_seccomp_set(pod, found);
 }
 
-constexpr std::string_view kSafeSysctls =
-    "kernel.shm_rmid_forced,net.ipv4.ip_local_port_range,net.ipv4.ip_local_reserved_ports,"
-    "net.ipv4.ip_unprivileged_port_start,net.ipv4.ping_group_range,net.ipv4.tcp_fin_timeout,"
-    "net.ipv4.tcp_keepalive_intvl,net.ipv4.tcp_keepalive_probes,net.ipv4.tcp_keepalive_time,"
-    "net.ipv4.tcp_rmem,net.ipv4.tcp_syncookies,net.ipv4.tcp_wmem";
+struct SafeSysctls {
+  uint32_t since;
+  std::string_view names;
+};
+constexpr SafeSysctls kSafeSysctls[] = {
+    {0,
+     "kernel.shm_rmid_forced,net.ipv4.ip_local_port_range,net.ipv4.ip_unprivileged_port_start,"
+     "net.ipv4.ping_group_range,net.ipv4.tcp_syncookies"},
+    {27, "net.ipv4.ip_local_reserved_ports"},
+    {29,
+     "net.ipv4.tcp_fin_timeout,net.ipv4.tcp_keepalive_intvl,net.ipv4.tcp_keepalive_probes,"
+     "net.ipv4.tcp_keepalive_time"},
+    {32, "net.ipv4.tcp_rmem,net.ipv4.tcp_wmem"},
+};
 
-void check_sysctls(json::Node pod, Violations& found) {
+void check_sysctls(const Subject& pod, Violations& found) {
   std::string detail;
-  for (const json::Node sysctl : context(pod["spec"])["sysctls"]) {
+  for (const json::Node sysctl : context(pod.spec)["sysctls"]) {
     const std::string_view name = sysctl["name"].string();
-    if (!is_listed(name, kSafeSysctls)) extend(detail, name);
+    const auto allows = [&](const SafeSysctls& safe) {
+      return pod.minor >= safe.since && is_listed(name, safe.names);
+    };
+    if (std::ranges::none_of(kSafeSysctls, allows)) extend(detail, name);
   }
   if (!detail.empty()) add(found, "forbidden sysctls", std::move(detail));
 }
 
-void check_selinux(json::Node pod, Violations& found) {
+void check_selinux(const Subject& pod, Violations& found) {
   Names types;
   bool user = false;
   bool role = false;
   const auto is_bad = [&](json::Node of) {
     const json::Node options = context(of)["seLinuxOptions"];
     const std::string_view type = options["type"].string();
-    const bool typed =
-        !type.empty() &&
-        !is_listed(type, "container_t,container_init_t,container_kvm_t,container_engine_t");
+    const bool typed = !type.empty() &&
+                       !is_listed(type, "container_t,container_init_t,container_kvm_t") &&
+                       (pod.minor < 31 || type != "container_engine_t");
     if (typed) add_once(types, type);
     const bool named = !options["user"].string().empty();
     const bool cast = !options["role"].string().empty();
@@ -212,9 +302,9 @@ void check_selinux(json::Node pod, Violations& found) {
     role |= cast;
     return typed || named || cast;
   };
-  const bool by_pod = is_bad(pod["spec"]);
+  const bool by_pod = is_bad(pod.spec);
   Names names;
-  each_container(pod["spec"], [&](json::Node container) {
+  each_container(pod.spec, [&](json::Node container) {
     if (is_bad(container)) names.push_back(container["name"].string());
   });
   if (!by_pod && names.empty()) return;
@@ -225,10 +315,21 @@ void check_selinux(json::Node pod, Violations& found) {
       join({setters(by_pod, names), " set forbidden securityContext.seLinuxOptions: ", what}));
 }
 
+bool is_host_process(json::Node of) {
+  return context(of)["windowsOptions"]["hostProcess"].boolean();
+}
+
+void check_host_process(const Subject& pod, Violations& found) {
+  const std::string who = setters(is_host_process(pod.spec), those(pod.spec, is_host_process));
+  if (who.empty()) return;
+  add(found, "hostProcess",
+      join({who, " must not set securityContext.windowsOptions.hostProcess=true"}));
+}
+
 // --- restricted
 
-void check_escalation(json::Node pod, Violations& found) {
-  const Names names = those(pod["spec"], [](json::Node container) {
+void check_escalation(const Subject& pod, Violations& found) {
+  const Names names = those(pod.spec, [](json::Node container) {
     return context(container)["allowPrivilegeEscalation"].boolean(true);
   });
   if (names.empty()) return;
@@ -237,8 +338,8 @@ void check_escalation(json::Node pod, Violations& found) {
             " must set securityContext.allowPrivilegeEscalation=false"}));
 }
 
-void check_dropped(json::Node pod, Violations& found) {
-  const Names keeping = those(pod["spec"], [](json::Node container) {
+void check_dropped(const Subject& pod, Violations& found) {
+  const Names keeping = those(pod.spec, [](json::Node container) {
     for (const json::Node each : context(container)["capabilities"]["drop"]) {
       if (each.string() == "ALL") return false;
     }
@@ -248,7 +349,7 @@ void check_dropped(json::Node pod, Violations& found) {
   if (!keeping.empty())
     detail = join(
         {plural("container", keeping), " must set securityContext.capabilities.drop=[\"ALL\"]"});
-  const std::string added = added_capabilities(pod["spec"], "NET_BIND_SERVICE");
+  const std::string added = added_capabilities(pod.spec, "NET_BIND_SERVICE");
   if (!added.empty()) detail += join({detail.empty() ? "" : "; ", added});
   if (!detail.empty()) add(found, "unrestricted capabilities", std::move(detail));
 }
@@ -256,10 +357,10 @@ void check_dropped(json::Node pod, Violations& found) {
 constexpr std::string_view kFreeVolumes =
     "configMap,csi,downwardAPI,emptyDir,ephemeral,image,persistentVolumeClaim,projected,secret";
 
-void check_volumes(json::Node pod, Violations& found) {
+void check_volumes(const Subject& pod, Violations& found) {
   Names names;
   Names types;
-  for (const json::Node volume : pod["spec"]["volumes"]) {
+  for (const json::Node volume : pod.spec["volumes"]) {
     for (const json::Node source : volume) {
       if (source.key() == "name" || is_listed(source.key(), kFreeVolumes)) continue;
       names.push_back(volume["name"].string());
@@ -272,24 +373,6 @@ void check_volumes(json::Node pod, Violations& found) {
             plural("restricted volume type", types)}));
 }
 
-// Root of such a Pod is not the node's.
-bool has_user_namespace(json::Node pod) {
-  return !pod["spec"]["hostUsers"].boolean(true);
-}
-
-bool unmasks_proc(json::Node container) {
-  return context(container)["procMount"].string() == "Unmasked";
-}
-
-// Validation requires a user namespace for it, and the baseline allows it there.
-void check_proc_mount(json::Node pod, Violations& found) {
-  const Names names = those(pod["spec"], unmasks_proc);
-  if (!names.empty())
-    add(found, "procMount",
-        join({plural("container", names),
-              " must not set securityContext.procMount to \"Unmasked\""}));
-}
-
 bool says_root(json::Node of) {
   return !context(of)["runAsNonRoot"].boolean(true);
 }
@@ -298,10 +381,9 @@ bool says_nothing(json::Node container) {
   return !context(container)["runAsNonRoot"];
 }
 
-void check_non_root(json::Node pod, Violations& found) {
+void check_non_root(const Subject& pod, Violations& found) {
   constexpr std::string_view kReason = "runAsNonRoot != true";
-  if (has_user_namespace(pod)) return;
-  const json::Node spec = pod["spec"];
+  const json::Node spec = pod.spec;
   const Names bad = those(spec, says_root);
   if (says_root(spec) || !bad.empty())
     return add(
@@ -320,20 +402,18 @@ bool is_root_user(json::Node of) {
   return user && user.integer() == 0;
 }
 
-void check_user(json::Node pod, Violations& found) {
-  if (has_user_namespace(pod)) return;
-  const bool by_pod = is_root_user(pod["spec"]);
-  const Names names = those(pod["spec"], is_root_user);
+void check_user(const Subject& pod, Violations& found) {
+  const bool by_pod = is_root_user(pod.spec);
+  const Names names = those(pod.spec, is_root_user);
   if (by_pod || !names.empty())
     add(found, "runAsUser=0", join({setters(by_pod, names), " must not set runAsUser=0"}));
 }
 
-void check_seccomp_said(json::Node pod, Violations& found) {
+void check_seccomp_said(const Subject& pod, Violations& found) {
   if (check_seccomp_set(pod, found)) return;
-  if (context(pod["spec"])["seccompProfile"]["type"]) return;
-  const Names silent = those(pod["spec"], [](json::Node container) {
-    return !context(container)["seccompProfile"]["type"];
-  });
+  if (context(pod.spec)["seccompProfile"]["type"]) return;
+  const Names silent = those(
+      pod.spec, [](json::Node container) { return !context(container)["seccompProfile"]["type"]; });
   if (silent.empty()) return;
   add(found, "seccompProfile",
       join({"pod or ", plural("container", silent),
@@ -341,31 +421,56 @@ void check_seccomp_said(json::Node pod, Violations& found) {
             "\"Localhost\""}));
 }
 
+enum class Exemption : uint8_t { kNone, kUserNamespace, kWindows };
+
+bool is_exempt(const Subject& pod, Exemption exemption) {
+  if (exemption == Exemption::kUserNamespace)
+    return pod.minor >= 35 && !pod.spec["hostUsers"].boolean(true);
+  return exemption == Exemption::kWindows && pod.minor >= 25 &&
+         pod.spec["os"]["name"].string() == "windows";
+}
+
 struct Check {
-  bool baseline;
-  bool restricted;
-  void (*run)(json::Node pod, Violations& found);
+  void (*run)(const Subject& pod, Violations& found);
+  Standard standard;
+  uint32_t since = 0;
+  Exemption exemption = Exemption::kNone;
+  // From this version on, the restricted standard has a stricter check in its place.
+  std::optional<uint32_t> replaced_since = {};
 };
-// A baseline check that a restricted one is stricter than is not made twice. Windows has no
-// check: no valid Pod sets its options.
 constexpr Check kChecks[] = {
-    {true, true, check_app_armor},       {true, false, check_capabilities},
-    {true, true, check_host_namespaces}, {true, false, check_host_paths},
-    {true, true, check_host_ports},      {true, true, check_privileged},
-    {true, true, check_selinux},         {true, false, check_seccomp},
-    {true, true, check_sysctls},         {false, true, check_escalation},
-    {false, true, check_dropped},        {false, true, check_volumes},
-    {false, true, check_non_root},       {false, true, check_user},
-    {false, true, check_seccomp_said},   {false, true, check_proc_mount},
+    {check_app_armor, Standard::kBaseline},
+    {check_capabilities, Standard::kBaseline, 0, Exemption::kNone, 22},
+    {check_host_namespaces, Standard::kBaseline},
+    {check_host_paths, Standard::kBaseline, 0, Exemption::kNone, 0},
+    {check_host_ports, Standard::kBaseline},
+    {check_probe_hosts, Standard::kBaseline, 34},
+    {check_privileged, Standard::kBaseline},
+    {check_proc_mount, Standard::kBaseline, 0, Exemption::kUserNamespace, 35},
+    {check_selinux, Standard::kBaseline},
+    {check_seccomp, Standard::kBaseline, 0, Exemption::kNone, 19},
+    {check_sysctls, Standard::kBaseline},
+    {check_host_process, Standard::kBaseline},
+    {check_escalation, Standard::kRestricted, 8, Exemption::kWindows},
+    {check_dropped, Standard::kRestricted, 22, Exemption::kWindows},
+    {check_proc_mount, Standard::kRestricted, 35},
+    {check_volumes, Standard::kRestricted},
+    {check_non_root, Standard::kRestricted, 0, Exemption::kUserNamespace},
+    {check_user, Standard::kRestricted, 23, Exemption::kUserNamespace},
+    {check_seccomp_said, Standard::kRestricted, 19, Exemption::kWindows},
 };
 
 }  // namespace
 
-Violations violations_of(Standard standard, json::Node pod) {
+Violations violations_of(Standard standard, uint32_t minor, json::Node pod) {
+  const Subject subject{pod["metadata"]["annotations"], pod["spec"], minor};
   Violations found;
-  if (standard == Standard::kPrivileged) return found;
   for (const Check& check : kChecks) {
-    if (standard == Standard::kBaseline ? check.baseline : check.restricted) check.run(pod, found);
+    const bool is_replaced =
+        standard == Standard::kRestricted && check.replaced_since && minor >= *check.replaced_since;
+    if (check.standard <= standard && minor >= check.since && !is_replaced &&
+        !is_exempt(subject, check.exemption))
+      check.run(subject, found);
   }
   return found;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The checks of the Pod Security Standards (upstream pod-security-admission/policy), in upstream's
-// order and words. Checks of older versions of the standards are not kept: all are the latest.
+// order and words, for each version of the standards up to v1.36.
 #pragma once
 
 #include <string>
@@ -19,7 +19,9 @@ struct Violation {
 };
 using Violations = std::vector<Violation>;
 
-// `pod` has metadata and spec: a Pod or a template of one.
-Violations violations_of(Standard standard, json::Node pod);
+inline constexpr uint32_t kLatestMinor = UINT32_MAX;
+
+// By the standard as of v1.`minor`. `pod` has metadata and spec: a Pod or a template of one.
+Violations violations_of(Standard standard, uint32_t minor, json::Node pod);
 
 }  // namespace coracle::apiserver

@@ -2,6 +2,7 @@
 // Pod Security Standards: what the labels of a namespace let in, in upstream's words.
 #include <gtest/gtest.h>
 
+#include "apiserver/admission/pod_standards.h"
 #include "tests/unit/apiserver/bench.h"
 
 namespace coracle::apiserver {
@@ -151,6 +152,111 @@ TEST(PodSecurity, LabelsThatMeanNothingAreRefused) {
       kNamespace, R"({"metadata":{"labels":{"pod-security.kubernetes.io/warn-version":"1.30"}}})");
   EXPECT_EQ(version->status, 422) << version->body;
   EXPECT_NE(version->message().find("must be \"latest\" or \"v1.x\""), std::string_view::npos);
+}
+
+TEST(PodSecurity, BaselineRefusesHostsInProbesAndHooks) {
+  Bench bench;
+  label(bench, R"({"pod-security.kubernetes.io/enforce":"baseline"})");
+  for (const std::string_view container :
+       {R"("livenessProbe":{"httpGet":{"port":1,"host":"127.0.0.1"}})",
+        R"("readinessProbe":{"tcpSocket":{"port":1,"host":"127.0.0.1"}})",
+        R"("startupProbe":{"httpGet":{"port":1,"host":"127.0.0.1"}})",
+        R"("lifecycle":{"postStart":{"httpGet":{"port":1,"host":"127.0.0.1"}}})",
+        R"("lifecycle":{"preStop":{"httpGet":{"port":1,"host":"127.0.0.1"}}})"}) {
+    EXPECT_EQ(refusal(bench, pod_of(container)),
+              violates("baseline", R"(probe or lifecycle host (container "a" uses probe or )"
+                                   R"(lifecycle host "127.0.0.1"))"));
+  }
+  EXPECT_EQ(refusal(bench, pod_of(R"("livenessProbe":{"httpGet":{"port":1}})")), "");
+}
+
+TEST(PodSecurity, EachCheckBeginsAndEndsAtItsVersion) {
+  struct Change {
+    Standard standard;
+    uint32_t minor;  // the first version that differs from the one before
+    bool is_refused_since;
+    std::string_view reason;
+    std::string pod;
+  };
+  const auto sysctl = [](std::string_view name) {
+    return pod_of("", join({R"(,"securityContext":{"sysctls":[{"name":")", name, R"("}]})"}));
+  };
+  constexpr std::string_view kUserNamespace = R"(,"hostUsers":false)";
+  constexpr std::string_view kWindows = R"(,"os":{"name":"windows"})";
+  constexpr std::string_view kRoot = R"("securityContext":{"runAsUser":0})";
+  constexpr Standard kBaseline = Standard::kBaseline;
+  constexpr Standard kRestricted = Standard::kRestricted;
+  const Change changes[] = {
+      {kRestricted, 8, true, "allowPrivilegeEscalation != false", pod_of("")},
+      {kRestricted, 19, true, "seccompProfile", pod_of("")},
+      {kBaseline, 19, true, "seccompProfile",
+       pod_of(R"("securityContext":{"seccompProfile":{"type":"Unconfined"}})")},
+      {kBaseline, 19, false, "seccompProfile",
+       R"({"metadata":{"annotations":{"seccomp.security.alpha.kubernetes.io/pod":"unconfined"}}})"},
+      {kRestricted, 22, true, "unrestricted capabilities", pod_of("")},
+      {kRestricted, 22, false, "non-default capabilities",
+       pod_of(R"("securityContext":{"capabilities":{"add":["NET_ADMIN"]}})")},
+      {kRestricted, 23, true, "runAsUser=0", pod_of(kRoot)},
+      {kRestricted, 25, false, "allowPrivilegeEscalation != false", pod_of("", kWindows)},
+      {kRestricted, 25, false, "unrestricted capabilities", pod_of("", kWindows)},
+      {kRestricted, 25, false, "seccompProfile", pod_of("", kWindows)},
+      {kBaseline, 27, false, "forbidden sysctls", sysctl("net.ipv4.ip_local_reserved_ports")},
+      {kBaseline, 29, false, "forbidden sysctls", sysctl("net.ipv4.tcp_fin_timeout")},
+      {kBaseline, 31, false, "seLinuxOptions",
+       pod_of(R"("securityContext":{"seLinuxOptions":{"type":"container_engine_t"}})")},
+      {kBaseline, 32, false, "forbidden sysctls", sysctl("net.ipv4.tcp_rmem")},
+      {kBaseline, 34, true, "probe or lifecycle host",
+       pod_of(R"("livenessProbe":{"tcpSocket":{"host":"h"}})")},
+      {kBaseline, 35, false, "procMount",
+       pod_of(R"("securityContext":{"procMount":"Unmasked"})", kUserNamespace)},
+      {kRestricted, 35, false, "runAsNonRoot != true", pod_of("", kUserNamespace)},
+      {kRestricted, 35, false, "runAsUser=0", pod_of(kRoot, kUserNamespace)},
+  };
+  for (const Change& each : changes) {
+    json::Tree tree;
+    const json::Node pod = *tree.parse(each.pod);
+    const auto is_refused = [&](uint32_t minor) {
+      return std::ranges::count(violations_of(each.standard, minor, pod), each.reason,
+                                &Violation::reason) == 1;
+    };
+    EXPECT_NE(is_refused(each.minor - 1), each.is_refused_since) << each.reason << each.pod;
+    EXPECT_EQ(is_refused(each.minor), each.is_refused_since) << each.reason << each.pod;
+    EXPECT_EQ(is_refused(kLatestMinor), each.is_refused_since) << each.reason << each.pod;
+  }
+}
+
+TEST(PodSecurity, ALabelPinsTheVersion) {
+  Bench bench;
+  const std::string probing = pod_of(R"("livenessProbe":{"tcpSocket":{"port":1,"host":"h"}})");
+  label(bench, R"({"pod-security.kubernetes.io/enforce":"baseline",)"
+               R"("pod-security.kubernetes.io/enforce-version":"v1.33"})");
+  ASSERT_EQ(bench.create(kPods, probing)->status, 201);
+  auto raised = bench.merge(
+      kNamespace,
+      R"({"metadata":{"labels":{"pod-security.kubernetes.io/enforce-version":"v1.34"}}})");
+  EXPECT_NE(raised->header("warning").find("baseline:v1.34"), std::string_view::npos);
+  // The Pod stays and can be labelled, but gets no other image.
+  const std::string path = join({kPods, "/p"});
+  EXPECT_EQ(bench.merge(path, R"({"metadata":{"labels":{"a":"b"}}})")->status, 200);
+  auto changed = bench.call({.method = "PATCH",
+                             .path = path,
+                             .body = R"({"spec":{"containers":[{"name":"a","image":"j"}]}})",
+                             .type = "application/strategic-merge-patch+json"});
+  EXPECT_EQ(changed->status, 403) << changed->body;
+}
+
+TEST(PodSecurity, WarnsOfTemplatesAtTheEnforcedLevel) {
+  Bench bench;
+  label(bench, R"({"pod-security.kubernetes.io/enforce":"baseline"})");
+  auto made = bench.create(
+      "/api/v1/namespaces/default/podtemplates",
+      R"({"metadata":{"name":"t"},"template":{"metadata":{"annotations":{)"
+      R"("container.apparmor.security.beta.kubernetes.io/a":"unconfined"}},"spec":{)"
+      R"("hostNetwork":true,"securityContext":{"windowsOptions":{"hostProcess":true}},)"
+      R"("containers":[{"name":"a","image":"i"}]}}})");
+  ASSERT_EQ(made->status, 201) << made->body;
+  for (const std::string_view part : {"annotation must not set AppArmor", "hostProcess (pod must"})
+    EXPECT_NE(made->header("warning").find(part), std::string_view::npos) << part;
 }
 
 }  // namespace
