@@ -95,35 +95,50 @@ bool looks_beyond_its_namespace(json::Node spec) {
   return false;
 }
 
-// The class that some scopes are about: of priority or, for claims, of attributes.
-std::string_view class_of(json::Node spec) {
-  return spec["priorityClassName"].string(spec["volumeAttributesClassName"].string());
-}
-
 bool in_scope(json::Node spec, std::string_view scope) {
   if (scope == "Terminating") return bool{spec["activeDeadlineSeconds"]};
   if (scope == "NotTerminating") return !spec["activeDeadlineSeconds"];
   if (scope == "BestEffort") return asks_for_nothing(spec);
   if (scope == "NotBestEffort") return !asks_for_nothing(spec);
   if (scope == "CrossNamespacePodAffinity") return looks_beyond_its_namespace(spec);
-  return !class_of(spec).empty();
+  return !spec["priorityClassName"].string().empty();
 }
 
-// Each scope is about one kind.
-bool covers(json::Node spec,
-            const Kind& kind,
-            std::string_view scope,
-            std::string_view op = "Exists",
-            json::Node values = {}) {
-  if (&kind != (scope == "VolumeAttributesClass" ? &kPersistentVolumeClaim : &kPod)) return false;
-  const bool in = in_scope(spec, scope);
-  if (op == "Exists") return in;
-  if (op == "DoesNotExist") return !in;
-  const std::string_view name = class_of(spec);
+// `name` is that of a class of priority or of attributes, and empty for none.
+bool class_matches(std::string_view name, std::string_view op, json::Node values) {
+  if (op == "Exists" || op == "DoesNotExist") return name.empty() == (op == "DoesNotExist");
   bool listed = false;
   for (const json::Node value : values)
     listed = listed || (value.string() == name && !name.empty());
   return op == "In" ? listed : !listed;
+}
+
+// While its volume is modified, a claim counts for the class that it has and the ones it asks for.
+bool claim_matches(json::Node claim, std::string_view op, json::Node values) {
+  const json::Node status = claim["status"];
+  bool has_class = false;
+  for (const json::Node name :
+       {claim["spec"]["volumeAttributesClassName"], status["currentVolumeAttributesClassName"],
+        status["modifyVolumeStatus"]["targetVolumeAttributesClassName"]}) {
+    if (name.string().empty()) continue;
+    if (class_matches(name.string(), op, values)) return true;
+    has_class = true;
+  }
+  return !has_class && class_matches({}, op, values);
+}
+
+// Each scope is about one kind.
+bool covers(json::Node object,
+            const Kind& kind,
+            std::string_view scope,
+            std::string_view op = "Exists",
+            json::Node values = {}) {
+  if (scope == "VolumeAttributesClass")
+    return &kind == &kPersistentVolumeClaim && claim_matches(object, op, values);
+  if (&kind != &kPod) return false;
+  const json::Node spec = object["spec"];
+  if (op == "Exists" || op == "DoesNotExist") return in_scope(spec, scope) == (op == "Exists");
+  return class_matches(spec["priorityClassName"].string(), op, values);
 }
 
 }  // namespace
@@ -156,10 +171,10 @@ bool quota_covers(json::Node quota, const Kind& kind, json::Node object) {
   const json::Node terms = spec["scopeSelector"]["matchExpressions"];
   if (spec["scopes"].size() + terms.size() == 0) return true;
   for (const json::Node scope : spec["scopes"]) {
-    if (!covers(object["spec"], kind, scope.string())) return false;
+    if (!covers(object, kind, scope.string())) return false;
   }
   for (const json::Node term : terms) {
-    if (!covers(object["spec"], kind, term["scopeName"].string(), term["operator"].string(),
+    if (!covers(object, kind, term["scopeName"].string(), term["operator"].string(),
                 term["values"]))
       return false;
   }

@@ -103,6 +103,16 @@ bool read_shape(const Clause& clause, Format& format) {
   return true;
 }
 
+// Items of a JSON list have a kind and an apiVersion, which client-go's metadata client clears in
+// an object that it gets. Only in protobuf do both come out equal.
+bool asks_for_protobuf_metadata(const Request& request, const Clause& clause) {
+  const bool shows_object = request.subresource == api::Subresource::kNone ||
+                            request.subresource == api::Subresource::kStatus;
+  Format format;
+  return clause.type == kProtobuf && request.target == Target::kObjects && shows_object &&
+         read_shape(clause, format) && format.shape == Shape::kPartial;
+}
+
 }  // namespace
 
 bool watches_network_view(const Request& request) {
@@ -114,7 +124,8 @@ Result<Format> negotiate(const Request& request) {
   if (watches_network_view(request)) return Format{Shape::kNetworkView};
   for (const Clause& clause : read_accept(request.http.header("accept"))) {
     Format format;
-    if (!is_json(clause.type) || !read_shape(clause, format)) continue;
+    const bool is_served = is_json(clause.type) || asks_for_protobuf_metadata(request, clause);
+    if (!is_served || !read_shape(clause, format)) continue;
     format.managers = request.user.node().empty();
     if (format.shape != Shape::kTable) return format;
     const std::string& include = request.options.include_object;
@@ -147,6 +158,7 @@ bool wants_protobuf(const Request& request) {
   const std::string_view accept = request.http.header("accept");
   if (accept.find(kProtobuf) == std::string_view::npos) return false;
   for (const Clause& clause : read_accept(accept)) {
+    if (asks_for_protobuf_metadata(request, clause)) return true;
     if (is_json(clause.type)) return false;
   }
   return true;

@@ -32,7 +32,8 @@ struct Format {
 };
 
 // By the Accept header: 406 if nothing that it takes is served. Who takes JSON gets it; who takes
-// protobuf alone gets what JSON would say, as protobuf (api/protobuf/protobuf_answer.h).
+// protobuf alone, or prefers it for metadata, gets what JSON would say, as protobuf
+// (api/protobuf/protobuf_answer.h).
 Result<Format> negotiate(const Request& request);
 // A watch that asks for nothing but api::network_view(), which negotiate() then chooses.
 bool watches_network_view(const Request& request);

@@ -279,6 +279,7 @@ Result<Next> prepare_stage(Parts& parts, Exchange& exchange) {
   if (request.kind->prepare != nullptr && !request.writes_status()) {
     request.kind->prepare(request.object, request.old);
   }
+  settle_job_labels(request);
   settle_generation(request);
   return Next::kGoOn;
 }

@@ -156,6 +156,8 @@ struct Request {
   bool for_leader = false;     // as in store::Proposal
   bool unconditional = false;  // no version was given: a lost race is run again
   bool generated_name = false;
+  bool creates_with_version = false;  // refused only after admission, as upstream does
+  bool creates_without_labels = false;
   bool evicting = false;       // an eviction: a delete by another name
   bool of_collection = false;  // one delete of a deletecollection
   uint32_t attempts = 0;

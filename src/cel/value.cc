@@ -41,12 +41,27 @@ bool equal_lists(Evaluation& evaluation, const Value& a, const Value& b) {
   return true;
 }
 
+// Also a member that is null.
+bool find_member(Evaluation& evaluation, const Value& map, const Value& key, Value& found) {
+  if (map.in_document) {
+    if (key.type != Type::kString) return false;
+    const json::Node node = map.branch->node[key.text()];
+    if (node) found = evaluation.read(node, member_schema(map.branch->schema, node.key()));
+    return static_cast<bool>(node);
+  }
+  for (size_t i = 0; i < map.size; i += 2) {
+    found = map.items[i + 1];
+    if (equal(evaluation, map.items[i], key)) return true;
+  }
+  return false;
+}
+
 bool equal_maps(Evaluation& evaluation, const Value& a, const Value& b) {
   Elements left(evaluation, a);
   if (left.size() != size_of(b)) return false;
   while (left.next()) {
     Value other;
-    if (!find(evaluation, b, left.key, other) || !equal(evaluation, left.value, other))
+    if (!find_member(evaluation, b, left.key, other) || !equal(evaluation, left.value, other))
       return false;
   }
   return true;
@@ -126,18 +141,10 @@ size_t size_of(const Value& value) {
   return value.type == Type::kMap ? value.size / 2 : value.size;
 }
 
+// In an object with declared properties a null is absent. In a map it is a value.
 bool find(Evaluation& evaluation, const Value& map, const Value& key, Value& found) {
-  if (map.in_document) {
-    if (key.type != Type::kString) return false;
-    const json::Node node = map.branch->node[key.text()];
-    if (node) found = evaluation.read(node, member_schema(map.branch->schema, node.key()));
-    return static_cast<bool>(node);
-  }
-  for (size_t i = 0; i < map.size; i += 2) {
-    found = map.items[i + 1];
-    if (equal(evaluation, map.items[i], key)) return true;
-  }
-  return false;
+  if (!find_member(evaluation, map, key, found)) return false;
+  return found.type != Type::kNull || !map.in_document || !map.branch->schema["properties"];
 }
 
 bool contains(Evaluation& evaluation, const Value& where, const Value& what) {

@@ -206,7 +206,9 @@ class SchemasText {
 
   void property(const Field& field) {
     writer_.begin_object();
-    if (!field.description.empty()) writer_.member("description", field.description);
+    const bool inherits = field.description.empty() && field.type == Type::kObject;
+    const Words description = inherits ? field.message->description : field.description;
+    if (!description.empty()) writer_.member("description", description);
     if (!field.default_json.empty()) {
       writer_.key("default");
       writer_.raw(field.default_json);
@@ -321,8 +323,9 @@ class SchemasText {
     writer_.member("type", "object");
     writer_.key("properties");
     writer_.begin_object();
-    for (const Field& field : {kApiVersionField, list("items", 2, *type.message), kKindField,
-                               object("metadata", 1, kListMeta)}) {
+    for (const Field& field :
+         {kApiVersionField, list("items", 2, *type.message).about("The objects."), kKindField,
+          object("metadata", 1, kListMeta).about("Standard list metadata.")}) {
       writer_.key(field.name);
       property(field);
     }

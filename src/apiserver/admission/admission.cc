@@ -177,6 +177,7 @@ Result<> claim_containers(Parts& parts, Request& request) {
 constexpr AdmissionRule kWholeRules[] = {
     {"PodSecurity", &api::kNamespace, true, true, admit_security_labels},
     {"PodSecurity", nullptr, true, true, admit_pod_security},
+    {"PodResizeValidator", &api::kPod, false, true, admit_resize},
     {"CredentialRecords", &api::kConfigMap, true, true, protect_records},
     {"NamespaceLifecycle", nullptr, true, false, claim_containers},
     {"PodNetworks", &api::kNode, true, true, claim_pod_networks},

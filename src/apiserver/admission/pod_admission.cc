@@ -3,7 +3,9 @@
 
 #include <optional>
 
+#include "api/pod/pod_amounts.h"
 #include "api/pod/runtime_handler.h"
+#include "api/quantity.h"
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/auth/pod_references.h"
@@ -226,6 +228,33 @@ Result<> admit_runtime_class(Parts& parts, Request& request) {
     if (!present) spec.array("tolerations").append(toleration);
   }
   return {};
+}
+
+// plugin/pkg/admission/podresize
+Result<> admit_resize(Parts& parts, Request& request) {
+  const json::Node spec = request.object["spec"];
+  const std::string_view name = spec["nodeName"].string();
+  if (request.subresource != api::Subresource::kResize || name.empty() ||
+      json::equal(spec, request.old["spec"]))
+    return {};
+  const api::ObjectRef node = parts.store.get(api::kNode, {}, name);
+  if (!node) return forbidden(request, join({"node \"", name, "\" not found"}));
+  json::Tree tree;
+  const json::Node allocatable = node->parse(tree)["status"]["allocatable"];
+  std::string excess;
+  for (const std::string_view resource : {"cpu", "memory"}) {
+    const auto unit = resource == "cpu" ? api::quantity_millis : api::quantity_value;
+    const int64_t requested = api::pod_amount(spec, "requests", resource, unit);
+    const std::optional<int64_t> most = unit(allocatable[resource].string());
+    if (!most || requested <= *most) continue;
+    excess +=
+        join({excess.empty() ? "" : "; ", resource, ", requested: ", std::to_string(requested),
+              ", allocatable: ", std::to_string(*most)});
+  }
+  if (excess.empty()) return {};
+  Error error = forbidden(request, "node didn't have enough allocatable resources: " + excess);
+  error.causes.push_back({"NodeCapacity", {}, {}});
+  return error;
 }
 
 void copy_topology(Parts& parts, std::string_view node, json::Node pod) {

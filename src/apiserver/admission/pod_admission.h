@@ -12,6 +12,8 @@ Result<> admit_service_account(Parts& parts, Request& request);
 Result<> admit_tolerations(Parts& parts, Request& request);
 Result<> admit_priority(Parts& parts, Request& request);
 Result<> admit_runtime_class(Parts& parts, Request& request);
+// Refuses a resize that the Pod's node could not grant even without other Pods.
+Result<> admit_resize(Parts& parts, Request& request);
 
 // Where a Pod runs shows in its labels, so that it can read its own zone (admission plugin
 // PodTopologyLabels): from its binding on, or at once if it names its node.

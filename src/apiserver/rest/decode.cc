@@ -104,8 +104,13 @@ Result<json::Node> parse_body(Request& request,
                 "application/json, application/yaml");
   }
   if (coding == Coding::kProtobuf) return parse_protobuf(tree, body, expected);
-  const json::Node object =
-      coding == Coding::kYaml ? TRY(tree.parse_yaml(body, &notes)) : TRY(tree.parse(body, &notes));
+  Result<json::Node> parsed =
+      coding == Coding::kYaml ? tree.parse_yaml(body, &notes) : tree.parse(body, &notes);
+  if (!parsed && parsed.error().code == Code::kBadRequest) {
+    return std::move(parsed.error())
+        .with(join({"the object provided is unrecognized (must be of type ", expected.kind, ")"}));
+  }
+  const json::Node object = TRY(std::move(parsed));
   if (!object.is_object()) {
     return fail(Code::kBadRequest,
                 join({"couldn't get version/kind; json parse error: cannot unmarshal into a ",

@@ -89,10 +89,10 @@ void identify_created(Parts& parts, Request& request) {
 Result<> settle_create(Request& request) {
   const json::Node object = request.object;
   const json::Node metadata = object["metadata"];
-  if (const std::string_view version = metadata["resourceVersion"].string();
-      !version.empty() && version != "0" && request.verb == Verb::kCreate) {
-    return fail(Code::kBadRequest, "resourceVersion should not be set on objects to be created");
-  }
+  const std::string_view version = metadata["resourceVersion"].string();
+  request.creates_with_version =
+      !version.empty() && version != "0" && request.verb == Verb::kCreate;
+  request.creates_without_labels = metadata["labels"].size() == 0;
   for (const char* gone :
        {"deletionTimestamp", "deletionGracePeriodSeconds", "managedFields", "selfLink",
         "resourceVersion", "generation", "uid", "creationTimestamp"}) {
@@ -164,6 +164,14 @@ bool wants_otherwise(const Request& request) {
 void settle_zero_values(const Request& request, json::Node object) {
   if ((request.applied || !request.http.path.empty()) && request.user.node().empty())
     api::settle_zero_values(*request.kind->message, object, request.old);
+}
+
+// Upstream's default makes both one map, until a webhook's patch has the object decoded again.
+void settle_job_labels(const Request& request) {
+  if (request.kind != &api::kJob || !request.creating()) return;
+  const json::Node labels = request.object["spec"]["template"]["metadata"]["labels"];
+  const json::Node metadata = request.object["metadata"];
+  if (request.creates_without_labels && !request.patched && labels) metadata.set("labels", labels);
 }
 
 void settle_generation(Request& request) {

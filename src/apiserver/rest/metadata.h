@@ -21,6 +21,8 @@ void identify_created(Parts& parts, Request& request);
 Result<> settle_update(Request& request);
 // After defaults: api::settle_zero_values(), for the clients that need it.
 void settle_zero_values(const Request& request, json::Node object);
+// After Kind::prepare: a Job that came without labels has those that its Pods were given.
+void settle_job_labels(const Request& request);
 // After defaults: generation follows the spec.
 void settle_generation(Request& request);
 

@@ -29,9 +29,7 @@ std::string manager_text(const api::ManagedEntry& entry) {
   std::string text = join({"\"", entry.manager, "\""});
   if (!entry.subresource.empty()) text += join({" with subresource \"", entry.subresource, "\""});
   if (entry.operation != "Update") return text;
-  text += join({" using ", entry.api_version});
-  if (!entry.time.empty()) text += join({" at ", entry.time});
-  return text;
+  return join({text, " using ", entry.api_version});
 }
 
 struct Conflict {

@@ -126,6 +126,8 @@ Result<Next> propose(Parts& parts, Exchange& exchange) {
 
 Result<Next> plan_write(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
+  if (request.creating() && request.creates_with_version)
+    return fail(Code::kBadRequest, "resourceVersion should not be set on objects to be created");
   // A generated name that is taken is found by the store and drawn again.
   if (request.creating() && !request.generated_name &&
       parts.store.get(*request.kind, request.ns, request.name)) {

@@ -232,12 +232,23 @@ void wake_after_claim(const News& change, const api::State&, Keys& keys) {
   if (change.before) wake_set_of(change.before->ns(), controlling_pod(*change.before), keys);
 }
 
+// A claim that names the set as a mere owner gets it as its controller again.
+void wake_claim_owner(const News& change, const api::State&, Keys& keys) {
+  json::Tree tree;
+  for (const json::Node owner : change.after->parse(tree)["metadata"]["ownerReferences"]) {
+    if (owner["kind"].string() != "StatefulSet" || owner["controller"].boolean()) continue;
+    keys.insert(
+        {&api::kStatefulSet, std::string(change.after->ns()), std::string(owner["name"].string())});
+  }
+}
+
 constexpr Watch kWatches[] = {
     {&api::kStatefulSet, wake_itself},
     {&api::kPod, wake_controller<api::kStatefulSet>},
     {&api::kPod, wake_adopters<api::kStatefulSet>},
     {&api::kPod, wake_namesake},
     {&api::kPersistentVolumeClaim, wake_after_claim},
+    {&api::kPersistentVolumeClaim, wake_claim_owner},
     {&api::kControllerRevision, wake_controller<api::kStatefulSet>},
     {&api::kControllerRevision, wake_adopters<api::kStatefulSet>},
 };

@@ -199,9 +199,9 @@ void Stateful::keep_claim(const Replica& replica, bool condemned, json::Node mod
 void Stateful::set_owner(json::Node claim, const api::Object& owner, bool wanted) const {
   const json::Node have = owner_reference(claim, owner.uid());
   const json::Node metadata = claim["metadata"];
-  if (wanted == bool{have}) return;
+  if (wanted ? have["controller"].boolean() : !have) return;
+  if (have) metadata["ownerReferences"].remove_child(have);
   if (wanted) return append_controller_reference(metadata.array("ownerReferences"), owner);
-  metadata["ownerReferences"].remove_child(have);
   if (metadata["ownerReferences"].size() == 0) metadata.remove("ownerReferences");
 }
 

@@ -46,7 +46,6 @@ eventually_equal 20 1 main other restartCount
 eventually_equal 10 20Mi main other resources.requests.memory
 # What the node does not have is not promised.
 resize main '{"requests":{"cpu":"100m"},"limits":{"cpu":"500000"}}'
-resize other '{"requests":{"cpu":"400000"}}'
-eventually_equal 10 Infeasible kn get pod web -o 'jsonpath={.status.conditions[?(@.type=="PodResizePending")].reason}'
+refuses "node didn't have enough allocatable resources: cpu, requested: 400000100" resize other '{"requests":{"cpu":"400000"}}'
 refuses 'cannot be removed' kn patch pod web --subresource=resize --type=json -p '[{"op":"remove","path":"/spec/containers/0/resources/limits/memory"}]'
 kn delete pod web --wait=false

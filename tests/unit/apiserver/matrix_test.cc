@@ -266,7 +266,6 @@ constexpr BadCall kBadCalls[] = {
     {"POST", "", "\tx: [", "application/yaml", 400},
     {"POST", "?dryRun=Some", "{\"metadata\":{\"name\":\"zz\"}}", "", 422},
     {"POST", "?fieldValidation=Loose", "{\"metadata\":{\"name\":\"zz\"}}", "", 422},
-    {"POST", "", "{\"metadata\":{\"name\":\"zz\",\"resourceVersion\":\"7\"}}", "", 400},
     {"POST", "?fieldValidation=Strict", "{\"metadata\":{\"name\":\"zz\"},\"nope\":1}", "", 400},
     {"POST", "?fieldValidation=Strict", "{\"metadata\":{\"name\":\"zz\",\"name\":\"zz\"}}", "",
      400},

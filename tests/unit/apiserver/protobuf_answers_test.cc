@@ -112,5 +112,28 @@ TEST(ProtobufAnswers, OfLongListsAreSentAsTheClientReads) {
   EXPECT_EQ(rest.size(), 2u + static_cast<uint8_t>(rest[1]));
 }
 
+TEST(ProtobufAnswers, AreWhatTheMetadataClientPrefers) {
+  Bench bench;
+  const auto accept = [](std::string_view as) {
+    const std::string shape = join({";as=", as, ";g=meta.k8s.io;v=v1"});
+    return join({kAccept, shape, ",application/json", shape, ",application/json"});
+  };
+  const std::string one = accept("PartialObjectMetadata");
+  auto got = bench.call({.path = "/api/v1/namespaces/default", .accept = one});
+  const auto object = api::open_protobuf(got->body);
+  ASSERT_TRUE(object) << got->body;
+  auto listed =
+      bench.call({.path = "/api/v1/namespaces", .accept = accept("PartialObjectMetadataList")});
+  const auto list = api::open_protobuf(listed->body);
+  ASSERT_TRUE(list) << listed->body;
+  EXPECT_EQ(list->kind, "PartialObjectMetadataList");
+  EXPECT_NE(list->raw.find(object->raw), std::string_view::npos);
+  auto watch = bench.begin({.path = "/api/v1/namespaces?watch=true", .accept = one});
+  bench.settle();
+  EXPECT_EQ(watch->header("content-type"), "application/vnd.kubernetes.protobuf;stream=watch");
+  EXPECT_NE(watch->body.find(got->body), std::string::npos);
+  bench.server->on_gone(*watch);
+}
+
 }  // namespace
 }  // namespace coracle::apiserver

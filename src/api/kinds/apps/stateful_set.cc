@@ -40,7 +40,7 @@ constexpr Message kRollingUpdateStatefulSetStrategy{
     "io.k8s.api.apps.v1.RollingUpdateStatefulSetStrategy", kRollingUpdateStatefulSetStrategyFields};
 
 constexpr Field kStatefulSetUpdateStrategyFields[] = {
-    text("type", 1).otherwise("\"RollingUpdate\"").about("RollingUpdate or OnDelete."),
+    text("type", 1).about("RollingUpdate, which is the default, or OnDelete."),
     object("rollingUpdate", 2, kRollingUpdateStatefulSetStrategy)
         .about("Settings of RollingUpdate."),
 };
@@ -130,10 +130,13 @@ constexpr Column kColumns[] = {
 void fill_defaults(json::Node set) {
   const json::Node spec = set["spec"];
   const json::Node strategy = spec["updateStrategy"];
-  if (strategy["type"].string() == "RollingUpdate") {
-    const json::Node rolling = strategy.object("rollingUpdate");
-    if (!rolling["partition"]) rolling.set("partition", 0);
+  if (strategy && strategy["type"].string().empty()) {
+    strategy.set("type", "RollingUpdate");
+    strategy.object("rollingUpdate");
   }
+  const json::Node rolling = strategy["rollingUpdate"];
+  if (strategy["type"].string() == "RollingUpdate" && rolling && !rolling["partition"])
+    rolling.set("partition", 0);
   default_pod_template(spec["template"]);
   for (const json::Node claim : spec["volumeClaimTemplates"]) {
     claim.set("apiVersion", "v1");

@@ -131,16 +131,11 @@ void make_selector(json::Node job) {
   const std::string name(job["metadata"]["name"].string());
   if (spec["manualSelector"].boolean() || uid.empty() || !spec["template"].is_object()) return;
   const json::Node pods = spec["template"].object("metadata").object("labels");
-  const json::Node own = job["metadata"]["labels"];
-  // A Job without labels of its own shares those of the template, also the ones made here.
-  const bool shared = own.size() == 0 || json::equal(own, pods);
-  for (const json::Node labels : {pods, shared ? job["metadata"].object("labels") : json::Node()}) {
-    if (!labels) continue;
-    label(labels, "controller-uid", uid);
-    label(labels, "job-name", name);
-    label(labels, kUidLabel, uid);
-    label(labels, kNameLabel, name);
-  }
+  label(pods, "controller-uid", uid);
+  label(pods, "job-name", name);
+  label(pods, kUidLabel, uid);
+  label(pods, kNameLabel, name);
+  if (job["metadata"]["labels"].size() == 0) job["metadata"].set("labels", pods);
   json::Tree tree;
   const json::Node generated = tree.make_object();
   for (const std::string_view key :

@@ -110,6 +110,8 @@ void default_pod(json::Node spec) {
     }
   }
   default_pod_resources(spec);
+  if (spec["terminationGracePeriodSeconds"].integer() < 0)
+    spec.set("terminationGracePeriodSeconds", 1);
   if (!spec["enableServiceLinks"]) spec.set("enableServiceLinks", true);
 }
 

@@ -119,6 +119,7 @@ void validate_pod_spec(json::Node spec, std::string_view path, Errors& errors) {
   check_names(spec, path, errors);
   check_host_aliases(spec["hostAliases"], field(path, "hostAliases"), errors);
   check_pod_security(spec["securityContext"], field(path, "securityContext"), errors);
+  check_windows_options(spec, path, errors);
   check_scheduling(spec, path, errors);
 }
 

@@ -59,6 +59,9 @@ void check_container_security(json::Node context,
                               std::string_view path,
                               const PodRules& rules,
                               Errors& errors);
+// Of the Pod and all its containers.                               windows_validation.cc
+void check_windows_options(json::Node spec, std::string_view path, Errors& errors);
+
 // Copies the annotations that preceded appArmorProfile into that field.
 void apply_app_armor_annotations(json::Node pod);
 

@@ -56,7 +56,7 @@ constexpr Field kWindowsSecurityContextOptionsFields[] = {
 };
 constexpr Message kWindowsSecurityContextOptions{
     "io.k8s.api.core.v1.WindowsSecurityContextOptions", kWindowsSecurityContextOptionsFields,
-    "WindowsSecurityContextOptions is for Windows and refused by Coracle."};
+    "WindowsSecurityContextOptions holds settings for Windows; Linux nodes ignore them."};
 
 constexpr Field kSecurityContextFields[] = {
     object("capabilities", 1, kCapabilities).about("Capabilities to add and to drop."),
@@ -78,8 +78,7 @@ constexpr Field kSecurityContextFields[] = {
         .one_of("Default|Unmasked")
         .about("Unmasked shows all of /proc; it needs hostUsers to be false."),
     object("windowsOptions", 10, kWindowsSecurityContextOptions)
-        .must(not_yet)
-        .about("Not supported by Coracle: nodes run Linux."),
+        .about("Settings for Windows; without effect on Linux."),
     object("seccompProfile", 11, kSeccompProfile).about("System calls that are allowed."),
     object("appArmorProfile", 12, kAppArmorProfile).about("AppArmor profile of the program."),
 };
@@ -94,8 +93,7 @@ constexpr Field kPodSecurityContextFields[] = {
     int64("runAsGroup", 6).must(is_group_id).about("Group that programs run as."),
     list("sysctls", 7, kSysctl).about("Kernel parameters of the Pod's namespaces."),
     object("windowsOptions", 8, kWindowsSecurityContextOptions)
-        .must(not_yet)
-        .about("Not supported by Coracle: nodes run Linux."),
+        .about("Settings for Windows; without effect on Linux."),
     text("fsGroupChangePolicy", 9)
         .one_of("Always|OnRootMismatch")
         .about("When the ownership of volumes is changed."),

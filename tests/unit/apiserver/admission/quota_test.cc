@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // ResourceQuota and LimitRange at admission.
+#include "api/quota.h"
+
 #include <gtest/gtest.h>
 
 #include "tests/unit/apiserver/bench.h"
@@ -268,6 +270,25 @@ TEST(LimitRange, RefusesTooLittleTooMuchAndTooUneven) {
   EXPECT_EQ(claim("3Gi"), join({kClaim, "maximum storage usage per PersistentVolumeClaim is 2Gi, ",
                                 "but request is 3Gi"}));
   EXPECT_EQ(claim("2Gi"), "");
+}
+
+TEST(Quota, AClaimCountsForItsClassUntilItsVolumeIsModified) {
+  json::Tree trees[2];
+  const json::Node claim =
+      *trees[0].parse(R"({"spec":{"volumeAttributesClassName":"new"},"status":{)"
+                      R"("currentVolumeAttributesClassName":"old",)"
+                      R"("modifyVolumeStatus":{"targetVolumeAttributesClassName":"next"}}})");
+  const auto covers = [&](std::string_view name) {
+    const json::Node quota =
+        *trees[1].parse(join({R"({"spec":{"scopeSelector":{"matchExpressions":[{"operator":"In",)"
+                              R"("scopeName":"VolumeAttributesClass","values":[")",
+                              name, R"("]}]}}})"}));
+    return api::quota_covers(quota, api::kPersistentVolumeClaim, claim);
+  };
+  EXPECT_TRUE(covers("new"));
+  EXPECT_TRUE(covers("old"));
+  EXPECT_TRUE(covers("next"));
+  EXPECT_FALSE(covers("other"));
 }
 
 }  // namespace

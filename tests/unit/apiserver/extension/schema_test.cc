@@ -167,5 +167,19 @@ TEST(Definitions, NameTheVersionToUseAndTheirPatchPath) {
       bench.get("/openapi/v2")->json()["paths"]["/apis/example.com/v1/gauges/{name}"]["patch"]);
 }
 
+TEST(Schemas, RulesTakeANullPropertyForAbsent) {
+  Bench bench;
+  bench.create(
+      kCrds,
+      gauge_definition(R"({"type":"object","properties":{"a":{"type":"integer","nullable":true},)"
+                       R"("m":{"type":"object","additionalProperties":{"type":"integer",)"
+                       R"("nullable":true}}},"x-kubernetes-validations":[{"rule":)"
+                       R"("(!has(self.a) || self.a > 0) && self.?a.orValue(1) > 0"},)"
+                       R"({"rule":"self == self && 'k' in self.m"}]})"));
+  bench.settle();
+  EXPECT_EQ(offer_gauge(bench, R"({"a":null,"m":{"k":null}})"), R"({"a":null,"m":{"k":null}})");
+  EXPECT_EQ(offer_gauge(bench, R"({"a":0,"m":{"k":1}})"), "422");
+}
+
 }  // namespace
 }  // namespace coracle::apiserver

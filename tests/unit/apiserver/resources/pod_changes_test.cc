@@ -116,5 +116,22 @@ TEST_F(PodChanges, BindingTellsTheZoneAndEndsTheNomination) {
   EXPECT_NE(refused->body.find("has non-empty .spec.schedulingGates"), std::string::npos);
 }
 
+TEST_F(PodChanges, AResizeMustFitTheNode) {
+  bench.create("/api/v1/nodes",
+               R"({"metadata":{"name":"n1"},"status":{"allocatable":{"cpu":"2","memory":"2Gi"}}})");
+  bench.create(join({kPod, "/binding"}), R"({"target":{"kind":"Node","name":"n1"}})");
+  const auto resize = [&](std::string_view amounts) {
+    return patch("/resize", join({R"({"containers":[{"name":"main","resources":{"limits":)",
+                                  amounts, R"(,"requests":)", amounts, "}}]}"}));
+  };
+  auto refused = resize(R"({"cpu":"3","memory":"3Gi"})");
+  EXPECT_EQ(refused->message(),
+            "pods \"web\" is forbidden: node didn't have enough allocatable resources: cpu, "
+            "requested: 3000, allocatable: 2000; memory, requested: 3221225472, allocatable: "
+            "2147483648");
+  EXPECT_EQ(refused->json()["details"]["causes"].first()["reason"].string(), "NodeCapacity");
+  EXPECT_EQ(resize(R"({"cpu":"2","memory":"2Gi"})")->status, 200);
+}
+
 }  // namespace
 }  // namespace coracle::apiserver

@@ -122,7 +122,7 @@ TEST(Apply, TracksWhoUpdatesWhatWasApplied) {
             R"({"f:data":{"f:w":{},"f:x":{}}})");
   auto clash = apply(bench, path(kMaps, "a"), "ann", map_of(R"({"x":"1"})"));
   EXPECT_EQ(clash->status, 409);
-  EXPECT_NE(clash->message().find("conflict with \"joe\" using v1 at "), std::string_view::npos);
+  EXPECT_NE(clash->message().find("conflict with \"joe\" using v1: "), std::string_view::npos);
 }
 
 TEST(Apply, TakesOverWhatWasThereBefore) {

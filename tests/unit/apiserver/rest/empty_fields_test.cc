@@ -49,5 +49,34 @@ TEST(EmptyFields, OnlyANewImageVolumeGetsAPullPolicy) {
   EXPECT_EQ(policy("data", "data"), "");
 }
 
+TEST(EmptyFields, OnlyAJobWithoutLabelsGetsThoseOfItsPods) {
+  Bench bench;
+  const auto labels = [&](std::string_view own) {
+    auto made = bench.create(
+        "/apis/batch/v1/namespaces/default/jobs?dryRun=All",
+        join({R"({"metadata":{"name":"j","labels":)", own,
+              R"(},"spec":{"template":{"metadata":{"labels":{"a":"b"}},"spec":{)"
+              R"("restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}}})"}));
+    return made->json()["metadata"]["labels"].size();
+  };
+  EXPECT_EQ(labels("{}"), 5u);
+  EXPECT_EQ(labels(R"({"a":"b"})"), 1u);
+}
+
+TEST(EmptyFields, OnlyAStatefulSetWithoutAStrategyGetsAPartition) {
+  Bench bench;
+  const auto strategy = [&](std::string_view given) {
+    auto made = bench.create(
+        "/apis/apps/v1/namespaces/default/statefulsets?dryRun=All",
+        join(
+            {R"({"metadata":{"name":"s"},"spec":{"updateStrategy":)", given,
+             R"(,"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":{"a":"b"}},)"
+             R"("spec":{"containers":[{"name":"c","image":"i"}]}}}})"}));
+    return json::write(made->json()["spec"]["updateStrategy"]);
+  };
+  EXPECT_EQ(strategy("{}"), R"({"type":"RollingUpdate","rollingUpdate":{"partition":0}})");
+  EXPECT_EQ(strategy(R"({"type":"RollingUpdate"})"), R"({"type":"RollingUpdate"})");
+}
+
 }  // namespace
 }  // namespace coracle::apiserver

@@ -409,5 +409,33 @@ TEST(Objects, CronJobsNameTimeZonesThatExist) {
       << "it was there before";
 }
 
+TEST(Objects, AServiceNameMayBeginWithADigit) {
+  Bench bench;
+  auto made = bench.create("/api/v1/namespaces/default/services",
+                           R"({"metadata":{"name":"3d"},"spec":{"ports":[{"port":80}]}})");
+  EXPECT_EQ(made->status, 201) << made->body;
+}
+
+TEST(Objects, ANegativeGracePeriodBecomesOneSecond) {
+  Bench bench;
+  auto made = bench.create(kPods, pod("a", R"(,"terminationGracePeriodSeconds":-1)"));
+  EXPECT_EQ(made->json()["spec"]["terminationGracePeriodSeconds"].integer(), 1) << made->body;
+}
+
+TEST(Objects, ACreateWithAVersionIsRefusedAfterAdmission) {
+  Bench bench;
+  constexpr std::string_view kBody = R"({"metadata":{"name":"a","resourceVersion":"5"}})";
+  EXPECT_EQ(bench.create("/api/v1/namespaces/none/configmaps", kBody)->status, 404);
+  EXPECT_EQ(bench.create(kMaps, kBody)->message(),
+            "resourceVersion should not be set on objects to be created");
+}
+
+TEST(Objects, ABodyThatCannotBeParsedNamesTheExpectedKind) {
+  Bench bench;
+  EXPECT_TRUE(bench.create("/api/v1/namespaces", "kind: Namespace")
+                  ->message()
+                  .starts_with("the object provided is unrecognized (must be of type Namespace)"));
+}
+
 }  // namespace
 }  // namespace coracle::apiserver
