@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/crd/custom_kinds.h"
+#include "api/kinds/client_rules/client_rules.h"
 #include "api/metadata.h"
 #include "api/monitoring/component_status.h"
 #include "api/schema/errors.h"
@@ -212,11 +213,16 @@ Result<Next> admit_stage(Parts& parts, Exchange& exchange) {
   return Next::kGoOn;
 }
 
+bool has_client_rules(const Request& request) {
+  return !request.http.path.empty() && request.user.node().empty();
+}
+
 // What a write through /status carries along had its defaults when it was written.
 Result<Next> default_stage(Parts&, Exchange& exchange) {
   Request& request = exchange.request;
   if (!writes_object(request)) return Next::kGoOn;
   const api::Kind& kind = *request.kind;
+  if (has_client_rules(request)) TRY(api::check_empty_choices(kind, request.object, request.old));
   const api::Field* status = kind.is_custom ? nullptr : kind.message->find("status");
   if (status == nullptr || !request.writes_status()) {
     api::apply_defaults(kind, request.object);
@@ -331,6 +337,7 @@ Result<Next> validate_stage(Parts& parts, Exchange& exchange) {
   } else {
     TRY(api::validate_update(kind, request.object, request.old));
   }
+  if (has_client_rules(request)) TRY(api::check_client_rules(kind, request.object, request.old));
   warn(request);
   settle_managed(parts, request);
   // Whoever judges the object sees it whole; what the server gives out belongs to no manager.

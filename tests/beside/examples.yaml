@@ -217,6 +217,17 @@ objects:
   spec: {<<: *volume, local: {path: /a}, nodeAffinity: {required: {nodeSelectorTerms: [*node-term]}}}
   status: {phase: Pending}
 - {<<: *volume-kind, metadata: {name: csi}, spec: {<<: *volume, csi: {driver: a, volumeHandle: a, nodeStageSecretRef: *secret}}}
+- {<<: *volume-kind, metadata: {name: host}, spec: {<<: *volume, hostPath: {path: /a}}}
+- {<<: *volume-kind, metadata: {name: nfs}, spec: {<<: *volume, nfs: {server: a, path: /a}}}
+- {<<: *volume-kind, metadata: {name: aws}, spec: {<<: *volume, awsElasticBlockStore: {volumeID: a}}}
+- {<<: *volume-kind, metadata: {name: azure-disk}, spec: {<<: *volume, azureDisk: {diskName: a, diskURI: "https://a"}}}
+- {<<: *volume-kind, metadata: {name: fc}, spec: {<<: *volume, fc: {targetWWNs: [a], lun: 1}}}
+- {<<: *volume-kind, metadata: {name: flocker}, spec: {<<: *volume, flocker: {datasetName: a}}}
+- {<<: *volume-kind, metadata: {name: gce}, spec: {<<: *volume, gcePersistentDisk: {pdName: a}}}
+- {<<: *volume-kind, metadata: {name: photon}, spec: {<<: *volume, photonPersistentDisk: {pdID: a}}}
+- {<<: *volume-kind, metadata: {name: portworx}, spec: {<<: *volume, portworxVolume: {volumeID: a}}}
+- {<<: *volume-kind, metadata: {name: quobyte}, spec: {<<: *volume, quobyte: {registry: "a:1", volume: a}}}
+- {<<: *volume-kind, metadata: {name: vsphere}, spec: {<<: *volume, vsphereVolume: {volumePath: a}}}
 - {<<: *volume-kind, metadata: {name: azure}, spec: {<<: *volume, azureFile: {secretName: a, shareName: a}}}
 - {<<: *volume-kind, metadata: {name: cephfs}, spec: {<<: *volume, cephfs: {monitors: [a]}}}
 - {<<: *volume-kind, metadata: {name: cinder}, spec: {<<: *volume, cinder: {volumeID: a}}}

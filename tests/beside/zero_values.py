@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Sets each field of each type to its zero value, to null and to nothing, and compares what both servers would store.
+"""Sets each field of each type to its zero value, to null, to nothing and to a wrong value, and compares what both servers would store.
 
 zero_values.py ENCODER [KIND,KIND...]
 
@@ -28,6 +28,7 @@ ATTEMPTS = 2  # places in which a variant is tried, until upstream accepts it
 SCALARS = {"Time": [], "MicroTime": [], "Quantity": ["0"], "IntOrString": [0, ""], "RawExtension": [{}], "FieldsV1": [{}], "JSON": [],
            "JSONSchemaPropsOrArray": [{}], "JSONSchemaPropsOrBool": [False], "JSONSchemaPropsOrStringArray": []}
 ZEROS = {"string": "", "integer": 0, "number": 0, "boolean": False, "array": [], "object": {}}
+WRONG_TEXT = "../Not valid!"
 SET_BY_SERVER = ("uid", "resourceVersion", "creationTimestamp", "managedFields")
 BY_CHANCE = [(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "UID"), (r"(?!2001)\d{4}-\d\d-\d\dT[\d:.]+Z", "TIME"),
              (r"kube-api-access-\w+", "TOKEN"), (r"10\.43\.\d+\.\d+", "ADDRESS"), (r'(odePort": ?)3\d{4}', r"\g<1>30000")]
@@ -70,6 +71,17 @@ class Types:
     def zeros(self, schema):
         short = self.name(schema).rpartition(".")[2]
         return SCALARS[short] if short in SCALARS else [ZEROS[self.resolve(schema)["type"]]]
+
+    def wrong(self, schema):
+        """Values of the right type that hardly any rule allows."""
+        short, schema = self.name(schema).rpartition(".")[2], self.resolve(schema)
+        if short in SCALARS:
+            return {"Quantity": ["-1"], "IntOrString": [-1, WRONG_TEXT]}.get(short, [])
+        if schema.get("type") == "array":
+            return [[each] for each in self.wrong(schema["items"])]
+        if schema.get("additionalProperties"):
+            return [{WRONG_TEXT: each} for each in self.wrong(schema["additionalProperties"])]
+        return [] if schema.get("format") == "byte" else {"string": [WRONG_TEXT], "integer": [-1]}.get(schema.get("type"), [])
 
     def below(self, schema, key):
         schema = self.resolve(schema)
@@ -199,7 +211,8 @@ class Trial:
                 self.run.varied.add(name)
                 for field, schema in self.run.types.schemas[name]["properties"].items():
                     if path or field not in ("apiVersion", "kind", "metadata"):
-                        self.vary(path, name, field, [*self.run.types.zeros(schema), None, ABSENT], usual + binary)
+                        values = [*self.run.types.zeros(schema), None, ABSENT, *self.run.types.wrong(schema)]
+                        self.vary(path, name, field, values, usual + binary)
 
     def vary(self, path, name, field, values, usual):
         for value in values:
@@ -220,7 +233,7 @@ class Run:
     def __init__(self, encoder):
         self.encoder = subprocess.Popen([encoder, "encode"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.types, self.counts, self.attempts = Types(), collections.Counter(), collections.Counter()
-        self.varied, self.refused, self.reachable = set(), set(), set()
+        self.varied, self.refused, self.reachable, self.laxer = set(), set(), set(), set()
         with open(os.path.join(HERE, "zero_values_known.txt"), encoding="utf-8") as known:
             self.known = [re.compile(line.rstrip("\n")) for line in known if line.strip() and not line.startswith("#")]
 
@@ -230,7 +243,10 @@ class Run:
 
     def report(self, title, lines):
         for line in (f"{title}: {each}" for each in lines):
-            is_known = any(pattern.search(line) for pattern in self.known)
+            refused = "only upstream refuses" in line  # which a pattern must say, so that none covers it by chance
+            is_known = any(pattern.search(line) for pattern in self.known if not refused or "only upstream refuses" in pattern.pattern)
+            if refused:
+                self.laxer.add(title.partition("=")[0])
             self.counts["known" if is_known else "unexpected"] += 1
             if not is_known:
                 print(line, flush=True)
@@ -267,7 +283,8 @@ def main(encoder, kinds=""):
         run.report(name, ["no example has this type"])
     fields, counts = sum(len(run.types.schemas[name]["properties"]) for name in run.varied), run.counts
     print(f"zero-values: {fields} fields of {len(run.varied)} types, {counts[JSON]} objects in JSON and {counts[PROTOBUF]} in protobuf; "
-          f"{len(run.refused - run.varied)} types refused by name, {counts['known']} known differences, {counts['unexpected']} others"
+          f"{len(run.refused - run.varied)} types refused by name, {len(run.laxer)} fields that only upstream refuses, "
+          f"{counts['known']} known differences, {counts['unexpected']} others"
           + ("" if counts["unexpected"] else " ok"))
     return 1 if counts["unexpected"] else 0
 

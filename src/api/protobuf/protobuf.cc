@@ -73,7 +73,7 @@ bool is_number(Type type) {
 // Go's JSON has "" for a pointer to it, and for a required string, which lacks omitempty.
 bool is_written_empty(const Message& message, const Field& field) {
   const bool required = field.type == Type::kString && (field.is_required || field.is_listed);
-  return required || keeps_empty_string(message, field);
+  return required || keeps_empty_string(message, field) || refuses_empty_string(message, field);
 }
 
 // Where one scalar goes: a member of an object, or the end of a list.
@@ -121,7 +121,11 @@ class ProtobufWalk {
       const Field* field = find_number(message, wire.number, embedded_in);
       if (field != nullptr && field->number != 0) {
         TRY(value(*field, wire, into));
-        if (field->shape == Shape::kOne && wire.wire == Wire::kBytes && wire.bytes.empty() &&
+        // An int-or-string that left no member was "".
+        const bool is_empty = field->type == Type::kIntOrString
+                                  ? !wire.bytes.empty() && !into[field->name]
+                                  : wire.bytes.empty();
+        if (field->shape == Shape::kOne && wire.wire == Wire::kBytes && is_empty &&
             is_written_empty(message, *field))
           into.set(field->name, "");
       } else if (const uint32_t inner = embedded_in * 16u + wire.number;

@@ -60,6 +60,15 @@ std::string quoted_list(std::string_view values) {
   return out;
 }
 
+// An error stays the same when its item moves in a list.
+std::string without_indexes(std::string_view path) {
+  std::string out;
+  for (const char c : path) {
+    if (c < '0' || c > '9' || !out.ends_with('[')) out += c;
+  }
+  return out;
+}
+
 std::string with_detail(std::string_view what, std::string_view detail) {
   return detail.empty() ? std::string(what) : join({what, ": ", detail});
 }
@@ -77,11 +86,23 @@ bool Errors::is_complete() const {
 }
 
 void Errors::subtract(const Errors& other) {
+  std::vector<const Cause*> unmatched;
   for (const Cause& cause : other.causes_) {
     const auto same = std::ranges::find_if(causes_, [&cause](const Cause& own) {
       return own.field == cause.field && own.message == cause.message;
     });
-    if (same != causes_.end()) causes_.erase(same);
+    if (same != causes_.end()) {
+      causes_.erase(same);
+    } else {
+      unmatched.push_back(&cause);
+    }
+  }
+  for (const Cause* cause : unmatched) {
+    const auto moved = std::ranges::find_if(causes_, [cause](const Cause& own) {
+      return own.message == cause->message &&
+             without_indexes(own.field) == without_indexes(cause->field);
+    });
+    if (moved != causes_.end()) causes_.erase(moved);
   }
 }
 

@@ -40,6 +40,29 @@ constexpr std::string_view kStringPointers =
     "PersistentVolumeSpec.volumeAttributesClassName Endpoint.zone "
     "DeviceAttribute.string DeviceAttribute.version ";
 
+// Pointers to enumerations and to int-or-strings: "" is not their absence, and not a valid value.
+constexpr std::string_view kChoicePointers =
+    "AzureDiskVolumeSource.cachingMode AzureDiskVolumeSource.kind CSIDriverSpec.fsGroupPolicy "
+    "Container.restartPolicy EphemeralContainer.restartPolicy discovery.v1.EndpointPort.protocol "
+    "HPAScalingRules.selectPolicy IngressClassParametersReference.scope JobSpec.completionMode "
+    "JobSpec.podReplacementPolicy LoadBalancerIngress.ipMode MatchResources.matchPolicy "
+    "MutatingAdmissionPolicySpec.failurePolicy MutatingWebhook.failurePolicy "
+    "MutatingWebhook.matchPolicy MutatingWebhook.reinvocationPolicy NamedRuleWithOperations.scope "
+    "NetworkPolicyPort.port NetworkPolicyPort.protocol PersistentVolumeClaimSpec.volumeMode "
+    "PersistentVolumeSpec.volumeMode PodDisruptionBudgetSpec.maxUnavailable "
+    "PodDisruptionBudgetSpec.minAvailable PodDisruptionBudgetSpec.unhealthyPodEvictionPolicy "
+    "PodSecurityContext.fsGroupChangePolicy PodSecurityContext.seLinuxChangePolicy "
+    "PodSecurityContext.supplementalGroupsPolicy PodSpec.preemptionPolicy "
+    "PriorityClass.preemptionPolicy RollingUpdateDaemonSet.maxSurge "
+    "RollingUpdateDaemonSet.maxUnavailable RollingUpdateDeployment.maxSurge "
+    "RollingUpdateDeployment.maxUnavailable RollingUpdateStatefulSetStrategy.maxUnavailable "
+    "RuleWithOperations.scope SecurityContext.procMount ServiceSpec.internalTrafficPolicy "
+    "ServiceSpec.ipFamilyPolicy StorageClass.volumeBindingMode "
+    "TopologySpreadConstraint.nodeAffinityPolicy TopologySpreadConstraint.nodeTaintsPolicy "
+    "ValidatingAdmissionPolicySpec.failurePolicy ValidatingWebhook.failurePolicy "
+    "ValidatingWebhook.matchPolicy Validation.reason VolumeMount.mountPropagation "
+    "VolumeMount.recursiveReadOnly ";
+
 // Beside metadata, spec and status. Required ones that cannot be empty are left out.
 constexpr std::string_view kStructsByValue =
     "CustomResourceDefinitionStatus.acceptedNames HTTPIngressPath.backend "
@@ -104,6 +127,10 @@ void settle_items(const Field& field, json::Node items, json::Node old) {
 
 bool keeps_empty_string(const Message& message, const Field& field) {
   return field.type == Type::kString && is_field_in(kStringPointers, message, field.name);
+}
+
+bool refuses_empty_string(const Message& message, const Field& field) {
+  return is_field_in(kChoicePointers, message, field.name);
 }
 
 bool is_struct_by_value(const Message& message, const Field& field) {

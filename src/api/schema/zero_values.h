@@ -9,6 +9,7 @@
 namespace coracle::api {
 
 bool keeps_empty_string(const Message& message, const Field& field);
+bool refuses_empty_string(const Message& message, const Field& field);
 bool is_struct_by_value(const Message& message, const Field& field);
 
 // Where "" or {} and absence mean the same, gives `object` the form that `old` has, and takes ""

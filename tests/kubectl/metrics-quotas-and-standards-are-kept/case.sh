@@ -31,7 +31,7 @@ kn autoscale deployment nothing --max=3 --cpu-percent=60 2> "$WORK/scale.err" \
 apiVersion: autoscaling/v1
 kind: HorizontalPodAutoscaler
 metadata: {name: nothing}
-spec: {maxReplicas: 3, targetCPUUtilizationPercentage: 60, scaleTargetRef: {kind: Deployment, name: nothing}}
+spec: {maxReplicas: 3, targetCPUUtilizationPercentage: 60, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: nothing}}
 YAML
 contains hpa "$(kn get hpa nothing --no-headers)" 'Deployment/nothing'
 equal old "$(k get --raw "/apis/autoscaling/v1/namespaces/$NS/horizontalpodautoscalers/nothing" \

@@ -145,23 +145,6 @@ void check_failure_policy(json::Node spec, std::string_view path, Errors& errors
     check_failure_rule(spec, rule, item(rules, index++), errors);
 }
 
-// How many indexes a text like "0,2-4" names. Nothing: it is not written so, or one is not below
-// `end`.
-std::optional<int64_t> count_indexes(std::string_view text, int64_t end) {
-  int64_t total = 0;
-  int64_t next = 0;
-  if (text.empty()) return total;
-  for (const std::string_view part : split(text, ',')) {
-    const size_t dash = part.find('-');
-    const auto first = parse_signed(part.substr(0, dash));
-    const auto last = dash == std::string_view::npos ? first : parse_signed(part.substr(dash + 1));
-    if (!first || !last || *first < next || *last < *first || *last >= end) return std::nullopt;
-    total += *last - *first + 1;
-    next = *last + 1;
-  }
-  return total;
-}
-
 void check_success_rule(json::Node rule, int64_t end, const std::string& path, Errors& errors) {
   const json::Node indexes = rule["succeededIndexes"];
   const json::Node count = rule["succeededCount"];
@@ -211,6 +194,21 @@ void check_indexes(json::Node spec, std::string_view path, Errors& errors) {
 }
 
 }  // namespace
+
+std::optional<int64_t> count_indexes(std::string_view text, int64_t end) {
+  int64_t total = 0;
+  int64_t next = 0;
+  if (text.empty()) return total;
+  for (const std::string_view part : split(text, ',')) {
+    const size_t dash = part.find('-');
+    const auto first = parse_signed(part.substr(0, dash));
+    const auto last = dash == std::string_view::npos ? first : parse_signed(part.substr(dash + 1));
+    if (!first || !last || *first < next || *last < *first || *last >= end) return std::nullopt;
+    total += *last - *first + 1;
+    next = *last + 1;
+  }
+  return total;
+}
 
 constinit const Message kJobSpec{"io.k8s.api.batch.v1.JobSpec", kJobSpecFields,
                                  "JobSpec is the desired behaviour of a Job."};

@@ -236,6 +236,11 @@ void validate_new(json::Node event, Errors& errors) {
   for (std::string_view name : {"firstTimestamp", "lastTimestamp", "count"}) {
     if (event[name]) errors.invalid(name, event[name], "needs to be unset");
   }
+  if (const json::Node series = event["series"]) {
+    if (series["count"].integer() < 2)
+      errors.invalid("series.count", series["count"].integer(), "should be at least 2");
+    if (!series["lastObservedTime"]) errors.required("series.lastObservedTime");
+  }
   if (event["source"]["component"] || event["source"]["host"])
     errors.invalid("source", event["source"], "needs to be unset");
 }

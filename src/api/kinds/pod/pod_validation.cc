@@ -64,7 +64,7 @@ void check_names(json::Node spec, std::string_view path, Errors& errors) {
   for (std::string_view name : {"hostname", "subdomain"}) {
     if (says_something(spec[name])) check_label_name(spec[name], field(path, name), errors);
   }
-  for (std::string_view name : {"nodeName", "serviceAccountName", "schedulerName"}) {
+  for (std::string_view name : {"nodeName", "serviceAccountName"}) {
     if (says_something(spec[name])) check_subdomain_name(spec[name], field(path, name), errors);
   }
 }

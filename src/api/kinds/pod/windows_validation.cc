@@ -83,7 +83,7 @@ void check_windows_options(json::Node spec, std::string_view path, Errors& error
                    "If pod contains any hostProcess containers then all containers must be "
                    "HostProcess containers");
   if (!spec["hostNetwork"].boolean())
-    errors.invalid(field(path, "hostNetwork"), spec["hostNetwork"],
+    errors.invalid(field(path, "hostNetwork"), "false",
                    "hostNetwork must be true if pod contains any hostProcess containers");
 }
 

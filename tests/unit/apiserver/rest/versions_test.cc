@@ -18,7 +18,8 @@ std::string below(std::string_view collection, std::string_view rest) {
 
 constexpr std::string_view kScaler = R"({"kind":"HorizontalPodAutoscaler",
     "apiVersion":"autoscaling/v1","metadata":{"name":"web"},"spec":{"maxReplicas":3,
-    "scaleTargetRef":{"kind":"Deployment","name":"web"},"targetCPUUtilizationPercentage":70}})";
+    "scaleTargetRef":{"apiVersion":"apps/v1","kind":"Deployment","name":"web"},
+    "targetCPUUtilizationPercentage":70}})";
 
 TEST(Versions, AnAutoscalerOfTheOldVersionIsOneOfTheNew) {
   Bench bench;
