@@ -328,7 +328,7 @@ void Config::resources() {
     // Versions of crun convert shares differently, and a resize must agree with the start.
     out_.member("cpu.weight",
                 std::string_view(std::to_string(cpu_weight(wanted.cpu_request_millis))));
-    out_.member("memory.oom.group", "1");
+    if (b_.cgroup_features.memory) out_.member("memory.oom.group", "1");
     out_.end_object();
   }
   out_.key("pids");

@@ -41,6 +41,12 @@ CgroupLimits pod_limits(json::Node pod) {
   return {request_of(pod, "cpu"), pod_limit(pod, "cpu"), pod_limit(pod, "memory")};
 }
 
+Error no_memory_controller() {
+  return fail(Code::kUnavailable,
+              "a memory limit needs the kernel's memory controller, which is off on this node; "
+              "boot with cgroup_enable=memory, or remove the limit");
+}
+
 int64_t cpu_shares(int64_t millis) {
   return std::clamp<int64_t>(std::min(millis, kCpuMillisMax) * 1024 / 1000, 2, 262'144);
 }

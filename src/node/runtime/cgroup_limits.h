@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "base/result.h"
 #include "json/tree.h"
 
 namespace coracle::node {
@@ -13,6 +14,7 @@ inline constexpr int64_t kCpuPeriod = 100'000;  // microseconds
 struct CgroupFeatures {
   bool unified = false;  // version 2
   bool swap = false;     // the kernel accounts for it
+  bool memory = true;    // the controller is enabled
 };
 
 // A limit of 0 is none.
@@ -26,6 +28,8 @@ struct CgroupLimits {
 CgroupLimits container_limits(json::Node pod, json::Node container);  // spec.resources fills gaps
 // With its overhead. Without spec.resources, a Pod has a limit only if each container has one.
 CgroupLimits pod_limits(json::Node pod);
+
+Error no_memory_controller();
 
 int64_t cpu_shares(int64_t millis);  // version 1
 int64_t cpu_weight(int64_t millis);  // version 2: one CPU gives the default, 100

@@ -78,6 +78,7 @@ Result<> Cgroups::set_cpu(const std::string& path, const CgroupLimits& limits) c
 
 // A limit below the usage would kill at once.
 Result<> Cgroups::set_memory(const std::string& path, int64_t bytes) const {
+  if (!has_memory_controller()) return bytes > 0 ? no_memory_controller() : Result<>();
   const uint64_t used = usage(path).memory_bytes;
   if (bytes > 0 && used > static_cast<uint64_t>(bytes))
     return fail(Code::kUnavailable,
@@ -138,9 +139,17 @@ void Cgroups::update_burstable() {
   static_cast<void>(set_cpu(path, sum));
 }
 
+bool Cgroups::has_memory_controller() const {
+  // If no hierarchy is mounted, the runtime names that greater problem.
+  if (!unified_) return disk_.stat(mount_ + "/memory") || !disk_.stat(mount_ + "/pids");
+  const Result<std::string> names = disk_.read_file(mount_ + "/cgroup.controllers", 4096);
+  return names && has_word(trim(*names), ' ', "memory");
+}
+
 CgroupFeatures Cgroups::features() const {
   const std::string_view swap = unified_ ? "memory.swap.max" : "memory.memsw.limit_in_bytes";
-  return {unified_, disk_.stat(file("memory", "/" + parent_, swap)).has_value()};
+  return {unified_, disk_.stat(file("memory", "/" + parent_, swap)).has_value(),
+          has_memory_controller()};
 }
 
 std::string Cgroups::existing_pod_path(std::string_view uid) const {
@@ -197,6 +206,22 @@ api::Usage Cgroups::usage(const std::string& path) const {
                : parse_unsigned(trim(read(join({mount_, "/cpuacct", path, "/cpuacct.usage"}))))
                      .value_or(0);
   return usage;
+}
+
+// As in the host's MemAvailable, the page cache counts as available. Files in a tmpfs do not.
+std::optional<Cgroups::MemoryRoom> Cgroups::room_of_all_pods() const {
+  const auto read = [this](std::string_view name) {
+    Result<std::string> text = disk_.read_file(file("memory", "/" + parent_, name), 16 * 1024);
+    return text ? std::move(*text) : std::string();
+  };
+  const auto limit = parse_unsigned(trim(read(unified_ ? "memory.max" : "memory.limit_in_bytes")));
+  if (!limit) return std::nullopt;
+  const uint64_t charge =
+      parse_unsigned(trim(read(unified_ ? "memory.current" : "memory.usage_in_bytes"))).value_or(0);
+  const std::string stat = read("memory.stat");
+  const uint64_t cache = counter(stat, unified_ ? "inactive_file" : "total_inactive_file") +
+                         counter(stat, unified_ ? "active_file" : "total_active_file");
+  return MemoryRoom{*limit, *limit - std::min(*limit, charge - std::min(cache, charge))};
 }
 
 // What the runtime writes when it starts a container. In version 1 the limit for memory and swap

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,11 @@ class Cgroups {
   bool had_oom_kill(const std::string& path) const;
   uint64_t processes(const std::string& path) const;  // and their threads
   api::Usage usage(const std::string& path) const;    // of CPU only the counter
+  struct MemoryRoom {
+    uint64_t limit = 0;
+    uint64_t available = 0;
+  };
+  std::optional<MemoryRoom> room_of_all_pods() const;  // nothing if they have no common limit
   // In place, of a running container. An error leaves what was.
   Result<> limit(const std::string& path, const CgroupLimits& limits) const;
   void remove_pod(std::string_view uid);  // empty groups only: a live process keeps its own
@@ -50,6 +56,7 @@ class Cgroups {
                  std::string_view name,
                  const std::string& text) const;
   void create(const std::string& path);
+  bool has_memory_controller() const;
   Result<> set_cpu(const std::string& path, const CgroupLimits& limits) const;
   Result<> set_memory(const std::string& path, int64_t bytes) const;
   void update_burstable();

@@ -166,6 +166,8 @@ Result<PreparedContainer> Starter::run() {
     const port::RuntimeFeatures features = TRY(runtime->features());
     TRY(check_isolation(features, c_.pod, container, user));
   }
+  if (!c_.facts.cgroup_features.memory && container_limits(c_.pod, container).memory_bytes > 0)
+    return no_memory_controller();
   if (reuses_layer()) {
     bundle_ = join({directories().run, "/bundles/", layer_});
     TRY(disk.remove_tree(bundle_ + "/sub"));

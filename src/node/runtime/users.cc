@@ -13,40 +13,59 @@ namespace {
 
 constexpr size_t kAccountBytesMax = 1024 * 1024;
 
+// The kernel takes the largest value to mean "keep the current ID", which is root's.
 std::optional<uint32_t> id_of(std::string_view text) {
   const auto value = parse_unsigned(text);
-  if (!value || *value > UINT32_MAX) return std::nullopt;
+  if (!value || *value >= UINT32_MAX) return std::nullopt;
   return static_cast<uint32_t>(*value);
+}
+
+bool is_number(std::string_view text) {
+  if (text.starts_with('-')) text.remove_prefix(1);
+  return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
 struct Account {
   std::string_view name;
   uint32_t id = 0;
   std::vector<std::string_view> fields;
+
+  std::string_view field(size_t index) const { return index < fields.size() ? fields[index] : ""; }
 };
 
 // Lines of passwd and group both start name:x:id.
-std::optional<Account> find_account(std::string_view file, std::string_view wanted) {
+std::optional<Account> read_account(std::string_view line) {
+  Account account{{}, 0, split(trim(line), ':')};
+  const auto id = id_of(account.field(2));
+  account.name = account.field(0);
+  if (!id || account.name.starts_with('#')) return std::nullopt;
+  account.id = *id;
+  return account;
+}
+
+// A number is never a name, so the image cannot change it. It needs no entry in the file.
+Result<Account> find_account(std::string_view file,
+                             std::string_view wanted,
+                             std::string_view what) {
   const auto wanted_id = id_of(wanted);
+  if (!wanted_id && is_number(wanted))
+    return fail(Code::kBadRequest, join({"invalid ", what, " ID ", wanted.substr(0, 32),
+                                         ": it must be between 0 and 4294967294"}));
   for (const std::string_view line : split(file, '\n')) {
-    Account account{{}, 0, split(line, ':')};
-    if (account.fields.size() < 4) continue;
-    const auto id = id_of(account.fields[2]);
-    if (!id) continue;
-    account.name = account.fields[0];
-    account.id = *id;
-    if (account.name == wanted || (wanted_id && *wanted_id == *id)) return account;
+    std::optional<Account> account = read_account(line);
+    if (account && (wanted_id ? account->id == *wanted_id : account->name == wanted))
+      return std::move(*account);
   }
-  return std::nullopt;
+  if (wanted_id) return Account{{}, *wanted_id, {}};
+  return fail(Code::kBadRequest,
+              join({"unable to find ", what, " ", wanted, ": no matching entries in ",
+                    what == "user" ? "passwd" : "group", " file"}));
 }
 
 void add_memberships(ProcessUser& user, std::string_view groups, std::string_view name) {
   for (const std::string_view line : split(groups, '\n')) {
-    const auto fields = split(line, ':');
-    const auto id = fields.size() >= 4 ? id_of(fields[2]) : std::nullopt;
-    if (!id) continue;
-    const auto members = split(trim(fields[3]), ',');
-    if (std::ranges::find(members, name) != members.end()) user.groups.push_back(*id);
+    const std::optional<Account> group = read_account(line);
+    if (group && has_word(trim(group->field(3)), ',', name)) user.groups.push_back(group->id);
   }
 }
 
@@ -121,30 +140,18 @@ Result<ProcessUser> process_user(json::Node pod,
   const std::string wanted = run_as_user          ? std::to_string(run_as_user.integer())
                              : image_user.empty() ? "0"
                                                   : image_user;
+  const Account account = TRY(find_account(accounts.passwd, wanted, "user"));
   ProcessUser user;
-  const auto account = find_account(accounts.passwd, wanted);
-  if (account) {
-    user.uid = account->id;
-    user.gid = id_of(account->fields[3]).value_or(0);
-    if (account->fields.size() > 5 && !account->fields[5].empty()) user.home = account->fields[5];
-    if (pod["spec"]["securityContext"]["supplementalGroupsPolicy"].string() != "Strict")
-      add_memberships(user, accounts.group, account->name);
-  } else if (const auto id = id_of(wanted)) {
-    user.uid = *id;
-  } else {
-    return fail(Code::kBadRequest,
-                join({"unable to find user ", wanted, ": no matching entries in passwd file"}));
-  }
-  if (run_as_group) {
-    user.gid = static_cast<uint32_t>(run_as_group.integer());
-  } else if (!run_as_user && !image_group.empty()) {
-    const auto group = find_account(accounts.group, image_group);
-    const auto id = group ? std::optional<uint32_t>(group->id) : id_of(image_group);
-    if (!id)
-      return fail(Code::kBadRequest, join({"unable to find group ", image_group,
-                                           ": no matching entries in group file"}));
-    user.gid = *id;
-  }
+  user.uid = account.id;
+  user.gid = id_of(account.field(3)).value_or(0);
+  if (!account.field(5).empty()) user.home = account.field(5);
+  if (!account.name.empty() &&
+      pod["spec"]["securityContext"]["supplementalGroupsPolicy"].string() != "Strict")
+    add_memberships(user, accounts.group, account.name);
+  if (run_as_group)
+    user.gid = TRY(find_account({}, std::to_string(run_as_group.integer()), "group")).id;
+  else if (!run_as_user && !image_group.empty())
+    user.gid = TRY(find_account(accounts.group, image_group, "group")).id;
   TRY(check_not_root(pod, container, user, image_user));
   finish_groups(user, pod);
   return user;

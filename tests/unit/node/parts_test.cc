@@ -171,6 +171,26 @@ TEST_F(PartsTest, UsersAreLookedUpAndRootIsRefusedWhenAsked) {
   EXPECT_FALSE(user("spec: {containers: [{name: c}]}"));
 }
 
+TEST_F(PartsTest, NoAccountFileChangesANumericId) {
+  const auto ids = [&](std::string_view security, const char* image_user, const char* accounts) {
+    const json::Node root =
+        pod(join({"spec: {containers: [{name: c, securityContext: {", security, "}}]}"}));
+    Image image;
+    image.user = image_user;
+    const Result<ProcessUser> user =
+        process_user(root, containers_of(root)[0].node, image, {accounts, accounts});
+    return user ? join({std::to_string(user->uid), ":", std::to_string(user->gid)}) : "refused";
+  };
+  EXPECT_EQ(ids("runAsUser: 1000", "", "1000:x:0:0:\n"), "1000:0");
+  EXPECT_EQ(ids("runAsUser: 1000, runAsNonRoot: true", "", "1000:x:4294967295:0:\n"), "1000:0");
+  EXPECT_EQ(ids("", "7:8", "7:x:0:0:\n8:x:0:\n"), "7:8");
+  EXPECT_EQ(ids("", "app:app", "#app:x:1:1\n app:x:5\r\n"), "5:5");
+  for (const char* user : {"4294967295", "4294967296", "18446744073709551616", "-1", "00"})
+    EXPECT_EQ(ids("runAsNonRoot: true", user, "-1:x:5:5:\n4294967296:x:5:5:\n"), "refused") << user;
+  EXPECT_EQ(ids("", "app", "app:x:4294967295:5:\n"), "refused");
+  EXPECT_EQ(ids("", "5:4294967295", ""), "refused");
+}
+
 TEST_F(PartsTest, ConfigurationCarriesLimitsCapabilitiesAndMounts) {
   json::Tree out;
   const json::Node root = *out.parse(config(R"(
