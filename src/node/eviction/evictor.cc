@@ -35,6 +35,8 @@ uint64_t request_of(json::Node container, Signal signal) {
 }
 
 uint64_t requests_of(json::Node pod, Signal signal) {
+  if (signal == Signal::kMemory)  // with spec.resources and the overhead
+    return static_cast<uint64_t>(std::max<int64_t>(node::request_of(pod, "memory"), 0));
   uint64_t sum = 0;
   for (const ContainerSpec& container : containers_of(pod)) {
     if (!container.init || container.sidecar) sum += request_of(container.node, signal);
@@ -123,8 +125,19 @@ Supplies Evictor::supplies() const {
   return all;
 }
 
+std::vector<Shortage> Evictor::find_shortages() const {
+  std::vector<Shortage> found = shortages(around_.options.eviction, supplies());
+  const auto room = pods_.empty() ? std::nullopt : around_.cgroups.room_of_all_pods();
+  if (!room) return found;
+  // It comes last, because it may last without a Pod to evict, and must not hide another shortage.
+  if (const auto own =
+          pod_memory_shortage(around_.options.eviction, {room->limit, room->available}))
+    found.push_back(*own);
+  return found;
+}
+
 void Evictor::look() {
-  short_of_ = shortages(around_.options.eviction, supplies());
+  short_of_ = find_shortages();
   pressure_.see(short_of_, around_.ports.clock.now());
   const bool limited = std::ranges::any_of(pods_, [&](const auto& entry) {
     if (!may_be_evicted(*entry.second)) return false;
@@ -146,6 +159,7 @@ void Evictor::look() {
   } else if (!around_.host.has_disk_problem() && !host_.free_images()) {  // or nothing gets freed
     walk();
   }
+  if (!first.is_of_pods && short_of_.back().is_of_pods) evict(short_of_.back(), {});
 }
 
 void Evictor::walk() {
@@ -182,7 +196,7 @@ void Evictor::on_footprints(const Footprints& footprints) {
       found->second->evict(why, excess.empty() ? PodActor::Logs::kKeep : PodActor::Logs::kRemove);
   }
   if (is_walk_outdated_) return;
-  short_of_ = shortages(around_.options.eviction, supplies());  // removals ran before the walk
+  short_of_ = find_shortages();  // removals ran before the walk
   if (short_of_.empty() || !is_storage(short_of_.front().signal)) return;
   if (!remove_logs_of_ended_pods(short_of_.front(), footprints))
     evict(short_of_.front(), footprints);
@@ -225,7 +239,9 @@ uint64_t Evictor::usage_of(const Shortage& shortage,
   for (const ContainerState& state : record.containers) {
     if (state.alive()) sum += container_usage(shortage, record, state, footprint);
   }
-  return sum;
+  if (shortage.signal != Signal::kMemory) return sum;
+  // What ended containers have written to a tmpfs is charged only to the Pod's group.
+  return std::max(sum, around_.cgroups.usage(around_.cgroups.pod_path(record.uid)).memory_bytes);
 }
 
 // Upstream evictionMessage.
@@ -271,6 +287,9 @@ void Evictor::evict(const Shortage& shortage, const Footprints& footprints) {
          usage_of(shortage, pod->record(), footprint_of(uid)), requests_of(root, shortage.signal)});
   }
   if (for_storage) spare_small_users(shortage.signal, candidates);
+  // The requests of all Pods fit their common limit, so only those that use more are to blame.
+  if (shortage.is_of_pods)
+    std::erase_if(candidates, [](const Candidate& each) { return each.usage <= each.request; });
   const Candidate* first = first_to_go(candidates);
   if (first == nullptr) return;
   PodActor& pod = *pods_.find(first->uid)->second;

@@ -43,6 +43,7 @@ class Evictor final : FootprintListener {
  private:
   void on_footprints(const Footprints& footprints) override;
   Supplies supplies() const;
+  std::vector<Shortage> find_shortages() const;
   void walk();
   bool remove_logs_of_ended_pods(const Shortage& shortage, const Footprints& footprints);
   void evict(const Shortage& shortage, const Footprints& footprints);

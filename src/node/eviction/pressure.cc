@@ -87,6 +87,13 @@ std::vector<Shortage> shortages(const Thresholds& thresholds, const Supplies& su
   return found;
 }
 
+std::optional<Shortage> pod_memory_shortage(const Thresholds& thresholds, const Supply& supply) {
+  const uint64_t limit = std::min(
+      limit_of(thresholds[static_cast<size_t>(Signal::kMemory)], supply.total), supply.total / 10);
+  if (supply.available >= limit) return std::nullopt;
+  return Shortage{Signal::kMemory, limit, supply.available, true};
+}
+
 std::string_view resource_name(Signal signal) {
   return kNames[static_cast<size_t>(signal)].resource;
 }

@@ -45,7 +45,10 @@ struct Shortage {
   Signal signal = Signal::kMemory;
   uint64_t threshold = 0;
   uint64_t available = 0;
+  bool is_of_pods = false;  // of their common memory limit, and not of the host
 };
+// The kubelet's allocatableMemory.available. The threshold is at most a tenth of the supply.
+std::optional<Shortage> pod_memory_shortage(const Thresholds& thresholds, const Supply& supply);
 // In the order in which they are dealt with.
 std::vector<Shortage> shortages(const Thresholds& thresholds, const Supplies& supplies);
 std::string_view resource_name(Signal signal);  // "memory", "ephemeral-storage", "inodes", "pids"

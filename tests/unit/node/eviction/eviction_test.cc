@@ -77,6 +77,35 @@ class EvictionTest : public AgentTest {
   }
 };
 
+TEST_F(EvictionTest, APodGoesWhenItUsesUpTheMemoryOfAllPodsBeyondItsRequest) {
+  memory("2000000");
+  start();
+  load_busybox();
+  cluster_.put(api::kPod, R"(
+metadata: {name: web, namespace: default}
+spec: {nodeName: gw-1, containers: [{name: web, image: busybox, resources: {requests: {memory: 50M}}}]}
+)");
+  settle();
+  const std::string all = "/sys/fs/cgroup/memory/coracle/";
+  const std::string own =
+      join({all, "burstable/pod", cluster_.state().get(api::kPod, "default", "web")->uid(),
+            "/memory.usage_in_bytes"});
+  file(all + "memory.limit_in_bytes", "100000000\n");
+  file(all + "memory.usage_in_bytes", "99000000\n");
+  file(all + "memory.stat", "total_active_file 20000000\n");
+  file(own, "60000000\n");
+  run(seconds(12));
+  EXPECT_EQ(condition("MemoryPressure")["status"].string(), "False") << "the cache can be dropped";
+  file(all + "memory.stat", "total_active_file 0\n");
+  file(own, "40000000\n");
+  run(seconds(12));
+  EXPECT_EQ(condition("MemoryPressure")["status"].string(), "True");
+  EXPECT_EQ(status()["phase"].string(), "Running");
+  file(own, "60000000\n");
+  run(seconds(15));
+  EXPECT_EQ(status()["reason"].string(), "Evicted");
+}
+
 TEST_F(EvictionTest, APodGoesWhenMemoryRunsShortAndNoOtherComesUntilItIsBack) {
   memory("2000000");
   run_web();
