@@ -14,10 +14,6 @@ namespace {
 
 constexpr Duration kConnectTimeout = seconds(15);
 constexpr size_t kKeptMax = 3;
-// A body that is read whole is a JSON document, and is charged with its parsed form.
-constexpr size_t kUnchargedLength = 32 * 1024;
-constexpr size_t kParsedBytesPerByte = 8;
-constexpr size_t kParsedBytesMax = size_t{8} << 20;
 
 std::string proxy_authorization(const Url& proxy) {
   if (proxy.user_info.empty()) return {};
@@ -128,16 +124,11 @@ Result<size_t> BlockingClient::read(char* out, size_t bytes) {
 
 Result<std::string> BlockingClient::read_whole(size_t bytes_max) {
   std::string body;
-  size_t charged_length = kUnchargedLength;
   std::array<char, 4096> buffer;
   while (const size_t got = TRY(read(buffer.data(), buffer.size()))) {
     if (got > bytes_max - body.size())
       return fail(Code::kTooLarge,
                   join({"the response is larger than ", std::to_string(bytes_max), " bytes"}));
-    if (body.size() + got > charged_length) {
-      charged_length *= 2;
-      TRY(worker_.reserve_memory(std::min(charged_length * kParsedBytesPerByte, kParsedBytesMax)));
-    }
     body.append(buffer.data(), got);
   }
   return body;

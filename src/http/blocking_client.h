@@ -19,6 +19,9 @@ namespace coracle::http {
 
 class BlockingConnection;
 
+// The reason of an error's cause: the server has answered a TLS handshake in plain HTTP.
+inline constexpr std::string_view kPlainHttpCause = "PlainHttp";
+
 class TlsPolicy {
  public:
   // Called for each handshake, so that CA bundles need not stay in memory.
@@ -52,8 +55,8 @@ class BlockingClient {
   // The request may be sent twice if a kept connection turns out to be closed.
   Result<ResponseHead> send(const ClientRequest& request);
   // These read the body of the last response.
-  Result<size_t> read(char* out, size_t bytes);  // 0: the end
-  Result<std::string> read_whole(size_t bytes_max);
+  Result<size_t> read(char* out, size_t bytes);      // 0: the end
+  Result<std::string> read_whole(size_t bytes_max);  // of a small body; no memory is charged
 
   Wall wall() const { return created_wall_ + (worker_.now() - created_); }
 

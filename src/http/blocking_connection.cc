@@ -2,6 +2,7 @@
 #include "http/blocking_connection.h"
 
 #include "base/bytes.h"
+#include "http/blocking_client.h"
 
 namespace coracle::http {
 namespace {
@@ -28,7 +29,9 @@ Result<> BlockingConnection::start_tls(std::shared_ptr<const TlsClientContext> c
     if (!TRY(receive_records())) return closed_early();
   }
   if (std::string_view(records_.data(), 5) == "HTTP/")
-    return fail(Code::kUnavailable, "the server responded in plain HTTP");
+    return Error{Code::kUnavailable,
+                 "the server responded in plain HTTP",
+                 {{std::string(kPlainHttpCause), {}, {}}}};
   return fail(Code::kUnavailable, tls_->explain_failure());
 }
 

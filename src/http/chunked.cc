@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "base/bytes.h"
 #include "http/head.h"
 #include "http/syntax.h"
 
@@ -10,6 +11,8 @@ namespace coracle::http {
 namespace {
 
 constexpr size_t kLineBytesMax = 1024;
+constexpr size_t kLenientLineBytesMax = 4096;
+constexpr size_t kLenientSizeDigitsMax = 16;
 constexpr size_t kTrailerBytesMax = 8 * 1024;
 constexpr size_t kSizeDigitsMax = 8;  // 4 GiB: far above every bound on bodies, far below 64 bits
 
@@ -52,7 +55,9 @@ bool ChunkedDecoder::take_line(std::string_view& input) {
     const char c = input.front();
     input.remove_prefix(1);
     const bool after_return = !line_.empty() && line_.back() == '\r';
-    if ((c == '\n') != after_return || line_.size() >= kLineBytesMax) {
+    if (c == '\n' && !after_return && is_lenient_ && phase_ == Phase::kTrailer) return true;
+    if ((c == '\n') != after_return ||
+        line_.size() >= (is_lenient_ ? kLenientLineBytesMax : kLineBytesMax)) {
       phase_ = Phase::kBad;
       return true;
     }
@@ -67,14 +72,16 @@ bool ChunkedDecoder::take_line(std::string_view& input) {
 
 // chunk-size [ chunk-ext ]
 void ChunkedDecoder::begin_chunk() {
+  const size_t digits_max = is_lenient_ ? kLenientSizeDigitsMax : kSizeDigitsMax;
   size_t digits = 0;
   left_ = 0;
   while (digits < line_.size() && hex_digit(line_[digits]) >= 0) {
     left_ = left_ << 4 | static_cast<uint64_t>(hex_digit(line_[digits++]));
-    if (digits > kSizeDigitsMax) break;
+    if (digits > digits_max) break;
   }
-  const std::string_view extension = std::string_view(line_).substr(digits);
-  const bool sound = digits > 0 && digits <= kSizeDigitsMax && is_field_value(extension) &&
+  std::string_view extension = std::string_view(line_).substr(digits);
+  if (is_lenient_) extension = trim(extension);
+  const bool sound = digits > 0 && digits <= digits_max && is_field_value(extension) &&
                      (extension.empty() || extension.front() == ';');
   if (!sound) {
     phase_ = Phase::kBad;
@@ -90,7 +97,7 @@ ChunkedDecoder::Step ChunkedDecoder::end_of_trailer_line() {
   }
   trailer_bytes_ += line_.size();
   std::vector<Header> dropped;
-  const Refusal refusal = parse_fields(line_ + "\r\n", dropped);
+  const Refusal refusal = is_lenient_ ? Refusal() : parse_fields(line_ + "\r\n", dropped);
   if (refusal || trailer_bytes_ > kTrailerBytesMax) phase_ = Phase::kBad;
   return Step::kMore;
 }

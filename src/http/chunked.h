@@ -17,6 +17,11 @@ class ChunkedDecoder {
     kEnd,   // the body is complete; what is left in `input` is the next message
     kBad,
   };
+  // Lenient, for responses: white space after a size, and trailers that are not checked.
+  enum class Syntax : uint8_t { kStrict, kLenient };
+  ChunkedDecoder() = default;
+  explicit ChunkedDecoder(Syntax syntax) : is_lenient_(syntax == Syntax::kLenient) {}
+
   Step next(std::string_view& input, std::string_view& data);
 
  private:
@@ -26,6 +31,7 @@ class ChunkedDecoder {
   void begin_chunk();
   Step end_of_trailer_line();
 
+  bool is_lenient_ = false;
   Phase phase_ = Phase::kSize;
   uint64_t left_ = 0;  // of this chunk
   std::string line_;   // without CRLF

@@ -81,6 +81,7 @@ class Client::State final : public SecureEvents,
   void repeat_all() { repeats_all_ = true; }
   void charge(const ClientCharge& charge);
   void close();
+  bool has_connected() const { return old_ != nullptr && old_->has_connected(); }
   void pause(bool paused) {
     if (stream_ != nullptr) stream_->pause(paused);
   }
@@ -333,6 +334,9 @@ void Client::repeat_all() {
 }
 void Client::pause(bool paused) {
   state_->pause(paused);
+}
+bool Client::has_connected() const {
+  return state_->has_connected();
 }
 void Client::close() {
   state_->close();

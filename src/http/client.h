@@ -50,7 +50,8 @@ class Client final {
   // POST too may go out again if a kept connection turns out dead: the server can take it twice.
   void repeat_all();
   void pause(bool paused);  // no on_body meanwhile, nor anything else; only while one is answered
-  void close();             // drops the connection and all requests, without events
+  bool has_connected() const;  // in on_failed: whether the server had accepted the connection
+  void close();                // drops the connection and all requests, without events
 
  private:
   class State;

@@ -2,6 +2,7 @@
 #include "http/head.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -104,6 +105,38 @@ Refusal parse_fields(std::string_view lines, std::vector<Header>& out) {
     out.push_back({lower_case(name), std::string(value)});
   }
   return {};
+}
+
+Refusal parse_response_fields(std::string_view lines, std::vector<Header>& out) {
+  const auto take_line = [&lines] {
+    const std::string_view line = lines.substr(0, lines.find(kLineEnd));
+    lines.remove_prefix(line.size() + kLineEnd.size());
+    return line;
+  };
+  while (!lines.empty()) {
+    std::string field(take_line());
+    while (lines.starts_with(' ') || lines.starts_with('\t')) {
+      field.resize(field.find_last_not_of(" \t") + 1);
+      field.append(" ").append(trim(take_line()));
+    }
+    const size_t colon = field.find(':');
+    if (colon == 0 || (colon != std::string::npos && field.find(' ') < colon)) continue;
+    if (const Refusal refusal = parse_fields(field.append(kLineEnd), out)) return refusal;
+  }
+  return {};
+}
+
+Refusal read_response_framing(std::vector<Header>& headers, Framing& out) {
+  const auto first = std::ranges::find(headers, "content-length", &Header::name);
+  if (first == headers.end()) return read_framing(headers, out);
+  const Header length = *first;
+  const bool is_chunked = std::ranges::count(headers, "transfer-encoding", &Header::name) > 0;
+  bool has_length = is_chunked;
+  std::erase_if(headers, [&](const Header& each) {
+    return each.name == length.name && each.value == length.value &&
+           std::exchange(has_length, true);
+  });
+  return read_framing(headers, out);
 }
 
 Refusal read_framing(const std::vector<Header>& headers, Framing& out) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The head of an HTTP/1.1 message, strictly (RFC 9112): nothing is folded, nothing is repaired;
-// lines of requests end in CRLF. Answers come from who was asked: scripts in Pods that write LF.
+// The head of an HTTP/1.1 message (RFC 9112). Requests are read strictly: nothing is unfolded or
+// repaired, and lines end in CRLF. Responses are read as tolerantly as Go's client reads them.
 #pragma once
 
 #include <cstdint>
@@ -50,6 +50,9 @@ class HeadBuffer {
 // Appends the fields, names in lower case.
 Refusal parse_fields(std::string_view lines, std::vector<Header>& out);
 
+// Also joins folded lines, and drops fields whose names contain spaces.
+Refusal parse_response_fields(std::string_view lines, std::vector<Header>& out);
+
 // How the body of a message is delimited (RFC 9112 section 6).
 struct Framing {
   bool chunked = false;
@@ -57,5 +60,7 @@ struct Framing {
   uint64_t length = 0;
 };
 Refusal read_framing(const std::vector<Header>& headers, Framing& out);
+// Leaves one unambiguous framing in `headers`, which may be passed on to another client.
+Refusal read_response_framing(std::vector<Header>& headers, Framing& out);
 
 }  // namespace coracle::http

@@ -23,6 +23,19 @@ bool is_version(std::string_view text) {
          is_digit(text[7]);
 }
 
+// RFC 9112 3.2.2: a server must accept "http://host/path". No route depends on the host.
+std::string origin_form(std::string_view target) {
+  const size_t separator = target.starts_with('/') ? std::string_view::npos : target.find("://");
+  if (separator == std::string_view::npos ||
+      !has_word("http https", ' ', lower_case(target.substr(0, separator))))
+    return std::string(target);
+  const std::string_view rest = target.substr(separator + 3);
+  const std::string_view host = rest.substr(0, rest.find_first_of("/?"));
+  if (host.empty() || !is_host(host)) return std::string(target);
+  const std::string_view path = rest.substr(host.size());
+  return join({path.starts_with('/') ? "" : "/", path});
+}
+
 }  // namespace
 
 RequestParser::Phase RequestParser::feed_head(std::string_view& input) {
@@ -73,7 +86,7 @@ Refusal RequestParser::read_request_line(std::string_view line) {
   if (words[2] != "HTTP/1.1" && words[2] != "HTTP/1.0")
     return {505, "unsupported HTTP version; use HTTP/1.1"};
   if (kind == MethodKind::kUnknown) return {501, "method not implemented"};
-  auto target = parse_target(words[1]);
+  auto target = parse_target(origin_form(words[1]));
   if (!target) return {400, "malformed request target"};
   request_.method = words[0];
   request_.path = std::move(target->path);

@@ -52,15 +52,19 @@ ResponseParser::Step ResponseParser::end_of_input() {
 bool ResponseParser::read_head() {
   if (!read_status_line(head_.start_line())) return false;
   headers_.clear();
-  if (parse_fields(head_.field_lines(), headers_)) return false;
+  if (parse_response_fields(head_.field_lines(), headers_)) return false;
   head_bytes_ = head_.size();
   head_.clear();
   if (status_ >= 100 && status_ < 200) return status_ != 101;
   for (const Header& each : headers_) {
     if (each.name == "connection" && lists(each.value, "close")) keeps_alive_ = false;
   }
+  if (is_http10_)  // It has no transfer codings.
+    std::erase_if(headers_, [](const Header& each) { return each.name == "transfer-encoding"; });
+  const size_t fields = headers_.size();
   Framing framing;
-  if (read_framing(headers_, framing)) return false;
+  if (read_response_framing(headers_, framing)) return false;
+  if (headers_.size() != fields) keeps_alive_ = false;  // RFC 9112 6.3
   left_ = framing.length;
   if (head_only_ || !has_body(status_)) {
     phase_ = Phase::kEnd;
@@ -78,14 +82,15 @@ bool ResponseParser::read_head() {
 // HTTP-version SP status-code SP [ reason-phrase ]
 bool ResponseParser::read_status_line(std::string_view line) {
   constexpr size_t kVersionBytes = 8;  // HTTP/1.1
-  if (line.size() < kVersionBytes + 4 || line.substr(0, 7) != "HTTP/1." ||
-      line[kVersionBytes] != ' ')
+  if (line.size() <= kVersionBytes || !line.starts_with("HTTP/") || line[6] != '.' ||
+      line[kVersionBytes] != ' ' || !parse_unsigned(join({line.substr(5, 1), line.substr(7, 1)})))
     return false;
-  if (line[7] != '1' && line[7] != '0') return false;
-  if (line[7] == '0') keeps_alive_ = false;
-  const auto status = parse_unsigned(line.substr(kVersionBytes + 1, 3));
-  if (!status || *status < 100 || *status > 599) return false;
-  if (line.size() > kVersionBytes + 4 && line[kVersionBytes + 4] != ' ') return false;
+  is_http10_ = line.substr(5, 3) < "1.1";
+  if (is_http10_) keeps_alive_ = false;
+  line = trim(line.substr(kVersionBytes));
+  const std::string_view code = line.substr(0, line.find(' '));
+  const auto status = parse_unsigned(code);
+  if (code.size() != 3 || !status || *status < 100) return false;
   status_ = static_cast<int>(*status);
   return true;
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// HTTP/1.1 answers out of a byte stream, as strict as RequestParser but for ends of lines. Bodies
+// HTTP/1.1 answers out of a byte stream, as tolerant as Go's client. Bodies
 // are handed on in pieces, never gathered.
 #pragma once
 
@@ -43,13 +43,14 @@ class ResponseParser {
 
   Phase phase_ = Phase::kHead;
   HeadBuffer head_{HeadBuffer::LineEnds::kLenient};
-  ChunkedDecoder chunks_;
+  ChunkedDecoder chunks_{ChunkedDecoder::Syntax::kLenient};
   std::vector<Header> headers_;
   size_t head_bytes_ = 0;  // of the head that is in headers_
   uint64_t left_ = 0;
   int status_ = 0;
   bool head_only_ = false;
   bool keeps_alive_ = true;
+  bool is_http10_ = false;
 };
 
 }  // namespace coracle::http

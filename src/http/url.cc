@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/ip.h"
+#include "http/message.h"
 
 namespace coracle::http {
 namespace {
@@ -35,7 +36,8 @@ Result<> read_authority(std::string_view authority, Url& url) {
   url.port = url.tls ? 443 : 80;
   const size_t colon = authority.rfind(':');
   if (colon != std::string_view::npos && !authority.ends_with(']')) {
-    const uint64_t port = parse_unsigned(authority.substr(colon + 1)).value_or(0);
+    const std::string_view digits = authority.substr(colon + 1);
+    const uint64_t port = digits.empty() ? url.port : parse_unsigned(digits).value_or(0);
     if (port == 0 || port > UINT16_MAX) return fail(Code::kBadRequest, "invalid port in URL");
     url.port = static_cast<uint16_t>(port);
     authority = authority.substr(0, colon);
@@ -45,6 +47,31 @@ Result<> read_authority(std::string_view authority, Url& url) {
   if (bracketed ? !parse_ip(url.host) : !is_host_name(url.host))
     return fail(Code::kBadRequest, "invalid host in URL");
   return {};
+}
+
+// RFC 3986 5.2.4
+std::string without_dot_segments(std::string_view target) {
+  const size_t query = std::min(target.find('?'), target.size());
+  const std::vector<std::string_view> segments = split(target.substr(1, query - 1), '/');
+  std::string path;
+  for (const std::string_view& segment : segments) {
+    const bool is_dots = segment == "." || segment == "..";
+    if (segment == ".." && !path.empty()) path.resize(path.rfind('/'));
+    if (!is_dots || &segment == &segments.back()) path.append("/").append(is_dots ? "" : segment);
+  }
+  return path.append(target.substr(query));
+}
+
+std::string absolute_reference(const Url& base, std::string_view reference) {
+  const size_t delimiter = reference.find_first_of(":/?#");
+  if (delimiter != std::string_view::npos && reference[delimiter] == ':')
+    return std::string(reference);
+  if (reference.starts_with("//")) return join({base.tls ? "https:" : "http:", reference});
+  if (reference.starts_with('/')) return join({base.origin(), reference});
+  if (reference.empty() || reference.starts_with('#')) return base.origin() + base.target;
+  std::string path = base.target.substr(0, base.target.find('?'));
+  if (!reference.starts_with('?')) path.resize(path.rfind('/') + 1);
+  return join({base.origin(), path, reference});
 }
 
 }  // namespace
@@ -82,20 +109,32 @@ Result<Url> parse_url(std::string_view text) {
   return url;
 }
 
-Result<Url> resolve_url(const Url& base, std::string_view reference) {
-  const size_t delimiter = reference.find_first_of(":/?#");
-  if (delimiter != std::string_view::npos && reference[delimiter] == ':')
-    return parse_url(reference);
-  if (reference.starts_with("//"))
-    return parse_url(join({base.tls ? "https:" : "http:", reference}));
-  if (reference.starts_with('/')) return parse_url(join({base.origin(), reference}));
-  std::string path = base.target.substr(0, base.target.find('?'));
-  if (!reference.starts_with('?')) path.resize(path.rfind('/') + 1);
-  while (reference.starts_with("./") || reference.starts_with("../")) {
-    if (reference[1] == '.' && path.size() > 1) path.resize(path.rfind('/', path.size() - 2) + 1);
-    reference.remove_prefix(reference.find('/') + 1);
+std::string escape_target(std::string_view text) {
+  text = text.substr(0, text.find('#'));
+  const size_t query = text.find('?');
+  std::string out;
+  for (size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    const bool is_stray_percent =
+        c == '%' && (at + 2 >= text.size() || !from_hex(lower_case(text.substr(at + 1, 2))));
+    const bool is_unsafe_in_path =
+        is_stray_percent || std::string_view("\"<>\\^`{|}").find(c) != std::string_view::npos;
+    const auto byte = static_cast<uint8_t>(c);
+    if (byte <= 0x20 || byte >= 0x7f || (at < query && is_unsafe_in_path))
+      out += percent_encode({&c, 1});
+    else
+      out += c;
   }
-  return parse_url(join({base.origin(), path, reference}));
+  return out;
+}
+
+Result<Url> resolve_url(const Url& base, std::string_view reference) {
+  const std::string text = absolute_reference(base, reference);
+  const size_t authority = std::min(text.find("://"), text.size()) + 3;
+  const size_t target = std::min(text.find_first_of("/?#", authority), text.size());
+  Url url = TRY(parse_url(text.substr(0, target) + escape_target(text.substr(target))));
+  url.target = without_dot_segments(url.target);
+  return url;
 }
 
 }  // namespace coracle::http

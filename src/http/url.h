@@ -24,7 +24,9 @@ struct Url {
 };
 
 Result<Url> parse_url(std::string_view text);
-// Resolves the value of a Location header.
+// Percent-encodes what must not be in a path and query, such as spaces, and drops the fragment.
+std::string escape_target(std::string_view text);
+// Resolves the value of a Location header, which need not be escaped.
 Result<Url> resolve_url(const Url& base, std::string_view reference);
 
 }  // namespace coracle::http

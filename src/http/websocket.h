@@ -21,6 +21,8 @@ enum class Opcode : uint8_t { kContinuation, kText, kBinary, kClose = 8, kPing, 
 
 // The frame's head and then `parts`, as one whole message.
 void append_frame(std::string& out, Opcode opcode, std::initializer_list<std::string_view> parts);
+inline constexpr uint16_t kNormalClosure = 1000;  // RFC 6455 7.4.1
+inline constexpr uint16_t kProtocolError = 1002;
 std::string close_frame(uint16_t code, std::string_view why);
 
 class WebSocketEvents {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/bytes.h"
-#include "http/tls/name_constraints.h"
+#include "http/tls/critical_extensions.h"
 #include "http/tls/tls_errors.h"
 #include "http/tls/tls_mbed.h"
 
@@ -15,18 +15,6 @@ namespace {
 constexpr size_t kSystemBundleBytesMax = 4 * 1024 * 1024;
 constexpr std::string_view kPemBegin = "-----BEGIN CERTIFICATE-----";
 constexpr std::string_view kPemEnd = "-----END CERTIFICATE-----";
-
-// NOLINTNEXTLINE(readability-function-size): mbedTLS defines the parameters.
-int accept_name_constraints(void* /*context*/,
-                            const mbedtls_x509_crt* /*certificate*/,
-                            const mbedtls_x509_buf* oid,
-                            int /*critical*/,
-                            const unsigned char* /*begin*/,
-                            const unsigned char* /*end*/) {
-  return is_name_constraints(*oid)
-             ? 0
-             : MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG;
-}
 
 // Takes the next certificate off `pem`. Its DER is empty if the text is not base64.
 std::optional<std::string> next_certificate(std::string_view& pem) {
@@ -42,8 +30,7 @@ std::optional<std::string> next_certificate(std::string_view& pem) {
 
 int add_certificate(std::string_view der, mbedtls_x509_crt& anchors) {
   if (der.empty()) return MBEDTLS_ERR_X509_INVALID_FORMAT;
-  return mbedtls_x509_crt_parse_der_with_ext_cb(&anchors, raw(der), der.size(), 1,
-                                                accept_name_constraints, nullptr);
+  return parse_tolerantly(der, anchors);
 }
 
 // Names are compared byte for byte, as in Go.
@@ -65,8 +52,7 @@ std::string read_bundle(const SystemCas& system_cas) {
 }  // namespace
 
 Result<> load_ca_bundle(std::string_view pem, mbedtls_x509_crt& anchors) {
-  if (pem.find(kPemBegin) == std::string_view::npos &&
-      mbedtls_x509_crt_parse_der(&anchors, raw(pem), pem.size()) == 0)
+  if (pem.find(kPemBegin) == std::string_view::npos && add_certificate(pem, anchors) == 0)
     return {};
   int failure = MBEDTLS_ERR_X509_INVALID_FORMAT;
   bool loaded = false;

@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "port/close_reasons.h"
+
 namespace coracle::http {
 namespace {
 
@@ -92,6 +94,7 @@ void SecureStream::abort() {
 }
 
 void SecureStream::on_connected() {
+  has_connected_ = true;
   if (ended_) return;
   if (tls_ != nullptr) return pump();
   open_ = true;
@@ -122,7 +125,7 @@ void SecureStream::pump() {
       tls_->state() == TlsSession::State::kOpen) {
     return;
   }
-  if (tls_->state() == TlsSession::State::kClosed) return end("closed by peer");
+  if (tls_->state() == TlsSession::State::kClosed) return end(port::kClosedByPeer);
   why_ = tls_->why();
   if (tls_->output_bytes() > 0) stream_->send(tls_->take_output());
   if (open_) return end(why_);

@@ -54,6 +54,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   // Makes finish() leave it to the peer to close. A closed socket answers the peer's next ping with
   // a reset, which destroys what the peer has not read yet.
   void let_peer_close() { peer_closes_ = true; }
+  bool has_connected() const { return has_connected_; }  // after connect(), TLS aside
   bool finishing() const { return finishing_; }
   const TlsSession& tls() const { return *tls_; }
 
@@ -80,6 +81,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   size_t stalled_at_ = 0;
   std::string why_;
   bool stepwise_ = false;
+  bool has_connected_ = false;
   bool open_ = false;
   bool paused_ = false;
   bool has_input_ = false;  // held back while paused

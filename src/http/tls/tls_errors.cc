@@ -36,9 +36,12 @@ std::string describe(int code) {
   if (code == MBEDTLS_ERR_X509_UNKNOWN_SIG_ALG + MBEDTLS_ERR_OID_NOT_FOUND ||
       code == MBEDTLS_ERR_PK_UNKNOWN_PK_ALG)
     return "the algorithm is not supported: mbedTLS has RSA and ECDSA, but not Ed25519 or Ed448";
-  if (code == MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG)
-    return "a certificate has a critical extension that mbedTLS does not support, such as name "
-           "constraints on an intermediate CA";
+  if (code == MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG ||
+      code == MBEDTLS_ERR_X509_FEATURE_UNAVAILABLE)
+    return "a certificate has a critical extension that mbedTLS does not support";
+  if (code == MBEDTLS_ERR_SSL_FEATURE_UNAVAILABLE)
+    return "mbedTLS cannot read a handshake message that spans several records; the peer's "
+           "certificate chain must be smaller than 16 KiB";
 #if MBEDTLS_VERSION_NUMBER < 0x03000000
   if (code == MBEDTLS_ERR_SSL_NO_CIPHER_CHOSEN || code == MBEDTLS_ERR_SSL_NO_USABLE_CIPHERSUITE)
     return join({"the client offers no ECDHE cipher suite with AEAD for TLS 1.2, and ", kNoTls13});

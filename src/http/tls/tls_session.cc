@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "http/tls/ca_bundle.h"
+#include "http/tls/critical_extensions.h"
 #include "http/tls/tls_errors.h"
 #include "http/tls/tls_session_core.h"
 
@@ -124,6 +125,7 @@ TlsSession::State TlsSession::handshake() {
   if (core.state != State::kHandshaking) return core.state;
   if (core.alert < 0) core.alert = leading_alert(core.fresh);
   if (core.server != nullptr) core.server->tickets.identity = &core.identity;
+  const TolerantHandshake tolerance(core.client != nullptr);
   const int code = mbedtls_ssl_handshake(&core.ssl);
   if (core.server != nullptr) core.server->tickets.identity = nullptr;
   if (code == MBEDTLS_ERR_SSL_WANT_READ || code == MBEDTLS_ERR_SSL_WANT_WRITE) return core.state;

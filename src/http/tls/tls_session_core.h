@@ -46,6 +46,8 @@ struct TlsSession::Core {
   void note_time_problems(const mbedtls_x509_crt& certificate, uint32_t problems);
   std::string verification_failure(uint32_t problems) const;
   void check_server(const mbedtls_x509_crt& certificate, int depth, uint32_t& problems);
+  void find_other_path(mbedtls_x509_crt& chain, uint32_t& problems);
+  void verify_again(mbedtls_x509_crt& chain, mbedtls_x509_crt& anchors, uint32_t& problems);
   void verify_with_system_cas(mbedtls_x509_crt& chain, uint32_t& problems);
   void restore_identity();
   const mbedtls_x509_crt* peer_certificate() const;
@@ -65,7 +67,7 @@ struct TlsSession::Core {
   TicketIdentity identity;     // server side
   std::unique_ptr<ResumedCertificate> resumed_certificate;
   std::shared_ptr<TlsTicket::Saved> offered_session;  // client side, during the handshake
-  const mbedtls_x509_crt* system_anchors = nullptr;   // during verify_with_system_cas()
+  const mbedtls_x509_crt* tried_anchors = nullptr;    // during verify_again()
   uint32_t issuer_problems = 0;                       // of the server's chain above its certificate
   int alert = -1;  // that ended the handshake, if it was readable
   int error_code = 0;

@@ -2,6 +2,7 @@
 // Whether a TlsSession accepts the certificate of its peer, and why not.
 #include <cstdio>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -47,6 +48,28 @@ bool has_subject(const mbedtls_x509_crt& certificate, std::string_view value) {
   return false;
 }
 
+// mbedTLS looks for an issuer only later in the chain, but peers may send them in any order (RFC
+// 8446 4.4.2). Returns whether the order has changed.
+bool put_issuers_last(mbedtls_x509_crt& leaf) {
+  std::vector<mbedtls_x509_crt*> rest;
+  for (mbedtls_x509_crt* each = leaf.next; each != nullptr; each = each->next)
+    rest.push_back(each);
+  std::vector<mbedtls_x509_crt*> chain = {&leaf};
+  for (size_t i = 0; i < chain.size(); ++i) {
+    for (mbedtls_x509_crt*& each : rest) {
+      if (each != nullptr && view(each->subject_raw) == view(chain[i]->issuer_raw))
+        chain.push_back(std::exchange(each, nullptr));
+    }
+  }
+  std::erase(rest, nullptr);
+  chain.insert(chain.end(), rest.begin(), rest.end());
+  chain.push_back(nullptr);
+  bool has_changed = false;
+  for (size_t i = 0; i + 1 < chain.size(); ++i)
+    has_changed = std::exchange(chain[i]->next, chain[i + 1]) != chain[i + 1] || has_changed;
+  return has_changed;
+}
+
 }  // namespace
 
 int TlsSession::Core::verify(void* self,
@@ -59,25 +82,34 @@ int TlsSession::Core::verify(void* self,
   core.note_time_problems(*certificate, *problems);
   if (core.client == nullptr) return 0;
   core.check_server(*certificate, depth, *problems);
-  const bool is_untrusted = (*problems & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0;
-  if (depth == 0 && is_untrusted && core.system_anchors == nullptr)
-    core.verify_with_system_cas(*certificate, *problems);
+  if (depth == 0 && core.tried_anchors == nullptr) core.find_other_path(*certificate, *problems);
   return 0;
 }
 
-// Verifies the whole chain again. Of the first result, only that for the server's name stays.
+void TlsSession::Core::find_other_path(mbedtls_x509_crt& chain, uint32_t& problems) {
+  const auto is_untrusted = [&] { return (problems & MBEDTLS_X509_BADCERT_NOT_TRUSTED) != 0; };
+  if (is_untrusted() && put_issuers_last(chain))
+    verify_again(chain, client->settings.anchors, problems);
+  if (is_untrusted()) verify_with_system_cas(chain, problems);
+}
+
+// Of the first result, only that for the server's name stays.
+void TlsSession::Core::verify_again(mbedtls_x509_crt& chain,
+                                    mbedtls_x509_crt& anchors,
+                                    uint32_t& problems) {
+  tried_anchors = &anchors;
+  issuer_problems = 0;
+  validity_limit.clear();
+  uint32_t found = UINT32_MAX;  // also the result of an internal error
+  mbedtls_x509_crt_verify(&chain, &anchors, nullptr, nullptr, &found, verify, this);
+  problems = found | (problems & MBEDTLS_X509_BADCERT_CN_MISMATCH);
+  tried_anchors = nullptr;
+}
+
 void TlsSession::Core::verify_with_system_cas(mbedtls_x509_crt& chain, uint32_t& problems) {
   mbedtls_x509_crt anchors;
   mbedtls_x509_crt_init(&anchors);
-  if (load_issuers(client->system_cas, chain, anchors)) {
-    system_anchors = &anchors;
-    issuer_problems = 0;
-    validity_limit.clear();
-    uint32_t found = UINT32_MAX;  // also the result of an internal error
-    mbedtls_x509_crt_verify(&chain, &anchors, nullptr, nullptr, &found, verify, this);
-    problems = found | (problems & MBEDTLS_X509_BADCERT_CN_MISMATCH);
-    system_anchors = nullptr;
-  }
+  if (load_issuers(client->system_cas, chain, anchors)) verify_again(chain, anchors, problems);
   mbedtls_x509_crt_free(&anchors);
 }
 
@@ -92,7 +124,7 @@ void TlsSession::Core::check_server(const mbedtls_x509_crt& certificate,
     return;
   }
   // As in Go, a certificate that is itself in the bundle needs no issuer.
-  const auto& anchors = system_anchors != nullptr ? *system_anchors : client->settings.anchors;
+  const auto& anchors = tried_anchors != nullptr ? *tried_anchors : client->settings.anchors;
   if (bundle_contains(anchors, certificate)) {
     problems &= ~uint32_t{MBEDTLS_X509_BADCERT_NOT_TRUSTED};
   } else {

@@ -4,6 +4,9 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/ip.h"
+#include "http/syntax.h"
+#include "http/url.h"
 
 namespace coracle::node {
 
@@ -18,23 +21,37 @@ uint16_t port_number(json::Node port, json::Node container) {
   return static_cast<uint16_t>(parse_unsigned(port.string()).value_or(0));
 }
 
+// The kubelet parses the path as a URL, and replaces its scheme and host.
+std::string probe_target(std::string_view path) {
+  if (path.starts_with("http://") || path.starts_with("https://"))
+    path.remove_prefix(path.find('/'));
+  if (path.starts_with("//") && !path.starts_with("///"))
+    path.remove_prefix(std::min(path.find_first_of("/?#", 2), path.size()));
+  return join({path.starts_with('/') ? "" : "/", http::escape_target(path)});
+}
+
 void read_http(json::Node http, Deed& deed) {
   const bool is_secure = http["scheme"].string() == "HTTPS";
   deed.way = is_secure ? Way::kHttps : Way::kHttp;
-  const std::string_view path = http["path"].string("/");
-  deed.path = join({path.starts_with('/') ? "" : "/", path});
-  const std::string authority = join({deed.endpoint.host, ":", std::to_string(deed.endpoint.port)});
+  deed.path = probe_target(http["path"].string());
+  const std::string authority =
+      host_and_port(deed.endpoint.host, std::to_string(deed.endpoint.port));
   deed.url = join({is_secure ? "https://" : "http://", authority, deed.path});
-  bool has_host = false;
-  bool has_agent = false;
-  for (const json::Node header : http["httpHeaders"]) {
-    deed.headers.emplace_back(header["name"].string(), header["value"].string());
-    has_host = has_host || deed.headers.back().first == "Host";
-    has_agent = has_agent || deed.headers.back().first == "User-Agent";
+  const std::pair<std::string_view, std::string_view> defaults[] = {
+      {"Host", authority}, {"User-Agent", "kube-probe/1.36"}, {"Accept", "*/*"}};
+  for (const json::Node header : http["httpHeaders"])
+    deed.headers.emplace_back(header["name"].string(), trim(header["value"].string()));
+  // A header of the Pod replaces the default. An empty one removes it, except for Host.
+  for (const auto& each : defaults) {
+    const auto is_it = [&each](const auto& header) {
+      return http::is_same_ignoring_case(header.first, each.first);
+    };
+    const bool is_given = std::ranges::any_of(deed.headers, is_it);
+    std::erase_if(deed.headers,
+                  [&](const auto& header) { return is_it(header) && header.second.empty(); });
+    if (!is_given || (each.first == "Host" && std::ranges::none_of(deed.headers, is_it)))
+      deed.headers.emplace_back(each.first, each.second);
   }
-  if (!has_host) deed.headers.emplace_back("Host", authority);
-  if (!has_agent) deed.headers.emplace_back("User-Agent", "kube-probe/1.36");
-  deed.headers.emplace_back("Accept", "*/*");
 }
 
 }  // namespace

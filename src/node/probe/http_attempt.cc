@@ -7,6 +7,8 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "http/client.h"
+#include "http/syntax.h"
+#include "http/url.h"
 #include "node/probe/late_attempt.h"
 
 namespace coracle::node {
@@ -31,37 +33,19 @@ std::string_view location_of(const std::vector<http::Header>& headers) {
   return {};
 }
 
-// "//10.42.0.5:8080" and what follows; false: it is another host.
-bool move_to(Deed& deed, std::string_view& location) {
-  const std::string_view rest = location.substr(2);
-  const std::string_view authority = rest.substr(0, rest.find_first_of("/?"));
-  location = rest.substr(authority.size());
-  const std::string host = host_and_port(deed.endpoint.host, "");
-  if (!join({authority, ":"}).starts_with(host)) return false;
-  const auto port = parse_unsigned(authority.substr(std::min(host.size(), authority.size())));
-  deed.endpoint.port = static_cast<uint16_t>(port.value_or(deed.way == Way::kHttps ? 443 : 80));
-  for (auto& [name, value] : deed.headers) {
-    if (name == "Host") value = authority;
-  }
-  return true;
-}
-
-// Where an answer leads; false: to another host. A `location` may lack any of its first parts.
+// Where an answer leads; false: to another host.
 bool follow(Deed& deed, std::string_view location) {
-  location = location.substr(0, location.find('#'));
-  for (const Way way : {Way::kHttp, Way::kHttps}) {
-    if (!location.starts_with(scheme_of(way))) continue;
-    deed.way = way;
-    location.remove_prefix(scheme_of(way).size() - 2);
+  const http::Url from{
+      deed.way == Way::kHttps, {}, lower_case(deed.endpoint.host), deed.endpoint.port, deed.path};
+  const Result<http::Url> to = http::resolve_url(from, location);
+  if (!to || to->host != from.host) return false;
+  const bool names_host = location.substr(0, location.find('?')).find("//") != std::string::npos;
+  for (auto& [name, value] : deed.headers) {
+    if (names_host && http::is_same_ignoring_case(name, "host")) value = to->authority();
   }
-  const bool is_whole = location.starts_with("//");
-  if (is_whole && !move_to(deed, location)) return false;
-  std::string_view base = std::string_view(deed.path).substr(0, deed.path.find('?'));
-  if (is_whole || location.starts_with('/'))
-    base = location.starts_with('/') ? "" : "/";
-  else if (!location.starts_with('?'))
-    base = base.substr(0, base.rfind('/') + 1);
-  deed.path = join({base, location});
+  deed.way = to->tls ? Way::kHttps : Way::kHttp;
+  deed.endpoint.port = to->port;
+  deed.path = to->target;
   deed.url =
       join({scheme_of(deed.way),
             host_and_port(deed.endpoint.host, std::to_string(deed.endpoint.port)), deed.path});
@@ -139,9 +123,7 @@ void HttpAttempt::on_head(int status, const std::vector<http::Header>& headers) 
 }
 
 void HttpAttempt::on_failed(std::string_view why) {
-  if (why == "closed by peer") return fail("EOF");
-  const bool is_dial = why == "connection refused" || why.ends_with("unreachable");
-  fail(is_dial ? dial_error(deed_, why) : std::string(why));
+  fail(clients_.back()->has_connected() ? std::string(why) : dial_error(deed_, why));
 }
 
 }  // namespace

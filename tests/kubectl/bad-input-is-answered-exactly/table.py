@@ -66,7 +66,7 @@ def framing():
         ("garbage", b"\x16\x03\x01 nonsense\r\n\r\n", 400),
         ("no version", b"GET /\r\n\r\n", 400),
         ("two spaces", b"GET  / HTTP/1.1\r\n" + host + b"\r\n", 400),
-        ("absolute form", b"GET http://x/api HTTP/1.1\r\n" + host + b"\r\n", 400),
+        ("another scheme", b"GET ftp://x/api HTTP/1.1\r\n" + host + b"\r\n", 400),
         ("authority form", b"GET x:1 HTTP/1.1\r\n" + host + b"\r\n", 400),
         ("encoded slash", b"GET /api%2fv1 HTTP/1.1\r\n" + host + b"\r\n", 400),
         ("dot segments", b"GET /api/v1/../../x HTTP/1.1\r\n" + host + b"\r\n", 400),

@@ -116,7 +116,24 @@ constrained root "excluded;DNS:.svc"
 refuses "name constraints of the CA do not permit" call "$by_name" root
 admits "an address, if only names are constrained" "$by_address" root
 constrained root "critical,permitted;DNS:svc"
-refuses "name constraints on an intermediate CA" call "$by_name" root
+admits "critical constraints of an intermediate CA" "$by_name" root
+constrained root "critical,permitted;DNS:example.com"
+refuses "name constraints of the CA do not permit" call "$by_name" root
+
+ca policy P-256 root certificatePolicies=critical,1.2.3.4 policyConstraints=critical,inhibitPolicyMapping:0
+ca issuing P-256 policy
+leaf deep P-256 issuing
+cat "$pki"/{policy,other,issuing}.crt > "$pki/swapped.crt"
+serve deep -cert_chain "$pki/swapped.crt"
+admits "intermediates with critical policies, in the wrong order" "$by_name" root
+refuses "signed by an unknown authority" call "$by_name" other
+ca strange P-256 root 1.2.3.4=critical,ASN1:NULL
+leaf below-strange P-256 strange
+serve below-strange -cert_chain "$pki/strange.crt"
+refuses "a critical extension that mbedTLS does not support" call "$by_name" root
+for _ in {1..50}; do cat "$pki/intermediate.crt"; done > "$pki/long.crt"
+serve chained -cert_chain "$pki/long.crt" -tls1_2
+refuses "chain must be smaller than 16 KiB" call "$by_name" root
 
 # Without a caBundle, the system's CA certificates count. The mount is seen only in this test's namespace.
 serve chained -cert_chain "$pki/intermediate.crt"

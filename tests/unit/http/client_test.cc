@@ -254,7 +254,19 @@ TEST(ResponseParser, Framings) {
       {"HTTP/1.0 200 OK\r\n\r\nold", "200 old end"},
       {"HTTP/1.1 200 OK\ncontent-length: 2\r\nx: y\n\nab", "200 ab end"},  // scripts write so
       {"HTTP/1.1 200 OK\r\ncontent-length: 5\r\n\r\nab", "200 ab cut"},
-      {"HTTP/1.1 200 OK\r\ncontent-length: 5\r\ntransfer-encoding: chunked\r\n\r\n", " bad"},
+      {"HTTP/1.1 200 OK\r\ncontent-length: 5\r\ntransfer-encoding: "
+       "chunked\r\n\r\n1\r\na\r\n0\r\n\r\n",
+       "200 a end"},
+      {"HTTP/1.1 200 OK\r\ncontent-length: 1\r\nContent-Length: 1\r\n\r\nab", "200 a end"},
+      {"HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 2\r\n\r\nab", " bad"},
+      {"HTTP/1.1 200 OK\r\nx: a,\r\n\tb\r\ncontent-length:\r\n 1\r\n\r\nab", "200 a end"},
+      {"HTTP/1.1 200 OK\r\ncontent-length : 1\r\nmy header: x\r\n\r\nab", "200 ab end"},
+      {"HTTP/1.0 200 OK\r\ntransfer-encoding: chunked\r\n\r\nab", "200 ab end"},
+      {"HTTP/2.0  999 Odd\r\n\r\n", "999  end"},
+      {"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n0000000000000001  \r\na\r\n0\r\nx: "
+       "y\n z\n\n",
+       "200 a end"},
+      {"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n10000000000000001\r\na", "200  bad"},
       {"HTTP/2 200 OK\r\n\r\n", " bad"},
       {"HTTP/1.1 20 OK\r\n\r\n", " bad"},
       {"HTTP/1.1 2000 OK\r\n\r\n", " bad"},

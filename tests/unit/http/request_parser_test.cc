@@ -191,12 +191,39 @@ TEST(RequestParser, RefusesBadChunks) {
 }
 
 TEST(RequestParser, RefusesEverySecondSpellingOfAPath) {
-  for (const char* target :
-       {"*",      "a",         "http://a/",  "//",      "/a//b",      "/./a",          "/a/..",
-        "/../a",  "/a/.",      "/%2e%2e/a",  "/a/%2e",  "/a%2fb",     "/a%2Fb",        "/a%5cb",
-        "/a\\b",  "/a;b",      "/a%3bb",     "/a%00",   "/a%0a",      "/a%7f",         "/%",
-        "/%2",    "/%zz",      "/a%80",      "/%c0%af", "/%ed%a0%80", "/%f5%80%80%80", "/a#b",
-        "/a?b#c", "/\xc3\xa9", "/a?\xc3\xa9"}) {
+  for (const char* target : {"*",
+                             "a",
+                             "http://a/../b",
+                             "ftp://a/",
+                             "http://u@a/",
+                             "//",
+                             "/a//b",
+                             "/./a",
+                             "/a/..",
+                             "/../a",
+                             "/a/.",
+                             "/%2e%2e/a",
+                             "/a/%2e",
+                             "/a%2fb",
+                             "/a%2Fb",
+                             "/a%5cb",
+                             "/a\\b",
+                             "/a;b",
+                             "/a%3bb",
+                             "/a%00",
+                             "/a%0a",
+                             "/a%7f",
+                             "/%",
+                             "/%2",
+                             "/%zz",
+                             "/a%80",
+                             "/%c0%af",
+                             "/%ed%a0%80",
+                             "/%f5%80%80%80",
+                             "/a#b",
+                             "/a?b#c",
+                             "/\xc3\xa9",
+                             "/a?\xc3\xa9"}) {
     EXPECT_EQ(parse(get(target), 100).status, 400) << target;
   }
 }
@@ -274,6 +301,13 @@ TEST(Message, QueryIsDecoded) {
   EXPECT_EQ(query[3], (std::pair<std::string, std::string>{"d", "%zz"}));
   EXPECT_EQ(query[4], (std::pair<std::string, std::string>{"e", "a=b"}));
   EXPECT_EQ(percent_encode("a/b c~"), "a%2Fb%20c~");
+}
+
+TEST(RequestParser, TakesATargetInAbsoluteForm) {
+  const Outcome out = parse(get("HTTPS://a:6443/api?x=1") + get("http://a"), 1000);
+  ASSERT_EQ(out.requests.size(), 2u);
+  EXPECT_EQ(out.requests[0].path + " " + out.requests[0].query, "/api x=1");
+  EXPECT_EQ(out.requests[1].path, "/");
 }
 
 }  // namespace

@@ -25,6 +25,8 @@ TEST(Url, ResolvesReferences) {
       {"g", "https://a.example/b/c/g"},
       {"../g", "https://a.example/b/g"},
       {"/g?u=http://x", "https://a.example/g?u=http://x"},
+      {"/a b/\xc3\xa4%zz%41?c d", "https://a.example/a%20b/%C3%A4%25zz%41?c%20d"},
+      {"https://o.example:/x/./y/../z//..", "https://o.example/x/z/"},
       {"?y", "https://a.example/b/c/d?y"},
       {"//o.example/g", "https://o.example/g"},
       {"http://o.example", "http://o.example/"},
