@@ -27,7 +27,12 @@ Result<> check_registries_file(port::Disk& disk, const std::string& path) {
   const bool is_default = path == kDefaultRegistriesFile;
   if (!is_default && !path.empty()) TRY(disk.stat(path));
   Result<node::RegistryConfig> read = node::RegistryConfig::read(disk, path);
-  if (read) return {};
+  if (read) {
+    for (const std::string& warning : read->warnings())
+      LOG(kWarn, "daemon: a part of the registry configuration has no effect", kv("file", path),
+          kv("warning", warning));
+    return {};
+  }
   if (!is_default) return std::move(read).error();
   LOG(kError, "daemon: invalid registry configuration; images cannot be pulled",
       kv("error", read.error().message));

@@ -16,6 +16,7 @@
 #include "node/log_buffers.h"
 #include "node/machine.h"
 #include "node/pod/status.h"
+#include "node/private_directory.h"
 #include "node/runtime/container_start.h"
 #include "node/static_pod/static_pods.h"
 #include "node/volume/claims.h"
@@ -78,18 +79,6 @@ Agent::~Agent() {
   if (started_) client_.unsubscribe(*this);
   ports_.clock.cancel_turn_end(*this);
 }
-
-namespace {
-
-// What lies beneath has modes that are meant for containers.
-Result<> make_private_directory(port::Disk& disk, const std::string& path) {
-  TRY(disk.make_directories(path, 0700));
-  const std::unique_ptr<port::Tree> tree = TRY(disk.tree(path));
-  if (TRY(tree->stat(".")).mode == 0700) return {};  // the disk may be read-only
-  return tree->set_mode(".", 0700);
-}
-
-}  // namespace
 
 Result<> Agent::start() {
   ports_.queues.queue(port::QueueName::kPodFiles).drain();  // An agent before may have left jobs.

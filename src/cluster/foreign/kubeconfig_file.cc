@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "http/url.h"
 #include "json/tree.h"
 
 namespace coracle::cluster {
@@ -26,20 +27,11 @@ Result<json::Node> named_entry(json::Node root, std::string_view list, json::Nod
 }
 
 Result<port::Endpoint> parse_server_url(std::string_view url) {
-  constexpr std::string_view kScheme = "https://";
-  const Error invalid = bad_kubeconfig({"invalid server \"", url, "\": use https://HOST[:PORT]"});
-  if (!url.starts_with(kScheme)) return invalid;
-  url.remove_prefix(kScheme.size());
-  if (url.ends_with('/')) url.remove_suffix(1);
-  const size_t colon = url.ends_with(']') ? std::string_view::npos : url.rfind(':');
-  const uint64_t port =
-      colon == std::string_view::npos ? 443 : parse_unsigned(url.substr(colon + 1)).value_or(0);
-  std::string_view host = url.substr(0, colon);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  if (host.empty() || host.find_first_of("/@?# ") != std::string_view::npos || port == 0 ||
-      port > UINT16_MAX)
-    return invalid;
-  return port::Endpoint{std::string(host), static_cast<uint16_t>(port)};
+  const bool has_scheme = url.find("://") != std::string_view::npos;
+  const Result<http::Url> parsed = http::parse_url(join({has_scheme ? "" : "https://", url}));
+  if (!parsed || !parsed->tls || parsed->target != "/" || !parsed->user_info.empty())
+    return bad_kubeconfig({"invalid server \"", url, "\": use https://HOST[:PORT]"});
+  return port::Endpoint{parsed->host, parsed->port};
 }
 
 struct KubeconfigReader {
@@ -64,8 +56,9 @@ struct KubeconfigReader {
 Result<> refuse_fields(json::Node holder, std::string_view fields) {
   for (const json::Node field : holder) {
     const bool is_unset =
-        field.is_null() ||
-        (field.is_string() && (field.string().empty() || field.string() == "false"));
+        field.is_string()
+            ? field.string().empty() || has_word("false no off n", ' ', lower_case(field.string()))
+            : !field.first();
     if (!is_unset && has_word(fields, ' ', field.key()))
       return bad_kubeconfig({field.key(), " is not supported"});
   }
@@ -77,7 +70,10 @@ Result<Kubeconfig> parse_kubeconfig(const KubeconfigReader& reader, std::string_
   const json::Node root = TRY(tree.parse_yaml_as_text(text));
   const json::Node context = TRY(named_entry(root, "contexts", root["current-context"]));
   const json::Node cluster = TRY(named_entry(root, "clusters", context["cluster"]));
-  const json::Node user = TRY(named_entry(root, "users", context["user"]));
+  // A node that has its certificate needs no user.
+  const bool has_user = root["users"].size() > 0 || !context["user"].string().empty();
+  const json::Node user =
+      has_user ? TRY(named_entry(root, "users", context["user"])) : json::Node();
   TRY(refuse_fields(cluster, "insecure-skip-tls-verify proxy-url"));
   TRY(refuse_fields(user, "exec auth-provider username password as as-uid as-groups"));
   Kubeconfig config;
@@ -90,8 +86,9 @@ Result<Kubeconfig> parse_kubeconfig(const KubeconfigReader& reader, std::string_
   config.client.key_pem = TRY(reader.pem(user, "client-key"));
   if (config.client.certificate_pem.empty() != config.client.key_pem.empty())
     return bad_kubeconfig({"client-certificate and client-key must both be set"});
-  const std::string from_file = TRY(reader.file(user, "tokenFile"));
-  config.token = trim(from_file.empty() ? user["token"].string() : from_file);
+  const Result<std::string> from_file = reader.file(user, "tokenFile");
+  if (!from_file && user["token"].string().empty()) return from_file.error();
+  config.token = trim(from_file && !from_file->empty() ? *from_file : user["token"].string());
   if (std::ranges::any_of(config.token, [](unsigned char c) { return c <= ' ' || c > '~'; }))
     return bad_kubeconfig({"the token has white space or characters beyond ASCII"});
   return config;

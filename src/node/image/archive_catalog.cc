@@ -4,6 +4,7 @@
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "json/tree.h"
+#include "node/image/go_json.h"
 #include "node/image/string_list.h"
 
 namespace coracle::node {
@@ -150,8 +151,8 @@ Result<> CatalogReader::read_manifest_json() {
 
 Result<> CatalogReader::read_docker_entry(json::Node entry) {
   ArchivedImage image;
-  image.config = TRY(files_.text(std::string(entry["Config"].string())));
-  for (const json::Node tag : entry["RepoTags"])
+  image.config = TRY(files_.text(std::string(go_field(entry, "Config").string())));
+  for (const json::Node tag : go_field(entry, "RepoTags"))
     image.names.push_back(TRY(api::normal_image_name(tag.string())));
   for (Group& known : groups_) {
     if (!known.best || known.best->config != image.config) continue;
@@ -160,7 +161,7 @@ Result<> CatalogReader::read_docker_entry(json::Node entry) {
     return {};
   }
   image.root = TRY(parse_root_file_system(image.config));
-  for (const std::string& member : strings_of(entry["Layers"])) {
+  for (const std::string& member : strings_of(go_field(entry, "Layers"))) {
     const std::string digest =
         member.starts_with(kBlobs) ? "sha256:" + member.substr(kBlobs.size()) : "";
     image.layers.push_back({member, digest, std::nullopt});

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "json/tree.h"
+#include "node/image/go_json.h"
 #include "node/image/string_list.h"
 
 namespace coracle::node {
@@ -46,23 +47,36 @@ std::string Image::reference_in(std::string_view repository) const {
 
 namespace {
 
+// Docker also takes a single string.
+std::vector<std::string> words_of(json::Node list) {
+  if (!list.is_string()) return strings_of(list);
+  return {std::string(list.string())};
+}
+
+// A value of the wrong type must not mean root.
+std::string user_of(json::Node config) {
+  const json::Node user = go_field(config, "User");
+  return !user || user.is_string() ? std::string(user.string()) : json::write(user);
+}
+
 void copy_process_config(json::Node config, Image& image) {
-  image.env = strings_of(config["Env"]);
-  image.entrypoint = strings_of(config["Entrypoint"]);
-  image.command = strings_of(config["Cmd"]);
+  image.env = words_of(go_field(config, "Env"));
+  image.entrypoint = words_of(go_field(config, "Entrypoint"));
+  image.command = words_of(go_field(config, "Cmd"));
   std::vector<std::string> volumes;
-  for (const json::Node volume : config["Volumes"])
+  for (const json::Node volume : go_field(config, "Volumes"))
     volumes.emplace_back(volume.key());
   image.volumes = std::move(volumes);
-  image.work_directory = std::string(config["WorkingDir"].string());
-  image.user = std::string(config["User"].string());
+  image.work_directory = std::string(go_field(config, "WorkingDir").string());
+  image.user = user_of(config);
 }
 
 // What copy_process_config() would allocate.
 size_t process_config_bytes(json::Node config) {
-  size_t bytes = config["WorkingDir"].string().size() + config["User"].string().size();
+  size_t bytes = go_field(config, "WorkingDir").string().size() + user_of(config).size();
   for (const char* list : {"Env", "Entrypoint", "Cmd", "Volumes"}) {
-    for (const json::Node each : config[list])
+    bytes += go_field(config, list).string().size();
+    for (const json::Node each : go_field(config, list))
       bytes += 32 + each.key().size() + each.string().size();
   }
   return bytes;
@@ -74,8 +88,8 @@ Result<> read_image_config(std::string_view text, Image& image) {
   constexpr size_t kResidentBytesMax = 4096;
   constexpr size_t kSignalBytesMax = 64;
   json::Tree tree;
-  const json::Node config = TRY(tree.parse(text))["config"];
-  image.stop_signal = config["StopSignal"].string().substr(0, kSignalBytesMax);
+  const json::Node config = go_field(TRY(tree.parse(text)), "config");
+  image.stop_signal = go_field(config, "StopSignal").string().substr(0, kSignalBytesMax);
   image.has_large_config = process_config_bytes(config) > kResidentBytesMax;
   if (!image.has_large_config) copy_process_config(config, image);
   return {};
@@ -85,8 +99,8 @@ Result<> read_large_config(std::string_view text, Image& image) {
   constexpr size_t kVolumesMax = 256;
   constexpr size_t kBytesMax = size_t{1024} * 1024;
   json::Tree tree;
-  const json::Node config = TRY(tree.parse(text))["config"];
-  if (config["Volumes"].size() > kVolumesMax)
+  const json::Node config = go_field(TRY(tree.parse(text)), "config");
+  if (go_field(config, "Volumes").size() > kVolumesMax)
     return fail(Code::kTooLarge, "the image declares too many volumes (the limit is 256)");
   if (process_config_bytes(config) > kBytesMax)
     return fail(

@@ -11,6 +11,7 @@
 #include "node/cri/runtime_images.h"
 #include "node/image/image_table.h"
 #include "node/image/string_list.h"
+#include "node/private_directory.h"
 #include "node/remove_later.h"
 #include "port/jobs.h"
 #include "port/save.h"
@@ -173,7 +174,10 @@ Result<> Images::read() {
 Result<> Images::open() {
   job_queue_.drain();  // A store before may have left jobs.
   port::Disk& disk = ports_.disk;
-  TRY(disk.make_directories(paths_.layers(), 0711));
+  TRY(disk.make_directories(paths_.root, 0711));
+  // On a read-only disk, the images of an earlier release must still run.
+  const Result<> closed = make_private_directory(disk, paths_.layers());
+  if (!closed && !disk.stat(paths_.layers())) return closed;
   TRY(disk.make_directories(paths_.configs(), 0700));
   TRY(disk.make_directories(paths_.temporaries(), 0700));
   for (const std::string& name : names_in(disk, paths_.temporaries()))

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <string>
 
 #include "base/bytes.h"
@@ -18,7 +19,7 @@ constexpr std::string_view kWhiteout = ".wh.";
 constexpr std::string_view kOpaque = ".wh..wh..opq";
 constexpr std::string_view kAufsMeta = ".wh..wh.";
 constexpr uint64_t kEntriesMax = 4'000'000;
-constexpr uint64_t kBlockBytes = 4096;
+constexpr size_t kDevicesMax = 16'384;  // that hard links may refer to
 // Large files start their way to the disk early, so that the final sync is short and does not
 // delay the syncs of the cluster's store.
 constexpr uint64_t kWritebackBytes = 256 * 1024;
@@ -28,13 +29,17 @@ struct EntryPath {
   std::string name;  // empty for the root
 };
 
-// "./usr//bin/" -> {"usr", "bin"}. kBadRequest for "..".
+// "./usr//lib/../bin/" -> {"usr", "bin"}. As in containerd, ".." stops at the root.
 Result<EntryPath> split_path(std::string_view written) {
-  EntryPath path;
+  if (written.find('\0') != std::string_view::npos)
+    return fail(Code::kBadRequest, "the name of a layer entry contains a NUL byte");
+  std::vector<std::string_view> parts;
   for (const std::string_view part : split(written, '/')) {
-    if (part.empty() || part == ".") continue;
-    if (part == ".." || part.find('\0') != std::string_view::npos)
-      return fail(Code::kBadRequest, join({"layer entry escapes the image root: ", written}));
+    if (part == ".." && !parts.empty()) parts.pop_back();
+    if (!part.empty() && part != "." && part != "..") parts.push_back(part);
+  }
+  EntryPath path;
+  for (const std::string_view part : parts) {
     if (!path.name.empty()) path.directory = child_path(path.directory, path.name);
     path.name = part;
   }
@@ -66,7 +71,7 @@ class Unpacker {
       : tar_(from),
         into_(target.into),
         space_(target.space),
-        cursor_(target.into, target.lower),
+        cursor_(target.into, target.lower, target.space),
         recorder_(target.recorder),
         bytes_max_(target.bytes_max) {}
   Result<LayerDependence> run();
@@ -79,6 +84,7 @@ class Unpacker {
   Result<> write_extent(port::File& file, TarExtent extent, ByteSource& content);
   Result<> make_hard_link(const TarEntry& entry, const EntryPath& at);
   Result<> copy_up(const LayerStack::Entry& lower);
+  Result<> omit_device(const std::string& path);
 
   TarReader tar_;
   port::Tree& into_;
@@ -88,6 +94,7 @@ class Unpacker {
   TarContent tar_content_{tar_};
   uint64_t bytes_max_;
   uint64_t bytes_ = 0;
+  std::set<uint32_t> devices_;  // checksums of the paths of those that were left out
 };
 
 Result<LayerDependence> Unpacker::run() {
@@ -95,7 +102,7 @@ Result<LayerDependence> Unpacker::run() {
   uint64_t entries = 0;
   while (TRY(tar_.next(entry))) {
     if (++entries > kEntriesMax) return fail(Code::kTooLarge, "the layer has too many entries");
-    TRY(space_.charge(kBlockBytes));
+    TRY(space_.charge(kLayerEntryBytes));
     TRY(take(entry).with(entry.name));
   }
   TRY(cursor_.leave_all());
@@ -113,7 +120,7 @@ Result<> Unpacker::take(const TarEntry& entry) {
   switch (entry.type) {
     case TarType::kCharacterDevice:
     case TarType::kBlockDevice:
-      return {};
+      return omit_device(path);
     case TarType::kDirectory:
       return make_directory(entry, path);
     case TarType::kFile:
@@ -195,6 +202,10 @@ Result<> Unpacker::make_hard_link(const TarEntry& entry, const EntryPath& at) {
   TRY(cursor_.enter(to.directory));
   const std::string target = child_path(cursor_.path(), to.name);
   const Result<port::FileStat> own = into_.stat(target);
+  if (!own && devices_.contains(crc32c(target))) {
+    TRY(cursor_.enter(at.directory));
+    return omit_device(child_path(cursor_.path(), at.name));
+  }
   const std::optional<LayerStack::Entry> lower = own ? std::nullopt : cursor_.find_lower(to.name);
   const port::FileType type = own     ? own->type
                               : lower ? lower->stat.type
@@ -208,6 +219,11 @@ Result<> Unpacker::make_hard_link(const TarEntry& entry, const EntryPath& at) {
   if (target == path) return {};
   TRY(into_.remove(path));
   return into_.make_hard_link(target, path);
+}
+
+Result<> Unpacker::omit_device(const std::string& path) {
+  if (devices_.size() < kDevicesMax) devices_.insert(crc32c(path));
+  return {};
 }
 
 Result<> Unpacker::copy_up(const LayerStack::Entry& lower) {

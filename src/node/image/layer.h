@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Writes one image layer into a directory, in the form overlayfs wants for a lower layer: ".wh.x"
 // becomes a 0/0 character device, ".wh..wh..opq" the attribute trusted.overlay.opaque. The content
-// is untrusted: everything goes through a Tree, names with ".." are refused, device nodes are left
-// out (containers get a /dev of their own). Nothing is synced.
+// is untrusted: everything goes through a Tree, ".." and symlinks stop at the image's root, and
+// device nodes are left out (containers get a /dev of their own). Nothing is synced.
 #pragma once
 
 #include <cstdint>

@@ -4,13 +4,6 @@
 #include "base/bytes.h"
 
 namespace coracle::node {
-namespace {
-
-Error leaves_image() {
-  return fail(Code::kBadRequest, "the path escapes the image root through a symlink");
-}
-
-}  // namespace
 
 // A file system without user attributes, such as tmpfs, must not make the image unusable. Missing
 // capabilities would change what a program may do, so they are an error.
@@ -38,10 +31,8 @@ Result<> apply_metadata(port::Tree& tree,
 }
 
 Result<> LayerCursor::enter(const std::string& directory) {
-  if (directory == path() || TRY(walk(directory, Missing::kCreate))) return {};
-  return fail(
-      Code::kBadRequest,
-      "the path escapes the image root through a symlink to a directory that the image lacks");
+  if (directory != path()) TRY(walk(directory, Missing::kCreate));
+  return {};
 }
 
 Result<bool> LayerCursor::enter_existing(const std::string& directory) {
@@ -52,22 +43,20 @@ Result<bool> LayerCursor::enter_existing(const std::string& directory) {
 Result<bool> LayerCursor::walk(std::string rest, Missing missing) {
   size_t depth = 0;
   size_t links = 0;
-  size_t written = rest.size();  // the end of `rest` that is from the archive, not from a symlink
-  while (!rest.empty()) {
-    const bool from_symlink = rest.size() > written;
-    const std::string name = rest.substr(0, rest.find('/'));
-    rest.erase(0, name.size() + 1);
-    written = std::min(written, rest.size());
-    if (name == ".." && depth-- == 0) return leaves_image();
+  for (size_t at = 0; at < rest.size();) {
+    const std::string name = rest.substr(at, rest.find('/', at) - at);
+    at = std::min(at + name.size() + 1, rest.size());
+    if (name == ".." && depth > 0) --depth;
     if (name.empty() || name == "." || name == "..") continue;
     if (depth + 1 == open_.size() || open_[depth + 1].path != child_path(open_[depth].path, name)) {
       TRY(leave_below(depth));
-      const Step step = TRY(descend(name, from_symlink ? Missing::kStop : missing));
+      const Step step = TRY(descend(name, missing));
       if (step.stopped) return false;
       if (step.symlink_target) {
         if (++links > kSymlinksMax) return fail(Code::kBadRequest, "too many levels of symlinks");
         if (step.symlink_target->starts_with('/')) depth = 0;
-        rest = join({*step.symlink_target, "/", rest});
+        rest = join({*step.symlink_target, "/", std::string_view(rest).substr(at)});
+        at = 0;
         continue;
       }
     }
@@ -100,12 +89,8 @@ Result<LayerCursor::Step> LayerCursor::descend_own(const std::string& path,
   }
   // A builder may list whiteouts for the children of a directory that it has replaced.
   if (missing == Missing::kStop) return Step{.stopped = true};
-  if (own.type == port::FileType::kSymlink) {
-    // No builder writes through an absolute symlink of the same layer; exploits do.
-    std::string target = TRY(layer_.read_link(path));
-    if (target.starts_with('/')) return leaves_image();
-    return Step{.symlink_target = std::move(target)};
-  }
+  if (own.type == port::FileType::kSymlink)
+    return Step{.symlink_target = TRY(layer_.read_link(path))};
   if (!is_whiteout(own)) return fail(Code::kBadRequest, join({path, " is not a directory"}));
   TRY(layer_.remove(path));
   TRY(create(path, std::nullopt));
@@ -119,6 +104,7 @@ Result<> LayerCursor::create(const std::string& path,
   stat.type = port::FileType::kDirectory;
   stat.mode = 0755;
   if (model) stat = model->stat;
+  TRY(space_.charge(kLayerEntryBytes));
   TRY(layer_.make_directory(path, 0700));
   const port::Attributes attributes =
       model ? TRY(model->layer->attributes(path)) : port::Attributes();

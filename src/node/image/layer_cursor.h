@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "node/image/layer_stack.h"
+#include "node/image/space_guard.h"
 
 namespace coracle::node {
 
@@ -22,12 +23,17 @@ Result<> apply_attributes(port::Tree& tree,
                           const std::string& path,
                           const port::Attributes& attributes);
 
+inline constexpr uint64_t kLayerEntryBytes = 4096;  // charged for each file and directory
+
 class LayerCursor {
  public:
-  LayerCursor(port::Tree& layer, const LayerStack& lower) : layer_(layer), lower_(lower) {}
+  LayerCursor(port::Tree& layer, const LayerStack& lower, SpaceGuard& space)
+      : layer_(layer),
+        lower_(lower),
+        space_(space) {}
 
-  // Follows symlinks, also those of lower layers. An omitted directory gets the metadata that it
-  // has in the lower layers.
+  // Follows symlinks, also those of lower layers, as if the image were the root directory. An
+  // omitted directory gets the metadata that it has in the lower layers.
   Result<> enter(const std::string& directory);
   // The same for a whiteout: false if the image has no such directory, so nothing to hide.
   Result<bool> enter_existing(const std::string& directory);
@@ -59,6 +65,7 @@ class LayerCursor {
 
   port::Tree& layer_;
   const LayerStack& lower_;
+  SpaceGuard& space_;
   std::vector<Directory> open_ = std::vector<Directory>(1);  // the root first
   bool consulted_lower_ = false;
 };

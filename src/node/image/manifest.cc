@@ -4,10 +4,14 @@
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "json/tree.h"
+#include "node/image/go_json.h"
 #include "node/image/source.h"
 
 namespace coracle::node {
 namespace {
+
+constexpr size_t kUrlsMax = 4;
+constexpr size_t kUrlBytesMax = 2048;
 
 Result<std::string> read_digest(json::Node node) {
   const std::string_view digest = node.string();
@@ -16,24 +20,28 @@ Result<std::string> read_digest(json::Node node) {
 }
 
 Platform read_platform(json::Node node) {
-  return make_platform(node["os"].string(), node["architecture"].string(),
-                       node["variant"].string());
+  return make_platform(go_field(node, "os").string(), go_field(node, "architecture").string(),
+                       go_field(node, "variant").string());
 }
 
 Result<Descriptor> read_descriptor(json::Node node) {
   Descriptor descriptor;
-  descriptor.digest = TRY(read_digest(node["digest"]));
-  if (const json::Node size = node["size"]) {
+  descriptor.digest = TRY(read_digest(go_field(node, "digest")));
+  if (const json::Node size = go_field(node, "size")) {
     if (!size.is_integer() || size.integer() < 0)
       return fail(Code::kBadRequest, join({"invalid size of ", descriptor.digest}));
     descriptor.size = static_cast<uint64_t>(size.integer());
   }
-  if (!node["platform"]["architecture"].string().empty())
-    descriptor.platform = read_platform(node["platform"]);
-  const json::Node annotations = node["annotations"];
+  if (!go_field(go_field(node, "platform"), "architecture").string().empty())
+    descriptor.platform = read_platform(go_field(node, "platform"));
+  const json::Node annotations = go_field(node, "annotations");
   descriptor.name = annotations["io.containerd.image.name"].string();
   if (descriptor.name.empty())
     descriptor.name = annotations["org.opencontainers.image.ref.name"].string();
+  for (const json::Node url : go_field(node, "urls")) {
+    if (descriptor.urls.size() < kUrlsMax && url.string().size() <= kUrlBytesMax)
+      descriptor.urls.emplace_back(url.string());
+  }
   return descriptor;
 }
 
@@ -52,18 +60,47 @@ Result<> check_config_type(std::string_view type) {
   return not_an_image(type);
 }
 
-Result<> check_layer_type(std::string_view type) {
-  if (type.ends_with("+encrypted"))
-    return fail(Code::kUnsupportedMediaType, "encrypted layers are not supported");
-  if (type.empty() || type.starts_with("application/vnd.oci.image.layer.") ||
-      type.starts_with("application/vnd.docker.image.rootfs."))
-    return {};
-  return not_an_image(type);
+bool is_layer_type(std::string_view type) {
+  return type.empty() || type.starts_with("application/vnd.oci.image.layer.") ||
+         type.starts_with("application/vnd.docker.image.rootfs.");
 }
 
 Error too_many_layers(size_t count) {
   return fail(Code::kTooLarge, join({"the image has ", std::to_string(count),
                                      " layers; the limit is ", std::to_string(kImageLayersMax)}));
+}
+
+// As in containerd, other content among the layers, such as an attestation, is skipped.
+Result<std::vector<Descriptor>> read_layers(json::Node list) {
+  if (list.size() > kImageLayersMax) return too_many_layers(list.size());
+  std::vector<Descriptor> layers;
+  std::string_view skipped;
+  for (const json::Node entry : list) {
+    const std::string_view type = go_field(entry, "mediaType").string();
+    if (type.ends_with("+encrypted"))
+      return fail(Code::kUnsupportedMediaType, "encrypted layers are not supported");
+    if (is_layer_type(type))
+      layers.push_back(TRY(read_descriptor(entry)));
+    else
+      skipped = type;
+  }
+  if (layers.empty() && !skipped.empty()) return not_an_image(skipped);
+  return layers;
+}
+
+// An entry that cannot be read matters only if there is no other.
+Result<std::vector<Descriptor>> read_index(json::Node list) {
+  std::vector<Descriptor> entries;
+  std::optional<Error> skipped;
+  for (const json::Node node : list) {
+    Result<Descriptor> entry = read_descriptor(node);
+    if (entry)
+      entries.push_back(std::move(*entry));
+    else
+      skipped = std::move(entry).error();
+  }
+  if (entries.empty() && skipped) return *skipped;
+  return entries;
 }
 
 }  // namespace
@@ -72,24 +109,21 @@ Error too_many_layers(size_t count) {
 Result<Manifest> parse_manifest(std::string_view text) {
   json::Tree tree;
   const json::Node root = TRY(tree.parse(text).with("manifest"));
-  if (root["schemaVersion"].integer() == 1)
+  if (go_field(root, "schemaVersion").integer() == 1)
     return fail(Code::kUnsupportedMediaType,
                 "Docker schema 1 manifests are not supported; push the image again with a current "
                 "tool");
   Manifest manifest;
-  manifest.is_index = static_cast<bool>(root["manifests"]);
-  if (manifest.is_index == root["config"].is_object())
+  const json::Node entries = go_field(root, "manifests");
+  const json::Node config = go_field(root, "config");
+  manifest.is_index = static_cast<bool>(entries);
+  if (manifest.is_index == config.is_object())
     return fail(Code::kBadRequest, "the document is neither an image manifest nor an index");
-  for (const json::Node entry : root["manifests"])
-    manifest.manifests.push_back(TRY(read_descriptor(entry)));
+  manifest.manifests = TRY(read_index(entries));
   if (manifest.is_index) return manifest;
-  TRY(check_config_type(root["config"]["mediaType"].string()));
-  manifest.config = TRY(read_descriptor(root["config"]));
-  if (root["layers"].size() > kImageLayersMax) return too_many_layers(root["layers"].size());
-  for (const json::Node layer : root["layers"]) {
-    TRY(check_layer_type(layer["mediaType"].string()));
-    manifest.layers.push_back(TRY(read_descriptor(layer)));
-  }
+  TRY(check_config_type(go_field(config, "mediaType").string()));
+  manifest.config = TRY(read_descriptor(config));
+  manifest.layers = TRY(read_layers(go_field(root, "layers")));
   return manifest;
 }
 
@@ -128,7 +162,7 @@ Result<> verify_content(const Descriptor& descriptor, std::string_view content) 
 Result<RootFileSystem> parse_root_file_system(std::string_view config) {
   json::Tree tree;
   const json::Node root = TRY(tree.parse(config).with("image config"));
-  const json::Node diff_ids = root["rootfs"]["diff_ids"];
+  const json::Node diff_ids = go_field(go_field(root, "rootfs"), "diff_ids");
   if (diff_ids.size() > kImageLayersMax) return too_many_layers(diff_ids.size());
   RootFileSystem found{read_platform(root), {}};
   for (const json::Node diff_id : diff_ids)

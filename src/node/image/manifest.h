@@ -21,7 +21,8 @@ struct Descriptor {
   std::string digest;  // a valid sha256 digest
   std::optional<uint64_t> size;
   std::optional<Platform> platform;
-  std::string name;  // from the annotations of an OCI layout
+  std::string name;                    // from the annotations of an OCI layout
+  std::vector<std::string> urls = {};  // of a layer that registries need not have
 };
 
 struct Manifest {

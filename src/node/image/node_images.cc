@@ -23,6 +23,17 @@ bool is_of_repository(const Image& image, std::string_view repository) {
          });
 }
 
+// The hashes of credentials stay on this node, because a weak password could be guessed from them.
+std::vector<std::string> shareable_grant_keys(const Image& image, const std::string& repository) {
+  if (image.is_granted(repository, {})) return {std::string(kAnyPod)};
+  std::vector<std::string> keys;
+  const std::string prefix = join({repository, " ", kSecretKeyPrefix});
+  for (const std::string& grant : image.grants) {
+    if (grant.starts_with(prefix)) keys.push_back(grant.substr(repository.size() + 1));
+  }
+  return keys;
+}
+
 }  // namespace
 
 SpaceReserve space_reserve(port::Disk& disk, const ImageOptions& options) {
@@ -131,9 +142,14 @@ ImageOffer NodeImages::offer(const api::ImageReference& reference, const std::st
   offer.layers.resize(std::min(offer.layers.size(), kOfferedLayersMax));
   const std::string name = reference.name();
   const Image* named = store_.find(name);
-  offer.is_loaded = named != nullptr && named->source == ImageSource::kLoaded &&
-                    named->has_name(name) && !named->is_pulled_as(name);
-  if (offer.is_loaded) offer.loaded_bytes = named->bytes;
+  offer.platform = options_.platform.text();
+  if (named == nullptr || named->source == ImageSource::kFirmware || !named->has_name(name))
+    return offer;
+  offer.image_bytes = named->bytes;
+  offer.is_loaded = !named->is_pulled_as(name);
+  if (offer.is_loaded) return offer;
+  offer.pulled_id = named->id;
+  offer.grant_keys = shareable_grant_keys(*named, repository);
   return offer;
 }
 

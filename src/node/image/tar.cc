@@ -12,7 +12,7 @@ namespace coracle::node {
 namespace {
 
 constexpr size_t kBlock = 512;
-constexpr size_t kHeaderContentMax = 256 * 1024;  // of a PAX header or a long name
+constexpr size_t kHeaderContentMax = 1024 * 1024;  // of a PAX header or a long name
 constexpr size_t kPathBytesMax = 4096;
 constexpr size_t kAttributesMax = 64;
 constexpr std::string_view kXattr = "SCHILY.xattr.";
@@ -132,13 +132,14 @@ Result<> TarReader::Extra::take_sparse(std::string_view key, std::string_view va
   if (key == "name") sparse_name = std::string(value);
   if (key == "size" || key == "realsize") sparse_size = parse_unsigned(value);
   if (key == "major") sparse_map_follows = value == "1";
-  if (key != "offset" && key != "numbytes" && (key != "map" || value.empty())) return {};
+  if (key != "offset" && key != "numbytes" && key != "map") return {};
   for (const std::string_view number : split(value, ','))
     TRY(add_to_sparse_map(parse_unsigned(number)));
   return {};
 }
 
 Result<> TarReader::Extra::take(std::string_view key, std::string_view value) {
+  if (value.empty() && !key.starts_with(kXattr)) return {};  // The header's own value stays.
   if (key == "path") name = std::string(value);
   if (key == "linkpath") link = std::string(value);
   if (key == "size") size = parse_unsigned(value);

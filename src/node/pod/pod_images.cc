@@ -166,7 +166,8 @@ EnsuredImages PodImages::start_pull(json::Node pod, const Need& need) {
   report(need, "Pulling", join({"Pulling image \"", need.reference, "\""}));
   ImageTaskListener& listener = *this;
   pulls_.push_back(std::make_unique<Pull>(need, clock_.now(), listener));
-  images_.pull({std::move(*reference), std::move(secrets)}, pulls_.back()->task);
+  images_.pull({std::move(*reference), std::move(secrets), true, need.policy == "Always"},
+               pulls_.back()->task);
   return {State::kPulling};
 }
 
@@ -180,6 +181,8 @@ EnsuredImages PodImages::finish_pull(const Need& need, Pull& pull) {
       report(need, "Pulled",
              join({"Successfully pulled image \"", need.reference, "\" in ", took, " (", took,
                    " including waiting). Image size: ", std::to_string(image->bytes), " bytes."}));
+    for (size_t i = 0; is_news && i < result->warnings.size(); ++i)
+      warn(need, "ImageWarning", join({"Image \"", need.reference, "\": ", result->warnings[i]}));
     return ready(need.reference, image);
   }
   Error error = result ? fail(Code::kConflict, "the image was removed") : result.error();

@@ -23,10 +23,15 @@ done
 fails corrupt front.test/corrupt/library/small:1 'the blob does not match its digest'
 fails truncated front.test/truncated/library/small:1 'the blob has the wrong size'
 fails endless front.test/endless/library/small:1 'the blob has the wrong size: more than'
-fails dotdot dotdot:1 'escapes the image root'
-fails symlink symlink:1 'escapes the image root'
+for recipe in dotdot symlink; do
+  image 9 pull $recipe:1
+  equal "where $recipe wrote" "$(find "$WORK/h9" -name escaped | sed "s|$store/layers/[^/]*||")" /escaped
+  image 9 rm $recipe:1
+  eventually_equal 10 "" find "$store" -name escaped
+done
 fails bomb bomb:1 'refused as a decompression bomb'
-fails foreign foreign:1 'the image is for linux/s390x'
+contains "a foreign image" "$(image 9 pull foreign:1 2>&1)" 'it is for linux/s390x'
+image 9 rm foreign:1
 fails huge huge:1 'no space left on the disk'
 fails inodes inodes:1 'inodes are free'
 

@@ -38,8 +38,18 @@ contains rewrite "$(image 4 pull team/app:1)" "pulled docker.io/team/app:1"
 echo 'mirrors: {docker.io: {endpoint: ["https://front.test/v2/exhausted"]}}' > $config
 contains "the registry itself is the last resort" "$(offline pull box:1)" "pulled docker.io/library/box:1"
 echo 'mirrors: {docker.io: {endpoints: []}}' > $config
-refuses "$config: mirrors: docker.io: unknown key \"endpoints\"" image 4 pull box:1
+refuses "$config: mirrors: docker.io: ignored the unknown key \"endpoints\"" image 4 pull absent:1
+echo 'mirrors: {docker.io: {endpoint: a}}' > $config
+refuses "$config: mirrors: docker.io: endpoint: must be a list" image 4 pull box:1
 rm $config
+
+# A registry on this machine needs no configuration, with TLS or without.
+start_registry local-plain 127.0.0.1:5003 ""
+start_registry local-tls 127.0.0.1:5004 "tls: {certificate: $PKI/mutual.crt, key: $PKI/mutual.key}"
+for registry in localhost:5003 127.0.0.1:5003 localhost:5004; do
+  contains "$registry" "$(offline pull "$registry/$name")" "pulled $registry/$name"
+done
+refuses '404 Not Found' offline pull localhost:5003/absent:1
 refuses 'private-registry: /absent.yaml: no such file' "$CORACLE" server --data-dir "$WORK/unused" --private-registry /absent.yaml
 test ! -e "$WORK/unused"
 

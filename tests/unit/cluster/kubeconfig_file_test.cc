@@ -37,6 +37,12 @@ TEST(KubeconfigFile, ReadsTheCurrentContext) {
             "fd00::1 6443 k X from-file");
 }
 
+TEST(KubeconfigFile, TakesWhatKubectlTakes) {
+  EXPECT_EQ(kubeconfig_summary("server: 'API.example:6443', insecure-skip-tls-verify: False",
+                               "as-groups: [], tokenFile: absent, token: t"),
+            "api.example 6443 api.example CA t");
+}
+
 TEST(KubeconfigFile, RefusesWhatItCannotDoByName) {
   EXPECT_EQ(kubeconfig_summary("server: 'https://a'", "exec: {command: aws}"),
             "kubeconfig /etc/k: exec is not supported");

@@ -43,7 +43,6 @@ class PeerClient final : public ByteSource, http::TlsPolicy {
   // nothing of the image's repository. It waits for a peer that is busy.
   Result<> get(const ImagePeer& peer, std::string_view request, std::string_view parameter);
   Result<size_t> read(char* out, size_t bytes) override { return client_.read(out, bytes); }
-  Result<std::string> read_text(size_t bytes_max) { return client_.read_whole(bytes_max); }
 
  private:
   class ImpatientWorker;

@@ -8,6 +8,8 @@
 #include "base/log.h"
 #include "base/sort.h"
 #include "node/image/image.h"
+#include "node/image/registry/response_body.h"
+#include "node/image/string_list.h"
 
 namespace coracle::node {
 namespace {
@@ -74,15 +76,22 @@ PullStep PeerFetch::next_step(const ResolvedImage& image, size_t index) {
   return election_.next_step(peers_, image.layers[index], index);
 }
 
-std::optional<ResolvedImage> PeerFetch::find_loaded() {
+std::optional<ResolvedImage> PeerFetch::resolve(const std::vector<std::string>& grant_keys) {
   asks_remote_nodes_ = true;
   ask_all({});
-  for (KnownPeer& known : peers_) {
-    if (known.has_failed || !known.offer.is_loaded) continue;
-    Result<ResolvedImage> image = request_config(known);
-    if (image) return std::move(*image);
-    LOG(kWarn, "node: cannot use an image that another node has loaded", kv("image", reference_),
-        kv("node", known.peer.name), kv("error", image.error().message));
+  for (const bool loaded : {true, false}) {
+    for (const KnownPeer& known : peers_) {
+      if (known.has_failed || known.offer.is_loaded != loaded) continue;
+      std::vector<std::string> keys = loaded ? std::vector{std::string(kAnyPod)} : grant_keys;
+      std::erase_if(keys, [&](const std::string& key) {
+        return !loaded && !has_string(known.offer.grant_keys, key);
+      });
+      if (keys.empty()) continue;
+      Result<ResolvedImage> image = request_config(known, keys);
+      if (image) return std::move(*image);
+      LOG(kWarn, "node: cannot use the image of another node", kv("image", reference_),
+          kv("node", known.peer.name), kv("error", image.error().message));
+    }
   }
   return std::nullopt;
 }
@@ -141,23 +150,27 @@ Result<ImageOffer> PeerFetch::request_offer(const KnownPeer& known, const std::s
   const Result<> asked = client_.get(known.peer, kOfferRequest, "&id=" + id);
   if (!asked && asked.error().code == Code::kNotFound) return ImageOffer();
   if (!asked) return asked.error();
-  const std::string text = TRY(client_.read_text(kOfferBytesMax));
+  const std::string text = TRY(read_document(client_, worker_, kOfferBytesMax));
   return parse_offer(text);
 }
 
-Result<ResolvedImage> PeerFetch::request_config(const KnownPeer& known) {
+Result<ResolvedImage> PeerFetch::request_config(const KnownPeer& known,
+                                                const std::vector<std::string>& grant_keys) {
   TRY(client_.get(known.peer, kConfigRequest, {}));
   ResolvedImage image;
-  image.config = TRY(client_.read_text(kImageMetaBytesMax));
+  image.config = TRY(read_document(client_, worker_, kImageMetaBytesMax));
   image.id = digest_of(image.config);
+  if (!known.offer.is_loaded && image.id != known.offer.pulled_id)
+    return fail(Code::kConflict, "its tag has moved meanwhile");
   const RootFileSystem root = TRY(parse_root_file_system(image.config));
-  if (!config_platform_rank(platform_, root.platform))
+  // What a node of the same platform has accepted suits this one, whatever the config says.
+  if (known.offer.platform != platform_.text() && !config_platform_rank(platform_, root.platform))
     return wrong_platform(platform_, root.platform.text());
   if (root.diff_ids.size() > kImageLayersMax) return layer_count_mismatch();
   image.layers = layer_identities(root.diff_ids);
-  image.grant_keys = {std::string(kAnyPod)};
+  image.grant_keys = grant_keys;
   // Only the sum of the sizes is known.
-  const uint64_t bytes = std::min(known.offer.loaded_bytes, uint64_t{1} << 40);
+  const uint64_t bytes = std::min(known.offer.image_bytes, uint64_t{1} << 40);
   for (const std::string& diff_id : root.diff_ids)
     image.blobs.push_back({diff_id, bytes / root.diff_ids.size(), {}, {}});
   return image;

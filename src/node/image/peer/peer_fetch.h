@@ -23,12 +23,13 @@ class PeerFetch {
   // --- On the loop; only role() while a job runs
   PullRole role() const { return election_.role(); }
   PullStep next_step(const ResolvedImage& image, size_t index);
-  // Why an image of find_loaded() cannot be completed.
+  // Why an image of resolve() cannot be completed.
   Error failure() const { return fail(Code::kUnavailable, failure_); }
 
   // --- On the pull's worker
-  // The image that some node has loaded under this name. It has no digest.
-  std::optional<ResolvedImage> find_loaded();
+  // The image that some node has loaded under this name, or else one that a node has pulled and
+  // that one of `grant_keys` may run. It has no digest.
+  std::optional<ResolvedImage> resolve(const std::vector<std::string>& grant_keys);
   // Any step but kFromRegistry. Returns the name of the layer above `lower` once that is stored.
   std::optional<std::string> take_step(PullStep step,
                                        const ResolvedImage& image,
@@ -38,7 +39,8 @@ class PeerFetch {
   void ask_all(const std::string& id);
   void ask(KnownPeer& known, const std::string& id);
   Result<ImageOffer> request_offer(const KnownPeer& known, const std::string& id);
-  Result<ResolvedImage> request_config(const KnownPeer& known);
+  Result<ResolvedImage> request_config(const KnownPeer& known,
+                                       const std::vector<std::string>& grant_keys);
   Result<std::string> request_layer(const KnownPeer& known,
                                     const ResolvedImage& image,
                                     const std::vector<std::string>& lower);
@@ -55,7 +57,8 @@ class PeerFetch {
   std::vector<KnownPeer> peers_;
   bool asks_remote_nodes_ = false;  // no registry has the image, so the uplink is no reason not to
   size_t waits_ = 0;                // for the current layer
-  std::string failure_ = "no node offers it; load the archive again on the node that has the image";
+  std::string failure_ =
+      "no node offers it; load the archive again on the node that has the image, or pull it again";
 };
 
 }  // namespace coracle::node

@@ -121,7 +121,7 @@ Result<size_t> BlobDownload::receive(char* out, size_t bytes) {
   for (size_t failures = 0;;) {
     Result<size_t> got = receive_once(out, bytes);
     if (got) return got;
-    streaming_ = nullptr;
+    body_.reset();
     const Code code = got.error().code;
     if (code != Code::kUnavailable && code != Code::kTimeout) return got;
     const Duration wait = milliseconds(int64_t{250} << failures);
@@ -135,11 +135,11 @@ Result<size_t> BlobDownload::receive(char* out, size_t bytes) {
 }
 
 Result<size_t> BlobDownload::receive_once(char* out, size_t bytes) {
-  if (streaming_ == nullptr) TRY(request_rest());
+  if (!body_) TRY(request_rest());
   while (true) {
     const size_t wanted =
         to_skip_ > 0 ? static_cast<size_t>(std::min<uint64_t>(to_skip_, bytes)) : bytes;
-    const size_t got = TRY(streaming_->client().read(out, wanted));
+    const size_t got = TRY(body_->read(out, wanted));
     if (got == 0) return fail(Code::kUnavailable, "the response is truncated");
     if (to_skip_ == 0) return got;
     to_skip_ -= got;
@@ -154,16 +154,19 @@ Result<> BlobDownload::request_rest() {
   std::optional<Error> first;
   for (RegistrySession* session : sessions_) {
     Result<http::ResponseHead> head = session->request("GET", "blobs/" + blob_.digest, headers);
-    if (head) {
-      streaming_ = session;
-      return check_response(*head);
-    }
+    if (head) return begin_response(*session, *head);
     if (!first) first = std::move(head).error().with(session->endpoint().base.origin());
+  }
+  for (const std::string& url : blob_.urls) {
+    const Result<http::ResponseHead> head = sessions_.front()->request_foreign(url, headers);
+    if (head) return begin_response(*sessions_.front(), *head);
+    first->message += "; " + head.error().message;
+    if (is_registry_unreachable(head.error())) first->code = head.error().code;
   }
   return *first;
 }
 
-Result<> BlobDownload::check_response(const http::ResponseHead& head) {
+Result<> BlobDownload::begin_response(RegistrySession& session, const http::ResponseHead& head) {
   to_skip_ = offset_;
   std::string_view total = head.header("content-length");
   if (head.status == 206) {  // "bytes 100-199/200"
@@ -175,14 +178,18 @@ Result<> BlobDownload::check_response(const http::ResponseHead& head) {
     to_skip_ -= *start;
     total = range.substr(range.find('/') + 1);
   }
-  if (parse_unsigned(total).value_or(size_) != size_) return wrong_size(total, size_);
+  // Some storage services label a compressed layer with an encoding, and send it as it is.
+  const bool is_encoded = has_content_encoding(head) && parse_unsigned(total) != size_;
+  if (!is_encoded && parse_unsigned(total).value_or(size_) != size_)
+    return wrong_size(total, size_);
+  body_.emplace(session.client(), context_.worker, is_encoded);
   return {};
 }
 
 // A connection that breaks now has delivered everything.
 Result<> BlobDownload::check_end() {
   char extra = 0;
-  const Result<size_t> got = streaming_->client().read(&extra, 1);
+  const Result<size_t> got = body_->read(&extra, 1);
   if (got && *got > 0) return wrong_size("more than " + std::to_string(size_), size_);
   return {};
 }

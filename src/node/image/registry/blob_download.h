@@ -15,12 +15,14 @@
 #include "node/image/layer_import.h"
 #include "node/image/manifest.h"
 #include "node/image/registry/registry_session.h"
+#include "node/image/registry/response_body.h"
 
 namespace coracle::node {
 
 class BlobDownload final : public ByteSource {
  public:
-  // `sessions` are tried in order. The blob's size is known. Progress counts from `progress_base`.
+  // `sessions` are tried in order, then the blob's own URLs. The blob's size is known. Progress
+  // counts from `progress_base`.
   BlobDownload(const ImportContext& context,
                std::vector<RegistrySession*> sessions,
                Descriptor blob,
@@ -43,7 +45,7 @@ class BlobDownload final : public ByteSource {
   Result<size_t> receive(char* out, size_t bytes);
   Result<size_t> receive_once(char* out, size_t bytes);
   Result<> request_rest();
-  Result<> check_response(const http::ResponseHead& head);
+  Result<> begin_response(RegistrySession& session, const http::ResponseHead& head);
   Result<> check_end();
 
   ImportContext context_;
@@ -57,8 +59,8 @@ class BlobDownload final : public ByteSource {
   std::string record_;
   std::string_view unread_;  // of record_
   bool replaying_ = true;
-  RegistrySession* streaming_ = nullptr;  // the session whose response is being read
-  uint64_t to_skip_ = 0;                  // of a response that ignores the Range
+  std::optional<ResponseBody> body_;  // that is being read
+  uint64_t to_skip_ = 0;              // of a response that ignores the Range
   bool on_flash_ = false;
   Mono synced_at_;
   std::optional<Error> failure_;

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "node/image/go_json.h"
 #include "pki/digest.h"
 
 namespace coracle::node {
@@ -48,14 +49,6 @@ std::string normal_registry(std::string_view key) {
   return join({canonical_domain(key.substr(0, slash)), path == "/" ? "" : path});
 }
 
-// Go matches the names of JSON fields without regard to case, and tools rely on it.
-json::Node field(json::Node object, std::string_view lower_name) {
-  for (const json::Node member : object) {
-    if (lower_case(member.key()) == lower_name) return member;
-  }
-  return {};
-}
-
 }  // namespace
 
 std::string canonical_domain(std::string_view domain) {
@@ -95,7 +88,7 @@ bool PullSecret::matches(std::string_view domain, std::string_view path) const {
 }
 
 std::vector<std::string> PullSecret::grant_keys() const {
-  return {"credential:" + credential.hash(), "secret:" + secret_uid};
+  return {"credential:" + credential.hash(), join({kSecretKeyPrefix, secret_uid})};
 }
 
 Result<std::vector<PullSecret>> read_pull_secret(json::Node secret) {
@@ -111,15 +104,15 @@ Result<std::vector<PullSecret>> read_pull_secret(json::Node secret) {
   // The parser's message could quote a password.
   if (!root) return fail(Code::kBadRequest, join({key, " is not valid JSON"}));
   std::vector<PullSecret> all;
-  for (const json::Node entry : is_legacy ? *root : field(*root, "auths")) {
+  for (const json::Node entry : is_legacy ? *root : go_field(*root, "auths")) {
     PullSecret found{
         normal_registry(entry.key()), std::string(secret["metadata"]["uid"].string()), {}};
     Credential& credential = found.credential;
-    credential.username = field(entry, "username").string();
-    credential.password = field(entry, "password").string();
-    credential.identity_token = field(entry, "identitytoken").string();
-    credential.registry_token = field(entry, "registrytoken").string();
-    if (const std::string_view auth = field(entry, "auth").string(); !auth.empty())
+    credential.username = go_field(entry, "username").string();
+    credential.password = go_field(entry, "password").string();
+    credential.identity_token = go_field(entry, "identitytoken").string();
+    credential.registry_token = go_field(entry, "registrytoken").string();
+    if (const std::string_view auth = go_field(entry, "auth").string(); !auth.empty())
       TRY(credential.set_encoded(auth).with(entry.key()));
     if (!credential.empty()) all.push_back(std::move(found));
   }

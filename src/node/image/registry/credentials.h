@@ -24,6 +24,9 @@ struct Credential {
 };
 
 // One entry of a Docker config in a Secret.
+// Grant keys that begin so hold the UID of a Secret, and nothing that is derived from a password.
+inline constexpr std::string_view kSecretKeyPrefix = "secret:";
+
 struct PullSecret {
   std::string registry;  // the entry's key, normalized: "*.example.com:5000/team"
   std::string secret_uid;

@@ -28,8 +28,8 @@ Result<std::string> fetch_verified(RegistrySession& session,
                                    std::string_view directory,
                                    const Descriptor& descriptor) {
   const std::string path = join({directory, "/", descriptor.digest});
-  TRY(session.request("GET", path, accept_manifests()).with(path));
-  std::string text = TRY(session.client().read_whole(kImageMetaBytesMax).with(path));
+  const http::ResponseHead head = TRY(session.request("GET", path, accept_manifests()).with(path));
+  std::string text = TRY(session.read_document(head, kImageMetaBytesMax).with(path));
   TRY(verify_content(descriptor, text));
   return text;
 }
@@ -51,7 +51,7 @@ class Failures {
         join({all_.message.empty() ? "" : "; ", endpoint.base.origin(), ": ", error.message});
     if (is_denied(error))
       all_.message += " (the repository does not exist, or it needs other credentials)";
-    if (error.message.ends_with("plain HTTP"))
+    if (std::ranges::count(error.causes, http::kPlainHttpCause, &Cause::reason) > 0)
       all_.message += " (to allow that, list it as an http:// endpoint in registries.yaml)";
     if (!is_registry_unreachable(all_)) all_.code = error.code;
     // A timeout makes waiting pulls fail too, which is right only if no endpoint has answered.
@@ -138,7 +138,10 @@ Result<ResolvedImage> ImageFetch::resolve(const std::vector<std::string>& known_
     failures.add(source.session->endpoint(), *first);
     first.reset();
   }
-  return failures.take();
+  Error error = failures.take();
+  for (const std::string& warning : config_.warnings())
+    error.message += join({"; ", settings_.access.config_path, ": ", warning});
+  return error;
 }
 
 // HEAD is tried first because Docker Hub does not count it against its rate limit. It is only an
@@ -158,7 +161,7 @@ Result<ResolvedImage> ImageFetch::resolve_at(RegistrySession& session,
     if (head && has_string(known, image.digest)) return image;
   }
   const http::ResponseHead head = TRY(session.request("GET", path, accept_manifests()));
-  const std::string text = TRY(session.client().read_whole(kImageMetaBytesMax).with("manifest"));
+  const std::string text = TRY(session.read_document(head, kImageMetaBytesMax).with("manifest"));
   if (head.header("content-type").starts_with("text/html"))
     return fail(Code::kUnavailable, "the response is a web page; check for a captive portal");
   image.digest = digest_of(text);
@@ -187,8 +190,14 @@ Result<> ImageFetch::read_image(RegistrySession& session, Manifest manifest, Res
   image.id = manifest.config.digest;
   image.config = TRY(fetch_verified(session, "blobs", manifest.config));
   const RootFileSystem root = TRY(parse_root_file_system(image.config));
-  if (!platform_is_known && !config_platform_rank(settings_.platform, root.platform))
-    return wrong_platform(settings_.platform, root.platform.text());
+  if (!platform_is_known && !config_platform_rank(settings_.platform, root.platform)) {
+    // Cross-builds often state the builder's architecture, and containerd runs them.
+    if (image.manifest_digest != image.digest || root.platform.os != settings_.platform.os)
+      return wrong_platform(settings_.platform, root.platform.text());
+    image.warnings.push_back(join({"the image says that it is for ", root.platform.text(),
+                                   ", and this node is ", settings_.platform.text(),
+                                   "; if that is true, it fails with \"exec format error\""}));
+  }
   if (root.diff_ids.size() != manifest.layers.size()) return layer_count_mismatch();
   for (const Descriptor& blob : manifest.layers) {
     if (blob.size.value_or(UINT64_MAX) > kBlobBytesMax)

@@ -17,6 +17,7 @@ struct PullRequest {
   api::ImageReference reference;
   std::vector<PullSecret> secrets = {};  // all that the Pod has; the matching ones are tried
   bool is_for_pod = true;                // other nodes give layers only then
+  bool needs_registry = false;           // imagePullPolicy: Always; no node's earlier pull will do
 };
 
 struct FetchSettings {
@@ -27,8 +28,8 @@ struct FetchSettings {
 };
 
 struct ResolvedImage {
-  // That the reference stands for: of the index, if there is one. Empty if no registry has the
-  // image, and another node has loaded it.
+  // That the reference stands for: of the index, if there is one. Empty if another node has
+  // resolved it.
   std::string digest;
   std::vector<std::string> grant_keys;
   // The rest is empty if `digest` is one of the known ones.
@@ -37,6 +38,7 @@ struct ResolvedImage {
   std::string config;
   std::vector<Descriptor> blobs;
   std::vector<LayerIdentity> layers;
+  std::vector<std::string> warnings;
 
   // The layers and downloads that the pull may create in the store.
   std::vector<std::string> files() const;

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/image/peer/peer_fetch.h"
+#include "node/image/string_list.h"
 #include "port/jobs.h"
 
 namespace coracle::node {
@@ -27,10 +28,20 @@ constexpr Duration kRefusalLifetime = minutes(60);
 constexpr uint64_t kNoticeableBytes = 1024 * 1024;
 
 std::string sharing_key(const PullRequest& request) {
-  std::string key = request.reference.name();
+  std::string key = request.reference.name() + (request.needs_registry ? " always" : "");
   for (const PullSecret& secret : request.secrets)
     key += join({" ", secret.registry, " ", secret.secret_uid, " ", secret.credential.hash()});
   return key;
+}
+
+// The keys with which a request may take what another node has pulled. A registry that answers has
+// the last word.
+std::vector<std::string> peer_grant_keys(const PullRequest& request, const Error& registry_error) {
+  if (request.needs_registry || !is_registry_unreachable(registry_error)) return {};
+  std::vector<std::string> keys = {std::string(kAnyPod)};
+  for (const PullSecret& secret : request.secrets)
+    add_once(keys, join({kSecretKeyPrefix, secret.secret_uid}));
+  return keys;
 }
 
 }  // namespace
@@ -122,13 +133,15 @@ class Puller::PeerJob final : public port::Job {
   std::optional<std::string> layer_;
 };
 
-class Puller::FindLoadedJob final : public port::Job {
+class Puller::PeerResolveJob final : public port::Job {
  public:
-  FindLoadedJob(Puller& puller, Pull& pull, Error registry_error)
+  PeerResolveJob(Puller& puller, Pull& pull, Error registry_error)
       : puller_(puller),
         pull_(pull.shared_from_this()),
         registry_error_(std::move(registry_error)) {}
-  void run() override { image_ = pull_->peers->find_loaded(); }
+  void run() override {
+    image_ = pull_->peers->resolve(peer_grant_keys(pull_->request, registry_error_));
+  }
   void done() override {
     puller_.ports_.clock.at_turn_end(puller_);
     if (!image_) return puller_.fail_pull(*pull_, registry_error_, Images::Leftovers::kKeep);
@@ -275,7 +288,7 @@ void Puller::unresolved(Pull& pull, const Error& error) {
       !find_peers(pull))
     return fail_pull(pull, error, Images::Leftovers::kKeep);
   pull.phase = Pull::Phase::kAskingPeers;
-  pull.job_queue->submit(std::make_unique<FindLoadedJob>(*this, pull, error));
+  pull.job_queue->submit(std::make_unique<PeerResolveJob>(*this, pull, error));
 }
 
 bool Puller::find_peers(Pull& pull) {
@@ -421,7 +434,7 @@ void Puller::commit(Pull& pull) {
   if (!resolved.id.empty())
     LOG(kInfo, "node: pulled an image", kv("image", reference.name()),
         kv("digest", resolved.digest));
-  ImageOutcome outcome{{reference.name()}, {}, image.id, resolved.digest};
+  ImageOutcome outcome{{reference.name()}, resolved.warnings, image.id, resolved.digest};
   pull.phase = Pull::Phase::kEnded;
   images_.add({std::move(added)}, std::move(outcome), pull.tasks);
   end(pull, Images::Leftovers::kDiscard);

@@ -46,7 +46,7 @@ class Puller final : port::TurnEnd, port::Alarm {
   class ResolveJob;
   class LayerJob;
   class PeerJob;
-  class FindLoadedJob;
+  class PeerResolveJob;
   // A layer that was too large is not downloaded again and again over a metered link.
   struct Refusal {
     Error error;

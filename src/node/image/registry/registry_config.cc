@@ -2,23 +2,20 @@
 #include "node/image/registry/registry_config.h"
 
 #include "base/bytes.h"
+#include "base/ip.h"
 #include "cel/regex.h"
 
 namespace coracle::node {
 namespace {
 
 constexpr size_t kFileBytesMax = 1024 * 1024;
+constexpr size_t kWarningsMax = 8;
+constexpr std::string_view kAuthKeys = "username,password,auth,token,identity_token";
 
-// `known` is a comma-separated list; empty allows any key. An absent or null node has no keys.
-Result<> check_keys(json::Node node, std::string_view known = {}) {
-  if (!node || node.is_null()) return {};
-  if (!node.is_object()) return fail(Code::kBadRequest, "must be a YAML mapping");
-  for (const json::Node member : node) {
-    if (!known.empty() && !has_word(known, ',', member.key()))
-      return fail(Code::kBadRequest,
-                  join({"unknown key \"", member.key(), "\" (known keys: ", known, ")"}));
-  }
-  return {};
+// An absent or null node is an empty mapping.
+Result<> check_mapping(json::Node node) {
+  if (!node || node.is_null() || node.is_object()) return {};
+  return fail(Code::kBadRequest, "must be a YAML mapping");
 }
 
 Result<std::string> text_of(json::Node node) {
@@ -56,7 +53,6 @@ Result<std::string> registry_key(std::string_view written) {
 }
 
 Result<Credential> read_auth(json::Node auth) {
-  TRY(check_keys(auth, "username,password,auth,token,identity_token"));
   Credential credential{TRY(text_of(auth["username"])), TRY(text_of(auth["password"])),
                         TRY(text_of(auth["identity_token"])), TRY(text_of(auth["token"]))};
   const std::string encoded = TRY(text_of(auth["auth"]));
@@ -65,7 +61,6 @@ Result<Credential> read_auth(json::Node auth) {
 }
 
 Result<> read_tls(json::Node tls, RegistryHost& host) {
-  TRY(check_keys(tls, "ca_file,cert_file,key_file,insecure_skip_verify"));
   host.ca_file = TRY(text_of(tls["ca_file"]));
   host.cert_file = TRY(text_of(tls["cert_file"]));
   host.key_file = TRY(text_of(tls["key_file"]));
@@ -73,14 +68,6 @@ Result<> read_tls(json::Node tls, RegistryHost& host) {
   if (host.cert_file.empty() != host.key_file.empty())
     return fail(Code::kBadRequest, "cert_file and key_file must be given together");
   return {};
-}
-
-Result<RegistryHost> read_host(json::Node node) {
-  TRY(check_keys(node, "auth,tls"));
-  RegistryHost host;
-  host.credential = TRY(read_auth(node["auth"]).with("auth"));
-  TRY(read_tls(node["tls"], host).with("tls"));
-  return host;
 }
 
 template <class Value>
@@ -91,15 +78,49 @@ const Value* lookup(const std::map<std::string, Value>& map, const std::string& 
 
 }  // namespace
 
-Result<RegistryConfig::Mirror> RegistryConfig::read_mirror(json::Node node) {
-  TRY(check_keys(node, "endpoint,rewrite"));
+void RegistryConfig::ignore(const std::string& place, std::string_view what) {
+  if (warnings_.size() < kWarningsMax)
+    warnings_.push_back(join({place, place.empty() ? "" : ": ", "ignored ", what}));
+}
+
+// `known` is a comma-separated list.
+Result<> RegistryConfig::check_keys(json::Node node,
+                                    std::string_view known,
+                                    const std::string& place) {
+  for (const json::Node member : node) {
+    if (!has_word(known, ',', member.key()))
+      ignore(place, join({"the unknown key \"", member.key(), "\" (known keys: ", known, ")"}));
+  }
+  return check_mapping(node);
+}
+
+Result<RegistryHost> RegistryConfig::read_host(json::Node node, const std::string& place) {
+  TRY(check_keys(node, "auth,tls", place));
+  TRY(check_keys(node["auth"], kAuthKeys, place + ": auth").with("auth"));
+  TRY(check_keys(node["tls"], "ca_file,cert_file,key_file,insecure_skip_verify", place + ": tls")
+          .with("tls"));
+  RegistryHost host;
+  host.credential = TRY(read_auth(node["auth"]).with("auth"));
+  TRY(read_tls(node["tls"], host).with("tls"));
+  return host;
+}
+
+Result<RegistryConfig::Mirror> RegistryConfig::read_mirror(json::Node node,
+                                                           const std::string& place) {
+  TRY(check_keys(node, "endpoint,rewrite", place));
   const json::Node endpoints = node["endpoint"];
   if (endpoints.is_string() || endpoints.is_object())
     return fail(Code::kBadRequest, "endpoint: must be a list of URLs");
   Mirror mirror;
-  for (const json::Node endpoint : endpoints)
-    mirror.endpoints.push_back(TRY(parse_endpoint(endpoint.string()).with("endpoint")));
-  TRY(check_keys(node["rewrite"]).with("rewrite"));
+  for (const json::Node endpoint : endpoints) {
+    Result<http::Url> url = parse_endpoint(endpoint.string());
+    if (url)
+      mirror.endpoints.push_back(
+          {std::move(*url), endpoint.string().find("://") != std::string_view::npos});
+    else
+      ignore(place, "an endpoint: " + url.error().message);
+  }
+  TRY(check_mapping(node["rewrite"]).with("rewrite"));
   for (const json::Node rewrite : node["rewrite"]) {
     TRY(cel::Regex::compile(rewrite.key()).with(join({"rewrite \"", rewrite.key(), "\""})));
     mirror.rewrites.emplace_back(rewrite.key(), TRY(text_of(rewrite).with("rewrite")));
@@ -107,24 +128,35 @@ Result<RegistryConfig::Mirror> RegistryConfig::read_mirror(json::Node node) {
   return mirror;
 }
 
+// "auths" is the older form of the credentials under "configs", which come first.
+Result<> RegistryConfig::read_entry(std::string_view section, json::Node entry) {
+  const std::string place = join({section, ": ", entry.key()});
+  const Result<std::string> key = registry_key(entry.key());
+  if (!key) {
+    ignore(std::string(section), "an entry: " + key.error().message);
+  } else if (section == "mirrors") {
+    mirrors_[*key] = TRY(read_mirror(entry, place).with(place));
+  } else if (section == "configs") {
+    hosts_[*key] = TRY(read_host(entry, place).with(place));
+  } else if (Credential& credential = hosts_[*key].credential; credential.empty()) {
+    TRY(check_keys(entry, kAuthKeys, place).with(place));
+    credential = TRY(read_auth(entry).with(place));
+  }
+  return {};
+}
+
 Result<RegistryConfig> RegistryConfig::parse(std::string_view yaml) {
   json::Tree tree;
   json::ParseNotes notes;
   const json::Node root = TRY(tree.parse_yaml_as_text(yaml, &notes));
-  if (!notes.duplicates.empty())
-    return fail(Code::kBadRequest, join({"duplicate key ", notes.duplicates.front()}));
-  TRY(check_keys(root, "mirrors,configs"));
-  TRY(check_keys(root["mirrors"]).with("mirrors"));
-  TRY(check_keys(root["configs"]).with("configs"));
   RegistryConfig config;
-  for (const json::Node entry : root["mirrors"]) {
-    const std::string place = join({"mirrors: ", entry.key()});
-    config.mirrors_[TRY(registry_key(entry.key()).with(place))] =
-        TRY(read_mirror(entry).with(place));
-  }
-  for (const json::Node entry : root["configs"]) {
-    const std::string place = join({"configs: ", entry.key()});
-    config.hosts_[TRY(registry_key(entry.key()).with(place))] = TRY(read_host(entry).with(place));
+  for (const std::string& key : notes.duplicates)
+    config.ignore({}, "all but the last of the duplicate key " + key);
+  TRY(config.check_keys(root, "mirrors,configs,auths", {}));
+  for (const std::string_view section : {"mirrors", "configs", "auths"}) {
+    TRY(check_mapping(root[section]).with(section));
+    for (const json::Node entry : root[section])
+      TRY(config.read_entry(section, entry));
   }
   return config;
 }
@@ -141,7 +173,8 @@ Result<std::vector<RegistryEndpoint>> RegistryConfig::endpoints(
   const http::Url own = TRY(parse_endpoint(reference.domain));
   const Mirror* mirror = lookup(mirrors_, canonical_domain(own.authority()));
   if (mirror == nullptr) mirror = lookup(mirrors_, "*");
-  if (mirror == nullptr) return std::vector<RegistryEndpoint>{{own, reference.path, {}}};
+  const RegistryEndpoint direct{own, reference.path, {}, is_local_default({own})};
+  if (mirror == nullptr) return std::vector{direct};
   std::string rewritten = reference.path;
   for (const auto& [pattern, replacement] : mirror->rewrites) {
     rewritten = TRY(cel::Regex::replace_all(pattern, reference.path, replacement));
@@ -153,13 +186,22 @@ Result<std::vector<RegistryEndpoint>> RegistryConfig::endpoints(
   }
   std::vector<RegistryEndpoint> all;
   bool lists_own = false;
-  for (const http::Url& url : mirror->endpoints) {
+  for (const MirrorEndpoint& endpoint : mirror->endpoints) {
+    const http::Url& url = endpoint.url;
     const bool is_own = url.authority() == own.authority();
-    all.push_back({url, rewritten, is_own ? "" : reference.domain});
+    all.push_back({url, rewritten, is_own ? "" : reference.domain, is_local_default(endpoint)});
     lists_own = lists_own || (is_own && url.target == own.target && rewritten == reference.path);
   }
-  if (!lists_own) all.push_back({own, reference.path, {}});
+  if (!lists_own) all.push_back(direct);
   return all;
+}
+
+bool RegistryConfig::is_local_default(const MirrorEndpoint& endpoint) const {
+  const std::optional<Ip> address = parse_ip(endpoint.url.host);
+  const RegistryHost* own = host(endpoint.url);
+  return !endpoint.has_scheme &&
+         (endpoint.url.host == "localhost" || (address && is_loopback(*address))) &&
+         (own == nullptr || (own->ca_file.empty() && own->cert_file.empty()));
 }
 
 const RegistryHost* RegistryConfig::host(const http::Url& url) const {

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "http/syntax.h"
 #include "json/tree.h"
+#include "node/image/go_json.h"
 
 namespace coracle::node {
 namespace {
@@ -13,6 +14,7 @@ namespace {
 constexpr size_t kDetailBytesMax = 300;
 constexpr int64_t kRetryAfterSecondsMax = 3600;
 constexpr int64_t kTokenSecondsDefault = 60;  // as the token specification says
+constexpr int64_t kTokenSecondsMax = 86'400;
 
 Code code_of(int status) {
   if (status == 401) return Code::kUnauthorized;
@@ -78,11 +80,11 @@ Error response_error(const http::ResponseHead& head, std::string_view body, Wall
 Result<BearerToken> parse_token_response(std::string_view body) {
   json::Tree tree;
   const Result<json::Node> root = tree.parse(body);
-  std::string_view text = root ? (*root)["token"].string() : "";
-  if (root && text.empty()) text = (*root)["access_token"].string();
+  std::string_view text = root ? go_field(*root, "access_token").string() : "";
+  if (root && text.empty()) text = go_field(*root, "token").string();
   if (text.empty() || !http::is_field_value(text))
     return fail(Code::kUnavailable, "the response contains no token");
-  const int64_t lifetime = (*root)["expires_in"].integer();
+  const int64_t lifetime = std::min(go_field(*root, "expires_in").integer(), kTokenSecondsMax);
   return BearerToken{std::string(text), seconds(lifetime > 0 ? lifetime : kTokenSecondsDefault)};
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "node/image/registry/registry_response.h"
+#include "node/image/registry/response_body.h"
 #include "node/image/string_list.h"
 
 namespace coracle::node {
@@ -93,6 +94,10 @@ http::BlockingClient& RegistrySession::client() {
   return *client_;
 }
 
+bool RegistrySession::is_unverified_loopback(const http::Url& url) const {
+  return endpoint_.is_local_default && url.authority() == endpoint_.base.authority();
+}
+
 // A token service or a storage host without an entry of its own is trusted like the endpoint. The
 // client certificate is a credential, and stays with the endpoint's host.
 Result<http::TlsClientOptions> RegistrySession::tls_options(const http::Url& url) {
@@ -106,7 +111,8 @@ Result<http::TlsClientOptions> RegistrySession::tls_options(const http::Url& url
     options.certificate_pem = TRY(disk.read_file(host->cert_file, kPemBytesMax).with("cert_file"));
     options.key_pem = TRY(disk.read_file(host->key_file, kPemBytesMax).with("key_file"));
   }
-  options.unverified = host != nullptr && host->insecure_skip_verify;
+  options.unverified =
+      (host != nullptr && host->insecure_skip_verify) || is_unverified_loopback(url);
   if (options.unverified) return options;
   if (host != nullptr && !host->ca_file.empty()) {
     options.ca_pem = TRY(disk.read_file(host->ca_file, kPemBytesMax).with("ca_file")) + "\n";
@@ -135,9 +141,30 @@ Result<http::ResponseHead> RegistrySession::request(std::string_view method,
   request.url.target += join({"/", endpoint_.repository, "/", path});
   if (!endpoint_.mirrored.empty())
     request.url.target += "?ns=" + http::percent_encode(endpoint_.mirrored);
-  Response response = TRY(send_patiently(request));
-  if (response.head.status / 100 != 2) return status_error(response);
-  return std::move(response.head);
+  Result<Response> response = send_patiently(request);
+  if (!response && !has_response_ && endpoint_.is_local_default && endpoint_.base.tls &&
+      endpoint_.base.port != 443) {
+    endpoint_.base.tls = request.url.tls = false;
+    response = send_patiently(request);
+  }
+  if (!response) return std::move(response).error();
+  if (response->head.status / 100 != 2) return status_error(*response);
+  return std::move(response->head);
+}
+
+// The image chooses the URL, so an error must not quote what that host has answered.
+Result<http::ResponseHead> RegistrySession::request_foreign(
+    std::string_view url, const std::vector<http::Header>& headers) {
+  const http::Url parsed = TRY(http::resolve_url({}, url).with("URL of a foreign layer"));
+  Response response = TRY(send_patiently({"GET", parsed, headers}));
+  if (response.head.status / 100 == 2) return std::move(response.head);
+  return response_error(response.head, {}, client().wall()).with(parsed.redacted());
+}
+
+Result<std::string> RegistrySession::read_document(const http::ResponseHead& head,
+                                                   size_t bytes_max) {
+  ResponseBody body(client(), context_.worker, has_content_encoding(head));
+  return node::read_document(body, context_.worker, bytes_max);
 }
 
 Result<RegistrySession::Response> RegistrySession::send_patiently(
@@ -155,6 +182,7 @@ Result<RegistrySession::Response> RegistrySession::send_patiently(
 }
 
 Result<RegistrySession::Response> RegistrySession::send_authorized(http::ClientRequest request) {
+  const bool may_authorize = request.url.origin() == endpoint_.base.origin();  // not a foreign URL
   const size_t own_headers = request.headers.size();
   std::set<std::string> renewed;  // origins; each gets one new authorization for a request
   for (size_t redirects = 0; redirects <= kRedirectsMax;) {
@@ -178,6 +206,7 @@ Result<RegistrySession::Response> RegistrySession::send_authorized(http::ClientR
     const bool is_denied = head.status == 400 || head.status == 401 || head.status == 403;
     if (!challenge && is_denied && is_known && known->second.expires)
       challenge = known->second.challenge;
+    if (!may_authorize) challenge.reset();
     if (!challenge || !renewed.insert(origin).second) return Response{std::move(head), request.url};
     const std::string body = read_small_body();
     if (!TRY(authorize(request.url, std::move(*challenge))))
@@ -190,6 +219,7 @@ Result<http::ResponseHead> RegistrySession::send(const http::ClientRequest& requ
   http::ClientRequest sent = request;
   sent.headers.push_back({"User-Agent", "coracle/" CORACLE_VERSION});
   Result<http::ResponseHead> head = client().send(sent);
+  has_response_ = has_response_ || head;
   // Whatever prevents a connection, such as a missing ca_file, says nothing about the image.
   if (!head && head.error().code != Code::kTimeout) head.error().code = Code::kUnavailable;
   if (head || request.url.origin() == endpoint_.base.origin()) return head;
@@ -198,7 +228,7 @@ Result<http::ResponseHead> RegistrySession::send(const http::ClientRequest& requ
 
 // Reading the body also keeps the connection usable.
 std::string RegistrySession::read_small_body() {
-  Result<std::string> body = client().read_whole(kSmallBodyBytesMax);
+  Result<std::string> body = read_document({}, kSmallBodyBytesMax);
   return body ? std::move(*body) : std::string();
 }
 
@@ -208,7 +238,7 @@ Result<http::Url> RegistrySession::redirect_target(const http::Url& from,
   const std::string_view location = head.header("location");
   if (location.empty()) return fail(Code::kBadRequest, "redirect without a Location header");
   http::Url to = TRY(http::resolve_url(from, location).with("redirect"));
-  if (!to.tls && endpoint_.base.tls) return insecure_url(to);
+  if (!to.tls && from.tls && endpoint_.base.tls) return insecure_url(to);
   return to;
 }
 
@@ -240,8 +270,8 @@ Result<BearerToken> RegistrySession::fetch_token(http::ClientRequest request) {
   if (!request.url.tls && endpoint_.base.tls) return insecure_url(request.url);
   for (size_t redirects = 0; redirects <= kRedirectsMax; ++redirects) {
     http::ResponseHead head = TRY(send(request));
-    if (head.status == 200)
-      return parse_token_response(TRY(client().read_whole(kSmallBodyBytesMax)));
+    if (head.status / 100 == 2)
+      return parse_token_response(TRY(read_document(head, kSmallBodyBytesMax)));
     if (!is_redirect(head.status)) return status_error({std::move(head), request.url});
     http::Url next = TRY(redirect_target(request.url, head));
     if (next.origin() != request.url.origin()) request = {};

@@ -46,6 +46,10 @@ class RegistrySession final : http::TlsPolicy {
   Result<http::ResponseHead> request(std::string_view method,
                                      std::string_view path,
                                      const std::vector<http::Header>& headers);
+  // A GET of one of a foreign layer's URLs.
+  Result<http::ResponseHead> request_foreign(std::string_view url,
+                                             const std::vector<http::Header>& headers);
+  Result<std::string> read_document(const http::ResponseHead& head, size_t bytes_max);
   http::BlockingClient& client();  // reads the body
   void disconnect() { client_.reset(); }
   const RegistryEndpoint& endpoint() const { return endpoint_; }
@@ -62,6 +66,7 @@ class RegistrySession final : http::TlsPolicy {
     http::Url url;  // after redirects
   };
   Result<http::TlsClientOptions> tls_options(const http::Url& url) override;
+  bool is_unverified_loopback(const http::Url& url) const;
   Result<Response> send_patiently(const http::ClientRequest& request);
   Result<Response> send_authorized(http::ClientRequest request);
   Result<http::ResponseHead> send(const http::ClientRequest& request);
@@ -77,6 +82,7 @@ class RegistrySession final : http::TlsPolicy {
   std::unique_ptr<http::BlockingClient> client_;
   std::map<std::string, Authorization> authorizations_;  // by origin
   bool sent_credential_ = false;
+  bool has_response_ = false;
 };
 
 }  // namespace coracle::node

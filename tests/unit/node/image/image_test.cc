@@ -161,18 +161,6 @@ TEST_F(ImageTest, LayersOfALoadThatWasCutShortGoAtTheNextStart) {
   EXPECT_TRUE(disk_.stat(store().paths().layer(find("busybox")->layers[0])));
 }
 
-TEST_F(ImageTest, RefusesEntriesThatLeaveTheImage) {
-  EXPECT_NE(load(docker_archive("a:1", tar_end(tar_entry("../evil", "x"))))
-                .find("escapes the image root"),
-            std::string::npos)
-      << said_;
-  // A symlink out, then a file through it.
-  load(docker_archive("a:2",
-                      tar_end(tar_entry("out", "", '2', "/etc") + tar_entry("out/evil", "x"))));
-  EXPECT_EQ(find("a:2"), nullptr);
-  EXPECT_FALSE(machine_.disk().stat("/etc/evil"));
-}
-
 TEST_F(ImageTest, TurnsWhiteoutsIntoOverlayForm) {
   load(docker_archive("a:1",
                       tar_end(tar_entry("d/", "", '5', {}, 0755) + tar_entry("d/.wh..wh..opq", "") +

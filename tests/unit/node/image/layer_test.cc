@@ -48,20 +48,46 @@ TEST_F(LayerTest, AnOmittedParentThatIsASymlinkBelowIsFollowed) {
   EXPECT_EQ(root_of("a:1").find("lib")->stat.type, port::FileType::kSymlink);
 }
 
-TEST_F(LayerTest, NoLinkLeadsOutOfTheImage) {
-  const std::vector<std::vector<std::string>> attacks = {
-      {symlink("up", "../../..") + tar_entry("up/evil", "x")},
-      {symlink("up", "../../.."), tar_entry("up/evil", "x")},
-      {symlink("out", "/data"), tar_entry("out/evil", "x")},
-      {tar_entry("evil", "", '1', "../../refs.json")},
-      {symlink("out", "/data/images") + tar_entry("evil", "", '1', "out/refs.json")}};
-  for (const std::vector<std::string>& layers : attacks)
-    EXPECT_CONTAINS(load_layers(layers), "escapes the image root");
+TEST_F(LayerTest, NamesAndSymlinksStopAtTheRootOfTheImage) {
+  const std::pair<std::vector<std::string>, const char*> cases[] = {
+      {{tar_entry("../../../evil", "x")}, "evil"},
+      {{tar_entry("a/../b/evil", "x")}, "b/evil"},
+      {{symlink("up", "../../..") + tar_entry("up/evil", "x")}, "evil"},
+      {{symlink("up", "../../.."), tar_entry("up/evil", "x")}, "evil"},
+      {{symlink("out", "/data") + tar_entry("out/evil", "x")}, "data/evil"},
+      {{symlink("out", "/data"), tar_entry("out/evil", "x")}, "data/evil"},
+      {{symlink("a", "/b/c") + symlink("b", "../d") + tar_entry("a/evil", "x")}, "d/c/evil"}};
+  for (const auto& [layers, path] : cases) {
+    load_layers(layers);
+    EXPECT_EQ(file_in("a:1", path), "x") << path;
+  }
+  for (const char* outside : {"/evil", "/data/evil", "/data/images/evil", "/d"})
+    EXPECT_FALSE(disk_.stat(outside)) << outside;
+}
+
+TEST_F(LayerTest, NoHardLinkLeadsOutOfTheImage) {
+  for (const std::string& layer :
+       {tar_entry("evil", "", '1', "../../refs.json"),
+        symlink("out", "/data/images") + tar_entry("evil", "", '1', "out/refs.json")})
+    EXPECT_CONTAINS(load_layers({layer}), "not a file of the image");
   EXPECT_CONTAINS(load_layers({symlink("a", "b") + symlink("b", "a"), tar_entry("a/x", "")}),
                   "too many levels");
   EXPECT_TRUE(store().all().empty());
-  EXPECT_FALSE(disk_.stat("/data/evil"));
   EXPECT_EQ(files_in("layers") + files_in("tmp"), 0u);
+}
+
+TEST_F(LayerTest, AHardLinkToADeviceIsLeftOutLikeTheDevice) {
+  load_layers({tar_entry("dev/a", "", '3') + tar_entry("b", "", '1', "dev/a") +
+               tar_entry("c", "", '1', "b") + tar_entry("file", "x")});
+  EXPECT_EQ(file_in("a:1", "file"), "x");
+  EXPECT_FALSE(root_of("a:1").find("c"));
+}
+
+TEST_F(LayerTest, OnlyRootCanEnterTheLayersAlsoOfAnEarlierRelease) {
+  EXPECT_EQ(disk_.stat("/data/images/layers")->mode, 0700u);
+  ASSERT_TRUE((*disk_.tree("/data/images"))->set_mode("layers", 0711));
+  restart();
+  EXPECT_EQ(disk_.stat("/data/images/layers")->mode, 0700u);
 }
 
 TEST_F(LayerTest, AWhiteoutHidesOnlyLowerLayersInEitherOrder) {

@@ -165,17 +165,68 @@ TEST(RegistryConfig, KeepsPasswordsAsWrittenAndNamesMistakes) {
   const Credential& credential = config->host(*http::parse_url("https://r.example"))->credential;
   EXPECT_EQ(credential.username + ":" + credential.password, "no:0123");
   const std::pair<const char*, const char*> mistakes[] = {
-      {"mirror: {}", "unknown key \"mirror\""},
-      {"mirrors: {docker.io: {endpoints: []}}", "mirrors: docker.io: unknown key \"endpoints\""},
       {"mirrors: {docker.io: {endpoint: 'https://a'}}", "must be a list"},
-      {"mirrors: {docker.io: {endpoint: ['ftp://a']}}", "must begin with https://"},
       {"mirrors: {docker.io: {rewrite: {'(': x}}}", "missing closing )"},
       {"mirrors: {docker.io: {rewrite: {app: '../x'}}}", "not a repository name"},
-      {"mirrors: {a: {}, a: {}}", "duplicate key"},
       {"configs: {a: {tls: {cert_file: c}}}", "must be given together"},
       {"configs: {a: {tls: {insecure_skip_verify: maybe}}}", "true or false"}};
   for (const auto& [yaml, message] : mistakes)
     EXPECT_CONTAINS(endpoints_of(yaml, "app"), message);
+}
+
+TEST(RegistryConfig, IgnoresWhatK3sIgnoresAndSaysSo) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"mirror: {}", "ignored the unknown key \"mirror\""},
+      {"mirrors: {a: {endpoints: []}}", "mirrors: a: ignored the unknown key \"endpoints\""},
+      {"configs: {a: {auth: {email: x}}}", "configs: a: auth: ignored the unknown key \"email\""},
+      {"mirrors: {a: {endpoint: ['ftp://a']}}", "must begin with https://"},
+      {"configs: {a/path: {}}", "without a path"},
+      {"mirrors: {a: {}, a: {}}", "duplicate key"}};
+  for (const auto& [yaml, message] : cases)
+    EXPECT_CONTAINS(RegistryConfig::parse(yaml)->warnings().at(0), message);
+  const auto older = RegistryConfig::parse("auths: {'https://a': {username: u}}");
+  EXPECT_EQ(older->host(*http::parse_url("https://a"))->credential.username, "u");
+}
+
+TEST(RegistryConfig, OnlyAnUnconfiguredLoopbackAddressMayGoWithoutVerifiedTls) {
+  const auto is_relaxed = [](const char* yaml, const char* image) {
+    return RegistryConfig::parse(yaml)
+        ->endpoints(*api::parse_image_reference(image))
+        ->front()
+        .is_local_default;
+  };
+  for (const char* image : {"localhost:5000/a", "127.0.0.1:5000/a", "[::1]:5000/a"})
+    EXPECT_TRUE(is_relaxed("", image)) << image;
+  EXPECT_TRUE(is_relaxed("mirrors: {docker.io: {endpoint: ['localhost:5000']}}", "a"));
+  EXPECT_FALSE(is_relaxed("mirrors: {docker.io: {endpoint: ['https://localhost:5000']}}", "a"));
+  EXPECT_FALSE(is_relaxed("configs: {'localhost:5000': {tls: {ca_file: c}}}", "localhost:5000/a"));
+  EXPECT_FALSE(is_relaxed("", "localhost.example:5000/a"));
+}
+
+TEST(ImageConfig, KeysMatchInAnyCaseAndTheLastOneCounts) {
+  Image image;
+  ASSERT_TRUE(read_image_config(
+      R"({"Config":{"User":"1","user":"1000","USER":null,"env":["A=b"],"cmd":"run","workingdir":"/w"}})",
+      image));
+  EXPECT_EQ(join({image.user, image.env.at(0), image.command.at(0), image.work_directory}),
+            "1000A=brun/w");
+  ASSERT_TRUE(read_image_config(R"({"config":{"User":1000}})", image));
+  EXPECT_EQ(image.user, "1000");
+  EXPECT_EQ(parse_token_response(R"({"Token":"t"})")->text, "t");
+}
+
+TEST(Manifest, SkipsWhatIsNoLayerAndEntriesThatItCannotRead) {
+  const std::string attestation =
+      descriptor_of("a", R"("mediaType":"application/vnd.in-toto+json")");
+  const std::string start = R"({"manifests":null,"Config":)" + descriptor_of("") + R"(,"Layers":)";
+  EXPECT_EQ(
+      parse_manifest(start + json_list({attestation, descriptor_of("l")}) + "}")->layers.size(),
+      1u);
+  EXPECT_CONTAINS(parse_manifest(start + json_list({attestation}) + "}").error().message,
+                  "in-toto");
+  EXPECT_EQ(
+      parse_manifest(index_of({R"({"digest":"sha512:0"})", descriptor_of("")}))->manifests.size(),
+      1u);
 }
 
 }  // namespace

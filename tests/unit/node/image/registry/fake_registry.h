@@ -44,6 +44,7 @@ class FakeRegistry final : public port_sim::SocketPeer {
   std::map<std::string, std::string> files;  // by path
   std::string required_login;                // "user:password"; empty: anyone may pull
   std::string forced_response;               // answers every request if it is set
+  bool compresses = false;                   // every body, with Content-Encoding
   bool is_down = false;
   bool times_out = false;
   uint64_t down_after_bytes = UINT64_MAX;
@@ -92,7 +93,11 @@ class FakeRegistry final : public port_sim::SocketPeer {
     if (found == files.end()) return "HTTP/1.1 404 No\r\nContent-Length: 0\r\n\r\n";
     std::string_view body = found->second;
     std::string head = "HTTP/1.1 200 OK\r\nDocker-Content-Digest: " + digest_of(body);
-    if (const size_t at = request.find("Range: bytes="); at != request.npos) {
+    const std::string compressed = compresses ? gzip(found->second) : "";
+    if (compresses) {
+      head += "\r\nContent-Encoding: gzip";
+      body = compressed;
+    } else if (const size_t at = request.find("Range: bytes="); at != request.npos) {
       const std::string_view from = split(request.substr(at + 13), '-')[0];
       head = join({"HTTP/1.1 206 Part\r\nContent-Range: bytes ", from, "-",
                    std::to_string(body.size() - 1), "/", std::to_string(body.size())});

@@ -192,5 +192,34 @@ TEST_F(PullTest, AManifestMustMatchThePinnedDigest) {
   EXPECT_TRUE(store().all().empty());
 }
 
+TEST_F(PullTest, AnImageForOnePlatformIsPulledWhateverArchitectureItNames) {
+  registry_.put("library/app", "1", TestImage({tar_entry("f", "x")}, R"("architecture":"s390x")"));
+  EXPECT_EQ(pull("app:1"), kApp);
+  ASSERT_EQ(warnings_.size(), 1u);
+  EXPECT_CONTAINS(warnings_[0], "it is for linux/s390x");
+  registry_.put("library/app", "2", TestImage({tar_entry("f", "x")}, R"("os":"windows")"));
+  EXPECT_CONTAINS(pull("app:2"), "no match for platform");
+}
+
+TEST_F(PullTest, AContentEncodingIsRemoved) {
+  registry_.compresses = true;
+  EXPECT_EQ(pull("app:1"), kApp);
+  expect_whole();
+}
+
+TEST_F(PullTest, AForeignLayerComesFromItsUrls) {
+  TestImage image({tar_entry("f", "x")});
+  const std::string blob = std::exchange(image.blobs, {}).front();
+  image.manifest = join(
+      {R"({"config":)", descriptor_of(image.config), R"(,"layers":[)",
+       descriptor_of(blob, R"("urls":["ftp://a/b","http://cdn.test/no","http://cdn.test/a b"])"),
+       "]}"});
+  registry_.put("library/app", "1", image);
+  EXPECT_CONTAINS(pull("app:1"), "http://cdn.test/no: 404");
+  registry_.files["/a%20b"] = blob;
+  EXPECT_EQ(pull("app:1"), kApp);
+  EXPECT_EQ(file_in(kApp, "f"), "x");
+}
+
 }  // namespace
 }  // namespace coracle::node
