@@ -63,6 +63,9 @@ struct Ruleset {
   // there: none of the pods gets at anything else that listens there.
   std::string pod_link;
   std::vector<Cidr> added_cidrs = {};  // of ServiceCIDR objects; they count as service_cidr
+  // An IPv4 address of this node. Clients of a masqueraded service at 127.0.0.1 get it as their
+  // source, so that they reach backends on other nodes, and no link has to take loopback packets.
+  std::optional<Ip> loopback_source = {};
 
   bool is_cluster_address(const Ip& address) const {
     bool is_inside = service_cidr.contains(address);

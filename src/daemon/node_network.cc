@@ -69,6 +69,7 @@ Result<> NodeNetwork::start(api::Client& node_client,
                                                  api::EventSource{"kube-proxy", layout_.node_name});
   proxy::ProxyOptions rules = proxy_options(config_, layout_);
   rules.events = events_.get();
+  rules.gateway = layout_.gateway();
   proxy_ = std::make_unique<proxy::ServiceProxy>(proxy_client, clock, machine_.packet_filter(),
                                                  std::move(rules));
   const proxy::DnsPorts ports{clock,

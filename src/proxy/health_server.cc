@@ -17,9 +17,12 @@ constexpr Duration kHealthListenAgain = seconds(30);
 constexpr Duration kHealthRequestTimeout = seconds(5);
 constexpr size_t kHealthConnectionsMax = 32;  // beyond, the busiest address loses its oldest
 constexpr size_t kHealthRequestBytesMax = 4096;
+constexpr uint16_t kProxyStatusPort = 10249;  // at 127.0.0.1; tools ask it for the proxy's mode
+constexpr std::string_view kStatusPortName = "status";
 
 std::string http_answer(std::string_view status, std::string_view headers, std::string_view body) {
-  return join({"HTTP/1.1 ", status, "\r\nContent-Type: application/json\r\nConnection: close\r\n",
+  const std::string_view type = body.starts_with('{') ? "application/json" : "text/plain";
+  return join({"HTTP/1.1 ", status, "\r\nContent-Type: ", type, "\r\nConnection: close\r\n",
                headers, "Content-Length: ", std::to_string(body.size()), "\r\n\r\n", body});
 }
 
@@ -73,9 +76,7 @@ class HealthServer::Connection final : port::StreamEvents, public budget::Evicta
       return;
     const std::vector<std::string_view> words = split(head_, ' ');
     if (words.size() < 3) return on_closed({});
-    std::string answer = service_.name.empty()
-                             ? owner_.node_answer(words[1].substr(0, words[1].find('?')))
-                             : owner_.service_answer(service_);
+    std::string answer = owner_.answer(service_, words[1].substr(0, words[1].find('?')));
     if (words[0] == "HEAD") answer.resize(answer.find("\r\n\r\n") + 4);
     is_answered_ = true;
     stream_->send(std::move(answer));
@@ -97,7 +98,12 @@ HealthServer::HealthServer(const Context& context, HealthOptions options)
       options_(std::move(options)),
       listen_again_(context.clock.timer(*this)),
       expiry_(context.clock.timer(*this)) {
-  if (options_.at.port != 0) ports_[{}] = std::make_unique<Port>(*this, ServiceName(), options_.at);
+  if (options_.at.port != 0) {
+    ports_[{}] = std::make_unique<Port>(*this, ServiceName(), options_.at);
+    const ServiceName status{{}, std::string(kStatusPortName)};
+    ports_[status] =
+        std::make_unique<Port>(*this, status, port::Endpoint{"127.0.0.1", kProxyStatusPort});
+  }
   context_.client.subscribe(*this);
   api::for_each(context_.client.state(), api::kService, {},
                 [this](const api::ObjectRef& service) { take_service(*service, false); });
@@ -136,6 +142,7 @@ void HealthServer::listen() {
       each->listener = std::move(*listener);
       continue;
     }
+    if (each->at.port == kProxyStatusPort) continue;  // Nothing depends on it.
     if (!std::exchange(each->has_failed, true))
       LOG(kWarn, "proxy: cannot listen for health checks; retrying", kv("port", each->at.port),
           kv("error", listener.error().message));
@@ -163,6 +170,13 @@ void HealthServer::on_alarm(port::Timer& timer) {
   if (!connections_.empty()) expiry_->arm(connections_.begin()->second->deadline);
 }
 
+std::string HealthServer::answer(const ServiceName& service, std::string_view path) const {
+  if (!service.ns.empty()) return service_answer(service);
+  if (service.name == kStatusPortName && path == "/proxyMode")
+    return http_answer("200 OK", "", "nftables");
+  return node_answer(path);
+}
+
 // /healthz also fails for a Node that is being deleted, so that load balancers drain it (KEP-3836).
 std::string HealthServer::node_answer(std::string_view path) const {
   if (path != "/healthz" && path != "/livez") return http_answer("404 Not Found", "", "{}");
@@ -176,6 +190,7 @@ std::string HealthServer::node_answer(std::string_view path) const {
   const bool is_healthy = context_.proxy.problem().empty();
   json::Tree tree;
   const json::Node body = tree.make_object();
+  body.set("lastUpdated", rfc3339(context_.proxy.last_update()));
   body.set("currentTime", rfc3339(context_.clock.wall()));
   body.set("healthy", is_healthy);
   if (path == "/healthz") body.set("nodeEligible", is_eligible);

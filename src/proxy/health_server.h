@@ -16,7 +16,7 @@ namespace coracle::proxy {
 
 struct HealthOptions {
   std::string node_name;
-  port::Endpoint at;  // of /healthz; port 0: it is not served
+  port::Endpoint at;  // of /healthz; port 0: it is not served, and neither is /proxyMode
 };
 
 class HealthServer final : api::Feed, port::Alarm {
@@ -43,12 +43,13 @@ class HealthServer final : api::Feed, port::Alarm {
   void take_service(const api::Object& service, bool is_gone);
   void listen();
   void accept(const ServiceName& service, std::unique_ptr<port::Stream> stream);
+  std::string answer(const ServiceName& service, std::string_view path) const;
   std::string node_answer(std::string_view path) const;
   std::string service_answer(const ServiceName& service) const;
 
   Context context_;
   const HealthOptions options_;
-  std::map<ServiceName, std::unique_ptr<Port>> ports_;  // the empty name: that of the node
+  std::map<ServiceName, std::unique_ptr<Port>> ports_;  // without a namespace: the proxy's own
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;
   uint64_t last_connection_ = 0;
   std::unique_ptr<port::Timer> listen_again_;

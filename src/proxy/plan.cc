@@ -2,6 +2,7 @@
 #include "proxy/plan.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "api/load_balancer.h"
 #include "api/pod/host_ports.h"
@@ -15,6 +16,7 @@ namespace {
 
 constexpr Ip4 kLocalhost{0x7f000001};
 constexpr std::string_view kOtherProxy = "service.kubernetes.io/service-proxy-name";
+constexpr std::string_view kHeadless = "service.kubernetes.io/headless";  // only for DNS
 
 enum class Wanted : uint8_t { kReady, kServingWhileTerminating };
 
@@ -212,6 +214,14 @@ struct ServicePlan {
   }
 };
 
+// A node port for the node itself, as for a registry that images name localhost:32000.
+port::VirtualService at_localhost(port::VirtualService node_port) {
+  node_port.at.address = kLocalhost;
+  if (!node_port.inside.empty()) node_port.backends = std::exchange(node_port.inside, {});
+  node_port.masquerade = true;
+  return node_port;
+}
+
 // What one of its cluster IPs stands for. `slices` are of that family.
 void plan_family(const Ip& address,
                  json::Node service,
@@ -257,7 +267,8 @@ void plan_family(const Ip& address,
     if (node_port < 1 || node_port > 65535) continue;
     outer.at.address = any_like(address);
     outer.at.port = static_cast<uint16_t>(node_port);
-    if (!planned.add(std::move(outer))) return;
+    if (!planned.add(outer)) return;
+    if (!address.is_ip6() && !planned.add(at_localhost(std::move(outer)))) return;
   }
 }
 
@@ -287,7 +298,7 @@ std::vector<port::VirtualService> plan_service(json::Node service,
   for (const Ip& address : cluster_ips(service["spec"])) {
     std::vector<json::Node> alike = slices;
     std::erase_if(alike, [type = address.is_ip6() ? "IPv6" : "IPv4"](json::Node slice) {
-      return slice["addressType"].string() != type;
+      return slice["addressType"].string() != type || slice["metadata"]["labels"][kHeadless];
     });
     plan_family(address, service, alike, here, planned);
   }

@@ -156,7 +156,9 @@ void ServiceProxy::on_turn_end() {
   }
   applies_all_ = false;
   sync_durations.observe({}, clock_.wall() - began);
-  if (problem().empty()) last_sync.set({}, static_cast<uint64_t>(began.seconds()));
+  if (!problem().empty()) return;
+  last_update_ = began;
+  last_sync.set({}, static_cast<uint64_t>(began.seconds()));
 }
 
 // A contested port may pass to another Service, which only apply() finds.
@@ -251,6 +253,7 @@ void ServiceProxy::apply(Family& family) {
   ruleset.service_cidr = family.service_cidr;
   ruleset.pod_cidr = family.pod_cidr;
   ruleset.pod_link = options_.pod_link;
+  if (!family.service_cidr.is_ip6()) ruleset.loopback_source = options_.gateway;
   for (const Cidr& added : added_cidrs_) {
     if (added.is_ip6() == family.service_cidr.is_ip6()) ruleset.added_cidrs.push_back(added);
   }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -23,6 +24,7 @@ struct ProxyOptions {
   // What this node serves itself, whatever Services say of the same ports: the cluster DNS.
   std::vector<port::VirtualService> own;
   api::EventRecorder* events = nullptr;  // for Services that exceed their budget
+  std::optional<Ip> gateway = {};        // the IPv4 address of pod_link
 };
 
 class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
@@ -40,6 +42,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   // The host's network or nftables changed. No cluster IP takes the place of `host_addresses`.
   void repair(std::vector<Ip> host_addresses);
   std::string problem() const;  // why the kernel lacks the current rules; empty: it has them
+  Wall last_update() const { return last_update_; }  // of the rules
   const SliceIndex& slices() const { return slices_; }
 
  private:
@@ -81,6 +84,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   std::vector<Ip> host_addresses_;
   std::vector<Cidr> added_cidrs_;
   std::vector<Family> families_;
+  Wall last_update_;
   bool started_ = false;
   bool applies_all_ = true;  // at the end of this turn, not only what has changed
 };

@@ -70,10 +70,36 @@ NftRuleText& NftRuleText::destination_address() {
                  family_.address_bytes);
 }
 
+NftRuleText& NftRuleText::set_address(uint32_t offset, const Ip& address) {
+  constexpr uint32_t kChecksumOffset = 10;
+  constant(address);
+  nftnl_expr* e = add("payload");
+  nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_BASE, NFT_PAYLOAD_NETWORK_HEADER);
+  nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_OFFSET, offset);
+  nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_LEN, family_.address_bytes);
+  nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_SREG, use());
+  nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET);
+  nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_CSUM_OFFSET, kChecksumOffset);
+  nftnl_expr_set_u32(e, NFTNL_EXPR_PAYLOAD_FLAGS, NFT_PAYLOAD_L4CSUM_PSEUDOHDR);
+  return *this;
+}
+
+NftRuleText& NftRuleText::set_source(const Ip& address) {
+  return set_address(family_.source_offset, address);
+}
+
+NftRuleText& NftRuleText::set_destination(const Ip& address) {
+  return set_address(family_.source_offset + family_.address_bytes, address);
+}
+
 NftRuleText& NftRuleText::any_address() {
+  return constant(family_.any);
+}
+
+NftRuleText& NftRuleText::constant(const Ip& address) {
   nftnl_expr* e = add("immediate");
   nftnl_expr_set_u32(e, NFTNL_EXPR_IMM_DREG, load(family_.address_bytes));
-  nftnl_expr_set_data(e, NFTNL_EXPR_IMM_DATA, family_.any.bytes().data(), family_.address_bytes);
+  nftnl_expr_set_data(e, NFTNL_EXPR_IMM_DATA, address.bytes().data(), family_.address_bytes);
   return *this;
 }
 

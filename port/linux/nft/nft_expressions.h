@@ -57,6 +57,9 @@ class NftRuleText {
   NftRuleText& if_destination_in(const Cidr& network);
   NftRuleText& if_destination_not_in(const Cidr& network);
   NftRuleText& masquerade();
+  // These change one IPv4 packet and its checksums, without connection tracking.
+  NftRuleText& set_source(const Ip& address);
+  NftRuleText& set_destination(const Ip& address);
   NftRuleText& reset();      // reject with tcp reset
   NftRuleText& refuse();     // reject with icmp port-unreachable
   NftRuleText& clamp_mss();  // tcp option maxseg size set rt mtu
@@ -71,6 +74,8 @@ class NftRuleText {
   uint32_t use();                 // the first register; nothing is loaded any more
   nftnl_expr* connection(uint32_t key, uint32_t bytes);
   nftnl_expr* look_up(const char* set);
+  NftRuleText& constant(const Ip& address);
+  NftRuleText& set_address(uint32_t offset, const Ip& address);
   NftRuleText& meta(uint32_t key, uint32_t bytes = 4);
   NftRuleText& mask(const void* mask, uint32_t bytes);
   NftRuleText& compare(uint32_t how, const void* value, uint32_t bytes);

@@ -72,12 +72,16 @@ void put_mark(NftBatch& batch, const port::VirtualService& service, const Mark& 
   batch.put_jump(mark.set, key, affinity_chain(service.at, mark.seconds).c_str());
 }
 
+bool needs_localnet(const port::Ruleset& ruleset, const port::VirtualService& service) {
+  return is_loopback(service.at.address) && !(service.masquerade && ruleset.loopback_source);
+}
+
 // Else the kernel drops what leaves with an address of loopback, and its answers. The table, which
 // stands by now, keeps out all else that the link would bring there.
 Result<> admit_loopback(const port::Ruleset& ruleset) {
   const bool is_asked_for = !ruleset.service_cidr.is_ip6() &&
-                            std::ranges::any_of(ruleset.services, [](const auto& service) {
-                              return is_loopback(service.at.address);
+                            std::ranges::any_of(ruleset.services, [&](const auto& service) {
+                              return needs_localnet(ruleset, service);
                             });
   if (!is_asked_for) return {};
   return set_sysctl(join({"ipv4/conf/", ruleset.pod_link, "/route_localnet"}), "1");
@@ -90,16 +94,32 @@ Result<> admit_loopback(const port::Ruleset& ruleset) {
 Result<> NftTable::apply(const port::Ruleset& ruleset) {
   TRY(session_.open());
   if (!lacks_fib_) {
-    Result<> done = apply_all(ruleset);
+    Result<> done = apply_with_node_ports(ruleset);
     if (done || !shape_of(ruleset.services).node_ports || knows("fib")) return done;
     lacks_fib_ = true;
     LOG(kError, "port: cannot serve node ports", kv("kernel_lacks", family_.fib));
   }
   port::Ruleset rest = ruleset;
+  rest.loopback_source.reset();
   std::erase_if(rest.services, [](const auto& service) { return is_node_port(service.at); });
   for (port::VirtualService& service : rest.services)
     service.inside.clear();
   return apply_all(rest);
+}
+
+// Some kernels let no rule change a packet in a user namespace. Node ports at 127.0.0.1 then reach
+// only the Pods of this node.
+Result<> NftTable::apply_with_node_ports(const port::Ruleset& ruleset) {
+  if (!lacks_address_rewriting_) {
+    Result<> done = apply_all(ruleset);
+    if (done || applied_ || !ruleset.loopback_source || !shape_of(ruleset.services).node_ports)
+      return done;
+  }
+  port::Ruleset plain = ruleset;
+  plain.loopback_source.reset();
+  TRY(apply_all(plain));
+  lacks_address_rewriting_ = true;
+  return {};
 }
 
 // ENOENT says that the kernel does not know the name; a known expression is refused with another
@@ -120,6 +140,7 @@ Result<> NftTable::apply_all(const port::Ruleset& ruleset) {
   const Shape needed = shape_of(ruleset.services);
   const bool fits = applied_ && applied_->service_cidr == ruleset.service_cidr &&
                     applied_->added_cidrs == ruleset.added_cidrs &&
+                    applied_->loopback_source == ruleset.loopback_source &&
                     applied_->pod_cidr == ruleset.pod_cidr && shape_.covers(needed) && is_intact;
   Leftovers leftovers;
   Result<> done = fits ? change(ruleset, needed, leftovers) : rebuild(ruleset);
@@ -245,7 +266,7 @@ bool NftTable::can_hold(const port::ServiceChanges& changes, const Shape& needed
   for (const port::VirtualService& service : changes.added) {
     const bool is_free =
         applied_at(service.at) == nullptr || std::ranges::count(changes.removed, service.at) > 0;
-    if (!is_free || !added.insert(service.at).second || is_loopback(service.at.address))
+    if (!is_free || !added.insert(service.at).second || needs_localnet(*applied_, service))
       return false;
   }
   return sources == needed.sources && shape_.has_chains_for(needed);

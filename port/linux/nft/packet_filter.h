@@ -46,6 +46,7 @@ class NftTable {
   void forget();
   void count_backends(NftBatch& batch, const port::VirtualService& service, int step);
   Result<> apply_all(const port::Ruleset& ruleset);
+  Result<> apply_with_node_ports(const port::Ruleset& ruleset);
   bool knows(const char* expression);
 
   NftSession& session_;
@@ -53,6 +54,7 @@ class NftTable {
   std::optional<port::Ruleset> applied_;
   Shape shape_;  // what the table can hold
   bool lacks_fib_ = false;
+  bool lacks_address_rewriting_ = false;
   std::unordered_map<Ip, uint32_t, IpHash> backend_addresses_;  // in how many places each is used
   std::unordered_map<Ip, uint32_t, IpHash> cluster_addresses_;  // likewise, as virtual address
 };

@@ -48,6 +48,11 @@ constexpr NftChain kSourceChains[] = {
     {"sources_prerouting", "filter", NF_INET_PRE_ROUTING, kDestinationNat - 10},
     {"sources_output", "filter", NF_INET_LOCAL_OUT, kDestinationNat - 10},
 };
+constexpr int32_t kBeforeTracking = -300;
+constexpr NftChain kLoopbackChains[] = {
+    {"loopback_output", "filter", NF_INET_LOCAL_OUT, kBeforeTracking},
+    {"loopback_input", "filter", NF_INET_LOCAL_IN, kSourceNat + 10},
+};
 constexpr size_t kUnusedCountsMax = 16;  // beyond, their rules are removed
 
 constexpr std::string_view kAffinityPrefix = "affinity_";
@@ -139,6 +144,22 @@ void add_source_rules(NftBatch& batch, const Shape& shape) {
       batch.add_rule(to_port(at).if_source_in(source).accept().get());
     batch.add_rule(to_port(at).drop().get());
   }
+}
+
+// The kernel routes no packet from 127.0.0.1 to another link, unless route_localnet is set there.
+// That would also let the LAN reach the node's loopback services whenever this table is missing.
+// So such a client has another source for as long as connection tracking and routing see it.
+void add_loopback_rules(NftBatch& batch, const Ip& source) {
+  const Ip localhost = Ip4{0x7f000001};
+  for (const NftChain& chain : kLoopbackChains)
+    batch.add_chain(chain);
+  NftRuleText request(batch, "loopback_output");
+  request.destination_address().equals(localhost.bytes());
+  load_port(request, Entrance::kAddress).in_set(kMasqueradeSet);
+  batch.add_rule(request.set_source(source).get());
+  NftRuleText reply(batch, "loopback_input");
+  reply.source_address().equals(localhost.bytes()).destination_address().equals(source.bytes());
+  batch.add_rule(reply.if_dnat().set_destination(localhost).get());
 }
 
 // Links with a small MTU often lose the ICMP messages that path MTU discovery depends on.
@@ -320,6 +341,7 @@ void empty_frame(NftBatch& batch, const Shape& shape, const TableContent& conten
     const auto is_it = [&chain](const NftChain& ours) { return chain == ours.name; };
     const bool stays = std::ranges::any_of(kChains, is_it) ||
                        (!shape.sources.empty() && std::ranges::any_of(kSourceChains, is_it)) ||
+                       (shape.node_ports && std::ranges::any_of(kLoopbackChains, is_it)) ||
                        chain == spread_chain(Entrance::kAddress, false);
     if (!stays) batch.delete_chain(chain.c_str());
   }
@@ -347,6 +369,8 @@ void add_frame(NftBatch& batch, const port::Ruleset& ruleset, const Shape& shape
   for (const uint32_t count : shape.counts)
     add_count(batch, shape, count);
   if (!shape.sources.empty()) add_source_rules(batch, shape);
+  if (shape.node_ports && ruleset.loopback_source)
+    add_loopback_rules(batch, *ruleset.loopback_source);
   add_lost_rules(batch, ruleset.pod_cidr);
   add_mss_rules(batch, ruleset.pod_cidr);
   add_refuse_rules(batch, shape);

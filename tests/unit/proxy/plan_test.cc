@@ -67,6 +67,13 @@ TEST(PlanService, IgnoresHeadlessAndExternalNameAndOtherFamilies) {
   EXPECT_TRUE(planned[0].backends.empty());
 }
 
+TEST(PlanService, IgnoresASliceThatIsLabelledHeadless) {
+  const auto planned =
+      plan(kService, {R"({"metadata":{"labels":{"service.kubernetes.io/headless":""}},
+    "addressType":"IPv4","ports":[{"name":"web","port":8080}],"endpoints":[{"addresses":["10.42.0.9"]}]})"});
+  EXPECT_TRUE(planned[0].backends.empty());
+}
+
 TEST(PlanService, LeavesServicesToAnotherProxyThatTheyName) {
   EXPECT_TRUE(plan(R"({"metadata":{"labels":{"service.kubernetes.io/service-proxy-name":"other"}},
     "spec":{"clusterIPs":["10.43.0.7"],"ports":[{"port":80}]}})",
@@ -91,7 +98,8 @@ TEST(PlanService, ServesNodePortsAndOutsideAddresses) {
     "status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.2"},{"ip":"192.0.2.3","ipMode":"Proxy"},
     {"hostname":"a.test"}]}}})",
                             {kTwoNodes});
-  ASSERT_EQ(planned.size(), 4u);
+  ASSERT_EQ(planned.size(), 5u);
+  EXPECT_EQ(planned[4].at.address.text(), "127.0.0.1");
   EXPECT_FALSE(planned[0].masquerade);
   EXPECT_EQ(planned[1].at.address.text(), "192.0.2.2");
   EXPECT_EQ(planned[2].at.address.text(), "192.0.2.1");
@@ -123,7 +131,7 @@ TEST(PlanService, ServesEachFamilyByItsOwnEndpoints) {
   EXPECT_EQ(text,
             "fd43::7 fd42:0:0:1::9\n2001:db8::2\n2001:db8::1\n::\n"
             "10.43.0.7 10.42.0.9 10.42.1.9\n192.0.2.2 10.42.0.9\n192.0.2.1 10.42.0.9\n"
-            "0.0.0.0 10.42.0.9\n");
+            "0.0.0.0 10.42.0.9\n127.0.0.1 10.42.0.9 10.42.1.9\n");
   EXPECT_EQ(planned[3].at.port, 30080);
 }
 
@@ -131,7 +139,7 @@ TEST(PlanService, ServesOnlyTheFamiliesThatItHas) {
   const auto planned = plan(R"({"spec":{"type":"NodePort","clusterIPs":["10.43.0.7"],
     "externalIPs":["2001:db8::1"],"ports":[{"port":80,"nodePort":30080}]}})",
                             {kTwoNodes, kSixOnTwoNodes});
-  ASSERT_EQ(planned.size(), 2u);
+  ASSERT_EQ(planned.size(), 3u);
   EXPECT_EQ(planned[1].at.address.text(), "0.0.0.0");
   EXPECT_EQ(planned[1].backends.size(), 2u);
 }
@@ -178,7 +186,7 @@ TEST(PlanService, LocalPoliciesKeepTrafficOnTheNode) {
   const auto planned = plan(R"({"spec":{"type":"NodePort","clusterIPs":["10.43.0.7"],
     "externalTrafficPolicy":"Local","ports":[{"port":80,"nodePort":30080}]}})",
                             {kTwoNodes});
-  ASSERT_EQ(planned.size(), 2u);
+  ASSERT_EQ(planned.size(), 3u);
   EXPECT_EQ(planned[0].backends.size(), 2u);
   ASSERT_EQ(planned[1].backends.size(), 1u);
   EXPECT_EQ(planned[1].backends[0].address.text(), "10.42.0.9");
