@@ -4,11 +4,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/bytes.h"
+
 namespace coracle::streams {
 namespace {
 
 constexpr uint8_t kEndOfChannel = 255;  // v5: the message names the channel that has ended
-constexpr uint16_t kGoodbye = 1000;     // RFC 6455 7.4.1
+constexpr size_t kBase64Group = 4;
 constexpr std::array<std::string_view, kChannels> kStreamTypes = {"stdin", "stdout", "stderr",
                                                                   "error", "resize"};
 
@@ -21,12 +23,13 @@ constexpr Duration kPongTimeout = seconds(5);
 
 class WebSocketChannels final : public Channels, http::WebSocketEvents, port::Alarm {
  public:
-  WebSocketChannels(bool is_v5,
+  WebSocketChannels(std::string_view protocol,
                     const ChannelSet& wanted,
                     http::Response& response,
                     port::Clock& clock,
                     ChannelEvents& events)
-      : is_v5_(is_v5),
+      : is_v5_(protocol.starts_with("v5.")),
+        is_base64_(protocol.ends_with("base64.channel.k8s.io")),
         wanted_(wanted),
         response_(response),
         clock_(clock),
@@ -41,19 +44,19 @@ class WebSocketChannels final : public Channels, http::WebSocketEvents, port::Al
     timer_->arm(clock_.now() + kPongTimeout);
   }
   void on_bytes(std::string_view bytes) override {
-    if (reader_.receive(bytes, *this)) return;
-    is_ready_ = true;  // The session ends, and nothing may be sent later.
-    events_.on_channels_broken();
+    if (!reader_.receive(bytes, *this)) break_off();
   }
   void send(Channel channel, std::string_view bytes) override {
     if (!bytes.empty()) frame(channel, bytes);
   }
-  void finish() override {
-    reader_.stop();
-    response_.write(http::close_frame(kGoodbye, {}));
-  }
+  void finish() override { close(http::kNormalClosure); }
 
  private:
+  void close(uint16_t code) {
+    reader_.stop();
+    is_ready_ = true;  // Nothing may be sent later.
+    if (!std::exchange(is_closed_, true)) response_.write(http::close_frame(code, {}));
+  }
   // Upstream says with an empty message that the connection stands.
   void become_ready() {
     if (std::exchange(is_ready_, true)) return;
@@ -72,18 +75,36 @@ class WebSocketChannels final : public Channels, http::WebSocketEvents, port::Al
   void frame(Channel channel, std::string_view bytes) {
     const char number = static_cast<char>(channel);
     std::string out;
-    http::append_frame(out, http::Opcode::kBinary, {{&number, 1}, bytes});
+    if (is_base64_)
+      http::append_frame(out, http::Opcode::kText, {std::to_string(number), base64(bytes)});
+    else
+      http::append_frame(out, http::Opcode::kBinary, {{&number, 1}, bytes});
     response_.write(out);
   }
   void on_message(std::string_view part, bool ends) override {
     become_ready();
     if (!part.empty() && !in_message_) {
       in_message_ = true;
-      number_ = static_cast<uint8_t>(part.front());
+      number_ = static_cast<uint8_t>(part.front() - (is_base64_ ? '0' : 0));
       part.remove_prefix(1);
     }
-    if (!part.empty()) take(part);
-    if (ends) in_message_ = false;
+    if (!part.empty()) is_base64_ ? take_base64(part) : take(part);
+    if (!ends) return;
+    in_message_ = false;
+    if (!encoded_.empty()) break_off();
+  }
+  void take_base64(std::string_view part) {
+    encoded_ += part;
+    std::erase_if(encoded_, [](char c) { return c == '\r' || c == '\n'; });
+    const size_t whole = encoded_.size() - encoded_.size() % kBase64Group;
+    const std::optional<std::string> bytes = from_base64(encoded_.substr(0, whole));
+    encoded_.erase(0, whole);
+    if (!bytes) return break_off();
+    if (!bytes->empty()) take(*bytes);
+  }
+  void break_off() {
+    close(http::kProtocolError);
+    events_.on_channels_broken();
   }
   void take(std::string_view part) {
     if (number_ == kEndOfChannel && is_v5_) {
@@ -99,16 +120,20 @@ class WebSocketChannels final : public Channels, http::WebSocketEvents, port::Al
   }
   void on_close() override {
     become_ready();
+    close(http::kNormalClosure);  // RFC 6455 5.5.1
     events_.on_channels_broken();
   }
 
   const bool is_v5_;
+  const bool is_base64_;  // text messages, which begin with a digit
   const ChannelSet wanted_;
   http::Response& response_;
   port::Clock& clock_;
   ChannelEvents& events_;
   http::WebSocketReader reader_;
   std::unique_ptr<port::Timer> timer_;
+  std::string encoded_;  // less than a group of base64
+  bool is_closed_ = false;
   bool has_pong_ = false;
   bool is_ready_ = false;
   bool in_message_ = false;
@@ -196,8 +221,7 @@ std::unique_ptr<Channels> make_channels(const Upgrade& upgrade,
                                         port::Clock& clock,
                                         ChannelEvents& events) {
   if (upgrade.way == Way::kSpdy) return std::make_unique<SpdyChannels>(wanted, response, events);
-  const bool is_v5 = upgrade.protocol.starts_with("v5.");
-  return std::make_unique<WebSocketChannels>(is_v5, wanted, response, clock, events);
+  return std::make_unique<WebSocketChannels>(upgrade.protocol, wanted, response, clock, events);
 }
 
 }  // namespace coracle::streams

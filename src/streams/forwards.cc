@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "port/close_reasons.h"
 
 namespace coracle::streams {
 namespace {
@@ -28,7 +29,7 @@ void Forward::connect(std::string_view host) {
   port::StreamEvents& events = *this;
   Result<std::unique_ptr<port::Stream>> stream =
       pods_.connect(*pod_, {std::string(host), port_}, events);
-  if (!stream) return fail(stream.error().message);
+  if (!stream) return fail_to_connect(stream.error().message);
   stream_ = std::move(*stream);
 }
 
@@ -74,19 +75,24 @@ void Forward::resume() {
 
 // "localhost" is tried as upstream does: the old protocol first.
 void Forward::on_closed(std::string_view why) {
-  if (connected_) return finish();
+  if (connected_ && (why == port::kClosedByPeer || why == port::kFinished)) return finish();
+  if (connected_) return fail(join({"the connection was cut short: ", why}));
   if (first_error_.empty()) {
     first_error_ = why;
     return connect(kHosts[1]);
   }
-  fail(first_error_);
+  fail_to_connect(first_error_);
+}
+
+void Forward::fail_to_connect(std::string_view why) {
+  fail(join({"failed to connect to localhost:", std::to_string(port_), " inside namespace of pod ",
+             pod_->name(), ": ", why}));
 }
 
 void Forward::fail(std::string_view why) {
-  const std::string port = std::to_string(port_);
-  carrier_.send(error_, join({"error forwarding port ", port, " to pod ", pod_->uid(),
-                              ", uid : failed to connect to localhost:", port,
-                              " inside namespace of pod ", pod_->name(), ": ", why}));
+  if (over_) return;
+  carrier_.send(error_, join({"error forwarding port ", std::to_string(port_), " to pod ",
+                              pod_->uid(), ", uid : ", why}));
   finish();
 }
 

@@ -52,6 +52,7 @@ class Forward final : port::StreamEvents {
   void on_drained() override;
   void on_closed(std::string_view why) override;
   void connect(std::string_view host);
+  void fail_to_connect(std::string_view why);
   void fail(std::string_view why);
   void finish();
 

@@ -20,7 +20,6 @@ constexpr std::array<std::string_view, 4> kWebSocketProtocols = {kTunnel, "v4.ch
                                                                  "portforward.k8s.io", ""};
 constexpr std::array<std::string_view, 1> kSpdyProtocols = {"portforward.k8s.io"};
 constexpr size_t kForwardsMax = 128;
-constexpr uint16_t kGoodbye = 1000;
 
 class PortForward : public Session, protected ForwardCarrier, port::TurnEnd {
  public:
@@ -51,6 +50,10 @@ class PortForward : public Session, protected ForwardCarrier, port::TurnEnd {
     over_ = true;
     place_.clock.at_turn_end(*this);
   }
+  void break_off() {
+    close_code_ = http::kProtocolError;
+    leave();
+  }
   bool is_full() const final { return place_.response.backlog() >= limits::kSendBufferBytesMax; }
   void hold_client(bool) final {
     const bool hold = std::ranges::any_of(
@@ -75,6 +78,7 @@ class PortForward : public Session, protected ForwardCarrier, port::TurnEnd {
   const Place place_;
   const api::ObjectRef pod_;
   std::vector<std::unique_ptr<Forward>> forwards_;
+  uint16_t close_code_ = http::kNormalClosure;
   bool over_ = false;
 };
 
@@ -93,10 +97,10 @@ class SpdyForward final : public PortForward,
  private:
   void on_bytes(std::string_view bytes) override {
     const bool fine = tunnelled_ ? reader_.receive(bytes, *this) : spdy_.receive(bytes);
-    if (!fine) leave();
+    if (!fine) break_off();
   }
   void on_message(std::string_view part, bool) override {
-    if (!spdy_.receive(part)) leave();
+    if (!spdy_.receive(part)) break_off();
   }
   void on_ping(std::string_view payload) override {
     std::string out;
@@ -158,7 +162,7 @@ class SpdyForward final : public PortForward,
   void goodbye() override {
     reader_.stop();
     spdy_.stop();
-    if (tunnelled_) place_.response.write(http::close_frame(kGoodbye, {}));
+    if (tunnelled_) place_.response.write(http::close_frame(close_code_, {}));
   }
 
   const bool tunnelled_;
@@ -198,10 +202,10 @@ class ChannelForward final : public PortForward, http::Upgraded, http::WebSocket
   bool ends_with_last() const override { return true; }
   void goodbye() override {
     reader_.stop();
-    place_.response.write(http::close_frame(kGoodbye, {}));
+    place_.response.write(http::close_frame(close_code_, {}));
   }
   void on_bytes(std::string_view bytes) override {
-    if (!reader_.receive(bytes, *this)) leave();
+    if (!reader_.receive(bytes, *this)) break_off();
   }
   void on_message(std::string_view part, bool ends) override {
     if (!in_message_ && !part.empty()) {

@@ -13,8 +13,9 @@
 namespace coracle::streams {
 namespace {
 
-constexpr std::array<std::string_view, 4> kWebSocketProtocols = {
-    "v5.channel.k8s.io", "v4.channel.k8s.io", "channel.k8s.io", ""};
+constexpr std::array<std::string_view, 6> kWebSocketProtocols = {
+    "v5.channel.k8s.io", "v4.channel.k8s.io",     "v4.base64.channel.k8s.io",
+    "channel.k8s.io",    "base64.channel.k8s.io", ""};
 constexpr std::array<std::string_view, 5> kSpdyProtocols = {
     "v5.channel.k8s.io", "v4.channel.k8s.io", "v3.channel.k8s.io", "v2.channel.k8s.io",
     "channel.k8s.io"};
@@ -71,6 +72,8 @@ class CommandSession final : public Session,
   std::unique_ptr<port::Command> running_;
   std::string early_;  // input from before the start
   std::string size_text_;
+  std::string_view early_status_;  // to be sent before the command starts
+  size_t status_bytes_sent_ = 0;
   bool status_as_json_ = true;
   bool ready_ = false;
   bool input_over_ = false;
@@ -98,6 +101,9 @@ Result<> CommandSession::open() {
   const Upgrade upgrade = TRY(choose_upgrade(place_.request, kWebSocketProtocols, kSpdyProtocols));
   TRY(place_.pods.check(*pod_, command_));
   status_as_json_ = has_status_objects(upgrade.protocol);
+  // A SPDY client takes the end of the connection for success if the status stream is empty. With
+  // the beginning sent first, whatever cuts the session short leaves invalid JSON there.
+  if (status_as_json_ && upgrade.way == Way::kSpdy) early_status_ = kStatusBeginning;
   ChannelEvents& events = *this;
   channels_ = make_channels(upgrade, wanted_channels(upgrade.protocol), place_.response,
                             place_.clock, events);
@@ -118,6 +124,8 @@ void CommandSession::on_alarm(port::Timer&) {
 }
 
 void CommandSession::start() {
+  if (!over_) channels_->send(Channel::kStatus, early_status_);
+  status_bytes_sent_ = early_status_.size();
   port::CommandEvents& events = *this;
   Result<std::unique_ptr<port::Command>> running = place_.pods.run(*pod_, command_, events);
   if (!running) return on_command_over({false, 0, running.error().message});
@@ -196,7 +204,8 @@ void CommandSession::on_command_over(const port::CommandEnd& how) {
   ended_ = true;
   if (keeper_ != nullptr) place_.clock.at_turn_end(*this);
   if (over_) return;
-  channels_->send(Channel::kStatus, command_status(how, command_.words, status_as_json_));
+  const std::string status = command_status(how, command_.words, status_as_json_);
+  channels_->send(Channel::kStatus, std::string_view(status).substr(status_bytes_sent_));
   channels_->finish();
   end();
 }

@@ -41,6 +41,7 @@ class ShimSandbox : public port::Sandbox,
   // For its taps.
   void resize(const std::string& id, uint16_t columns, uint16_t rows);
   void end_input(const std::string& id);
+  bool is_connected() const { return phase_ == Phase::kConnected; }
   void drop_tap(const std::string& id) { taps_.erase(id); }
 
  private:

@@ -32,7 +32,7 @@ Tap::Tap(ShimSandbox& owner, Loop& loop, std::string id, std::string directory)
       timer_(LoopClock(loop).timer(*this)) {}
 
 Tap::~Tap() {
-  finish();
+  finish(is_container_over_);
 }
 
 Result<> Tap::open() {
@@ -72,7 +72,8 @@ void Tap::pass_on(std::string bytes) {
 }
 
 void Tap::container_over() {
-  timer_->arm(loop_.now() + kDrain);
+  is_container_over_ = true;
+  timer_->arm(loop_.now() + (has_output() ? kDrain : Duration()));
 }
 
 void Tap::take_output(bool is_error, std::string_view bytes) {
@@ -80,8 +81,11 @@ void Tap::take_output(bool is_error, std::string_view bytes) {
     each->events_.on_output(is_error, bytes);
 }
 
+// The output also ends when the shim dies, which shows only a moment later.
 void Tap::output_ended() {
-  if (!has_output()) finish();
+  if (has_output()) return;
+  if (is_container_over_) return finish(true);
+  timer_->arm(loop_.now() + kDrain);
 }
 
 void Tap::input_taken() {
@@ -95,8 +99,8 @@ void Tap::resize(uint16_t columns, uint16_t rows) {
 }
 
 void Tap::on_alarm(port::Timer&) {
-  if (!is_quiet()) return timer_->arm(loop_.now() + kDrain);
-  finish();
+  if (has_output() && !is_quiet()) return timer_->arm(loop_.now() + kDrain);
+  finish(is_container_over_ || owner_.is_connected());
 }
 
 void Tap::settle_pause() {
@@ -121,14 +125,15 @@ void Tap::end_input() {
   close_input();
 }
 
-void Tap::finish() {
+void Tap::finish(bool is_complete) {
+  const port::CommandEnd end{is_complete, 0, is_complete ? "" : "the Pod's sandbox was lost"};
   timer_->disarm();
   out_.close();
   err_.close();
   while (Attachment* each = attached_.front()) {
     each->unlink();
     each->tap_ = nullptr;
-    each->events_.on_command_over({});
+    each->events_.on_command_over(end);
   }
 }
 

@@ -38,7 +38,7 @@ class Tap final : private Stdio, private port::Alarm {
   void pass_on(std::string bytes);
   size_t waiting() const { return early_.size() + queued(); }
   void end_input();
-  void finish();
+  void finish(bool is_complete);
 
   ShimSandbox& owner_;
   const std::string id_;
@@ -46,6 +46,7 @@ class Tap final : private Stdio, private port::Alarm {
   std::unique_ptr<port::Timer> timer_;
   std::string early_;  // input from before tapped()
   bool tapped_ = false;
+  bool is_container_over_ = false;
   bool input_ends_ = false;
   List<Attachment> attached_;
 };

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "port/close_reasons.h"
 
 namespace coracle::streams {
 namespace {
 
-constexpr std::string_view kClosedByPeer = "closed by peer";
 constexpr size_t kCloseReasonBytesMax = 256;
 // Small steps also show the sender on a slow link that the connection is alive.
 constexpr size_t kCreditStepBytes = 8 * 1024;
@@ -24,7 +24,7 @@ TunnelStream::TunnelStream(Multiplexer& multiplexer, uint32_t id, port::Endpoint
 
 TunnelStream::~TunnelStream() {
   if (finishing_ && queued() > 0) leave_rest_to_multiplexer();
-  close(kClosedByPeer);
+  close(port::kClosedByPeer);
   clock_.cancel_turn_end(*this);
 }
 
@@ -64,14 +64,14 @@ void TunnelStream::pause_reading(bool paused) {
 
 void TunnelStream::finish() {
   finishing_ = true;
-  if (queued() == 0) close(kClosedByPeer);
+  if (queued() == 0) close(port::kClosedByPeer);
   schedule();
 }
 
 void TunnelStream::close(std::string_view why) {
   if (multiplexer_ == nullptr) return;
   multiplexer_->write_frame(TunnelFrame::kClose, id_, why.substr(0, kCloseReasonBytesMax));
-  detach("finished");
+  detach(port::kFinished);
 }
 
 void TunnelStream::detach(std::string_view why) {
@@ -99,7 +99,7 @@ bool TunnelStream::send_frame() {
   if (queued() > 0) return true;
   std::string().swap(output_);
   sent_ = 0;
-  if (finishing_) close(kClosedByPeer);
+  if (finishing_) close(port::kClosedByPeer);
   schedule();
   return true;
 }

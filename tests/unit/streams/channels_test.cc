@@ -69,5 +69,31 @@ TEST_F(WebSocketStart, OlderProtocolsDoNotWait) {
   EXPECT_EQ(events, "ready ");
 }
 
+TEST_F(WebSocketStart, ACloseIsAnsweredOnce) {
+  open("v4.channel.k8s.io");
+  channels->on_bytes("\x88\x80\0\0\0\0"sv);
+  channels->finish();
+  EXPECT_EQ(sent.substr(kFirstMessage.size()), "\x88\x02\x03\xe8");
+  EXPECT_EQ(events, "ready broken ");
+}
+
+TEST_F(WebSocketStart, Base64IsDecodedAcrossFramesAndItsErrorsAreNoNormalEnd) {
+  open("v4.base64.channel.k8s.io");
+  sent.clear();
+  channels->on_bytes(
+      "\x01\x83\0\0\0\0"
+      "0aG"
+      "\x80\x86\0\0\0\0"
+      "VsbG8="sv);
+  EXPECT_EQ(events, "ready hello");
+  channels->send(Channel::kError, "hi");
+  channels->on_bytes(
+      "\x81\x83\0\0\0\0"
+      "0aG"sv);
+  EXPECT_EQ(sent,
+            "\x81\x05"
+            "2aGk=\x88\x02\x03\xea");
+}
+
 }  // namespace
 }  // namespace coracle::streams
