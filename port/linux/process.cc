@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -26,6 +27,12 @@ struct Child : Link<Child> {
 };
 
 namespace {
+
+// Between two LoopProcesses, as when the daemon starts again within its process.
+std::vector<int>& unwatched_children() {
+  static std::vector<int> pids;
+  return pids;
+}
 
 void close_handle(uv_handle_t* handle) {
   uv_close(handle, [](uv_handle_t* closed) {
@@ -169,10 +176,30 @@ void LoopProcess::on_exit(uv_process_t* process, int64_t code, int signal) noexc
   if (owner != nullptr) owner->events_.on_exit(static_cast<int>(code), signal);
 }
 
-LoopProcesses::LoopProcesses(Loop& loop) : loop_(loop) {}
+LoopProcesses::LoopProcesses(Loop& loop)
+    : loop_(loop),
+      inherited_(std::exchange(unwatched_children(), {})) {
+  if (inherited_.empty()) return;
+  child_signal_.reset(new uv_signal_t);
+  uv_signal_init(loop.uv(), child_signal_.get());
+  child_signal_->data = this;
+  const auto on_signal = [](uv_signal_t* handle, int) noexcept {
+    static_cast<LoopProcesses*>(handle->data)->reap_inherited();
+  };
+  uv_signal_start(child_signal_.get(), on_signal, SIGCHLD);
+  reap_inherited();
+}
+
+void LoopProcesses::reap_inherited() {
+  std::erase_if(inherited_, [](int pid) { return ::waitpid(pid, nullptr, WNOHANG) != 0; });
+  if (inherited_.empty()) child_signal_.reset();
+}
 
 LoopProcesses::~LoopProcesses() {
+  std::vector<int>& left = unwatched_children();
+  left.insert(left.end(), inherited_.begin(), inherited_.end());
   for (Child* child = children_.front(); child != nullptr; child = children_.next(child)) {
+    left.push_back(child->process.pid);
     stop_output(*child);
     close_handle(reinterpret_cast<uv_handle_t*>(&child->process));
   }

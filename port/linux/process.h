@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <vector>
 
 #include "port/linux/loop.h"
 #include "port/process.h"
@@ -10,7 +11,7 @@ namespace coracle::port_linux {
 
 struct Child;
 
-// Destroying it stops watching; children go on.
+// When it is destroyed its children go on, and the next one in this process reaps them.
 class LoopProcesses : public port::Processes {
  public:
   explicit LoopProcesses(Loop& loop);
@@ -29,8 +30,12 @@ class LoopProcesses : public port::Processes {
   Result<uint64_t> start_time(int64_t pid) override;
 
  private:
+  void reap_inherited();
+
   Loop& loop_;
-  List<Child> children_;  // not yet reaped
+  std::vector<int> inherited_;          // children of an earlier LoopProcesses
+  UvHandle<uv_signal_t> child_signal_;  // while there are any
+  List<Child> children_;                // not yet reaped
 };
 
 }  // namespace coracle::port_linux

@@ -61,6 +61,20 @@ TEST(Machine, SignalsArriveOnTheLoop) {
   EXPECT_TRUE(port.run_until([&] { return listener.heard == SIGTERM; }, contract::kSoon));
 }
 
+TEST(Processes, ThoseOfAnEarlierMachineLeaveNoZombie) {
+  pid_t pid = 0;
+  {
+    LinuxPort earlier;
+    Ending ending;
+    pid = static_cast<pid_t>(
+        (*earlier.machine.processes().spawn(shell("exec sleep 60"), ending))->pid());
+  }
+  { const LinuxPort between; }
+  LinuxPort port;
+  ASSERT_EQ(::kill(pid, SIGKILL), 0);
+  EXPECT_TRUE(port.run_until([&] { return ::kill(pid, 0) != 0; }, contract::kSoon));
+}
+
 TEST(Processes, TellOutputAndExitCode) {
   LinuxPort port;
   Ending ending;
