@@ -70,6 +70,7 @@ class SandboxEvents {
   virtual void on_ready() = 0;                                   // namespaces exist; pid() is valid
   virtual void on_container(const ContainerRecord& record) = 0;  // each change of phase
   virtual void on_lost(std::string_view why) = 0;  // the shim is gone; the sandbox is over
+  virtual void on_volume_failed() {}               // before on_lost, if that is because of a volume
 
  protected:
   ~SandboxEvents() = default;

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "port/close_reasons.h"
+
 namespace coracle::port_linux {
 namespace {
 
@@ -62,7 +64,7 @@ void NamedStream::try_next() {
 
 // A family that this machine cannot reach says less than the answer of a host.
 void NamedStream::on_failed(Candidate& candidate, std::string_view why) {
-  if (why_ != "connection refused") why_ = why;
+  if (why_ != port::kConnectionRefused) why_ = why;
   std::erase_if(candidates_, [&](const auto& each) { return each.get() == &candidate; });
   try_next();
 }

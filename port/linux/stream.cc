@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "port/close_reasons.h"
 #include "port/linux/clock.h"
 
 namespace coracle::port_linux {
@@ -150,6 +151,7 @@ void LoopStream::on_read(uv_stream_t* stream, ssize_t bytes, const uv_buf_t* buf
 }
 
 void LoopStream::connected(int status) {
+  if (status == UV_ECONNREFUSED) return close(std::string(port::kConnectionRefused));
   if (status != 0) return close(uv_strerror(status));
   connected_ = true;
   if (finishing_ || half_closed_) shut_down();
@@ -159,8 +161,8 @@ void LoopStream::connected(int status) {
 }
 
 void LoopStream::received(ssize_t bytes, const char* data) {
-  if (bytes < 0)
-    return close(bytes == UV_EOF ? "closed by peer" : uv_strerror(static_cast<int>(bytes)));
+  if (bytes == UV_EOF) return close(std::string(port::kClosedByPeer));
+  if (bytes < 0) return close(uv_strerror(static_cast<int>(bytes)));
   if (!finishing_) events_->on_bytes({data, static_cast<size_t>(bytes)});
 }
 
@@ -178,7 +180,7 @@ void LoopStream::linger() {
 }
 
 void LoopStream::on_alarm(port::Timer&) {
-  close("finished");
+  close(std::string(port::kFinished));
 }
 
 void LoopStream::read_if_wanted() {

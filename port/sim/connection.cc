@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <algorithm>
 
+#include "port/close_reasons.h"
 #include "port/sim/net.h"
 
 namespace coracle::port_sim {
@@ -129,7 +130,7 @@ bool Connection::deliver(int side) {
   pump(1 - side);
   if (end.closed || end.stream == nullptr) return true;
   if (chunk.ends) {
-    close(side, "closed by the peer");
+    close(side, std::string(port::kClosedByPeer));
   } else {
     end.events->on_bytes(chunk.bytes);
   }
@@ -144,7 +145,7 @@ bool Connection::open_now() {
   if (target_.first == 0) {
     ends_[kClient].refused = "invalid address";
   } else if (listener == net_.listeners_.end()) {
-    ends_[kClient].refused = "connection refused";
+    ends_[kClient].refused = port::kConnectionRefused;
   } else {
     accepted_ = true;
     auto stream = std::make_unique<SimStream>(net_, id_, kServer, nullptr);

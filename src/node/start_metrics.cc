@@ -10,6 +10,10 @@ namespace {
 constinit metrics::Family started_containers({metrics::Endpoint::kNode, metrics::Type::kCounter,
                                               "kubelet_started_containers_total",
                                               "Started containers.", "container_type"});
+constinit metrics::Family terminated_containers({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                                 "kubelet_terminated_containers_total",
+                                                 "Containers that have ended.",
+                                                 "container_type,exit_code,reason"});
 constinit metrics::Family pod_start_durations(
     {metrics::Endpoint::kNode,
      metrics::Type::kHistogram,
@@ -18,7 +22,15 @@ constinit metrics::Family pod_start_durations(
      {},
      metrics::kSlowBounds});
 
+std::string_view container_type(const ContainerSpec& spec) {
+  return spec.ephemeral ? "ephemeral_container" : spec.init ? "init_container" : "container";
+}
+
 }  // namespace
+
+void count_container_end(const ContainerSpec& spec, const Termination& end) {
+  terminated_containers.add({container_type(spec), std::to_string(end.exit_code), end.reason});
+}
 
 void count_container_start(const PodRecord& record,
                            std::span<const ContainerSpec> specs,
@@ -26,9 +38,7 @@ void count_container_start(const PodRecord& record,
                            Mono now) {
   if (index >= specs.size()) return;
   const ContainerSpec& spec = specs[index];
-  started_containers.add({spec.ephemeral ? "ephemeral_container"
-                          : spec.init    ? "init_container"
-                                         : "container"});
+  started_containers.add({container_type(spec)});
   if (spec.ephemeral || record.containers[index].attempt > 0) return;
   for (const ContainerState& other : record.containers) {
     if (!other.running_since && !other.ended && !other.before) return;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The kubelet's metrics of starting containers and Pods.
+// The kubelet's metrics of containers that start and end, and of Pods that start.
 #pragma once
 
 #include <cstddef>
@@ -15,5 +15,6 @@ void count_container_start(const PodRecord& record,
                            std::span<const ContainerSpec> specs,
                            size_t index,
                            Mono now);
+void count_container_end(const ContainerSpec& spec, const Termination& end);
 
 }  // namespace coracle::node

@@ -10,8 +10,6 @@
 #include "api/network/image_access.h"
 #include "api/ports.h"
 #include "base/bytes.h"
-#include "base/limits.h"
-#include "base/log.h"
 #include "cluster/status_answer.h"
 #include "node/image/peer/tar_headers.h"
 #include "node/image/string_list.h"
@@ -23,7 +21,6 @@ constexpr size_t kTransfersMax = 8;
 constexpr size_t kImageReviewsMax = 16;
 constexpr size_t kAllowedImagesMax = 128;  // then the cache is emptied
 constexpr Duration kImageAccessLife = seconds(30);
-constexpr size_t kChunkBytes = 128 * 1024;
 
 std::string image_review(const http::PeerIdentity& peer, const api::ImageReference& reference) {
   json::Tree tree;
@@ -61,65 +58,6 @@ std::optional<node::ImagePeer> image_peer(json::Node node, const port::NetworkSt
 }
 
 }  // namespace
-
-// One layer on its way. Its stream belongs to the job that is reading it.
-class ImageHandler::Transfer {
- public:
-  Transfer(ImageHandler& handler,
-           http::Response& response,
-           std::unique_ptr<node::ByteSource> stream)
-      : handler_(handler),
-        response_(response),
-        stream_(std::move(stream)) {}
-
-  void read_more() {
-    if (stream_ != nullptr && response_.backlog() < limits::kSendBufferBytesMax)
-      handler_.job_queue_->submit(jobs_, std::make_unique<ReadJob>(*this));
-  }
-
- private:
-  class ReadJob final : public port::Job {
-   public:
-    explicit ReadJob(Transfer& transfer)
-        : Job(port::IfCancelled::kSkip),
-          transfer_(transfer),
-          stream_(std::move(transfer.stream_)) {}
-
-    void run() override {
-      chunk_.resize(kChunkBytes);
-      size_t filled = 0;
-      do {
-        got_ = stream_->read(chunk_.data() + filled, chunk_.size() - filled);
-        filled += got_ ? *got_ : 0;
-      } while (got_ && *got_ > 0 && filled < chunk_.size());
-      chunk_.resize(filled);
-    }
-
-   private:
-    // The receiver notices a stream that ends early by its digest.
-    void done() override {
-      http::Response& response = transfer_.response_;
-      if (!chunk_.empty()) response.write(chunk_);
-      if (got_ && *got_ > 0) {
-        transfer_.stream_ = std::move(stream_);
-        return transfer_.read_more();
-      }
-      if (!got_) LOG(kWarn, "nodeapi: cannot send a layer", kv("error", got_.error().message));
-      transfer_.handler_.transfers_.erase(&response);
-      response.finish();
-    }
-
-    Transfer& transfer_;
-    std::unique_ptr<node::ByteSource> stream_;
-    std::string chunk_;
-    Result<size_t> got_{size_t{0}};
-  };
-
-  ImageHandler& handler_;
-  http::Response& response_;
-  std::unique_ptr<node::ByteSource> stream_;
-  port::JobHandle jobs_;
-};
 
 ImageHandler::ImageHandler(Context context)
     : context_(std::move(context)),
@@ -212,7 +150,8 @@ struct ImageHandler::Found {
 Result<> ImageHandler::answer(const Question& question) {
   const node::Images& store = context_.images.store();
   const node::ImageOffer offer = context_.images.offer(question.reference, question.id);
-  const bool has_config = question.request == node::kConfigRequest && offer.is_loaded;
+  const bool has_config =
+      question.request == node::kConfigRequest && (offer.is_loaded || !offer.pulled_id.empty());
   const auto find = [&disk = context_.ports.disk, paths = store.paths(), offer,
                      id = has_config ? store.find(question.reference.name())->id : "",
                      layer = question.request == node::kLayerRequest ? question.layer : ""] {
@@ -248,18 +187,17 @@ Result<> ImageHandler::send(http::Response& response, std::string_view request, 
     return fail(Code::kTooManyRequests, "too many layers are being sent; try again later");
   const http::Header headers[] = {{"content-type", "application/x-tar"}};
   response.start(200, headers);
-  transfers_[&response] = std::make_unique<Transfer>(*this, response, std::move(stream));
-  transfers_[&response]->read_more();
+  transfers_.begin(response,
+                   std::move(stream));  // The receiver notices an early end by the digest.
   return {};
 }
 
 void ImageHandler::on_drained(http::Response& response) {
-  const auto found = transfers_.find(&response);
-  if (found != transfers_.end()) found->second->read_more();
+  transfers_.on_drained(response);
 }
 
 void ImageHandler::on_gone(http::Response& response) {
-  transfers_.erase(&response);
+  transfers_.on_gone(response);
   lookups_.erase(&response);
   for (auto& [token, question] : reviewed_) {
     if (question.response == &response) question.response = nullptr;

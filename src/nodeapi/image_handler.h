@@ -11,6 +11,7 @@
 #include "api/client.h"
 #include "http/server.h"
 #include "node/image/node_images.h"
+#include "nodeapi/transfers.h"
 #include "pki/certificate.h"
 #include "port/host_network.h"
 #include "port/jobs.h"
@@ -48,7 +49,6 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
     std::string layer;
     std::string review;  // the body of the SubjectAccessReview
   };
-  class Transfer;
   struct Found;
 
   node::PeerAccess peer_access() override;
@@ -62,7 +62,7 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
   uint64_t last_token_ = 0;
   std::map<std::string, Mono> allowed_until_;  // by review
   std::unique_ptr<port::JobQueue> job_queue_;
-  std::map<http::Response*, std::unique_ptr<Transfer>> transfers_;
+  Transfers transfers_{*job_queue_};
   std::map<http::Response*, port::JobHandle> lookups_;
 };
 

@@ -8,6 +8,7 @@
 #include "node/agent.h"
 #include "nodeapi/image_handler.h"
 #include "nodeapi/stats/node_pages.h"
+#include "nodeapi/system_logs.h"
 
 namespace coracle::nodeapi {
 
@@ -118,6 +119,7 @@ void LogSite::on_decision(const http::Request& request,
 
 Result<> LogSite::begin(const http::Request& request, http::Response& response) {
   if (streams::AgentSessions::takes(request.path)) return begin_session(request, response);
+  if (SystemLogs::takes(request.path)) return begin_system_log(request, response);
   if (request.path == "/healthz") {
     response.answer(200, "text/plain; charset=utf-8", "ok");
     return {};
@@ -159,6 +161,15 @@ Result<> LogSite::begin_session(const http::Request& request, http::Response& re
   return sessions_.begin(*agent_, pod, request, response);
 }
 
+Result<> LogSite::begin_system_log(const http::Request& request, http::Response& response) {
+  if (agent_ == nullptr) return fail(Code::kUnavailable, "the node has not started yet");
+  const node::Surroundings& around = agent_->surroundings();
+  if (system_logs_ == nullptr)
+    system_logs_ = std::make_unique<SystemLogs>(around.ports.disk, around.ports.queues,
+                                                around.options.log_link_directory);
+  return system_logs_->begin(request, response);
+}
+
 // From inside the stream's own event, the last thing it does.
 void LogSite::ended(http::Response& response) {
   response.finish();
@@ -171,6 +182,7 @@ void LogSite::on_drained(http::Response& response) {
   const auto found = tails_.find(&response);
   if (found != tails_.end()) return found->second->on_drained();
   sessions_.on_drained(response);
+  if (system_logs_ != nullptr) system_logs_->on_drained(response);
   if (images_ != nullptr) images_->on_drained(response);
 }
 
@@ -179,6 +191,7 @@ void LogSite::on_gone(http::Response& response) {
   waiting_.erase(&response);
   tails_.erase(&response);
   sessions_.on_gone(response);
+  if (system_logs_ != nullptr) system_logs_->on_gone(response);
   if (images_ != nullptr) images_->on_gone(response);
 }
 

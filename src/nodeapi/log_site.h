@@ -23,6 +23,7 @@ namespace coracle::nodeapi {
 
 class ImageHandler;
 class NodePages;
+class SystemLogs;
 
 class LogSite final : public http::Site, KubeletAuth::Listener {
  public:
@@ -52,11 +53,13 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   const api::State& state_;
   budget::Budget& budget_;
   Result<> begin_session(const http::Request& request, http::Response& response);
+  Result<> begin_system_log(const http::Request& request, http::Response& response);
 
   node::Agent* agent_ = nullptr;
   KubeletAuth auth_;
   std::map<http::Response*, http::Request> waiting_;  // for the memory of a page
   std::unique_ptr<NodePages> pages_;
+  std::unique_ptr<SystemLogs> system_logs_;
   streams::AgentSessions sessions_;
   std::unique_ptr<ImageHandler> images_;
   std::map<http::Response*, std::unique_ptr<Tail>> tails_;

@@ -218,6 +218,7 @@ std::optional<std::string> ShimSandbox::next_record() {
 void ShimSandbox::obey(std::string_view record) {
   const std::vector<std::string_view> field = split(record, '\0');
   if (field[0] == "failed" && field.size() > 1) why_lost_ = field[1];
+  if (field[0] == "failed" && field.size() > 2 && field[2] == "volume") events_.on_volume_failed();
   if (field[0] == "tapped" && field.size() > 1) {
     if (const auto tap = taps_.find(field[1]); tap != taps_.end()) tap->second->tapped();
   }

@@ -43,8 +43,9 @@ bool Connection::accept() {
 
 void Connection::refuse(const char* why) {
   fd_ = static_cast<int>(sys(__NR_accept4, kListenFd, 0L, 0L, O_CLOEXEC));
-  Text<kMessageBytesMax + 16> failed;
+  Text<kMessageBytesMax + 24> failed;
   failed.put("failed").end_field().put(why).end_field();
+  if (place.has_volume_failed) failed.put("volume").end_field();
   send(failed);
 }
 

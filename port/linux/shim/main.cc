@@ -44,8 +44,10 @@ bool own_namespaces(const Words& words, Writer& message) {
   if (!own_mounts(message)) return false;
   for (long i = 8; i + 3 < words.count; i += 4) {
     if (same(words.word(i), "nfs") &&
-        !mount_nfs(words.word(i + 1), words.word(i + 2), words.word(i + 3), message))
+        !mount_nfs(words.word(i + 1), words.word(i + 2), words.word(i + 3), message)) {
+      place.has_volume_failed = true;
       return false;
+    }
   }
   for (long i = 8; i + 3 < words.count; i += 4) {
     if (same(words.word(i), "userns") &&

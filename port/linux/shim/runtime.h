@@ -12,6 +12,7 @@ struct Place {
   const char* directory;  // of the sandbox, absolute; also the working directory
   const char* runtime;    // of crun, absolute
   int first_pid = 0;      // of the pid namespace that all containers share; 0: each has its own
+  bool has_volume_failed = false;
 };
 extern Place place;
 

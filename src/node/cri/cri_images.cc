@@ -14,14 +14,14 @@ namespace {
 
 constexpr size_t kParallelPullsMax = 3;
 
-// CRI has no code for it. These are parts of the messages of Go's HTTP client and of containerd.
+// CRI has no code for an unreachable registry: containerd reports Unknown, as it does for a refused
+// login. So only a definite answer about the image counts as one.
 Code pull_error_code(const grpc::Status& status) {
-  for (const std::string_view part :
-       {"failed to do request", "dial tcp", "i/o timeout", "429 Too Many Requests",
-        "502 Bad Gateway", "503 Service Unavailable", "504 Gateway Timeout"}) {
-    if (status.message.find(part) != std::string::npos) return Code::kUnavailable;
-  }
-  return is_outcome_unknown(status) ? Code::kUnavailable : Code::kNotFound;
+  using grpc::StatusCode;
+  const bool is_answer =
+      status.code == StatusCode::kNotFound || status.code == StatusCode::kInvalidArgument ||
+      status.code == StatusCode::kPermissionDenied || status.code == StatusCode::kUnauthenticated;
+  return is_answer ? Code::kNotFound : Code::kUnavailable;
 }
 
 grpc::Writer image_request(std::string_view image) {

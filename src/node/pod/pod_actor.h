@@ -103,6 +103,7 @@ class PodActor final : public StoppablePod,
   void on_ready() override;
   void on_container(const port::ContainerRecord& record) override;
   void on_lost(std::string_view why) override;
+  void on_volume_failed() override { has_volume_failed_ = true; }
   void on_alarm(port::Timer& timer) override;
   void on_volumes_prepared(PreparedVolumes volumes) override;
   void on_start_prepared(PreparedStart start) override;
@@ -262,10 +263,13 @@ class PodActor final : public StoppablePod,
   bool volumes_dirty_ = false;
   Mono volumes_not_before_;   // after a failure
   std::string volumes_lack_;  // as last told
+  bool has_volume_failed_ = false;
   bool status_pending_ = false;
   bool delete_pending_ = false;
   bool delete_done_ = false;  // finalizers may keep the object all the same
   Mono starting_since_;
+  std::optional<std::pair<size_t, Mono>>
+      replaced_;  // the container that last ended for a new image, and when
   Mono status_paused_until_;
   Mono call_not_before_;  // after a refused call
   Backoff call_backoff_{milliseconds(100), seconds(30)};

@@ -158,6 +158,9 @@ void PodActor::container_over(size_t index, const port::ContainerRecord& now) {
     record_.restarts_all = true;
   state.again = state.stopped_at && record_.phase == Phase::kRunning &&
                 !(never && !state.kill_reason.empty());
+  if (state.again && state.image != container["image"].string())
+    replaced_ = {index, around_.ports.clock.now()};
+  if (index < specs.size()) count_container_end(specs[index], end);
   state.run = RunState::kTerminated;
   state.ready = false;
   state.pid = 0;
@@ -209,6 +212,7 @@ void PodActor::read_termination_message(const ContainerSpec& spec,
 void PodActor::on_lost(std::string_view why) {
   schedule();
   sandbox_over_ = true;
+  const bool is_for_volume = std::exchange(has_volume_failed_, false);
   // A reboot is no crash of theirs.
   if (std::exchange(adopting_, false) || record_.shutdown_by) forget_back_off(record_);
   confirm_by_.reset();
@@ -236,7 +240,7 @@ void PodActor::on_lost(std::string_view why) {
         kv("error", why));
     if (was_running)
       event("SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
-    else if (why.starts_with("mount nfs"))
+    else if (is_for_volume)
       fail_sandbox("FailedMount", join({"MountVolume.SetUp failed: ", why}));
     else
       fail_sandbox("FailedCreatePodSandBox", join({"Failed to create pod sandbox: ", why}));

@@ -16,6 +16,7 @@ constexpr uint64_t kStatusCall = 1;
 constexpr uint64_t kDeleteCall = 2;
 constexpr Duration kQuietStart = milliseconds(250);
 constexpr Duration kQuietRestart = seconds(1);  // a kubelet looks at its containers no more often
+constexpr Duration kQuietReplacement = seconds(2);
 
 // Each container's start changes the status, and each write costs the size of the whole Pod. A Pod
 // with many containers therefore pauses between its writes, so that their number does not grow too.
@@ -71,8 +72,13 @@ bool PodActor::is_starting() const {
          });
 }
 
-// In a crash loop, a container that exits at once is not reported as running.
+// In a crash loop, a container that exits at once is not reported as running. A kubelet changes a
+// container's image in one step, so a quick change never shows as not ready.
 Mono PodActor::status_not_before() const {
+  if (replaced_ && record_.phase == Phase::kRunning &&
+      record_.containers[replaced_->first].run != RunState::kRunning &&
+      around_.ports.clock.now() < replaced_->second + kQuietReplacement)
+    return std::max(call_not_before_, replaced_->second + kQuietReplacement);
   if (unread_messages_ > 0) return std::max(call_not_before_, messages_due_);
   const bool is_retrying = std::ranges::any_of(record_.containers, [](const ContainerState& state) {
     return state.alive() && !state.layer.empty();

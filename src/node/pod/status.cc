@@ -9,6 +9,7 @@
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
 #include "base/sort.h"
+#include "node/pod/allocated_requests.h"
 #include "node/pod/decide.h"
 #include "node/pod/restart_rules.h"
 #include "node/pod/spec.h"
@@ -181,11 +182,9 @@ void put_mounts(json::Node into, json::Node container, const ContainerState& at)
 void put_resources(json::Node row, const ContainerSpec& spec, const ContainerState& at) {
   if (at.run != RunState::kRunning) return;
   json::Tree tree;
-  json::Node resources = spec.node["resources"];
-  if (const Result<json::Node> given = tree.parse(at.resources); given) resources = *given;
-  if (!resources.first()) return;
+  const json::Node resources = resources_in_force(spec.node, at.resources, tree);
   if (resources["requests"]) row.set("allocatedResources", resources["requests"]);
-  row.set("resources", resources);
+  row.set("resources", resources ? resources : tree.make_object());
 }
 
 void put_container(json::Node list,
@@ -368,13 +367,14 @@ void put_conditions(json::Node status, std::string_view phase, const StatusConte
   }
 }
 
-void put_pod_resources(json::Node status, const PodRecord& record) {
-  if (record.resources.empty()) return;
+void put_pod_resources(json::Node status, json::Node pod, const PodRecord& record) {
   json::Tree tree;
-  const Result<json::Node> in_force = tree.parse(record.resources);
-  if (!in_force) return;
-  status.set("resources", *in_force);
-  status.set("allocatedResources", (*in_force)["requests"]);
+  if (const Result<json::Node> in_force = tree.parse(record.resources))
+    status.set("resources", *in_force);
+  status.remove("allocatedResources");
+  if (is_rejected(record)) return;
+  for (const auto& [name, quantity] : allocated_requests(pod, record))
+    status.object("allocatedResources").set(name, std::string_view(quantity));
 }
 
 // `list` is hostIPs or podIPs: a field of its own names the first of them.
@@ -414,7 +414,7 @@ json::Node make_status(json::Tree& tree, const StatusContext& context) {
   api::set_or_remove(status, "message", over ? context.record.message : "");
   put_conditions(status, phase, context);
   put_containers(status, context);
-  put_pod_resources(status, context.record);
+  put_pod_resources(status, context.pod, context.record);
   put_addresses(status, context);
   if (!status["startTime"]) status.set("startTime", rfc3339(context.record.started));
   if (!status["qosClass"]) status.set("qosClass", qos_name(qos_of(context.pod)));

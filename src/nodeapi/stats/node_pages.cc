@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view kPagePaths =
     "/configz /metrics /metrics/cadvisor /metrics/probes /metrics/resource /metrics/slis /pods "
-    "/stats/summary";
+    "/runningpods /stats/summary";
 
 std::string_view page_of(std::string_view path) {
   return path.substr(0, path.find_last_not_of('/') + 1);
@@ -75,6 +75,8 @@ Result<> NodePages::answer(const http::Request& request, http::Response& respons
     body = api::sli_metrics(checks);
   } else if (page == "/stats/summary") {
     body = summary(request);
+  } else if (page == "/runningpods") {
+    body = running_pod_list();
   } else {
     body = page == "/pods" ? pod_list() : configuration();
   }
@@ -105,6 +107,31 @@ std::string NodePages::pod_list() const {
     actor->object()->write_to(text);
   }
   return text + "]}\n";
+}
+
+// What runs, even if the API no longer has it. As in the kubelet, only names and images.
+std::string NodePages::running_pod_list() const {
+  json::Tree tree;
+  const json::Node list = tree.make_object();
+  list.set("kind", "PodList");
+  list.set("apiVersion", "v1");
+  list.object("metadata");
+  const json::Node items = list.array("items");
+  for (const auto& [uid, actor] : agent_.actors()) {
+    const node::PodRecord& record = actor->record();
+    if (std::ranges::none_of(record.containers, &node::ContainerState::alive)) continue;
+    const json::Node pod = items.append_object();
+    pod.object("metadata").set("name", std::string_view(record.name));
+    pod.object("metadata").set("namespace", std::string_view(record.ns));
+    pod.object("metadata").set("uid", std::string_view(uid));
+    for (const node::ContainerState& state : record.containers) {
+      if (!state.alive()) continue;
+      const json::Node container = pod.object("spec").array("containers").append_object();
+      container.set("name", std::string_view(state.name));
+      container.set("image", std::string_view(state.image));
+    }
+  }
+  return json::write(list);
 }
 
 // The fields of a KubeletConfiguration that have a counterpart here.

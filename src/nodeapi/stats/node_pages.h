@@ -21,6 +21,7 @@ class NodePages {
  private:
   std::string summary(const http::Request& request);
   std::string pod_list() const;
+  std::string running_pod_list() const;
   std::string configuration() const;
 
   node::Agent& agent_;

@@ -59,9 +59,9 @@ class NodeDialer::Paths final : public PathDialer {
   void choose();
   Result<std::unique_ptr<port::Stream>> dial(size_t path, port::StreamEvents& events) override;
   std::string on_failed(std::string_view why, bool timed_out) override;
-  bool is_of_interest(std::string_view why) const override {
-    return why != kNoTunnel && !why.starts_with("cannot ask another server") &&
-           !why.starts_with("a server refused");
+  // The failure of the connection to another server says nothing about the node.
+  bool is_of_interest(size_t path, std::string_view why) const override {
+    return why != kNoTunnel && !dialer_.relays_.has_failed(paths_[path].server);
   }
 
   RacePlan plan;

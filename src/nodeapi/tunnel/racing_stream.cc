@@ -4,21 +4,24 @@
 #include <algorithm>
 #include <utility>
 
+#include "port/close_reasons.h"
+
 namespace coracle::nodeapi {
 namespace {
 
 constexpr Duration kRepeatPath = milliseconds(500);
-constexpr std::string_view kRefused = "connection refused";
 
 }  // namespace
 
 class RacingStream::Attempt final : public port::StreamEvents {
  public:
   Attempt(RacingStream& race, const RacePlan::Path& given)
-      : path(given),
+      : index(race.attempts_.size()),
+        path(given),
         due(race.clock_.now() + given.delay),
         race_(race) {}
 
+  const size_t index;
   const RacePlan::Path path;
   std::optional<Mono> due;
   std::unique_ptr<port::Stream> stream;
@@ -97,8 +100,9 @@ void RacingStream::advance() {
 }
 
 void RacingStream::lose(Attempt& attempt, std::string_view why) {
-  const bool is_final = why == kRefused && attempt.path.repeats;  // the node itself says so
-  if (is_final || (reason_.empty() && dialer_->is_of_interest(why))) reason_ = why;
+  // The node itself says so.
+  const bool is_final = why == port::kConnectionRefused && attempt.path.repeats;
+  if (is_final || (reason_.empty() && dialer_->is_of_interest(attempt.index, why))) reason_ = why;
   attempt.stream.reset();
   if (attempt.path.repeats) attempt.due = clock_.now() + kRepeatPath;
   if (is_final) give_up();

@@ -22,7 +22,7 @@ class PathDialer {
   virtual Result<std::unique_ptr<port::Stream>> dial(size_t path, port::StreamEvents& events) = 0;
   // Returns the text for the listener. `why` is empty if no path gave a reason of interest.
   virtual std::string on_failed(std::string_view why, bool timed_out) = 0;
-  virtual bool is_of_interest(std::string_view why) const = 0;
+  virtual bool is_of_interest(size_t path, std::string_view why) const = 0;
 };
 
 struct RacePlan {

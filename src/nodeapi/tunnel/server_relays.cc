@@ -69,6 +69,11 @@ Result<std::unique_ptr<port::Stream>> ServerRelays::dial(const std::string& serv
   return found->second->client.multiplexer().open(target, events);
 }
 
+bool ServerRelays::has_failed(const std::string& server) const {
+  const auto found = connections_.find(server);
+  return found != connections_.end() && found->second->is_closed;
+}
+
 void ServerRelays::on_alarm(port::Timer&) {
   std::erase_if(connections_, [this](const auto& each) {
     Connection& connection = *each.second;

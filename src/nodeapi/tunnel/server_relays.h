@@ -28,6 +28,7 @@ class ServerRelays final : port::Alarm {
   Result<std::unique_ptr<port::Stream>> dial(const std::string& server,
                                              const streams::TunnelTarget& target,
                                              port::StreamEvents& events);
+  bool has_failed(const std::string& server) const;  // the last connection to it
 
  private:
   class Connection;

@@ -14,6 +14,7 @@
 
 namespace coracle::nodeapi {
 
+// A code, as those of port/close_reasons.h: servers of all releases send exactly this.
 inline constexpr std::string_view kNoTunnel = "the node has no connection to a server";
 
 class TunnelServer final : public http::Site,

@@ -76,6 +76,27 @@ k get --raw /metrics | tee "$pages/server" | promtool check metrics
 k get --raw /metrics/slis | promtool check metrics
 for page in pods configz; do proxied /$page > "$pages/$page"; done
 python3 pages.py check "$pages" "$NS" "$TOP/tools/monitoring/alerts.yaml"
+contains /runningpods "$(proxied /runningpods/)" "\"name\":\"busy\",\"namespace\":\"$NS\""
+kn run crash --image=coracle.local/demo:1 --restart=Never -- sh -c 'exit 139'
+kn wait --for=jsonpath='{.status.phase}'=Failed pod/crash --timeout=120s
+contains "ended containers" "$(proxied /metrics)" 'kubelet_terminated_containers_total{container_type="container",exit_code="139",reason="Error"} '
+lacks /runningpods "$(proxied /runningpods)" crash
+contains "the proxy's health" "$(curl -sS http://127.0.0.1:10256/healthz)" '"lastUpdated":"2'
+equal /proxyMode "$(curl -sS http://127.0.0.1:10249/proxyMode)" nftables
+
+mkdir /var/log/"$NS"
+head -c 3000000 /dev/urandom > "/var/log/$NS/<large>"
+ln -s /etc "/var/log/$NS/out"
+mkfifo "/var/log/$NS/pipe"
+contains /logs/ "$(proxied /logs/)" "<a href=\"$NS/\">"
+contains "a directory" "$(proxied "/logs/$NS/")" '>%3Clarge%3E</a>'
+proxied "/logs/$NS/%3Clarge%3E" | cmp - "/var/log/$NS/<large>"
+refuses Forbidden proxied "/logs/$NS/pipe"
+refuses Forbidden proxied "/logs/$NS/out"
+refuses "out/passwd" proxied "/logs/$NS/out/passwd"
+equal "/logs/ without the right" "$(node /logs/ -o /dev/null -w '%{http_code}' --oauth2-bearer "$scraper")" 403
+rm -r "/var/log/${NS:?}"
+
 promtool check rules "$TOP/tools/monitoring/alerts.yaml"
 promtool test rules alerts_test.yaml
 

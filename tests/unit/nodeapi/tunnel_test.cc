@@ -264,7 +264,7 @@ struct Ports final : PathDialer {
   std::string on_failed(std::string_view why, bool timed_out) override {
     return std::string(timed_out ? "late" : why);
   }
-  bool is_of_interest(std::string_view why) const override { return why != "absent"; }
+  bool is_of_interest(size_t path, std::string_view) const override { return ports[path] != 0; }
   port_sim::Machine& machine;
   std::vector<uint16_t> ports;
 };
