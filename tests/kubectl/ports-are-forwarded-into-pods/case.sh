@@ -38,6 +38,17 @@ for kubectl in $(some_kubectls); do
   done
 done
 unset KUBECTL_PORT_FORWARD_WEBSOCKETS
+
+# A server that exits without reading its input resets the connection.
+kn exec web -- sh -c 'nc -ll -p 9091 -e sleep 1 > /dev/null 2>&1 & until netstat -ltn | grep -q :9091; do sleep 0.1; done'
+"$KUBECTL" -n "$NS" port-forward pod/web 18400:9091 > "$WORK/forward.log" 2>&1 &
+forward=$!
+eventually 10 grep -q 127.0.0.1:18400 "$WORK/forward.log"
+curl -s -m 20 http://127.0.0.1:18400/ || true
+eventually 5 grep -q 'the connection was cut short: connection reset by peer' "$WORK/forward.log"
+kill $forward 2> /dev/null || true
+wait $forward 2> /dev/null || true
+
 "$KUBECTL" -n "$NS" port-forward service/web 18500:80 > "$WORK/forward.log" 2>&1 &
 forward=$!
 eventually 10 grep -q 127.0.0.1:18500 "$WORK/forward.log"
