@@ -146,6 +146,10 @@ DEFINITIONS = {
     "CustomResourceDefinitionVersion": {"name": "v%i", "served": True, "storage": False, "schema": {"openAPIV3Schema": {"type": "object"}}},
     "CustomResourceColumnDefinition": {"name": "c%i", "type": "string", "jsonPath": ".a"},
     "Condition": {"type": "t%i", "status": "True", "reason": "A", "message": "", "lastTransitionTime": TIME},
+    "ISCSIPersistentVolumeSource": {"targetPortal": "a", "iqn": "iqn.v%i", "lun": 1, "initiatorName": "iqn.v%i",
+                                    "secretRef": {"name": "a"}},
+    "TypedObjectReference": {"apiGroup": "example.com", "kind": "A", "name": "v%i"},
+    "IngressClassParametersReference": {"kind": "A", "name": "v%i", "scope": "Namespace", "namespace": NAMESPACE},
     "ContainerRestartRule": {"action": "Restart", "exitCodes": {"operator": "In", "values": [1]}},
     "ContainerResizePolicy": {"resourceName": "cpu", "restartPolicy": "NotRequired"}, "LoadBalancerIngress": {"ip": "%address"},
 }
