@@ -192,8 +192,8 @@ Result<Next> read_pod_log(Parts& parts, Exchange& exchange) {
   TRY(load_stored(parts, request));
   api::LogOptions options = TRY(read_log_options(parts, request));
   TRY(choose_container(request, options.container));
-  if (request.old["spec"]["nodeName"].string().empty()) {  // nothing ran yet: an empty log
-    exchange.reply({200, {}, {}, "text/plain"});
+  if (request.old["spec"]["nodeName"].string().empty()) {  // nothing ran yet
+    exchange.reply({204, {}, {}, "text/plain"});
     return Next::kDone;
   }
   if (parts.logs == nullptr) {
