@@ -39,9 +39,6 @@ std::string describe(int code) {
   if (code == MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG ||
       code == MBEDTLS_ERR_X509_FEATURE_UNAVAILABLE)
     return "a certificate has a critical extension that mbedTLS does not support";
-  if (code == MBEDTLS_ERR_SSL_FEATURE_UNAVAILABLE)
-    return "mbedTLS cannot read a handshake message that spans several records; the peer's "
-           "certificate chain must be smaller than 16 KiB";
 #if MBEDTLS_VERSION_NUMBER < 0x03000000
   if (code == MBEDTLS_ERR_SSL_NO_CIPHER_CHOSEN || code == MBEDTLS_ERR_SSL_NO_USABLE_CIPHERSUITE)
     return join({"the client offers no ECDHE cipher suite with AEAD for TLS 1.2, and ", kNoTls13});

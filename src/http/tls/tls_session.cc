@@ -131,6 +131,9 @@ TlsSession::State TlsSession::handshake() {
   if (code == MBEDTLS_ERR_SSL_WANT_READ || code == MBEDTLS_ERR_SSL_WANT_WRITE) return core.state;
   if (code != 0) {
     core.fail_with("TLS handshake failed", code);
+    // These are the codes of mbedTLS 2.28 and 3.6 for a message that exceeds its buffer.
+    if (code == MBEDTLS_ERR_SSL_FEATURE_UNAVAILABLE || code == MBEDTLS_ERR_SSL_BAD_INPUT_DATA)
+      core.why += " (the peer's certificate chain must be smaller than 16 KiB)";
     if (core.offered_session != nullptr) core.offered_session->failed = true;
     return core.state;
   }

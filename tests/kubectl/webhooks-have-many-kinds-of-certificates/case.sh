@@ -115,18 +115,27 @@ refuses "name constraints of the CA do not permit $address" call "$by_address" l
 constrained root "excluded;DNS:.svc"
 refuses "name constraints of the CA do not permit" call "$by_name" root
 admits "an address, if only names are constrained" "$by_address" root
-constrained root "critical,permitted;DNS:svc"
-admits "critical constraints of an intermediate CA" "$by_name" root
-constrained root "critical,permitted;DNS:example.com"
-refuses "name constraints of the CA do not permit" call "$by_name" root
-
-ca policy P-256 root certificatePolicies=critical,1.2.3.4 policyConstraints=critical,inhibitPolicyMapping:0
+ca policy P-256 root
 ca issuing P-256 policy
 leaf deep P-256 issuing
 cat "$pki"/{policy,other,issuing}.crt > "$pki/swapped.crt"
 serve deep -cert_chain "$pki/swapped.crt"
-admits "intermediates with critical policies, in the wrong order" "$by_name" root
-refuses "signed by an unknown authority" call "$by_name" other
+admits "intermediates in the wrong order" "$by_name" root
+ca unrelated P-256 -
+refuses "signed by an unknown authority" call "$by_name" unrelated
+
+constrained root "critical,permitted;DNS:svc"
+if grep -q libmbedx509 "/proc/$(cat "$WORK/server.pid")/maps"; then
+  admits "critical constraints of an intermediate CA" "$by_name" root
+  constrained root "critical,permitted;DNS:example.com"
+  refuses "name constraints of the CA do not permit" call "$by_name" root
+  ca policy P-256 root certificatePolicies=critical,1.2.3.4 policyConstraints=critical,inhibitPolicyMapping:0
+  leaf below-policy P-256 policy
+  serve below-policy -cert_chain "$pki/policy.crt"
+  admits "critical policies of an intermediate CA" "$by_name" root
+else  # mbedTLS is linked statically
+  refuses "a critical extension that mbedTLS does not support" call "$by_name" root
+fi
 ca strange P-256 root 1.2.3.4=critical,ASN1:NULL
 leaf below-strange P-256 strange
 serve below-strange -cert_chain "$pki/strange.crt"
