@@ -245,7 +245,7 @@ void CriImages::on_pulled(Pull& pull, const grpc::Status& status, grpc::Message 
     pull.first_error =
         fail(pull_error_code(status),
              status.message.substr(status.message.starts_with(prefix) ? prefix.size() : 0));
-  if (!pull.secrets.empty() && !is_registry_unreachable(*pull.first_error)) {
+  if (!pull.secrets.empty() && !is_outcome_unknown(status)) {
     pull.secrets.erase(pull.secrets.begin());
     return request(pull);
   }
