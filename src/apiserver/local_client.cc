@@ -84,8 +84,9 @@ class LocalClient::Calls final {
   ~Calls();
 
   Parts& parts() { return parts_; }
-  // With a field manager, it is a server-side apply.
-  void submit(api::Call call, api::Caller& caller, uint64_t token, std::string field_manager = {});
+  // `adapt` changes the request before it starts.
+  template <class Adapt>
+  void submit(api::Call call, api::Caller& caller, uint64_t token, Adapt adapt);
   void forget(api::Caller& caller);
 
  private:
@@ -128,16 +129,14 @@ LocalClient::Calls::~Calls() {
   }
 }
 
-void LocalClient::Calls::submit(api::Call call,
-                                api::Caller& caller,
-                                uint64_t token,
-                                std::string field_manager) {
+template <class Adapt>
+void LocalClient::Calls::submit(api::Call call, api::Caller& caller, uint64_t token, Adapt adapt) {
   auto* exchange = new InProcess(*this, &caller, token);
   running_.push_back(*exchange);
   exchange->request.user = user_;
   exchange->request.for_leader = for_leader_;
   fill_request(exchange->request, std::move(call));
-  if (!field_manager.empty()) make_apply(exchange->request, std::move(field_manager));
+  adapt(exchange->request);
   parts_.pipeline.start_trusted(*exchange);
 }
 
@@ -169,13 +168,20 @@ void LocalClient::unsubscribe(api::Feed& feed) {
   calls_->parts().store.unsubscribe(feed);
 }
 void LocalClient::submit(api::Call call, api::Caller& caller, uint64_t token) {
-  calls_->submit(std::move(call), caller, token);
+  calls_->submit(std::move(call), caller, token, [](Request&) {});
 }
 void LocalClient::apply(api::Call call,
                         std::string field_manager,
                         api::Caller& caller,
                         uint64_t token) {
-  calls_->submit(std::move(call), caller, token, std::move(field_manager));
+  calls_->submit(std::move(call), caller, token,
+                 [&](Request& request) { make_apply(request, std::move(field_manager)); });
+}
+
+void LocalClient::try_replacement(api::Call call, api::Caller& caller, uint64_t token) {
+  call.verb = api::CallVerb::kCreate;
+  calls_->submit(std::move(call), caller, token,
+                 [](Request& request) { request.options.dry_run = request.replaces = true; });
 }
 void LocalClient::forget(api::Caller& caller) {
   calls_->forget(caller);

@@ -35,6 +35,7 @@ class LocalClient final : public api::ApplyingClient {
              std::string field_manager,
              api::Caller& caller,
              uint64_t token) override;
+  void try_replacement(api::Call call, api::Caller& caller, uint64_t token) override;
   void forget(api::Caller& caller) override;
 
  private:

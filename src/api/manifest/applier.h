@@ -13,6 +13,8 @@ class ApplyingClient : public Client {
   // Like `kubectl apply --server-side --force-conflicts`. The verb of `call` is not read, and its
   // kind may be any version that is served.
   virtual void apply(Call call, std::string field_manager, Caller& caller, uint64_t token) = 0;
+  // A dry run of creating the object of `call`, as if none of that name existed.
+  virtual void try_replacement(Call call, Caller& caller, uint64_t token) = 0;
 
  protected:
   ~ApplyingClient() = default;

@@ -19,6 +19,21 @@ Error error_at(size_t line, std::string_view message) {
   return fail(Code::kBadRequest, join({"line ", std::to_string(line), ": ", message}));
 }
 
+constexpr std::string_view kDanglingLink = " is a link whose target does not exist";
+
+// `path` does not exist. That is an error if it, or a directory above it, is a link.
+Result<> check_no_dangling_link(port::Disk& disk, std::string path) {
+  while (path.size() > 1 && path.ends_with('/'))
+    path.pop_back();
+  for (size_t slash = 0; (slash = path.rfind('/')) != std::string::npos; path.resize(slash)) {
+    const Result<std::vector<std::string>> names = disk.list(path.substr(0, slash + 1));
+    if (!names && names.error().code == Code::kNotFound) continue;
+    if (!names || std::ranges::count(*names, path.substr(slash + 1)) == 0) break;
+    return fail(Code::kNotFound, join({path, kDanglingLink}));
+  }
+  return {};
+}
+
 Result<> add_directory(port::Disk& disk,
                        const std::string& root,
                        const std::string& prefix,
@@ -34,6 +49,10 @@ Result<> add_directory(port::Disk& disk,
         dot != std::string::npos && has_word(".yaml .yml .json", ' ', lower_case(name.substr(dot)));
     if (is_directory && std::ranges::count(prefix, '/') < kManifestDepthMax && name != "lost+found")
       TRY(add_directory(disk, root, relative + "/", listing));
+    else if (!stat && !has_suffix)
+      listing.unreachable.push_back({relative, stat.error().code == Code::kNotFound
+                                                   ? join({"it", kDanglingLink})
+                                                   : stat.error().message});
     else
       (has_suffix && !is_directory ? listing.files : listing.skipped).push_back(relative);
   }
@@ -151,7 +170,10 @@ Result<> add_document(const Document& document, std::vector<ManifestObject>& obj
 Result<ManifestListing> list_manifests(port::Disk& disk, const std::string& directory) {
   ManifestListing listing;
   const Result<port::FileStat> stat = disk.stat(directory);
-  if (!stat && stat.error().code == Code::kNotFound) return listing;
+  if (!stat && stat.error().code == Code::kNotFound) {
+    TRY(check_no_dangling_link(disk, directory));
+    return listing;
+  }
   if (stat && stat->type != port::FileType::kDirectory)
     return fail(Code::kBadRequest, "it is not a directory");
   TRY(add_directory(disk, directory, {}, listing));

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/result.h"
@@ -24,9 +25,11 @@ struct ManifestObject {
 struct ManifestListing {
   std::vector<std::string> files;    // *.yaml, *.yml and *.json, relative to the directory, sorted
   std::vector<std::string> skipped;  // other files, except hidden ones and editors' backups
+  // What cannot be examined and may be a directory of manifests, each with the cause.
+  std::vector<std::pair<std::string, std::string>> unreachable;
 };
 
-// With subdirectories. A directory that does not exist is empty.
+// With subdirectories. A directory that does not exist is empty, unless a link leads to it.
 Result<ManifestListing> list_manifests(port::Disk& disk, const std::string& directory);
 
 // The items of a List count as objects. A file with comments only has none; an empty file is an

@@ -197,6 +197,7 @@ Result<Verdict> read_verdict(json::Tree& tree, const Heard& heard, std::string_v
 Error denial(Request& request, std::string_view webhook, json::Node status) {
   const auto code = static_cast<int>(std::clamp<int64_t>(status["code"].integer(), 400, 599));
   Error error = client::read_error(code, status ? json::write(status) : "{}");
+  error.causes.clear();  // Clients get them with the Status. In process they would pass for ours.
   std::string_view why = status["message"].string();
   if (why.empty()) why = status["reason"].string();
   error.message = join({"admission webhook \"", webhook, "\" denied the request",

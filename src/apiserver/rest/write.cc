@@ -129,7 +129,7 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
   if (request.creating() && request.creates_with_version)
     return fail(Code::kBadRequest, "resourceVersion should not be set on objects to be created");
   // A generated name that is taken is found by the store and drawn again.
-  if (request.creating() && !request.generated_name &&
+  if (request.creating() && !request.generated_name && !request.replaces &&
       parts.store.get(*request.kind, request.ns, request.name)) {
     return already_exists(request);
   }

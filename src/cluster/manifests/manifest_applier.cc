@@ -17,6 +17,7 @@ constexpr Duration kManifestRetryWithoutQuorum = seconds(10);
 // Until then an object may only be waiting for its kind or its namespace's ServiceAccount.
 constexpr Duration kReportAfterBackOff = seconds(3);
 constexpr int kLastApplyRank = 3;
+constexpr std::string_view kPruneSkipped = "PruneSkipped";
 
 }  // namespace
 
@@ -25,7 +26,8 @@ ManifestApplier::ManifestApplier(const Context& context,
                                  std::string node_name)
     : context_(context),
       node_name_(std::move(node_name)),
-      timer_(context.clock.timer(*this)) {
+      timer_(context.clock.timer(*this)),
+      scan_timer_(context.clock.timer(*this)) {
   if (!config.firmware_manifests.empty()) directories_.push_back(config.firmware_manifests);
   directories_.push_back(config.data_dir + "/manifests");
   for (const std::string& directory : directories_)
@@ -48,6 +50,7 @@ void ManifestApplier::stop() {
   watches_.clear();
   warnings_.reset();
   timer_->disarm();
+  scan_timer_->disarm();
 }
 
 // --- What starts a pass
@@ -74,7 +77,17 @@ void ManifestApplier::on_change(const api::Change& change) {
   if (is_manifest_record(*change.after) || (may_help && has_failed_)) wake();
 }
 
-void ManifestApplier::on_alarm(port::Timer&) {
+void ManifestApplier::scan_again_at(Mono time) {
+  next_scan_ = std::min(time, next_scan_.value_or(time));
+  scan_timer_->arm(*next_scan_);
+}
+
+void ManifestApplier::on_alarm(port::Timer& timer) {
+  if (&timer == scan_timer_.get()) {
+    next_scan_.reset();
+    is_scan_due_ = true;
+    return wake();
+  }
   if (std::exchange(is_scan_due_, false)) return scan();
   is_pass_due_ = has_failed_ = false;
   if (scan_.files.empty() && read_manifest_records(context_.store).empty()) return;
@@ -105,6 +118,11 @@ void ManifestApplier::take_scan(ManifestScan scan) {
     const auto file = scan.files.find(each.first);
     return file == scan.files.end() || file->second.digest != own_digest(each.first);
   });
+  prune_delay_.observe(scan_, scan, context_.clock.now());
+  if (scan.is_reachable)
+    unreachable_backoff_.reset();
+  else
+    scan_again_at(context_.clock.now() + unreachable_backoff_.next());
   scan_ = std::move(scan);
   has_objects_ = true;
 }
@@ -122,7 +140,7 @@ void ManifestApplier::on_confirmed(Result<> outcome) {
     if (!file.digest.empty()) steps_.push_back({Action::kRegister, name});
   }
   for (const auto& [name, record] : read_manifest_records(context_.store)) {
-    if (scan_.is_complete && !scan_.files.contains(name))
+    if (!scan_.files.contains(name) && record.servers.contains(servers().self) && may_prune(name))
       steps_.push_back({Action::kRegister, name});
   }
   steps_.push_back({Action::kPlan});
@@ -146,7 +164,7 @@ void ManifestApplier::end_pass() {
     backoff_.reset();
   if (is_pass_due_ || has_failed_)
     return timer_->arm(context_.clock.now() + (is_pass_due_ ? Duration{} : backoff_.delay()));
-  progress_.clear();
+  if (!next_scan_) progress_.clear();  // or a file that waits for pruning would be applied again
   reported_.clear();
   has_objects_ = false;
   for (auto& [name, file] : scan_.files)
@@ -160,6 +178,7 @@ bool ManifestApplier::run(const Step& step) {
     case Action::kPlan:
       return plan_objects();
     case Action::kApply:
+    case Action::kTryReplacement:
       return apply_object(step);
     case Action::kPrune:
       return prune(step.file);
@@ -186,6 +205,12 @@ bool ManifestApplier::needs_objects() {
   steps_.clear();
   is_scan_due_ = is_pass_due_ = true;
   return true;
+}
+
+bool ManifestApplier::may_prune(const std::string& file) {
+  if (prune_delay_.is_over(file)) return true;
+  if (const std::optional<Mono> due = prune_delay_.due(file)) scan_again_at(*due);
+  return false;
 }
 
 // The objects are recorded before they are applied, so that none is lost track of.
@@ -235,6 +260,10 @@ bool ManifestApplier::apply_object(const Step& step) {
     fail_step(step, call.error());
     return false;
   }
+  if (step.action == Action::kTryReplacement) {
+    context_.client.try_replacement(std::move(*call), *this, 0);
+    return true;
+  }
   progress_[step.file].has_written = true;
   context_.client.apply(std::move(*call), "coracle-manifests", *this, 0);
   return true;
@@ -255,7 +284,11 @@ bool ManifestApplier::prune(const std::string& file) {
     return false;
   PrunePlan plan =
       plan_prune(context_.store, read_manifest_records(context_.store), file, own_objects(file));
-  if (!scan_.is_complete && !plan.deletions.empty()) return false;
+  if ((!plan.deletions.empty() || !plan.kept.empty()) && !may_prune(file)) return false;
+  for (const std::string& kept : plan.kept) {
+    const std::string message = join({file, ": ", kept});
+    if (reported_.insert(message).second) report(kPruneSkipped, message);
+  }
   std::vector<Step> steps;
   for (api::Call& call : plan.deletions)
     steps.push_back({Action::kDelete, file, 0, std::move(call)});
@@ -294,10 +327,16 @@ void ManifestApplier::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   const Step step = std::move(steps_.front());
   steps_.pop_front();
   if (answer && step.action == Action::kApply) progress_[step.file].applied.insert(step.object);
+  if (answer && step.action == Action::kTryReplacement) {
+    LOG(kInfo, "cluster: replacing an object", kv("file", step.file),
+        kv("kind", step.call.key.kind->name), kv("name", step.call.key.name));
+    steps_.push_front({Action::kDelete, step.file, 0, step.call});
+  }
   if (answer || (step.action == Action::kDelete && answer.error().code == Code::kNotFound))
     return run_steps();
   const Code code = answer.error().code;
-  const bool is_record = step.action != Action::kApply && step.action != Action::kDelete;
+  const bool is_record = step.action != Action::kApply && step.action != Action::kDelete &&
+                         step.action != Action::kTryReplacement;
   const bool has_lost_race = code == Code::kConflict || code == Code::kAlreadyExists;
   if (is_record && has_lost_race) {
     steps_.push_front(step);  // with the record as it is now
@@ -317,9 +356,8 @@ bool ManifestApplier::begin_replacement(const Step& step, const Error& refusal) 
   std::optional<api::Call> deletion =
       replacing_deletion(context_.store, file.objects[step.object], refusal);
   if (!deletion) return false;
-  LOG(kInfo, "cluster: replacing an object", kv("file", step.file), kv("reason", refusal.message));
   has_failed_ = progress_[step.file].has_failed = true;
-  steps_.push_front({Action::kDelete, step.file, 0, std::move(*deletion)});
+  steps_.push_front({Action::kTryReplacement, step.file, step.object, std::move(*deletion)});
   return true;
 }
 
@@ -331,7 +369,7 @@ void ManifestApplier::fail_step(const Step& step, const Error& error) {
   if (step.action == Action::kDelete)
     subject = join(
         {step.file, ": cannot delete ", step.call.key.kind->name, " \"", step.call.key.name, "\""});
-  if (step.action == Action::kApply) {
+  if (step.action == Action::kApply || step.action == Action::kTryReplacement) {
     const ManifestFile& file = scan_.files[step.file];
     const api::ManifestObject& object = file.objects[step.object];
     subject = join({file.path, ": line ", std::to_string(object.line), ": cannot apply ",
@@ -343,7 +381,10 @@ void ManifestApplier::fail_step(const Step& step, const Error& error) {
 }
 
 void ManifestApplier::report(std::string_view reason, const std::string& message) {
-  LOG(kWarn, "cluster: cannot apply a manifest", kv("error", message));
+  if (reason == kPruneSkipped)
+    LOG(kWarn, "cluster: an object of a manifest was not pruned", kv("error", message));
+  else
+    LOG(kWarn, "cluster: cannot apply a manifest", kv("error", message));
   if (!warnings_) warnings_ = std::make_unique<NodeWarnings>(context_.client, context_.clock);
   warnings_->add(node_name_, reason, message);
 }

@@ -15,6 +15,7 @@
 #include "api/manifest/applier.h"
 #include "base/backoff.h"
 #include "cluster/manifests/manifest_scan.h"
+#include "cluster/manifests/prune_delay.h"
 #include "cluster/node_warnings.h"
 #include "port/file_watch.h"
 #include "port/jobs.h"
@@ -46,12 +47,21 @@ class ManifestApplier final : api::Feed,
   void stop();  // before the store is closed
 
  private:
-  enum class Action : uint8_t { kRegister, kPlan, kApply, kPrune, kDelete, kApplyAgain, kFinish };
+  enum class Action : uint8_t {
+    kRegister,
+    kPlan,
+    kApply,
+    kTryReplacement,
+    kPrune,
+    kDelete,
+    kApplyAgain,
+    kFinish
+  };
   struct Step {
     Action action;
     std::string file = {};
-    size_t object = 0;    // kApply
-    api::Call call = {};  // kDelete
+    size_t object = 0;    // kApply, kTryReplacement
+    api::Call call = {};  // kDelete; kTryReplacement: the deletion that follows
   };
   struct Progress {  // of this server, with one generation of a record
     uint64_t generation = 0;
@@ -81,6 +91,8 @@ class ManifestApplier final : api::Feed,
   bool finish(const std::string& file);
   bool write(const ManifestRecord& record);
   bool needs_objects();
+  bool may_prune(const std::string& file);
+  void scan_again_at(Mono time);
   bool begin_replacement(const Step& step, const Error& refusal);
   void fail_step(const Step& step, const Error& error);
   void report(std::string_view reason, const std::string& message);
@@ -93,6 +105,9 @@ class ManifestApplier final : api::Feed,
   std::vector<std::string> directories_;
   std::vector<std::unique_ptr<port::FileWatch>> watches_;
   ManifestScan scan_;
+  PruneDelay prune_delay_;
+  std::optional<Mono> next_scan_;
+  Backoff unreachable_backoff_{seconds(2), seconds(30)};
   std::deque<Step> steps_;  // the first one is under way
   std::map<std::string, Progress> progress_;
   std::set<std::string> reported_;
@@ -106,6 +121,7 @@ class ManifestApplier final : api::Feed,
   bool has_failed_ = false;
   bool is_stopped_ = false;
   std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<port::Timer> scan_timer_;
   std::unique_ptr<port::JobQueue> job_queue_ =
       context_.queues.create("manifests", port::Priority::kLow);
   port::JobHandle scanning_;

@@ -6,6 +6,7 @@
 #include "api/crd/custom_kinds.h"
 #include "api/skim.h"
 #include "base/bytes.h"
+#include "cluster/manifests/data_holders.h"
 
 namespace coracle::cluster {
 
@@ -44,6 +45,11 @@ void protect(const api::Key& key, std::set<api::Key>& needed) {
     needed.insert({&api::kCustomResourceDefinition, {}, api::group_resource(*key.kind)});
 }
 
+bool asks_for_pruning(const api::State& state, const api::Key& key) {
+  const api::ObjectRef stored = state.get(*key.kind, key.ns, key.name);
+  return stored && annotation_of(*stored, kPruneAnnotation) == "true";
+}
+
 std::optional<api::Call> pruning_deletion(const api::State& state, const api::Key& key) {
   const api::ObjectRef stored = state.get(*key.kind, key.ns, key.name);
   if (!stored || stored->deleting() || annotation_of(*stored, kManifestAnnotation).empty() ||
@@ -57,13 +63,45 @@ std::optional<api::Call> pruning_deletion(const api::State& state, const api::Ke
   return call;
 }
 
-// Upstream's messages, which no reason code tells from those about invalid values.
-bool is_about_immutability(const Cause& cause) {
-  for (const std::string_view words : {"field is immutable", "may not change fields",
-                                       "may not be changed", "cannot change", "updates to "}) {
-    if (cause.message.find(words) != std::string::npos) return true;
+// The kinds that hold no state, and the prefix of their fields that an update cannot change.
+constexpr std::pair<std::string_view, std::string_view> kReplaceableKinds[] = {
+    {"Pod", "spec"},
+    {"Job", "spec"},
+    {"Deployment", "spec.selector"},
+    {"DaemonSet", "spec.selector"},
+    {"ResourceClaimTemplate", "spec"},
+    {"RoleBinding", "roleRef"},
+    {"ClusterRoleBinding", "roleRef"},
+    {"PriorityClass", ""},
+    {"RuntimeClass", "handler"},
+    {"StorageClass", ""}};
+
+// The denial of a policy or a webhook names no field.
+bool is_replaceable(const api::Kind& kind, const Error& refusal) {
+  const auto* row = std::ranges::find_if(kReplaceableKinds,
+                                         [&](const auto& each) { return each.first == kind.name; });
+  if (kind.is_custom || row == std::end(kReplaceableKinds)) return false;
+  return refusal.code == Code::kInvalid && !refusal.causes.empty() &&
+         std::ranges::all_of(refusal.causes, [&](const Cause& cause) {
+           return !cause.field.empty() && cause.field.starts_with(row->second);
+         });
+}
+
+// What the files that no server has any more have created, and `dropped`, if pruning may take it.
+std::set<api::Key> leaving_objects(const store::Store& store,
+                                   const ManifestRecords& records,
+                                   std::set<api::Key> dropped,
+                                   const std::set<api::Key>& needed) {
+  for (const auto& [name, record] : records) {
+    if (!record.digest.empty()) continue;
+    for (const ManifestObjectId& id : record.objects)
+      dropped.insert(resolve_id(id));
   }
-  return false;
+  std::erase_if(dropped, [&](const api::Key& key) {
+    return key.kind == nullptr || needed.contains(key) || !pruning_deletion(store, key) ||
+           (!asks_for_pruning(store, key) && !data_held_by(store, key, {}).empty());
+  });
+  return dropped;
 }
 
 }  // namespace
@@ -103,23 +141,17 @@ Result<api::Call> apply_call(const api::State& state,
   return call;
 }
 
-std::optional<api::Call> replacing_deletion(const api::State& state,
+std::optional<api::Call> replacing_deletion(const store::Store& store,
                                             const api::ManifestObject& object,
                                             const Error& refusal) {
   const api::Kind* kind = api::find_kind_by_name(object.api_version, object.kind);
-  const bool holds_no_state =
-      kind != nullptr && !kind->is_custom &&
-      has_word(
-          "Pod Job Deployment DaemonSet ResourceClaimTemplate RoleBinding ClusterRoleBinding "
-          "PriorityClass RuntimeClass StorageClass",
-          ' ', object.kind);
-  if (!holds_no_state || refusal.code != Code::kInvalid || refusal.causes.empty() ||
-      !std::ranges::all_of(refusal.causes, is_about_immutability))
-    return std::nullopt;
-  return pruning_deletion(state, key_in(*kind, object.ns, object.name));
+  if (kind == nullptr || !is_replaceable(*kind, refusal)) return std::nullopt;
+  const api::Key key = key_in(*kind, object.ns, object.name);
+  if (!data_held_by(store, key, {}).empty()) return std::nullopt;
+  return pruning_deletion(store, key);
 }
 
-PrunePlan plan_prune(const api::State& state,
+PrunePlan plan_prune(const store::Store& store,
                      const ManifestRecords& records,
                      const std::string& file,
                      const std::set<ManifestObjectId>& kept) {
@@ -138,9 +170,20 @@ PrunePlan plan_prune(const api::State& state,
       if (name != file && dropped.contains(key)) plan.other_files.insert(name);
     }
   }
+  if (dropped.empty()) return plan;
+  const std::set<api::Key> leaving = leaving_objects(store, records, dropped, needed);
   for (const api::Key& key : dropped) {
-    std::optional<api::Call> call = pruning_deletion(state, key);
-    if (call && !needed.contains(key)) plan.deletions.push_back(std::move(*call));
+    std::optional<api::Call> call = pruning_deletion(store, key);
+    if (!call || needed.contains(key)) continue;
+    const std::string data =
+        asks_for_pruning(store, key) ? std::string() : data_held_by(store, key, leaving);
+    if (data.empty()) {
+      plan.deletions.push_back(std::move(*call));
+      continue;
+    }
+    plan.kept.push_back(
+        join({"kept ", key.kind->name, " \"", key.ns, key.ns.empty() ? "" : "/", key.name,
+              "\", because ", data, "; delete it with kubectl if the data is no longer needed"}));
   }
   // A webhook without its Service could refuse the other deletions.
   std::partition(plan.deletions.begin(), plan.deletions.end(), [](const api::Call& call) {

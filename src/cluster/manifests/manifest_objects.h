@@ -9,6 +9,7 @@
 
 #include "api/manifest/manifest_file.h"
 #include "cluster/manifests/manifest_record.h"
+#include "store/store.h"
 
 namespace coracle::cluster {
 
@@ -21,19 +22,21 @@ Result<api::Call> apply_call(const api::State& state,
                              const std::string& file,
                              const api::ManifestObject& object);
 
-// The deletion that must come before `object`, if `refusal` only says that fields are immutable,
-// and the stored object could be pruned and holds nothing but what its file says.
-std::optional<api::Call> replacing_deletion(const api::State& state,
+// The deletion that must come before `object`, if `refusal` names only fields that cannot be
+// updated, and the stored object could be pruned and holds nothing but what its file says. The
+// caller must first prove that the new object is admitted.
+std::optional<api::Call> replacing_deletion(const store::Store& store,
                                             const api::ManifestObject& object,
                                             const Error& refusal);
 
 struct PrunePlan {
   std::vector<api::Call> deletions;
+  std::vector<std::string> kept;      // a sentence for each object that stays because of its data
   std::set<std::string> other_files;  // they define one of the dropped objects, too
 };
 
 // For the objects that the record of `file` has beyond `kept`.
-PrunePlan plan_prune(const api::State& state,
+PrunePlan plan_prune(const store::Store& store,
                      const ManifestRecords& records,
                      const std::string& file,
                      const std::set<ManifestObjectId>& kept);

@@ -31,19 +31,25 @@ ManifestScan scan_manifests(port::Disk& disk, const std::vector<std::string>& di
   ManifestScan scan;
   for (const std::string& directory : directories) {
     const Result<api::ManifestListing> listing = api::list_manifests(disk, directory);
-    if (!listing) return {{}, {join({directory, ": ", listing.error().message})}, false};
+    if (!listing) return {{}, {join({directory, ": ", listing.error().message})}, false, false};
     for (const std::string& name : listing->files)
       scan.files[name].path = join({directory, "/", name});
     for (const std::string& name : listing->skipped)
       scan.problems.push_back(
           join({directory, "/", name,
                 ": not read, because its name does not end with .yaml, .yml or .json"}));
+    for (const auto& [name, cause] : listing->unreachable) {
+      scan.problems.push_back(join({directory, "/", name, ": ", cause}));
+      scan.is_complete = false;
+      scan.is_reachable = false;
+    }
   }
   for (auto& [name, file] : scan.files) {
     const Result<> loaded = load_manifest(disk, file);
     if (loaded) continue;
     scan.problems.push_back(join({file.path, ": ", loaded.error().message}));
     scan.is_complete = false;
+    if (loaded.error().code != Code::kBadRequest) scan.is_reachable = false;
   }
   return scan;
 }

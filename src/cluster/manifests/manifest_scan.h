@@ -21,6 +21,7 @@ struct ManifestScan {
   std::map<std::string, ManifestFile> files;  // by the name below their directory
   std::vector<std::string> problems;          // each names a path
   bool is_complete = true;                    // every directory and every manifest could be read
+  bool is_reachable = true;  // false: a mount, which no watch reports, may make it complete
 };
 
 // A file hides those of the same name in earlier directories. If a directory cannot be listed, no

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/static_pod/static_manifests.h"
 
+#include <algorithm>
+
 #include "api/manifest/manifest_file.h"
 #include "api/pod/runtime_handler.h"
 #include "api/schema/processing.h"
@@ -90,7 +92,7 @@ StaticScan scan_static_manifests(port::Disk& disk,
                                  const StaticSource& source,
                                  const StaticManifests& before) {
   if (source.directory.empty()) return {};
-  const Result<api::ManifestListing> listing = api::list_manifests(disk, source.directory);
+  Result<api::ManifestListing> listing = api::list_manifests(disk, source.directory);
   if (!listing) return {before, {join({source.directory, ": ", listing.error().message})}};
   StaticScan scan;
   const auto report = [&](const std::string& file, std::string_view problem) {
@@ -99,12 +101,22 @@ StaticScan scan_static_manifests(port::Disk& disk,
   for (const std::string& file : listing->skipped)
     report(file, "not read, because its name does not end with .yaml, .yml or .json");
   StaticManifests kept;
+  for (const auto& [path, cause] : listing->unreachable) {
+    report(path, cause);
+    for (const auto& [name, manifest] : before) {
+      if (manifest.file.starts_with(path + "/")) kept.emplace(name, manifest);
+    }
+  }
+  // The first definition of a Pod counts, and a copy in a subdirectory must not be the first.
+  std::ranges::sort(listing->files, {}, [](const std::string& file) {
+    return std::pair(std::ranges::count(file, '/'), std::string_view(file));
+  });
   for (const std::string& file : listing->files) {
     const Result<> added = add_static_file(disk, source, file, scan.manifests);
     if (added) continue;
     report(file, added.error().message);
     for (const auto& [name, manifest] : before) {
-      if (manifest.file == file) kept.emplace(name, manifest);
+      if (manifest.file == file) scan.manifests.emplace(name, manifest);
     }
   }
   scan.manifests.merge(kept);

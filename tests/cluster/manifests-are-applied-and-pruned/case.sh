@@ -50,7 +50,8 @@ eventually_equal 5 '{"a":"5"}' data one
 { map two ''; map typo '' | sed 's/^data/dta/'; } > "$manifests/moved.yaml"
 eventually 10 has_warning FailedApplyManifest "$manifests/moved.yaml: line 6: cannot apply ConfigMap \"typo\""
 map two '' > "$manifests/moved.yaml"
-eventually_equal 10 "applied applied applied applied" states
+moved_to() { kn get configmap two -o 'jsonpath={.metadata.annotations.coracle\.io/manifest}'; }
+eventually_equal 10 moved.yaml moved_to
 equal "the object that moved" "$(kn get configmap two -o 'jsonpath={.metadata.uid}')" "$two"
 
 # A change of an immutable field replaces a Job, unless its new version is invalid, and never a claim.
@@ -75,9 +76,66 @@ eventually_equal 10 second job_image
 eventually 10 has_warning FailedApplyManifest 'cannot apply PersistentVolumeClaim "data"'
 equal "the claim" "$(claim_class)" first
 
-# Only what the files have made is pruned.
+# A policy that denies the update, in whatever words, or the new object, costs no running one.
+job_uid() { kn get job once -o 'jsonpath={.metadata.uid}{.metadata.deletionTimestamp}'; }
+deny() {  # deny OPERATION
+  k apply -f - > /dev/null << YAML
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: $NS}
+spec:
+  matchConstraints: {resourceRules: [{apiGroups: [batch], apiVersions: [v1], operations: [$1], resources: [jobs]}]}
+  validations: [{expression: "object.metadata.namespace != '$NS'", message: "field is immutable at $1"}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: $NS}
+spec: {policyName: $NS, validationActions: [Deny]}
+YAML
+}
+job=$(job_uid)
+deny CREATE
+immutable third Never
+eventually 10 has_warning FailedApplyManifest 'field is immutable at CREATE'
+equal "the Job whose replacement is denied" "$(job_uid)" "$job"
+immutable second Never
+deny UPDATE
+sed -i 's/name: once,/name: once, labels: {a: b},/' "$manifests/immutable.yaml"
+eventually 10 has_warning FailedApplyManifest 'field is immutable at UPDATE'
+equal "the Job whose update is denied" "$(job_uid)" "$job"
+k delete validatingadmissionpolicy,validatingadmissionpolicybinding "$NS" > /dev/null
+
+# Only what the files have made is pruned, after a minute, and no data unless an annotation asks for it.
+claim() { echo "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: $1, namespace: $2, annotations: {${3:-}}},
+  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}"; }
+cat > "$manifests/data.yaml" << YAML
+{apiVersion: v1, kind: Namespace, metadata: {name: $NS-data}}
+---
+$(claim scratch "$NS" 'coracle.io/prune: "true"')
+---
+$(map owner '')
+$(sed '/^---/,$d; s/sensor/lamp/g; s/Sensor/Lamp/' "$manifests/types/sensor.yml")
+YAML
+eventually 10 k get lamps
+eventually 10 kn get configmap owner
+{
+  claim by-hand "$NS-data"
+  echo "--- {apiVersion: example.com/v1, kind: Lamp, metadata: {name: hall, namespace: $NS}}"
+  echo ---
+  claim owned "$NS" | sed "s/annotations: {}/ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: owner, uid: $(kn get configmap owner -o 'jsonpath={.metadata.uid}')}]/"
+} | sed '1i ---' | k create -f - > /dev/null
+removed=$SECONDS
 rm -r "$manifests"
+eventually_equal 90 "mine owner" maps
+[ $((SECONDS - removed)) -ge 59 ] || fail "pruned after $((SECONDS - removed)) s"
 eventually_equal 10 "" states
-equal "ConfigMaps" "$(maps)" mine
+eventually_equal 10 "data owned" kn get pvc -o 'jsonpath={.items[*].metadata.name}'
+equal "the claim" "$(claim_class)" first
+equal "the Namespace with a claim" "$(k get namespace "$NS-data" -o 'jsonpath={.status.phase}')" Active
+kn get lamp hall
+for kept in "PersistentVolumeClaim \"$NS/data\"" "Namespace \"$NS-data\"" 'CustomResourceDefinition "lamps.example.com"' "ConfigMap \"$NS/owner\""; do
+  eventually 10 has_warning PruneSkipped "kept $kept"
+done
+k delete --wait=false crd/lamps.example.com "namespace/$NS-data" > /dev/null
 equal "autoscalers" "$(kn get hpa -o name)" ""
 eventually_equal 10 "" k get --ignore-not-found -o name crd/sensors.example.com "namespace/$NS-made"

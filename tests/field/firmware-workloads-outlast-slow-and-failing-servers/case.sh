@@ -129,7 +129,7 @@ for n in $(other_than "$failing"); do
   reboot "$n"
   settle
 done
-eventually_equal 30 '' kd get configmap old --ignore-not-found -o name
+eventually_equal 90 '' kd get configmap old --ignore-not-found -o name
 eventually_equal 30 applied states
 says deployment/meter "v2 $DEV/ttyUSB2"
 equal 'claims' "$(kd get resourceclaims -o name | wc -l)" 1
@@ -160,6 +160,6 @@ says deployment/camera cam1
 
 echo 'a firmware without manifests'
 rm "$pods/logger.yaml" "$WORK"/h[123]/firmware
-eventually_equal 60 '' k get namespace "$PLANT" --ignore-not-found -o name
+eventually_equal 120 '' k get namespace "$PLANT" --ignore-not-found -o name
 eventually_equal 20 '' states
 for n in 1 2 3; do stop_daemon "$n"; start_server "$n"; settle; done

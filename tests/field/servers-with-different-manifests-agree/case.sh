@@ -18,7 +18,7 @@ records() { k -n kube-system get configmaps -l coracle.io/manifest-record -o "js
 is_settled() { local states; states=$(records .data.state) && [[ $states != *pending* ]]; }
 servers_of_app() { k -n kube-system get configmaps -o 'jsonpath={.items[?(@.data.file=="app.yaml")].data.servers}' | grep -o '"h[0-9]' | wc -l; }
 versions() { records .metadata.resourceVersion; kn get configmaps -o 'jsonpath= {.items[*].metadata.resourceVersion}'; }
-expect() { eventually_equal 15 "$1" maps; eventually 10 is_settled; }
+expect() { eventually_equal 80 "$1" maps; eventually 80 is_settled; }  # pruning waits a minute
 
 # All start at once, and not with the same firmware: one version wins whole.
 for n in 1 2 3; do kill_daemon "$n"; firmware "$n" $((n + 4)); done

@@ -4,6 +4,7 @@
 #include "api/manifest/manifest_file.h"
 #include "base/bytes.h"
 #include "cluster/manifests/manifest_record.h"
+#include "cluster/manifests/prune_delay.h"
 
 namespace coracle::cluster {
 namespace {
@@ -114,6 +115,28 @@ TEST(ManifestRecord, SettlesAfterAnyChangeOfThreeServers) {
       ASSERT_TRUE(is_held) << from << " to " << to << ": " << digest;
     }
   }
+}
+
+TEST(PruneDelay, NeedsAMinuteOfCompleteScansWithoutAChange) {
+  const ManifestScan with{{{"a", {"/a", "1", {}}}, {"b", {"/b", "1", {}}}}, {}};
+  const ManifestScan without{{{"b", {"/b", "1", {}}}}, {}};
+  ManifestScan incomplete = without;
+  incomplete.is_complete = false;
+  PruneDelay delay;
+  const auto is_over_at = [&](int64_t second, const ManifestScan& from, const ManifestScan& to) {
+    delay.observe(from, to, Mono() + seconds(second));
+    return delay.is_over("a");
+  };
+  EXPECT_FALSE(is_over_at(1000, {}, without));  // the first scan after a start
+  EXPECT_FALSE(is_over_at(1010, without, with));
+  EXPECT_FALSE(is_over_at(1100, with, without));
+  EXPECT_TRUE(delay.is_over("b"));
+  EXPECT_FALSE(is_over_at(1159, without, without));
+  EXPECT_TRUE(is_over_at(1160, without, without));
+  EXPECT_FALSE(is_over_at(1170, without, incomplete));
+  EXPECT_FALSE(is_over_at(1300, incomplete, incomplete));
+  EXPECT_FALSE(is_over_at(1310, incomplete, without));
+  EXPECT_TRUE(is_over_at(1370, without, without));
 }
 
 }  // namespace
