@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `coracle backup FILE` asks the running server; `coracle backup verify FILE` and `coracle restore
 // FILE` need none.
+#include <cstdio>
+
+#include <unistd.h>
+
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cli/cli.h"
@@ -8,6 +12,7 @@
 #include "cli/json_output.h"
 #include "cluster/recovery/restore.h"
 #include "config/layout.h"
+#include "control/backup_stream.h"
 #include "control/control.h"
 #include "json/tree.h"
 
@@ -29,12 +34,32 @@ void print_backup_json(const std::string& path, const cluster::VerifiedBackup& b
   print_json(report);
 }
 
+Result<int> stream_backup(port_linux::Machine& machine, const std::string& socket) {
+  if (::isatty(STDOUT_FILENO) != 0)
+    return fail(Code::kBadRequest,
+                "a backup is binary: redirect standard output to a file or pipe");
+  const std::string head = TRY(control::ask_daemon(machine, socket, {control::kBackupStream}));
+  const std::string id = head.substr(0, head.find('\n'));
+  print_error(head.substr(std::min(id.size() + 1, head.size())));
+  while (std::ferror(stdout) == 0) {  // run_command_line() reports it
+    const std::string text =
+        TRY(control::ask_daemon(machine, socket, {control::kBackupStream, id}));
+    const std::optional<std::string> piece = from_base64(text);
+    if (!piece) return fail(Code::kInternal, "invalid response from the daemon");
+    if (piece->empty()) break;
+    print(*piece);
+  }
+  return 0;
+}
+
 }  // namespace
 
 Result<int> run_backup(const Arguments& arguments) {
   const std::vector<std::string>& words = arguments.positional;
   const bool verifies = words[0] == "verify";
   port_linux::Machine machine;
+  if (!verifies && words[0] == "-")
+    return stream_backup(machine, control::control_path(arguments.config.run_dir));
   const std::string path = TRY(absolute_path(machine.disk(), words.back()));
   if (wants_json(arguments.config)) {
     print_backup_json(path, TRY(cluster::inspect_backup(machine, arguments.config, path)));

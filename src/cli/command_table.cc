@@ -24,7 +24,7 @@ constexpr Form kLeaderForms[] = {
     {"transfer", "[NAME]", "make NAME, or any other voter, the leader"}};
 constexpr Form kSecretsForms[] = {{"rotate", "", "create a new key and encrypt Secrets with it"}};
 constexpr Form kBackupForms[] = {
-    {"", "FILE", "save a snapshot of the cluster state to FILE"},
+    {"", "FILE", "save a snapshot of the cluster state to FILE; - is standard output"},
     {"verify", "FILE", "check that a backup is intact and can be decrypted", kHasJson},
 };
 constexpr Form kRestoreForms[] = {{"", "FILE"}};

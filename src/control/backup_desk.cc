@@ -19,6 +19,20 @@ constexpr size_t kQueueMax = 8;
 constexpr Duration kRetryAfter = minutes(10);
 // One sync of a whole large file would stall the syncs of the log on the same disk.
 constexpr uint64_t kSyncEveryBytes = 4 * 1024 * 1024;
+constexpr std::string_view kStreamPath = "-";
+
+// The rename would replace a link or a device, such as /dev/stdout, for the whole machine.
+Result<> check_replaceable(port::Disk& disk,
+                           const std::string& directory,
+                           const std::string& path) {
+  const std::unique_ptr<port::Tree> tree = TRY(disk.tree(directory));
+  const Result<port::FileStat> stat = tree->stat(path.substr(path.rfind('/') + 1));
+  if (!stat) return stat.error().code == Code::kNotFound ? Result<>() : stat.error();
+  if (stat->type == port::FileType::kFile) return {};
+  return fail(Code::kBadRequest, join({path,
+                                       " is not a regular file, and was not replaced; "
+                                       "`coracle backup -` writes to standard output"}));
+}
 
 }  // namespace
 
@@ -27,6 +41,7 @@ struct BackupDesk::Run {
   std::string path;
   std::optional<BackupSchedule> schedule;  // of a scheduled backup: it chooses the path
   Wall began;
+  uint64_t cluster = 0;
   uint64_t expected_bytes = 0;
   std::string notes;  // for the operator
   std::unique_ptr<store::SnapshotSource> source;
@@ -65,8 +80,11 @@ class BackupDesk::WriteJob final : public port::Job {
     Run& run = *run_;
     if (run.path.empty() && run.schedule)
       run.path = TRY(run.schedule->prepare(disk_, run.began, run.expected_bytes));
-    if (run.file == nullptr)
+    if (run.file == nullptr) {
+      TRY(check_replaceable(disk_, run.directory(), run.path));
+      TRY(check_replaceable(disk_, run.directory(), run.partial()));
       run.file = TRY(disk_.open(run.partial(), port::OpenMode::kTruncate, 0600));
+    }
     TRY(run.file->append(run.bytes));
     run.written += run.bytes.size();
     if (!run.last && run.written - run.synced < kSyncEveryBytes) return {};
@@ -75,7 +93,7 @@ class BackupDesk::WriteJob final : public port::Job {
     if (!run.last) return {};
     TRY(disk_.rename(run.partial(), run.path));
     TRY(disk_.sync_directory(run.directory()));
-    return run.schedule ? run.schedule->prune(disk_) : Result<>();
+    return run.schedule ? run.schedule->prune(disk_, run.cluster) : Result<>();
   }
 
   BackupDesk& desk_;
@@ -103,6 +121,7 @@ void BackupDesk::close() {
   writing_.cancel();
   if (parts_) parts_->store.forget(*this);
   timer_.reset();
+  stream_.reset();
   parts_.reset();
 }
 
@@ -111,16 +130,20 @@ bool BackupDesk::take(uint64_t token, const std::vector<std::string>& words) {
     control_.answer(token, schedule_json());
     return true;
   }
-  if (words.empty() || words[0] != "backup" || words.size() > 2 || !parts_) return false;
-  if (words.size() == 1) {
+  if (words.empty() || words.size() > 2 || !parts_) return false;
+  const bool streams = words[0] == kBackupStream;
+  if (!streams && words[0] != "backup") return false;
+  if (streams && words.size() == 2) {
+    control_.answer(token, stream_ ? stream_->next(words[1]) : backup_stream_ended());
+  } else if (!streams && words.size() == 1) {
     control_.answer(token, schedule_ ? join({"scheduled backup: ", schedule_line(), "\n"}) : "");
-  } else if (!words[1].starts_with('/') || words[1].ends_with('/')) {
+  } else if (!streams && (!words[1].starts_with('/') || words[1].ends_with('/'))) {
     control_.answer(token, fail(Code::kBadRequest,
                                 "invalid backup path: expected the absolute path of a file"));
   } else if (queue_.size() >= kQueueMax) {
     control_.answer(token, fail(Code::kConflict, "too many backups are queued; try again later"));
   } else {
-    enqueue({token, words[1]});
+    enqueue({token, streams ? std::string(kStreamPath) : words[1]});
   }
   return true;
 }
@@ -184,18 +207,24 @@ void BackupDesk::begin(const Result<>& confirmed, Result<cluster::ClusterFiles> 
   run->token = queue_.front().token;
   run->path = queue_.front().path;
   if (run->path.empty()) run->schedule = schedule_;
+  if (run->path == kStreamPath) stream_.reset();
   if (!confirmed)
     run->notes =
         "this server has no quorum: the backup contains its local state and may lack the latest "
         "writes\n";
   if (Result<> opened = open_source(*run, std::move(files)); !opened)
     return end(*run, std::move(opened));
-  go_on(std::move(run));
+  if (run->path != kStreamPath) return go_on(std::move(run));
+  stream_ = std::make_unique<BackupStream>(parts_->clock, std::move(run->source));
+  control_.answer(run->token, join({stream_->id(), "\n", run->notes}));
+  queue_.pop_front();
+  start_next();
 }
 
 Result<> BackupDesk::open_source(Run& run, Result<cluster::ClusterFiles> files) {
   if (!parts_) return fail(Code::kUnavailable, "the server is stopping");
   run.began = parts_->clock.wall();
+  run.cluster = parts_->store.membership().cluster();
   run.expected_bytes = parts_->store.figures().database_bytes;
   run.source = TRY(parts_->store.backup());
   if (parts_->vault.lacks_keys()) {

@@ -13,6 +13,7 @@
 #include "cluster/cluster_files.h"
 #include "config/config.h"
 #include "control/backup_schedule.h"
+#include "control/backup_stream.h"
 #include "control/control.h"
 #include "port/clock.h"
 #include "port/disk.h"
@@ -45,7 +46,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
  private:
   struct Request {
     uint64_t token = 0;
-    std::string path;  // empty: a scheduled backup
+    std::string path;  // empty: a scheduled backup; "-": a stream
   };
   struct Written {
     std::string path;
@@ -73,6 +74,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   std::unique_ptr<port::Timer> timer_;
   std::optional<Result<Written>> last_scheduled_;  // for `coracle status`
   std::deque<Request> queue_;                      // the first one is under way
+  std::unique_ptr<BackupStream> stream_;
   port::JobHandle writing_;
 };
 

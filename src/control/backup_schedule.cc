@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "cluster/join/bootstrap_token.h"
+#include "store/backup/backup.h"
 
 namespace coracle::control {
 
@@ -43,12 +44,11 @@ std::optional<BackupSchedule> BackupSchedule::of(const Config& config,
   return schedule;
 }
 
-std::vector<BackupSchedule::Entry> BackupSchedule::list(port::Disk& disk,
-                                                        std::string_view suffix) const {
+Result<std::vector<BackupSchedule::Entry>> BackupSchedule::list(port::Disk& disk,
+                                                                std::string_view suffix) const {
   std::vector<Entry> entries;
-  const auto names = disk.list(directory_);
-  if (!names) return entries;
-  for (const std::string& name : *names) {
+  const std::vector<std::string> names = TRY(disk.list(directory_));
+  for (const std::string& name : names) {
     if (!name.starts_with(prefix_)) continue;
     const auto parts = split(std::string_view(name).substr(prefix_.size()), '-');
     if (parts.size() != 2 || parts[1].size() != kTimeBytes + suffix.size()) continue;
@@ -63,16 +63,17 @@ std::vector<BackupSchedule::Entry> BackupSchedule::list(port::Disk& disk,
 // A newest backup from the future says that a clock is or was wrong, so its age is unknown.
 Duration BackupSchedule::first_delay(port::Disk& disk, Wall now) const {
   const Duration least = std::min(interval_, kDelayMin);
-  const std::vector<Entry> backups = list(disk, kSuffix);
-  if (backups.empty()) return least;
-  const Result<port::FileStat> newest = disk.stat(backups.back().path);
+  const Result<std::vector<Entry>> backups = list(disk, kSuffix);
+  if (!backups || backups->empty()) return least;
+  const Result<port::FileStat> newest = disk.stat(backups->back().path);
   if (!newest || newest->modified > now) return least;
   return std::max(least, interval_ - (now - newest->modified));
 }
 
 Result<std::string> BackupSchedule::prepare(port::Disk& disk, Wall now, uint64_t bytes) const {
   TRY(disk.make_directories(directory_));
-  for (const Entry& abandoned : list(disk, join({kSuffix, kPartialSuffix})))
+  const std::vector<Entry> partial = TRY(list(disk, join({kSuffix, kPartialSuffix})));
+  for (const Entry& abandoned : partial)
     TRY(disk.remove(abandoned.path));
   const port::Space space = TRY(disk.space(directory_));
   const uint64_t needed = bytes + std::min(space.total / 10, kFreeBytesMax);
@@ -82,7 +83,7 @@ Result<std::string> BackupSchedule::prepare(port::Disk& disk, Wall now, uint64_t
                       " MiB free and a backup needs ", mebibytes(needed),
                       ": free space, or remove old backups"}));
   }
-  const std::vector<Entry> backups = list(disk, kSuffix);
+  const std::vector<Entry> backups = TRY(list(disk, kSuffix));
   std::string number = std::to_string(backups.empty() ? 1 : backups.back().number + 1);
   if (number.size() < kNumberDigits) number.insert(0, kNumberDigits - number.size(), '0');
   std::string time = rfc3339(now);
@@ -90,8 +91,12 @@ Result<std::string> BackupSchedule::prepare(port::Disk& disk, Wall now, uint64_t
   return join({directory_, "/", prefix_, number, "-", time, kSuffix});
 }
 
-Result<> BackupSchedule::prune(port::Disk& disk) const {
-  const std::vector<Entry> backups = list(disk, kSuffix);
+Result<> BackupSchedule::prune(port::Disk& disk, uint64_t cluster) const {
+  std::vector<Entry> backups = TRY(list(disk, kSuffix));
+  std::erase_if(backups, [&](const Entry& entry) {
+    const Result<store::BackupFile> file = store::BackupFile::open(disk, entry.path);
+    return !file || file->cluster() != cluster;
+  });
   for (size_t i = 0; i + retention_ < backups.size(); ++i)
     TRY(disk.remove(backups[i].path));
   return {};

@@ -33,14 +33,16 @@ class BackupSchedule {
   Duration first_delay(port::Disk& disk, Wall now) const;
   // The path for the next backup. An error if a file of that size would nearly fill the disk.
   Result<std::string> prepare(port::Disk& disk, Wall now, uint64_t bytes) const;
-  Result<> prune(port::Disk& disk) const;
+  // Only backups of `cluster`: a reflashed server must not delete those of the cluster that it
+  // lost.
+  Result<> prune(port::Disk& disk, uint64_t cluster) const;
 
  private:
   struct Entry {
     uint64_t number = 0;
     std::string path;
   };
-  std::vector<Entry> list(port::Disk& disk, std::string_view suffix) const;  // oldest first
+  Result<std::vector<Entry>> list(port::Disk& disk, std::string_view suffix) const;  // oldest first
 
   std::string directory_;
   std::string prefix_;

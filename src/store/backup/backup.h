@@ -39,6 +39,7 @@ class BackupFile {
 
   uint64_t last_version() const { return entries_.empty() ? at_.index : entries_.back().index; }
   std::optional<Wall> created() const { return created_; }  // unknown in format 1
+  uint64_t cluster() const { return cluster_; }
   bool has_attachment() const { return !attachment_.empty(); }
   Result<std::string> attachment(const Vault& vault) const;
 

@@ -61,7 +61,21 @@ Error sqlite_error(sqlite3* database, std::string_view what) {
               join({what, ": ", text, " (", std::to_string(code), ")"}));
 }
 
+int keep_owner(int, unsigned, unsigned) {
+  return 0;
+}
+
+// As root, SQLite gives each WAL file that it opens the owner of the database. That is a write,
+// which would block a reader on the event loop while the file system is frozen.
+bool disable_fchown() {
+  sqlite3_vfs* vfs = sqlite3_vfs_find("unix");
+  return vfs != nullptr &&
+         vfs->xSetSystemCall(vfs, "fchown", reinterpret_cast<sqlite3_syscall_ptr>(keep_owner)) ==
+             SQLITE_OK;
+}
+
 Result<SqliteDatabase> open_database(const std::string& path, const char* vfs, int flags) {
+  [[maybe_unused]] static const bool kIsDisabled = disable_fchown();
   sqlite3* handle = nullptr;
   const int code = sqlite3_open_v2(path.c_str(), &handle, flags | SQLITE_OPEN_NOMUTEX, vfs);
   SqliteDatabase database(handle);
