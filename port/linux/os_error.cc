@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 
 namespace coracle::port_linux {
 
@@ -13,7 +14,10 @@ Error os_error(int errno_value, std::string_view what) {
   Code code = Code::kIo;
   if (errno_value == ENOENT) code = Code::kNotFound;
   if (errno_value == EEXIST) code = Code::kAlreadyExists;
-  return fail(code, join({what, ": ", uv_strerror(-errno_value)}));
+  Error error = fail(code, join({what, ": ", uv_strerror(-errno_value)}));
+  if (errno_value == EROFS) return with_reason(std::move(error), kReadOnlyFileSystem);
+  if (errno_value == EIO) return with_reason(std::move(error), kInputOutputError);
+  return error;
 }
 
 void Fd::reset() {

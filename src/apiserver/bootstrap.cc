@@ -185,6 +185,10 @@ void Bootstrap::on_change(const api::Change& change) {
 }
 
 void Bootstrap::add_steps() {
+  // Only in a new cluster: later its absence is the owner's choice. It is written before
+  // kube-system, which cannot be deleted.
+  if (parts_.store.lacks(api::kNamespace, {}, "kube-system"))
+    steps_.push_back({&api::kStorageClass, "", "local-path", std::string(kLocalPathClass), false});
   for (const std::string_view name : kNamespaces) {
     steps_.push_back({&api::kNamespace, "", std::string(name), namespace_body(name), false});
   }
@@ -192,7 +196,6 @@ void Bootstrap::add_steps() {
     steps_.push_back(
         {&api::kPriorityClass, "", std::string(name), priority_body(name, value), false});
   }
-  steps_.push_back({&api::kStorageClass, "", "local-path", std::string(kLocalPathClass), false});
   steps_.push_back(
       {&api::kServiceCIDR, "", "kubernetes", cidr_body(parts_.addresses.ranges()), false});
   for (DefaultObject& each : rbac_defaults())

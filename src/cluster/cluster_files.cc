@@ -23,9 +23,10 @@ bool is_of_the_device(std::string_view name) {
                              [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
+// Also one that cannot be examined: reading it then fails, so that no backup lacks a key.
 bool is_file(port::Disk& disk, const std::string& path) {
   const Result<port::FileStat> stat = disk.stat(path);
-  return stat && stat->type == port::FileType::kFile;
+  return stat ? stat->type == port::FileType::kFile : stat.error().code != Code::kNotFound;
 }
 
 Result<> keep_replaced(port::Disk& disk, const std::string& data_dir, const std::string& name) {
@@ -84,6 +85,7 @@ Result<bool> install_key_file(port::Disk& disk,
   TRY(disk.make_directories(data_dir + "/pki", 0700));
   const std::string path = join({data_dir, "/pki/", name});
   const Result<std::string> present = disk.read_file(path);
+  if (!present && present.error().code != Code::kNotFound) return present.error();
   if (present && *present == contents) return false;
   if (present) TRY(keep_replaced(disk, data_dir, name));
   TRY(disk.replace_file(path, contents, 0600));

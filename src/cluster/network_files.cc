@@ -9,6 +9,7 @@
 #include "base/ip.h"
 #include "base/log.h"
 #include "cluster/damaged_file.h"
+#include "port/may_exist.h"
 
 namespace coracle::cluster {
 
@@ -91,7 +92,7 @@ Result<> repair_networks(port::Disk& disk, const std::string& data_dir) {
 }
 
 Result<> load_networks(port::Disk& disk, Config& config) {
-  const bool joined = static_cast<bool>(disk.stat(config.data_dir + kJoinedFile));
+  const bool joined = port::may_exist(disk, config.data_dir + kJoinedFile);
   json::Tree tree;
   const Result<json::Node> from =
       read_networks_file(tree, disk, config.data_dir + (joined ? kJoinedFile : kFoundedFile));
@@ -105,7 +106,8 @@ Result<> load_networks(port::Disk& disk, Config& config) {
 
 Result<> check_networks(const api::State& state, port::Disk& disk, const Config& config) {
   const std::string path = config.data_dir + kFoundedFile;
-  if (disk.stat(path) || disk.stat(config.data_dir + kJoinedFile)) return {};
+  if (port::may_exist(disk, path) || port::may_exist(disk, config.data_dir + kJoinedFile))
+    return {};
   const std::string why = contradiction(state, config);
   if (why.empty()) return {};
   return fail(Code::kConflict,
@@ -117,7 +119,7 @@ Result<> check_networks(const api::State& state, port::Disk& disk, const Config&
 // A file of release 0.1.0 gets its checksum here. Only the first write is needed for a start, so a
 // full disk does not stop the server.
 Result<> save_networks(port::Disk& disk, const Config& config) {
-  const bool joined = static_cast<bool>(disk.stat(config.data_dir + kJoinedFile));
+  const bool joined = port::may_exist(disk, config.data_dir + kJoinedFile);
   const std::string path = config.data_dir + (joined ? kJoinedFile : kFoundedFile);
   json::Tree tree;
   const Result<json::Node> stored = read_networks_file(tree, disk, path);

@@ -64,10 +64,11 @@ bool plan_expiry(const Now& now, const Parsed& secret, api::Plan& plan) {
 
 bool is_orphan(const Now& now, const Parsed& secret) {
   const json::Node notes = secret.node["metadata"]["annotations"];
-  const api::ObjectRef account =
-      now.state.get(api::kServiceAccount, secret.ref->ns(), notes[kAccountName].string());
+  const std::string_view name = notes[kAccountName].string();
+  const api::ObjectRef account = now.state.get(api::kServiceAccount, secret.ref->ns(), name);
+  if (!account) return now.state.lacks(api::kServiceAccount, secret.ref->ns(), name);
   const std::string_view uid = notes[kAccountUid].string();
-  return !account || (!uid.empty() && uid != account->uid());
+  return !uid.empty() && uid != account->uid();
 }
 
 Result<api::Plan> plan_tokens(const Now& now, const api::Key& key) {

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/limits.h"
 #include "json/item.h"
 #include "json/member_index.h"
@@ -204,7 +205,7 @@ Result<> Patch::test(const Tokens& path, Node value) {
   if ((at == nullptr || at->is(Type::kNull)) && (!value || value.is_null())) return {};
   if (at == nullptr) return missing();
   if (!equal(Inside::node(const_cast<Item*>(at), nullptr), value)) {
-    return fail(Code::kInvalid, "the test failed");
+    return with_reason(fail(Code::kInvalid, "the test failed"), kPatchTestFailed);
   }
   return {};
 }

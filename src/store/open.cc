@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "base/tooth.h"
+#include "port/may_exist.h"
 #include "store/backup/fence.h"
 #include "store/backup/reset.h"
 #include "store/disk/damage.h"
@@ -127,7 +129,9 @@ Result<> ReplicatedStore::apply_committed() {
     if (!damage_.empty()) return fail(Code::kCorrupt, damage_);
     if (failed_) return fail(Code::kIo, "the disk failed");
     if (last_applied_.index == before)
-      return fail(Code::kCorrupt, "the log is damaged: a committed entry cannot be read");
+      return with_reason(
+          fail(Code::kCorrupt, "the log is damaged: a committed entry cannot be read"),
+          kLogDamaged);
   }
   starting_ = false;
   return {};
@@ -264,19 +268,22 @@ Result<Applied> first_start(const StoreOptions& options, Writer& writer, Identit
 Result<std::string> current_state(const std::string& directory, port::Disk& disk) {
   const std::string pointer = directory + "/" + kCurrentFile;
   std::string name = kStateFiles[0];
-  if (disk.stat(pointer)) name = TRY(disk.read_file(pointer));
+  const bool has_pointer = port::may_exist(disk, pointer);
+  if (has_pointer) name = TRY(disk.read_file(pointer));
   const auto exists = [&](const char* file) {
-    return disk.stat(directory + "/" + file).has_value();
+    return port::may_exist(disk, directory + "/" + file);
   };
   const bool first = exists(kStateFiles[0]);
   const bool second = exists(kStateFiles[1]);
   const bool known = name == kStateFiles[0] || name == kStateFiles[1];
   // Where the pointer is lost or damaged and there is one state, that one is meant.
-  if (first != second && (!known || (second && !disk.stat(pointer)))) {
+  if (first != second && (!known || (second && !has_pointer))) {
     name = kStateFiles[first ? 0 : 1];
     TRY(disk.replace_file(pointer, name, 0600));
   } else if (!known) {
     return fail(Code::kCorrupt, join({pointer, " is damaged"}));
+  } else if (first != second && !exists(name.c_str())) {
+    return fail(Code::kCorrupt, join({pointer, " names ", name, ", which is missing"}));
   }
   for (const char* file : kStateFiles) {
     if (name != file) TRY(remove_database(disk, directory + "/" + file));

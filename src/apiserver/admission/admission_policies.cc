@@ -18,6 +18,7 @@
 #include "apiserver/extension/conversion.h"
 #include "apiserver/request_memory.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "budget/budget.h"
 #include "json/merge.h"
 #include "json/writer.h"
@@ -255,7 +256,7 @@ class AdmissionPolicies::Judgement {
     if (patch) {
       Result<> done = json::json_patch(object, changes);
       // What fails its own test is not to be applied.
-      if (!done && done.error().message.ends_with("the test failed")) return {};
+      if (!done && has_reason(done.error(), kPatchTestFailed)) return {};
       TRY(std::move(done).with("JSON Patch"));
     } else {
       const api::FieldType type = reviewed_type(request_, *inquiry_.as);

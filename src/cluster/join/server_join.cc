@@ -14,6 +14,7 @@
 #include "cluster/search/former_cluster.h"
 #include "cluster/startup/node_name.h"
 #include "pki/join_token.h"
+#include "port/may_exist.h"
 
 namespace coracle::cluster {
 
@@ -62,9 +63,9 @@ struct Paths {
 bool has_store(port::Disk& disk, const Paths& paths) {
   for (const char* name : {"/state.db", "/state.2.db"}) {
     const Result<port::FileStat> state = disk.stat(paths.store + name);
-    if (state && state->size > 0) return true;
+    if (state ? state->size > 0 : state.error().code != Code::kNotFound) return true;
   }
-  return static_cast<bool>(disk.stat(paths.store + "/log"));
+  return port::may_exist(disk, paths.store + "/log");
 }
 
 // A new, empty cluster with the same CA would make the agents end all their Pods.
@@ -210,14 +211,15 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
   const Paths paths(config);
   TRY(repair_networks(disk, config.data_dir));
   const bool stored = has_store(disk, paths);
-  const bool welcomed = static_cast<bool>(disk.stat(paths.welcome));
+  const bool welcomed = port::may_exist(disk, paths.welcome);
   if (stored && !welcomed) TRY(repair_key_files(machine, config));
   if (!stored && !welcomed) {
-    const bool was_member = disk.stat(paths.cluster) || disk.stat(paths.networks);
+    const bool was_member =
+        port::may_exist(disk, paths.cluster) || port::may_exist(disk, paths.networks);
     if (was_member && (config.join.empty() || config.token.empty())) return store_is_gone(config);
     if (!config.join.empty())
       TRY(apply(machine, config));
-    else if (disk.stat(agent_identity_path(config.data_dir)))
+    else if (port::may_exist(disk, agent_identity_path(config.data_dir)))
       return fail(
           Code::kConflict,
           join({"this device is an agent of a cluster: start `coracle agent`; to make it a server "
@@ -228,7 +230,7 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
   // Before the store exists, but not for options that are about to be refused.
   if (stored || make_layout(config, disk, machine.links())) save_node_name(disk, config);
   // Also if its store was begun: who lost power in between would found a cluster of his own.
-  if (!disk.stat(paths.welcome)) return std::optional<store::Joining>();
+  if (!port::may_exist(disk, paths.welcome)) return std::optional<store::Joining>();
   Welcome welcome = TRY(load_welcome(disk, paths.welcome));
   TRY(disk.remove(config.data_dir + kMemberFile));
   TRY(save_keys(disk, paths, welcome));
@@ -238,7 +240,7 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
 Creation key_creation(port::Disk& disk, const Config& config) {
   if (config.new_ca) return Creation::kMissingOrDamaged;
   const Paths paths(config);
-  const bool has_state = has_store(disk, paths) || disk.stat(paths.cluster);
+  const bool has_state = has_store(disk, paths) || port::may_exist(disk, paths.cluster);
   return has_state ? Creation::kNothing : Creation::kMissing;
 }
 

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "cluster/recovery/member_file.h"
 #include "cluster/recovery/quorum_probe.h"
+#include "port/may_exist.h"
 #include "store/disk/damage.h"
 
 namespace coracle::cluster {
@@ -69,7 +70,7 @@ Result<> reset_cluster_if_asked(Host host,
   port::Disk& disk = host.disk();
   const std::string seen = config.data_dir + kResetSeenFile;
   if (!config.cluster_reset) return disk.stat(seen) ? disk.remove(seen) : Result<>();
-  if (disk.stat(seen)) {
+  if (port::may_exist(disk, seen)) {
     LOG(kWarn,
         "daemon: --cluster-reset is ignored: it was given at the previous start, too. Remove the "
         "flag; to reset again, remove the file",

@@ -4,7 +4,9 @@
 #include "api/conditions.h"
 #include "api/kind.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
+#include "base/search.h"
 #include "cluster/join/join.h"
 #include "cluster/recovery/member_file.h"
 #include "cluster/search/former_cluster.h"
@@ -21,22 +23,18 @@ constexpr Duration kLookAgain = minutes(10);
 constexpr size_t kDamagedMax = 256;
 constexpr std::string_view kCondition = "StoreDamaged";
 
-bool mentions(const Error& error, std::string_view part) {
-  return error.message.find(part) != std::string::npos;
-}
-
 // The store's errors say what is wrong, but not always in which file.
 std::string with_file_name(const Config& config, const Error& damage) {
   const std::string directory = config.data_dir + "/store";
-  if (mentions(damage, config.data_dir + "/")) return damage.message;
-  if (mentions(damage, "the log is damaged")) return join({directory, "/log: ", damage.message});
+  if (contains(damage.message, config.data_dir + "/")) return damage.message;
+  if (has_reason(damage, kLogDamaged)) return join({directory, "/log: ", damage.message});
   return join({directory, "/state.db (or state.2.db, or their -wal file): ", damage.message});
 }
 
 }  // namespace
 
 Error without_other_servers(const Config& config, const Error& damage) {
-  if (mentions(damage, kSecretsKeyFile))
+  if (has_reason(damage, kSecretsKeyUnusable))
     return fail(Code::kCorrupt,
                 damage.message + ", or put back the copy that you keep for backups");
   const std::string directory = config.data_dir + "/store";

@@ -12,6 +12,7 @@
 #include "json/checksum.h"
 #include "pki/certificate.h"
 #include "pki/digest.h"
+#include "port/may_exist.h"
 
 namespace coracle::cluster {
 
@@ -103,13 +104,14 @@ std::string new_node_name(const std::string& data_dir,
 
 bool has_server_state(port::Disk& disk, const std::string& data_dir) {
   for (const char* name : {kFoundedFile, kJoinedFile, "/store/state.db", "/store/log"}) {
-    if (disk.stat(data_dir + name)) return true;
+    if (port::may_exist(disk, data_dir + name)) return true;
   }
   return false;
 }
 
 bool has_agent_state(port::Disk& disk, const std::string& data_dir) {
-  return disk.stat(agent_identity_path(data_dir)) || has_kubelet_credentials(disk, data_dir);
+  return port::may_exist(disk, agent_identity_path(data_dir)) ||
+         has_kubelet_credentials(disk, data_dir);
 }
 
 Result<std::string> choose_node_name(const Config& config,

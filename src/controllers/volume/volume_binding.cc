@@ -15,6 +15,7 @@ namespace {
 using api::Subresource;
 
 constexpr std::string_view kInTree = "kubernetes.io/";
+constexpr Duration kRetryUnreadable = minutes(1);  // a stored object that is damaged is not gone
 
 // --- One claim
 
@@ -150,6 +151,10 @@ void ClaimPlan::keep() {
     return lose("ClaimLost",
                 "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!");
   const Parsed volume = volume_named();
+  if (!volume.node && !now_.state.lacks(api::kPersistentVolume, {}, volume_name())) {
+    plan_.again_after = kRetryUnreadable;
+    return;
+  }
   if (!volume.node)
     return lose("ClaimLost",
                 "Bound claim has lost its PersistentVolume. Data on the volume is lost!");
@@ -223,9 +228,12 @@ class VolumePlan {
       set_phase("Available");
       return std::move(plan_);
     }
-    const api::ObjectRef claim = now_.state.get(
-        api::kPersistentVolumeClaim, reference["namespace"].string(), reference["name"].string());
-    if (!claim || claim->uid() != reference["uid"].string())
+    const std::string_view ns = reference["namespace"].string();
+    const std::string_view name = reference["name"].string();
+    const api::ObjectRef claim = now_.state.get(api::kPersistentVolumeClaim, ns, name);
+    if (!claim && !now_.state.lacks(api::kPersistentVolumeClaim, ns, name))
+      plan_.again_after = kRetryUnreadable;
+    else if (!claim || claim->uid() != reference["uid"].string())
       release();
     else
       follow(parse(claim));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "node/disk/start_reserve.h"
 
@@ -14,10 +15,6 @@ namespace {
 constexpr Duration kOpenStallsAfter = seconds(2);
 constexpr Duration kDiskHangsAfter = seconds(20);  // healthy SD cards stall for several seconds
 constexpr const char* kProbeFile = "/disk-probe";
-
-bool is_read_only_error(std::string_view message) {
-  return message.ends_with("read-only file system");
-}
 
 NodeProblem read_only_problem(const std::string& directory) {
   return {std::string(kDataDiskReadOnly),
@@ -31,7 +28,7 @@ bool is_read_only(port::Disk& disk, const std::string& data_directory) {
   const Result<port::Space> space = disk.space(data_directory);
   if (space && space->read_only) return true;
   const auto file = disk.open(data_directory + kProbeFile, port::OpenMode::kCreate);
-  return !file && is_read_only_error(file.error().message);
+  return !file && has_reason(file.error(), kReadOnlyFileSystem);
 }
 
 NodeProblem hanging_disk_problem(const std::string& data_directory) {
@@ -103,11 +100,11 @@ void DiskMonitor::submit(Step step) {
 void DiskMonitor::on_probed(const Result<>& outcome, bool is_read_only) {
   timer_->disarm();
   if (std::exchange(blocks_callers_, false)) listener_.on_data_disk_changed();
-  const std::string_view why = outcome ? std::string_view() : outcome.error().message;
-  if (is_read_only || is_read_only_error(why))
+  const Error error = outcome ? Error() : outcome.error();
+  if (is_read_only || has_reason(error, kReadOnlyFileSystem))
     report(read_only_problem(directory_));
-  else if (why.ends_with("i/o error") || (!outcome && outcome.error().code == Code::kNotFound))
-    report({"DataDiskFailed", join({"the data disk has failed: ", why})});
+  else if (has_reason(error, kInputOutputError) || error.code == Code::kNotFound)
+    report({"DataDiskFailed", join({"the data disk has failed: ", error.message})});
   else if (outcome && step_ == Step::kOpen && is_sync_due_)
     return submit(Step::kSync);
   else

@@ -3,6 +3,7 @@
 
 #include "api/pod/claims.h"
 #include "base/bytes.h"
+#include "port/may_exist.h"
 
 namespace coracle::node {
 
@@ -20,11 +21,12 @@ VolumeDirectory::VolumeDirectory(port::Disk& disk,
   is_provisioned_ = spec["local"] && annotations[api::kProvisionedBy].string() == api::kLocalPath;
   if (!is_provisioned_ || !path_.ends_with(join({"/storage/", name}))) return;
   // Both exist after a copy. Without the marker, release 0.1.0 has gone on using the old one.
-  if (!disk.stat(path_) || (disk.stat(marker_) && disk.stat(own_path_))) path_ = own_path_;
+  if (!port::may_exist(disk, path_) || (disk.stat(marker_) && disk.stat(own_path_)))
+    path_ = own_path_;
 }
 
 bool VolumeDirectory::was_created() const {
-  return is_annotated_ || disk_.stat(marker_).has_value();
+  return is_annotated_ || port::may_exist(disk_, marker_);
 }
 
 Result<> VolumeDirectory::create() {

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "port/may_exist.h"
 #include "store/replicated_store.h"
 
 namespace coracle::store {
@@ -44,7 +45,7 @@ Result<> fence(const std::string& directory, uint64_t later_cluster, port::Disk&
 }
 
 Result<> check_not_fenced(const std::string& directory, port::Disk& disk) {
-  if (!disk.stat(directory + kFenceFile)) return {};
+  if (!port::may_exist(disk, directory + kFenceFile)) return {};
   return fail(Code::kConflict,
               join({"this server is a former member: the cluster was reset or restored on another "
                     "server. To join it again, move ",

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "store/backup/fence.h"
 
 namespace coracle::store {
@@ -24,9 +25,10 @@ Result<> check_segments(const LogOptions& log, const Applied& applied, port::Dis
   const uint64_t whole = std::min<uint64_t>(log.segment_bytes, std::ranges::max(sizes));
   for (size_t number = 0; number < sizes.size(); ++number) {
     if (sizes[number] >= whole && whole > 0) continue;
-    return fail(Code::kCorrupt,
-                join({"the log is damaged: ", path(number),
-                      " is missing or truncated; acknowledged writes may be lost"}));
+    return with_reason(
+        fail(Code::kCorrupt, join({"the log is damaged: ", path(number),
+                                   " is missing or truncated; acknowledged writes may be lost"})),
+        kLogDamaged);
   }
   return {};
 }

@@ -63,8 +63,9 @@ class Flusher : private port::Alarm {
   };
   Flusher(const Parts& parts, FlushListener& listener);
 
-  void consider();    // after changes were applied or the log ran out of room
-  void flush_all();   // with a checkpoint, for close()
+  void consider();   // after changes were applied or the log ran out of room
+  void flush_all();  // with a checkpoint, for close()
+  void flush_within(Duration wait);
   bool over() const;  // the young generation is at its bound
   bool must_wait() const { return over() && busy_; }
   bool stuck() const;  // disk full and no room left for deletions
@@ -86,7 +87,6 @@ class Flusher : private port::Alarm {
   bool log_is_low() const;
   Duration patience() const;  // how long what is in memory may stay there
   bool frees_room() const;
-  void flush_within(Duration wait);
   void note_size(uint64_t bytes_used, uint64_t capacity);
   void start(bool durably);
   void finish(const FlushJob& job);

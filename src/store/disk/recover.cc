@@ -5,6 +5,7 @@
 
 #include "base/blocking.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "store/disk/log.h"
 
@@ -75,9 +76,11 @@ void take(LogPoint& point, const Record& record, std::string_view payload) {
 }
 
 Error damage(std::string_view what) {
-  return fail(Code::kCorrupt,
-              join({"the log is damaged: ", what,
-                    "; acknowledged writes would be lost, so it is not repaired automatically"}));
+  return with_reason(
+      fail(Code::kCorrupt,
+           join({"the log is damaged: ", what,
+                 "; acknowledged writes would be lost, so it is not repaired automatically"})),
+      kLogDamaged);
 }
 
 struct Found {

@@ -5,9 +5,11 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "pki/digest.h"
 #include "pki/seal.h"
+#include "port/may_exist.h"
 #include "port/save.h"
 #include "store/disk/pack.h"
 
@@ -19,7 +21,9 @@ constexpr char kSealed = 1;
 constexpr size_t kHeadBytes = 1 + 4;
 constexpr char kNewKeyNumber = 6;  // numbers of entries: entry.cc
 constexpr std::string_view kAbout = "a key for Secrets";
-constexpr size_t kKeysMax = 8;  // older ones open nothing that is still there but old backups
+// A backup needs the key of its time. The database is flushed at each new key, so it never lags by
+// this many.
+constexpr size_t kKeysMax = 1024;
 
 }  // namespace
 
@@ -33,7 +37,7 @@ Vault::Key Vault::make_key(std::string bytes) {
 }
 
 Result<> Vault::load() {
-  if (disk_ == nullptr || !disk_->stat(sealing_.file)) return {};
+  if (disk_ == nullptr || !port::may_exist(*disk_, sealing_.file)) return {};
   const std::string text = TRY(disk_->read_file(sealing_.file));
   keys_.clear();
   // People keep a copy of this file, and an editor may add a byte order mark and carriage returns.
@@ -42,8 +46,9 @@ Result<> Vault::load() {
   for (const std::string_view line : split(trim(lines), '\n')) {
     std::optional<std::string> key = from_hex(trim(line));
     if (!key || key->size() != pki::kSealKeyBytes)
-      return fail(Code::kCorrupt,
-                  join({sealing_.file, " is damaged: copy it from another server"}));
+      return with_reason(
+          fail(Code::kCorrupt, join({sealing_.file, " is damaged: copy it from another server"})),
+          kSecretsKeyUnusable);
     keys_.push_back(make_key(std::move(*key)));
   }
   return {};
@@ -130,8 +135,10 @@ bool Vault::can_open(std::string_view text) const {
 }
 
 Error Vault::missing() const {
-  return fail(Code::kCorrupt, join({"the Secrets encryption key is not in ", sealing_.file,
-                                    ": copy that file from a server of the same cluster"}));
+  return with_reason(
+      fail(Code::kCorrupt, join({"the Secrets encryption key is not in ", sealing_.file,
+                                 ": copy that file from a server of the same cluster"})),
+      kSecretsKeyUnusable);
 }
 
 Result<> Vault::open(std::string_view key, std::string& text) const {

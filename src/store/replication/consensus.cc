@@ -333,6 +333,7 @@ void ReplicatedStore::apply_normal(const raft::Entry& entry) {
   if (Vault::is_new_key(entry.data.view())) {
     vault_.add(entry.data.view());
     vault_.keep(parts_.database_queue, jobs_);
+    flusher_.flush_within({});
     seals_again_ = true;
     return;
   }
