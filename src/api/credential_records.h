@@ -19,7 +19,8 @@ inline constexpr std::string_view kRecordPrefix = "coracle-auth-";
 inline constexpr std::string_view kRecordKey = "record";  // in the data of the ConfigMap
 
 bool is_record(const Kind& kind, std::string_view ns, std::string_view name);
-// `type` is "node", "user", "server" or "token". The subject is hashed, since it can be any text.
+// `type` is "node", "user", "server", "token" or "settings". The subject is hashed, since it can be
+// any text.
 std::string record_name(std::string_view type, std::string_view subject);
 // The document of a ConfigMap; a null Node if there is none.
 json::Node parse_record(const ObjectRef& config_map, json::Tree& tree);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/pod_cidrs.h"
 
+#include "api/skim.h"
+
 namespace coracle::api {
 
 std::optional<Networks> pod_cidrs(json::Node node) {
@@ -18,6 +20,30 @@ void put_pod_cidrs(json::Node spec, const Networks& part) {
   const json::Node all = spec.array("podCIDRs");
   all.append(part.four.text());
   if (part.six) all.append(part.six->text());
+}
+
+std::vector<Cidr> pod_ranges(json::Node list) {
+  std::vector<Cidr> ranges;
+  for (const json::Node each : list) {
+    if (const std::optional<Cidr> range = parse_cidr(each.string()))
+      ranges.emplace_back(range->network(), range->prefix);
+  }
+  return ranges;
+}
+
+std::vector<Cidr> pod_ranges(const Object& node) {
+  json::Tree tree;
+  const Result<json::Node> list = tree.parse(skim_value(node.text(), {"spec", "podCIDRs"}));
+  return list ? pod_ranges(*list) : std::vector<Cidr>();
+}
+
+std::optional<Cidr> find_overlap(const std::vector<Cidr>& ranges, const std::vector<Cidr>& others) {
+  for (const Cidr& range : ranges) {
+    for (const Cidr& other : others) {
+      if (range.contains(other) || other.contains(range)) return range;
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace coracle::api

@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <optional>
+#include <vector>
 
+#include "api/object.h"
 #include "base/ip.h"
 #include "json/tree.h"
 
@@ -19,5 +21,13 @@ inline uint8_t node_prefix(const Cidr& cluster) {
 
 std::optional<Networks> pod_cidrs(json::Node node);  // nullopt: it has no part yet
 void put_pod_cidrs(json::Node spec, const Networks& part);
+
+// The reason of a refusal's cause, and of an Event: another Node has that range.
+inline constexpr std::string_view kRangeTaken = "CIDRAlreadyAllocated";
+
+std::vector<Cidr> pod_ranges(json::Node list);  // of spec.podCIDRs, in any order of families
+std::vector<Cidr> pod_ranges(const Object& node);
+// The first of `ranges` that shares an address with one of `others`.
+std::optional<Cidr> find_overlap(const std::vector<Cidr>& ranges, const std::vector<Cidr>& others);
 
 }  // namespace coracle::api

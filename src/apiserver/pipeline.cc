@@ -334,7 +334,7 @@ Result<Next> validate_stage(Parts& parts, Exchange& exchange) {
     TRY(rules(request));
   } else if (request.writes_status()) {
     TRY(api::validate_status_update(kind, request.object, request.old));
-  } else {
+  } else if (!request.reassigns) {
     TRY(api::validate_update(kind, request.object, request.old));
   }
   if (has_client_rules(request)) TRY(api::check_client_rules(kind, request.object, request.old));

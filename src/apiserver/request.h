@@ -158,6 +158,7 @@ struct Request {
   bool generated_name = false;
   bool creates_with_version = false;  // refused only after admission, as upstream does
   bool creates_without_labels = false;
+  bool reassigns = false;      // the repair of a duplicate, which changes immutable fields
   bool replaces = false;       // a dry run of a create that does not mind an object of that name
   bool evicting = false;       // an eviction: a delete by another name
   bool of_collection = false;  // one delete of a deletecollection

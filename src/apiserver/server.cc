@@ -24,7 +24,7 @@
 #include "apiserver/meter.h"
 #include "apiserver/pages.h"
 #include "apiserver/pipeline.h"
-#include "apiserver/resources/duplicate_report.h"
+#include "apiserver/resources/duplicate_repair.h"
 #include "apiserver/resources/event_expiry.h"
 #include "apiserver/resources/heartbeat.h"
 #include "apiserver/resources/service_addresses.h"
@@ -117,7 +117,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   CustomResources custom_resources{parts.store, pages, parts.clock};
   std::unique_ptr<Bootstrap> bootstrap;
   EventExpiry event_expiry{parts};
-  DuplicateReport duplicates{parts};
+  DuplicateRepair duplicates{parts};
   List<HttpExchange> running;
   AuditSink* audit = nullptr;
 };

@@ -181,6 +181,7 @@ constexpr AdmissionRule kWholeRules[] = {
     {"CredentialRecords", &api::kConfigMap, true, true, protect_records},
     {"NamespaceLifecycle", nullptr, true, false, claim_containers},
     {"PodNetworks", &api::kNode, true, true, claim_pod_networks},
+    {"PoolAddresses", &api::kService, true, true, claim_pool_addresses},
     {"ResourceQuota", nullptr, true, true, admit_quota},
 };
 

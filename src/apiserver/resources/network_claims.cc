@@ -1,37 +1,79 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/resources/network_claims.h"
 
+#include <algorithm>
+
+#include "api/network/address_pool.h"
+#include "api/pod_cidrs.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/search.h"
 
 namespace coracle::apiserver {
+
 namespace {
 
-bool has_network(const api::Object& node, std::string_view network) {
-  if (!contains(node.text(), network)) return false;
-  json::Tree tree;
-  for (const json::Node each : node.parse(tree)["spec"]["podCIDRs"]) {
-    if (each.string() == network) return true;
+// Two ranges of the usual size overlap only if they are equal, so many can be claimed at once. One
+// of another size conflicts with every concurrent claim.
+void claim_range(const Cidr& range, uint64_t since, std::vector<store::Claim>& claims) {
+  const bool is_usual = range.prefix == (range.is_ip6() ? api::kNodePrefix6 : api::kNodePrefix);
+  claims.push_back({join({"podCIDR/", range.text()}), 1, 1, since});
+  claims.push_back({"podCIDR/any", 1, is_usual ? INT64_MAX : 1, since});
+  claims.push_back({"podCIDR/unusual", is_usual ? 0 : 1, is_usual ? 0 : 1, since});
+}
+
+std::vector<Ip> ingress_ips(json::Node service) {
+  std::vector<Ip> all;
+  for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
+    if (const std::optional<Ip> address = parse_ip(ingress["ip"].string())) all.push_back(*address);
   }
-  return false;
+  return all;
 }
 
 }  // namespace
 
 Result<> claim_pod_networks(Parts& parts, Request& request) {
-  if (request.old["spec"]["podCIDRs"].size() > 0) return {};  // they never change
-  for (const json::Node network : request.object["spec"]["podCIDRs"]) {
-    request.claims.push_back({join({"podCIDR/", network.string()}), 1,
-                              request.for_leader ? 1 : INT64_MAX, parts.store.version()});
-    if (!request.for_leader) continue;
-    bool taken = false;
-    api::for_each(parts.store, api::kNode, {}, [&](const api::ObjectRef& node) {
-      taken = taken || has_network(*node, network.string());
-    });
-    if (taken)
-      return conflict("nodes", request.name, join({network.string(), " is already allocated"}));
+  if (request.old["spec"]["podCIDRs"].size() > 0) return {};  // they are only ever taken away
+  const std::vector<Cidr> wanted = api::pod_ranges(request.object["spec"]["podCIDRs"]);
+  if (wanted.empty()) return {};
+  for (const Cidr& range : wanted)
+    claim_range(range, parts.store.version(), request.claims);
+  std::string problem;
+  api::for_each(parts.store, api::kNode, {}, [&](const api::ObjectRef& node) {
+    if (!problem.empty() || node->name() == request.name) return;
+    if (const std::optional<Cidr> taken = api::find_overlap(wanted, api::pod_ranges(*node)))
+      problem = join({taken->text(), " is already allocated to Node ", node->name()});
+  });
+  if (problem.empty()) return {};
+  return with_reason(conflict("nodes", request.name, problem), api::kRangeTaken);
+}
+
+Result<> claim_pool_addresses(Parts& parts, Request& request) {
+  const std::vector<Ip> pooled = api::pool_addresses(request.object);
+  const std::vector<Ip> pooled_before = api::pool_addresses(request.old);
+  const std::vector<Ip> before = ingress_ips(request.old);
+  std::set<Ip> gained;
+  for (const Ip& address : ingress_ips(request.object)) {
+    const bool is_pooled = std::ranges::count(pooled, address) > 0;
+    if (std::ranges::count(is_pooled ? pooled_before : before, address) > 0) continue;
+    gained.insert(address);
+    const int64_t amount = is_pooled ? 1 : 0;
+    request.claims.push_back(
+        {join({"poolAddress/", address.text()}), amount, amount, parts.store.version()});
   }
-  return {};
+  if (gained.empty()) return {};
+  std::string problem;
+  api::for_each(parts.store, api::kService, {}, [&](const api::ObjectRef& other) {
+    if (!contains(other->after_metadata(), api::kPoolCondition)) return;
+    if (other->ns() == request.ns && other->name() == request.name) return;
+    json::Tree tree;
+    for (const Ip& address : api::pool_addresses(other->parse(tree))) {
+      if (gained.contains(address)) problem = address.text();
+    }
+  });
+  if (problem.empty()) return {};
+  return conflict("services", request.name,
+                  join({problem, " is the pool address of another Service"}));
 }
 
 }  // namespace coracle::apiserver

@@ -62,6 +62,17 @@ Result<std::vector<int64_t>> NodePorts::fill(json::Node service,
   return std::vector<int64_t>(taken.begin(), taken.end());
 }
 
+Result<> NodePorts::reassign(json::Node service, const std::string& owner, int64_t port) {
+  Filling filling{service, owner, {}, node_ports_of(service)};
+  const int64_t free = TRY(find_free(filling, "spec.ports"));
+  const json::Node spec = service["spec"];
+  if (spec["healthCheckNodePort"].integer() == port) spec.set("healthCheckNodePort", free);
+  for (const json::Node each : spec["ports"]) {
+    if (each["nodePort"].integer() == port) each.set("nodePort", free);
+  }
+  return {};
+}
+
 Result<int64_t> NodePorts::fill_health_port(Filling& filling) {
   const std::string path = "spec.healthCheckNodePort";
   const json::Node spec = filling.service["spec"];

@@ -25,6 +25,7 @@ class NodePorts {
   // Gives a node port to each port of a Service that needs one. Returns those that `old`, which may
   // be a null Node, does not have.
   Result<std::vector<int64_t>> fill(json::Node service, json::Node old, const std::string& owner);
+  Result<> reassign(json::Node service, const std::string& owner, int64_t port);
   // What is stored of `owner` has changed. Either may be a null Node.
   void update(const std::string& owner, json::Node before, json::Node after);
   const Allocations<uint64_t>& allocations() const { return allocations_; }

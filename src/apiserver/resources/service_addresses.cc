@@ -87,6 +87,23 @@ Result<> ServiceAddresses::fill(json::Node service,
   return {};
 }
 
+Result<> ServiceAddresses::reassign(json::Node service, std::string_view value) {
+  const std::optional<Ip> old = parse_ip(value);
+  if (!old)
+    return node_ports_.reassign(service, owner_of(service), parse_signed(value).value_or(0));
+  const json::Node spec = service["spec"];
+  std::vector<std::string> all;
+  for (const json::Node each : spec["clusterIPs"])
+    all.emplace_back(each.string());
+  spec["clusterIPs"].clear();
+  for (std::string& address : all) {
+    if (parse_ip(address) == old) address = TRY(find_free(old->is_ip6(), {})).address.text();
+    spec["clusterIPs"].append(std::string_view(address));
+  }
+  spec.set("clusterIP", spec["clusterIPs"].first().string());
+  return {};
+}
+
 std::vector<ServiceAddresses::Range> ServiceAddresses::open_ranges(bool six) const {
   std::vector<Range> all;
   if (six && !ranges_.six) return all;

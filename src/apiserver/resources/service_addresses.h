@@ -38,6 +38,9 @@ class ServiceAddresses final : public api::Feed {
   // adds what it takes to `claims`. `old` may be a null Node.
   Result<> fill(json::Node service, json::Node old, std::vector<store::Claim>& claims);
 
+  // Puts a free address or node port into the Service, in place of `value`.
+  Result<> reassign(json::Node service, std::string_view value);
+
   const Allocations<Ip>& addresses() const { return addresses_; }
   const Allocations<uint64_t>& node_ports() const { return node_ports_.allocations(); }
 

@@ -127,7 +127,53 @@ TEST_F(ClaimsTest, WritersOnTheLeaderDoNotStarveASlowFollower) {
   EXPECT_LT(rounds, 200);
 }
 
-TEST_F(ClaimsTest, DuplicatesOfAnEarlierReleaseAreReportedAndStayTaken) {
+constexpr std::string_view kClaimNodes = "/api/v1/nodes";
+
+std::string node_with(std::string_view name, std::string_view range) {
+  return join({R"({"metadata":{"name":")", name, R"("},"spec":{"podCIDR":")", range, R"("}})"});
+}
+
+TEST_F(ClaimsTest, PodRangesDoNotOverlapWhoeverWritesThem) {
+  const std::vector<std::string_view> rounds[] = {
+      {"10.42.1.0/24", "10.42.1.0/24", "10.42.1.0/24"},
+      {"10.42.2.0/23", "10.42.3.0/24", "10.42.3.128/25"}};
+  int count = 0;
+  for (const auto& ranges : rounds) {
+    Answers answers;
+    for (const Id id : kAll) {
+      const std::string body = node_with("n" + std::to_string(++count), ranges[id - 1]);
+      answers.push_back(begin(id, post(kClaimNodes, body)));
+    }
+    EXPECT_EQ(statuses(answers), (Counts{{201, 1}, {409, 2}})) << ranges[0];
+  }
+  ASSERT_EQ(create(1, kClaimNodes, R"({"metadata":{"name":"late"}})"), 201);
+  const auto refused =
+      call(2, merge("/api/v1/nodes/late", R"({"spec":{"podCIDR":"10.42.1.0/24"}})"));
+  EXPECT_EQ(refused->json()["details"]["causes"].first()["reason"].string(),
+            "CIDRAlreadyAllocated");
+}
+
+TEST_F(ClaimsTest, APoolAddressHasOneOwner) {
+  constexpr std::string_view kIngress = R"("loadBalancer":{"ingress":[{"ip":"192.0.2.200"}]})";
+  const std::string pooled = join(
+      {R"({"status":{)", kIngress,
+       R"(,"conditions":[{"type":"coracle.io/PoolAddresses","status":"True","reason":"Assigned",)"
+       R"("message":"192.0.2.200","lastTransitionTime":"2026-01-01T00:00:00Z"}]}})"});
+  const auto status = [](Id id) { return join({kServices, "/s", std::to_string(id), "/status"}); };
+  for (const Id id : {1u, 2u, 3u, 4u}) {
+    ASSERT_EQ(create(1, kServices,
+                     join({R"({"metadata":{"name":"s)", std::to_string(id),
+                           R"("},"spec":{"type":"LoadBalancer","ports":[{"port":80}]}})"})),
+              201);
+  }
+  Answers answers;
+  for (const Id id : kAll)
+    answers.push_back(begin(id, merge(status(id), pooled)));
+  EXPECT_EQ(statuses(answers), (Counts{{200, 1}, {409, 2}}));
+  EXPECT_EQ(call(1, merge(status(4), join({R"({"status":{)", kIngress, "}}"})))->status, 409);
+}
+
+TEST_F(ClaimsTest, DuplicatesOfAnEarlierReleaseAreRepaired) {
   struct Ignored final : store::Waiter {
     void on_outcome(Result<api::Change>) override {}
   } ignored;
@@ -135,22 +181,31 @@ TEST_F(ClaimsTest, DuplicatesOfAnEarlierReleaseAreReportedAndStayTaken) {
   ASSERT_EQ(create(leader_, kServices,
                    R"({"metadata":{"name":"one"},"spec":{"type":"NodePort",)" + spec + "}}"),
             201);
-  std::string text(group_.store(leader_).get(api::kService, "default", "one")->text());
-  text.replace(text.find("\"one\""), 5, "\"two\"");
-  group_.store(leader_).propose({store::Operation::kPut, &api::kService, "default", "two", text},
-                                ignored);
+  ASSERT_EQ(create(leader_, kClaimNodes, node_with("one", "10.42.7.0/24")), 201);
+  for (const auto& [kind, ns] :
+       {std::pair(&api::kService, "default"), std::pair(&api::kNode, "")}) {
+    std::string text(group_.store(leader_).get(*kind, ns, "one")->text());
+    text.replace(text.find("\"one\""), 5, "\"two\"");
+    group_.store(leader_).propose({store::Operation::kPut, kind, ns, "two", text}, ignored);
+  }
   world_.run_for(seconds(1));
   kill_and_start(follower_);
-  world_.run_for(seconds(10));
+  world_.run_for(seconds(60));
   const std::string events = call(leader_, {.path = "/api/v1/namespaces/default/events"})->body;
   EXPECT_NE(events.find("cluster IP 10.43.9.9 is also assigned to Service default/one"),
             std::string::npos);
   EXPECT_NE(events.find("PortAlreadyAllocated"), std::string::npos);
-  EXPECT_EQ(call(other_, merge(join({kServices, "/two"}), R"({"metadata":{"labels":{"a":"b"}}})"))
-                ->status,
-            200);
-  ASSERT_EQ(call(other_, {.method = "DELETE", .path = join({kServices, "/one"})})->status, 200);
-  EXPECT_EQ(create(other_, kServices, service(spec)), 422);
+  EXPECT_NE(events.find("CIDRAlreadyAllocated"), std::string::npos);
+  const auto one = call(other_, {.path = join({kServices, "/one"})});
+  EXPECT_EQ(one->json()["spec"]["clusterIP"].string(), "10.43.9.9");
+  EXPECT_EQ(one->json()["spec"]["ports"].first()["nodePort"].integer(), 30080);
+  const auto two = call(other_, {.path = join({kServices, "/two"})});
+  EXPECT_NE(two->json()["spec"]["clusterIP"].string("10.43.9.9"), "10.43.9.9");
+  EXPECT_GT(two->json()["spec"]["ports"].first()["nodePort"].integer(), 0);
+  EXPECT_NE(two->json()["spec"]["ports"].first()["nodePort"].integer(), 30080);
+  EXPECT_EQ(call(1, {.path = "/api/v1/nodes/one"})->json()["spec"]["podCIDR"].string(),
+            "10.42.7.0/24");
+  EXPECT_FALSE(call(1, {.path = "/api/v1/nodes/two"})->json()["spec"]["podCIDR"]);
 }
 
 }  // namespace
