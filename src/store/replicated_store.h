@@ -315,6 +315,7 @@ class ReplicatedStore final : public Store,
   raft::Index key_asked_ = 0;          // the entry of the last new key lies before it
   std::string sealed_to_;              // where seal_again() goes on; empty: at the start
   bool seals_again_ = false;           // there may be Secrets that the newest key did not seal
+  raft::Term ignored_term_ = 0;        // its leader knows of entries that this member has lost
   bool found_unsealed_ = false;
   bool install_runs_ = false;
   bool finishing_install_ = false;  // The new state is in use; the feeds hear what changed.

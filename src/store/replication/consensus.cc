@@ -183,9 +183,17 @@ bool ReplicatedStore::confirm(ReadWaiter& waiter, const ReadOptions& options) {
 void ReplicatedStore::give(raft::Input input) {
   const raft::Input::Kind kind = input.kind;
   const raft::MessageType type = input.message.type;
+  const raft::Term term = input.message.term;
   const Result<> given = core_->give(std::move(input));
   if (given || kind != raft::Input::Kind::kMessage) return;
   if (given.error().code != Code::kCorrupt) return;
+  // One of two voters cannot be replaced, and need not be: the other has every committed entry. A
+  // leader that hears nothing steps down, and forgets what was acknowledged.
+  if (type == raft::MessageType::kHeartbeat && roster_.voters() == 2) {
+    if (std::exchange(ignored_term_, term) != term)
+      LOG(kWarn, "store: the log has lost entries; waiting for the next election to catch up");
+    return;
+  }
   LOG(kError, "store: Raft message rejected", kv("error", given.error().message));
   // Only a heartbeat names a commit index that was acknowledged here.
   if (type == raft::MessageType::kHeartbeat) give_up(given.error().message);

@@ -33,7 +33,7 @@ bool for_leader(raft::MessageType type) {
 
 void ReplicatedStore::on_message(raft::NodeId from, raft::Message message) {
   const bool of_another = message.from != from;
-  if (stopped() || closing_) return;
+  if (stopped() || closing_ || (ignored_term_ != 0 && message.term == ignored_term_)) return;
   if (of_another && message.type != raft::MessageType::kTransferLeader) return;
   if (message.type == raft::MessageType::kSnapshot) return;  // comes behind its stream
   if (for_leader(message.type) && stance() != Stance::kLeading)
