@@ -24,6 +24,7 @@
 #include "port/linux/job_context.h"
 #include "port/linux/mutex_lock.h"
 #include "port/linux/os_error.h"
+#include "port/linux/problem_log.h"
 #include "port/linux/service/fatal_signals.h"
 
 namespace coracle::port_linux {
@@ -408,6 +409,7 @@ void JobDispatcher::on_finished(uv_poll_t* poll, int, int) noexcept {
 }
 
 void JobDispatcher::deliver_all() {
+  deliver_problems_of_jobs();
   eventfd_t times = 0;
   ::eventfd_read(finished_event_->get(), &times);
   for (size_t i = 0; i < busy_.size(); i++) {  // NOLINT: done() may add a queue

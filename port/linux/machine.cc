@@ -136,6 +136,15 @@ void Machine::set_memory_budget(size_t bytes) {
 
 namespace {
 
+volatile sig_atomic_t has_stop_signal = 0;
+void (*loop_signal_handler)(int) = nullptr;
+
+// libuv drops a signal that comes after the last turn of its loop.
+void note_stop_signal(int signal) {
+  has_stop_signal = 1;
+  loop_signal_handler(signal);
+}
+
 void on_signal(uv_signal_t* handle, int signal) noexcept {
   static_cast<SignalEvents*>(handle->data)->on_signal(signal);
 }
@@ -150,6 +159,17 @@ void Machine::watch_signals(SignalEvents& events) {
     parts_->signals[i]->data = &events;
     uv_signal_start(parts_->signals[i].get(), on_signal, watched[i]);
   }
+  for (const int signal : {SIGTERM, SIGINT}) {
+    struct sigaction action {};
+    ::sigaction(signal, nullptr, &action);
+    if (action.sa_handler == note_stop_signal) continue;
+    loop_signal_handler = std::exchange(action.sa_handler, note_stop_signal);
+    ::sigaction(signal, &action, nullptr);
+  }
+}
+
+bool was_asked_to_stop() {
+  return has_stop_signal != 0;
 }
 
 Result<> Machine::watch_links(LinkEvents& events) {

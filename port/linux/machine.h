@@ -95,6 +95,9 @@ class Machine {
   std::unique_ptr<Parts> parts_;
 };
 
+// SIGTERM or SIGINT has come while any Machine watched signals, whether or not its loop saw it.
+bool was_asked_to_stop();
+
 // Holds a locked file with our process id; a second daemon on the same file is refused with
 // kAlreadyExists. The lock ends with the process, whatever kills it.
 class PidFile {

@@ -15,6 +15,7 @@
 #include "apiserver/server.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "json/writer.h"
 
 namespace coracle::apiserver {
@@ -142,7 +143,7 @@ class Bootstrap::Write final : public Exchange {
   void fail(const Error& error, std::string_view) override {
     const bool there = error.code == Code::kAlreadyExists;
     if (!there && error.code != Code::kConflict)  // another server reconciles the same role
-      LOG(kWarn, "apiserver: cannot create a bootstrap object", kv("error", error.message));
+      log_api_error("apiserver: cannot create a bootstrap object", error);
     owner_.written(*this, there);
   }
   void close() override {}

@@ -3,6 +3,8 @@
 
 #include <cstdio>
 
+#include "base/log_problems.h"
+
 namespace coracle {
 
 namespace {
@@ -17,6 +19,7 @@ void write_to_stderr(Level level, std::string_view line) {
 // process.
 LogSink sink = write_to_stderr;
 Level most_verbose = Level::kInfo;
+ProblemSink problem_sink = nullptr;
 
 bool needs_quotes(std::string_view value) {
   if (value.empty()) return true;
@@ -41,6 +44,22 @@ void append_value(std::string& line, std::string_view value) {
   line += '"';
 }
 
+std::string format_line(std::string_view message, std::initializer_list<LogField> fields) {
+  std::string line(message);
+  for (const LogField& field : fields) {
+    line += ' ';
+    line += field.key;
+    line += '=';
+    append_value(line, field.value);
+  }
+  return line;
+}
+
+void emit(Level level, std::string_view message, std::string_view line) {
+  if (level <= most_verbose) sink(level, line);
+  if (level <= Level::kWarn && problem_sink != nullptr) problem_sink(level, message, line);
+}
+
 }  // namespace
 
 void set_log_sink(LogSink to) {
@@ -50,18 +69,28 @@ void set_log_level(Level level) {
   most_verbose = level;
 }
 bool log_enabled(Level level) {
-  return level <= most_verbose;
+  return level <= most_verbose || level <= Level::kWarn;
 }
 
 void log_line(Level level, std::string_view message, std::initializer_list<LogField> fields) {
-  std::string line(message);
-  for (const LogField& field : fields) {
-    line += ' ';
-    line += field.key;
-    line += '=';
-    append_value(line, field.value);
-  }
-  sink(level, line);
+  emit(level, message, format_line(message, fields));
+}
+
+void set_problem_sink(ProblemSink to) {
+  problem_sink = to;
+}
+
+void log_unreported(std::string_view message, std::initializer_list<LogField> fields) {
+  if (Level::kWarn <= most_verbose) sink(Level::kWarn, format_line(message, fields));
+}
+
+void log_api_error(std::string_view message,
+                   const Error& error,
+                   std::initializer_list<LogField> fields) {
+  const bool passes = error.code == Code::kUnavailable || error.code == Code::kTimeout ||
+                      error.code == Code::kConflict || error.code == Code::kNotFound;
+  emit(passes ? Level::kInfo : Level::kWarn, message,
+       format_line(format_line(message, fields), {kv("error", error.message)}));
 }
 
 }  // namespace coracle

@@ -179,6 +179,10 @@ Result<int> run_check(const Arguments& arguments) {
     return fail(Code::kForbidden,
                 "must be run as root, because it tests kernel features by using them; for a "
                 "server that runs no Pods, add --disable-agent");
+  if (!arguments.positional.empty()) {
+    TRY(run_trial_container(arguments.config, arguments.config.run_dir, false));
+    return 0;
+  }
   const std::vector<Finding> findings = check_machine(arguments.config);
   const auto lacks = [&](bool needed) -> int64_t {
     return std::count_if(findings.begin(), findings.end(), [needed](const Finding& finding) {

@@ -27,6 +27,10 @@ constexpr Form kBackupForms[] = {
     {"", "FILE", "save a snapshot of the cluster state to FILE; - is standard output"},
     {"verify", "FILE", "check that a backup is intact and can be decrypted", kHasJson},
 };
+constexpr Form kCheckForms[] = {
+    {"", "", "test the kernel, the data disk and the container runtime", kHasJson},
+    {"container", "", "only start a container, as the daemon does before it is healthy"},
+};
 constexpr Form kRestoreForms[] = {{"", "FILE"}};
 constexpr Form kTokenForms[] = {
     {"create", "", "create a join token and print it"},
@@ -138,7 +142,7 @@ constexpr Verb kVerbs[] = {
      "The Node must have become Ready since this boot. Use it with --wait before marking a "
      "firmware update good.",
      kMember | kWaitingCommand, run_health},
-    {"check", kReportForms, "test the kernel, the data disk and the container runtime",
+    {"check", kCheckForms, "test the kernel, the data disk and the container runtime",
      "Tests each feature by using it, and prints the Kconfig symbol of each missing one. If "
      "nothing is missing, it ends by starting a container. Exits "
      "with 1 if a required feature is missing. Needs root.",

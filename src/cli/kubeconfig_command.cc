@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cluster/agent_identity.h"
 #include "cluster/join/bootstrap_token.h"
 #include "cluster/key_set.h"
 #include "cluster/time/clock_problem.h"
@@ -19,10 +20,10 @@ constexpr Duration kLongestLife = seconds(int64_t{30} * 365 * 86'400);
 
 Result<std::string> server_url(const Config& config, port_linux::Machine& machine) {
   if (!config.server.empty()) return config.server;
-  if (!config.api_vip.empty()) return api_vip_url(config);
   Result<std::string> vip =
       control::ask_daemon(machine, control::control_path(config.run_dir), {"api-vip"});
   if (vip && !vip->empty()) return vip;
+  if (!vip && !config.api_vip.empty()) return api_vip_url(config);
   // What the running server wrote knows best.
   const auto written = machine.disk().read_file(config.kubeconfig);
   if (written && config.node_ip.empty()) {
@@ -59,6 +60,21 @@ Wall cluster_time(port_linux::Machine& machine, const Config& config) {
   if (const auto time = status ? cluster::time_in_clock_status(*status) : std::nullopt)
     return *time;
   return cluster::time_without_daemon(config.data_dir, machine.clock(), machine.disk());
+}
+
+// A proxy or another server may answer at that address, so it is only a warning.
+void warn_if_not_certified(port::Disk& disk, const Config& config) {
+  const Result<port::Endpoint> url = cluster::parse_server(config.server);
+  const Result<std::string> pem = disk.read_file(config.data_dir + "/pki/server.crt");
+  if (!url || !pem) return;
+  const Result<pki::CertificateFacts> facts = pki::read_certificate(*pem);
+  const std::string wildcard =
+      "*" + url->host.substr(std::min(url->host.find('.'), url->host.size()));
+  if (!facts ||
+      std::ranges::count(facts->names, url->host) + std::ranges::count(facts->names, wildcard) > 0)
+    return;
+  print_error(join({"warning: this server's certificate is not valid for ", url->host,
+                    "; if that is this server, add it to tls-san and restart the server\n"}));
 }
 
 // Without --user the command works without a running server, as it always did.
@@ -103,6 +119,7 @@ Result<int> run_kubeconfig(const Arguments& arguments) {
   out.key_pem = pair.key_pem;
   out.user = options.common_name;
   TRY(record(machine, config, pair.certificate_pem));
+  if (!config.server.empty()) warn_if_not_certified(machine.disk(), config);
   print(pki::kubeconfig(out));
   return 0;
 }

@@ -8,6 +8,7 @@
 #include "cli/cli.h"
 #include "cli/data_disk_report.h"
 #include "cli/json_output.h"
+#include "cli/printable.h"
 #include "cli/status_device.h"
 #include "cli/status_json.h"
 #include "cluster/api_session.h"
@@ -22,9 +23,9 @@ namespace {
 constexpr const char* kTable = "application/json;as=Table;v=v1;g=meta.k8s.io";
 
 std::string cell_text(json::Node cell) {
-  if (cell.is_string()) return std::string(cell.string());
+  if (cell.is_string()) return printable(cell.string());
   if (cell.is_null()) return {};
-  return json::write(cell);
+  return printable(json::write(cell));
 }
 
 using Lines = std::vector<std::vector<std::string>>;
@@ -132,7 +133,7 @@ Result<int> show_agent(port_linux::Machine& machine, const Config& config) {
         pod["terminating"].boolean() ? "Terminating" : pod["reason"].string(pod["phase"].string());
     lines.push_back({cell_text(pod["namespace"]), cell_text(pod["name"]),
                      join({cell_text(pod["readyContainers"]), "/", cell_text(pod["containers"])}),
-                     std::string(state), cell_text(pod["restarts"])});
+                     printable(state), cell_text(pod["restarts"])});
   }
   print_lines(lines.size() > 1 ? lines : Lines{{"(none)"}});
   TRY(check_local_agent(report));
@@ -171,7 +172,8 @@ Result<int> run_status(const Arguments& arguments) {
     print(join({"warning: ", warning, "\n\n"}));
   if (standing) {
     const Result<std::string> backup = control::ask_daemon(machine, control, {"backup"});
-    print(join({*standing, backup ? *backup : "", "\n"}));
+    const Result<std::string> settings = control::ask_daemon(machine, control, {"settings"});
+    print(join({*standing, backup ? *backup : "", settings ? *settings : "", "\n"}));
     if (const auto members = control::ask_daemon(machine, control, {"member", "list"}))
       print(*members + "\n");
   }

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/printable.h"
 #include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/startup/daemon_status.h"
 #include "port/linux/service/pid_file_owner.h"
@@ -58,13 +59,14 @@ std::string node_problems(json::Node node) {
   for (const json::Node condition : node["status"]["conditions"]) {
     const std::string_view type = condition["type"].string();
     const std::string_view status = condition["status"].string();
-    const bool is_bad = type == "Ready" ? status != "True"
-                                        : status == "True" && (type.ends_with("Pressure") ||
-                                                               type.ends_with("Unavailable") ||
-                                                               type.ends_with("Damaged"));
+    const bool names_problem = type.ends_with("Pressure") || type.ends_with("Unavailable") ||
+                               has_word("StoreDamaged BackupFailed OptionsIgnored", ' ', type);
+    const bool is_bad = type == "Ready" ? status != "True" : status == "True" && names_problem;
     if (!is_bad) continue;
-    lines += join({node["metadata"]["name"].string(), ": ", type == "Ready" ? "NotReady" : type,
-                   ": ", condition["reason"].string(), ": ", condition["message"].string(), "\n"});
+    lines += printable(
+                 join({node["metadata"]["name"].string(), ": ", type == "Ready" ? "NotReady" : type,
+                       ": ", condition["reason"].string(), ": ", condition["message"].string()})) +
+             "\n";
   }
   return lines;
 }

@@ -132,7 +132,8 @@ Result<> run_trial_container(const Config& config, const std::string& parent, bo
   port_linux::Machine machine({config.shim, config.crun});
   char draw[4];
   machine.random().fill(draw, sizeof draw);
-  const std::string name = "coracle-check-" + hex({draw, sizeof draw});
+  const std::string name = join({config.cgroup_parent.substr(0, config.cgroup_parent.find('/')),
+                                 "-check-", hex({draw, sizeof draw})});
   const std::string directory = join({parent, "/", name});
   TRY(machine.disk().make_directories(directory, 0700));
   node::Cgroups cgroups(machine.disk(), "/sys/fs/cgroup", name);

@@ -7,11 +7,13 @@
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "http/tls/tls_alert.h"
 
 namespace coracle::client {
 
 namespace {
 
+constexpr size_t kWarnAfterRounds = 10;
 constexpr Duration kSpread = milliseconds(300);  // of agents that lose a server at the same moment
 constexpr Duration kPauseFirst = milliseconds(500);  // after all servers were tried in vain
 constexpr Duration kPauseMax = seconds(15);
@@ -87,12 +89,13 @@ void Link::on_channel_open() {
 }
 
 void Link::on_channel_closed(std::string_view why) {
-  if (!reported_) {
-    LOG(kWarn, "client: no connection to a server", kv("server", text_of(server_)),
-        kv("error", why));
-  }
   // A server judges the certificate only after the handshake, so that connection never stood.
-  was_rejected_ = why.find("sent a fatal alert") != std::string_view::npos;
+  was_rejected_ = why.ends_with(http::kFatalAlert);
+  // A server that restarts is back sooner.
+  if (!reported_ || failures_ == kWarnAfterRounds * servers_.size())
+    log_line(was_rejected_ || reported_ ? Level::kWarn : Level::kInfo,
+             "client: no connection to a server",
+             {kv("server", text_of(server_)), kv("error", why)});
   if (was_rejected_ && was_up_) failures_ = failures_before_open_;
   ++failures_;
   last_error_ = join({text_of(server_), ": ", why});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "client/memory.h"
 
+#include "api/device/kinds.h"
 #include "base/bytes.h"
 
 namespace coracle::client {
@@ -33,12 +34,15 @@ Result<api::ObjectRef> read_line(std::string_view line) {
 }  // namespace
 
 Result<std::vector<api::ObjectRef>> read_memory(port::Disk& disk, const std::string& path) {
-  const std::string text = TRY(disk.read_file(path, kFileBytesMax));
+  return parse_memory(TRY(disk.read_file(path, kFileBytesMax)), path);
+}
+
+Result<std::vector<api::ObjectRef>> parse_memory(std::string_view text, const std::string& path) {
   const size_t end = text.find('\n');
   if (end == text.npos || !text.starts_with(kHead))
     return fail(Code::kCorrupt, path + ": unsupported offline cache format");
-  const std::string_view rest = std::string_view(text).substr(end + 1);
-  if (std::string_view(text).substr(kHead.size(), end - kHead.size()) != checksum(rest))
+  const std::string_view rest = text.substr(end + 1);
+  if (text.substr(kHead.size(), end - kHead.size()) != checksum(rest))
     return fail(Code::kCorrupt, path + ": checksum does not match");
   std::vector<api::ObjectRef> objects;
   for (const std::string_view line : split(rest, '\n')) {
@@ -47,6 +51,29 @@ Result<std::vector<api::ObjectRef>> read_memory(port::Disk& disk, const std::str
     if (object) objects.push_back(std::move(object));
   }
   return objects;
+}
+
+const std::vector<const api::Kind*>& memory_kinds() {
+  static const std::vector<const api::Kind*> kKinds = {
+      &api::kNode,          &api::kService,          &api::kEndpointSlice,         &api::kSecret,
+      &api::kConfigMap,     &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod,
+      &api::kNetworkPolicy, &api::kServiceCIDR,      &api::kResourceClaimKind};
+  return kKinds;
+}
+
+bool is_same_work(const api::Change& change) {
+  if (change.type != api::ChangeType::kModified) return false;
+  json::Tree before_tree;
+  json::Tree after_tree;
+  const json::Node before = change.before->parse(before_tree);
+  const json::Node after = change.after->parse(after_tree);
+  for (const char* part : {"spec", "data", "subsets"}) {
+    if (!json::equal(before[part], after[part])) return false;
+  }
+  for (const char* part : {"labels", "annotations", "deletionTimestamp"}) {
+    if (!json::equal(before["metadata"][part], after["metadata"][part])) return false;
+  }
+  return true;
 }
 
 std::string memory_text(const api::State& state, const std::vector<const api::Kind*>& kinds) {

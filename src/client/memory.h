@@ -17,6 +17,10 @@ namespace coracle::client {
 // kNotFound if there is none; kCorrupt if it is damaged. Objects of unknown kinds are left out.
 Result<std::vector<api::ObjectRef>> read_memory(port::Disk& disk, const std::string& path);
 
+// `path` is for messages.
+Result<std::vector<api::ObjectRef>> parse_memory(std::string_view text, const std::string& path);
+const std::vector<const api::Kind*>& memory_kinds();  // what a node needs to run alone
+bool is_same_work(const api::Change& change);  // Only a status has changed, which needs no save.
 std::string memory_text(const api::State& state, const std::vector<const api::Kind*>& kinds);
 
 }  // namespace coracle::client

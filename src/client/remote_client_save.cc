@@ -18,29 +18,6 @@ constexpr Duration kSaveGapMin = seconds(2);
 constexpr Duration kSaveLater = seconds(60);
 constexpr Duration kSaveAgain = seconds(10);  // where the disk had no room
 
-bool is_same_work(const api::Change& change) {
-  if (change.type != api::ChangeType::kModified) return false;
-  json::Tree before_tree;
-  json::Tree after_tree;
-  const json::Node before = change.before->parse(before_tree);
-  const json::Node after = change.after->parse(after_tree);
-  for (const char* part : {"spec", "data", "subsets"}) {
-    if (!json::equal(before[part], after[part])) return false;
-  }
-  for (const char* part : {"labels", "annotations", "deletionTimestamp"}) {
-    if (!json::equal(before["metadata"][part], after["metadata"][part])) return false;
-  }
-  return true;
-}
-
-const std::vector<const api::Kind*>& kinds_kept() {
-  static const std::vector<const api::Kind*> kKinds = {
-      &api::kNode,          &api::kService,          &api::kEndpointSlice,         &api::kSecret,
-      &api::kConfigMap,     &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod,
-      &api::kNetworkPolicy, &api::kServiceCIDR,      &api::kResourceClaimKind};
-  return kKinds;
-}
-
 }  // namespace
 
 void RemoteClient::plan_save(const api::Change& change) {
@@ -94,7 +71,7 @@ void RemoteClient::save() {
     if (*due > ports_.clock.now()) return save_later(*due);
   }
   unsaved_pods_.clear();
-  std::string text = memory_text(cache_, kinds_kept());
+  std::string text = memory_text(cache_, memory_kinds());
   const uint32_t sum = crc32c(text);
   if (sum == saved_sum_) return;
   saved_sum_ = sum;

@@ -30,7 +30,7 @@ ServerNode::ServerNode(api::Client& client, port::Clock& clock, std::string name
       has_agent_(has_agent),
       timer_(clock.timer(*this)) {
   if (!has_agent_) client_.subscribe(*this);
-  if (!has_agent_ || is_agentless(client_.state(), name_)) timer_->arm(clock_.now());
+  timer_->arm(clock_.now());
 }
 
 ServerNode::~ServerNode() {

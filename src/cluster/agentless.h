@@ -17,7 +17,7 @@ inline constexpr std::string_view kAgentlessKey = "agentless";  // in a server's
 bool is_agentless(const api::State& state, std::string_view server);
 
 // Keeps the Node of a server in step with disable-agent. Joining creates an empty Node, which a
-// server without an agent removes. A server that gets its agent back creates one.
+// server without an agent removes. A server that has an agent and no Node creates one.
 class ServerNode final : api::Feed, api::Caller, port::Alarm {
  public:
   ServerNode(api::Client& client, port::Clock& clock, std::string name, bool has_agent);

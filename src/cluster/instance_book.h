@@ -15,7 +15,7 @@
 #include "api/client.h"
 #include "api/object.h"
 #include "base/result.h"
-#include "cluster/node_warnings.h"
+#include "cluster/report/node_warnings.h"
 #include "port/clock.h"
 
 namespace coracle::cluster {

@@ -189,6 +189,7 @@ Result<Arguments> read_arguments(std::span<const std::string> arguments,
   for (const Option& option : options()) {
     if (!option.otherwise.empty()) TRY(defaults.set(option, option.otherwise));
   }
+  read.config.given.clear();
   ParsedFlags parsed = TRY(parse_flags(arguments, command));
   // `help` and `version` must work while the configuration is broken.
   if ((command & kAllCommands) != 0) {

@@ -102,8 +102,9 @@ struct Config : ClusterNetworks {
   std::string format;
 
   // Not options, but what was found while they were read.
-  std::vector<std::string> skipped;   // why a key was not used; errors at a device's first start
-  std::vector<std::string> warnings;  // never errors
+  std::vector<std::string> skipped;     // why a key was not used; errors at a device's first start
+  std::vector<std::string> warnings;    // never errors
+  std::vector<std::string_view> given;  // the options that any source has set
   std::vector<std::pair<std::string_view, std::string>> key_sources;  // key and file
 };
 

@@ -185,6 +185,13 @@ Result<std::optional<Ip4>> parse_api_vip(const Config& config) {
               join({"api-vip: ", vip.text(), " is not a unicast address of a LAN"}));
 }
 
+Result<> replace_api_vip(const Config& config, Layout& layout) {
+  if (layout.api_vip) std::erase(layout.server_addresses, *layout.api_vip);
+  layout.api_vip = TRY(parse_api_vip(config));
+  name_server(config, layout);
+  return check_api_vip(layout);
+}
+
 Result<std::string> api_vip_url(const Config& config) {
   const std::optional<Ip4> vip = TRY(parse_api_vip(config));
   return vip ? join({"https://", vip->text(), ":", std::to_string(config.port)}) : std::string();

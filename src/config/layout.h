@@ -48,6 +48,7 @@ Result<> check_new_ranges(const Config& config,
                           port::HostNetwork& host);
 
 Result<std::optional<Ip4>> parse_api_vip(const Config& config);
+Result<> replace_api_vip(const Config& config, Layout& layout);
 Result<std::string> api_vip_url(const Config& config);  // empty without the option
 
 // Of the configuration, else the host's.

@@ -70,6 +70,7 @@ bool OptionSource::has(std::string_view name) const {
 void OptionSource::replace_earlier(const Option& option) {
   if (has(option.name)) return;
   given_.push_back(&option);
+  config_.given.push_back(option.name);
   if (option.type == OptionType::kList) (config_.*option.list).clear();
   if (option.accumulates) (config_.*option.text).clear();
   for (const auto& [name, other] : kAlternatives) {

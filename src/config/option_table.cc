@@ -98,7 +98,8 @@ constexpr Option kOptions[] = {
         .default_value("/var/lib/coracle")
         .help("directory of all persistent state; must not be on overlayfs"),
     OptionRow("run-dir", "DIR", &Config::run_dir)
-        .of(kDaemons | kMember | kKubeconfig | kImage | kStatus | kStop | kSupervisorCommand)
+        .of(kDaemons | kMember | kKubeconfig | kImage | kStatus | kCheck | kStop |
+            kSupervisorCommand)
         .default_value("/run/coracle")
         .help("directory of the control socket and other volatile state"),
     OptionRow("node-name", "NAME", &Config::node_name)
@@ -136,8 +137,8 @@ constexpr Option kOptions[] = {
         .help("additional DNS name or IP address for the server certificate"),
     OptionRow("api-vip", "IPV4", &Config::api_vip)
         .of(kServer | kKubeconfig)
-        .help("free address of the servers' LAN at which a healthy server serves the API; the same "
-              "on all servers"),
+        .help("free address of the servers' LAN at which a healthy server serves the API; a "
+              "cluster setting"),
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
         .of(kDaemons | kCheck)
         .default_value("10.42.0.0/16")
@@ -171,8 +172,8 @@ constexpr Option kOptions[] = {
         .of(kDaemons)
         .default_value("8472")
         .range(0, 65535)
-        .help("UDP port of the tunnel to nodes in other subnets, the same on all nodes; 0 turns it "
-              "off"),
+        .help("UDP port of the tunnel to nodes in other subnets; a cluster setting, but 0 turns "
+              "this node's tunnel off"),
     OptionRow("resolv-conf", "FILE", &Config::resolv_conf)
         .of(kDaemons)
         .default_value("/etc/resolv.conf")
@@ -189,7 +190,7 @@ constexpr Option kOptions[] = {
         .range(0, 65535)
         .help("TCP port of /healthz for external load balancers; 0 turns it off"),
     OptionRow("cgroup-parent", "NAME", &Config::cgroup_parent)
-        .of(kDaemons | kStop)
+        .of(kDaemons | kCheck | kStop)
         .default_value("coracle")
         .help("parent cgroup of all Pods"),
     OptionRow("node-label", "KEY=VALUE", &Config::node_label)
@@ -272,7 +273,7 @@ constexpr Option kOptions[] = {
     OptionRow("scheduler-profile", "NAME=STRATEGY", &Config::scheduler_profile)
         .of(kServer)
         .help("scoring strategy for Pods whose spec.schedulerName is NAME: LeastAllocated, "
-              "MostAllocated or RequestedToCapacityRatio:0=0,100=10"),
+              "MostAllocated or RequestedToCapacityRatio:0=0,100=10; a cluster setting"),
     OptionRow("pid-file", "FILE", &Config::pid_file)
         .of(kDaemons | kStatus | kStop | kSupervisorCommand)
         .computed_default("<run-dir>/coracle.pid")
@@ -299,7 +300,7 @@ constexpr Option kOptions[] = {
     OptionRow("max-store-size", "SIZE", &Config::max_store_size)
         .of(kServer)
         .default_value("2Gi")
-        .help("database size above which no new objects are accepted"),
+        .help("database size above which no new objects are accepted; a cluster setting"),
     OptionRow("audit-log-maxsize", "MIB", &Config::audit_log_maxsize)
         .of(kServer)
         .default_value("4")
@@ -372,20 +373,21 @@ constexpr Option kOptions[] = {
         .of(kServer)
         .default_value("nodes")
         .help("how Services of type LoadBalancer are exposed: on the addresses of the nodes, or "
-              "not by Coracle"),
+              "not by Coracle; a cluster setting"),
     OptionRow("load-balancer-pool", "RANGE", &Config::load_balancer_pool)
         .of(kServer)
         .help("addresses for Services of type LoadBalancer, as an address, a CIDR or FIRST-LAST; "
-              "the same on all servers"),
+              "a cluster setting"),
     OptionRow("timing", "flash|fast", &Config::timing)
         .of(kServer)
         .default_value("flash")
         .help("leader election timeout: flash is 1.5 s, for SD cards that stall, and fast is 0.2 "
-              "s; use the same value on all servers"),
+              "s; a cluster setting"),
     OptionRow("certificate-life", "DURATION", &Config::certificate_life)
         .of(kServer)
         .default_value("365d")
-        .help("lifetime of issued certificates; they are renewed after two thirds of it"),
+        .help("lifetime of issued certificates; they are renewed after two thirds of it; a cluster "
+              "setting"),
     OptionRow("cluster-reset", &Config::cluster_reset)
         .of(kServer)
         .help("after the other servers are lost, make this server a one-member cluster that keeps "

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "cluster/cluster_files.h"
 #include "json/tree.h"
 #include "port/jobs.h"
@@ -20,6 +21,10 @@ constexpr Duration kRetryAfter = minutes(10);
 // One sync of a whole large file would stall the syncs of the log on the same disk.
 constexpr uint64_t kSyncEveryBytes = 4 * 1024 * 1024;
 constexpr std::string_view kStreamPath = "-";
+
+constinit metrics::Family last_backup({metrics::Endpoint::kServer, metrics::Type::kGauge,
+                                       "coracle_backup_last_success_timestamp_seconds",
+                                       "When the last scheduled backup that succeeded began."});
 
 // The rename would replace a link or a device, such as /dev/stdout, for the whole machine.
 Result<> check_replaceable(port::Disk& disk,
@@ -117,7 +122,16 @@ void BackupDesk::open(Parts parts) {
   timer_->arm(own.clock.now() + schedule_->first_delay(disk_, own.clock.wall()));
 }
 
+// With a schedule, the condition stays as it was until the next backup.
+void BackupDesk::report_through(api::Client& client) {
+  if (!parts_) return;
+  condition_ = std::make_unique<cluster::NodeCondition>(client, parts_->clock, parts_->node_name,
+                                                        "BackupFailed");
+  if (!schedule_) condition_->set({});
+}
+
 void BackupDesk::close() {
+  condition_.reset();
   writing_.cancel();
   if (parts_) parts_->store.forget(*this);
   timer_.reset();
@@ -173,8 +187,19 @@ std::string BackupDesk::schedule_json() const {
   return json::write(schedule);
 }
 
+// While a scheduled backup is queued, the timer is its deadline: a disk that hangs returns no
+// error.
 void BackupDesk::on_alarm(port::Timer&) {
+  if (std::ranges::any_of(queue_, [](const Request& each) { return each.path.empty(); }))
+    return report_failure(fail(Code::kTimeout, "it has not finished within 10 minutes"));
+  timer_->arm(parts_->clock.now() + kRetryAfter);
   enqueue({});
+}
+
+void BackupDesk::report_failure(const Error& error) {
+  LOG(kError, "daemon: scheduled backup failed", kv("error", error.message));
+  last_scheduled_.emplace(error);
+  if (condition_) condition_->set("the scheduled backup failed: " + error.message);
 }
 
 void BackupDesk::enqueue(Request request) {
@@ -265,10 +290,11 @@ void BackupDesk::end(Run& run, Result<> result) {
   } else if (result) {
     LOG(kInfo, "daemon: scheduled backup written", kv("file", run.path), kv("bytes", run.written));
     last_scheduled_.emplace(Written{run.path, run.written, run.began});
+    last_backup.set({}, Duration{run.began.ns});
+    if (condition_) condition_->set({});
     timer_->arm(parts_->clock.now() + run.schedule->interval());
   } else {
-    LOG(kError, "daemon: scheduled backup failed", kv("error", result.error().message));
-    last_scheduled_.emplace(result.error());
+    report_failure(result.error());
     timer_->arm(parts_->clock.now() + std::min(run.schedule->interval(), kRetryAfter));
   }
   queue_.pop_front();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cluster/cluster_files.h"
+#include "cluster/report/node_condition.h"
 #include "config/config.h"
 #include "control/backup_schedule.h"
 #include "control/backup_stream.h"
@@ -40,7 +41,8 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   BackupDesk& operator=(const BackupDesk&) = delete;
 
   void open(Parts parts);
-  void close();  // before the store is destroyed
+  void report_through(api::Client& client);  // until close()
+  void close();                              // before the store is destroyed
   bool take(uint64_t token, const std::vector<std::string>& words);  // false: not about backups
 
  private:
@@ -58,6 +60,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   void on_alarm(port::Timer& timer) override;
   void on_confirmed(Result<> outcome) override;
   void enqueue(Request request);
+  void report_failure(const Error& error);
   std::string schedule_line() const;
   std::string schedule_json() const;
   void start_next();
@@ -75,6 +78,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   std::optional<Result<Written>> last_scheduled_;  // for `coracle status`
   std::deque<Request> queue_;                      // the first one is under way
   std::unique_ptr<BackupStream> stream_;
+  std::unique_ptr<cluster::NodeCondition> condition_;
   port::JobHandle writing_;
 };
 

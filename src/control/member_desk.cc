@@ -42,9 +42,15 @@ class MemberDesk::Order final : public store::MembershipWaiter {
   MemberDesk& desk_;
 };
 
-MemberDesk::MemberDesk(store::Membership& membership, ControlServer& control)
+MemberDesk::MemberDesk(store::Membership& membership,
+                       MemberLinks& links,
+                       port::Clock& clock,
+                       ControlServer& control)
     : membership_(membership),
-      control_(control) {}
+      links_(links),
+      clock_(clock),
+      control_(control),
+      probed_(clock.timer(*this)) {}
 
 MemberDesk::~MemberDesk() {
   for (const auto& order : orders_)
@@ -53,8 +59,12 @@ MemberDesk::~MemberDesk() {
 
 bool MemberDesk::take(uint64_t token, const std::vector<std::string>& words) {
   if (words.empty()) return false;
-  if (asks_for_json(words, "standing") || asks_for_json(words, "member list")) {
-    control_.answer(token, words[1] == "standing" ? standing_json() : members_json());
+  if (asks_for_json(words, "standing")) {
+    control_.answer(token, standing_json());
+    return true;
+  }
+  if (asks_for_json(words, "member list")) {
+    list(token, true);
     return true;
   }
   if (words[0] == "standing") {
@@ -63,11 +73,32 @@ bool MemberDesk::take(uint64_t token, const std::vector<std::string>& words) {
   }
   if (words[0] != "member" && words[0] != "leader") return false;
   if (words[0] == "member" && words.size() == 2 && words[1] == "list") {
-    control_.answer(token, member_lines());
+    list(token, false);
     return true;
   }
   if (const Result<> begun = begin(token, words); !begun) control_.answer(token, begun.error());
   return true;
+}
+
+// Followers seldom talk to each other, so a follower asks before it says who is there.
+void MemberDesk::list(uint64_t token, bool as_json) {
+  listings_.emplace_back(token, as_json);
+  if (probed_->armed()) return;
+  if (membership_.standing().members.empty()) links_.probe();
+  on_alarm(*probed_);
+}
+
+void MemberDesk::on_alarm(port::Timer&) {
+  if (membership_.standing().members.empty() && links_.is_probing())
+    return probed_->arm(clock_.now() + milliseconds(10));
+  for (const auto& [token, as_json] : std::exchange(listings_, {}))
+    control_.answer(token, as_json ? members_json() : member_lines());
+}
+
+bool MemberDesk::is_reachable(const store::Standing& now, raft::NodeId member) const {
+  if (member == now.self) return true;
+  const auto lag = std::ranges::find(now.members, member, &store::Standing::Lag::id);
+  return lag != now.members.end() ? lag->active : links_.is_connected(member);
 }
 
 Result<raft::NodeId> MemberDesk::find(std::string_view name) const {
@@ -179,14 +210,11 @@ std::string MemberDesk::members_json() const {
     item.set("role", role_of(member));
     item.set("leader", member.id == now.leader);
     set_strings(item, "peerAddresses", member.addresses);
-    // Only the leader knows these two of the other members.
-    item.set_null("reachable");
-    item.set_null("entriesBehind");
-    if (member.id == now.self) item.set("reachable", true);
+    item.set("reachable", is_reachable(now, member.id));
+    item.set_null("entriesBehind");  // Only the leader knows it of the other members.
     if (member.id == now.leader) item.set("entriesBehind", 0);
     for (const store::Standing::Lag& lag : now.members) {
       if (lag.id != member.id || member.id == now.self) continue;
-      item.set("reachable", lag.active);
       if (lag.active)
         item.set("entriesBehind",
                  static_cast<int64_t>(now.commit - std::min(now.commit, lag.match)));
@@ -202,13 +230,13 @@ std::string MemberDesk::member_lines() const {
   std::string_view silent;  // a voter
   out += "NAME           ID     ROLE       ADDRESS                 STATE\n";
   for (const store::Member& member : membership_.members()) {
-    std::string state = member.id == now.leader ? "leader" : "";
+    const bool is_silent = !is_reachable(now, member.id);
+    std::string state = is_silent ? "silent" : member.id == now.leader ? "leader" : "reachable";
     for (const store::Standing::Lag& lag : now.members) {
-      if (lag.id != member.id || member.id == now.self) continue;
-      const uint64_t behind = now.commit > lag.match ? now.commit - lag.match : 0;
-      state = lag.active ? join({std::to_string(behind), " behind"}) : "silent";
-      if (!lag.active && member.role == store::MemberRole::kVoter) silent = member.name;
+      if (lag.id != member.id || member.id == now.self || is_silent) continue;
+      state = join({std::to_string(now.commit - std::min(now.commit, lag.match)), " behind"});
     }
+    if (is_silent && member.role == store::MemberRole::kVoter) silent = member.name;
     if (member.wants_vote) joining = member.name;
     out += cell(member.name, 15) + cell(std::to_string(member.id), 7) + cell(role_of(member), 11) +
            cell(member.addresses.empty() ? "-" : member.addresses.front(), 24) + state + "\n";

@@ -8,13 +8,28 @@
 #include <vector>
 
 #include "control/control.h"
+#include "port/clock.h"
 #include "store/store.h"
 
 namespace coracle::control {
 
-class MemberDesk final {
+// This server's connections to the other members.
+class MemberLinks {
  public:
-  MemberDesk(store::Membership& membership, ControlServer& control);
+  virtual void probe() = 0;  // Within seconds, each member has answered or is disconnected.
+  virtual bool is_probing() const = 0;
+  virtual bool is_connected(raft::NodeId member) const = 0;
+
+ protected:
+  ~MemberLinks() = default;
+};
+
+class MemberDesk final : port::Alarm {
+ public:
+  MemberDesk(store::Membership& membership,
+             MemberLinks& links,
+             port::Clock& clock,
+             ControlServer& control);
   ~MemberDesk();
   MemberDesk(const MemberDesk&) = delete;
   MemberDesk& operator=(const MemberDesk&) = delete;
@@ -23,6 +38,9 @@ class MemberDesk final {
 
  private:
   class Order;
+  void list(uint64_t token, bool as_json);
+  void on_alarm(port::Timer& timer) override;
+  bool is_reachable(const store::Standing& now, raft::NodeId member) const;
   raft::NodeId heir() const;
   Result<raft::NodeId> find(std::string_view name) const;
   Result<> begin(uint64_t token, const std::vector<std::string>& words);
@@ -33,7 +51,11 @@ class MemberDesk final {
   void ended(Order& order, Result<> outcome);
 
   store::Membership& membership_;
+  MemberLinks& links_;
+  port::Clock& clock_;
   ControlServer& control_;
+  std::unique_ptr<port::Timer> probed_;
+  std::vector<std::pair<uint64_t, bool>> listings_;  // that wait for the probe: token, as JSON
   std::vector<std::unique_ptr<Order>> orders_;
 };
 

@@ -8,6 +8,7 @@
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "base/metrics.h"
 #include "base/search.h"
 
@@ -293,8 +294,8 @@ void Runner::run(Task task, ReadAhead* pods, PlanMemory memory) {
   plan_durations.observe({task.controller->name}, clock_.wall() - began);
   if (memory.is_exceeded()) return report_exceeded(task);
   if (!plan) {
-    LOG(kWarn, "controllers: reconciliation failed", kv("controller", task.controller->name),
-        kv("key", task.key.name), kv("error", plan.error().message));
+    log_api_error("controllers: reconciliation failed", plan.error(),
+                  {kv("controller", task.controller->name), kv("key", task.key.name)});
     retry(task, std::nullopt);
     return;
   }
@@ -402,8 +403,8 @@ void Runner::note_failure(Run& run, size_t call, const Error& error) {
       error.code == Code::kAlreadyExists || is_ending_namespace(error))
     return;
   if (!failures_.contains(run.task)) {  // once, not at every try
-    LOG(kWarn, "controllers: API request failed", kv("controller", run.task.controller->name),
-        kv("key", run.task.key.name), kv("error", error.message));
+    log_api_error("controllers: API request failed", error,
+                  {kv("controller", run.task.controller->name), kv("key", run.task.key.name)});
   }
   if (!run.refusal) run.refusal = Refusal{verb, error.message};
   const bool makes_or_ends = verb == api::CallVerb::kCreate || verb == api::CallVerb::kDelete;

@@ -9,6 +9,7 @@
 #include "base/blocking.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "cluster/instance_book.h"
 #include "cluster/join/join.h"
 #include "cluster/join/join_addresses.h"
@@ -91,6 +92,7 @@ Result<> AgentDaemon::start() {
   if (is_foreign) TRY(listen_for_logs(foreign_->serving_tls()));
   TRY(is_foreign ? connect_to_foreign() : connect_to_servers());
   warnings_ = cluster::warn_about_skipped_keys(*client_, machine_.clock(), config_);
+  problems_ = std::make_unique<ProblemReport>(*client_, machine_.clock(), layout_.node_name);
   patience_->arm(machine_.clock().now() + kPatience);
   address_watch_ = std::make_unique<AddressWatch>(
       AddressWatch::Context{config_, machine_.clock(), machine_.disk(),
@@ -284,7 +286,23 @@ void AgentDaemon::on_change(const api::Change& change) {
   if (address_watch_) address_watch_->observe(change);
   const bool own =
       &change.after->kind() == &api::kNode && change.after->name() == layout_.node_name;
-  if (own && !started_) clock_end();
+  if (own || (&change.after->kind() == &api::kService && change.after->name() == "kubernetes"))
+    clock_end();
+}
+
+int64_t AgentDaemon::wanted_vxlan_port() const {
+  const Result<Config> wanted =
+      cluster::with_settings(config_, cluster::agent_settings(client_->state()));
+  return wanted ? wanted->vxlan_port : config_.vxlan_port;
+}
+
+// The node's network is built once, so another range or port needs a new start. Pods go on.
+void AgentDaemon::follow_cluster() {
+  if (!client_->complete() || moved_) return;
+  if (!has_other_pod_range(client_->state(), layout_) && wanted_vxlan_port() == config_.vxlan_port)
+    return;
+  moved_ = true;
+  machine_.stop();
 }
 
 void AgentDaemon::on_links_changed() {
@@ -355,7 +373,7 @@ void AgentDaemon::try_to_start_node() {
     quarantine_report_ = cluster::QuarantineReport::start(*client_, machine_.clock(),
                                                           machine_.random(), layout_.node_name);
   }
-  if (started_) return;
+  if (started_) return follow_cluster();
   if (!client_->complete() && !(remembered_ && patience_over_)) return;
   const api::ObjectRef own = client_->state().get(api::kNode, {}, layout_.node_name);
   json::Tree tree;
@@ -381,7 +399,7 @@ void AgentDaemon::ask_for_node() {
 
 void AgentDaemon::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   if (!answer && answer.error().code != Code::kAlreadyExists)
-    LOG(kWarn, "daemon: cannot register the Node", kv("error", answer.error().message));
+    log_api_error("daemon: cannot register the Node", answer.error());
 }
 
 Result<> AgentDaemon::start_node(const Networks& pods) {
@@ -389,6 +407,12 @@ Result<> AgentDaemon::start_node(const Networks& pods) {
   if (foreign_) TRY(check_foreign_networks(pods));
   standalone_.reset();
   layout_.node_cidr = pods;
+  config_.vxlan_port = wanted_vxlan_port();
+  if (!is_server_) {
+    ignored_options_ = std::make_unique<cluster::NodeCondition>(
+        *client_, machine_.clock(), layout_.node_name, "OptionsIgnored");
+    ignored_options_->set(cluster::ignored_options(given_settings_, config_));
+  }
   TRY(node_->set_up_links(layout_));
   TRY(node_->start(layout_, {*client_, *client_, *policy_peers_, *this},
                    {false, client_->complete(), foreign_ != nullptr}));
@@ -407,6 +431,7 @@ Result<> AgentDaemon::start_node(const Networks& pods) {
 Result<std::string> AgentDaemon::health() {
   if (!connected_ || !client_->complete())
     return fail(Code::kUnavailable, "this agent is not connected to a server");
+  TRY(node_->check_runtime());
   TRY(control::check_node_health(client_->state(), layout_.node_name,
                                  control::read_boot_id(machine_.disk())));
   return std::string();

@@ -16,8 +16,10 @@
 #include "cluster/beacon.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/foreign/kubelet_credentials.h"
-#include "cluster/node_warnings.h"
-#include "cluster/quarantine_report.h"
+#include "cluster/report/node_condition.h"
+#include "cluster/report/node_warnings.h"
+#include "cluster/report/quarantine_report.h"
+#include "cluster/settings/settings.h"
 #include "cluster/time/cluster_time.h"
 #include "config/config.h"
 #include "config/layout.h"
@@ -25,6 +27,7 @@
 #include "control/image_control.h"
 #include "control/stop_control.h"
 #include "daemon/node_side.h"
+#include "daemon/problem_report.h"
 #include "daemon/standalone_node.h"
 #include "http/server.h"
 #include "nodeapi/log_site.h"
@@ -81,6 +84,8 @@ class AgentDaemon final : port_linux::SignalEvents,
   void end_with(Error error);
   Result<> start_node(const Networks& pods);
   void try_to_start_node();
+  void follow_cluster();
+  int64_t wanted_vxlan_port() const;
   node::Agent* agent() { return standalone_ ? standalone_->agent() : node_->agent(); }
   void ask_for_node();
 
@@ -114,6 +119,7 @@ class AgentDaemon final : port_linux::SignalEvents,
 
   port_linux::Machine& machine_;
   Config config_;
+  const cluster::SettingValues given_settings_ = cluster::given_settings(config_);
   cluster::AgentIdentity identity_;
   std::string saved_bundle_;
   Layout layout_;
@@ -137,6 +143,8 @@ class AgentDaemon final : port_linux::SignalEvents,
   std::unique_ptr<cluster::KubeletCredentials> foreign_;  // instead of tunnel_, renewal_, rotation_
   std::unique_ptr<nodeapi::AgentTunnel> tunnel_;
   std::unique_ptr<cluster::NodeWarnings> warnings_;
+  std::unique_ptr<ProblemReport> problems_;
+  std::unique_ptr<cluster::NodeCondition> ignored_options_;
   std::unique_ptr<cluster::QuarantineReport> quarantine_report_;
   std::unique_ptr<cluster::CertificateRenewal> renewal_;
   std::unique_ptr<cluster::AgentRotation> rotation_;

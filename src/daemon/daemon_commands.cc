@@ -18,6 +18,7 @@
 #include "daemon/server.h"
 #include "node/disk/start_reserve.h"
 #include "node/memory_limit.h"
+#include "port/linux/problem_log.h"
 #include "port/linux/service/fatal_signals.h"
 #include "port/linux/service/mapped_file.h"
 #include "port/linux/service/watchdog.h"
@@ -85,10 +86,11 @@ Result<Ending> run_role(std::string_view command,
 // process.
 Result<int> run_daemon(std::string_view command, const Config& config) {
   set_log_level(TRY(log_level(config.log_level)));
+  port_linux::collect_problems();
   TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
   std::unique_ptr<port_linux::PidFile> pid_file;
   bool has_retried_damage = false;
-  for (;;) {
+  while (!port_linux::was_asked_to_stop()) {
     port_linux::Machine machine({config.shim, config.crun});
     port_linux::Watchdog watchdog(machine.clock());
     if (pid_file != nullptr) watchdog.set_ready();  // in an earlier round
@@ -110,8 +112,9 @@ Result<int> run_daemon(std::string_view command, const Config& config) {
         !std::exchange(has_retried_damage, true))
       continue;
     if (!failure) return failure.error();
-    if (!restarts) return 0;
+    if (!restarts) break;
   }
+  return 0;
 }
 
 }  // namespace coracle::daemon

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "base/metrics.h"
 #include "cluster/agent_identity.h"
 #include "cluster/agentless.h"
@@ -308,8 +309,7 @@ void LeaderSide::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     leases_not_before_ = clock_.now() + kLeaseRetryAfter;
     return;
   }
-  LOG(kWarn, "daemon: cannot publish the API server addresses",
-      kv("error", answer.error().message));
+  log_api_error("daemon: cannot publish the API server addresses", answer.error());
   published_.clear();
   publish_not_before_ = clock_.now() + kRetryAfter;
   poll_->arm(publish_not_before_);

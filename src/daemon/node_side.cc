@@ -3,6 +3,7 @@
 
 #include "api/network/agent_link.h"
 #include "api/node_labels.h"
+#include "api/pod_cidrs.h"
 #include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -35,10 +36,23 @@ void drop_restricted_labels(const api::State& state, node::AgentOptions& options
 
 }  // namespace
 
+bool has_other_pod_range(const api::State& state, const Layout& layout) {
+  const api::ObjectRef own = state.get(api::kNode, {}, layout.node_name);
+  json::Tree tree;
+  const std::optional<Networks> range = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+  if (!range || *range == layout.node_cidr) return false;
+  LOG(kWarn, "daemon: this node's Pod range was given to another; its Pods restart in a new one",
+      kv("old", layout.node_cidr.text()), kv("new", range->text()));
+  return true;
+}
+
 NodeSide::NodeSide(port_linux::Machine& machine, const Config& config)
+    : NodeSide(machine, config, control::runtime_version(machine, config.crun, config.data_dir)) {}
+
+NodeSide::NodeSide(port_linux::Machine& machine, const Config& config, std::string runtime_version)
     : machine_(machine),
       config_(config),
-      runtime_version_(control::runtime_version(machine, config.crun, config.data_dir)) {}
+      runtime_version_(std::move(runtime_version)) {}
 
 NodeSide::~NodeSide() = default;
 
@@ -104,7 +118,13 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   api::Client& peers =
       &clients.policy_peers == &clients.proxy ? *static_pods_ : clients.policy_peers;
   TRY(network_->start(clients.node, *static_pods_, peers, clients.health, *agent_));
-  return agent_->start().with("cannot start the node agent");
+  TRY(agent_->start().with("cannot start the node agent"));
+  if (!cri_) runtime_check_ = std::make_unique<RuntimeCheck>(machine_, config_, *agent_);
+  return {};
+}
+
+Result<> NodeSide::check_runtime() const {
+  return runtime_check_ ? runtime_check_->outcome() : Result<>();
 }
 
 void NodeSide::start_static_pods(const Layout& layout, api::Client& client) {

@@ -8,10 +8,11 @@
 
 #include "api/client.h"
 #include "base/result.h"
-#include "cluster/node_warnings.h"
+#include "cluster/report/node_warnings.h"
 #include "config/config.h"
 #include "config/layout.h"
 #include "daemon/node_network.h"
+#include "daemon/runtime_check.h"
 #include "node/agent.h"
 #include "node/static_pod/static_pods.h"
 #include "port/jobs.h"
@@ -35,10 +36,14 @@ struct NodeRole {
   bool has_foreign_server = false;
 };
 
+// Whether the Node has another Pod range than the one that is in use. If so, that is logged.
+bool has_other_pod_range(const api::State& state, const Layout& layout);
+
 class NodeSide final : node::StaticPods::Listener {
  public:
   // Before the machine runs: it may run it, to ask the runtime for its version.
   NodeSide(port_linux::Machine& machine, const Config& config);
+  NodeSide(port_linux::Machine& machine, const Config& config, std::string runtime_version);
   ~NodeSide();
 
   // The bridge first: it carries the address that pods reach the API at.
@@ -46,6 +51,7 @@ class NodeSide final : node::StaticPods::Listener {
   // Once the clients' state is complete and layout.node_cidr is this node's.
   Result<> start(const Layout& layout, NodeClients clients, NodeRole role);
   void on_links_changed();
+  Result<> check_runtime() const;  // fails until a container is known to start
   node::Agent* agent() { return agent_.get(); }
 
  private:
@@ -66,6 +72,7 @@ class NodeSide final : node::StaticPods::Listener {
   std::unique_ptr<NodeNetwork> network_;
   std::unique_ptr<node::Devices> devices_;
   std::unique_ptr<node::Agent> agent_;
+  std::unique_ptr<RuntimeCheck> runtime_check_;
 };
 
 }  // namespace coracle::daemon

@@ -29,6 +29,16 @@ PeerSide::PeerSide(port_linux::Machine& machine, const Layout& layout, cluster::
 
 PeerSide::~PeerSide() = default;
 
+bool PeerSide::is_probing() const {
+  return peers_ != nullptr && std::ranges::any_of(peers_->contacts(), &peer::Contact::is_probed);
+}
+
+bool PeerSide::is_connected(raft::NodeId member) const {
+  return peers_ != nullptr && std::ranges::any_of(peers_->contacts(), [&](const auto& contact) {
+           return contact.member == member && contact.connected;
+         });
+}
+
 void PeerSide::close() {
   former_cluster_ = nullptr;
   if (membership_ == nullptr) return;

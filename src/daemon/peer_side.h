@@ -12,6 +12,7 @@
 #include "cluster/search/former_cluster.h"
 #include "cluster/time/cluster_time.h"
 #include "config/layout.h"
+#include "control/member_desk.h"
 #include "daemon/peer_line.h"
 #include "peer/peers.h"
 #include "port/linux/machine.h"
@@ -20,6 +21,7 @@
 namespace coracle::daemon {
 
 class PeerSide final : public cluster::ClockReportSender,
+                       public control::MemberLinks,
                        peer::ClockListener,
                        peer::CallerListener,
                        store::MembershipWaiter,
@@ -46,6 +48,11 @@ class PeerSide final : public cluster::ClockReportSender,
   }
   void report_callers_to(cluster::FormerClusterWatch* watch) { former_cluster_ = watch; }
   void close();  // before the store goes
+  void probe() override {
+    if (peers_ != nullptr) peers_->probe();
+  }
+  bool is_probing() const override;
+  bool is_connected(raft::NodeId member) const override;
   void send_clock_report(std::string_view report) override {
     if (peers_ != nullptr) peers_->send_clock_report(report);
   }

@@ -32,25 +32,9 @@ namespace {
 
 // Signal numbers of POSIX; daemon includes no OS headers.
 constexpr int kHangUp = 1;
-constexpr Duration kForEver = seconds(int64_t{30} * 365 * 86'400);
 
 constexpr raft::NodeId kFounder = 1;
 constexpr Duration kFarewell = seconds(1);
-
-Result<uint64_t> store_size_of(std::string_view text) {
-  constexpr int64_t kSmallest = int64_t{4} << 20;
-  const std::optional<int64_t> bytes = api::quantity_value(text);
-  if (bytes && *bytes >= kSmallest) return static_cast<uint64_t>(*bytes);
-  return fail(Code::kBadRequest, join({"max-store-size: invalid size \"", text,
-                                       "\": use at least 4Mi, for example 512Mi or 2Gi"}));
-}
-
-Result<store::Timing> timing_of(std::string_view name) {
-  if (name == "flash") return store::kSlowDisks;
-  if (name == "fast") return store::kFastDisks;
-  return fail(Code::kBadRequest,
-              join({"timing: invalid value \"", name, "\": expected flash or fast"}));
-}
 
 }  // namespace
 
@@ -77,15 +61,8 @@ Server::~Server() {
 
 // What makes no sense is refused before keys and a store are made, or another server is asked.
 Result<> Server::read_options() {
-  TRY(timing_of(config_.timing));
-  TRY(store_size_of(config_.max_store_size));
+  settings_ = TRY(ServerSettings::of(config_));
   TRY(control::check_backup_options(config_));
-  certificate_life_ =
-      TRY(cluster::parse_ttl(config_.certificate_life).with("certificate-life")).value_or(kForEver);
-  profiles_ = TRY(scheduler::parse_profiles(config_.scheduler_profile));
-  if (config_.load_balancer != "nodes" && config_.load_balancer != "none")
-    return fail(Code::kBadRequest, join({"load-balancer: invalid value \"", config_.load_balancer,
-                                         "\": expected nodes or none"}));
   if (!config_.token.empty() && config_.join.empty()) TRY(pki::parse_join_token(config_.token));
   return {};
 }
@@ -93,34 +70,10 @@ Result<> Server::read_options() {
 Result<> Server::start() {
   TRY(read_options());
   TRY(check_network_options(config_));
-  TRY(read_address_pool(config_, nullptr));
   TRY(check_data_directory(config_.data_dir, machine_.disk()));
   TRY(machine_.disk().make_directories(config_.run_dir, 0755));
-  const cluster::DataFormat format =
-      TRY(cluster::read_data_format(machine_.disk(), config_.data_dir));
-  time_ =
-      std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(), machine_.disk(),
-                                             machine_.queues().queue(port::QueueName::kNodeState));
-  TRY(cluster::check_for_former_cluster(machine_, machine_.datagrams(), config_));
   const bool is_first_start = !cluster::has_server_state(machine_.disk(), config_.data_dir);
-  std::unique_ptr<StandaloneNode> standalone;
-  if (is_first_start && !config_.join.empty())
-    standalone = StandaloneNode::start(machine_, config_);
-  std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
-  layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
-  pool_ = TRY(read_address_pool(config_, &layout_));
-  // Without an agent there is no bridge to listen on.
-  if (config_.disable_agent) layout_.listen_addresses = {layout_.bind_address};
-  TRY(check_new_ranges(config_, layout_, machine_.disk(), machine_.host_network()));
-  TRY(load_identity());
-  bool is_new = joining.has_value();
-  TRY(open_store(std::move(joining), is_new));
-  rollback_ = std::make_unique<cluster::RollbackCopy>(
-      config_.data_dir, machine_.clock(), machine_.disk(),
-      machine_.queues().queue(port::QueueName::kBackups), *time_);
-  rollback_->start(is_new ? cluster::DataFormat::kUnrecorded : format, *store_);
-  if (is_new) catch_up();
-  standalone.reset();
+  TRY(prepare_store(is_first_start));
   store_->subscribe(*this);
   TRY(start_api());
   if (!config_.disable_agent) TRY(serve_logs());
@@ -128,9 +81,7 @@ Result<> Server::start() {
   if (node_started_) TRY(start_node());
   TRY(start_credentials());
   start_search(is_first_start);
-  warnings_ = cluster::warn_about_skipped_keys(*join_client_, machine_.clock(), config_);
-  quarantine_report_ = cluster::QuarantineReport::start(*join_client_, machine_.clock(),
-                                                        machine_.random(), layout_.node_name);
+  start_reports();
   manifests_ = std::make_unique<cluster::ManifestApplier>(
       cluster::ManifestApplier::Context{*store_, *join_client_, machine_.clock(), machine_.disk(),
                                         machine_.queues(), machine_.files()},
@@ -152,6 +103,54 @@ Result<> Server::start() {
   return {};
 }
 
+// Until this server has the cluster's state. Meanwhile its node runs what it can without.
+Result<> Server::prepare_store(bool is_first_start) {
+  const cluster::DataFormat format =
+      TRY(cluster::read_data_format(machine_.disk(), config_.data_dir));
+  time_ =
+      std::make_unique<cluster::ClusterTime>(config_.data_dir, machine_.clock(), machine_.disk(),
+                                             machine_.queues().queue(port::QueueName::kNodeState));
+  std::unique_ptr<StandaloneNode> standalone;
+  if (!is_first_start) standalone = StandaloneNode::start_from_cache(machine_, config_);
+  TRY(cluster::check_for_former_cluster(machine_, machine_.datagrams(), config_));
+  if (is_first_start && !config_.join.empty())
+    standalone = StandaloneNode::start(machine_, config_);
+  std::optional<store::Joining> joining = TRY(cluster::join_as_server(machine_, config_));
+  layout_ = TRY(make_layout(config_, machine_.disk(), machine_.links()));
+  pool_ = TRY(read_address_pool(config_, &layout_));
+  // Without an agent there is no bridge to listen on.
+  if (config_.disable_agent) layout_.listen_addresses = {layout_.bind_address};
+  TRY(check_new_ranges(config_, layout_, machine_.disk(), machine_.host_network()));
+  TRY(load_identity());
+  bool is_new = joining.has_value();
+  TRY(open_store(std::move(joining), is_new));
+  rollback_ = std::make_unique<cluster::RollbackCopy>(
+      config_.data_dir, machine_.clock(), machine_.disk(),
+      machine_.queues().queue(port::QueueName::kBackups), *time_);
+  rollback_->start(is_new ? cluster::DataFormat::kUnrecorded : format, *store_);
+  if (!is_new) return {};
+  catch_up();
+  const std::string store_settings = join({config_.timing, " ", config_.max_store_size});
+  if (TRY(adopt_settings())) TRY(load_identity());
+  store_settings_differ_ = store_settings != join({config_.timing, " ", config_.max_store_size});
+  return {};
+}
+
+void Server::start_reports() {
+  port::Clock& clock = machine_.clock();
+  warnings_ = cluster::warn_about_skipped_keys(*join_client_, clock, config_);
+  quarantine_report_ =
+      cluster::QuarantineReport::start(*join_client_, clock, machine_.random(), layout_.node_name);
+  problems_ = std::make_unique<ProblemReport>(*join_client_, clock, layout_.node_name);
+  backups_.report_through(*join_client_);
+  ignored_options_ = std::make_unique<cluster::NodeCondition>(*join_client_, clock,
+                                                              layout_.node_name, "OptionsIgnored");
+  cluster::SettingsKeeper::Listener& listener = *this;
+  settings_keeper_ = std::make_unique<cluster::SettingsKeeper>(
+      cluster::RecordContext{*store_, clock, machine_.random()}, *join_client_, given_settings_,
+      listener);
+}
+
 // A damaged one is replaced by what the other servers have.
 Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new) {
   peers_ = std::make_unique<PeerSide>(machine_, layout_, *time_);
@@ -159,8 +158,6 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   options.entropy = machine_.random().next();
   options.self = peers_->self();
   options.directory = config_.data_dir + "/store";
-  options.timing = TRY(timing_of(config_.timing));
-  options.bytes_max = TRY(store_size_of(config_.max_store_size));
   options.transport = peers_->transport();
   options.joining = std::move(joining);
   vault_ =
@@ -169,6 +166,8 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   TRY(cluster::check_former_servers(machine_, config_, identity_, options));
   TRY(cluster::reset_cluster_if_asked(machine_, config_, identity_, options, vault_));
   const auto open = [&] {
+    options.timing = settings_.timing;
+    options.bytes_max = settings_.store_bytes_max;
     return store::open_store(options, vault_, machine_.clock(), machine_.disk(),
                              machine_.queues().queue(port::QueueName::kLog),
                              machine_.queues().queue(port::QueueName::kDatabase));
@@ -186,6 +185,13 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   if (!opened && opened.error().code == Code::kCorrupt && options.transport == nullptr)
     opened = cluster::without_other_servers(config_, opened.error());
   store_ = TRY(std::move(opened).with("store"));
+  if (!is_new && TRY(adopt_settings())) TRY(load_identity());
+  if (options.timing.tick != settings_.timing.tick ||
+      options.bytes_max != settings_.store_bytes_max) {
+    static_cast<void>(store_->close());  // What it could not flush is in the log.
+    store_.reset();
+    store_ = TRY(open().with("store"));
+  }
   backups_.open({*store_, vault_, machine_.clock(), machine_.queues(), config_, layout_.node_name});
   TRY(cluster::check_networks(*store_, machine_.disk(), config_));
   TRY(cluster::finish_joining(machine_.disk(), config_));
@@ -225,10 +231,13 @@ bool Server::has_caught_up() {
 // The first server takes the first part of the pod addresses; the others wait for theirs.
 bool Server::know_own_pods() {
   if (config_.disable_agent) return false;
-  if (!config_.node_cidr.empty()) return true;
   const api::ObjectRef own = store_->get(api::kNode, {}, layout_.node_name);
   json::Tree tree;
   auto pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+  if (!pods && !config_.node_cidr.empty()) return true;
+  if (pods && !config_.node_cidr.empty() && *pods != layout_.node_cidr)
+    LOG(kWarn, "daemon: node-cidr is ignored: the Node has another range",
+        kv("range", pods->text()));
   const bool founder = store_->membership().standing().self == kFounder;
   const bool recovered = store::first_version_of(store_->membership().cluster()) != 0;
   const bool was_agentless = cluster::is_agentless(*store_, layout_.node_name);
@@ -276,7 +285,8 @@ Result<> Server::start_api() {
   // The bridge carries an address that a server on loopback listens on.
   if (node_started_) TRY(node_->set_up_links(layout_));
   make_leader_side();
-  members_ = std::make_unique<control::MemberDesk>(store_->membership(), control_);
+  members_ = std::make_unique<control::MemberDesk>(store_->membership(), *peers_, machine_.clock(),
+                                                   control_);
   return serve_https();
 }
 
@@ -291,7 +301,7 @@ Result<> Server::serve_https() {
       machine_, store_->membership(), identity_, config_, failure_, moved_});
   kubeconfigs_ = std::make_unique<cluster::KubeconfigExpiry>(
       cluster::RecordContext{*store_, machine_.clock(), machine_.random()}, *time_, identity_,
-      certificate_life_);
+      settings_.certificate_life);
   cluster::JoinTerms terms;
   terms.server_names = layout_.server_names;
   terms.cluster_cidr = layout_.cluster_cidr.text();
@@ -299,7 +309,7 @@ Result<> Server::serve_https() {
   terms.cluster_dns = layout_.cluster_dns.text();
   terms.cluster_domain = config_.cluster_domain;
   terms.own_address = layout_.advertised;
-  terms.certificate_life = certificate_life_;
+  terms.certificate_life = settings_.certificate_life;
   tunnels_ = std::make_unique<nodeapi::TunnelServer>(*api_, *join_client_, machine_.clock());
   dialer_ = std::make_unique<nodeapi::NodeDialer>(
       nodeapi::NodeDialer::Context{*store_, store_->membership(), *tunnels_, machine_.clock(),
@@ -346,7 +356,7 @@ void Server::make_leader_side() {
                                          LeaderOptions{layout_.node_name,
                                                        {identity_.ca_key_pem, identity_.ca_bundle},
                                                        layout_.cluster_cidr.text(),
-                                                       profiles_,
+                                                       settings_.profiles,
                                                        config_.load_balancer == "nodes",
                                                        config_.disable_agent,
                                                        pool_,
@@ -414,6 +424,10 @@ Result<> Server::start_node() {
                                                identity_.kubelet_client));
   images_.open(node_->agent()->images());
   log_site_->open(*node_->agent());
+  node_cache_ = std::make_unique<cluster::NodeCache>(
+      cluster::NodeCache::Context{*store_, vault_, machine_.clock(), machine_.disk(),
+                                  machine_.queues().queue(port::QueueName::kNodeState)},
+      config_.data_dir, layout_.node_name);
   return {};
 }
 
@@ -421,17 +435,29 @@ void Server::on_change(const api::Change& change) {
   if (address_watch_) address_watch_->observe(change);
   const bool own =
       &change.after->kind() == &api::kNode && change.after->name() == layout_.node_name;
-  if (own && !node_started_) machine_.clock().at_turn_end(*this);
+  if (own) machine_.clock().at_turn_end(*this);
 }
 
 void Server::on_turn_end() {
-  if (node_started_ || !know_own_pods()) return;
+  if (node_started_) return follow_pod_range();
+  if (!know_own_pods()) return;
   const BlockingScope blocking(BlockingReason::kStartUp);
   Result<> begun = node_->set_up_links(layout_);
   if (begun) begun = start_node();
   if (begun) return;
   failure_ = begun.error();
   machine_.stop();
+}
+
+void Server::follow_pod_range() {
+  if (!moved_ && has_other_pod_range(*store_, layout_)) restart();
+}
+
+// Within this process. Pods go on.
+void Server::restart() {
+  if (farewell_ != nullptr || is_stopped_) return;
+  moved_ = true;
+  if (!hand_over()) stop();
 }
 
 void Server::on_signal(int signal) {
@@ -484,9 +510,11 @@ void Server::on_address_changed() {
 }
 
 void Server::stop() {
+  if (std::exchange(is_stopped_, true)) return;
   const BlockingScope blocking(BlockingReason::kShutdown);
   if (farewell_) farewell_->disarm();
   api_vip_.reset();
+  node_cache_.reset();
   manifests_->stop();
   http_->stop_accepting();
   api_->stop();

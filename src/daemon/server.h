@@ -17,12 +17,15 @@
 #include "cluster/join/join_token_correction.h"
 #include "cluster/join/member_admission.h"
 #include "cluster/manifests/manifest_applier.h"
-#include "cluster/node_warnings.h"
-#include "cluster/quarantine_report.h"
+#include "cluster/recovery/node_cache.h"
 #include "cluster/recovery/rollback_copy.h"
 #include "cluster/recovery/store_mending.h"
+#include "cluster/report/node_condition.h"
+#include "cluster/report/node_warnings.h"
+#include "cluster/report/quarantine_report.h"
 #include "cluster/search/former_cluster.h"
 #include "cluster/search/search_responder.h"
+#include "cluster/settings/settings_keeper.h"
 #include "cluster/time/cluster_time.h"
 #include "cluster/time/kubeconfig_expiry.h"
 #include "config/config.h"
@@ -38,6 +41,7 @@
 #include "daemon/leader_side.h"
 #include "daemon/node_side.h"
 #include "daemon/peer_side.h"
+#include "daemon/problem_report.h"
 #include "daemon/state_confirmation.h"
 #include "daemon/store_failure_watch.h"
 #include "http/server.h"
@@ -53,7 +57,18 @@
 
 namespace coracle::daemon {
 
-class Server final : port_linux::SignalEvents,
+// What the options in cluster/settings/settings.h mean.
+struct ServerSettings {
+  store::Timing timing;
+  uint64_t store_bytes_max = 0;
+  Duration certificate_life;
+  std::vector<scheduler::Profile> profiles;
+
+  static Result<ServerSettings> of(const Config& config);
+};
+
+class Server final : cluster::SettingsKeeper::Listener,
+                     port_linux::SignalEvents,
                      port_linux::LinkEvents,
                      AddressWatch::Listener,
                      control::ControlSite,
@@ -72,11 +87,18 @@ class Server final : port_linux::SignalEvents,
 
   Result<> start();
   Result<> failure() const { return failure_; }  // why run() ended by itself
-  bool moved() const { return moved_; }          // to another address: to be started anew
+  bool moved() const { return moved_; }          // to be started anew
 
  private:
   Result<> read_options();
+  Result<Config> try_settings(const cluster::SettingValues& values);
+  Result<bool> adopt_settings();
+  void on_settings(const cluster::SettingValues& values) override;
   Result<> load_identity();
+  Result<> prepare_store(bool is_first_start);
+  void start_reports();
+  void follow_pod_range();
+  void restart();
   Result<> open_store(std::optional<store::Joining> joining, bool& is_new);
   Result<> start_api();
   Result<> serve_https();
@@ -111,8 +133,10 @@ class Server final : port_linux::SignalEvents,
 
   port_linux::Machine& machine_;
   Config config_;
-  Duration certificate_life_;
-  std::vector<scheduler::Profile> profiles_;
+  const cluster::SettingValues given_settings_ = cluster::given_settings(config_);
+  const cluster::SettingValues own_settings_ = cluster::settings_in_force(config_);
+  ServerSettings settings_;
+  bool store_settings_differ_ = false;  // It was opened before they were known.
   Layout layout_;
   api::AddressPool pool_;
   cluster::IdentityOptions identity_options_;
@@ -121,6 +145,7 @@ class Server final : port_linux::SignalEvents,
   Result<> failure_;
   bool node_started_ = false;
   bool moved_ = false;
+  bool is_stopped_ = false;
   // In floor order: destroyed in reverse.
   std::unique_ptr<cluster::ClusterTime> time_;
   std::unique_ptr<cluster::RollbackCopy> rollback_;
@@ -168,6 +193,10 @@ class Server final : port_linux::SignalEvents,
   std::unique_ptr<control::RebootHandler> reboots_;
   std::unique_ptr<cluster::ServerNode> own_node_;
   std::unique_ptr<cluster::ManifestApplier> manifests_;
+  std::unique_ptr<cluster::NodeCache> node_cache_;
+  std::unique_ptr<cluster::NodeCondition> ignored_options_;
+  std::unique_ptr<cluster::SettingsKeeper> settings_keeper_;
+  std::unique_ptr<ProblemReport> problems_;
 };
 
 }  // namespace coracle::daemon

@@ -18,7 +18,7 @@ constexpr Duration kRenewalCheckInterval = minutes(60);
 Result<> Server::load_identity() {
   identity_options_ = {
       config_.data_dir + "/pki", layout_.server_names, layout_.server_addresses, {}};
-  identity_options_.life = certificate_life_;
+  identity_options_.life = settings_.certificate_life;
   const bool is_first = identity_.ca_pem.empty();
   identity_options_.creation =
       is_first ? cluster::key_creation(machine_.disk(), config_) : cluster::Creation::kNothing;

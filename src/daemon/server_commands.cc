@@ -9,6 +9,7 @@ namespace coracle::daemon {
 Result<std::string> Server::health() {
   TRY(control::check_member_health(*store_));
   if (config_.disable_agent) return std::string();
+  TRY(node_->check_runtime());
   TRY(control::check_node_health(*store_, layout_.node_name,
                                  control::read_boot_id(machine_.disk())));
   return std::string();
@@ -27,6 +28,11 @@ void Server::on_command(uint64_t token, const std::vector<std::string>& words) {
   if (taken) return;
   if (words.size() == 1 && words[0] == "api-vip")
     return control_.answer(token, api_vip_url(config_));
+  if (words.size() == 1 && words[0] == "settings") {
+    const std::string text =
+        cluster::settings_text(cluster::cluster_settings(*store_, given_settings_));
+    return control_.answer(token, text.empty() ? text : join({"settings: ", text, "\n"}));
+  }
   if (words.size() == 1 && words[0] == "clock")
     return control_.answer(
         token, cluster::clock_status_text(machine_.clock().trusted(), time_->problem()));

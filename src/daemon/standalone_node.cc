@@ -4,7 +4,11 @@
 #include <algorithm>
 
 #include "api/manifest/manifest_file.h"
+#include "api/pod_cidrs.h"
 #include "base/log.h"
+#include "cluster/network_files.h"
+#include "cluster/recovery/node_cache.h"
+#include "cluster/settings/settings.h"
 
 namespace coracle::daemon {
 
@@ -20,23 +24,51 @@ Config with_provisional_networks(Config config) {
   return config;
 }
 
+bool has_only_static_pods(port::Disk& disk, const Config& config) {
+  const Result<std::vector<std::string>> uids = disk.list(config.data_dir + "/pods");
+  return !config.pod_manifest_path.empty() &&
+         (!uids || std::ranges::all_of(*uids, node::is_static_uid));
+}
+
 }  // namespace
 
 std::unique_ptr<StandaloneNode> StandaloneNode::start(port_linux::Machine& machine,
                                                       const Config& config) {
-  const Result<std::vector<std::string>> uids = machine.disk().list(config.data_dir + "/pods");
-  if (config.pod_manifest_path.empty() || config.disable_agent ||
-      (uids && !std::ranges::all_of(*uids, node::is_static_uid)))
-    return nullptr;
-  return std::unique_ptr<StandaloneNode>(new StandaloneNode(machine, config));
+  if (config.disable_agent || !has_only_static_pods(machine.disk(), config)) return nullptr;
+  std::unique_ptr<StandaloneNode> node(
+      new StandaloneNode(machine, with_provisional_networks(config)));
+  node->node_ = std::make_unique<NodeSide>(machine, node->config_);
+  return node;
+}
+
+std::unique_ptr<StandaloneNode> StandaloneNode::start_from_cache(port_linux::Machine& machine,
+                                                                 const Config& config) {
+  if (config.disable_agent) return nullptr;
+  std::unique_ptr<StandaloneNode> node(new StandaloneNode(machine, config));
+  node->reads_cache_ = true;
+  return node;
 }
 
 StandaloneNode::StandaloneNode(port_linux::Machine& machine, Config config)
     : machine_(machine),
-      config_(with_provisional_networks(std::move(config))),
-      timer_(machine.clock().timer(*this)),
-      node_(std::make_unique<NodeSide>(machine, config_)) {
+      config_(std::move(config)),
+      timer_(machine.clock().timer(*this)) {
   timer_->arm(machine.clock().now() + kJoinPatience);
+}
+
+Result<> StandaloneNode::use_cache() {
+  const std::vector<api::ObjectRef> objects =
+      TRY(cluster::read_node_cache(machine_.disk(), machine_.random(), config_.data_dir));
+  TRY(cluster::load_networks(machine_.disk(), config_));
+  for (const api::ObjectRef& object : objects)
+    cache_.put(object);
+  const api::ObjectRef own = cache_.get(api::kNode, {}, config_.node_name);
+  json::Tree tree;
+  const std::optional<Networks> pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+  if (!pods) return fail(Code::kNotFound, "it has no Pod range for this node");
+  config_.node_cidr = pods->text();
+  config_ = TRY(cluster::with_settings(config_, cluster::agent_settings(cache_)));
+  return {};
 }
 
 void StandaloneNode::on_files_changed() {
@@ -44,12 +76,26 @@ void StandaloneNode::on_files_changed() {
 }
 
 void StandaloneNode::on_alarm(port::Timer&) {
-  if (!watch_) watch_ = machine_.files().watch(config_.pod_manifest_path, *this);
-  const Result<api::ManifestListing> listing =
-      api::list_manifests(machine_.disk(), config_.pod_manifest_path);
-  if (!listing || listing->files.empty()) return;
-  watch_.reset();
-  LOG(kInfo, "daemon: no server has answered yet; starting the static Pods");
+  bool has_cache = false;
+  if (std::exchange(reads_cache_, false)) {
+    const Result<> cached = use_cache();
+    has_cache = cached.has_value();
+    if (!cached && cached.error().code != Code::kNotFound)
+      LOG(kWarn, "daemon: cannot use the node cache", kv("error", cached.error().message));
+    if (!cached && !has_only_static_pods(machine_.disk(), config_)) return;
+    if (!cached) config_ = with_provisional_networks(config_);
+    if (!cached) cache_ = {};
+    node_ = std::make_unique<NodeSide>(machine_, config_, "unknown");
+  }
+  if (!has_cache) {
+    if (!watch_) watch_ = machine_.files().watch(config_.pod_manifest_path, *this);
+    const Result<api::ManifestListing> listing =
+        api::list_manifests(machine_.disk(), config_.pod_manifest_path);
+    if (!listing || listing->files.empty()) return;
+    watch_.reset();
+  }
+  LOG(kInfo, has_cache ? "daemon: there is no store yet; starting the Pods of the node cache"
+                       : "daemon: no server has answered yet; starting the static Pods");
   if (const Result<> started = start_node(); !started) {
     LOG(kError, "daemon: cannot start the static Pods", kv("error", started.error().message));
     node_.reset();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Runs the static Pods of a device that has never reached a server, and so knows neither its Pod
 // range nor the cluster's DNS address. It uses provisional ones until then.
+// For a server that waits for its store, it also runs the Pods of the node cache.
 // Destroying it stops no Pod: the real node agent adopts them, and replaces those whose addresses
 // have changed.
 #pragma once
@@ -19,6 +20,10 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
   // Before the machine runs. Null if the data directory has Pods of a cluster, whose network must
   // stay as it is.
   static std::unique_ptr<StandaloneNode> start(port_linux::Machine& machine, const Config& config);
+  // Likewise. It does nothing unless the machine runs for some seconds before it is destroyed.
+  static std::unique_ptr<StandaloneNode> start_from_cache(port_linux::Machine& machine,
+                                                          const Config& config);
+
   node::Agent* agent() { return node_ ? node_->agent() : nullptr; }
   void on_links_changed() {
     if (node_) node_->on_links_changed();
@@ -26,9 +31,10 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
 
  private:
   StandaloneNode(port_linux::Machine& machine, Config config);
+  Result<> use_cache();
   Result<> start_node();
 
-  const api::State& state() const override { return nothing_; }
+  const api::State& state() const override { return cache_; }
   void subscribe(api::Feed&) override {}
   void unsubscribe(api::Feed&) override {}
   // Requests stay unanswered, so that nobody repeats them or logs their failure.
@@ -39,8 +45,9 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
   void on_alarm(port::Timer& timer) override;
 
   port_linux::Machine& machine_;
-  const Config config_;
-  client::Cache nothing_;
+  Config config_;
+  bool reads_cache_ = false;
+  client::Cache cache_;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<port::FileWatch> watch_;  // until there is a manifest
   std::unique_ptr<NodeSide> node_;

@@ -127,8 +127,15 @@ std::vector<StoppablePod*> Agent::stoppable_pods() {
   return all;
 }
 
+void Agent::set_runtime_problem(std::string problem) {
+  runtime_problem_ = std::move(problem);
+  on_data_disk_changed();
+}
+
 void Agent::on_data_disk_changed() {
   if (shutdown_ == nullptr) problem_ = disk_monitor_.problem();
+  if (problem_.message.empty() && !runtime_problem_.empty())
+    problem_ = {"ContainerRuntimeFailed", runtime_problem_};
   registration_.schedule();
   for (const auto& [uid, actor] : pods_)
     actor->node_changed();
@@ -142,6 +149,7 @@ void Agent::on_lease_tick() {
   }
   find_ip6();
   watch_clock();
+  if (tick_listener_ != nullptr && shutdown_ == nullptr) tick_listener_->on_lease_tick();
 }
 
 // A board without a battery learns late what time it is: that ends all tokens of before at once.

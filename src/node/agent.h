@@ -71,6 +71,8 @@ class Agent final : public api::PodLogs,
   // Stops all Pods so that they start again with the next agent, and starts none from now on.
   void shut_down(Duration grace, ShutdownListener& listener);
 
+  void use_tick_listener(TickListener* listener) { tick_listener_ = listener; }
+  void set_runtime_problem(std::string problem);  // The Node is NotReady while there is one.
   void renew_tokens();              // every Pod requests its ServiceAccount tokens again now
   bool is_renewing_tokens() const;  // a running Pod still has a token from before that call
 
@@ -170,6 +172,8 @@ class Agent final : public api::PodLogs,
   std::unique_ptr<port::Timer> offline_timer_;
   std::unique_ptr<Shutdown> shutdown_;
   NodeProblem problem_;
+  std::string runtime_problem_;
+  TickListener* tick_listener_ = nullptr;
   Mono waiting_since_;
   Mono offline_at_;
   bool offline_ = false;  // no quorum confirmed the state in time

@@ -7,7 +7,9 @@
 #include "api/pod/claims.h"
 #include "api/pod_cidrs.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "node/network/pod_network.h"
 #include "node/node_status.h"
 #include "node/runtime/addresses.h"
@@ -134,8 +136,9 @@ void Registration::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   }
   sent_status_.clear();
   node_not_before_ = clock_.now() + node_backoff_.next();
+  if (has_reason(answer.error(), api::kRangeTaken)) is_range_taken_ = true;
   if (answer.error().code != Code::kConflict && answer.error().code != Code::kAlreadyExists)
-    LOG(kWarn, "node: cannot register the Node", kv("error", answer.error().message));
+    log_api_error("node: cannot register the Node", answer.error());
 }
 
 // --- The Node
@@ -160,7 +163,7 @@ void Registration::create_node() {
     meta.object("labels").set(name, std::string_view(value));
   meta.object("annotations").set(api::kStorageDirectory, options_.storage_directory());
   meta.object("annotations").set(api::kReportsDirectories, "true");
-  api::put_pod_cidrs(node.object("spec"), options_.pod_cidr);
+  if (!is_range_taken_) api::put_pod_cidrs(node.object("spec"), options_.pod_cidr);
   json::Tree taints;
   if (const Result<json::Node> parsed = taints.parse(options_.taints))
     node.object("spec").set("taints", *parsed);
@@ -191,7 +194,7 @@ bool Registration::patch_metadata(json::Node node) {
     else
       annotations.set(api::kHeartbeatAnnotation, interval);
   }
-  if (node["spec"]["podCIDR"].string().empty())
+  if (node["spec"]["podCIDR"].string().empty() && !is_range_taken_)
     api::put_pod_cidrs(patch.object("spec"), options_.pod_cidr);
   if (patch.size() == 0) return false;
   node_pending_ = true;

@@ -81,6 +81,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   std::unique_ptr<port::Timer> timer_;
   bool node_pending_ = false;
   bool lease_pending_ = false;
+  bool is_range_taken_ = false;  // The controller assigns another, and the daemon starts again.
   Mono tick_due_;
   Mono lease_due_;
   Mono node_not_before_;

@@ -80,6 +80,7 @@ class Link final : private http::SecureEvents,
   void tell(const Sighting& sighting);
   void send_clock_report(std::string_view report);
   void probe();  // shows soon whether the other side is there
+  bool is_probing() const { return pinged_; }
   // It was authenticated under a CA that is no longer trusted.
   void mark_outdated() { is_outdated_ = true; }
   bool is_outdated() const { return is_outdated_; }

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "budget/busiest.h"
 #include "budget/refusals.h"
 #include "peer/bounds.h"
@@ -103,6 +104,12 @@ port::Endpoint Peers::local() const {
   return listeners_.front()->local();
 }
 
+void Peers::probe() {
+  for (const auto& [id, each] : remotes_) {
+    if (each->current != nullptr) each->current->probe();
+  }
+}
+
 std::vector<Contact> Peers::contacts() const {
   std::vector<Contact> all;
   for (const auto& [id, each] : remotes_) {
@@ -110,6 +117,7 @@ std::vector<Contact> Peers::contacts() const {
     contact.member = id;
     contact.connected = each->current != nullptr;
     if (contact.connected) contact.address = each->current->address();
+    if (contact.connected) contact.is_probed = each->current->is_probing();
     if (contact.connected) contact.build = each->current->hello().build;
     all.push_back(std::move(contact));
   }
@@ -349,9 +357,11 @@ void Peers::lost(Remote& from, const Link& link) {
 void Peers::say_lost(Remote& from, const Link& link) {
   if (store::is_former_member(from.id()) && !link.was_refused()) return;
   if (link.in_peace() || !from.news.is_new(link.why(), clock_.now())) return;
-  LOG(kWarn, link.opened() != Mono() ? "peer: connection lost" : "peer: cannot connect",
-      kv("member", from.id()), kv("address", link.address().host),
-      kv("error", with_remedy(link.why())));
+  // A member that starts or restarts is no problem; one that stays away has a metric and an alert.
+  const std::string why = with_remedy(link.why());
+  log_line(link.was_refused() || why != link.why() ? Level::kWarn : Level::kInfo,
+           link.opened() != Mono() ? "peer: connection lost" : "peer: cannot connect",
+           {kv("member", from.id()), kv("address", link.address().host), kv("error", why)});
 }
 
 // Anybody may knock; the log must not fill with it.
@@ -359,9 +369,9 @@ void Peers::say_refused(const Link& link) {
   if (link.in_peace()) return;
   if (options_.callers != nullptr) options_.callers->on_refused_caller(link.address().host);
   if (!refusals_.is_new(link.address().host + link.why(), clock_.now())) return;
-  LOG(kWarn, "peer: refused a connection", kv("address", link.address().host),
-      kv("member", link.member()), kv("error", with_remedy(link.why())),
-      kv("suppressed", refusals_.take_unsaid()));
+  log_unreported("peer: refused a connection",
+                 {kv("address", link.address().host), kv("member", link.member()),
+                  kv("error", with_remedy(link.why())), kv("suppressed", refusals_.take_unsaid())});
 }
 
 void Peers::tell_store(Link& gone) {

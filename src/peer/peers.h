@@ -60,6 +60,7 @@ struct Credentials {
 struct Contact {
   raft::NodeId member = raft::kNobody;
   bool connected = false;
+  bool is_probed = false;  // and has not answered yet
   port::Endpoint address;  // if connected
   std::string build;
 };
@@ -83,6 +84,7 @@ class Peers final : public store::Transport,
   // Renewed ones: connections made from now on use them, the others go on.
   Result<> use_credentials(const Credentials& credentials);
   std::vector<Contact> contacts() const;
+  void probe();  // pings every member; one that does not answer is disconnected
   // Perhaps it is there: tried at once, unless it is connected.
   void hint(raft::NodeId member, const port::Endpoint& at);
   port::Endpoint local() const;

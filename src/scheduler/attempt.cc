@@ -8,6 +8,7 @@
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "base/metrics.h"
 #include "scheduler/scheduler.h"
 
@@ -131,7 +132,7 @@ void Scheduler::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (found == bindings_.end()) {
     if (!answer && answer.error().code != Code::kConflict &&
         answer.error().code != Code::kNotFound) {
-      LOG(kWarn, "scheduler: API request failed", kv("error", answer.error().message));
+      log_api_error("scheduler: API request failed", answer.error());
     }
     return;
   }
@@ -141,8 +142,7 @@ void Scheduler::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     bound_.emplace_back(std::move(binding.pod), std::move(binding.node));
   if (bindings_.empty()) clock_.at_turn_end(*this);
   if (answer) return;
-  LOG(kWarn, "scheduler: cannot bind the pod", kv("pod", binding.pod.name),
-      kv("error", answer.error().message));
+  log_api_error("scheduler: cannot bind the pod", answer.error(), {kv("pod", binding.pod.name)});
   report_refused(binding, std::move(answer.error()).with("binding rejected"));
 }
 

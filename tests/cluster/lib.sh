@@ -64,6 +64,8 @@ on() {  # on N COMMAND...: coracle's own command on server N
 ks() { local n=$1; shift; "$KUBECTL" --server "https://$(address "$n"):6443" --request-timeout=10s "$@"; }
 is_ready() { ks "$1" get --raw /readyz; }
 nodes_ready() { [ "$(ks "$1" get nodes --no-headers | grep -cw Ready)" = "$2" ]; }
+node_condition() { k get node "h$1" -o "jsonpath={.status.conditions[?(@.type==\"$2\")].${3:-status}}"; }  # node_condition N TYPE [FIELD]
+voters_by() { on "$1" member list | grep -c ' voter'; }  # as server N counts them
 
 # The number of the leader, as server N knows it; fails where nobody leads.
 leader_by() {

@@ -92,3 +92,19 @@ groups:
     for: 10m
     labels: {severity: warning}
     annotations: {summary: "Over 5 % of the DNS queries on {{ $labels.instance }} fail."}
+  - alert: CoracleProblemLogged
+    # A counter appears with its first problem, which increase() does not see.
+    expr: increase(coracle_problems_total[30m]) > 0 or (coracle_problems_total unless coracle_problems_total offset 30m)
+    labels: {severity: warning}
+    annotations: {summary: "{{ $labels.instance }} has logged \"{{ $labels.problem }}\"; see the Events of its Node."}
+  - alert: CoracleNodeProblem
+    expr: coracle_node_problem == 1
+    for: 5m
+    labels: {severity: warning}
+    annotations: {summary: "The Node of {{ $labels.instance }} has the condition {{ $labels.condition }}."}
+  - alert: CoracleWebhookSkipped
+    expr: >-
+      increase(apiserver_admission_webhook_fail_open_count[30m]) > 0
+      or (apiserver_admission_webhook_fail_open_count unless apiserver_admission_webhook_fail_open_count offset 30m)
+    labels: {severity: warning}
+    annotations: {summary: "Requests pass unchecked, because the webhook {{ $labels.name }} cannot be called."}

@@ -19,11 +19,21 @@
 #include "apiserver/request_memory.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "json/stored.h"
 
 namespace coracle::apiserver {
 
 namespace {
+
+constinit metrics::Family webhook_fail_open({metrics::Endpoint::kServer, metrics::Type::kCounter,
+                                             "apiserver_admission_webhook_fail_open_count",
+                                             "Requests that passed because a webhook call failed.",
+                                             "name,type"});
+constinit metrics::Family webhook_failures(
+    {metrics::Endpoint::kServer, metrics::Type::kCounter,
+     "apiserver_admission_webhook_rejection_count",
+     "Requests that were refused because a webhook call failed.", "error_type,name,type"});
 
 json::Node parse_webhooks(const api::Object& configuration, json::Tree& tree) {
   const Result<json::Node> list =
@@ -221,7 +231,12 @@ void Webhooks::Round::go_on(Result<bool> waits) {
 Result<> Webhooks::Round::broken(const Error& why) {
   const std::string text =
       join({"failed calling webhook \"", hook_["name"].string(), "\": ", why.message});
-  if (hook_["failurePolicy"].string() != "Ignore") return internal_error(text);
+  const std::string_view type = mutating_ ? "admit" : "validating";
+  if (hook_["failurePolicy"].string() != "Ignore") {
+    webhook_failures.add({"calling_webhook_error", hook_["name"].string(), type});
+    return internal_error(text);
+  }
+  webhook_fail_open.add({hook_["name"].string(), type});
   note_asked();
   LOG(kWarn, "apiserver: webhook call failed; ignored by failurePolicy", kv("error", text));
   return {};

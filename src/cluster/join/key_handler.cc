@@ -2,6 +2,7 @@
 #include "cluster/join/key_handler.h"
 
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "cluster/join/join_site.h"
 #include "cluster/recovery/key_repair.h"
 #include "cluster/status_answer.h"
@@ -21,8 +22,8 @@ void KeyHandler::handle(const http::Request& request, http::Response& response) 
   const Result<std::string> answer = make_answer(request.body);
   if (!answer) {
     gate_.count_failure(request.peer_address);
-    LOG(kWarn, "cluster: request for the keys refused", kv("from", request.peer_address),
-        kv("error", answer.error().message));
+    log_unreported("cluster: request for the keys refused",
+                   {kv("from", request.peer_address), kv("error", answer.error().message)});
     return answer_status(response, answer.error());
   }
   LOG(kWarn, "cluster: sent the keys to a member with a damaged key file",

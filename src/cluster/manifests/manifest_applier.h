@@ -16,7 +16,7 @@
 #include "base/backoff.h"
 #include "cluster/manifests/manifest_scan.h"
 #include "cluster/manifests/prune_delay.h"
-#include "cluster/node_warnings.h"
+#include "cluster/report/node_warnings.h"
 #include "port/file_watch.h"
 #include "port/jobs.h"
 #include "store/store.h"

@@ -13,7 +13,7 @@
 #include "base/backoff.h"
 #include "cluster/identity.h"
 #include "cluster/join/join_site.h"
-#include "cluster/node_warnings.h"
+#include "cluster/report/node_warnings.h"
 #include "cluster/search/cluster_search.h"
 #include "store/store.h"
 

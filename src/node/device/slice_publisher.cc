@@ -8,6 +8,7 @@
 #include "api/device/kinds.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 
 namespace coracle::node {
 namespace {
@@ -153,8 +154,7 @@ void SlicePublisher::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   retry_->arm(clock_.now() + backoff_.next());
   if (code == Code::kConflict || code == Code::kAlreadyExists || std::exchange(has_warned_, true))
     return;
-  LOG(kWarn, "node: cannot publish the devices as a ResourceSlice",
-      kv("error", answer.error().message));
+  log_api_error("node: cannot publish the devices as a ResourceSlice", answer.error());
 }
 
 }  // namespace coracle::node

@@ -7,6 +7,7 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "base/sort.h"
 #include "node/volume/volume_quota.h"
 
@@ -293,8 +294,8 @@ void Evictor::evict(const Shortage& shortage, const Footprints& footprints) {
   const Candidate* first = first_to_go(candidates);
   if (first == nullptr) return;
   PodActor& pod = *pods_.find(first->uid)->second;
-  LOG(kWarn, "node: pod evicted", kv("pod", pod.record().ns + "/" + pod.record().name),
-      kv("resource", resource_name(shortage.signal)));
+  log_unreported("node: pod evicted", {kv("pod", pod.record().ns + "/" + pod.record().name),
+                                       kv("resource", resource_name(shortage.signal))});
   pod.evict(message(shortage, pod, footprint_of(first->uid)),
             for_storage ? PodActor::Logs::kRemove : PodActor::Logs::kKeep);
 }

@@ -133,15 +133,23 @@ Result<> NetworkReconciler::withdraw(const port::NetworkState& state) {
   return {};
 }
 
+// Those of the provisional range, and of a range that another node has now.
+Result<> NetworkReconciler::remove_former_gateways(const port::LinkState& bridge) {
+  const Cidr provisional = bridge_addresses({kProvisionalPodRange, {}}).front();
+  for (const Cidr& address : bridge.addresses) {
+    const bool was_ours = address == provisional || options_.cluster_cidr.around(address.address);
+    if (was_ours && !options_.node_cidr.around(address.address))
+      TRY(ports_.host.remove_address(options_.bridge, address));
+  }
+  return {};
+}
+
 // The MTU is set even after an error, which an MTU that is too small for IPv6 may have caused.
 Result<> NetworkReconciler::repair_bridge(const port::NetworkState& state) {
   Result<> made = ports_.links.ensure_bridge(options_.bridge, bridge_addresses(options_.node_cidr));
   const port::LinkState* bridge = link_named(state, options_.bridge);
   if (!made && (bridge == nullptr || made.error().code == Code::kConflict)) return made;
-  const Cidr provisional = bridge_addresses({kProvisionalPodRange, {}}).front();
-  if (made && bridge != nullptr && std::ranges::count(bridge->addresses, provisional) > 0 &&
-      !options_.node_cidr.around(provisional.address))
-    TRY(ports_.host.remove_address(options_.bridge, provisional));
+  if (made && bridge != nullptr) TRY(remove_former_gateways(*bridge));
   uint32_t mtu = options_.mtu != 0 ? options_.mtu : uplink_mtu(state, options_.node_ip);
   if (mtu == 0 && bridge == nullptr) return made;
   if (mtu == 0) mtu = bridge->mtu;

@@ -70,6 +70,7 @@ class NetworkReconciler final : port::Alarm, api::Feed {
   Result<> repair(NetworkStatus& status);
   Result<> withdraw(const port::NetworkState& state);
   Result<> repair_bridge(const port::NetworkState& state);
+  Result<> remove_former_gateways(const port::LinkState& bridge);
   Result<> repair_routes(const port::NetworkState& state, NetworkStatus& status);
   Result<> repair_added_routes(const port::NetworkState& state, NetworkStatus& status);
   void on_change(const api::Change& change) override;

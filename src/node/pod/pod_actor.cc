@@ -13,6 +13,7 @@
 #include "node/log_buffers.h"
 #include "node/pod/restart_rules.h"
 #include "node/runtime/container_start.h"
+#include "node/static_pod/static_manifests.h"
 #include "node/volume/volumes.h"
 
 namespace coracle::node {
@@ -276,7 +277,25 @@ bool PodActor::is_critical() const {
   return pod_ && is_critical_pod(tree->root);
 }
 
+// The node has another Pod range now. The Pod stops as at a shutdown, and then starts again.
+// Static Pods are replaced by their own rule.
+void PodActor::replace_former_address(json::Node pod) {
+  if (!record_.ip || around_.addresses.contains(*record_.ip) || is_static_uid(record_.uid)) return;
+  if (record_.phase == Phase::kNew) {
+    around_.addresses.release(*record_.ip);
+    record_.ip = record_.last_ip = std::nullopt;
+    if (std::exchange(changes_address_, false)) record_.shutdown_by.reset();
+  } else if (record_.phase == Phase::kRunning && pod && !record_.shutdown_by &&
+             around_.host.is_state_confirmed()) {
+    warn("SandboxChanged", join({"The address ", record_.ip->text(),
+                                 " is no longer in this node's Pod range; restarting the Pod"}));
+    shut_down(around_.ports.clock.now() + seconds(std::min<int64_t>(grace_seconds(pod), 30)));
+    changes_address_ = true;
+  }
+}
+
 void PodActor::shut_down(Mono deadline) {
+  changes_address_ = false;
   if (record_.shutdown_by) return;
   record_.shutdown_by = deadline;
   if (record_.phase < Phase::kStopping) record_.stopping_since = around_.ports.clock.now();
@@ -299,6 +318,7 @@ StepQueue::Cost PodActor::step() {
   const json::Node pod = tree->root;
   wake_at_.reset();
   take_sandbox_events(pod);
+  replace_former_address(pod);
   if (confirm_by_ && around_.ports.clock.now() >= *confirm_by_) confirm_adopted();
   end_due_hooks(pod);
   for (ContainerState& state : record_.containers)

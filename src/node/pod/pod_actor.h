@@ -130,6 +130,7 @@ class PodActor final : public StoppablePod,
   void schedule() { around_.steps.add(*this); }
   StepQueue::Cost step() override;
   void take_sandbox_events(json::Node pod);
+  void replace_former_address(json::Node pod);
   void decide_and_act(json::Node pod);
   bool is_held_back(const Action& action) const;
   bool perform(const Action& action, json::Node pod);
@@ -253,6 +254,7 @@ class PodActor final : public StoppablePod,
   bool sandbox_over_ = false;  // on_lost came; the handle is freed at the end of the turn
   bool adopting_ = false;
   bool spared_ = false;
+  bool changes_address_ = false;     // that is why record_.shutdown_by is set
   int64_t resized_generation_ = 0;   // of the spec whose resources are all in force
   bool blocked_ = false;             // the last step was not allowed to start or to stop it
   std::optional<Mono> stop_latest_;  // even if its removal from RunningPods is not durable by then

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "node/cri/cri_pod.h"
 #include "node/log_buffers.h"
 #include "node/log_reader.h"
@@ -236,8 +237,8 @@ void PodActor::on_lost(std::string_view why) {
     for (ContainerState& state : record_.containers)
       state.start_probed = false;
     if (record_.shutdown_by) return;
-    LOG(kWarn, "node: pod sandbox was lost", kv("pod", record_.ns + "/" + record_.name),
-        kv("error", why));
+    log_unreported("node: pod sandbox was lost",
+                   {kv("pod", record_.ns + "/" + record_.name), kv("error", why)});
     if (was_running)
       event("SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
     else if (is_for_volume)

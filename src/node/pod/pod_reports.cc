@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "node/pod/pod_actor.h"
 #include "node/pod/status.h"
 
@@ -144,8 +145,8 @@ void PodActor::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     call_backoff_.reset();  // the change that beat us comes by the feed
   call_not_before_ = around_.ports.clock.now() + call_backoff_.next();
   if (code == Code::kConflict) return;
-  LOG(kWarn, "node: API request for a pod failed", kv("pod", record_.ns + "/" + record_.name),
-      kv("error", answer.error().message));
+  log_api_error("node: API request for a pod failed", answer.error(),
+                {kv("pod", record_.ns + "/" + record_.name)});
 }
 
 }  // namespace coracle::node

@@ -29,7 +29,7 @@ std::optional<Ip4> Addresses::take() {
 
 void Addresses::claim(Ip4 ip) {
   taken_.insert(ip);
-  last_ = std::max(last_, ip);
+  if (contains(ip)) last_ = std::max(last_, ip);
 }
 
 std::optional<Ip> Addresses::ip6_of(Ip4 ip) const {

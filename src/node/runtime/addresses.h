@@ -20,6 +20,7 @@ class Addresses {
  public:
   explicit Addresses(const Networks& part) : part_(part), last_(gateway()) {}
   Ip4 gateway() const { return {part_.four.network().value + 1}; }
+  bool contains(Ip4 ip) const { return part_.four.contains(ip); }
   std::optional<Ip4> take();
   void claim(Ip4 ip);  // of a pod from before
   void release(Ip4 ip) { taken_.erase(ip); }

@@ -4,6 +4,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 
 namespace coracle::proxy {
 namespace {
@@ -152,8 +153,8 @@ void PolicyEnforcer::report(std::set<NamespacedName> refused) {
                           " rules, peers, exceptions and ports"})
                   : join({"it exceeds its namespace's share of the node's limit of ",
                           std::to_string(kPolicyRulesPerNode), " filter rules"})});
-    LOG(kWarn, "proxy: NetworkPolicy refused", kv("policy", join({name.first, "/", name.second})),
-        kv("error", message));
+    log_unreported("proxy: NetworkPolicy refused",
+                   {kv("policy", join({name.first, "/", name.second})), kv("error", message)});
     const api::ObjectRef policy =
         context_.client.state().get(api::kNetworkPolicy, name.first, name.second);
     if (policy && context_.events != nullptr)

@@ -120,7 +120,8 @@ eventually 10 k get lamps
 eventually 10 kn get configmap owner
 {
   claim by-hand "$NS-data"
-  echo "--- {apiVersion: example.com/v1, kind: Lamp, metadata: {name: hall, namespace: $NS}}"
+  echo ---
+  echo "{apiVersion: example.com/v1, kind: Lamp, metadata: {name: hall, namespace: $NS}}"
   echo ---
   claim owned "$NS" | sed "s/annotations: {}/ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: owner, uid: $(kn get configmap owner -o 'jsonpath={.metadata.uid}')}]/"
 } | sed '1i ---' | k create -f - > /dev/null

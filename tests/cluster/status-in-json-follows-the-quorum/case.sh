@@ -9,7 +9,7 @@ first=$(leader)
 read -r follower other <<< "$(other_than "$first" | xargs)"
 equal "status on a follower" "$(on "$follower" status -o json | field "[d['server'][key] for key in ('name', 'leader', 'voters')]")" \
   "[\"h$follower\", \"h$first\", 3]"
-equal "what a follower knows of another" "$(reachable "$follower" "$other")" null
+equal "what a follower knows of another" "$(reachable "$follower" "$other")" true
 refuses "ask on one of the servers" on "${AGENTS##* }" member list -o json
 images=$(host "${AGENTS##* }" "$CORACLE" image ls --run-dir /run/coracle --data-dir "$WORK/h${AGENTS##* }/data" -o json)
 equal "images on an agent" "$(field "type(d['items']) is list" <<< "$images")" true

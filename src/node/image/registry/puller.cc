@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "node/image/peer/peer_fetch.h"
 #include "node/image/string_list.h"
 #include "port/jobs.h"
@@ -447,8 +448,8 @@ void Puller::end(Pull& pull, Images::Leftovers leftovers) {
 
 void Puller::fail_pull(Pull& pull, const Error& error, Images::Leftovers leftovers) {
   if (!pull.is_cancelled)
-    LOG(kWarn, "node: cannot pull an image", kv("image", pull.request.reference.name()),
-        kv("error", error.message));
+    log_unreported("node: cannot pull an image",
+                   {kv("image", pull.request.reference.name()), kv("error", error.message)});
   end(pull, leftovers);
   finish_all(pull.tasks, error);
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cluster/node_warnings.h"
+#include "cluster/report/node_warnings.h"
 
 #include <algorithm>
 
 #include "base/bytes.h"
 #include "json/tree.h"
+#include "json/utf8.h"
 
 namespace coracle::cluster {
 
@@ -14,6 +15,14 @@ constexpr size_t kWarningsMax = 32;
 constexpr size_t kEventMessageBytesMax = 1024;
 
 }  // namespace
+
+std::string report_text(std::string_view message) {
+  std::string text(json::utf8_prefix(message, kEventMessageBytesMax));
+  if (!json::is_utf8(text))
+    std::ranges::replace_if(
+        text, [](unsigned char c) { return c >= 0x80; }, '?');
+  return text;
+}
 
 void NodeWarnings::add(std::string_view node, std::string_view reason, std::string_view message) {
   if (waiting_.size() >= kWarningsMax) return;
@@ -32,7 +41,7 @@ void NodeWarnings::add(std::string_view node, std::string_view reason, std::stri
   about.set("uid", node);  // as the kubelet's, which `kubectl describe node` looks for
   event.set("type", "Warning");
   event.set("reason", reason);
-  event.set("message", message.substr(0, kEventMessageBytesMax));
+  event.set("message", report_text(message));
   event.set("firstTimestamp", std::string_view(now));
   event.set("lastTimestamp", std::string_view(now));
   event.set("count", 1);
@@ -49,7 +58,8 @@ void NodeWarnings::on_alarm(port::Timer&) {
 
 void NodeWarnings::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   const bool is_done = answer || answer.error().code == Code::kAlreadyExists ||
-                       answer.error().code == Code::kInvalid;
+                       answer.error().code == Code::kInvalid ||
+                       answer.error().code == Code::kBadRequest;
   if (is_done)
     backoff_.reset();
   else

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cluster/quarantine_report.h"
+#include "cluster/report/quarantine_report.h"
 
 #include <algorithm>
 

@@ -14,6 +14,9 @@
 
 namespace coracle::cluster {
 
+// A message for an Event or a condition: at most 1 KiB, and valid UTF-8 whatever it quotes.
+std::string report_text(std::string_view message);
+
 // Sends them one after another, and repeats each until it is stored. The Node need not exist.
 class NodeWarnings final : api::Caller, port::Alarm {
  public:

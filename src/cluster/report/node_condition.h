@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A condition of this daemon's Node that is True while a problem lasts, with a gauge of the same
+// meaning. A Node that never had the problem has no such condition.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "api/client.h"
+#include "base/backoff.h"
+#include "port/clock.h"
+
+namespace coracle::cluster {
+
+class NodeCondition final : api::Feed, api::Caller, port::Alarm {
+ public:
+  // `type` must be a constant. Nothing is written before the first call of set().
+  NodeCondition(api::Client& client, port::Clock& clock, std::string node, std::string_view type);
+  ~NodeCondition();
+  NodeCondition(const NodeCondition&) = delete;
+  NodeCondition& operator=(const NodeCondition&) = delete;
+
+  void set(std::string problem);  // empty: there is none
+
+ private:
+  void on_change(const api::Change& change) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_alarm(port::Timer& timer) override;
+
+  api::Client& client_;
+  port::Clock& clock_;
+  const std::string node_;
+  const std::string_view type_;
+  std::optional<std::string> problem_;
+  std::unique_ptr<port::Timer> timer_;
+  Backoff backoff_{seconds(1), minutes(1)};
+  bool is_writing_ = false;
+};
+
+}  // namespace coracle::cluster

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cluster/settings/settings_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "api/credential_records.h"
+#include "base/bytes.h"
+
+namespace coracle::cluster {
+
+namespace {
+
+constexpr Duration kRestartSpacing = seconds(5);
+
+SettingsRecord stored_settings(const api::State& state) {
+  json::Tree tree;
+  return read_settings_record(api::parse_record(
+      state.get(api::kConfigMap, api::kRecordNamespace, settings_record_name()), tree));
+}
+
+// Not by name: a reflashed server's options are no change of its predecessor's.
+SettingsRecord with_own_options(SettingsRecord record,
+                                const SettingValues& given,
+                                const store::Membership& membership) {
+  const auto key = [&](raft::NodeId id) {
+    return join({std::to_string(id), "/", std::to_string(membership.cluster())});
+  };
+  std::vector<std::string> members;
+  members.reserve(membership.members().size());
+  for (const store::Member& member : membership.members())
+    members.push_back(key(member.id));
+  const std::string self = key(membership.standing().self);
+  if (std::ranges::count(members, self) == 0) members.push_back(self);
+  return with_options(std::move(record), given, self, members);
+}
+
+}  // namespace
+
+SettingValues cluster_settings(store::Store& store, const SettingValues& given) {
+  return with_own_options(stored_settings(store), given, store.membership()).values;
+}
+
+SettingsKeeper::SettingsKeeper(const RecordContext& context,
+                               api::Client& client,
+                               SettingValues given,
+                               Listener& listener)
+    : context_(context),
+      client_(client),
+      given_(std::move(given)),
+      listener_(listener),
+      update_(context, *this),
+      check_(context.clock.timer(*this)),
+      notify_(context.clock.timer(*this)) {
+  context_.store.subscribe(*this);
+  check_->arm(context_.clock.now());
+  notify_later();
+}
+
+SettingsKeeper::~SettingsKeeper() {
+  context_.store.unsubscribe(*this);
+  client_.forget(*this);
+}
+
+void SettingsKeeper::notify_later() {
+  const store::Membership& membership = context_.store.membership();
+  const int64_t before = std::ranges::count_if(
+      membership.members(),
+      [&](const store::Member& each) { return each.id < membership.standing().self; });
+  if (!notify_->armed()) notify_->arm(context_.clock.now() + seconds(1) + kRestartSpacing * before);
+}
+
+void SettingsKeeper::on_change(const api::Change& change) {
+  const api::Object& object = *change.after;
+  const bool is_record = &object.kind() == &api::kConfigMap && object.name() == record_name_;
+  if (is_record) notify_later();
+  if (is_record || (&object.kind() == &api::kService && object.name() == "kubernetes"))
+    check_->arm(context_.clock.now() + backoff_.delay());
+}
+
+void SettingsKeeper::on_alarm(port::Timer& timer) {
+  // If it is damaged here, its repair is a change.
+  if (!context_.store.find(api::kConfigMap, api::kRecordNamespace, record_name_)) return;
+  const SettingsRecord stored = stored_settings(context_.store);
+  const SettingsRecord wanted = with_own_options(stored, given_, context_.store.membership());
+  if (&timer == notify_.get()) return listener_.on_settings(wanted.values);
+  if (wanted == stored) return publish_for_agents(stored.values);
+  if (!update_.is_running()) update_.start(record_name_);
+}
+
+Result<std::string> SettingsKeeper::revise(json::Node record) {
+  if (!context_.store.get(api::kNamespace, {}, api::kRecordNamespace))
+    return fail(Code::kUnavailable, "kube-system does not exist yet");
+  const SettingsRecord stored = read_settings_record(record);
+  const SettingsRecord wanted = with_own_options(stored, given_, context_.store.membership());
+  return wanted == stored ? std::string() : wanted.text();
+}
+
+void SettingsKeeper::on_updated(Result<> outcome) {
+  if (outcome) backoff_.reset();
+  check_->arm(context_.clock.now() + (outcome ? Duration{} : backoff_.next()));
+}
+
+void SettingsKeeper::publish_for_agents(const SettingValues& values) {
+  const auto port = values.find(kVxlanPort);
+  const api::ObjectRef service = context_.store.get(api::kService, "default", "kubernetes");
+  if (port == values.end() || port->second.empty() || !service ||
+      agent_settings(context_.store) == SettingValues{*port})
+    return;
+  json::Tree tree;
+  tree.make_object()
+      .object("metadata")
+      .object("annotations")
+      .set(kVxlanPortAnnotation, port->second[0]);
+  api::Call call;
+  call.verb = api::CallVerb::kMergePatch;
+  call.key = {&api::kService, "default", "kubernetes"};
+  call.body = json::write(tree.root());
+  call.expected_version = service->version();  // A server that lags must not undo a change.
+  client_.submit(std::move(call), *this, 0);
+}
+
+void SettingsKeeper::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  on_updated(answer ? Result<>() : answer.error());
+}
+
+}  // namespace coracle::cluster

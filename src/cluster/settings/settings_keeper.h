@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A server's part in the cluster's settings: it stores its changed options, and learns those of
+// the other servers.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "base/backoff.h"
+#include "cluster/record_update.h"
+#include "cluster/settings/settings.h"
+
+namespace coracle::cluster {
+
+// The values that hold once this server's options are stored, by its local state.
+SettingValues cluster_settings(store::Store& store, const SettingValues& given);
+
+class SettingsKeeper final : RecordUpdate::Editor, api::Feed, api::Caller, port::Alarm {
+ public:
+  class Listener {
+   public:
+    // They may differ from those in force. Servers are called at different times, so that they do
+    // not all restart at once.
+    virtual void on_settings(const SettingValues& values) = 0;
+
+   protected:
+    ~Listener() = default;
+  };
+
+  SettingsKeeper(const RecordContext& context,
+                 api::Client& client,
+                 SettingValues given,
+                 Listener& listener);
+  ~SettingsKeeper();
+  SettingsKeeper(const SettingsKeeper&) = delete;
+  SettingsKeeper& operator=(const SettingsKeeper&) = delete;
+
+ private:
+  Result<std::string> revise(json::Node record) override;
+  void on_updated(Result<> outcome) override;
+  void on_change(const api::Change& change) override;
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+  void on_alarm(port::Timer& timer) override;
+  void notify_later();
+  void publish_for_agents(const SettingValues& values);
+
+  RecordContext context_;
+  api::Client& client_;
+  const SettingValues given_;
+  Listener& listener_;
+  const std::string record_name_ = settings_record_name();
+  RecordUpdate update_;
+  std::unique_ptr<port::Timer> check_;
+  std::unique_ptr<port::Timer> notify_;
+  Backoff backoff_{milliseconds(100), seconds(10)};
+};
+
+}  // namespace coracle::cluster
