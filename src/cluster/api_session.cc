@@ -97,8 +97,10 @@ Result<std::string> ApiSession::ask(const http::Request& request) {
               join({"the server returned HTTP status ", std::to_string(status_), ": ", message}));
 }
 
-void ApiSession::on_head(int status, const std::vector<http::Header>&) {
+void ApiSession::on_head(int status, const std::vector<http::Header>& headers) {
   status_ = status;
+  has_retry_after_ = std::ranges::any_of(
+      headers, [](const http::Header& each) { return lower_case(each.name) == "retry-after"; });
 }
 
 void ApiSession::on_body(std::string_view bytes) {

@@ -27,7 +27,8 @@ class ApiSession final : http::ClientEvents, port::Alarm {
                           const std::string& query = {},
                           const std::string& accept = "application/json");
   Result<std::string> ask(const http::Request& request);
-  int status() const { return status_; }  // of the last answer
+  int status() const { return status_; }                     // of the last answer
+  bool has_retry_after() const { return has_retry_after_; }  // likewise
 
  private:
   explicit ApiSession(Host machine) : machine_(machine) {}
@@ -41,6 +42,7 @@ class ApiSession final : http::ClientEvents, port::Alarm {
   std::unique_ptr<http::Client> client_;
   std::string host_;
   int status_ = 0;
+  bool has_retry_after_ = false;
   std::string body_;
   std::string failure_;
 };

@@ -27,6 +27,12 @@ bool is_reserved_name(const api::State& state,
                       std::string_view name) {
   // Webhooks and aggregated APIs without a caBundle are verified as <service>.<namespace>.svc.
   if (name.ends_with(".svc")) return true;
+  constexpr std::string_view kServicePrefix = "kubernetes.default.svc";
+  for (const std::string& own : own_names) {  // This one ends with the cluster's domain.
+    if (own.starts_with(join({kServicePrefix, "."})) &&
+        name.ends_with(own.substr(kServicePrefix.size())))
+      return true;
+  }
   for (const std::string& own : own_names) {
     if (matches(own, name)) return true;
   }
@@ -50,13 +56,22 @@ std::string_view internal_ip(json::Node node) {
   return {};
 }
 
-Result<> check_name(const api::Object& node, std::string_view address) {
+Result<> check_name(const api::Object& node, std::string_view address, bool is_agent) {
   json::Tree tree;
   const json::Node root = node.parse(tree);
   const json::Node status = root["status"];
   if (!api::is_condition_true(status, "Ready")) return {};
   const std::string_view known = internal_ip(root);
-  if (known.empty() || known == address) return {};
+  if (known.empty() || known == address) {
+    if (!is_agent) return {};
+    // A reflashed device, or a Pod of the node that has the name.
+    Error wait =
+        fail(Code::kConflict, join({"node \"", node.name(),
+                                    "\" is still Ready; its name is "
+                                    "free when it is NotReady, or after `coracle node revoke`"}));
+    wait.retry_after_s = 5;
+    return wait;
+  }
   return fail(
       Code::kConflict,
       join({"\"", node.name(), "\" is the name of a device that runs at ", known,

@@ -28,7 +28,7 @@ std::string_view internal_ip(json::Node node);
 
 // Whether a device at `address` may join under the name of this Node: one that was flashed anew,
 // yes, but not a second one beside the first.
-Result<> check_name(const api::Object& node, std::string_view address);
+Result<> check_name(const api::Object& node, std::string_view address, bool is_agent);
 
 // A Node as it is before its device reports. `identity` and `taints_json` may be empty.
 std::string new_node_body(std::string_view name,

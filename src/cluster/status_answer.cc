@@ -39,7 +39,8 @@ void answer_status(http::Response& response, const Error& error) {
   status.set("reason", row.reason);
   status.set("code", row.http);
   std::vector<http::Header> more;
-  if (row.http == 429 || row.http == 503) more.push_back({"retry-after", "5"});
+  if (row.http == 429 || row.http == 503 || error.retry_after_s > 0)
+    more.push_back({"retry-after", "5"});
   response.answer(row.http, "application/json", json::write(status), more);
 }
 

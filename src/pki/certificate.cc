@@ -234,6 +234,11 @@ Result<KeyAndCertificate> issue(const CertificateOptions& options,
   return KeyAndCertificate{std::move(key_pem), std::move(certificate)};
 }
 
+Result<> check_public_key(std::string_view public_key) {
+  Key key;
+  return parse_public_key(key, public_key);
+}
+
 Result<std::string> certify(const CertificateOptions& options,
                             std::string_view public_key,
                             const KeyAndCertificate& issuer,

@@ -43,6 +43,8 @@ Result<KeyAndCertificate> issue(const CertificateOptions& options,
                                 const KeyAndCertificate& issuer,
                                 port::Random& random);
 
+Result<> check_public_key(std::string_view public_key);  // that certify() accepts it
+
 // A certificate for a key whose private half stays elsewhere (PEM "PUBLIC KEY"; EC P-256 only).
 Result<std::string> certify(const CertificateOptions& options,
                             std::string_view public_key_pem,

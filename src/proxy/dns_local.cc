@@ -94,11 +94,10 @@ std::vector<Ip> local_addresses(const std::vector<DnsHost>& hosts,
   for (const DnsHost& host : hosts) {
     if (host.name == name) addresses.push_back(host.address);
   }
-  std::string dotted;
-  for (const std::string& label : name)
-    dotted += join({dotted.empty() ? "" : ".", label});
-  if (!addresses.empty() || !api::dns1123_subdomain_problem(dotted).empty()) return addresses;
-  const api::ObjectRef node = state.get(api::kNode, {}, dotted);
+  // An agent chooses its own name, which must not shadow one of the site or the Internet.
+  if (!addresses.empty() || name.size() != 1 || !api::dns1123_label_problem(name[0]).empty())
+    return addresses;
+  const api::ObjectRef node = state.get(api::kNode, {}, name[0]);
   if (!node) return addresses;
   json::Tree tree;
   for (const json::Node each : node->parse(tree)["status"]["addresses"]) {

@@ -3,6 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "cluster/api_session.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/join/join_addresses.h"
@@ -111,7 +112,7 @@ Result<std::string> try_once(Attempt& attempt, const std::string& body) {
       {"authorization", join({"Bearer ", attempt.token.id, ".", attempt.token.secret})}};
   request.body = body;
   Result<std::string> answer = session->ask(request);
-  attempt.reached = is_final(session->status());
+  attempt.reached = is_final(session->status()) && !session->has_retry_after();
   return answer;
 }
 
@@ -187,8 +188,8 @@ Result<JoinAnswer> apply_to_join(Host machine, const Config& config, Application
       if (answer) return JoinAnswer{std::move(*answer), *server};
       if (attempt.reached && (attempt.is_verified || servers.size() == 1)) return answer.error();
       if (round % kTellEvery == 0 || attempt.reached) {
-        LOG(kWarn, "daemon: cannot join the cluster yet; retrying",
-            kv("server", endpoint_text(*server)), kv("error", answer.error().message));
+        log_unreported("daemon: cannot join the cluster yet; retrying",
+                       {kv("server", endpoint_text(*server)), kv("error", answer.error().message)});
       }
       (attempt.reached ? refusals : reasons) += answer.error().message + "; ";
       server = attempt.reached ? servers.erase(server) : server + 1;

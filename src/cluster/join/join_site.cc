@@ -9,6 +9,7 @@
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/log_problems.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/join/join.h"
 #include "cluster/join/key_handler.h"
@@ -37,13 +38,12 @@ struct Wish {
   std::string role;
   std::string node;
   std::string public_key;
-  bool restricted_labels = false;  // api/node_labels.h
-  std::string taints = {};         // JSON; a node may not change them later
+  std::string taints = {};  // JSON; a node may not change them later
 };
 
 Result<Wish> read_wish(json::Node body) {
   Wish wish{std::string(body["role"].string()), std::string(body["nodeName"].string()),
-            std::string(body["publicKey"].string()), body["restrictedLabels"].boolean()};
+            std::string(body["publicKey"].string())};
   if (body["taints"].is_array()) wish.taints = json::write(body["taints"]);
   if (wish.role != "agent" && wish.role != "server")
     return fail(Code::kBadRequest, "role: must be agent or server");
@@ -138,6 +138,11 @@ void JoinSite::Joining::start() {
   if (!token) return fail_with(token.error());
   given_ = *token;
   if (const Result<> free = check_name_is_free(); !free) return fail_with(free.error());
+  // Before the record is written, which locks out the device that has the name.
+  if (wish_.role == "agent") {
+    if (const Result<> usable = pki::check_public_key(wish_.public_key); !usable)
+      return fail_with(fail(Code::kBadRequest, "publicKey: " + usable.error().message));
+  }
   if (!token->uses) return admit();
   token_ = token->id;
   if (!count(-1)) fail_with(unknown_token());
@@ -152,7 +157,7 @@ Result<> JoinSite::Joining::check_name_is_free() const {
   // The Node of a revoked device stays Ready for a while.
   const api::ObjectRef node = state.get(api::kNode, {}, wish_.node);
   if (!node || record.is_revoked() || (!device_.empty() && record.identity == device_)) return {};
-  return check_name(*node, request_.peer_address);
+  return check_name(*node, request_.peer_address, agent);
 }
 
 // False: there is nothing to count.
@@ -235,8 +240,8 @@ void JoinSite::Joining::finish() {
   const json::Node answer = tree.make_object();
   site_.add_terms(answer);
   if (wish_.role == "agent") {
-    const Result<std::string> made = site_.issue(wish_.node, device_, wish_.public_key,
-                                                 wish_.restricted_labels, request_.peer_address);
+    const Result<std::string> made =
+        site_.issue(wish_.node, device_, wish_.public_key, true, request_.peer_address);
     if (!made) return fail_with(made.error());
     answer.set("certificate", std::string_view(*made));
   } else {
@@ -257,8 +262,9 @@ void JoinSite::Joining::fail_with(const Error& error) {
 }
 
 void JoinSite::Joining::refuse(const Error& error) {
-  LOG(kWarn, "daemon: join request rejected", kv("node", wish_.node), kv("role", wish_.role),
-      kv("from", request_.peer_address), kv("error", error.message));
+  log_unreported("daemon: join request rejected",
+                 {kv("node", wish_.node), kv("role", wish_.role), kv("from", request_.peer_address),
+                  kv("error", error.message)});
   answer_status(*response_, error);
   site_.ended(*this);
 }
@@ -492,8 +498,8 @@ void JoinSite::renew(const http::Request& request, http::Response& response) {
   const Result<std::string> made = make_renewal(*body, request.peer_address);
   if (!made) {
     gate_.count_failure(request.peer_address);
-    LOG(kWarn, "daemon: certificate renewal request rejected", kv("from", request.peer_address),
-        kv("error", made.error().message));
+    log_unreported("daemon: certificate renewal request rejected",
+                   {kv("from", request.peer_address), kv("error", made.error().message)});
     return answer_status(response, made.error());
   }
   json::Tree answer_tree;

@@ -285,6 +285,8 @@ TEST_F(DnsServerTest, LocalNamesNeedNoServerOutside) {
   EXPECT_EQ(ask("web.shop.svc.cluster.local.lan"), "3");
   EXPECT_EQ(ask("alias.shop.svc.cluster.local", kAaaa), "0 CNAME web.shop.svc.cluster.local.");
   EXPECT_EQ(ask("gw2"), "0 A 192.0.2.2");
+  client_.put(api::kNode, R"({"metadata":{"name":"gw2.lan"},"status":{"addresses":[
+    {"type":"InternalIP","address":"192.0.2.3"}]}})");  // must not shadow that name below
   EXPECT_EQ(ask("plc.example"), "0 A 192.0.2.7");
   EXPECT_EQ(ask("plc.example", kAaaa), "0");
   EXPECT_EQ(outside_.asked, 0);
