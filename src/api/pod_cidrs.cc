@@ -22,19 +22,22 @@ void put_pod_cidrs(json::Node spec, const Networks& part) {
   if (part.six) all.append(part.six->text());
 }
 
-std::vector<Cidr> pod_ranges(json::Node list) {
+std::vector<Cidr> pod_ranges(json::Node spec) {
   std::vector<Cidr> ranges;
-  for (const json::Node each : list) {
-    if (const std::optional<Cidr> range = parse_cidr(each.string()))
+  const auto add = [&](json::Node text) {
+    if (const std::optional<Cidr> range = parse_cidr(text.string()))
       ranges.emplace_back(range->network(), range->prefix);
-  }
+  };
+  for (const json::Node each : spec["podCIDRs"])
+    add(each);
+  if (ranges.empty()) add(spec["podCIDR"]);
   return ranges;
 }
 
 std::vector<Cidr> pod_ranges(const Object& node) {
   json::Tree tree;
-  const Result<json::Node> list = tree.parse(skim_value(node.text(), {"spec", "podCIDRs"}));
-  return list ? pod_ranges(*list) : std::vector<Cidr>();
+  const Result<json::Node> spec = tree.parse(skim_value(node.text(), {"spec"}));
+  return spec ? pod_ranges(*spec) : std::vector<Cidr>();
 }
 
 std::optional<Cidr> find_overlap(const std::vector<Cidr>& ranges, const std::vector<Cidr>& others) {

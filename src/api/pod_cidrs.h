@@ -25,7 +25,8 @@ void put_pod_cidrs(json::Node spec, const Networks& part);
 // The reason of a refusal's cause, and of an Event: another Node has that range.
 inline constexpr std::string_view kRangeTaken = "CIDRAlreadyAllocated";
 
-std::vector<Cidr> pod_ranges(json::Node list);  // of spec.podCIDRs, in any order of families
+std::vector<Cidr> pod_ranges(
+    json::Node spec);  // of podCIDR and podCIDRs, of which one may be absent
 std::vector<Cidr> pod_ranges(const Object& node);
 // The first of `ranges` that shares an address with one of `others`.
 std::optional<Cidr> find_overlap(const std::vector<Cidr>& ranges, const std::vector<Cidr>& others);

@@ -33,9 +33,8 @@ std::vector<Ip> ingress_ips(json::Node service) {
 }  // namespace
 
 Result<> claim_pod_networks(Parts& parts, Request& request) {
-  if (request.old["spec"]["podCIDRs"].size() > 0) return {};  // they are only ever taken away
-  const std::vector<Cidr> wanted = api::pod_ranges(request.object["spec"]["podCIDRs"]);
-  if (wanted.empty()) return {};
+  const std::vector<Cidr> wanted = api::pod_ranges(request.object["spec"]);
+  if (wanted.empty() || wanted == api::pod_ranges(request.old["spec"])) return {};
   for (const Cidr& range : wanted)
     claim_range(range, parts.store.version(), request.claims);
   std::string problem;
