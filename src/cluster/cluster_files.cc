@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/search.h"
+#include "cluster/join/server_join.h"
 #include "cluster/network_files.h"
 #include "json/checksum.h"
 #include "json/tree.h"
@@ -90,6 +92,15 @@ Result<bool> install_key_file(port::Disk& disk,
   if (present) TRY(keep_replaced(disk, data_dir, name));
   TRY(disk.replace_file(path, contents, 0600));
   return static_cast<bool>(present);
+}
+
+Result<> replace_secrets_keys(port::Disk& disk,
+                              const std::string& data_dir,
+                              std::string_view keys) {
+  const Result<std::string> present = disk.read_file(data_dir + kSecretsKeyFile);
+  if (present && !contains(keys, trim(*present)))
+    TRY(keep_replaced(disk, data_dir, std::string(kSecretsKey)));
+  return disk.replace_file(data_dir + kSecretsKeyFile, keys, 0600);
 }
 
 Result<bool> install_cluster_files(port::Disk& disk,

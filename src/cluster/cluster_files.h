@@ -28,6 +28,9 @@ Result<ClusterFiles> read_cluster_files(port::Disk& disk, const Config& config);
 std::string encode(const ClusterFiles& files);
 Result<ClusterFiles> decode_cluster_files(std::string_view text);
 
+// Keeps the former keys if they can be read: old backups may need them.
+Result<> replace_secrets_keys(port::Disk& disk, const std::string& data_dir, std::string_view keys);
+
 // Both can be repeated after a power cut. True: something was moved to kReplacedKeysDirectory.
 Result<bool> install_cluster_files(port::Disk& disk,
                                    const std::string& data_dir,

@@ -116,6 +116,14 @@ def check_completeness():
                 problems.append(f"{path}: cites {cited}, which docs/architecture.md lacks")
 
 
+def check_deletion_tests():
+    units = "".join(read(path) for path in glob.glob("tests/unit/**/*.cc", recursive=True))
+    for row in re.findall(r"^\|.*\|(.*)\|$", read("docs/deletions.md"), re.M):
+        for name in re.findall(r"`([^`]+)`", row):
+            if not glob.glob(f"tests/*/{name}/case.sh") and f"({name.replace('.', ', ')})" not in units:
+                problems.append(f"docs/deletions.md: the test {name} does not exist")
+
+
 def main():
     for page in PAGES + MODULE_PAGES:
         check_links(page)
@@ -125,6 +133,7 @@ def main():
                 check_make(f"{page}:{number}", code)
                 check_flags(f"{page}:{number}", code)
     check_completeness()
+    check_deletion_tests()
     print("\n".join(problems + [f"{len(PAGES + MODULE_PAGES)} pages, {len(problems)} problems"]))
     return 1 if problems else 0
 

@@ -24,10 +24,12 @@ Result<> RotatingLog::open() {
 void RotatingLog::write_line(std::string_view line) {
   const std::string text = join({rfc3339(unix_time(std::time(nullptr))), " ", line, "\n"});
   struct stat found;
-  // Only a regular file is renamed: the path may be a device, such as the console.
+  // Only a regular file is renamed: the path may be a device, or a link such as /dev/stdout.
   if (::fstat(file_.get(), &found) == 0 && S_ISREG(found.st_mode)) {
     const bool is_full = static_cast<uint64_t>(found.st_size) + text.size() > bytes_max_;
-    if (is_full && std::rename(path_.c_str(), (path_ + ".1").c_str()) != 0)
+    struct stat named;
+    const bool is_link = is_full && ::lstat(path_.c_str(), &named) == 0 && S_ISLNK(named.st_mode);
+    if (is_full && (is_link || std::rename(path_.c_str(), (path_ + ".1").c_str()) != 0))
       static_cast<void>(!::ftruncate(file_.get(), 0));
     if (is_full || found.st_nlink == 0) file_.reset();
   }

@@ -6,6 +6,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
+#include "cluster/cluster_files.h"
 #include "cluster/damaged_file.h"
 #include "cluster/join/join.h"
 #include "cluster/network_files.h"
@@ -48,13 +49,11 @@ struct Paths {
       : store(config.data_dir + "/store"),
         pki(config.data_dir + "/pki"),
         welcome(pki + "/welcome.json"),
-        secrets(config.data_dir + kSecretsKeyFile),
         cluster(config.data_dir + kJoinedFile),
         networks(config.data_dir + kFoundedFile) {}
   std::string store;
   std::string pki;
-  std::string welcome;  // there until the store was opened
-  std::string secrets;
+  std::string welcome;   // there until the store was opened
   std::string cluster;   // stays: this device has joined, and the networks
   std::string networks;  // stays: those of a cluster that this device has begun
 };
@@ -88,10 +87,10 @@ Result<Welcome> load_welcome(port::Disk& disk, const std::string& path) {
 }
 
 // The files that load_or_make_identity then finds.
-Result<> save_keys(port::Disk& disk, const Paths& paths, const Welcome& welcome) {
+Result<> save_keys(port::Disk& disk, const Config& config, const Welcome& welcome) {
   if (!welcome.secrets_keys.empty())
-    TRY(disk.replace_file(paths.secrets, welcome.secrets_keys, 0600));
-  return save_shared_keys(paths.pki, welcome.keys, disk);
+    TRY(replace_secrets_keys(disk, config.data_dir, welcome.secrets_keys));
+  return save_shared_keys(Paths(config).pki, welcome.keys, disk);
 }
 
 // A member that could not keep the log would count as one that is silent; its token would be used.
@@ -233,7 +232,7 @@ Result<std::optional<store::Joining>> join_as_server(Host machine, Config& confi
   if (!port::may_exist(disk, paths.welcome)) return std::optional<store::Joining>();
   Welcome welcome = TRY(load_welcome(disk, paths.welcome));
   TRY(disk.remove(config.data_dir + kMemberFile));
-  TRY(save_keys(disk, paths, welcome));
+  TRY(save_keys(disk, config, welcome));
   return std::optional(std::move(welcome.joining));
 }
 

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "cluster/agent_identity.h"
 #include "cluster/api_session.h"
+#include "cluster/cluster_files.h"
 #include "cluster/join/server_join.h"
 #include "cluster/recovery/member_file.h"
 #include "pki/digest.h"
@@ -121,7 +122,7 @@ Result<> replace_key_files(Host host,
   const KeyFetch fetch = TRY(prepare_fetch(std::move(signing_keys), self, host.random()));
   const Welcome welcome = TRY(fetch_keys_from(host, self.others, fetch));
   if (!present) return save_shared_keys(directory, welcome.keys, host.disk());
-  return host.disk().replace_file(config.data_dir + kSecretsKeyFile, welcome.secrets_keys, 0600);
+  return replace_secrets_keys(host.disk(), config.data_dir, welcome.secrets_keys);
 }
 
 Result<> repair_once(Host host,

@@ -11,7 +11,7 @@
 #include "client/cache.h"
 #include "client/memory.h"
 #include "client/needs.h"
-#include "cluster/cluster_files.h"
+#include "cluster/join/server_join.h"
 #include "port/save.h"
 
 namespace coracle::cluster {

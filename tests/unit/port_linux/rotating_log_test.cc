@@ -33,6 +33,16 @@ TEST_F(RotatingLogTest, KeepsTheNewestLinesInTwoBoundedFiles) {
   EXPECT_EQ(log.last_line(), "line 99");
 }
 
+TEST_F(RotatingLogTest, LeavesALinkInItsPlace) {
+  ASSERT_TRUE((*disk_.tree(directory_))->make_symlink("target", "log"));
+  RotatingLog log(directory_ + "/log", 200);
+  for (int i = 0; i < 100; ++i)
+    log.write_line("line " + std::to_string(i));
+  EXPECT_EQ(*disk_.list(directory_), (std::vector<std::string>{"log", "target"}));
+  EXPECT_LE(content("/target").size(), 200u);
+  EXPECT_TRUE(content("/target").ends_with("Z line 99\n"));
+}
+
 TEST_F(RotatingLogTest, CreatesAFileThatWasRemoved) {
   RotatingLog log(directory_ + "/log", 200);
   log.write_line("before");

@@ -157,6 +157,16 @@ TEST(Reset, FindsTheStateWhoseNameIsDamaged) {
   EXPECT_EQ(outage.reset().value().objects, 3u);
 }
 
+TEST(Reset, KeepsTheOnlyStateIfAnotherIsNamed) {
+  Outage outage(3);
+  const std::string directory = outage.survivor->options.directory;
+  ASSERT_TRUE(outage.group.open(*outage.survivor));
+  outage.group.kill(*outage.survivor);
+  ASSERT_TRUE(outage.disk().write_file(directory + "/current", "state.db", 0600));
+  EXPECT_FALSE(outage.group.open(*outage.survivor));
+  EXPECT_TRUE(outage.disk().stat(directory + "/state.2.db"));
+}
+
 TEST(Backup, OfAMemberWithoutQuorumHasItsWholeLog) {
   Outage outage(5);
   ASSERT_TRUE(outage.group.open(*outage.survivor));
