@@ -176,7 +176,7 @@ Result<> Images::open() {
   port::Disk& disk = ports_.disk;
   TRY(disk.make_directories(paths_.root, 0711));
   // On a read-only disk, the images of an earlier release must still run.
-  const Result<> closed = make_private_directory(disk, paths_.layers());
+  Result<> closed = make_private_directory(disk, paths_.layers());
   if (!closed && !disk.stat(paths_.layers())) return closed;
   TRY(disk.make_directories(paths_.configs(), 0700));
   TRY(disk.make_directories(paths_.temporaries(), 0700));
