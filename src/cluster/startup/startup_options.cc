@@ -79,7 +79,8 @@ void warn_about_unused_keys(Config& config, port::Disk& disk) {
         {"\"kubeconfig\" has no effect on an agent of Coracle's servers; to join another control "
          "plane, remove the option join and ",
          config.data_dir, "/agent.json"}));
-  const uint16_t running = config.role == "server" ? kServer : kAgent;
+  // The supervisor that starts this daemon reads the same files.
+  const uint16_t running = (config.role == "server" ? kServer : kAgent) | kSupervisorCommand;
   for (const auto& [key, path] : config.key_sources) {
     const uint16_t commands = find_option(key)->commands;
     if ((commands & running) != 0) continue;

@@ -126,6 +126,13 @@ TEST_F(StartupTest, AKeyOfAnotherCommandIsNamed) {
       "/boot/coracle.yaml: \"max-store-size\" has no effect on `coracle agent`; it is for servers");
 }
 
+TEST_F(StartupTest, AKeyOfTheSupervisorGivesNoWarning) {
+  for (const std::string role : {"agent", "server"}) {
+    EXPECT_EQ(start("role: " + role + "\nlog-file: /var/log/coracle.log"), role);
+    EXPECT_EQ(config.warnings, std::vector<std::string>());
+  }
+}
+
 TEST_F(StartupTest, TheKeyServerJoinsUnlessItNamesThisServer) {
   start("server: https://gw1:6443\ntoken: x\ntls-san: [gw1]");
   EXPECT_EQ(config.join, "https://gw1:6443");
