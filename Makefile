@@ -15,7 +15,7 @@
 #   make clean             remove build/
 #
 # Test
-#   make test              what CI runs: `make check`, the budgets, and the unit, simulator and end-to-end tests
+#   make test              what CI runs first: `make check`, the budgets, and the unit, simulator and end-to-end tests
 #   make check             layering, banned constructs, formatting, clang-tidy and the linters for scripts
 #   make unit              only the unit tests
 #   make kubectl-tests     only the kubectl cases
@@ -35,6 +35,7 @@
 #   make sim-teeth         inject known bugs one by one, and check that the simulator finds each
 #   make upgrade-test      build the last release from git and upgrade a running cluster from it (RELEASED=its binary)
 #   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
+#   make chaos-test        a whole cluster with workloads under faults; four minutes a seed (SEEDS="1 2 3", JOBS=2 at once)
 #   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
 #   make growth-test       grow each field and request part tenfold, and compare the cost (SEED=n, SAMPLE=n, ONLY=regex, BLOCKS=1)
@@ -53,6 +54,8 @@
 
 BUILD ?= build/release
 SEED ?=
+SEEDS ?=
+JOBS ?= 1
 HOURS ?= 1
 WORLDS ?= 8
 CUTS ?= 50000
@@ -119,6 +122,10 @@ upgrade-test: coracle
 
 history-test: coracle
 	@SUITE=history AGENTS= SEED=$(SEED) tests/cluster/run.sh $(BUILD); status=$$?; tail -n 5 build/test-history/servers-*.log; exit $$status
+
+.PHONY: chaos-test
+chaos-test: coracle
+	@JOBS=$(JOBS) tests/chaos/run.sh $(BUILD) $(or $(SEEDS),$(SEED))
 
 large-store-test: coracle
 	@ninja -C $(BUILD) coracle_bench coracle_herd
