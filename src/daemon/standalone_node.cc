@@ -5,6 +5,7 @@
 
 #include "api/manifest/manifest_file.h"
 #include "api/pod_cidrs.h"
+#include "base/blocking.h"
 #include "base/log.h"
 #include "cluster/network_files.h"
 #include "cluster/recovery/node_cache.h"
@@ -76,6 +77,7 @@ void StandaloneNode::on_files_changed() {
 }
 
 void StandaloneNode::on_alarm(port::Timer&) {
+  const BlockingScope blocking(BlockingReason::kStartUp);  // no Pod or DNS is served yet
   bool has_cache = false;
   if (std::exchange(reads_cache_, false)) {
     const Result<> cached = use_cache();
