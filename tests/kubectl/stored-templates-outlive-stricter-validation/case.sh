@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
 # Earlier releases stored these objects for any client. Now only the manifests directory takes them.
 pod='terminationGracePeriodSeconds: 1, runtimeClassName: "", securityContext: {seccompProfile: {type: Unconfined, localhostProfile: ""}},
      containers: [{name: main, image: "coracle.local/demo:1", command: [sleep, "600"]}]'
