@@ -33,6 +33,8 @@ constexpr Row kRows[] = {
     {504, "", Code::kTimeout},
 };
 
+constexpr size_t kCausesMax = 100;
+
 }  // namespace
 
 Error read_error(int status, std::string_view body) {
@@ -52,6 +54,12 @@ Error read_error(int status, std::string_view body) {
     error.message = join({"the server returned HTTP status ", std::to_string(status)});
   error.retry_after_s = static_cast<uint32_t>(
       std::clamp<int64_t>(told["details"]["retryAfterSeconds"].integer(), 0, 600));
+  for (const json::Node cause : told["details"]["causes"]) {
+    if (error.causes.size() == kCausesMax) break;
+    error.causes.push_back({std::string(cause["reason"].string()),
+                            std::string(cause["message"].string()),
+                            std::string(cause["field"].string())});
+  }
   return error;
 }
 

@@ -16,12 +16,18 @@ eventually 20 nodes_ready 6 4
 k create namespace "$NS"
 for n in 8 9; do static_pod "web$n" page "nodeName: h$n" > "$WORK/$CASE.yaml"; eventually 10 k apply -f "$WORK/$CASE.yaml"; done
 kn wait --for=condition=Ready pod --all --timeout=120s
-for n in 8 9; do
+offline_starts() { grep -c 'node started.*from=memory' "$WORK/h9/log" || true; }
+for story in 8-online 9-online 9-offline; do  # An agent that reaches no server at first starts with its former range.
+  n=${story%-*}
   taken=$(range "h$n")
   stop_daemon "$n"
   k delete node "h$n"
-  printf 'apiVersion: v1\nkind: Node\nmetadata: {name: new%s}\nspec: {podCIDR: %s}\n' "$n" "$taken" | k create -f -
+  printf 'apiVersion: v1\nkind: Node\nmetadata: {name: new%s}\nspec: {podCIDR: %s}\n' "$story" "$taken" | k create -f -
+  before=$(offline_starts)
+  [ "$story" != 9-offline ] || cut_off 9 6 7 8
   if [ "$n" = 8 ]; then start_server 8; else start_agent 9; fi
+  [ "$story" != 9-offline ] || eventually 10 prints_other_than "$before" offline_starts
+  mend 9
   has_range() { range "h$n" | grep .; }
   eventually 30 has_range
   own=$(range "h$n")

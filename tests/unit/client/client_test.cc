@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include <gtest/gtest.h>
 
+#include "base/error_reason.h"
 #include "client/answer.h"
 #include "client/cache.h"
 #include "client/calls.h"
@@ -177,6 +178,11 @@ TEST(Answer, TellsWhatTheStatusSays) {
   EXPECT_EQ(gone.code, Code::kAlreadyExists);
   EXPECT_EQ(gone.message, "m");
   EXPECT_EQ(read_error(409, R"({"reason":"Conflict"})").code, Code::kConflict);
+  const Error taken =
+      read_error(409, R"({"details":{"causes":[7,{"reason":"Taken","message":"m","field":"f"}]}})");
+  EXPECT_TRUE(has_reason(taken, "Taken"));
+  ASSERT_EQ(taken.causes.size(), 2u);
+  EXPECT_EQ(taken.causes[1].field, "f");
   EXPECT_EQ(read_error(502, "<html>").code, Code::kInternal);
   EXPECT_FALSE(*read_answer(api::kPod, 200, R"({"kind":"Status","status":"Success"})"));
   const auto token = read_answer(api::kServiceAccount, 201,
