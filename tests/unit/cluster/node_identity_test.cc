@@ -11,9 +11,10 @@ namespace {
 
 struct NodeIdentityTest : ::testing::Test {
   // What is said to a device at 192.0.2.9 that wants the name of this Node; empty: it may have it.
-  std::string answer(const std::string& node) {
+  std::string answer(const std::string& node, bool is_agent = false) {
     cluster.put(api::kNode, node);
-    const Result<> free = check_name(*cluster.state().get(api::kNode, {}, "gw"), "192.0.2.9");
+    const Result<> free =
+        check_name(*cluster.state().get(api::kNode, {}, "gw"), "192.0.2.9", is_agent);
     return free ? "" : free.error().message;
   }
   static std::string running(const std::string& at, const std::string& ready = "True") {
@@ -35,6 +36,11 @@ TEST_F(NodeIdentityTest, ADeviceThatWasFlashedAnewKeepsItsName) {
   EXPECT_EQ(answer(running("192.0.2.9")), "");
   EXPECT_EQ(answer(running("192.0.2.7", "Unknown")), "") << "its address may be new, too";
   EXPECT_EQ(answer("{metadata: {name: gw}}"), "") << "never ran";
+}
+
+TEST_F(NodeIdentityTest, AnAgentWaitsUntilTheNodeIsNoLongerReady) {
+  EXPECT_NE(answer(running("192.0.2.9"), true).find("is still Ready"), std::string::npos);
+  EXPECT_EQ(answer(running("192.0.2.9", "Unknown"), true), "");
 }
 
 TEST_F(NodeIdentityTest, ADeviceWithTwoAddressesIsKnownByTheFirst) {
