@@ -38,6 +38,7 @@ class Device:
         self.cgroup = f"{os.environ['CGROUP_PARENT']}-{self.name}"
         self.busy = threading.Lock()  # held by the fault or task that has the device
         self.has_stale_range = False  # its Node was deleted, and it cannot know that yet
+        self.stalls = 0  # faults after which the watchdog may end the daemon
         self.options, self.keeper, self.init = {}, None, None
         for name in ("pods", "manifests"):
             (self.folder / name).mkdir(parents=True)

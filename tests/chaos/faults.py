@@ -12,6 +12,7 @@ from system import fork_random, in_parallel, must, reporting_errors, run, send_s
 
 DURATIONS = [3, 3, 5, 5, 8, 8, 12, 20, 45]  # the last outlasts the watchdog and a Node's lease
 DISK_PRESSURE_SECONDS = 300
+STALL_SECONDS = 15  # the watchdog counts its 30 s from the last sign of life
 end = 0.0  # of all faults, on the monotonic clock
 
 
@@ -51,6 +52,7 @@ def blackout(device, seconds, _):
 
 def pause(device, seconds, _):
     pid = device.daemon()
+    device.stalls += seconds >= STALL_SECONDS
     send_signal(pid, signal.SIGSTOP)
     time.sleep(seconds)
     send_signal(pid, signal.SIGCONT)
@@ -81,6 +83,7 @@ def new_address(device, _, rng):
 
 def delayed_syncs(*milliseconds):
     def fault(device, seconds, rng):
+        device.stalls += seconds >= STALL_SECONDS  # a daemon that starts meanwhile waits for its syncs
         device.delay_syncs(rng.choice(milliseconds))
         time.sleep(seconds)
         device.delay_syncs(0)

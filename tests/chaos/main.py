@@ -115,14 +115,16 @@ def empty_cluster():
 
 
 def check_logs():
-    """The test sends only SIGKILL and SIGTERM. The test build aborts when its event loop blocks."""
+    """The test sends only SIGKILL and SIGTERM. The watchdog sends SIGABRT, and the test build aborts when its event loop blocks."""
     time.sleep(1.5)  # for the copies of the logs
+    alarming = r"killed by signal (?!9|15)|killing the daemon|blocking call on the event loop|Sanitizer|runtime error: |config: (an|check)"
     for device in devices:
-        for line in read(device.folder / "log").splitlines():
-            if re.search(r"killed by signal (?!9|15)|blocking call on the event loop|Sanitizer|runtime error: |config: (an|check)", line):
+        log = read(device.folder / "log")
+        if device.stalls:
+            log = re.sub(r"killing the daemon: no response(?s:.*?)killed by signal \d+", "", log, count=device.stalls)
+        for line in log.splitlines():
+            if re.search(alarming, line):
                 violation(f"{device.name}: {line}")
-            elif "killing the daemon" in line:
-                say(f"{device.name}: {line}")
 
 
 def run_phases(options, rng):
