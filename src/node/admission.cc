@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "api/kinds/unsupported.h"
 #include "api/pod/allocated.h"
 #include "api/pod/host_ports.h"
 #include "api/pod/node_terms.h"
@@ -119,7 +120,7 @@ Refusal unsupported_fields(const api::Object& pod) {
   }
   if (const Result<> valid = api::validate_create(api::kPod, root); !valid) {
     for (const Cause& cause : valid.error().causes) {
-      if (cause.message.find("not supported by Coracle") != std::string::npos) add(cause.field);
+      if (api::is_unsupported(cause)) add(cause.field);
     }
   }
   if (fields.empty()) return {};

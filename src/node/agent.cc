@@ -84,6 +84,9 @@ Result<> Agent::start() {
   ports_.queues.queue(port::QueueName::kPodFiles).drain();  // An agent before may have left jobs.
   for (const std::string* directory : {&options_.data_directory, &options_.run_directory})
     TRY(make_private_directory(ports_.disk, *directory + "/pods"));
+  // A claim can hold set-user-ID files. A read-only disk keeps the mode of an earlier release.
+  if (const std::string storage = options_.storage_directory(); ports_.disk.stat(storage))
+    static_cast<void>(make_private_directory(ports_.disk, storage));
   TRY(images_.open().with("open image store"));
   if (around_.node_ip.empty()) {
     const Result<std::vector<port::HostAddress>> addresses = ports_.links.addresses();

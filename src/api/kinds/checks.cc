@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/kinds/unsupported.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
 #include "base/ip.h"
@@ -119,6 +120,14 @@ bool says_something(json::Node value) {
   if (value.is_string()) return !value.string().empty();
   if (value.is_array()) return value.size() > 0;
   return true;
+}
+
+// Upstream has no reason for it, so it is compared with what refuse() makes.
+bool is_unsupported(const Cause& cause) {
+  Errors own;
+  refuse(cause.field, own);
+  const Cause expected = own.to_error({}, {}).causes.front();
+  return cause.reason == expected.reason && cause.message == expected.message;
 }
 
 void refuse(std::string_view path, Errors& errors) {

@@ -31,7 +31,7 @@ bool VolumeDirectory::was_created() const {
 
 Result<> VolumeDirectory::create() {
   constexpr uint32_t kOpen = 0777;  // whoever the containers run as
-  TRY(disk_.make_directories(path_.substr(0, path_.rfind('/')), 0711));
+  TRY(disk_.make_directories(path_.substr(0, path_.rfind('/')), 0700));
   TRY(disk_.make_directories(path_, kOpen));
   const std::unique_ptr<port::Tree> tree = TRY(disk_.tree(path_));
   return tree->set_mode(".", kOpen);

@@ -25,6 +25,7 @@ items:
 END
 kn wait --for='jsonpath={.status.phase}=Succeeded' pod/writer --timeout=120s
 kn delete pod writer
+equal "the mode of the claims' directory" "$(stat -c %a "$data/storage")" 700
 stop_daemon 6
 
 # A link to itself makes stat fail with another error than "not found".
