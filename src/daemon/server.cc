@@ -199,8 +199,14 @@ Result<> Server::open_store(std::optional<store::Joining> joining, bool& is_new)
   TRY(cluster::check_wish_to_join(*store_, machine_.disk(), config_));
   time_->start_as_server(*store_, *peers_);
   TRY(peers_->open(store_->membership(), identity_, identity_options_));
+  const Networks assumed = layout_.node_cidr;
   node_started_ = know_own_pods();
-  return {};
+  if (layout_.node_cidr == assumed || !is_loopback(layout_.bind_address)) return {};
+  // A server on loopback also listens on the gateway of its Pods.
+  Config with_range = config_;
+  with_range.node_cidr = layout_.node_cidr.text();
+  layout_ = TRY(make_layout(with_range, machine_.disk(), machine_.links()));
+  return load_identity();
 }
 
 // A new member knows nothing until the others have told it: nobody is served before.
@@ -241,8 +247,7 @@ bool Server::know_own_pods() {
   const bool founder = store_->membership().standing().self == kFounder;
   const bool recovered = store::first_version_of(store_->membership().cluster()) != 0;
   const bool was_agentless = cluster::is_agentless(*store_, layout_.node_name);
-  // A server on loopback listens on the gateway of the first part, and has no other nodes.
-  if (!pods && founder && (recovered || was_agentless) && !is_loopback(layout_.bind_address))
+  if (!pods && founder && (recovered || was_agentless))
     pods = cluster::first_free_pod_network(*store_, layout_.cluster_cidr);
   if (!pods) return founder;
   layout_.node_cidr = *pods;
