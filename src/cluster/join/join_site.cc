@@ -269,6 +269,57 @@ void JoinSite::Joining::refuse(const Error& error) {
   site_.ended(*this);
 }
 
+// --- A token that this server may not have seen yet
+
+class JoinSite::Confirmation final : public store::ReadWaiter {
+ public:
+  Confirmation(JoinSite& site, http::Request request, http::Response& response)
+      : site_(site),
+        request_(std::move(request)),
+        response_(response) {}
+  ~Confirmation() { site_.context_.store.forget(*this); }
+
+  void on_confirmed(Result<> outcome) override {
+    const auto self = site_.confirming_.extract(&response_);
+    static_cast<void>(place.try_resize(0));
+    if (!outcome)
+      return answer_status(response_, fail(Code::kUnavailable, outcome.error().message));
+    site_.serve_token_request(request_, response_);
+  }
+
+  budget::Reservation place;  // among the joins of its address
+
+ private:
+  JoinSite& site_;
+  const http::Request request_;
+  http::Response& response_;
+};
+
+bool JoinSite::names_unknown_token(const http::Request& request) const {
+  std::string id;
+  for (const auto& [name, value] : http::parse_query(request.query)) {
+    if (name == "token" && id.empty()) id = value;
+  }
+  const std::string_view header = request.header("authorization");
+  if (const auto token = pki::parse_join_token(header.substr(header.find(' ') + 1))) id = token->id;
+  return !id.empty() && gate_.find(id).secret.empty();
+}
+
+// The device gives up after a refusal, so that must not come from a state that lags.
+void JoinSite::confirm_then_serve(http::Request&& request, http::Response& response) {
+  const budget::Owner owner = budget::address_owner(request.peer_address);
+  auto made = std::make_unique<Confirmation>(*this, std::move(request), response);
+  made->place.open(joins_, owner);
+  if (!made->place.try_resize(1)) return answer_status(response, busy());
+  Confirmation& confirmation = *(confirming_[&response] = std::move(made));
+  if (context_.store.confirm(confirmation)) confirmation.on_confirmed({});
+}
+
+void JoinSite::serve_token_request(const http::Request& request, http::Response& response) {
+  if (request.path == kAuthority) return show_authority(request, response);
+  begin_join(request, response);
+}
+
 // --- The site
 
 JoinSite::JoinSite(http::Site& next,
@@ -306,11 +357,11 @@ void JoinSite::on_request(http::Request&& request, http::Response& response) {
     return answer_status(response, fail(Code::kUnavailable, "the server is starting"));
   if (!join_refusal_.empty() && (request.path == kJoin || !request.query.empty()))
     return answer_status(response, fail(Code::kUnavailable, join_refusal_));
-  if (get) return show_authority(request, response);
   if (request.path == kRenew) return renew(request, response);
   if (request.path == kKeysPath)
     return KeyHandler(identity_, servers_, gate_, context_.random).handle(request, response);
-  begin_join(request, response);
+  if (names_unknown_token(request)) return confirm_then_serve(std::move(request), response);
+  serve_token_request(request, response);
 }
 
 // The authenticator refuses a device that was replaced or revoked; that one must not count as an
@@ -363,11 +414,11 @@ Result<> JoinSite::check_agent_name(std::string_view name) const {
 }
 
 void JoinSite::on_drained(http::Response& response) {
-  if (!joining_.contains(&response)) next_.on_drained(response);
+  if (!joining_.contains(&response) && !confirming_.contains(&response)) next_.on_drained(response);
 }
 
 void JoinSite::on_gone(http::Response& response) {
-  if (joining_.erase(&response) == 0) next_.on_gone(response);
+  if (joining_.erase(&response) + confirming_.erase(&response) == 0) next_.on_gone(response);
 }
 
 void JoinSite::ended(Joining& joining) {

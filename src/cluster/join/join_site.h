@@ -83,6 +83,11 @@ class JoinSite final : public http::Site {
 
  private:
   class Joining;
+  class Confirmation;
+
+  bool names_unknown_token(const http::Request& request) const;
+  void confirm_then_serve(http::Request&& request, http::Response& response);
+  void serve_token_request(const http::Request& request, http::Response& response);
   Result<> check_device(const http::Request& request);
   bool is_a_server(const http::Request& request, std::string_view name) const;
   Result<> check_agent_name(std::string_view name) const;
@@ -110,6 +115,7 @@ class JoinSite final : public http::Site {
   TokenGate gate_;
   InstanceBook instances_;
   std::map<http::Response*, std::unique_ptr<Joining>> joining_;
+  std::map<http::Response*, std::unique_ptr<Confirmation>> confirming_;
 };
 
 }  // namespace coracle::cluster
