@@ -7,6 +7,7 @@ export KUBECONFIG=$WORK/h6/kubeconfig
 at=$WORK/h6
 metric() { k get --raw /metrics | grep -F -- "$1"; }
 health() { host 6 "$CORACLE" health --run-dir /run/coracle; }
+# shellcheck disable=SC2016
 printf '#!/bin/sh\n[ "$1" = --version ] || [ ! -e %s/broken ] || { echo "missing library" >&2; exit 127; }\nexec %s "$@"\n' \
   "$at" "$(command -v crun)" > "$at/crun"
 chmod +x "$at/crun"
