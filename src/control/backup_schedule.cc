@@ -94,6 +94,8 @@ Result<std::string> BackupSchedule::prepare(port::Disk& disk, Wall now, uint64_t
 Result<> BackupSchedule::prune(port::Disk& disk, uint64_t cluster) const {
   std::vector<Entry> backups = TRY(list(disk, kSuffix));
   std::erase_if(backups, [&](const Entry& entry) {
+    if (const Result<port::FileStat> stat = disk.stat(entry.path); stat && stat->size == 0)
+      return false;  // It holds nothing of any cluster.
     const Result<store::BackupFile> file = store::BackupFile::open(disk, entry.path);
     return !file || file->cluster() != cluster;
   });

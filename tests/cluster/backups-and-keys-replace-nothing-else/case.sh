@@ -39,7 +39,7 @@ backup verify "$at/streamed.backup"
 # The same device, reflashed: its schedule leaves the backups of the lost cluster, and what it cannot read.
 mkdir "$at/stick"
 cp "$at/streamed.backup" "$at/stick/h6-000001-20200101T000000Z.backup"
-: > "$at/stick/h6-000002-20200101T000000Z.backup"
+echo damaged > "$at/stick/h6-000002-20200101T000000Z.backup"
 stop_daemon 6
 rm -r "$at/data"
 start --backup-interval 1s --backup-retention 1 --backup-dir "$at/stick"
