@@ -30,7 +30,7 @@ PolicyPeers::PolicyPeers(const Context& context, std::string path)
     : context_(context),
       path_(std::move(path)),
       run_(context.clock.timer(*this)),
-      save_(context.clock.timer(*this)) {
+      save_(context.clock, *this) {
   context_.client.subscribe(*this);
   api::for_each(context_.client.state(), api::kNetworkPolicy, {},
                 [this](const api::ObjectRef&) { ++policies_; });
@@ -70,6 +70,7 @@ void PolicyPeers::on_stopped(Reflector&) {
 
 void PolicyPeers::on_alarm(port::Timer& timer) {
   if (&timer == run_.get()) return run();
+  save_.count_save();
   context_.job_queue.submit(port::make_save_job(context_.disk, path_,
                                                 memory_text(cache_, {&api::kNamespace, &api::kPod}),
                                                 report_peers_saved));
@@ -138,7 +139,7 @@ void PolicyPeers::on_gone(Reflector&, const api::Object& last) {
 
 void PolicyPeers::on_list_complete(Reflector& from, uint64_t) {
   remove_unseen(*from.selection().kind);
-  if (save_->armed()) save_within(kSavePeersSoon);
+  if (save_.is_armed()) save_.save_within(kSavePeersSoon);
 }
 
 void PolicyPeers::remove_unseen(const api::Kind& kind) {
@@ -154,14 +155,7 @@ void PolicyPeers::publish(const std::optional<api::Change>& change) {
   if (!change) return;
   for (api::Feed* feed : feeds_)
     feed->on_change(*change);
-  save_within(&change->after->kind() == &api::kNamespace ? kSavePeersSoon : kSavePeersLater);
-}
-
-void PolicyPeers::save_within(Duration delay) {
-  const Mono at = context_.clock.now() + delay;
-  if (save_->armed() && save_at_ <= at) return;
-  save_at_ = at;
-  save_->arm(at);
+  save_.save_within(&change->after->kind() == &api::kNamespace ? kSavePeersSoon : kSavePeersLater);
 }
 
 }  // namespace coracle::client

@@ -11,6 +11,7 @@
 
 #include "client/cache.h"
 #include "client/reflector.h"
+#include "client/save_timer.h"
 #include "port/disk.h"
 #include "port/jobs.h"
 
@@ -55,7 +56,6 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
   void stop_watching();
   void remove_unseen(const api::Kind& kind);
   void publish(const std::optional<api::Change>& change);
-  void save_within(Duration delay);
 
   Context context_;
   const std::string path_;
@@ -65,9 +65,8 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
   std::set<api::Key> seen_;                             // in the lists under way
   http::Channel* channel_ = nullptr;
   size_t policies_ = 0;
-  Mono save_at_;
   std::unique_ptr<port::Timer> run_;
-  std::unique_ptr<port::Timer> save_;
+  SaveTimer save_;
 };
 
 }  // namespace coracle::client

@@ -51,7 +51,7 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
       options_(std::move(options)),
       calls_(ports.clock, *this),
       retry_(ports.clock.timer(*this)),
-      save_(ports.clock.timer(*this)),
+      save_(ports.clock, *this),
       patience_(kPatienceFirst * 2, kPatienceMost),
       link_(ports.clock, ports.network, ports.random, *this) {
   link_.use_servers(options_.servers);
@@ -273,7 +273,7 @@ void RemoteClient::leave_if_useless() {
 }
 
 void RemoteClient::on_alarm(port::Timer& timer) {
-  if (&timer == save_.get()) return save();
+  if (save_.owns(timer)) return save();
   run_due();
 }
 

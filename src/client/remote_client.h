@@ -17,6 +17,7 @@
 #include "client/calls.h"
 #include "client/link.h"
 #include "client/reflector.h"
+#include "client/save_timer.h"
 #include "client/unsaved_pods.h"
 #include "port/disk.h"
 #include "port/jobs.h"
@@ -131,8 +132,6 @@ class RemoteClient final : public api::Client,
   void learn_servers(const api::Object& slice);
   void plan_save(const api::Change& change);
   bool is_needed_offline(const api::Object& object) const;
-  void save_by(Mono at);
-  void save_later(Mono at);
   void save();
   void on_saved(const Result<>& outcome);
   void run_due();
@@ -153,12 +152,10 @@ class RemoteClient final : public api::Client,
   std::map<Name, api::ObjectRef> held_;       // Pods that wait for what they name
   Calls calls_;
   std::unique_ptr<port::Timer> retry_;
-  std::unique_ptr<port::Timer> save_;
+  SaveTimer save_;
   port::JobHandle saving_;
   UnsavedPods unsaved_pods_;
   bool is_save_needed_ = false;  // apart from those
-  Mono save_at_;
-  Mono save_earliest_;
   uint32_t saved_sum_ = 0;
   bool needs_changed_ = false;
   bool has_freed_sources_ = false;

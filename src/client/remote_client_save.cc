@@ -14,7 +14,6 @@ namespace coracle::client {
 namespace {
 
 constexpr Duration kSaveSoon = milliseconds(200);  // what decides about Pods
-constexpr Duration kSaveGapMin = seconds(2);
 constexpr Duration kSaveLater = seconds(60);
 constexpr Duration kSaveAgain = seconds(10);  // where the disk had no room
 
@@ -25,7 +24,7 @@ void RemoteClient::plan_save(const api::Change& change) {
   if (&kind == &api::kLease || &kind == &api::kResourceSlice || options_.memory_path.empty())
     return;
   if (&kind == &api::kPod && unsaved_pods_.take(change, ports_.clock.now())) {
-    if (const std::optional<Mono> due = unsaved_pods_.due()) save_by(*due);
+    if (const std::optional<Mono> due = unsaved_pods_.due()) save_.save_by(*due);
     return;
   }
   if ((&kind == &api::kSecret || &kind == &api::kConfigMap) && !is_needed_offline(*change.after))
@@ -38,7 +37,7 @@ void RemoteClient::plan_save(const api::Change& change) {
     if (is_same_work(change)) return;
   }
   is_save_needed_ = true;
-  save_by(ports_.clock.now() + (soon ? kSaveSoon : kSaveLater));
+  save_.save_within(soon ? kSaveSoon : kSaveLater);
 }
 
 // For a Pod that is still held, the object is saved when that Pod is.
@@ -50,32 +49,21 @@ bool RemoteClient::is_needed_offline(const api::Object& object) const {
   });
 }
 
-void RemoteClient::save_by(Mono at) {
-  at = std::max(at, save_earliest_);
-  if (save_->armed() && save_at_ <= at) return;  // steady changes must not postpone it for ever
-  save_later(at);
-}
-
-void RemoteClient::save_later(Mono at) {
-  save_at_ = at;
-  save_->arm(at);
-}
-
 void RemoteClient::save() {
   // Before the first list is whole it would forget what it knows.
   // One at a time: the disk may hang, and each holds the whole text.
-  if (!complete_ || saving_.is_pending()) return save_later(ports_.clock.now() + seconds(1));
+  if (!complete_ || saving_.is_pending()) return save_.save_within(seconds(1));
   if (!std::exchange(is_save_needed_, false)) {
     const std::optional<Mono> due = unsaved_pods_.due();
     if (!due) return;
-    if (*due > ports_.clock.now()) return save_later(*due);
+    if (*due > ports_.clock.now()) return save_.save_by(*due);
   }
   unsaved_pods_.clear();
   std::string text = memory_text(cache_, memory_kinds());
   const uint32_t sum = crc32c(text);
   if (sum == saved_sum_) return;
   saved_sum_ = sum;
-  save_earliest_ = ports_.clock.now() + kSaveGapMin;
+  save_.count_save();
   ports_.job_queue.submit(saving_,
                           port::make_save_job(ports_.disk, options_.memory_path, std::move(text),
                                               [this](const Result<>& saved) { on_saved(saved); }));
@@ -86,7 +74,7 @@ void RemoteClient::on_saved(const Result<>& outcome) {
   LOG(kError, "client: cannot write the offline cache", kv("error", outcome.error().message));
   saved_sum_ = 0;
   is_save_needed_ = true;
-  save_by(ports_.clock.now() + kSaveAgain);
+  save_.save_within(kSaveAgain);
 }
 
 }  // namespace coracle::client

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/recovery/node_cache.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "api/network/agent_link.h"
@@ -20,9 +19,8 @@ namespace {
 
 constexpr const char* kNodeCacheFile = "/node-cache";
 constexpr std::string_view kNodeCachePurpose = "node cache";
-constexpr Duration kCachePodsWithin = milliseconds(200);
+constexpr Duration kCachePodsWithin = milliseconds(10);  // before the Pod serves anybody
 constexpr Duration kCacheRestWithin = minutes(10);
-constexpr Duration kCacheGapMin = seconds(2);
 constexpr size_t kCachedPodBytesMax = size_t{4} << 20;  // with what the Pods refer to
 constexpr size_t kCachedNetworkBytesMax = size_t{1} << 20;
 
@@ -78,7 +76,7 @@ NodeCache::NodeCache(const Context& context, const std::string& data_dir, std::s
     : context_(context),
       path_(data_dir + kNodeCacheFile),
       node_name_(std::move(node_name)),
-      timer_(context.clock.timer(*this)) {
+      timer_(context.clock, *this) {
   context_.store.subscribe(*this);
   context_.store.membership().listen(*this);
   on_standing();
@@ -95,7 +93,7 @@ void NodeCache::on_standing() {
   api::for_each(context_.store, api::kPod, {}, [&](const api::ObjectRef& pod) {
     if (api::node_of(*pod) == node_name_) pods_.insert(cache_key(*pod));
   });
-  save_within(kCachePodsWithin);
+  timer_.save_within(kCachePodsWithin);
 }
 
 void NodeCache::on_change(const api::Change& change) {
@@ -112,7 +110,7 @@ void NodeCache::on_change(const api::Change& change) {
             ? api::Change{api::ChangeType::kAdded, change.version, {}, change.after}
             : change;
     if (short_pods_.take(own, context_.clock.now())) {
-      if (const auto due = short_pods_.due()) save_within(*due - context_.clock.now());
+      if (const auto due = short_pods_.due()) timer_.save_by(*due);
       return;
     }
     if (client::is_same_work(own)) return;
@@ -124,12 +122,7 @@ void NodeCache::on_change(const api::Change& change) {
     return;
   }
   is_outdated_ = true;
-  save_within(delay);
-}
-
-void NodeCache::save_within(Duration delay) {
-  const Mono due = std::max(context_.clock.now() + delay, earliest_);
-  if (!timer_->armed() || due < due_) timer_->arm(due_ = due);
+  timer_.save_within(delay);
 }
 
 // A Pod is never kept without the NetworkPolicies of its namespace.
@@ -168,20 +161,20 @@ std::string NodeCache::contents() {
 void NodeCache::on_alarm(port::Timer&) {
   const Mono now = context_.clock.now();
   const std::optional<Mono> due = short_pods_.due();
-  if (!is_outdated_ && (!due || *due > now)) return due ? save_within(*due - now) : void();
-  earliest_ = now + kCacheGapMin;
-  if (saving_.is_pending()) return save_within({});
-  if (context_.vault.lacks_keys()) return save_within(seconds(10));
+  if (!is_outdated_ && (!due || *due > now)) return due ? timer_.save_by(*due) : void();
+  if (saving_.is_pending()) return timer_.save_within(milliseconds(200));
+  if (context_.vault.lacks_keys()) return timer_.save_within(seconds(10));
   is_outdated_ = false;
   short_pods_.clear();
   const std::string text = contents();
   if (const uint32_t sum = crc32c(text); std::exchange(saved_sum_, sum) == sum) return;
+  timer_.count_save();
   const auto on_saved = [this](const Result<>& saved) {
     if (saved) return;
     LOG(kWarn, "cluster: cannot write the node cache", kv("error", saved.error().message));
     saved_sum_ = 0;
     is_outdated_ = true;
-    save_within(minutes(1));
+    timer_.save_within(minutes(1));
   };
   context_.job_queue.submit(
       saving_, port::make_save_job(context_.disk, path_,

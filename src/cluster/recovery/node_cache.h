@@ -3,11 +3,11 @@
 // <data>/node-cache: an agent's offline cache (client/memory.h), encrypted with the Secrets key.
 #pragma once
 
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "client/save_timer.h"
 #include "client/unsaved_pods.h"
 #include "port/jobs.h"
 #include "store/disk/vault.h"
@@ -38,7 +38,6 @@ class NodeCache final : api::Feed, store::StandingListener, port::Alarm {
   void on_change(const api::Change& change) override;
   void on_standing() override;
   void on_alarm(port::Timer& timer) override;
-  void save_within(Duration delay);
   std::string contents();
 
   Context context_;
@@ -50,9 +49,7 @@ class NodeCache final : api::Feed, store::StandingListener, port::Alarm {
   bool is_active_ = false;  // A lone server cannot get a store from anybody.
   bool is_outdated_ = false;
   uint32_t saved_sum_ = 0;
-  Mono due_;
-  Mono earliest_;
-  std::unique_ptr<port::Timer> timer_;
+  client::SaveTimer timer_;
   port::JobHandle saving_;
 };
 

@@ -38,7 +38,6 @@ cached=$(md5sum < "$WORK/h7/data/node-cache" || true)
 eventually 10 k apply -f "$WORK/$CASE.yaml"
 eventually_equal 30 canary-of-a-secret fetch 6 "$(address 7):8080"
 eventually 10 prints_other_than "$cached" eval "md5sum < '$WORK/h7/data/node-cache'"
-sleep 3  # saves are 2 s apart
 lacks "the node cache" "$(tr -d '\0' < "$WORK/h7/data/node-cache")" "$(printf canary-of-a-secret | base64)"
 crash 7
 for file in "$WORK"/h7/data/store/log/*; do : > "$file"; done
