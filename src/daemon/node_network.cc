@@ -117,6 +117,7 @@ void NodeNetwork::on_host_changed() {
 void NodeNetwork::on_reconciled() {
   if (pods_ == nullptr) return;
   proxy_->repair(reconciler_.host_addresses());
+  proxy_->on_local_pods_changed(local_pods());
   routes_->look(reconciler_.host_addresses());
   policies_->repair();
   pool_->on_host_changed();
@@ -136,6 +137,7 @@ std::vector<proxy::LocalPod> NodeNetwork::local_pods() const {
 Result<> NodeNetwork::prepare_for_pod() {
   const std::string& failure = reconciler_.status().failure;
   if (!failure.empty()) return fail(Code::kUnavailable, failure);
+  proxy_->on_local_pods_changed(local_pods());
   return policies_->sync();
 }
 

@@ -305,20 +305,22 @@ std::vector<port::VirtualService> plan_service(json::Node service,
   return std::move(planned.services);
 }
 
-std::vector<port::VirtualService> plan_host_ports(json::Node pod) {
+std::vector<port::VirtualService> plan_host_ports(json::Node pod, std::vector<Ip> addresses) {
   std::vector<port::VirtualService> planned;
   const json::Node spec = pod["spec"];
   if (api::has_ended(pod) || spec["hostNetwork"].boolean()) return planned;
-  for (const json::Node each : pod["status"]["podIPs"]) {
-    const auto address = parse_ip(each["ip"].string());
-    if (!address) continue;
+  if (addresses.empty()) {
+    for (const json::Node each : pod["status"]["podIPs"])
+      if (const auto address = parse_ip(each["ip"].string())) addresses.push_back(*address);
+  }
+  for (const Ip& address : addresses) {
     for (const api::HostPort& port : api::host_ports(spec)) {
       Ip outer = parse_ip(port.address).value_or(Ip());
-      if (outer == Ip()) outer = any_like(*address);
-      if (outer.is_ip6() != address->is_ip6()) continue;
+      if (outer == Ip()) outer = any_like(address);
+      if (outer.is_ip6() != address.is_ip6()) continue;
       port::VirtualService led{
           {outer, transport_of(port.protocol), static_cast<uint16_t>(port.port)},
-          {{*address, static_cast<uint16_t>(port.inside)}}};
+          {{address, static_cast<uint16_t>(port.inside)}}};
       planned.push_back(led);
       if (outer != Ip()) continue;
       led.at.address = kLocalhost;  // the one of the node's addresses that was missing

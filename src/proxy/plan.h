@@ -46,7 +46,7 @@ std::vector<port::VirtualService> plan_service(json::Node service,
                                                RuleBudget* budget = nullptr);
 
 // The ports of the node that lead to a Pod (hostPort), while it has an address, in the families of
-// its addresses. Its containers see who asks.
-std::vector<port::VirtualService> plan_host_ports(json::Node pod);
+// its addresses. Its containers see who asks. Without `addresses`, those of its status count.
+std::vector<port::VirtualService> plan_host_ports(json::Node pod, std::vector<Ip> addresses = {});
 
 }  // namespace coracle::proxy

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <list>
+#include <utility>
 
 #include "api/network/service_ranges.h"
 #include "api/pod/host_ports.h"
@@ -46,6 +47,10 @@ constinit metrics::Family endpoint_changes({metrics::Endpoint::kNode, metrics::T
                                             "kubeproxy_sync_proxy_rules_endpoint_changes_total",
                                             "Changes of EndpointSlices."});
 
+ServiceName pod_plan_name(const api::Object& pod) {
+  return {std::string(pod.ns()), join({{&kPodMark, 1}, pod.name()})};
+}
+
 }  // namespace
 
 ServiceProxy::ServiceProxy(api::Client& client,
@@ -83,6 +88,17 @@ void ServiceProxy::repair(std::vector<Ip> host_addresses) {
   clock_.at_turn_end(*this);
 }
 
+void ServiceProxy::on_local_pods_changed(const std::vector<LocalPod>& pods) {
+  for (const auto& [name, pod] : std::exchange(local_pods_, {}))
+    mark(name);
+  for (const LocalPod& pod : pods) {
+    if (!pod.object || !api::may_have_host_ports(*pod.object)) continue;
+    const ServiceName name = pod_plan_name(*pod.object);
+    local_pods_.emplace(name, LocalAddresses{std::string(pod.object->uid()), pod.addresses});
+    mark(name);
+  }
+}
+
 std::string ServiceProxy::problem() const {
   for (const Family& family : families_) {
     if (!family.error.empty()) return join({"cannot apply the Service rules: ", family.error});
@@ -99,7 +115,7 @@ void ServiceProxy::mark_all() {
 }
 
 void ServiceProxy::mark_pod(const api::Object& pod) {
-  ServiceName name{std::string(pod.ns()), join({{&kPodMark, 1}, pod.name()})};
+  ServiceName name = pod_plan_name(pod);
   if (planned_.contains(name) || api::may_have_host_ports(pod)) mark(std::move(name));
 }
 
@@ -212,8 +228,11 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
   json::Tree tree;
   const json::Node node = object.parse(tree);
   if (&object.kind() == &api::kPod) {
-    const bool here = node["spec"]["nodeName"].string() == options_.node_name;
-    return here ? plan_host_ports(node) : std::vector<port::VirtualService>();
+    if (node["spec"]["nodeName"].string() != options_.node_name) return {};
+    const auto [first, last] = local_pods_.equal_range(name);
+    for (auto local = first; local != last; ++local)
+      if (local->second.uid == object.uid()) return plan_host_ports(node, local->second.addresses);
+    return plan_host_ports(node);
   }
   std::list<json::Tree> trees;
   std::vector<json::Node> slices;

@@ -12,6 +12,7 @@
 #include "api/event_recorder.h"
 #include "port/clock.h"
 #include "port/packet_filter.h"
+#include "proxy/local_pods.h"
 #include "proxy/slice_index.h"
 
 namespace coracle::proxy {
@@ -41,6 +42,8 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   void start();
   // The host's network or nftables changed. No cluster IP takes the place of `host_addresses`.
   void repair(std::vector<Ip> host_addresses);
+  // Host ports lead to these addresses: a Pod's status is outdated while no server takes writes.
+  void on_local_pods_changed(const std::vector<LocalPod>& pods);
   std::string problem() const;  // why the kernel lacks the current rules; empty: it has them
   Wall last_update() const { return last_update_; }  // of the rules
   const SliceIndex& slices() const { return slices_; }
@@ -53,6 +56,11 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
     std::unique_ptr<port::Timer> again;
     std::string error = {};
     std::set<port::VirtualPort> contested = {};  // wanted more than once, as of the last apply()
+  };
+
+  struct LocalAddresses {
+    std::string uid;
+    std::vector<Ip> addresses;
   };
 
   void on_change(const api::Change& change) override;
@@ -78,6 +86,7 @@ class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {
   // Each Service may use rules in proportion to its size. These have drawn on the common pool too.
   std::map<ServiceName, uint64_t> borrowed_;
   uint64_t borrowed_total_ = 0;
+  std::multimap<ServiceName, LocalAddresses> local_pods_;  // those with host ports
   SliceIndex slices_;
   std::string zone_;           // of this node
   std::vector<Ip> addresses_;  // likewise

@@ -12,25 +12,10 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "port/clock.h"
+#include "proxy/local_pods.h"
 #include "proxy/policy/policy_compiler.h"
 
 namespace coracle::proxy {
-
-// From the node agent, which knows a Pod's addresses before the API does.
-struct LocalPod {
-  std::string ns;
-  api::ObjectRef object;  // may be null
-  std::string link;
-  std::vector<Ip> addresses;
-};
-
-class LocalPods {
- public:
-  virtual std::vector<LocalPod> local_pods() const = 0;
-
- protected:
-  ~LocalPods() = default;
-};
 
 struct EnforcerOptions {
   std::string node_name;

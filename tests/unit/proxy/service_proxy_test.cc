@@ -17,6 +17,10 @@ class Kernel final : public port::PacketFilter {
     std::string text = ruleset.service_cidr.text() + ":";
     for (const port::VirtualService& each : ruleset.services)
       text += " " + each.at.address.text();
+    backends.clear();
+    for (const port::VirtualService& each : ruleset.services)
+      for (const auto& backend : each.backends)
+        backends.insert(backend.address.text());
     applied.push_back(std::move(text));
     if (ruleset.service_cidr.is_ip6() && refuses_ip6) return fail(Code::kUnavailable, "no");
     return {};
@@ -35,6 +39,7 @@ class Kernel final : public port::PacketFilter {
 
   std::vector<std::string> taken() { return std::exchange(applied, {}); }
   std::vector<std::string> applied;
+  std::set<std::string> backends;  // of the last ruleset
   bool refuses_ip6 = false;
   bool takes_updates = false;
 };
@@ -68,6 +73,31 @@ class ServiceProxyTest : public ::testing::Test {
   api::EventRecorder events_{client_, world_.machine().clock(), world_.machine().random(), {}};
   std::unique_ptr<ServiceProxy> proxy_;
 };
+
+TEST_F(ServiceProxyTest, AHostPortLeadsToTheAddressThatTheNodeGaveThePod) {
+  using Addresses = std::set<std::string>;
+  const auto put_pod = [&](std::string_view uid, std::string_view status) {
+    client_.put(
+        api::kPod,
+        join(
+            {R"({"metadata":{"name":"web","namespace":"shop","uid":")", uid,
+             R"("},"spec":{"nodeName":"here","containers":[{"ports":[{"containerPort":80,"hostPort":80}]}]},
+      "status":{)",
+             status, "}}"}));
+    world_.run_for(milliseconds(1));
+  };
+  start(false);
+  put_pod("first", R"("podIPs":[{"ip":"10.42.0.5"}])");
+  EXPECT_EQ(kernel_.backends, Addresses{"10.42.0.5"});
+  const api::ObjectRef pod = client_.state().get(api::kPod, "shop", "web");
+  proxy_->on_local_pods_changed({{"shop", pod, "link", {*parse_ip("10.42.0.9")}}});
+  world_.run_for(milliseconds(1));
+  EXPECT_EQ(kernel_.backends, Addresses{"10.42.0.9"});
+  put_pod("first", "");
+  EXPECT_EQ(kernel_.backends, Addresses{"10.42.0.9"});
+  put_pod("second", "");
+  EXPECT_EQ(kernel_.backends, Addresses{});
+}
 
 TEST_F(ServiceProxyTest, AClusterOfOneFamilyHasOneRuleset) {
   start(false);
