@@ -9,12 +9,11 @@
 #include "config/text_file.h"
 #include "json/checksum.h"
 #include "pki/digest.h"
+#include "store/disk/vault.h"
 
 namespace coracle::cluster {
 
 namespace {
-
-constexpr size_t kSecretsKeysKept = 8;  // by store/disk/vault.cc, which then drops the oldest
 
 // The newest first.
 std::vector<std::string> secrets_key_digests(port::Disk& disk, const std::string& data_dir) {
@@ -71,7 +70,7 @@ std::string newest_secrets_key_digest(port::Disk& disk, const std::string& data_
 
 bool has_secrets_key(port::Disk& disk, const std::string& data_dir, const std::string& digest) {
   const std::vector<std::string> digests = secrets_key_digests(disk, data_dir);
-  return digest.empty() || digests.size() >= kSecretsKeysKept ||
+  return digest.empty() || digests.size() >= store::kSecretsKeysMax ||
          std::ranges::find(digests, digest) != digests.end();
 }
 

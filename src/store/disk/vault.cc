@@ -21,9 +21,6 @@ constexpr char kSealed = 1;
 constexpr size_t kHeadBytes = 1 + 4;
 constexpr char kNewKeyNumber = 6;  // numbers of entries: entry.cc
 constexpr std::string_view kAbout = "a key for Secrets";
-// A backup needs the key of its time. The database is flushed at each new key, so it never lags by
-// this many.
-constexpr size_t kKeysMax = 1024;
 
 }  // namespace
 
@@ -97,12 +94,30 @@ bool Vault::is_new_key(std::string_view payload) {
 void Vault::add(std::string_view payload) {
   if (random_ == nullptr) return;
   Result<std::string> bytes = pki::unseal(wrapping(), kAbout, payload.substr(1));
-  if (!bytes) return;
-  Key key = make_key(std::move(*bytes));
+  if (bytes) insert(std::move(*bytes));
+}
+
+std::string Vault::export_keys() const {
+  std::string out;
+  for (auto key = keys_.rbegin(); key != keys_.rend(); ++key)
+    out += key->bytes;
+  return out;
+}
+
+Result<> Vault::import_keys(std::string_view keys) {
+  if (keys.size() % pki::kSealKeyBytes != 0)
+    return fail(Code::kCorrupt, "the keys of the snapshot are damaged");
+  for (size_t at = 0; random_ != nullptr && at < keys.size(); at += pki::kSealKeyBytes)
+    insert(std::string(keys.substr(at, pki::kSealKeyBytes)));
+  return {};
+}
+
+void Vault::insert(std::string bytes) {
+  Key key = make_key(std::move(bytes));
   if (std::ranges::any_of(keys_, [&](const Key& each) { return each.id == key.id; })) return;
   LOG(kInfo, "store: Secrets are encrypted with a new key", kv("file", sealing_.file));
   keys_.insert(keys_.begin(), std::move(key));
-  if (keys_.size() > kKeysMax) keys_.pop_back();
+  if (keys_.size() > kSecretsKeysMax) keys_.pop_back();
   unsaved_ = true;
 }
 

@@ -22,6 +22,9 @@
 namespace coracle::store {
 
 inline constexpr size_t kSealedMore = 1 + 4 + 28;  // bytes than the text has
+// A backup needs the key of its time. The database is flushed at each new key, so it never lags by
+// this many.
+inline constexpr size_t kSecretsKeysMax = 1024;
 
 struct Sealing {
   std::string file;    // of the keys
@@ -66,7 +69,9 @@ class Vault {
 
   std::string new_key() const;  // the payload of an entry
   static bool is_new_key(std::string_view payload);
-  void add(std::string_view payload);  // that entry was committed
+  void add(std::string_view payload);           // that entry was committed
+  std::string export_keys() const;              // for a snapshot: their bytes, the oldest first
+  Result<> import_keys(std::string_view keys);  // adds those that are missing
 
   // Whether the text of this row is as it would be written now.
   bool is_current(std::string_view key, std::string_view text) const;
@@ -84,6 +89,7 @@ class Vault {
     std::string bytes;
   };
   static Key make_key(std::string bytes);
+  void insert(std::string bytes);
   const Key* key_of(std::string_view text) const;
   std::string wrapping() const;
 

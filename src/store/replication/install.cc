@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "port/jobs.h"
 #include "store/replicated_store.h"
+#include "store/replication/snapshot_keys.h"
 
 namespace coracle::store {
 namespace {
@@ -56,6 +57,7 @@ struct ReplicatedStore::IncomingSnapshot {
   // Only the loop uses these.
   size_t jobs = 0;
   Result<> outcome = {};
+  bool has_chunks = false;
   bool is_finished = false;
 
   // Only the jobs use this. It is null after a failure.
@@ -162,6 +164,16 @@ Result<> ReplicatedStore::on_snapshot_chunk(raft::NodeId from, std::string_view 
     discard_snapshot();
     return outcome;
   }
+  const bool is_first = !std::exchange(incoming_->has_chunks, true);
+  if (const auto keys = is_first ? keys_in(chunk) : std::nullopt) {
+    incoming_->outcome = vault_.import_keys(*keys);
+    vault_.keep(parts_.database_queue, jobs_);
+    write_snapshot([vault = vault_](IncomingSnapshot& snapshot) -> Result<bool> {
+      snapshot.vault = vault;
+      return false;
+    });
+    return {};
+  }
   write_snapshot([&room = install_room_, identity = parts_.identity,
                   bytes = std::string(chunk)](IncomingSnapshot& snapshot) -> Result<bool> {
     if (snapshot.loader == nullptr) return false;
@@ -181,6 +193,7 @@ Result<> ReplicatedStore::on_snapshot_end(raft::NodeId from, raft::Message messa
   const raft::EntryId at{message.snapshot.term, message.snapshot.index};
   const std::optional<Roster> roster = Roster::decode(message.snapshot.data.view());
   Result<> whole = incoming_->outcome;
+  if (whole) whole = vault_.check_kept();
   if (whole && !incoming_->is_finished)
     whole = fail(Code::kCorrupt, "the snapshot stream is damaged");
   if (whole && !(at == incoming_->about.last))

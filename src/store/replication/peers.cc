@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "store/replicated_store.h"
+#include "store/replication/snapshot_keys.h"
 
 namespace coracle::store {
 namespace {
@@ -192,7 +193,10 @@ void ReplicatedStore::send_snapshot(raft::Message message) {
     return give({.kind = raft::Input::Kind::kSnapshotDone, .node = to, .failed = true});
   }
   LOG(kInfo, "store: sending a snapshot", kv("to", to), kv("index", message.snapshot.index));
-  parts_.options.transport->send_snapshot(std::move(message), std::move(*stream));
+  std::unique_ptr<SnapshotSource> source = std::move(*stream);
+  if (parts_.options.transport->dialect(to) >= Dialect::kSnapshotKeys)
+    source = prepend_keys(vault_.export_keys(), std::move(source));
+  parts_.options.transport->send_snapshot(std::move(message), std::move(source));
 }
 
 void ReplicatedStore::on_snapshot_sent(raft::NodeId to, bool failed) {

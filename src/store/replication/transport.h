@@ -26,12 +26,13 @@ inline constexpr size_t kSnapshotChunkBytesMax = 64 * 1024;
 // into the log must be understood by all of them.
 enum class Dialect : uint8_t {
   kFirst = 1,
-  kWords = 2,   // entry.h
-  kSealed = 3,  // Secrets: vault.h
-  kPacked = 4,  // the text of objects: pack.h
-  kClaims = 5,  // forwarded proposals carry claims: entry.h
-  kClocks = 6,  // clock reports: peer/frame.h; fewer heartbeats when idle: ticks.cc
-  kNewest = kClocks
+  kWords = 2,         // entry.h
+  kSealed = 3,        // Secrets: vault.h
+  kPacked = 4,        // the text of objects: pack.h
+  kClaims = 5,        // forwarded proposals carry claims: entry.h
+  kClocks = 6,        // clock reports: peer/frame.h; fewer heartbeats when idle: ticks.cc
+  kSnapshotKeys = 7,  // snapshot_keys.h
+  kNewest = kSnapshotKeys
 };
 
 // Where a member can be reached. Ids are never used twice in the life of a cluster.

@@ -61,6 +61,18 @@ struct SealingTest : ::testing::Test {
       bytes += chunk;
     return bytes;
   }
+  // The log then no longer holds the entry of the new key.
+  sim::StoreGroup::Peer& renew_key_without_last_member() {
+    grow(3);
+    EXPECT_NE(put(1, "a"), 0u);
+    group.kill(group.peer(3));
+    EXPECT_TRUE(group.peer(1).vault.renew());
+    world.run_for(seconds(10));
+    for (int i = 0; i < 2000; ++i)
+      put(1, "more" + std::to_string(i));
+    world.run_for(minutes(2));
+    return group.peer(3);
+  }
 
   port_sim::World world{11};
   sim::StoreGroup group{world, 11};
@@ -155,16 +167,22 @@ TEST_F(SealingTest, NothingIsSealedBeforeAllUnderstandIt) {
   EXPECT_EQ(backup(1).find(kCanary), std::string::npos) << "what was there is sealed, too";
 }
 
-TEST_F(SealingTest, AMemberThatMissedTheKeyGivesUpAndALostFileIsNamed) {
-  grow(3);
-  ASSERT_NE(put(1, "a"), 0u);
-  sim::StoreGroup::Peer& last = group.peer(3);
-  group.kill(last);
-  ASSERT_TRUE(group.peer(1).vault.renew());
-  world.run_for(seconds(10));
-  for (int i = 0; i < 2000; ++i)
-    put(1, "more" + std::to_string(i));
-  world.run_for(minutes(2));
+TEST_F(SealingTest, AMemberThatMissedAKeyGetsItWithTheSnapshot) {
+  sim::StoreGroup::Peer& last = renew_key_without_last_member();
+  ASSERT_TRUE(group.open(last));
+  ASSERT_TRUE(group.settle_all());
+  EXPECT_FALSE(last.store->membership().standing().damaged);
+  group.cut_power(last);
+  ASSERT_TRUE(group.open(last));
+  ASSERT_TRUE(group.settle_all());
+  EXPECT_EQ(keys(last.id), keys(1));
+  EXPECT_TRUE(knows(last.id, "a") && knows(last.id, "more1999"));
+  EXPECT_EQ(shown(last.id), "");
+}
+
+TEST_F(SealingTest, AMemberThatGetsNoKeysFromAnOlderReleaseGivesUpAndALostFileIsNamed) {
+  sim::StoreGroup::Peer& last = renew_key_without_last_member();
+  group.peer(1).transport->spoken = group.peer(2).transport->spoken = Dialect::kClocks;
   ASSERT_TRUE(group.open(last));
   const auto gave_up = [&] { return last.store->membership().standing().damaged; };
   ASSERT_TRUE(world.run_until(gave_up, seconds(60))) << "the snapshot is sealed by the new key";
