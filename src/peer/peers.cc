@@ -13,12 +13,12 @@
 #include "peer/remedy.h"
 #include "pki/certificate.h"
 #include "pki/member_name.h"
+#include "port/close_reasons.h"
 #include "store/backup/fence.h"
 
 namespace coracle::peer {
 namespace {
 
-constexpr std::string_view kNobodyListens = "connection refused";  // in the words of port/net.h
 constexpr std::string_view kCaChanged = "the peer CA changed";
 
 }  // namespace
@@ -335,7 +335,7 @@ void Peers::on_retired(Link& link) {
     if (each->contender == &link) each->contender = nullptr;
     if (each->calling == &link) {
       each->calling = nullptr;
-      each->absent = each->current == nullptr && link.why() == kNobodyListens;
+      each->absent = each->current == nullptr && link.why() == port::kConnectionRefused;
       say_lost(*each, link);
       each->failed(random_, link.was_refused());
       return;
