@@ -106,9 +106,9 @@ TEST_F(Strangers, AGreetingThatDoesNotFitIsRefusedWithTheReason) {
 
 TEST_F(Strangers, AnotherVersionOfTheProtocolIsRefusedWithTheReason) {
   Stranger stranger(members.world, members[1], Authority::ours().member(3));
-  stranger.say(FrameType::kHello, "crcl\x07\x09whatever this means");
+  stranger.say(FrameType::kHello, "crcl\x64\x66whatever this means");
   EXPECT_TRUE(ends(stranger));
-  EXPECT_NE(stranger.refusal.find("versions 7 to 9"), std::string::npos) << stranger.refusal;
+  EXPECT_NE(stranger.refusal.find("versions 100 to 102"), std::string::npos) << stranger.refusal;
 }
 
 TEST_F(Strangers, WhoSaysNothingIsCut) {
