@@ -197,7 +197,6 @@ void check_fields(const Kind& kind, json::Node object, json::Node old, Errors& e
   validate_metadata(kind, object["metadata"], errors);
   SchemaRules(errors).root(*kind.message, object);
   check_depth(object, errors);
-  check_custom(kind, object, old, errors);
   check_owner_count(object["metadata"], old["metadata"], errors);
   if (kind.validate != nullptr) kind.validate(object, errors);
   if (old && kind.validate_update != nullptr) kind.validate_update(object, old, errors);
@@ -227,6 +226,8 @@ void drop_stored_errors(const Kind& kind, json::Node object, json::Node old, Err
 void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) {
   check_fields(kind, object, old, errors);
   if (old && !errors.empty()) drop_stored_errors(kind, object, old, errors);
+  // A schema ratchets by itself. Its transition rules say nothing about the stored object alone.
+  check_custom(kind, object, old, errors);
   if (&kind == &kCustomResourceDefinition && errors.empty())
     check_changed_schemas(object, old, errors);
 }

@@ -29,6 +29,7 @@ spec:
               seats: {type: integer}
               crew: {type: integer, default: 2}
               line: {type: string, pattern: '^[a-z]{1,8}$', x-kubernetes-validations: [{rule: self == oldSelf, message: line is immutable}]}
+              trips: {type: integer, x-kubernetes-validations: [{rule: self > oldSelf}]}
               radio: {type: string, format: ipv4}
               stops:
                 type: array
@@ -60,6 +61,11 @@ refuses "line is immutable" kn patch ferry a --type=merge -p '{"spec":{"line":"s
 refuses "spec.stops[1]: Invalid value: \"object\": no stop gets earlier" \
   kn patch ferry a --type=json -p '[{"op":"replace","path":"/spec/stops","value":[{"name":"rock","minute":9},{"name":"pier","minute":4}]}]'
 kn patch ferry a --type=merge -p '{"spec":{"stops":[{"name":"rock","minute":9},{"name":"pier","minute":6},{"name":"dock","minute":1}]}}'
+# This rule also fails for a value that stays, which does not make the stored object invalid.
+kn create -f <(ferry c 'seats: 9, line: north, trips: 10')
+refuses "failed rule: self > oldSelf" kn patch ferry c --type=merge -p '{"spec":{"trips":9}}'
+kn patch ferry c --type=merge -p '{"spec":{"trips":11}}'
+kn delete ferry c
 refuses "too few" kn apply --server-side --force-conflicts -f <(ferry a 'seats: 0')
 refuses "failed rule: self.aboard >= 0" kn patch ferry a --subresource=status --type=merge -p '{"status":{"aboard":-1}}'
 kn patch ferry a --subresource=status --type=merge -p '{"status":{"aboard":3}}'
