@@ -13,6 +13,15 @@ json::Node start_over(Request& request) {
   return spec;
 }
 
+bool has_same_names(json::Node list, json::Node other) {
+  json::Node at = other.first();
+  for (const json::Node container : list) {
+    if (!at || at["name"].string() != container["name"].string()) return false;
+    at = at.next();
+  }
+  return !at;
+}
+
 }  // namespace
 
 void narrow_to_ephemeral_containers(Request& request) {
@@ -23,11 +32,16 @@ void narrow_to_ephemeral_containers(Request& request) {
 void narrow_to_resize(Request& request) {
   const json::Node spec = start_over(request);
   for (const char* list : {"containers", "initContainers"}) {
-    for (const json::Node container : request.object["spec"][list]) {
-      for (const json::Node wanted : spec[list]) {
-        if (wanted["name"].string() == container["name"].string())
-          container.set("resources", wanted["resources"]);
-      }
+    const json::Node stored = request.object["spec"][list];
+    if (!has_same_names(spec[list], stored)) {
+      request.object["spec"].set(list, spec[list]);  // for validation to refuse
+      continue;
+    }
+    json::Node wanted = spec[list].first();
+    for (const json::Node container : stored) {
+      container.set("resources", wanted["resources"]);
+      container.set("resizePolicy", wanted["resizePolicy"]);
+      wanted = wanted.next();
     }
   }
   request.object["spec"].set("resources", spec["resources"]);

@@ -38,6 +38,20 @@ void check_amounts(json::Node now, json::Node old, std::string_view list, Errors
   }
 }
 
+void check_container_order(json::Node now, json::Node old, std::string_view list, Errors& errors) {
+  if (now.size() != old.size())
+    return errors.forbidden(join({"spec.", list}),
+                            join({list, " may not be added or removed on resize"}));
+  json::Node before = old.first();
+  for (size_t index = 0; const json::Node container : now) {
+    if (container["name"].string() != before["name"].string())
+      errors.forbidden(join({"spec.", list, "[", std::to_string(index), "].name"}),
+                       join({list, " may not be renamed or reordered on resize"}));
+    before = before.next();
+    ++index;
+  }
+}
+
 bool restarts_on_resize(json::Node container) {
   for (const json::Node policy : container["resizePolicy"]) {
     if (policy["restartPolicy"].string() == "RestartContainer") return true;
@@ -70,8 +84,11 @@ Result<> validate_ephemeral_containers(json::Node pod, json::Node old) {
 }
 
 Result<> validate_resize(json::Node pod, json::Node old) {
-  TRY(validate_changed(kPod, pod));
   Errors errors;
+  for (std::string_view list : {"containers", "initContainers"})
+    check_container_order(pod["spec"][list], old["spec"][list], list, errors);
+  TRY(outcome(pod, errors));
+  TRY(validate_changed(kPod, pod));
   for (std::string_view list : {"containers", "initContainers"}) {
     for (const json::Node container : pod["spec"][list]) {
       const json::Node now = container["resources"];

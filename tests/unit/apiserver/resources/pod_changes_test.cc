@@ -92,6 +92,28 @@ TEST_F(PodChanges, ResizeCpuAndMemoryAlone) {
       422);
 }
 
+TEST_F(PodChanges, AResizeKeepsTheContainersAndTheirOrder) {
+  const auto replace = [&](std::string_view containers) {
+    return bench.merge(join({kPod, "/resize"}),
+                       join({R"({"spec":{"containers":[)", containers, "]}}"}));
+  };
+  EXPECT_EQ(replace(R"({"name":"other","image":"a"})")->message(),
+            "Pod \"web\" is invalid: spec.containers[0].name: Forbidden: containers may not be "
+            "renamed or reordered on resize");
+  EXPECT_EQ(replace(R"({"name":"main","image":"a"},{"name":"b","image":"a"})")->message(),
+            "Pod \"web\" is invalid: spec.containers: Forbidden: containers may not be added or "
+            "removed on resize");
+  EXPECT_EQ(patch("/resize", R"({"initContainers":[{"name":"b","image":"a"}]})")->status, 422);
+}
+
+TEST_F(PodChanges, AResizeMayChangeTheResizePolicy) {
+  auto answer =
+      patch("/resize", R"({"containers":[{"name":"main","resizePolicy":[)"
+                       R"({"resourceName":"cpu","restartPolicy":"RestartContainer"}]}]})");
+  const json::Node policy = answer->json()["spec"]["containers"].at(0)["resizePolicy"].at(0);
+  EXPECT_EQ(policy["restartPolicy"].string(), "RestartContainer") << answer->body;
+}
+
 TEST_F(PodChanges, BindingTellsTheZoneAndEndsTheNomination) {
   constexpr std::string_view kBinding =
       R"({"apiVersion":"v1","kind":"Binding","target":{"kind":"Node","name":"n1"}})";
