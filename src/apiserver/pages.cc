@@ -6,6 +6,7 @@
 #include "api/monitoring/process_metrics.h"
 #include "apiserver/auth/tokens.h"
 #include "apiserver/format.h"
+#include "apiserver/health_checks.h"
 #include "apiserver/openapi_v2.h"
 #include "apiserver/server.h"
 #include "base/bytes.h"
@@ -35,13 +36,6 @@ std::string parameter(const Request& request, std::string_view wanted) {
   return {};
 }
 
-bool has_parameter(const Request& request, std::string_view wanted) {
-  for (const auto& [name, value] : http::parse_query(request.http.query)) {
-    if (name == wanted) return true;
-  }
-  return false;
-}
-
 // If-None-Match: a list of quoted tags, or *.
 bool tag_matches(std::string_view header, std::string_view tag) {
   for (std::string_view candidate : split(header, ',')) {
@@ -51,11 +45,6 @@ bool tag_matches(std::string_view header, std::string_view tag) {
   }
   return false;
 }
-
-struct Check {
-  std::string_view name;
-  bool good;
-};
 
 Reply root_paths() {
   return {200,
@@ -147,39 +136,20 @@ Reply Pages::issuer() const {
                 "\"id_token_signing_alg_values_supported\":[\"ES256\"]}"})};
 }
 
-// apiserver pkg/server/healthz: "ok", or one line a check if asked for or if one fails.
 Reply Pages::health(const Request& request, std::string_view root) const {
   const bool ready = root != "/livez";
   const store::Standing standing = store_.membership().standing();
   const bool writable = !store_.figures().read_only && !standing.stalled;
   const bool follows = standing.leader != raft::kNobody && store_.may_serve_cached();
-  const Check checks[] = {{"ping", true},
-                          {"store", ready ? writable : !standing.failed},
-                          {"quorum", !ready || follows},
-                          {"poststarthook/bootstrap", ready_ || !ready}};
-  if (root == "/metrics/slis") {
-    std::vector<api::HealthCheck> all;
-    for (const Check& check : checks)
-      all.push_back({check.name, "readyz", check.good});
-    return {200, {}, api::sli_metrics(all), metrics::kContentType};
-  }
-  std::string_view one = request.http.path;
-  one.remove_prefix(std::min(one.size(), root.size() + 1));
-  bool good = true;
-  bool found = one.empty();
-  std::string lines;
-  for (const Check& check : checks) {
-    if (!one.empty() && one != check.name) continue;
-    found = true;
-    good = good && check.good;
-    lines += join({check.good ? "[+]" : "[-]", check.name,
-                   check.good ? " ok\n" : " failed: reason withheld\n"});
-  }
-  if (!found) return nothing_here();
-  const std::string_view name = root.substr(1);
-  if (good && !has_parameter(request, "verbose")) return {200, {}, "ok", kText};
-  lines += join({name, good ? " check passed\n" : " check failed\n"});
-  return {good ? 200 : 500, {}, lines, kText};
+  const Health health{ready ? writable : !standing.failed, !ready || follows, ready_ || !ready};
+  if (root == "/metrics/slis")
+    return {200, {}, api::sli_metrics(readiness_checks(health)), metrics::kContentType};
+  std::string_view check = request.http.path;
+  check.remove_prefix(std::min(check.size(), root.size() + 1));
+  std::optional<HealthReport> report =
+      report_health(health, root.substr(1), check, request.http.query);
+  if (!report) return nothing_here();
+  return {report->is_ok ? 200 : 500, {}, std::move(report->text), kText};
 }
 
 Reply Pages::discovery(const Request& request) {

@@ -142,6 +142,11 @@ TEST_F(ConsistencyTest, ALeaderWhoseDiskHangsHandsOverAndIsNotReady) {
   EXPECT_NE(group_.leader()->id, leader_);
   EXPECT_EQ(hanging->status, 504);
   EXPECT_EQ(call(leader_, {.path = "/readyz"})->status, 500);
+  EXPECT_EQ(call(leader_, {.path = "/readyz/etcd"})->status, 500);
+  EXPECT_EQ(call(follower_, {.path = "/readyz/etcd"})->status, 200);
+  const auto rest = call(leader_, {.path = "/readyz?verbose&exclude=etcd&exclude=quorum"});
+  EXPECT_EQ(rest->status, 200) << rest->body;
+  EXPECT_NE(rest->body.find("[+]store excluded: ok\n"), std::string::npos) << rest->body;
   EXPECT_EQ(call(leader_, {.path = kMaps})->status, 503);
   const Id successor = group_.leader()->id;
   world_.run_for(seconds(60));
