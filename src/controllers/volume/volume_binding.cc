@@ -199,15 +199,20 @@ void ClaimPlan::lose(const char* reason, const char* message) {
 }
 
 void ClaimPlan::set_phase(std::string_view phase, const Parsed* volume) {
+  constexpr std::string_view kCurrentClass = "currentVolumeAttributesClassName";
   const json::Node status = next_.node.object("status");
   status.set("phase", phase);
   if (volume == nullptr) {
     status.remove("accessModes");
     status.remove("capacity");
+    status.remove(kCurrentClass);
   } else {
     status.set("accessModes", volume->node["spec"]["accessModes"]);
     if (!status["capacity"] || claim_.node["status"]["phase"].string() != "Bound")
       status.set("capacity", volume->node["spec"]["capacity"]);
+    // After the binding, the driver's resizer owns this field.
+    if (phase == "Bound" && claim_.node["status"]["phase"].string("Pending") == "Pending")
+      status.set(kCurrentClass, volume->node["spec"]["volumeAttributesClassName"]);
   }
   if (!json::equal(status, claim_.node["status"]))
     plan_.calls.push_back(update_call(next_, Subresource::kStatus));

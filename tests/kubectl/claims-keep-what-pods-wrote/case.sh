@@ -64,3 +64,16 @@ sleep 0.5
 equal 'what it keeps while it runs' "$(kn exec brief -- cat /d/x)" x
 kn delete pod brief --cascade=foreground --timeout=120s
 eventually_equal 20 '' kn get pvc brief-d --ignore-not-found
+
+# A claim takes its current attributes class from the volume, when it is bound.
+kn create -f - <<Y
+{apiVersion: v1, kind: PersistentVolume, metadata: {name: classed}, spec: {capacity: {storage: 1Gi}, accessModes: [ReadWriteOnce],
+  volumeAttributesClassName: gold, csi: {driver: none.example.com, volumeHandle: a}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: classed}, spec: {accessModes: [ReadWriteOnce], storageClassName: "",
+  volumeName: classed, volumeAttributesClassName: gold, resources: {requests: {storage: 1Gi}}}}
+Y
+kn wait --for=jsonpath='{.status.phase}'=Bound pvc/classed --timeout=120s
+equal "current class" "$(kn get pvc classed -o jsonpath='{.status.currentVolumeAttributesClassName}')" gold
+kn delete pvc classed --timeout=120s
+k delete pv classed --timeout=120s
