@@ -56,6 +56,10 @@ std::map<std::string, std::string> allocated_requests(json::Node pod, const PodR
                                            : api::bytes_quantity(amount);
     quantities[name] = api::canonical_quantity(text).value_or(text);
   }
+  for (const json::Node amount : of_pod["requests"]) {  // as written, without rounding
+    if (!pod["spec"]["overhead"][amount.key()])
+      quantities[std::string(amount.key())] = amount.string();
+  }
   return quantities;
 }
 

@@ -289,6 +289,7 @@ bool PodActor::prepare_start(size_t index, json::Node pod) {
   if (!has_devices(state, pod, spec.node, join({state.name, "-", std::to_string(attempt)})))
     return true;
   PreparedStart start{state.name, state.image, resources_text(spec.node), attempt, sandbox_->pid()};
+  start.pod_resources = pod_resources_text(pod);
   for (const auto& [reference, image] : ensured.images)
     start.images.emplace(reference, *image);
   state.not_before = around_.ports.clock.now();
@@ -315,6 +316,7 @@ void PodActor::finish_start(size_t index, json::Node pod, PreparedStart prepared
     fresh.image_ref = image->reference_in(reference->repository());
   fresh.stop_signal = image->stop_signal;
   fresh.resources = std::move(prepared.resources);
+  fresh.pod_resources = std::move(prepared.pod_resources);
   resized_generation_ = 0;  // The spec may have changed while the job ran.
   fresh.user = std::move(start->user);
   fresh.layer = std::move(start->layer);
@@ -338,10 +340,19 @@ void PodActor::finish_start(size_t index, json::Node pod, PreparedStart prepared
     return true;
   };
   unsent_starts_.push_back(state.id());
-  jobs_.run(link, [this, order = std::move(start->start)](bool) {
-    if (std::erase(unsent_starts_, order.id) > 0) sandbox_->start(order);
+  jobs_.run(link, [this, index, order = std::move(start->start)](bool) {
+    if (std::erase(unsent_starts_, order.id) > 0) send_start(index, order);
     schedule();
   });
+}
+
+// The Pod may have been deleted or evicted while the disk was busy.
+void PodActor::send_start(size_t index, const port::ContainerStart& order) {
+  const bool is_deleted = record_.gone || (pod_ && pod_->deleting());
+  if (is_deleted || record_.failed)
+    record_.containers[index].run = RunState::kWaiting;
+  else
+    sandbox_->start(order);
 }
 
 // Before the next attempt takes its place.

@@ -151,6 +151,7 @@ class PodActor final : public StoppablePod,
   bool start_container(size_t index, json::Node pod);
   bool prepare_start(size_t index, json::Node pod);
   void finish_start(size_t index, json::Node pod, PreparedStart prepared);
+  void send_start(size_t index, const port::ContainerStart& order);
   SetupRequest setup_request(json::Node pod);
   void retire_container(ContainerState& state, const std::string& next_directory);
   void refuse_image(ContainerState& state, const EnsuredImages& failure);

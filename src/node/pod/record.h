@@ -98,6 +98,7 @@ struct ContainerState {
   bool signal_due = false;           // preStop is over
   std::optional<Mono> signalled_at;  // after preStop
   bool killed = false;
+  std::optional<std::string> pod_resources;  // those of the Pod that are in force for it
 
   bool alive() const { return run == RunState::kStarting || run == RunState::kRunning; }
   std::string id() const { return name + "-" + std::to_string(attempt); }

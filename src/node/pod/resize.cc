@@ -16,20 +16,24 @@ namespace {
 constexpr Duration kAgainAfter = seconds(10);
 constexpr std::string_view kInProgress = "PodResizeInProgress";
 
+// A container without a limit has that of its Pod.
+json::Node effective_limit(json::Node resources, json::Node pod_resources, std::string_view name) {
+  const json::Node own = resources["limits"][name];
+  return own ? own : pod_resources["limits"][name];
+}
+
 // Whether the change of one resource wants the container started anew.
-bool wants_restart(json::Node container, json::Node before) {
+bool wants_restart(json::Node container, json::Node pod, json::Node before, json::Node pod_before) {
+  const json::Node now = container["resources"];
   for (const json::Node policy : container["resizePolicy"]) {
     if (policy["restartPolicy"].string() != "RestartContainer") continue;
     const std::string_view name = policy["resourceName"].string();
-    for (const std::string_view list : {"limits", "requests"}) {
-      if (!json::equal(container["resources"][list][name], before[list][name])) return true;
-    }
+    if (!json::equal(now["requests"][name], before["requests"][name]) ||
+        !json::equal(effective_limit(now, pod["spec"]["resources"], name),
+                     effective_limit(before, pod_before, name)))
+      return true;
   }
   return false;
-}
-
-std::string pod_resources_text(json::Node pod) {
-  return api::has_pod_resources(pod["spec"]) ? resources_text(pod["spec"]) : std::string();
 }
 
 // Of a container or of the Pod's spec. An empty text leaves them as they are.
@@ -44,6 +48,10 @@ void replace_resources(json::Node owner, const std::string& text) {
 std::string resources_text(json::Node container) {
   const json::Node resources = container["resources"];
   return resources.first() ? json::write(resources) : "{}";
+}
+
+std::string pod_resources_text(json::Node pod) {
+  return api::has_pod_resources(pod["spec"]) ? resources_text(pod["spec"]) : std::string();
 }
 
 // A container that starts while a resize waits must not give the Pod what was refused to it.
@@ -113,15 +121,18 @@ void PodActor::resize_container(ContainerState& state,
     if (state.ended) state.resources = wanted;
     return;
   }
-  // A container without a limit has that of its Pod.
-  if (state.resources == wanted && record_.resources == pod_resources_text(pod)) return;
+  const std::string of_pod = state.pod_resources.value_or(record_.resources);
+  if (state.resources == wanted && of_pod == pod_resources_text(pod)) return;
   if (state.run == RunState::kStarting || !state.kill_reason.empty()) {
     record_.resize = {kInProgress, {}, {}};
     return;
   }
   json::Tree tree;
   const Result<json::Node> before = tree.parse(state.resources);
-  if (before && wants_restart(container.node, *before)) {
+  json::Tree pod_tree;
+  const Result<json::Node> pod_before = pod_tree.parse(of_pod);
+  if (before &&
+      wants_restart(container.node, pod, *before, pod_before ? *pod_before : json::Node())) {
     state.kill_reason = join({"Container ", state.name, " resize requires restart"});
     record_.resize = {kInProgress, {}, {}};
     return schedule();
@@ -138,6 +149,7 @@ void PodActor::resize_container(ContainerState& state,
       static_cast<void>(around_.cgroups.configure_pod(record_.uid, copy, place().memory_bytes));
     return;
   }
+  state.pod_resources = pod_resources_text(pod);
   if (std::exchange(state.resources, wanted) != wanted)
     event("ResizeCompleted", join({"Pod resize completed: ", wanted}), state.name);
 }

@@ -32,6 +32,7 @@ struct PreparedStart {
   std::string resources;  // as in ContainerState
   int64_t attempt = 0;
   int64_t sandbox_pid = 0;
+  std::string pod_resources = {};            // as in ContainerState
   std::map<std::string, Image> images = {};  // by reference, with those of image volumes
   Result<PreparedContainer> result{fail(Code::kInternal, "the container was not prepared")};
 

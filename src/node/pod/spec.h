@@ -29,6 +29,7 @@ int64_t resource_amount(std::string_view resource, std::string_view quantity);
 // resource.PodRequests).
 int64_t request_of(json::Node pod, std::string_view resource);
 std::string resources_text(json::Node container);  // JSON without blanks; "{}" for none
+std::string pod_resources_text(json::Node pod);    // empty if the Pod has none of its own
 std::vector<ContainerSpec> containers_of(
     json::Node pod);  // init containers first, ephemeral ones last
 RestartPolicy restart_policy(json::Node pod);

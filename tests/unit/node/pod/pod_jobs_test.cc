@@ -62,6 +62,35 @@ TEST_F(PodJobsTest, APodThatIsDeletedAtAnyStepOfItsStartLeavesNothing) {
   }
 }
 
+TEST_F(PodJobsTest, AContainerThatWaitsForTheDiskDoesNotStartAfterItsPodWasDeleted) {
+  start();
+  load_busybox();
+  const auto starts = [this] {
+    size_t count = 0;
+    for (const auto& [directory, shim] : sandboxes_.shims)
+      count += shim.starts.size();
+    return count;
+  };
+  for (int turns = 0; turns < 80; ++turns) {
+    const std::string name = "pod-" + std::to_string(turns);
+    put_pod(name);
+    for (int turn = 0; turn < turns; ++turn) {
+      world_.step();
+      sandboxes_.deliver();
+    }
+    hang(port::QueueName::kPodFiles);
+    run(milliseconds(100));
+    const size_t before = starts();
+    cluster_.remove(api::kPod, "default", name, 0);
+    run(seconds(1));
+    hang(port::QueueName::kPodFiles, false);
+    run(seconds(5));
+    ASSERT_EQ(starts(), before) << turns;
+    ASSERT_EQ(*machine_.disk().list("/data/pods"), std::vector<std::string>()) << turns;
+  }
+  EXPECT_GT(starts(), 0u);
+}
+
 TEST_F(PodJobsTest, NoTurnCreatesMoreThanOneSandbox) {
   start();
   load_busybox();

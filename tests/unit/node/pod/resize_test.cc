@@ -99,6 +99,35 @@ TEST_F(ResizeTest, StartsAnewWhereThePolicySaysSoHoweverTheContainerEnds) {
   EXPECT_EQ(condition(), "");
 }
 
+TEST_F(ResizeTest, ALimitOfThePodRestartsTheContainersThatInheritItOnce) {
+  const auto put_limit = [this](std::string_view memory) {
+    constexpr std::string_view kRest =
+        "image: busybox, imagePullPolicy: IfNotPresent, resizePolicy: [{resourceName: memory, "
+        "restartPolicy: RestartContainer}]";
+    cluster_.put(api::kPod,
+                 join({"{metadata: {name: web, namespace: default, uid: u}, spec: {nodeName: gw-1, "
+                       "resources: {requests: {memory: 10m}, limits: {memory: ",
+                       memory, "}}, containers: [{name: web, ", kRest, "}, {name: own, ", kRest,
+                       ", resources: {limits: {memory: 8Mi}}}]}}"}));
+    settle();
+  };
+  file("/proc/meminfo", "MemTotal: 4194304 kB\nMemAvailable: 2000000 kB\n");
+  start();
+  load_busybox();
+  put_limit("32Mi");
+  EXPECT_EQ(status()["allocatedResources"]["memory"].string(), "10m");  // not rounded
+  for (const char* group : {"memory/coracle/podu/own-0", "cpu/coracle/podu/own-0"})
+    make_group(group);
+  put_limit("64Mi");
+  ASSERT_TRUE(has_order("signal web-0 15"));
+  sandboxes_.exit("web-0", 0);
+  run(seconds(30));
+  EXPECT_EQ(sandboxes_.only().starts.size(), 3u);
+  EXPECT_FALSE(has_order("signal web-1 15"));
+  EXPECT_FALSE(has_order("signal own-0 15"));
+  EXPECT_EQ(condition(), "");
+}
+
 TEST_F(ResizeTest, SaysWhatTheNodeCannotGive) {
   run_container();
   put("{requests: {cpu: \"100\", memory: 32Mi}}");
