@@ -110,9 +110,12 @@ void InstanceBook::keep(std::string_view node, Known& known) {
 void InstanceBook::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   for (auto& [name, known] : nodes_)
     known.writing = false;
-  if (!answer)
-    LOG(kWarn, "daemon: cannot record the instance ID of a node",
-        kv("error", answer.error().message));
+  if (answer) return;
+  // The node's next request repeats the write, and a lost quorum is reported elsewhere.
+  const Code code = answer.error().code;
+  if (code == Code::kUnavailable || code == Code::kTimeout || code == Code::kNotFound) return;
+  LOG(kWarn, "daemon: cannot record the instance ID of a node",
+      kv("error", answer.error().message));
 }
 
 }  // namespace coracle::cluster
