@@ -114,10 +114,10 @@ TEST_F(ResizeTest, ALimitOfThePodRestartsTheContainersThatInheritItOnce) {
   file("/proc/meminfo", "MemTotal: 4194304 kB\nMemAvailable: 2000000 kB\n");
   start();
   load_busybox();
-  put_limit("32Mi");
-  EXPECT_EQ(status()["allocatedResources"]["memory"].string(), "10m");  // not rounded
   for (const char* group : {"memory/coracle/podu/own-0", "cpu/coracle/podu/own-0"})
     make_group(group);
+  put_limit("32Mi");
+  EXPECT_EQ(status()["allocatedResources"]["memory"].string(), "10m");  // not rounded
   put_limit("64Mi");
   ASSERT_TRUE(has_order("signal web-0 15"));
   sandboxes_.exit("web-0", 0);
