@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "api/crd/custom_kinds.h"
+#include "api/skim.h"
 #include "base/bytes.h"
 
 namespace coracle::cluster {
@@ -44,6 +45,55 @@ bool has_custom_objects(const store::Store& store,
   return false;
 }
 
+// The name of a custom kind that has objects in the namespace; empty if there is none.
+std::string_view custom_kind_in(const store::Store& store,
+                                const std::string& ns,
+                                const std::set<api::Key>& leaving) {
+  for (const api::CustomKind* kind : api::custom_kinds()) {
+    if (kind->namespaced && has_staying_objects(store, *kind, ns, leaving)) return kind->name;
+  }
+  return {};
+}
+
+// Looks for an object that refuses pruning, among those that a deletion takes with it.
+class ProtectedSearch final : public api::Visitor {
+ public:
+  std::string find(const store::Store& store, const api::Key& key) {
+    if (key.kind == &api::kNamespace) {
+      for (const api::Kind* kind : api::all_kinds()) {
+        if (kind->namespaced) store.list(*kind, key.name, *this);
+      }
+    }
+    for (const api::CustomKind* kind : api::custom_kinds()) {
+      if (key.kind == &api::kNamespace && kind->namespaced) store.list(*kind, key.name, *this);
+      if (key.kind == &api::kCustomResourceDefinition && api::group_resource(*kind) == key.name)
+        store.list(*kind, {}, *this);
+    }
+    if (const api::ObjectRef owner = store.get(*key.kind, key.ns, key.name))
+      owners_.emplace_back(owner->uid());
+    follows_owners_ = true;
+    for (std::set<std::string> seen; !owners_.empty() && seen.size() < kDependentsMax;) {
+      const std::string uid = std::move(owners_.back());
+      owners_.pop_back();
+      if (found_.empty() && seen.insert(uid).second) store.list_owned_by(uid, *this);
+    }
+    return found_;
+  }
+
+ private:
+  bool visit(const api::ObjectRef& object) override {
+    if (follows_owners_) owners_.emplace_back(object->uid());
+    if (found_.empty() &&
+        api::skim(object->text(), {"metadata", "annotations", kPruneAnnotation}) == "false")
+      found_ = join({object->kind().name, " \"", object->name(), "\""});
+    return found_.empty();
+  }
+
+  std::vector<std::string> owners_;
+  std::string found_;
+  bool follows_owners_ = false;
+};
+
 // The claims of a Pod are its ephemeral volumes, which are meant to end with it.
 class DependentSearch final : public api::Visitor {
  public:
@@ -82,6 +132,10 @@ std::string data_held_by(const store::Store& store,
   if (key.kind == &api::kNamespace &&
       has_staying_objects(store, api::kPersistentVolumeClaim, key.name, leaving))
     return "it contains a claim";
+  if (key.kind == &api::kNamespace) {
+    if (const std::string_view kind = custom_kind_in(store, key.name, leaving); !kind.empty())
+      return join({"it contains an object of the kind ", kind});
+  }
   if (key.kind == &api::kCustomResourceDefinition && has_custom_objects(store, key.name, leaving))
     return "objects of that kind exist";
   const uint64_t damaged_before = store.figures().damaged_rows;
@@ -90,6 +144,12 @@ std::string data_held_by(const store::Store& store,
     return "it owns a claim, a volume, a Namespace or a CustomResourceDefinition";
   if (store.figures().damaged_rows != damaged_before) return "an object that it owns is unreadable";
   return {};
+}
+
+std::string protected_object_of(const store::Store& store, const api::Key& key) {
+  const std::string found = ProtectedSearch().find(store, key);
+  if (found.empty()) return {};
+  return join({"it would take ", found, " with it, which has ", kPruneAnnotation, ": \"false\""});
 }
 
 }  // namespace coracle::cluster

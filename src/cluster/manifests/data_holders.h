@@ -9,10 +9,14 @@
 
 namespace coracle::cluster {
 
+inline constexpr std::string_view kPruneAnnotation = "coracle.io/prune";
+
 // A clause such as "it contains a claim"; empty if the object holds no data. The objects in
 // `leaving` are deleted anyway, and do not count. What cannot be read counts as data.
 std::string data_held_by(const store::Store& store,
                          const api::Key& key,
                          const std::set<api::Key>& leaving);
+// Such a clause about an object that refuses pruning, and would be deleted with this one.
+std::string protected_object_of(const store::Store& store, const api::Key& key);
 
 }  // namespace coracle::cluster

@@ -13,7 +13,6 @@ namespace coracle::cluster {
 namespace {
 
 constexpr std::string_view kManifestAnnotation = "coracle.io/manifest";
-constexpr std::string_view kPruneAnnotation = "coracle.io/prune";
 
 std::string_view annotation_of(const api::Object& object, std::string_view name) {
   return api::skim(object.text(), {"metadata", "annotations", name});
@@ -48,6 +47,15 @@ void protect(const api::Key& key, std::set<api::Key>& needed) {
 bool asks_for_pruning(const api::State& state, const api::Key& key) {
   const api::ObjectRef stored = state.get(*key.kind, key.ns, key.name);
   return stored && annotation_of(*stored, kPruneAnnotation) == "true";
+}
+
+// Empty if the object may be pruned.
+std::string reason_to_keep(const store::Store& store,
+                           const api::Key& key,
+                           const std::set<api::Key>& leaving) {
+  const std::string data =
+      asks_for_pruning(store, key) ? std::string() : data_held_by(store, key, leaving);
+  return data.empty() ? protected_object_of(store, key) : data;
 }
 
 std::optional<api::Call> pruning_deletion(const api::State& state, const api::Key& key) {
@@ -99,7 +107,7 @@ std::set<api::Key> leaving_objects(const store::Store& store,
   }
   std::erase_if(dropped, [&](const api::Key& key) {
     return key.kind == nullptr || needed.contains(key) || !pruning_deletion(store, key) ||
-           (!asks_for_pruning(store, key) && !data_held_by(store, key, {}).empty());
+           !reason_to_keep(store, key, {}).empty();
   });
   return dropped;
 }
@@ -147,7 +155,8 @@ std::optional<api::Call> replacing_deletion(const store::Store& store,
   const api::Kind* kind = api::find_kind_by_name(object.api_version, object.kind);
   if (kind == nullptr || !is_replaceable(*kind, refusal)) return std::nullopt;
   const api::Key key = key_in(*kind, object.ns, object.name);
-  if (!data_held_by(store, key, {}).empty()) return std::nullopt;
+  if (!data_held_by(store, key, {}).empty() || !protected_object_of(store, key).empty())
+    return std::nullopt;
   return pruning_deletion(store, key);
 }
 
@@ -175,12 +184,14 @@ PrunePlan plan_prune(const store::Store& store,
   for (const api::Key& key : dropped) {
     std::optional<api::Call> call = pruning_deletion(store, key);
     if (!call || needed.contains(key)) continue;
-    const std::string data =
-        asks_for_pruning(store, key) ? std::string() : data_held_by(store, key, leaving);
+    const std::string data = reason_to_keep(store, key, leaving);
     if (data.empty()) {
       plan.deletions.push_back(std::move(*call));
       continue;
     }
+    // It goes with its Namespace, which somebody asked to delete.
+    const api::ObjectRef ns = store.get(api::kNamespace, {}, key.ns);
+    if (ns && (ns->deleting() || leaving.contains({&api::kNamespace, {}, key.ns}))) continue;
     plan.kept.push_back(
         join({"kept ", key.kind->name, " \"", key.ns, key.ns.empty() ? "" : "/", key.name,
               "\", because ", data, "; delete it with kubectl if the data is no longer needed"}));

@@ -99,8 +99,10 @@ immutable third Never
 eventually 10 has_warning FailedApplyManifest 'field is immutable at CREATE'
 equal "the Job whose replacement is denied" "$(job_uid)" "$job"
 immutable second Never
+sed -i 's/name: once,/name: once, labels: {a: before},/' "$manifests/immutable.yaml"
+eventually_equal 10 before kn get job once -o 'jsonpath={.metadata.labels.a}'  # The denied version is no longer retried.
 deny UPDATE
-sed -i 's/name: once,/name: once, labels: {a: b},/' "$manifests/immutable.yaml"
+sed -i 's/a: before/a: after/' "$manifests/immutable.yaml"
 eventually 10 has_warning FailedApplyManifest 'field is immutable at UPDATE'
 equal "the Job whose update is denied" "$(job_uid)" "$job"
 k delete validatingadmissionpolicy,validatingadmissionpolicybinding "$NS" > /dev/null
@@ -110,6 +112,16 @@ claim() { echo "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: $
   spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}}}"; }
 cat > "$manifests/data.yaml" << YAML
 {apiVersion: v1, kind: Namespace, metadata: {name: $NS-data}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: $NS-lamps}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: $NS-marked, annotations: {coracle.io/prune: "true"}}}
+---
+$(claim marked "$NS-marked" 'coracle.io/prune: "false"')
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: $NS-whole, annotations: {coracle.io/prune: "true"}}}
+---
+$(claim inside "$NS-whole")
 ---
 $(claim scratch "$NS" 'coracle.io/prune: "true"')
 ---
@@ -122,6 +134,8 @@ eventually 10 kn get configmap owner
   claim by-hand "$NS-data"
   echo ---
   echo "{apiVersion: example.com/v1, kind: Lamp, metadata: {name: hall, namespace: $NS}}"
+  echo ---
+  echo "{apiVersion: example.com/v1, kind: Lamp, metadata: {name: yard, namespace: $NS-lamps}}"
   echo ---
   claim owned "$NS" | sed "s/annotations: {}/ownerReferences: [{apiVersion: v1, kind: ConfigMap, name: owner, uid: $(kn get configmap owner -o 'jsonpath={.metadata.uid}')}]/"
 } | sed '1i ---' | k create -f - > /dev/null
@@ -137,6 +151,11 @@ kn get lamp hall
 for kept in "PersistentVolumeClaim \"$NS/data\"" "Namespace \"$NS-data\"" 'CustomResourceDefinition "lamps.example.com"' "ConfigMap \"$NS/owner\""; do
   eventually 10 has_warning PruneSkipped "kept $kept"
 done
-k delete --wait=false crd/lamps.example.com "namespace/$NS-data" > /dev/null
+eventually 10 has_warning PruneSkipped "kept Namespace \"$NS-lamps\", because it contains an object of the kind Lamp"
+eventually 10 has_warning PruneSkipped "kept Namespace \"$NS-marked\", because it would take PersistentVolumeClaim \"marked\""
+equal "what they contain" "$(k get -o name -n "$NS-lamps" lamps; k get -o name -n "$NS-marked" pvc)" $'lamp.example.com/yard\npersistentvolumeclaim/marked'
+eventually_equal 30 "" k get --ignore-not-found -o name "namespace/$NS-whole"
+! has_warning PruneSkipped "$NS-whole" || fail "an Event calls a deleted claim kept"
+k delete --wait=false crd/lamps.example.com "namespace/$NS"-{data,lamps,marked} > /dev/null
 equal "autoscalers" "$(kn get hpa -o name)" ""
 eventually_equal 10 "" k get --ignore-not-found -o name crd/sensors.example.com "namespace/$NS-made"
