@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/network/address_pool.h"
 #include "api/pod/pod_logs.h"
 #include "api/pod/pod_streams.h"
 #include "api/usage.h"
@@ -42,6 +43,7 @@ struct ServerOptions {
   std::string cluster_dns = "10.43.0.10";  // of Service kube-system/kube-dns; empty: there is none
   std::string server_address;  // "192.0.2.1:6443": in discovery and behind default/kubernetes
   ServedVersion version = {};
+  api::AddressPool pool = {};  // load-balancer-pool
 };
 
 struct Parts;

@@ -262,6 +262,7 @@ Result<> Server::start_api() {
   options.pod_cidr = layout_.cluster_cidr.text();
   options.cluster_dns = layout_.cluster_dns.text();
   options.server_address = layout_.advertised;
+  options.pool = pool_;
   options.version.platform = join({"linux/", node::architecture()});
   options.version.commit = kSource.commit;
   options.version.build_date = kSource.date;

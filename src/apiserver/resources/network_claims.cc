@@ -4,7 +4,9 @@
 #include <algorithm>
 
 #include "api/network/address_pool.h"
+#include "api/network/node_addresses.h"
 #include "api/pod_cidrs.h"
+#include "apiserver/server.h"
 #include "base/bytes.h"
 #include "base/error_reason.h"
 #include "base/search.h"
@@ -47,27 +49,36 @@ Result<> claim_pod_networks(Parts& parts, Request& request) {
   return with_reason(conflict("nodes", request.name, problem), api::kRangeTaken);
 }
 
+// An address is exclusive if it lies in the pool, or if a Service got it from an earlier pool.
+// Other addresses, such as those of nodes, may be shared.
 Result<> claim_pool_addresses(Parts& parts, Request& request) {
   const std::vector<Ip> pooled = api::pool_addresses(request.object);
   const std::vector<Ip> pooled_before = api::pool_addresses(request.old);
   const std::vector<Ip> before = ingress_ips(request.old);
   std::set<Ip> gained;
+  std::set<Ip> exclusive;
   for (const Ip& address : ingress_ips(request.object)) {
     const bool is_pooled = std::ranges::count(pooled, address) > 0;
     if (std::ranges::count(is_pooled ? pooled_before : before, address) > 0) continue;
     gained.insert(address);
-    const int64_t amount = is_pooled ? 1 : 0;
+    if (parts.options.pool.contains(address) && !api::is_node_address(parts.store, address))
+      exclusive.insert(address);
+    const int64_t amount = is_pooled || exclusive.contains(address) ? 1 : 0;
     request.claims.push_back(
         {join({"poolAddress/", address.text()}), amount, amount, parts.store.version()});
   }
   if (gained.empty()) return {};
   std::string problem;
   api::for_each(parts.store, api::kService, {}, [&](const api::ObjectRef& other) {
-    if (!contains(other->after_metadata(), api::kPoolCondition)) return;
+    if (!contains(other->after_metadata(), "\"ingress\"")) return;
     if (other->ns() == request.ns && other->name() == request.name) return;
     json::Tree tree;
-    for (const Ip& address : api::pool_addresses(other->parse(tree))) {
+    const json::Node service = other->parse(tree);
+    for (const Ip& address : api::pool_addresses(service)) {
       if (gained.contains(address)) problem = address.text();
+    }
+    for (const Ip& address : ingress_ips(service)) {
+      if (exclusive.contains(address)) problem = address.text();
     }
   });
   if (problem.empty()) return {};

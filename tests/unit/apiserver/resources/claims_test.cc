@@ -173,6 +173,35 @@ TEST_F(ClaimsTest, APoolAddressHasOneOwner) {
   EXPECT_EQ(call(1, merge(status(4), join({R"({"status":{)", kIngress, "}}"})))->status, 409);
 }
 
+TEST_F(ClaimsTest, AFreeAddressOfThePoolHasOneOwnerWhoeverWritesIt) {
+  options_.pool = *api::AddressPool::parse(std::vector<std::string>{"192.0.2.200-192.0.2.205"});
+  for (const Id id : kAll)
+    start_api(id);
+  ASSERT_EQ(create(1, kClaimNodes,
+                   R"({"metadata":{"name":"n"},"status":{"addresses":[{"type":"InternalIP",)"
+                   R"("address":"192.0.2.201"}]}})"),
+            201);
+  for (const Id id : kAll) {
+    ASSERT_EQ(create(1, kServices,
+                     join({R"({"metadata":{"name":"s)", std::to_string(id),
+                           R"("},"spec":{"type":"LoadBalancer","ports":[{"port":80}]}})"})),
+              201);
+  }
+  const auto give_to_all = [&](std::string_view address) {
+    const std::string body =
+        join({R"({"status":{"loadBalancer":{"ingress":[{"ip":")", address, R"("}]}}})"});
+    Answers answers;
+    for (const Id id : kAll)
+      answers.push_back(
+          begin(id, merge(join({kServices, "/s", std::to_string(id), "/status"}), body)));
+    return statuses(answers);
+  };
+  EXPECT_EQ(give_to_all("192.0.2.205"), (Counts{{200, 1}, {409, 2}}));
+  EXPECT_EQ(give_to_all("192.0.2.205"), (Counts{{200, 1}, {409, 2}}));  // It is stored by now.
+  EXPECT_EQ(give_to_all("192.0.2.201"), (Counts{{200, 3}}));            // a node's
+  EXPECT_EQ(give_to_all("192.0.2.99"), (Counts{{200, 3}}));             // another balancer's
+}
+
 TEST_F(ClaimsTest, DuplicatesOfAnEarlierReleaseAreRepaired) {
   struct Ignored final : store::Waiter {
     void on_outcome(Result<api::Change>) override {}
