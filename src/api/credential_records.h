@@ -22,6 +22,9 @@ bool is_record(const Kind& kind, std::string_view ns, std::string_view name);
 // `type` is "node", "user", "server", "token" or "settings". The subject is hashed, since it can be
 // any text.
 std::string record_name(std::string_view type, std::string_view subject);
+inline std::string settings_record_name() {
+  return record_name("settings", "cluster");
+}
 // The document of a ConfigMap; a null Node if there is none.
 json::Node parse_record(const ObjectRef& config_map, json::Tree& tree);
 

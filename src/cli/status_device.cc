@@ -63,9 +63,10 @@ std::string node_problems(json::Node node) {
                                has_word("StoreDamaged BackupFailed OptionsIgnored", ' ', type);
     const bool is_bad = type == "Ready" ? status != "True" : status == "True" && names_problem;
     if (!is_bad) continue;
-    lines += printable(
-                 join({node["metadata"]["name"].string(), ": ", type == "Ready" ? "NotReady" : type,
-                       ": ", condition["reason"].string(), ": ", condition["message"].string()})) +
+    std::string title(type == "Ready" ? "NotReady" : type);
+    if (condition["reason"].string() != type) title += join({": ", condition["reason"].string()});
+    lines += printable(join({node["metadata"]["name"].string(), ": ", title, ": ",
+                             condition["message"].string()})) +
              "\n";
   }
   return lines;

@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "api/credential_records.h"
+
 namespace coracle::store {
 namespace {
 
@@ -20,6 +22,10 @@ bool marks_helm_uninstall(const api::Object& object) {
 
 WriteEffect effect_of(const Mutation& mutation, const StateMachine& state) {
   if (mutation.operation == Operation::kDelete) return WriteEffect::kDeletion;
+  // It holds the limit itself, on which the servers must agree.
+  if (mutation.key ==
+      api::storage_key(api::kConfigMap, api::kRecordNamespace, api::settings_record_name()))
+    return WriteEffect::kSmallUpdate;
   if (mutation.expected == 0) return WriteEffect::kGrowth;
   const Result<std::optional<Stored>> stored = state.view().find(mutation.key);
   std::string text(mutation.text);

@@ -55,10 +55,6 @@ std::string SettingsRecord::text() const {
   return json::write(root);
 }
 
-std::string settings_record_name() {
-  return api::record_name("settings", "cluster");
-}
-
 SettingsRecord read_settings_record(json::Node record) {
   SettingsRecord read{read_settings(record["values"]), {}};
   for (const json::Node server : record["servers"])

@@ -27,7 +27,6 @@ struct SettingsRecord {
 inline constexpr std::string_view kVxlanPortAnnotation = "coracle.io/vxlan-port";
 inline constexpr const char* kVxlanPort = "vxlan-port";
 
-std::string settings_record_name();
 SettingsRecord read_settings_record(json::Node record);
 SettingValues agent_settings(const api::State& state);
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/credential_records.h"
+#include "api/network/node_addresses.h"
 #include "base/bytes.h"
 
 namespace coracle::cluster {
@@ -16,13 +17,21 @@ constexpr Duration kRestartSpacing = seconds(5);
 SettingsRecord stored_settings(const api::State& state) {
   json::Tree tree;
   return read_settings_record(api::parse_record(
-      state.get(api::kConfigMap, api::kRecordNamespace, settings_record_name()), tree));
+      state.get(api::kConfigMap, api::kRecordNamespace, api::settings_record_name()), tree));
+}
+
+// Such a mistake on one server must not replace the address that works.
+bool names_node_as_vip(const SettingValues& given, const api::State& state) {
+  const auto vip = given.find("api-vip");
+  if (vip == given.end() || vip->second.empty()) return false;
+  const std::optional<Ip> address = parse_ip(vip->second[0]);
+  return address && api::is_node_address(state, *address);
 }
 
 // Not by name: a reflashed server's options are no change of its predecessor's.
-SettingsRecord with_own_options(SettingsRecord record,
-                                const SettingValues& given,
-                                const store::Membership& membership) {
+SettingsRecord with_own_options(SettingsRecord record, SettingValues given, store::Store& store) {
+  if (names_node_as_vip(given, store)) given.erase("api-vip");
+  const store::Membership& membership = store.membership();
   const auto key = [&](raft::NodeId id) {
     return join({std::to_string(id), "/", std::to_string(membership.cluster())});
   };
@@ -38,7 +47,7 @@ SettingsRecord with_own_options(SettingsRecord record,
 }  // namespace
 
 SettingValues cluster_settings(store::Store& store, const SettingValues& given) {
-  return with_own_options(stored_settings(store), given, store.membership()).values;
+  return with_own_options(stored_settings(store), given, store).values;
 }
 
 SettingsKeeper::SettingsKeeper(const RecordContext& context,
@@ -82,7 +91,7 @@ void SettingsKeeper::on_alarm(port::Timer& timer) {
   // If it is damaged here, its repair is a change.
   if (!context_.store.find(api::kConfigMap, api::kRecordNamespace, record_name_)) return;
   const SettingsRecord stored = stored_settings(context_.store);
-  const SettingsRecord wanted = with_own_options(stored, given_, context_.store.membership());
+  const SettingsRecord wanted = with_own_options(stored, given_, context_.store);
   if (&timer == notify_.get()) return listener_.on_settings(wanted.values);
   if (wanted == stored) return publish_for_agents(stored.values);
   if (!update_.is_running()) update_.start(record_name_);
@@ -92,7 +101,7 @@ Result<std::string> SettingsKeeper::revise(json::Node record) {
   if (!context_.store.get(api::kNamespace, {}, api::kRecordNamespace))
     return fail(Code::kUnavailable, "kube-system does not exist yet");
   const SettingsRecord stored = read_settings_record(record);
-  const SettingsRecord wanted = with_own_options(stored, given_, context_.store.membership());
+  const SettingsRecord wanted = with_own_options(stored, given_, context_.store);
   return wanted == stored ? std::string() : wanted.text();
 }
 

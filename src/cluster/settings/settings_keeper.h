@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "api/credential_records.h"
 #include "base/backoff.h"
 #include "cluster/record_update.h"
 #include "cluster/settings/settings.h"
@@ -48,7 +49,7 @@ class SettingsKeeper final : RecordUpdate::Editor, api::Feed, api::Caller, port:
   api::Client& client_;
   const SettingValues given_;
   Listener& listener_;
-  const std::string record_name_ = settings_record_name();
+  const std::string record_name_ = api::settings_record_name();
   RecordUpdate update_;
   std::unique_ptr<port::Timer> check_;
   std::unique_ptr<port::Timer> notify_;

@@ -40,6 +40,12 @@ eventually 20 names_new_address 6
 eventually 20 "$KUBECTL" --server https://172.30.0.91:6443 --request-timeout=2s create service loadbalancer second --tcp 1883
 eventually_equal 20 172.30.0.220 pool_address second
 
+# The address of a node does not replace the one that works.
+stop_daemon 8
+start_server 8 --api-vip "$(address 9)"
+eventually_equal 40 True node_condition 8 OptionsIgnored
+for n in 6 8; do contains "the status of h$n" "$(on $n status)" "settings: api-vip=172.30.0.91 "; done
+
 # A follower tells a member that is down from one that is not.
 eventually_equal 30 3 voters_by 6
 eventually 20 on 7 leader transfer h6
