@@ -52,6 +52,12 @@ Result<int> stream_backup(port_linux::Machine& machine, const std::string& socke
   return 0;
 }
 
+Result<> check_not_standard_input(std::string_view path) {
+  if (path != "-") return {};
+  return fail(Code::kBadRequest,
+              "a backup cannot be read from standard input: save it to a file first");
+}
+
 }  // namespace
 
 Result<int> run_backup(const Arguments& arguments) {
@@ -60,6 +66,7 @@ Result<int> run_backup(const Arguments& arguments) {
   port_linux::Machine machine;
   if (!verifies && words[0] == "-")
     return stream_backup(machine, control::control_path(arguments.config.run_dir));
+  TRY(check_not_standard_input(words.back()));
   const std::string path = TRY(absolute_path(machine.disk(), words.back()));
   if (wants_json(arguments.config)) {
     print_backup_json(path, TRY(cluster::inspect_backup(machine, arguments.config, path)));
@@ -73,6 +80,7 @@ Result<int> run_backup(const Arguments& arguments) {
 }
 
 Result<int> run_restore(const Arguments& arguments) {
+  TRY(check_not_standard_input(arguments.positional[0]));
   set_log_level(Level::kWarn);
   Config config = arguments.config;
   TRY(resolve_node_name(config));

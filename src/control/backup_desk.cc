@@ -39,11 +39,38 @@ Result<> check_replaceable(port::Disk& disk,
                                        "`coracle backup -` writes to standard output"}));
 }
 
+// Compares inodes, since either path may lead through links.
+bool is_within(port::Disk& disk, std::string directory, const std::string& root) {
+  const auto is_same = [](const port::FileStat& a, const port::FileStat& b) {
+    return a.inode == b.inode && a.file_system == b.file_system;
+  };
+  const Result<port::FileStat> wanted = disk.stat(root);
+  Result<port::FileStat> at = disk.stat(directory);
+  while (wanted && at && !is_same(*at, *wanted)) {
+    Result<port::FileStat> parent = disk.stat(directory += "/..");
+    if (parent && is_same(*parent, *at)) return false;
+    at = std::move(parent);
+  }
+  return wanted && at;
+}
+
+Result<> check_not_own_file(port::Disk& disk,
+                            const std::string& directory,
+                            const std::string& path,
+                            const std::string& data_dir) {
+  const Result<port::FileStat> stat = disk.stat(path);
+  if (!stat || stat->size == 0 || !is_within(disk, directory, data_dir)) return {};
+  if (path.ends_with(".backup") || store::BackupFile::open(disk, path)) return {};
+  return fail(Code::kBadRequest,
+              join({path, " is a file of the data directory, and was not replaced"}));
+}
+
 }  // namespace
 
 struct BackupDesk::Run {
   uint64_t token = 0;
   std::string path;
+  std::string data_dir;
   std::optional<BackupSchedule> schedule;  // of a scheduled backup: it chooses the path
   Wall began;
   uint64_t cluster = 0;
@@ -88,6 +115,7 @@ class BackupDesk::WriteJob final : public port::Job {
     if (run.file == nullptr) {
       TRY(check_replaceable(disk_, run.directory(), run.path));
       TRY(check_replaceable(disk_, run.directory(), run.partial()));
+      TRY(check_not_own_file(disk_, run.directory(), run.path, run.data_dir));
       run.file = TRY(disk_.open(run.partial(), port::OpenMode::kTruncate, 0600));
     }
     TRY(run.file->append(run.bytes));
@@ -248,6 +276,7 @@ void BackupDesk::begin(const Result<>& confirmed, Result<cluster::ClusterFiles> 
 
 Result<> BackupDesk::open_source(Run& run, Result<cluster::ClusterFiles> files) {
   if (!parts_) return fail(Code::kUnavailable, "the server is stopping");
+  run.data_dir = parts_->config.data_dir;
   run.began = parts_->clock.wall();
   run.cluster = parts_->store.membership().cluster();
   run.expected_bytes = parts_->store.figures().database_bytes;

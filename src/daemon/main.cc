@@ -4,7 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include <fcntl.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "cli/cli.h"
 #include "daemon/daemon_commands.h"
@@ -26,9 +28,18 @@ void raise_open_files_limit() {
   }
 }
 
+// Otherwise the next file that is opened takes the place of a closed stream. They are read-only, so
+// that writing to a closed stream still fails.
+void occupy_closed_standard_streams() {
+  for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDONLY) < 0) open("/", O_RDONLY);
+  }
+}
+
 }  // namespace
 
 int main(int count, char** values) {
+  occupy_closed_standard_streams();
   raise_open_files_limit();
   const std::vector<std::string> arguments(values + 1, values + count);
   std::vector<std::pair<std::string, std::string>> environment;

@@ -128,6 +128,9 @@ Result<std::unique_ptr<SnapshotSource>> in_first_format(std::unique_ptr<Snapshot
 }
 
 Result<BackupFile> BackupFile::open(port::Disk& disk, const std::string& path) {
+  // It is read more than once, and opening a pipe would wait for its writer.
+  if (const auto stat = disk.stat(path); stat && stat->type != port::FileType::kFile)
+    return fail(Code::kBadRequest, path + " is not a regular file: save the backup to one first");
   BackupFile backup;
   backup.file_ = TRY(disk.open(path, port::OpenMode::kRead));
   const std::string head = TRY(backup.read(kHeadBytes));

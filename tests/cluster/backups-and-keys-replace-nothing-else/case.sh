@@ -18,6 +18,17 @@ ln -s streamed.backup "$at/link"
 mkfifo "$at/fifo" "$at/other.part"
 for target in link fifo other; do refuses 'is not a regular file' backup "$at/$target"; done
 equal "the targets" "$(stat -c %F "$at/link" "$at/fifo" | xargs)" "symbolic link fifo"
+ln -s data/pki "$at/keys"
+for target in data/store/state.db keys/secrets.key; do refuses 'is a file of the data directory' backup "$at/$target"; done
+for _ in 1 2; do backup "$at/data/own-backup"; done
+refuses 'is not a regular file' backup verify "$at/fifo"
+refuses 'cannot be read from standard input' backup verify -
+
+# Closed standard streams.
+closed() { host 6 sh -c "exec \"\$@\" $1" sh "$CORACLE" "${@:2}" --run-dir /run/coracle; }
+closed '<&- 2>&-' backup "$at/quiet.backup"
+backup verify "$at/quiet.backup"
+refuses 'cannot write to standard output' closed '>&-' backup -
 
 # A class that the owner has deleted stays away.
 k delete storageclass local-path
