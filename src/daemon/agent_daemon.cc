@@ -78,6 +78,7 @@ Result<> AgentDaemon::start() {
   client_ = std::make_unique<client::RemoteClient>(ports, std::move(options));
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
+  remembered_range_ = own_pod_range(client_->state(), layout_);
   if (!memory && memory.error().code != Code::kNotFound) {
     LOG(kWarn, "daemon: cannot read the offline cache", kv("error", memory.error().message));
     if (!standalone_) standalone_ = StandaloneNode::start(machine_, config_);
@@ -381,6 +382,7 @@ void AgentDaemon::try_to_start_node() {
   if (own && !pods && foreign_ && !std::exchange(lacks_pod_cidr_, true))
     LOG(kInfo, "daemon: waiting for the Node's spec.podCIDR");
   if (!pods) return own ? void() : ask_for_node();
+  if (remembered_range_ && *remembered_range_ != *pods) log_range_change(*remembered_range_, *pods);
   started_ = true;
   patience_->disarm();
   if (const Result<> begun = start_node(*pods); !begun) end_with(begun.error());

@@ -126,7 +126,8 @@ class AgentDaemon final : port_linux::SignalEvents,
   Result<> failure_;
   bool is_server_ = false;  // see use_identity()
   bool remembered_ = false;
-  bool patience_over_ = false;  // no server answered in time
+  std::optional<Networks> remembered_range_;  // of its Pods
+  bool patience_over_ = false;                // no server answered in time
   bool asked_ = false;
   bool lacks_pod_cidr_ = false;
   bool connected_ = false;

@@ -36,13 +36,21 @@ void drop_restricted_labels(const api::State& state, node::AgentOptions& options
 
 }  // namespace
 
-bool has_other_pod_range(const api::State& state, const Layout& layout) {
+std::optional<Networks> own_pod_range(const api::State& state, const Layout& layout) {
   const api::ObjectRef own = state.get(api::kNode, {}, layout.node_name);
   json::Tree tree;
-  const std::optional<Networks> range = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
-  if (!range || *range == layout.node_cidr) return false;
+  return own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+}
+
+void log_range_change(const Networks& old, const Networks& now) {
   LOG(kWarn, "daemon: this node's Pod range was given to another; its Pods restart in a new one",
-      kv("old", layout.node_cidr.text()), kv("new", range->text()));
+      kv("old", old.text()), kv("new", now.text()));
+}
+
+bool has_other_pod_range(const api::State& state, const Layout& layout) {
+  const std::optional<Networks> range = own_pod_range(state, layout);
+  if (!range || *range == layout.node_cidr) return false;
+  log_range_change(layout.node_cidr, *range);
   return true;
 }
 

@@ -36,6 +36,8 @@ struct NodeRole {
   bool has_foreign_server = false;
 };
 
+std::optional<Networks> own_pod_range(const api::State& state, const Layout& layout);
+void log_range_change(const Networks& old, const Networks& now);
 // Whether the Node has another Pod range than the one that is in use. If so, that is logged.
 bool has_other_pod_range(const api::State& state, const Layout& layout);
 

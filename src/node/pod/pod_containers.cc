@@ -215,7 +215,8 @@ void PodActor::on_lost(std::string_view why) {
   sandbox_over_ = true;
   const bool is_for_volume = std::exchange(has_volume_failed_, false);
   // A reboot is no crash of theirs.
-  if (std::exchange(adopting_, false) || record_.shutdown_by) forget_back_off(record_);
+  const bool was_adopting = std::exchange(adopting_, false);
+  if (was_adopting || record_.shutdown_by) forget_back_off(record_);
   confirm_by_.reset();
   ending_ = false;
   is_sandbox_ready_ = false;
@@ -237,8 +238,11 @@ void PodActor::on_lost(std::string_view why) {
     for (ContainerState& state : record_.containers)
       state.start_probed = false;
     if (record_.shutdown_by) return;
-    log_unreported("node: pod sandbox was lost",
-                   {kv("pod", record_.ns + "/" + record_.name), kv("error", why)});
+    const std::string pod = record_.ns + "/" + record_.name;
+    if (was_adopting)
+      LOG(kInfo, "node: pod sandbox was lost", kv("pod", pod), kv("error", why));
+    else
+      log_unreported("node: pod sandbox was lost", {kv("pod", pod), kv("error", why)});
     if (was_running)
       event("SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
     else if (is_for_volume)

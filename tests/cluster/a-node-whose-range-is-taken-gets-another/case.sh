@@ -36,5 +36,5 @@ for story in 8-online 9-online 9-offline; do  # An agent that reaches no server 
   eventually 30 is_in_range
   eventually_equal 30 page fetch 6 "$(is_in_range):8080"
   lacks "the bridge of h$n" "$(host "$n" ip -4 addr show coracle0)" "inet ${taken%.*}."
+  eventually 20 has_warning DaemonWarning "restart in a new one old=$taken new=$own"
 done
-eventually 10 has_warning DaemonWarning "Pod range was given to another"

@@ -274,6 +274,9 @@ constexpr SelectableField kSelectable[] = {
 void fill_defaults(json::Node node) {
   const json::Node status = node["status"];
   if (status["capacity"] && !status["allocatable"]) status.set("allocatable", status["capacity"]);
+  const json::Node spec = node["spec"];
+  if (!spec["podCIDRs"].first() && !spec["podCIDR"].string().empty())
+    spec.array("podCIDRs").append(spec["podCIDR"]);
 }
 
 void check_taints(json::Node taints, Errors& errors) {
