@@ -33,7 +33,7 @@
 #   make fuzz              run every fuzz target (SECONDS_EACH=20)
 #   make sim               simulated power cuts and clusters (SEED=n replays one; WORLDS=n run for HOURS=n), then 1,000 real kills
 #   make sim-teeth         inject known bugs one by one, and check that the simulator finds each
-#   make upgrade-test      build the last release from git and upgrade a running cluster from it (RELEASED=its binary)
+#   make upgrade-test      build each release from git and upgrade a running cluster from it (RELEASE=one commit, RELEASED=its binary)
 #   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
 #   make chaos-test        a whole cluster with workloads under faults; four minutes a seed (SEEDS="1 2 3", JOBS=2 at once)
 #   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk

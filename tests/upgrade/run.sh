@@ -1,15 +1,25 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# `make upgrade-test`: runs this build beside the last release. Usage: run.sh BUILD [fixture | CASE...]
+# `make upgrade-test`: runs this build beside each release, or beside the commit $RELEASE. Usage: run.sh BUILD [fixture | CASE...]
 # With `fixture` it writes the fixture of `make test` that $FIXTURE_NAME names instead. $RELEASED names a ready binary of the release,
 # with its coracle-shim beside it; otherwise that commit is built from git, below build/.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/../.." && pwd)
+if [ $# = 1 ] && [ -z "${RELEASE:-}${RELEASED:-}" ]; then
+  status=0
+  for release in 50f4532 eb61e35f; do RELEASE=$release WORK_NAME=upgrade-$release "$0" "$1" || status=$?; done
+  exit $status
+fi
 [ "$(id -u)" != 0 ] || RELEASED=$("$top/tools/released.sh")
 export RELEASED
-names=(a-live-cluster-is-upgraded an-agent-of-the-release-keeps-its-labels former-members-of-the-release-are-fenced
-  one-server-is-rolled-back one-of-three-is-rolled-back tunnels-pass-servers-of-the-release running-pods-pass-between-releases
-  running-pods-of-the-release-are-adopted devices-outlast-an-upgrade-and-its-reversal)
+names=(a-live-cluster-is-upgraded running-pods-pass-between-releases)
+if [ "${RELEASE:-50f4532}" = 50f4532 ]; then
+  names+=(an-agent-of-the-release-keeps-its-labels former-members-of-the-release-are-fenced one-server-is-rolled-back
+    one-of-three-is-rolled-back tunnels-pass-servers-of-the-release running-pods-of-the-release-are-adopted
+    devices-outlast-an-upgrade-and-its-reversal)
+else
+  names+=(an-upgrade-adopts-settings-and-repairs-ranges)
+fi
 [ $# = 1 ] || names=("${@:2}")
 [ "${2:-}" != fixture ] || names=(the-release-writes-the-fixture)
 SUITE=upgrade SERVERS=1 AGENTS='' exec "$top/tests/cluster/run.sh" "$1" "${names[@]}"

@@ -1,17 +1,26 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# An agent of $RELEASED with a role in --node-label joins a server of this release, and registers again after its Node was
-# deleted. Once upgraded, it keeps the labels and loses the right to set more.
-own_hosts 6 7
-start_server 6
+# An agent of $RELEASED with a role in --node-label outlasts the upgrade of its server, and registers again after its Node was
+# deleted. Once upgraded, it keeps the labels and loses the right to set more. A token alone does not give that right.
+own_hosts 6 7 8
+token=labels.0123456789abcdef
+released start_server 6 --token $token
 export KUBECONFIG=$WORK/h6/kubeconfig
 eventually 20 is_ready 6
 labels=(--node-label node-role.kubernetes.io/worker=true --node-label kubernetes.io/role=edge)
-released start_agent 7 --join "$(address 6)" --token "$(token_on 6 create)" "${labels[@]}"
-roles() { ks 6 get node h7 --no-headers | awk '{print $2, $3}'; }
+released start_agent 7 --join "$(address 6)" --token $token "${labels[@]}"
+roles() { ks 6 get node "h${1:-7}" --no-headers | awk '{print $2, $3}'; }
 eventually_equal 20 "Ready edge,worker" roles
+stop_daemon 6
+start_server 6
+eventually 20 is_ready 6
 ks 6 delete node h7
 eventually_equal 20 "Ready edge,worker" roles
+
+released start_agent 8 --join "$(address 6)" --token "$(token_on 6 create)" "${labels[@]}"
+eventually 20 grep -q 'is not allowed to modify labels' "$WORK/h8/log"
+ks 6 label node h8 node-role.kubernetes.io/worker=true kubernetes.io/role=edge
+eventually_equal 30 "Ready edge,worker" roles 8
 
 label_as_agent() {  # prints the status
   python3 -c 'import json, sys; a = json.load(open(sys.argv[1])); print(a["key"] + a["certificate"])' "$WORK/h7/data/agent.json" > "$WORK/h7/pem"
