@@ -9,13 +9,13 @@ export KUBECONFIG=$WORK/h6/kubeconfig
 eventually 20 is_ready 6
 labels=(--node-label node-role.kubernetes.io/worker=true --node-label kubernetes.io/role=edge)
 released start_agent 7 --join "$(address 6)" --token $token "${labels[@]}"
-roles() { ks 6 get node "h${1:-7}" --no-headers | awk '{print $2, $3}'; }
-eventually_equal 20 "Ready edge,worker" roles
+roles() { ks 6 get node "h$1" --no-headers | awk '{print $2, $3}'; }
+eventually_equal 20 "Ready edge,worker" roles 7
 stop_daemon 6
 start_server 6
 eventually 20 is_ready 6
 ks 6 delete node h7
-eventually_equal 20 "Ready edge,worker" roles
+eventually_equal 20 "Ready edge,worker" roles 7
 
 released start_agent 8 --join "$(address 6)" --token "$(token_on 6 create)" "${labels[@]}"
 eventually 20 grep -q 'is not allowed to modify labels' "$WORK/h8/log"
@@ -33,4 +33,4 @@ for key in node-role.kubernetes.io/control-plane node-restriction.kubernetes.io/
 stop_daemon 7
 start_agent 7 "${labels[@]}"
 eventually_equal 20 403 label_as_agent node-role.kubernetes.io/storage
-equal roles "$(roles)" "Ready edge,worker"
+equal roles "$(roles 7)" "Ready edge,worker"
