@@ -52,7 +52,8 @@ class Plain:
 
     def serve(self):
         status, headers, body = self.fetch()
-        if status in (200, 206) and self.is_blob and not body.startswith(b"{"):
+        is_config = status == 200 and body.startswith(b"{")  # A range of a layer may begin with any byte.
+        if status in (200, 206) and self.is_blob and not is_config:
             return self.send_layer(status, headers, body)
         return self.request.reply(status, headers, body)
 
