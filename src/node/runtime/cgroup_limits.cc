@@ -51,9 +51,9 @@ int64_t cpu_shares(int64_t millis) {
   return std::clamp<int64_t>(std::min(millis, kCpuMillisMax) * 1024 / 1000, 2, 262'144);
 }
 
-// Linear, so that CPU time stays proportional to requests.
+// The kubelet's conversion. It is linear, so CPU time stays proportional to requests.
 int64_t cpu_weight(int64_t millis) {
-  return std::clamp<int64_t>((std::min(millis, kCpuMillisMax) + 5) / 10, 1, 10'000);
+  return 1 + (cpu_shares(millis) - 2) * 9'999 / 262'142;
 }
 
 int64_t cpu_quota(int64_t millis) {

@@ -32,7 +32,7 @@ CgroupLimits pod_limits(json::Node pod);
 Error no_memory_controller();
 
 int64_t cpu_shares(int64_t millis);  // version 1
-int64_t cpu_weight(int64_t millis);  // version 2: one CPU gives the default, 100
+int64_t cpu_weight(int64_t millis);  // version 2
 int64_t cpu_quota(int64_t millis);   // microseconds in each period
 
 }  // namespace coracle::node

@@ -44,8 +44,8 @@ value() { cat "/sys/fs/cgroup/${2%%.*}/$CGROUP_PARENT/$1/$2" 2> /dev/null || cat
 group_of() { echo "pod$(kn get pod "$1" -o 'jsonpath={.metadata.uid}')"; }
 by_version() { if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo "$2"; else echo "$1"; fi; }
 equal "BestEffort Pods together" "$(value besteffort cpu.shares cpu.weight)" "$(by_version 2 1)"
-equal "a Burstable Pod" "$(value "burstable/$(group_of busy)" cpu.shares cpu.weight)" "$(by_version 256 25)"
-[ "$(value burstable cpu.shares cpu.weight)" -ge "$(by_version 256 25)" ] || fail "Burstable Pods together have less than one of them"
+equal "a Burstable Pod" "$(value "burstable/$(group_of busy)" cpu.shares cpu.weight)" "$(by_version 256 10)"
+[ "$(value burstable cpu.shares cpu.weight)" -ge "$(by_version 256 10)" ] || fail "Burstable Pods together have less than one of them"
 equal "a Guaranteed Pod" "$(value "$(group_of admin)" cpu.cfs_quota_us cpu.max)" "$(by_version 50000 '50000 100000')"
 equal "the memory of a Pod" "$(value "burstable/$(group_of busy)" memory.limit_in_bytes memory.max)" $((32 << 20))
 contains "a volume in memory" "$(inside busy 'grep /ram /proc/mounts')" size=32768k

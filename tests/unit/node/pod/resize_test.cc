@@ -81,7 +81,7 @@ TEST_F(ResizeTest, KnowsUnifiedControlGroups) {
   make_group("coracle/podu/web-0");
   put("{requests: {cpu: \"1\", memory: 48Mi}, limits: {memory: 64Mi}}");
   EXPECT_EQ(value("cpu.max"), "max 100000");
-  EXPECT_EQ(value("cpu.weight"), "100");
+  EXPECT_EQ(value("cpu.weight"), "39");
   EXPECT_EQ(value("memory.max"), "67108864");
 }
 
