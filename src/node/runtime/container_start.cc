@@ -286,7 +286,8 @@ Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
   for (const std::string_view name : {"hosts", "hostname", "resolv.conf"}) {
     const std::string target = join({"/etc/", name});
     if (!is_mounted(container, target))
-      all.push_back({TRY(pod_file_source(volumes, name)), target});
+      all.push_back(
+          {.source = TRY(pod_file_source(volumes, name)), .target = target, .is_file = true});
   }
   const bool host_ipc = c_.pod["spec"]["hostIPC"].boolean();
   if (!is_mounted(container, "/dev/shm"))

@@ -65,8 +65,10 @@ std::vector<std::string> missing_mount_points(port::Disk& disk,
     if (bind.is_remote && !bind.sub_path.empty()) continue;  // only the shim learns its type
     const std::string path = missing_path(image, bind.target);
     if (path.empty() || path.starts_with("dev/")) continue;
+    // The Pod's own files are on a file system that only its sandbox sees.
     const Result<port::FileStat> source = disk.stat(bind.source);
-    if (source) paths.push_back(source->type == port::FileType::kDirectory ? path + "/" : path);
+    const bool is_directory = source && source->type == port::FileType::kDirectory;
+    if (source || bind.is_file) paths.push_back(is_directory ? path + "/" : path);
   }
   if (const std::string path = missing_path(image, working_directory); !path.empty())
     paths.push_back(path + "/");
