@@ -41,10 +41,12 @@ class AgentDeviceHost final : public DeviceHost {
     return record == nullptr ? agent_.is_state_confirmed() : record->phase >= Phase::kEnded;
   }
 
+  // From the moment at which it is given its devices.
   bool is_running(std::string_view uid, std::string_view container) const override {
-    const PodRecord* record = find(uid);
-    const ContainerState* state = record == nullptr ? nullptr : record->find(container);
-    return state != nullptr && state->alive();
+    const auto found = pods_.find(uid);
+    if (found == pods_.end()) return false;
+    const ContainerState* state = found->second->record().find(container);
+    return (state != nullptr && state->alive()) || found->second->is_preparing_start(container);
   }
 
   std::string name_of(std::string_view uid) const override {

@@ -253,7 +253,13 @@ SetupRequest PodActor::setup_request(json::Node pod) {
   return {around_, pod, record_, place(), tokens_.all(), *this};
 }
 
+bool PodActor::is_preparing_start(std::string_view container) const {
+  return preparing_container_ == container ||
+         (prepared_start_ && prepared_start_->container == container);
+}
+
 void PodActor::on_start_prepared(PreparedStart start) {
+  preparing_container_.clear();
   is_preparing_ = false;
   prepared_start_ = std::move(start);
   schedule();
@@ -294,6 +300,7 @@ bool PodActor::prepare_start(size_t index, json::Node pod) {
     start.images.emplace(reference, *image);
   state.not_before = around_.ports.clock.now();
   cost_ = StepQueue::Cost::kHeavy;
+  preparing_container_ = state.name;
   jobs_.submit(make_start_job(setup_request(pod), std::move(start), sandbox_->first_pid()));
   return false;
 }

@@ -76,6 +76,7 @@ class PodActor final : public StoppablePod,
   const PodRecord& record() const { return record_; }
   const api::ObjectRef& object() const { return pod_; }
   const std::vector<std::unique_ptr<Probe>>& probes() const { return probes_; }
+  bool is_preparing_start(std::string_view container) const;
   port::PodLink link() const;  // the record must have an address
   bool removed() const {
     return record_.phase == Phase::kRemoved && sandbox_ == nullptr && !ending_ &&
@@ -239,6 +240,7 @@ class PodActor final : public StoppablePod,
   bool is_preparing_ = false;                        // A job prepares its volumes or a container.
   std::optional<PreparedVolumes> prepared_volumes_;  // for the next step only
   std::optional<PreparedStart> prepared_start_;      // likewise
+  std::string preparing_container_;                  // while a job prepares its start
   std::optional<port::SandboxOptions> unlaunched_;   // recorded, and not created yet
   bool is_launch_recorded_ = false;
   bool is_sandbox_ready_ = false;  // and not connected yet
