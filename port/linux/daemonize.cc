@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "port/linux/disk.h"
 #include "port/linux/machine.h"
 #include "port/linux/os_error.h"
 
@@ -24,6 +25,36 @@ bool is_at(const std::string& path, int fd) {
          named.st_dev == held.st_dev && named.st_ino == held.st_ino;
 }
 
+bool has_exiting_thread(std::string_view pid) {
+  constexpr uint64_t kExitingFlag = 4;  // PF_EXITING
+  RealDisk disk;
+  const std::string tasks = join({"/proc/", pid, "/task/"});
+  const Result<std::vector<std::string>> threads = disk.list(tasks);
+  if (!threads) return false;
+  for (const std::string& thread : *threads) {
+    const Result<std::string> stat = disk.read_file(join({tasks, thread, "/stat"}), 4096);
+    if (!stat) continue;
+    // After the name: state, parent, process group, session, terminal, its process group, flags.
+    const auto fields = split(trim(std::string_view(*stat).substr(stat->rfind(')') + 1)), ' ');
+    if (fields.size() > 6 && fields[0] != "Z" &&
+        (parse_unsigned(fields[6]).value_or(0) & kExitingFlag) != 0)
+      return true;
+  }
+  return false;
+}
+
+// The kernel may release the lock of a killed process before its listening sockets.
+void await_exit_of_previous_holder(int fd) {
+  constexpr int kPollsMax = 500;
+  constexpr useconds_t kPollInterval = 10'000;
+  char text[16];
+  const ssize_t size = ::pread(fd, text, sizeof text, 0);
+  const std::string_view pid = trim({text, size > 0 ? static_cast<size_t>(size) : 0});
+  if (!parse_unsigned(pid)) return;
+  for (int polls = 0; polls < kPollsMax && has_exiting_thread(pid); ++polls)
+    ::usleep(kPollInterval);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<PidFile>> PidFile::take(const std::string& path) {
@@ -34,6 +65,7 @@ Result<std::unique_ptr<PidFile>> PidFile::take(const std::string& path) {
     if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0)
       return fail(Code::kAlreadyExists, join({path, ": locked by a running process"}));
   } while (!is_at(path, fd.get()));  // who held it has removed it meanwhile
+  await_exit_of_previous_holder(fd.get());
   const std::string pid = join({std::to_string(::getpid()), "\n"});
   if (::ftruncate(fd.get(), 0) != 0 ||
       ::pwrite(fd.get(), pid.data(), pid.size(), 0) != static_cast<ssize_t>(pid.size()))

@@ -3,6 +3,9 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/inotify.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -152,6 +155,52 @@ TEST(PidFile, RefusesASecondHolder) {
   EXPECT_EQ(second.error().code, Code::kAlreadyExists);
   first->reset();
   EXPECT_TRUE(PidFile::take(path));
+}
+
+int bind_abstract_socket(pid_t name) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  std::snprintf(address.sun_path + 1, sizeof address.sun_path - 1, "coracle-test-%d", name);
+  const int fd = ::socket(AF_UNIX, SOCK_STREAM, 0);
+  if (::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return fd;
+  ::close(fd);
+  return -1;
+}
+
+// The kernel releases the files of a killed process one by one, and inotify takes milliseconds.
+TEST(PidFile, IsTakenOverOnlyWhenTheKilledHolderHasReleasedItsSockets) {
+  LinuxPort port;
+  const std::string path = port.scratch() + "/pid";
+  for (const bool socket_first : {true, false}) {
+    int ready[2];
+    ASSERT_EQ(::pipe(ready), 0);
+    const pid_t holder = ::fork();
+    if (holder == 0) {
+      const auto open_slow_files = [&] {
+        for (int i = 0; i < 8; i++)
+          ::inotify_add_watch(::inotify_init(), port.scratch().c_str(), IN_CREATE);
+      };
+      if (socket_first) bind_abstract_socket(::getpid());
+      open_slow_files();
+      const auto held = PidFile::take(path);
+      open_slow_files();
+      if (!socket_first) bind_abstract_socket(::getpid());
+      if (!held || ::write(ready[1], "x", 1) != 1) ::_exit(1);
+      ::pause();
+    }
+    ::close(ready[1]);
+    char byte = 0;
+    ASSERT_EQ(::read(ready[0], &byte, 1), 1);
+    ::close(ready[0]);
+    ASSERT_EQ(bind_abstract_socket(holder), -1);
+    ::kill(holder, SIGKILL);
+    while (!PidFile::take(path))
+      continue;
+    const int socket = bind_abstract_socket(holder);
+    EXPECT_GE(socket, 0) << "socket_first: " << socket_first;
+    ::close(socket);
+    ASSERT_EQ(::waitpid(holder, nullptr, 0), holder);
+  }
 }
 
 // Whoever goes removes the file that who comes may have opened already.
