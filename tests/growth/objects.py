@@ -88,6 +88,8 @@ class Subject:
             for subresource in subresources:
                 if answer.status < 300:
                     whole = json.loads(text)
+                    if "hostIP" in whole.get("status", {}):  # It must agree with the list, which the node may have written by now.
+                        whole["status"].setdefault("hostIPs", None)
                     part = ({"status": whole["status"]} if subresource == "status" else
                             {"spec": {"ephemeralContainers": whole["spec"]["ephemeralContainers"]}})
                     answer = self.cluster.request("PATCH", f"{url}/{subresource}{query}", json.dumps(part, separators=(",", ":")), MERGE)
