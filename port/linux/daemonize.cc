@@ -15,6 +15,7 @@
 #include "port/linux/disk.h"
 #include "port/linux/machine.h"
 #include "port/linux/os_error.h"
+#include "port/linux/process_stat.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -26,19 +27,12 @@ bool is_at(const std::string& path, int fd) {
 }
 
 bool has_exiting_thread(std::string_view pid) {
-  constexpr uint64_t kExitingFlag = 4;  // PF_EXITING
-  RealDisk disk;
   const std::string tasks = join({"/proc/", pid, "/task/"});
-  const Result<std::vector<std::string>> threads = disk.list(tasks);
+  const Result<std::vector<std::string>> threads = RealDisk().list(tasks);
   if (!threads) return false;
   for (const std::string& thread : *threads) {
-    const Result<std::string> stat = disk.read_file(join({tasks, thread, "/stat"}), 4096);
-    if (!stat) continue;
-    // After the name: state, parent, process group, session, terminal, its process group, flags.
-    const auto fields = split(trim(std::string_view(*stat).substr(stat->rfind(')') + 1)), ' ');
-    if (fields.size() > 6 && fields[0] != "Z" &&
-        (parse_unsigned(fields[6]).value_or(0) & kExitingFlag) != 0)
-      return true;
+    const Result<ProcessStat> stat = read_process_stat(tasks + thread);
+    if (stat && stat->is_exiting && !stat->is_zombie) return true;
   }
   return false;
 }

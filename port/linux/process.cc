@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
-#include "port/linux/disk.h"
 #include "port/linux/os_error.h"
+#include "port/linux/process_stat.h"
 
 namespace coracle::port_linux {
 
@@ -231,20 +231,9 @@ Result<> LoopProcesses::signal(int64_t pid, int signal) {
 }
 
 Result<uint64_t> LoopProcesses::start_time(int64_t pid) {
-  RealDisk disk;
-  const std::string stat =
-      TRY(disk.read_file(join({"/proc/", std::to_string(pid), "/stat"}), 4096));
-  const size_t name_end = stat.rfind(')');  // the name may hold spaces and parentheses
-  if (name_end == std::string::npos) return fail(Code::kIo, "/proc/PID/stat has no name");
-  const std::vector<std::string_view> fields =
-      split(std::string_view(stat).substr(name_end + 1), ' ');
-  constexpr size_t kState = 3 - 2;  // fields are counted from 1; the name is field 2
-  constexpr size_t kStart = 22 - 2;
-  if (fields.size() <= kStart) return fail(Code::kIo, "/proc/PID/stat is too short");
-  if (fields[kState] == "Z") return fail(Code::kNotFound, "the process is a zombie");
-  const auto ticks = parse_unsigned(fields[kStart]);
-  if (!ticks) return fail(Code::kIo, "/proc/PID/stat has no start time");
-  return *ticks;
+  const ProcessStat stat = TRY(read_process_stat("/proc/" + std::to_string(pid)));
+  if (stat.is_zombie) return fail(Code::kNotFound, "the process is a zombie");
+  return stat.start_ticks;
 }
 
 }  // namespace coracle::port_linux

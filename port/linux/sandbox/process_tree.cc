@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "port/linux/disk.h"
+#include "port/linux/process_stat.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -42,13 +43,8 @@ std::vector<ProcessEntry> processes_in(const std::string& pid_namespace) {
   for (const std::string& name : *names) {
     const auto pid = parse_signed(name);
     if (!pid || proc_link(*pid, "ns/pid") != pid_namespace) continue;
-    const auto stat = disk.read_file(join({"/proc/", name, "/stat"}), 4096);
-    if (!stat) continue;
-    // After the name, which may hold anything: state, parent, process group, session.
-    const auto fields = split(trim(std::string_view(*stat).substr(stat->rfind(')') + 1)), ' ');
-    if (fields.size() < 4) continue;
-    all.push_back({*pid, parse_signed(fields[1]).value_or(0), parse_signed(fields[3]).value_or(0),
-                   fields[0] == "Z"});
+    if (const Result<ProcessStat> stat = read_process_stat("/proc/" + name))
+      all.push_back({*pid, stat->parent, stat->session, stat->is_zombie});
   }
   return all;
 }
