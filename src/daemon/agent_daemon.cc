@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "api/network/agent_link.h"
-#include "api/pod_cidrs.h"
 #include "api/ports.h"
 #include "base/blocking.h"
 #include "base/bytes.h"
@@ -78,7 +77,7 @@ Result<> AgentDaemon::start() {
   client_ = std::make_unique<client::RemoteClient>(ports, std::move(options));
   const Result<> memory = client_->remember();
   remembered_ = static_cast<bool>(memory);
-  remembered_range_ = own_pod_range(client_->state(), layout_);
+  remembered_range_ = own_pod_range(client_->state(), layout_.node_name);
   if (!memory && memory.error().code != Code::kNotFound) {
     LOG(kWarn, "daemon: cannot read the offline cache", kv("error", memory.error().message));
     if (!standalone_) standalone_ = StandaloneNode::start(machine_, config_);
@@ -377,8 +376,7 @@ void AgentDaemon::try_to_start_node() {
   if (started_) return follow_cluster();
   if (!client_->complete() && !(remembered_ && patience_over_)) return;
   const api::ObjectRef own = client_->state().get(api::kNode, {}, layout_.node_name);
-  json::Tree tree;
-  const auto pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+  const std::optional<Networks> pods = own_pod_range(client_->state(), layout_.node_name);
   if (own && !pods && foreign_ && !std::exchange(lacks_pod_cidr_, true))
     LOG(kInfo, "daemon: waiting for the Node's spec.podCIDR");
   if (!pods) return own ? void() : ask_for_node();

@@ -36,8 +36,8 @@ void drop_restricted_labels(const api::State& state, node::AgentOptions& options
 
 }  // namespace
 
-std::optional<Networks> own_pod_range(const api::State& state, const Layout& layout) {
-  const api::ObjectRef own = state.get(api::kNode, {}, layout.node_name);
+std::optional<Networks> own_pod_range(const api::State& state, std::string_view node_name) {
+  const api::ObjectRef own = state.get(api::kNode, {}, node_name);
   json::Tree tree;
   return own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
 }
@@ -48,7 +48,7 @@ void log_range_change(const Networks& old, const Networks& now) {
 }
 
 bool has_other_pod_range(const api::State& state, const Layout& layout) {
-  const std::optional<Networks> range = own_pod_range(state, layout);
+  const std::optional<Networks> range = own_pod_range(state, layout.node_name);
   if (!range || *range == layout.node_cidr) return false;
   log_range_change(layout.node_cidr, *range);
   return true;

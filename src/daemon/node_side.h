@@ -36,7 +36,7 @@ struct NodeRole {
   bool has_foreign_server = false;
 };
 
-std::optional<Networks> own_pod_range(const api::State& state, const Layout& layout);
+std::optional<Networks> own_pod_range(const api::State& state, std::string_view node_name);
 void log_range_change(const Networks& old, const Networks& now);
 // Whether the Node has another Pod range than the one that is in use. If so, that is logged.
 bool has_other_pod_range(const api::State& state, const Layout& layout);

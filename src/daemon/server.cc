@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "api/pod_cidrs.h"
 #include "api/ports.h"
 #include "api/quantity.h"
 #include "base/blocking.h"
@@ -237,9 +236,7 @@ bool Server::has_caught_up() {
 // The first server takes the first part of the pod addresses; the others wait for theirs.
 bool Server::know_own_pods() {
   if (config_.disable_agent) return false;
-  const api::ObjectRef own = store_->get(api::kNode, {}, layout_.node_name);
-  json::Tree tree;
-  auto pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+  std::optional<Networks> pods = own_pod_range(*store_, layout_.node_name);
   if (!pods && !config_.node_cidr.empty()) return true;
   if (pods && !config_.node_cidr.empty() && *pods != layout_.node_cidr)
     LOG(kWarn, "daemon: node-cidr is ignored: the Node has another range",

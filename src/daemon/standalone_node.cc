@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "api/manifest/manifest_file.h"
-#include "api/pod_cidrs.h"
 #include "base/blocking.h"
 #include "base/log.h"
 #include "cluster/network_files.h"
@@ -63,9 +62,7 @@ Result<> StandaloneNode::use_cache() {
   TRY(cluster::load_networks(machine_.disk(), config_));
   for (const api::ObjectRef& object : objects)
     cache_.put(object);
-  const api::ObjectRef own = cache_.get(api::kNode, {}, config_.node_name);
-  json::Tree tree;
-  const std::optional<Networks> pods = own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
+  const std::optional<Networks> pods = own_pod_range(cache_, config_.node_name);
   if (!pods) return fail(Code::kNotFound, "it has no Pod range for this node");
   config_.node_cidr = pods->text();
   config_ = TRY(cluster::with_settings(config_, cluster::agent_settings(cache_)));
