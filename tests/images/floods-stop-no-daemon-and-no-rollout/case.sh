@@ -88,7 +88,8 @@ head -c 500000 /dev/zero | tr "\\0" a > "$WORK/large"
 ks 3 --request-timeout=60s -n "$NS" create configmap large --from-file "$WORK/large"
 deploy 2
 # Whether the user's reads or its memory run out first depends on how fast the leader confirms reads.
-contains "refusals" "$(ks 1 get --raw /metrics)" 'coracle_budget_refusals_total{owner="system:serviceaccounts:team",resource='
+contains "refusals" "$(ks 1 get --raw /metrics | grep -E 'resource="(memory|reads)"')" \
+  'coracle_budget_refusals_total{owner="system:serviceaccounts:team",'
 kill -0 $floods $fetcher $backup
 for n in $SERVERS $AGENTS; do
   daemon_alive "$n" || fail "the daemon of h$n died"
