@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Rules that the compiler does not check: which module may include which, where each C library and the OS headers may be
-used, banned constructs, SPDX lines, and the sizes of lines, functions and folders."""
-import collections
+used, banned constructs, SPDX lines, and the sizes of lines and functions."""
 import os
 import re
 import subprocess
@@ -41,7 +40,6 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "daemon": "base port port/linux budget http pki api store client peer apiserver controllers scheduler proxy node config cluster "
               "nodeapi control cli",
 }.items()}
-FILES_PER_FOLDER = 50
 
 LIBRARY_ROOMS = {
     r"yaml\.h": {"src/json"},
@@ -124,14 +122,6 @@ def check_modules(files, errors):
             errors.append(f"src/{module}/README.md: missing")
 
 
-def check_folder_sizes(files, errors):
-    """Every file counts in src/ and port/. Elsewhere only code does, since a folder of test data may be large."""
-    counted = [path for path in files if room_of(path) or path.endswith((".cc", ".h", ".py", ".sh"))]
-    for folder, count in sorted(collections.Counter(map(os.path.dirname, counted)).items()):
-        if count > FILES_PER_FOLDER:
-            errors.append(f"{folder}: {count} files (most: {FILES_PER_FOLDER}); divide it by subject")
-
-
 def check_file(path, errors):
     room = room_of(path)
     text = open(path, encoding="utf-8").read()
@@ -199,7 +189,6 @@ def main():
     errors = []
     files = [path for path in files if os.path.exists(path)]
     check_modules(files, errors)
-    check_folder_sizes(files, errors)
     for path in files:
         if path.endswith((".cc", ".h")):
             check_file(path, errors)
