@@ -33,9 +33,11 @@ using Lines = std::vector<std::vector<std::string>>;
 Lines table_lines(json::Node table, bool with_namespace) {
   Lines lines;
   std::vector<std::string> head;
+  std::vector<bool> is_shown;
   if (with_namespace) head.emplace_back("NAMESPACE");
   for (const json::Node column : table["columnDefinitions"]) {
-    if (column["priority"].integer() > 0) continue;
+    is_shown.push_back(column["priority"].integer() == 0 || column["name"].string() == "Node");
+    if (!is_shown.back()) continue;
     std::string name(column["name"].string());
     std::transform(name.begin(), name.end(), name.begin(),
                    [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
@@ -45,8 +47,9 @@ Lines table_lines(json::Node table, bool with_namespace) {
   for (const json::Node row : table["rows"]) {
     std::vector<std::string> line;
     if (with_namespace) line.emplace_back(row["object"]["metadata"]["namespace"].string());
+    size_t column = 0;
     for (const json::Node cell : row["cells"]) {
-      if (line.size() < lines[0].size()) line.push_back(cell_text(cell));
+      if (column < is_shown.size() && is_shown[column++]) line.push_back(cell_text(cell));
     }
     lines.push_back(std::move(line));
   }

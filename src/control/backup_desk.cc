@@ -148,6 +148,16 @@ void BackupDesk::open(Parts parts) {
   last_scheduled_.reset();
   timer_ = own.clock.timer(*this);
   timer_->arm(own.clock.now() + schedule_->first_delay(disk_, own.clock.wall()));
+  const auto find = [&disk = disk_, schedule = *schedule_,
+                     cluster = own.store.membership().cluster()] {
+    return schedule.newest(disk, cluster);
+  };
+  const auto remember = [this](std::optional<Written> newest) {
+    if (!newest || last_scheduled_) return;
+    last_backup.set({}, Duration{newest->time.ns});
+    last_scheduled_.emplace(std::move(*newest));
+  };
+  job_queue().submit(finding_last_, port::make_job(port::IfCancelled::kSkip, find, remember));
 }
 
 // With a schedule, the condition stays as it was until the next backup.
@@ -161,6 +171,7 @@ void BackupDesk::report_through(api::Client& client) {
 void BackupDesk::close() {
   condition_.reset();
   writing_.cancel();
+  finding_last_.cancel();
   if (parts_) parts_->store.forget(*this);
   timer_.reset();
   stream_.reset();
@@ -191,7 +202,7 @@ bool BackupDesk::take(uint64_t token, const std::vector<std::string>& words) {
 }
 
 std::string BackupDesk::schedule_line() const {
-  if (!last_scheduled_) return "none since this server started";
+  if (!last_scheduled_) return "none yet";
   const Result<Written>& last = *last_scheduled_;
   if (!last) return "FAILED: " + last.error().message;
   return join({"wrote ", last->path, ", ", std::to_string(last->bytes), " bytes"});

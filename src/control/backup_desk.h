@@ -50,11 +50,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
     uint64_t token = 0;
     std::string path;  // empty: a scheduled backup; "-": a stream
   };
-  struct Written {
-    std::string path;
-    uint64_t bytes = 0;
-    Wall time;
-  };
+  using Written = BackupSchedule::Written;
   struct Run;
   class WriteJob;
   void on_alarm(port::Timer& timer) override;
@@ -79,6 +75,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   std::deque<Request> queue_;                      // the first one is under way
   std::unique_ptr<BackupStream> stream_;
   std::unique_ptr<cluster::NodeCondition> condition_;
+  port::JobHandle finding_last_;
   port::JobHandle writing_;
 };
 

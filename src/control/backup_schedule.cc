@@ -60,6 +60,17 @@ Result<std::vector<BackupSchedule::Entry>> BackupSchedule::list(port::Disk& disk
   return entries;
 }
 
+std::optional<BackupSchedule::Written> BackupSchedule::newest(port::Disk& disk,
+                                                              uint64_t cluster) const {
+  const Result<std::vector<Entry>> backups = list(disk, kSuffix);
+  if (!backups || backups->empty()) return std::nullopt;
+  const std::string& path = backups->back().path;
+  const Result<port::FileStat> stat = disk.stat(path);
+  const Result<store::BackupFile> file = store::BackupFile::open(disk, path);
+  if (!stat || !file || file->cluster() != cluster) return std::nullopt;
+  return Written{path, stat->size, stat->modified};
+}
+
 // A newest backup from the future says that a clock is or was wrong, so its age is unknown.
 Duration BackupSchedule::first_delay(port::Disk& disk, Wall now) const {
   const Duration least = std::min(interval_, kDelayMin);

@@ -25,10 +25,18 @@ Result<> check_backup_options(const Config& config);
 // Holds no state that changes, so a job queue may use a copy.
 class BackupSchedule {
  public:
+  struct Written {
+    std::string path;
+    uint64_t bytes = 0;
+    Wall time;
+  };
+
   // Nothing if scheduled backups are off.
   static std::optional<BackupSchedule> of(const Config& config, const std::string& node_name);
 
   Duration interval() const { return interval_; }
+  // The last backup, if it is readable and of `cluster`.
+  std::optional<Written> newest(port::Disk& disk, uint64_t cluster) const;
   // From the start of the server to its first backup.
   Duration first_delay(port::Disk& disk, Wall now) const;
   // The path for the next backup. An error if a file of that size would nearly fill the disk.

@@ -170,10 +170,13 @@ std::string MemberDesk::standing() const {
         {"this server was removed from the cluster (member ", std::to_string(now.self),
          "); to rejoin, empty its data directory and start it with --join and --token; to "
          "keep the device as an agent, run `coracle agent --join SERVER --token TOKEN` instead\n"});
+  std::string progress = now.leader == raft::kNobody ? "" : ", up to date";
+  if (now.applied < now.commit)
+    progress = join({", writes to apply: ", std::to_string(now.commit - now.applied)});
   std::string out =
       join({"leader: ", now.leader == raft::kNobody ? "none" : name_of(members, now.leader),
             "\nterm: ", std::to_string(now.term), "\nserver: ", name_of(members, now.self),
-            ", applied ", std::to_string(now.applied), " of ", std::to_string(now.commit), "\n"});
+            progress, "\n"});
   out += join({"quorum: ", now.leader == raft::kNobody ? "no" : "yes", " (needs ",
                std::to_string(voters / 2 + 1), " of ", std::to_string(voters), " servers)\n"});
   return out;

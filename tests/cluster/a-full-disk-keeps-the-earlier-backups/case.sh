@@ -35,6 +35,13 @@ done
 host 6 rm "$backups/filler"
 eventually 20 status_has wrote
 
+# After a restart, the status still names the last backup.
+stop_daemon 6
+start_server 6 --backup-interval 1d --backup-dir "$backups"
+eventually 20 status_has "wrote $backups/$(files | grep '\.backup$' | tail -n 1)"
+is_up_to_date() { on 6 status | grep -x "server: h6, up to date"; }
+eventually 20 is_up_to_date
+
 # A key file that decays while the server runs goes into the backup, and `verify` finds it there.
 : > "$WORK/h6/data/pki/ca.key"
 host 6 "$CORACLE" backup "$WORK/h6/state.backup" --run-dir /run/coracle
