@@ -94,7 +94,9 @@ void Peers::hint(raft::NodeId member, const port::Endpoint& at) {
   }
   if (known->calling != nullptr) {
     if (clock_.now() - known->calling->began() < kHintPatience) return;
-    known->calling->cut("the peer was discovered at another address");
+    const bool has_moved = known->calling->address().host != at.host;
+    known->calling->cut(has_moved ? "the peer was discovered at another address"
+                                  : "no answer yet; connecting again");
   }
   known->call_at(clock_.now());
 }
