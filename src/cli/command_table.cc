@@ -134,8 +134,9 @@ constexpr Verb kVerbs[] = {
      "the daemon runs, its options apply, such as --private-registry.",
      kImage | kListingCommand, run_image},
     {"status", kReportForms, "show the leader, quorum, servers, nodes and Pods",
-     "Queries the server on this machine; kubectl is not needed.", kStatus | kListingCommand,
-     run_status},
+     "Queries the server on this machine; kubectl is not needed. On another machine, --kubeconfig "
+     "shows only the nodes and Pods.",
+     kStatus | kListingCommand, run_status},
     {"health", kNoOperands, "exit with 0 if the daemon on this device is healthy",
      "A server must have a quorum, have caught up and be able to write. An agent must be connected "
      "to a server. "
@@ -195,7 +196,7 @@ const Form* find_form(const Verb& verb, std::span<const std::string> operands) {
 std::vector<const Option*> options_of(const Verb& verb) {
   std::vector<const Option*> own;
   for (const Option& option : options()) {
-    if ((option.commands & verb.options) != 0) own.push_back(&option);
+    if (option.is_used_by(verb.options)) own.push_back(&option);
   }
   return own;
 }

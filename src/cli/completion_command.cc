@@ -226,7 +226,7 @@ complete -c coracle -s h -l help -d 'show the help of the command'
 std::string fish_option(const Option& option) {
   std::string out = "complete -c coracle -n '_coracle_command";
   for (const Verb& verb : verbs()) {
-    if ((option.commands & verb.options) != 0) out += join({" ", verb.name});
+    if (option.is_used_by(verb.options)) out += join({" ", verb.name});
   }
   out += join({"' -l ", option.name});
   if (option.letter != 0) out += join({" -s ", {&option.letter, 1}});

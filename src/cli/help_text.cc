@@ -91,8 +91,13 @@ std::string command_help(const Verb& verb) {
     if (!paragraph.empty()) out += "\n" + wrap("", paragraph, 0);
   }
   if (verb.options != 0) out += "\nOptions:\n";
-  for (const Option* option : options_of(verb))
+  const bool is_grouped = (verb.options & (kServer | kAgent)) != 0;  // The others have few options.
+  std::string_view group;
+  for (const Option* option : options_of(verb)) {
+    if (is_grouped && group_of(*option) != group) out += join({"\n", group_of(*option), ":\n"});
+    group = group_of(*option);
     out += definition(flag_synopsis(*option), option_description(*option), kOptionColumn);
+  }
   if ((verb.options & kAllCommands) == 0) return out;
   return out + "\n" +
          wrap("",

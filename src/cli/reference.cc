@@ -85,8 +85,7 @@ std::string roff_item(std::string_view term, std::string_view text) {
 std::string command_names(const Option& option) {
   std::string names;
   for (const Verb& verb : verbs()) {
-    if ((option.commands & verb.options) != 0)
-      names += join({names.empty() ? "" : ", ", verb.name});
+    if (option.is_used_by(verb.options)) names += join({names.empty() ? "" : ", ", verb.name});
   }
   return names;
 }
@@ -115,13 +114,17 @@ std::string markdown_cell(std::string_view text) {
   return out + (text.empty() ? "|" : " |");
 }
 
+std::string scope_of(const Option& option) {
+  const bool for_servers = option.is_used_by(kServer);
+  const bool for_agents = option.is_used_by(kAgent);
+  if (for_servers) return for_agents || option.flag_only ? "" : " Servers only.";
+  return option.commands == kAgent ? " Agents only."
+                                   : join({" Commands: ", command_names(option), "."});
+}
+
 std::string markdown_row(const Option& option) {
-  const auto code = [](std::string_view text) { return markdown_cell(join({"`", text, "`"})); };
-  std::string row = "|" + code(flag_synopsis(option));
-  if (!option.flag_only) row += code(option.name) + code(environment_name(option.name));
-  row += option.otherwise.empty() ? markdown_cell(option.computed_default) : code(option.otherwise);
-  return join({row, markdown_cell(command_names(option)),
-               markdown_cell(as_sentence(option_summary(option))), "\n"});
+  return join({"|", markdown_cell(join({"`", flag_synopsis(option), "`"})),
+               markdown_cell(option_description(option) + scope_of(option)), "\n"});
 }
 
 }  // namespace
@@ -143,6 +146,7 @@ std::string man_page() {
     out += man_command(verb);
   out += ".SH OPTIONS\n" + roff_item("-h, --help", "Show the help of the command.");
   for (const Option& option : options()) {
+    if (!option.heading.empty()) out += join({".SS ", option.heading, "\n"});
     out += roff_item(flag_synopsis(option), option_description(option));
     out += ".br\n" + roff_text(join({"Commands: ", command_names(option), "."}));
   }
@@ -165,17 +169,13 @@ std::string configuration_page() {
       "node-name: gateway-1\n"
       "tls-san:\n  - gateway-1.example.net\n"
       "backup-interval: 6h\n```\n\n"
-      "## Options\n\n"
-      "| Flag | Key | Environment variable | Default | Commands | Description |\n"
-      "|---|---|---|---|---|---|\n";
-  std::string flags;
-  for (const Option& option : options())
-    (option.flag_only ? flags : out) += markdown_row(option);
-  out +=
-      "\n## Flags without a key\n\n"
-      "These apply to one invocation, so neither a file nor the environment can set them.\n\n"
-      "| Flag | Default | Commands | Description |\n|---|---|---|---|\n" +
-      flags;
+      "A *flag only* cannot be set in a file or the environment. A\n"
+      "[cluster setting](nodes.md#cluster-settings) is given to one server and applies to all.\n";
+  for (const Option& option : options()) {
+    if (!option.heading.empty())
+      out += join({"\n## ", option.heading, "\n\n| Option | Description |\n|---|---|\n"});
+    out += markdown_row(option);
+  }
   out += join({"\n## Commands\n\n", wrap("", kExitStatus, 0), "\n", wrap("", kJsonOutput, 0),
                "\n| Command | Description | `-o json` |\n|---|---|---|\n"});
   for (const Verb& verb : verbs()) {

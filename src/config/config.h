@@ -149,9 +149,14 @@ struct Option {
   int64_t most = 0;
   bool accumulates = false;  // a repeatable text, whose values are joined with commas
   bool flag_only = false;  // it concerns one invocation, so files and the environment cannot set it
+  uint16_t ignored_by = 0;  // These commands accept it without effect, and their help omits it.
+  std::string_view heading = {};  // Only the first option of a group has one.
+
+  bool is_used_by(uint16_t command) const { return (commands & ~ignored_by & command) != 0; }
 };
 
 std::span<const Option> options();
+std::string_view group_of(const Option& option);  // `option` is an element of options()
 std::string environment_name(std::string_view option);
 std::vector<std::string_view> choices(const Option& option);  // empty unless it is an enumeration
 

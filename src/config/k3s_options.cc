@@ -51,8 +51,10 @@ constexpr K3sAnswer kK3sAnswers[] = {
     {"etcd-* datastore-* kine-*",
      "remove it; the store is built in, and `timing` and `max-store-size` tune it"},
     {"secrets-encryption*", "remove it; Secrets are always encrypted, see `coracle secrets`"},
-    {"flannel-* vpn-auth*",
-     "remove it; Pod traffic is routed directly on a link, and uses VXLAN beyond it"},
+    {"flannel-backend vpn-auth*",
+     "remove it; Pod traffic is routed directly or in VXLAN, and is NOT encrypted. To keep "
+     "encryption, connect the hosts by a VPN and name its interface in `node-interface`"},
+    {"flannel-*", "remove it; Pod traffic is routed directly on a link, and uses VXLAN beyond it"},
     {"egress-selector-mode", "remove it; servers reach agents over the agents' own connections"},
     {"lb-server-port disable-apiserver-lb", "remove it; agents fail over between all servers"},
     {"service-node-port-range", "the range is always 30000-32767"},
@@ -68,7 +70,8 @@ constexpr K3sAnswer kK3sAnswers[] = {
      "containers run with crun, or in the CRI runtime at `container-runtime-endpoint`"},
     {"snapshotter", "remove it; image layers always use overlayfs"},
     {"pause-image", "remove it; Pods need no pause container"},
-    {"system-default-registry disable-default-registry-endpoint embedded-registry",
+    {"embedded-registry", "remove it; nodes share images unless `disable-image-sharing` is set"},
+    {"system-default-registry disable-default-registry-endpoint",
      "configure mirrors in the file that `private-registry` names"},
     {"airgap-extra-registry", "use `coracle image load --name`, or `firmware-dir`"},
     {"image-credential-provider-*", "put credentials in the file that `private-registry` names"},
@@ -76,7 +79,8 @@ constexpr K3sAnswer kK3sAnswers[] = {
     {"selinux", "containers get no SELinux labels"},
     {"protect-kernel-defaults", "remove it; `coracle check` tests the kernel"},
     {"prefer-bundled-bin", "remove it; no programs are bundled"},
-    {"nonroot-devices", "remove it; devices reach Pods as hostPath volumes"},
+    {"nonroot-devices",
+     "remove it; a device of the option `device` belongs to the container's user"},
     {"enable-pprof supervisor-metrics", "remove it; the API server has /metrics and no profiler"},
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Every option, one row each. The parser, the help, the man page, the shell completions and
-// docs/configuration.md are derived from these rows.
+// Every option, one row each, grouped by subject. The parser, the help, the man page, the shell
+// completions and docs/configuration.md are derived from these rows.
 #include "config/config.h"
 
 namespace coracle {
@@ -31,7 +31,16 @@ class OptionRow {
   }
 
   constexpr OptionRow& of(uint16_t commands) {
-    option_.commands = commands;
+    option_.commands |= commands;
+    return *this;
+  }
+  constexpr OptionRow& ignored_by(uint16_t commands) {
+    option_.commands |= commands;
+    option_.ignored_by = commands;
+    return *this;
+  }
+  constexpr OptionRow& begins_group(std::string_view heading) {
+    option_.heading = heading;
     return *this;
   }
   constexpr OptionRow& letter(char short_name) {
@@ -82,6 +91,7 @@ constexpr uint16_t kDaemons = kServer | kAgent;
 
 constexpr Option kOptions[] = {
     OptionRow("config", "FILE", &Config::config)
+        .begins_group("Files and logging")
         .of(kAllCommands)
         .default_value("/etc/coracle/config.yaml")
         .help("configuration file; the files FILE.d/*.yaml are read after it"),
@@ -102,7 +112,61 @@ constexpr Option kOptions[] = {
             kSupervisorCommand)
         .default_value("/run/coracle")
         .help("directory of the control socket and other volatile state"),
+    OptionRow("pid-file", "FILE", &Config::pid_file)
+        .of(kDaemons | kStatus | kStop | kSupervisorCommand)
+        .computed_default("<run-dir>/coracle.pid")
+        .help("file with the process ID of the daemon"),
+    OptionRow("log-file", "FILE", &Config::log_file)
+        .of(kSupervisorCommand)
+        .computed_default("<run-dir>/coracle.log")
+        .help("where the supervisor keeps the daemon's log: 256 KiB, and as much in FILE.1"),
+    OptionRow("log-level", "error|warn|info|debug", &Config::log_level)
+        .of(kDaemons)
+        .default_value("info")
+        .help("least severe level that is logged"),
+
+    OptionRow("role", "agent|server", &Config::role)
+        .begins_group("Joining a cluster")
+        .of(kDaemons | kToken)
+        .computed_default("server for a new device, agent for a token")
+        .help("role that `coracle start` runs, or that a new token grants; a server token is also "
+              "valid for agents"),
+    OptionRow("join", "HOST[:PORT],...", &Config::join)
+        .of(kDaemons)
+        .accumulates()
+        .help("addresses or DNS names of servers of the cluster to join, tried in turn"),
+    OptionRow("server", "URL", &Config::server)
+        .of(kDaemons | kKubeconfig)
+        .computed_default("for a kubeconfig, https://<node-ip>:<port>")
+        .help("URL of a server: the one to join if `join` is not set, and the one to put into a "
+              "kubeconfig"),
+    OptionRow("token", "TOKEN", &Config::token)
+        .of(kDaemons)
+        .help("join token; not needed after this node has joined"),
+    OptionRow("token-file", "FILE", &Config::token_file)
+        .of(kDaemons)
+        .help("file that contains the join token"),
+    OptionRow("disable-agent", &Config::disable_agent)
+        .of(kServer | kCheck)
+        .persistent()
+        .help("run no Pods and register no Node; such a server needs no root, crun or nftables"),
+    OptionRow("metered", &Config::metered)
+        .of(kAgent)
+        .persistent()
+        .help("save traffic on a metered uplink; a dead agent turns NotReady after 5 minutes"),
+    OptionRow("kubeconfig", "FILE", &Config::kubeconfig)
+        .of(kAgent | kToken | kKubeconfig | kStatus)
+        .ignored_by(kMember)
+        .computed_default("<data-dir>/admin.kubeconfig")
+        .help("kubeconfig for requests to the API; an agent joins an ordinary Kubernetes with it, "
+              "and only then reads cluster-cidr, service-cidr, cluster-dns and cluster-domain"),
+    OptionRow("rotate-server-certificates", &Config::rotate_server_certificates)
+        .of(kAgent)
+        .persistent()
+        .help("with kubeconfig: request the certificate of port 10250 from the cluster"),
+
     OptionRow("node-name", "NAME", &Config::node_name)
+        .begins_group("Node")
         .of(kDaemons)
         .computed_default("the host name at the first start, with a unique suffix if it is generic")
         .help("name of this node"),
@@ -114,7 +178,25 @@ constexpr Option kOptions[] = {
     OptionRow("node-interface", "NAME", &Config::node_interface)
         .of(kDaemons | kKubeconfig)
         .help("network interface whose address is the node's; instead of node-ip"),
+    OptionRow("node-label", "KEY=VALUE", &Config::node_label)
+        .of(kDaemons)
+        .help("label to add when the node registers"),
+    OptionRow("node-taint", "KEY[=VALUE]:EFFECT", &Config::node_taint)
+        .of(kDaemons)
+        .help("taint that the Node is created with"),
+    OptionRow("memory-budget", "SIZE", &Config::memory_budget)
+        .of(kDaemons)
+        .computed_default(
+            "an eighth of the RAM or of the cgroup's limit, but between 16Mi and 256Mi")
+        .help("memory that clients, peers, webhooks and registries can make the daemon use, from "
+              "16Mi to 1Gi"),
+    OptionRow("shutdown-grace-period", "DURATION", &Config::shutdown_grace_period)
+        .of(kDaemons | kStop)
+        .computed_default("30s")
+        .help("time that Pods have to exit at a shutdown and with `coracle stop`; at most 10m"),
+
     OptionRow("bind-address", "IPV4", &Config::bind_address)
+        .begins_group("API server")
         .of(kDaemons)
         .default_value("0.0.0.0")
         .help("address that the API listens on"),
@@ -123,6 +205,13 @@ constexpr Option kOptions[] = {
         .default_value("6443")
         .range(1, 65535)
         .help("TCP port of the API"),
+    OptionRow("api-vip", "IPV4", &Config::api_vip)
+        .of(kServer | kKubeconfig)
+        .help("free address of the servers' LAN at which a healthy server serves the API; a "
+              "cluster setting"),
+    OptionRow("tls-san", "NAME", &Config::tls_san)
+        .of(kServer)
+        .help("additional DNS name or IP address for the server certificate"),
     OptionRow("write-kubeconfig", "FILE", &Config::write_kubeconfig)
         .of(kServer)
         .computed_default("<data-dir>/admin.kubeconfig")
@@ -132,14 +221,48 @@ constexpr Option kOptions[] = {
         .computed_default("0600")
         .help("permissions of the admin kubeconfig; other users read it as "
               "<run-dir>/admin.kubeconfig unless write-kubeconfig is set"),
-    OptionRow("tls-san", "NAME", &Config::tls_san)
+    OptionRow("certificate-life", "DURATION", &Config::certificate_life)
         .of(kServer)
-        .help("additional DNS name or IP address for the server certificate"),
-    OptionRow("api-vip", "IPV4", &Config::api_vip)
-        .of(kServer | kKubeconfig)
-        .help("free address of the servers' LAN at which a healthy server serves the API; a "
-              "cluster setting"),
+        .default_value("365d")
+        .help("lifetime of issued certificates; they are renewed after two thirds of it; a cluster "
+              "setting"),
+    OptionRow("audit-log-maxsize", "MIB", &Config::audit_log_maxsize)
+        .of(kServer)
+        .default_value("4")
+        .range(0, 1024)
+        .help("maximum size of <data-dir>/audit.log in MiB; 0 disables the audit log"),
+    OptionRow("scheduler-profile", "NAME=STRATEGY", &Config::scheduler_profile)
+        .of(kServer)
+        .help("scoring strategy for Pods whose spec.schedulerName is NAME: LeastAllocated, "
+              "MostAllocated or RequestedToCapacityRatio:0=0,100=10; a cluster setting"),
+
+    OptionRow("timing", "flash|fast", &Config::timing)
+        .begins_group("Store and backups")
+        .of(kServer)
+        .default_value("flash")
+        .help("leader election timeout: flash is up to 1.75 s, for SD cards that stall, and fast "
+              "is about 0.2 "
+              "s; a cluster setting"),
+    OptionRow("max-store-size", "SIZE", &Config::max_store_size)
+        .of(kServer)
+        .default_value("2Gi")
+        .help("database size above which no new objects are accepted; a cluster setting"),
+    OptionRow("backup-interval", "DURATION", &Config::backup_interval)
+        .of(kServer)
+        .default_value("0")
+        .help("time between scheduled backups, such as 6h or 1d; 0 disables them"),
+    OptionRow("backup-dir", "DIR", &Config::backup_dir)
+        .of(kServer)
+        .computed_default("<data-dir>/backups")
+        .help("directory of scheduled backups"),
+    OptionRow("backup-retention", "COUNT", &Config::backup_retention)
+        .of(kServer)
+        .default_value("5")
+        .range(1, 10000)
+        .help("number of scheduled backups to keep"),
+
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
+        .begins_group("Network")
         .of(kDaemons | kCheck)
         .default_value("10.42.0.0/16")
         .help("Pod network; for dual stack, 10.42.0.0/16,fd42::/48"),
@@ -151,14 +274,6 @@ constexpr Option kOptions[] = {
         .of(kDaemons | kStop | kCheck)
         .default_value("10.43.0.0/16")
         .help("Service network; for dual stack, 10.43.0.0/16,fd43::/112"),
-    OptionRow("cluster-dns", "IPV4", &Config::cluster_dns)
-        .of(kDaemons)
-        .default_value("10.43.0.10")
-        .help("address of the cluster DNS, inside service-cidr"),
-    OptionRow("cluster-domain", "DOMAIN", &Config::cluster_domain)
-        .of(kDaemons)
-        .default_value("cluster.local")
-        .help("DNS domain of the cluster"),
     OptionRow("bridge", "NAME", &Config::bridge)
         .of(kDaemons | kStop | kCheck)
         .default_value("coracle0")
@@ -174,6 +289,30 @@ constexpr Option kOptions[] = {
         .range(0, 65535)
         .help("UDP port of the tunnel to nodes in other subnets; a cluster setting, but 0 turns "
               "this node's tunnel off"),
+    OptionRow("load-balancer", "nodes|none", &Config::load_balancer)
+        .of(kServer)
+        .default_value("nodes")
+        .help("how Services of type LoadBalancer are exposed: on the addresses of the nodes, or "
+              "not by Coracle; a cluster setting"),
+    OptionRow("load-balancer-pool", "RANGE", &Config::load_balancer_pool)
+        .of(kServer)
+        .help("addresses for Services of type LoadBalancer, as an address, a CIDR or FIRST-LAST; "
+              "a cluster setting"),
+    OptionRow("proxy-health-port", "PORT", &Config::proxy_health_port)
+        .of(kDaemons)
+        .default_value("10256")
+        .range(0, 65535)
+        .help("TCP port of /healthz for external load balancers; 0 turns it off"),
+
+    OptionRow("cluster-dns", "IPV4", &Config::cluster_dns)
+        .begins_group("DNS")
+        .of(kDaemons)
+        .default_value("10.43.0.10")
+        .help("address of the cluster DNS, inside service-cidr"),
+    OptionRow("cluster-domain", "DOMAIN", &Config::cluster_domain)
+        .of(kDaemons)
+        .default_value("cluster.local")
+        .help("DNS domain of the cluster"),
     OptionRow("resolv-conf", "FILE", &Config::resolv_conf)
         .of(kDaemons)
         .default_value("/etc/resolv.conf")
@@ -184,22 +323,9 @@ constexpr Option kOptions[] = {
     OptionRow("dns-host", "NAME=ADDRESS,...", &Config::dns_host)
         .of(kDaemons)
         .help("host entry that this node's Pods can resolve"),
-    OptionRow("proxy-health-port", "PORT", &Config::proxy_health_port)
-        .of(kDaemons)
-        .default_value("10256")
-        .range(0, 65535)
-        .help("TCP port of /healthz for external load balancers; 0 turns it off"),
-    OptionRow("cgroup-parent", "NAME", &Config::cgroup_parent)
-        .of(kDaemons | kCheck | kStop)
-        .default_value("coracle")
-        .help("parent cgroup of all Pods"),
-    OptionRow("node-label", "KEY=VALUE", &Config::node_label)
-        .of(kDaemons)
-        .help("label to add when the node registers"),
-    OptionRow("node-taint", "KEY[=VALUE]:EFFECT", &Config::node_taint)
-        .of(kDaemons)
-        .help("taint that the Node is created with"),
+
     OptionRow("max-pods", "COUNT", &Config::max_pods)
+        .begins_group("Pods and devices")
         .of(kDaemons)
         .default_value("64")
         .range(1, 250)
@@ -223,41 +349,10 @@ constexpr Option kOptions[] = {
         .of(kDaemons)
         .computed_default("/var/lib/kubelet/device-plugins")
         .help("where device plugins register, or none"),
-    OptionRow("private-registry", "FILE", &Config::private_registry)
-        .of(kDaemons | kImage)
-        .default_value(kDefaultRegistriesFile)
-        .help("registry mirrors, credentials and TLS settings, in the format of k3s"),
-    OptionRow("firmware-dir", "DIR", &Config::firmware_dir)
-        .of(kDaemons | kImage)
-        .default_value("/usr/lib/coracle/images")
-        .help("read-only image store in the firmware, written by `coracle image unpack`"),
-    OptionRow("firmware-manifests", "DIR", &Config::firmware_manifests)
-        .of(kServer)
-        .default_value("/usr/lib/coracle/manifests")
-        .help("manifests that the server applies, besides those in <data-dir>/manifests"),
-    OptionRow("pod-manifest-path", "DIR", &Config::pod_manifest_path)
-        .of(kDaemons)
-        .default_value("/etc/coracle/pods")
-        .help("manifests of this node's static Pods"),
-    OptionRow("image-gc-high-threshold", "PERCENT", &Config::image_gc_high_threshold)
-        .of(kDaemons)
-        .default_value("85")
-        .range(0, 100)
-        .help("disk usage above which unused pulled images are removed; 100 disables the removal"),
-    OptionRow("image-gc-low-threshold", "PERCENT", &Config::image_gc_low_threshold)
-        .of(kDaemons)
-        .default_value("80")
-        .range(0, 100)
-        .help("disk usage at which the removal of images stops"),
-    OptionRow("name", "NAME", &Config::image_name)
-        .of(kImage)
-        .flag_only()
-        .help("with load and unpack: name for the image in the archive"),
-    OptionRow("platform", "OS/ARCH[/VARIANT]", &Config::platform)
-        .of(kImage)
-        .flag_only()
-        .computed_default("the platform of this machine")
-        .help("with load and unpack: platform to select, such as linux/arm/v7"),
+    OptionRow("cgroup-parent", "NAME", &Config::cgroup_parent)
+        .of(kDaemons | kCheck | kStop)
+        .default_value("coracle")
+        .help("parent cgroup of all Pods"),
     OptionRow("container-runtime-endpoint", "URL", &Config::container_runtime_endpoint)
         .of(kDaemons | kCheck)
         .help("run Pods in this CRI runtime instead of crun, such as "
@@ -270,70 +365,49 @@ constexpr Option kOptions[] = {
         .of(kDaemons | kCheck | kStop)
         .computed_default("next to this program, then in PATH")
         .help("path of coracle-shim"),
-    OptionRow("scheduler-profile", "NAME=STRATEGY", &Config::scheduler_profile)
-        .of(kServer)
-        .help("scoring strategy for Pods whose spec.schedulerName is NAME: LeastAllocated, "
-              "MostAllocated or RequestedToCapacityRatio:0=0,100=10; a cluster setting"),
-    OptionRow("pid-file", "FILE", &Config::pid_file)
-        .of(kDaemons | kStatus | kStop | kSupervisorCommand)
-        .computed_default("<run-dir>/coracle.pid")
-        .help("file with the process ID of the daemon"),
-    OptionRow("shutdown-grace-period", "DURATION", &Config::shutdown_grace_period)
-        .of(kDaemons | kStop)
-        .computed_default("30s")
-        .help("time that Pods have to exit at a shutdown and with `coracle stop`; at most 10m"),
-    OptionRow("now", &Config::now).of(kStop).help("kill the Pods at once, without hook or signal"),
-    OptionRow("log-file", "FILE", &Config::log_file)
-        .of(kSupervisorCommand)
-        .computed_default("<run-dir>/coracle.log")
-        .help("where the supervisor keeps the daemon's log: 256 KiB, and as much in FILE.1"),
-    OptionRow("log-level", "error|warn|info|debug", &Config::log_level)
-        .of(kDaemons)
-        .default_value("info")
-        .help("least severe level that is logged"),
-    OptionRow("memory-budget", "SIZE", &Config::memory_budget)
-        .of(kDaemons)
-        .computed_default(
-            "an eighth of the RAM or of the cgroup's limit, but between 16Mi and 256Mi")
-        .help("memory that clients, peers, webhooks and registries can make the daemon use, from "
-              "16Mi to 1Gi"),
-    OptionRow("max-store-size", "SIZE", &Config::max_store_size)
-        .of(kServer)
-        .default_value("2Gi")
-        .help("database size above which no new objects are accepted; a cluster setting"),
-    OptionRow("audit-log-maxsize", "MIB", &Config::audit_log_maxsize)
-        .of(kServer)
-        .default_value("4")
-        .range(0, 1024)
-        .help("maximum size of <data-dir>/audit.log in MiB; 0 disables the audit log"),
-    OptionRow("server", "URL", &Config::server)
-        .of(kDaemons | kKubeconfig)
-        .computed_default("for a kubeconfig, https://<node-ip>:<port>")
-        .help("URL of a server: the one to join if `join` is not set, and the one to put into a "
-              "kubeconfig"),
-    OptionRow("kubeconfig", "FILE", &Config::kubeconfig)
-        .of(kAgent | kMember | kToken | kKubeconfig | kStatus)
-        .computed_default("<data-dir>/admin.kubeconfig")
-        .help("kubeconfig for requests to the API; an agent joins an ordinary Kubernetes with it, "
-              "and only then reads cluster-cidr, service-cidr, cluster-dns and cluster-domain"),
-    OptionRow("rotate-server-certificates", &Config::rotate_server_certificates)
-        .of(kAgent)
+
+    OptionRow("private-registry", "FILE", &Config::private_registry)
+        .begins_group("Images and firmware")
+        .of(kDaemons | kImage)
+        .default_value(kDefaultRegistriesFile)
+        .help("registry mirrors, credentials and TLS settings, in the format of k3s"),
+    OptionRow("disable-image-sharing", &Config::disable_image_sharing)
+        .of(kServer | kAgent)
         .persistent()
-        .help("with kubeconfig: request the certificate of port 10250 from the cluster"),
-    OptionRow("join", "HOST[:PORT],...", &Config::join)
+        .help("neither get images from other nodes nor give them any"),
+    OptionRow("image-gc-high-threshold", "PERCENT", &Config::image_gc_high_threshold)
         .of(kDaemons)
-        .accumulates()
-        .help("addresses or DNS names of servers of the cluster to join, tried in turn"),
-    OptionRow("token", "TOKEN", &Config::token)
+        .default_value("85")
+        .range(0, 100)
+        .help("disk usage above which unused pulled images are removed; 100 disables the removal"),
+    OptionRow("image-gc-low-threshold", "PERCENT", &Config::image_gc_low_threshold)
         .of(kDaemons)
-        .help("join token; not needed after this node has joined"),
-    OptionRow("token-file", "FILE", &Config::token_file)
+        .default_value("80")
+        .range(0, 100)
+        .help("disk usage at which the removal of images stops"),
+    OptionRow("firmware-dir", "DIR", &Config::firmware_dir)
+        .of(kDaemons | kImage)
+        .default_value("/usr/lib/coracle/images")
+        .help("read-only image store in the firmware, written by `coracle image unpack`"),
+    OptionRow("firmware-manifests", "DIR", &Config::firmware_manifests)
+        .of(kServer)
+        .default_value("/usr/lib/coracle/manifests")
+        .help("manifests that the server applies, besides those in <data-dir>/manifests"),
+    OptionRow("pod-manifest-path", "DIR", &Config::pod_manifest_path)
         .of(kDaemons)
-        .help("file that contains the join token"),
+        .default_value("/etc/coracle/pods")
+        .help("manifests of this node's static Pods"),
+
     OptionRow("ttl", "DURATION", &Config::ttl)
+        .begins_group("Tokens and kubeconfigs")
         .of(kToken | kKubeconfig)
         .computed_default("24h for a token, 365d for a kubeconfig")
         .help("lifetime, such as 30m, 24h or 7d; 0 for no expiry"),
+    OptionRow("uses", "COUNT", &Config::uses)
+        .of(kToken)
+        .default_value("0")
+        .range(0, 100000)
+        .help("number of nodes that can join with the token; 0 for no limit"),
     OptionRow("user", "USER", &Config::user)
         .of(kKubeconfig)
         .flag_only()
@@ -343,6 +417,41 @@ constexpr Option kOptions[] = {
         .of(kKubeconfig)
         .flag_only()
         .help("group of that user"),
+    OptionRow("finish", &Config::finish)
+        .of(kCertificateCommand)
+        .help("with rotate-ca: end the overlap and reject all old credentials"),
+
+    OptionRow("cluster-reset", &Config::cluster_reset)
+        .begins_group("Recovery")
+        .of(kServer)
+        .help("after the other servers are lost, make this server a one-member cluster that keeps "
+              "its data"),
+    OptionRow("new-ca", &Config::new_ca)
+        .of(kServer)
+        .help("create missing CAs and keys although cluster state exists; every agent must then "
+              "join again and every kubeconfig be replaced"),
+    OptionRow("secrets-key", "FILE", &Config::secrets_key)
+        .of(kBackupCommand)
+        .flag_only()
+        .computed_default("<data-dir>/pki/secrets.key")
+        .help("key file that decrypts the backup"),
+    OptionRow("force", &Config::force)
+        .of(kServer | kNodeCommand | kCertificateCommand)
+        .help("with revoke: accept a name that is not listed; with --finish: proceed although some "
+              "nodes lack the new CA; with server and restore: replace former servers that still "
+              "have a quorum, or create a cluster although another one expects this device"),
+
+    OptionRow("name", "NAME", &Config::image_name)
+        .begins_group("Other flags")
+        .of(kImage)
+        .flag_only()
+        .help("with load and unpack: name for the image in the archive"),
+    OptionRow("platform", "OS/ARCH[/VARIANT]", &Config::platform)
+        .of(kImage)
+        .flag_only()
+        .computed_default("the platform of this machine")
+        .help("with load and unpack: platform to select, such as linux/arm/v7"),
+    OptionRow("now", &Config::now).of(kStop).help("kill the Pods at once, without hook or signal"),
     OptionRow("wait", &Config::wait)
         .of(kWaitingCommand)
         .help("try again until it succeeds or --timeout is over"),
@@ -351,81 +460,6 @@ constexpr Option kOptions[] = {
         .flag_only()
         .computed_default("5m")
         .help("with --wait: how long to try, such as 90s or 10m; 0 for no limit"),
-    OptionRow("finish", &Config::finish)
-        .of(kCertificateCommand)
-        .help("with rotate-ca: end the overlap and reject all old credentials"),
-    OptionRow("force", &Config::force)
-        .of(kServer | kNodeCommand | kCertificateCommand)
-        .help("with revoke: accept a name that is not listed; with --finish: proceed although some "
-              "nodes lack the new CA; with server and restore: replace former servers that still "
-              "have a quorum, or create a cluster although another one expects this device"),
-    OptionRow("uses", "COUNT", &Config::uses)
-        .of(kToken)
-        .default_value("0")
-        .range(0, 100000)
-        .help("number of nodes that can join with the token; 0 for no limit"),
-    OptionRow("role", "agent|server", &Config::role)
-        .of(kDaemons | kToken)
-        .computed_default("server for a new device, agent for a token")
-        .help("role that `coracle start` runs, or that a new token grants; a server token is also "
-              "valid for agents"),
-    OptionRow("load-balancer", "nodes|none", &Config::load_balancer)
-        .of(kServer)
-        .default_value("nodes")
-        .help("how Services of type LoadBalancer are exposed: on the addresses of the nodes, or "
-              "not by Coracle; a cluster setting"),
-    OptionRow("load-balancer-pool", "RANGE", &Config::load_balancer_pool)
-        .of(kServer)
-        .help("addresses for Services of type LoadBalancer, as an address, a CIDR or FIRST-LAST; "
-              "a cluster setting"),
-    OptionRow("timing", "flash|fast", &Config::timing)
-        .of(kServer)
-        .default_value("flash")
-        .help("leader election timeout: flash is 1.5 s, for SD cards that stall, and fast is 0.2 "
-              "s; a cluster setting"),
-    OptionRow("certificate-life", "DURATION", &Config::certificate_life)
-        .of(kServer)
-        .default_value("365d")
-        .help("lifetime of issued certificates; they are renewed after two thirds of it; a cluster "
-              "setting"),
-    OptionRow("cluster-reset", &Config::cluster_reset)
-        .of(kServer)
-        .help("after the other servers are lost, make this server a one-member cluster that keeps "
-              "its data"),
-    OptionRow("disable-agent", &Config::disable_agent)
-        .of(kServer | kCheck)
-        .persistent()
-        .help("run no Pods and register no Node; such a server needs no root, crun or nftables"),
-    OptionRow("disable-image-sharing", &Config::disable_image_sharing)
-        .of(kServer | kAgent)
-        .persistent()
-        .help("neither get images from other nodes nor give them any"),
-    OptionRow("metered", &Config::metered)
-        .of(kAgent)
-        .persistent()
-        .help("save traffic on a metered uplink; a dead agent turns NotReady after 5 minutes"),
-    OptionRow("new-ca", &Config::new_ca)
-        .of(kServer)
-        .help("create missing CAs and keys although cluster state exists; every agent must then "
-              "join again and every kubeconfig be replaced"),
-    OptionRow("backup-interval", "DURATION", &Config::backup_interval)
-        .of(kServer)
-        .default_value("0")
-        .help("time between scheduled backups, such as 6h or 1d; 0 disables them"),
-    OptionRow("backup-dir", "DIR", &Config::backup_dir)
-        .of(kServer)
-        .computed_default("<data-dir>/backups")
-        .help("directory of scheduled backups"),
-    OptionRow("backup-retention", "COUNT", &Config::backup_retention)
-        .of(kServer)
-        .default_value("5")
-        .range(1, 10000)
-        .help("number of scheduled backups to keep"),
-    OptionRow("secrets-key", "FILE", &Config::secrets_key)
-        .of(kBackupCommand)
-        .flag_only()
-        .computed_default("<data-dir>/pki/secrets.key")
-        .help("key file that decrypts the backup"),
     OptionRow("output", "text|json", &Config::output)
         .of(kListingCommand)
         .letter('o')
@@ -443,6 +477,14 @@ constexpr Option kOptions[] = {
 
 std::span<const Option> options() {
   return kOptions;
+}
+
+std::string_view group_of(const Option& option) {
+  static_assert(!kOptions[0].heading.empty());
+  const Option* first = &option;
+  while (first->heading.empty())
+    --first;
+  return first->heading;
 }
 
 }  // namespace coracle

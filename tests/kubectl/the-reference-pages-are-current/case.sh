@@ -24,3 +24,9 @@ done
 refuses 'format: invalid value "html"' "$CORACLE" help --format html
 refuses 'omit the command name' "$CORACLE" help server --format man
 CORACLE_PORT=broken "$CORACLE" help --format man | cmp - "$WORK/coracle.1"
+
+contains "the groups of options" "$("$CORACLE" server --help)" $'\nStore and backups:\n  --timing'
+# Commands that ask the local daemon cannot use a kubeconfig, but still accept the flag.
+for command in backup member certificate health; do lacks "the help of $command" "$("$CORACLE" $command --help)" --kubeconfig; done
+contains "the help of token" "$("$CORACLE" token --help)" --kubeconfig
+"$CORACLE" member list --run-dir "$WORK/run" --kubeconfig /absent

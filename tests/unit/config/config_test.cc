@@ -17,6 +17,14 @@ struct ConfigTest : ::testing::Test {
   port_sim::World world{1};
 };
 
+TEST_F(ConfigTest, K3sHintsSayWhatIsLostAndWhatIsBuiltIn) {
+  EXPECT_NE(refusal({"--flannel-backend=wireguard-native"}, kServer).find("NOT encrypted"),
+            std::string::npos);
+  EXPECT_NE(refusal({"--vpn-auth-file=x"}, kServer).find("NOT encrypted"), std::string::npos);
+  EXPECT_NE(refusal({"--embedded-registry"}, kServer).find("nodes share images"),
+            std::string::npos);
+}
+
 TEST_F(ConfigTest, EveryOptionIsAFlagOfTheCommandsThatReadIt) {
   for (const Option& option : options()) {
     const std::vector<std::string> arguments = {join({"--", option.name}),
