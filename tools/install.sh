@@ -19,6 +19,7 @@ unit=lib/systemd/system/coracle.service pods_unit=lib/systemd/system/coracle-pod
 
 # each_file FUNCTION: calls it with the mode, the path below the prefix, and a command that prints the contents.
 each_file() {
+  local file
   "$1" 755 bin/coracle cat "$build/coracle"
   "$1" 755 bin/coracle-shim cat "$build/coracle-shim"
   "$1" 644 "$unit" sed "s|^ExecStart=/usr/|ExecStart=$prefix/|" "rootfs-overlay/usr/$unit"
@@ -36,6 +37,7 @@ each_file() {
   "$1" 755 share/coracle/demo_image.sh cat tools/demo_image.sh
   "$1" 644 share/coracle/demo.yaml cat tools/demo.yaml
   "$1" 644 share/coracle/alerts.yaml cat tools/monitoring/alerts.yaml
+  for file in tools/monitoring/*.yaml; do "$1" 644 "share/coracle/${file#tools/}" cat "$file"; done
   "$1" 644 share/doc/coracle/LICENSE cat LICENSE
 }
 
@@ -65,7 +67,7 @@ remove_file() { rm -fv "$destdir$prefix/$2"; }
 if [ "${1:?usage: install.sh BUILD [RUNNER...] | --uninstall}" = --uninstall ]; then
   build=
   each_file remove_file
-  for folder in "$destdir$prefix"/share/{,doc/}coracle; do
+  for folder in "$destdir$prefix"/share/{coracle/monitoring,coracle,doc/coracle}; do
     [ ! -d "$folder" ] || rmdir --ignore-fail-on-non-empty "$folder"
   done
   echo "The configuration (/etc/coracle, /etc/default/coracle) and the cluster data (/var/lib/coracle) were not removed."
