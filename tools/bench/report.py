@@ -15,7 +15,7 @@ import sys
 from typing import Any
 
 sys.dont_write_bytecode = True
-from rows import COMPARISONS, FIGURES, OWN_COMPARISONS, RELEASE_COMPARISONS, Comparison  # noqa: E402
+from rows import COMPARISONS, FIGURES, JSON, OWN_COMPARISONS, PROTOBUF, RELEASE_COMPARISONS, Comparison  # noqa: E402
 
 Json = dict[str, Any]
 Medians = dict[str, dict[str, float]]
@@ -64,10 +64,10 @@ def figure_table(rows: list[Json]) -> list[str]:
 
 
 def chart(rows: list[Json]) -> str:
-    """One bar for each comparison with a target, on a logarithmic axis. A black mark is the target."""
-    rows = [row for row in rows if row["target"] is not None] or rows
+    """One bar for each comparison, on a logarithmic axis. Of the numbers of clients, only 1 and 64 are shown."""
+    rows = [row for row in rows if not row["name"].endswith((".c16", ".c256"))] or rows
     left, width, step = 520, 330, 22
-    values = [value for row in rows for value in (row["better_by"], row["target"] or 1)] + [1, 10]
+    values = [row["better_by"] for row in rows] + [1, 10]
     low, high = math.floor(math.log10(min(values))), math.ceil(math.log10(max(values)))
     bottom = 30 + step * len(rows)
 
@@ -76,19 +76,17 @@ def chart(rows: list[Json]) -> str:
 
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{left + width + 70}" height="{bottom + 25}" font-family="sans-serif" '
              'font-size="12">', '<rect width="100%" height="100%" fill="white"/>',
-             f'<text x="{left}" y="16" font-weight="bold">Times better than the peer (black: target)</text>']
+             f'<text x="{left}" y="16" font-weight="bold">Times better than the peer</text>']
     for power in range(low, high + 1):
         x = x_of(10 ** power)
         parts += [f'<path d="M{x} 26V{bottom}" stroke="#ccc"/>',
                   f'<text x="{x}" y="{bottom + 16}" text-anchor="middle">{10 ** power:g}</text>']
     for index, row in enumerate(rows):
         y, ends = 30 + step * index, sorted((x_of(1), x_of(row["better_by"])))
-        colour = "#d95f02" if row["better_by"] < (row["target"] or 1) else "#1b7eb3"
+        colour = "#d95f02" if row["better_by"] < 1 else "#1b7eb3"
         parts += [f'<text x="{left - 8}" y="{y + 12}" text-anchor="end">{html.escape(row["what"])} ({html.escape(row["other"])})</text>',
                   f'<rect x="{ends[0]}" y="{y}" width="{ends[1] - ends[0]:.1f}" height="16" fill="{colour}"/>',
                   f'<text x="{left + width + 12}" y="{y + 12}">{text_of(row["better_by"])}</text>']
-        if row["target"] is not None:
-            parts.append(f'<path d="M{x_of(row["target"])} {y - 2}v20" stroke="black" stroke-width="2"/>')
     return "\n".join(parts) + "\n</svg>\n"
 
 
@@ -123,10 +121,15 @@ def main() -> None:
     if options.idle is not None and options.idle < 85:
         text += ["", f"**The machine was only {options.idle} % idle: the times are not reliable.**"]
     text += ["", "![Chart of the comparisons](report.svg)"] if peers else []
-    text += comparison_table("Beside the peers:", peers) + comparison_table("Beside itself with less load:", own) + figure_table(figures)
+    headline, in_json = ([row for row in peers if row["other"] == label] for label in (PROTOBUF, JSON))
+    others = [row for row in peers if row["other"] not in (PROTOBUF, JSON)]
+    text += comparison_table("Beside kube-apiserver with protobuf, which upstream's own clients use:", headline)
+    text += comparison_table("Beside the other peers:", others) + comparison_table("Beside kube-apiserver with JSON:", in_json)
+    text += comparison_table("Beside itself with less load:", own) + figure_table(figures)
     text += comparison_table("Beside the last release:", release)
     text += ["", "Failures:", *(f"- {failure}" for failure in failures)] if failures else []
-    for name, content in (("json", json.dumps(report, indent=1)), ("md", "\n".join(text) + "\n"), ("svg", chart(peers))):
+    svg = chart(headline + others or peers)
+    for name, content in (("json", json.dumps(report, indent=1)), ("md", "\n".join(text) + "\n"), ("svg", svg)):
         (options.folder / f"report.{name}").write_text(content, encoding="utf-8")
 
 

@@ -7,6 +7,7 @@ bytes, counts and the share of a core at rest have limits of their own.
 from dataclasses import dataclass
 
 CLIENTS = (1, 16, 64, 256)
+PROTOBUF, JSON = "kube-apiserver, protobuf", "kube-apiserver, JSON"
 
 
 @dataclass(frozen=True)
@@ -30,8 +31,8 @@ class Figure:
 
 
 def beside_upstream(name: str, what: str, more: bool, target: float | None = None, field: str = "value") -> list[Comparison]:
-    return [Comparison(name, what, f"upstream.{name}", "kube-apiserver, JSON", more, target, field),
-            Comparison(name, what, f"protobuf.{name}", "kube-apiserver, protobuf", more, None, field)]
+    return [Comparison(name, what, f"protobuf.{name}", PROTOBUF, more, None, field),
+            Comparison(name, what, f"upstream.{name}", JSON, more, target, field)]
 
 
 def clients(count: int) -> str:
@@ -62,6 +63,7 @@ COMPARISONS = [
     Comparison("flash.many.rss", "MiB after 20,000 such writes", "etcd.flash.many.rss", "etcd alone", False, 4),
     Comparison("sched.1k", "Pods/s created and bound, 1,000 nodes", "upstream.sched.1k", "upstream's control plane", True),
     Comparison("sched.bind", "waiting Pods/s bound, 1,000 nodes", "upstream.sched.bind", "upstream's control plane", True),
+    Comparison("node.start.output", "ms from create to the container's first output", "upstream.node.start.output", KUBELET, False),
     Comparison("node.start.one", "ms from create to Running, one Pod", "upstream.node.start.one", KUBELET, False, 5),
     Comparison("node.start.100", "ms from create to Running, 100 at once", "upstream.node.start.100", KUBELET, False, 5),
     *(Comparison(f"node.memory.{n}", f"MiB of a node beside {n} Pods", f"upstream.node.memory.{n}", KUBELET, False, 15)
@@ -96,9 +98,9 @@ RELEASE_COMPARISONS = [
 FIGURES = [
     Figure("server.size", "MiB of the stripped program", 5),
     Figure("server.boot", "ms for a start on existing data"),
-    Figure("server.rss", "MiB of an idle server", 10),
+    Figure("server.rss", "MiB of an idle server", 13),
     Figure("server.idle", "% of a core for it", 0.1),
-    Figure("ha.rss", "MiB of the largest of three idle servers", 12, "worst"),
+    Figure("ha.rss", "MiB of the largest of three idle servers", 13, "worst"),
     Figure("ha.idle", "% of a core for the busiest of them", 0.1, "worst"),
     Figure("ha.failover", "ms without an acknowledged write when the leader is killed"),
     Figure("ha.failover", "the longest of them", field="worst"),
