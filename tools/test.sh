@@ -52,7 +52,10 @@ step runners tests/runners/run.sh
 tools/deps.sh --tests &
 build_or_exit ninja -C "$build" coracle coracle-shim coracle_herd
 wait
-run_suite kubectl tests/kubectl/run.sh "$build" &
+{
+  run_suite kubectl tests/kubectl/run.sh "$build"
+  run_suite docs tests/docs/run.sh "$build"
+} &
 first=$!
 {
   run_suite cluster tests/cluster/run.sh "$build"
@@ -79,12 +82,11 @@ step access tests/access/run.sh "$build"
 step budget tools/budget.sh "$build" --untimed
 step package tests/package/run.sh "$build"
 step boot tests/boot/run.sh "$build" an-x86-64-board-runs-pods-and-shuts-down
-step docs tests/docs/run.sh "$build"
 step images tests/images/run.sh "$build"
 step cri tests/cri/run.sh "$build" a-runtime-that-dies-restarts-no-pod images-are-pulled-with-credentials
 
 show_suite check $check
-show_suite kubectl $first
+for name in kubectl docs; do show_suite $name $first; done
 for name in cluster conformance history; do show_suite $name $second; done
 
 if [ "$report_failed" != 0 ]; then  # Once more for those who see only the end: what failed, with its last lines.

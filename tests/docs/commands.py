@@ -15,7 +15,7 @@ import markdown
 
 WORK = os.environ["WORK"]
 PATIENCE = 180  # seconds; only a hang takes this long
-SETTLING = int(os.environ.get("SETTLING_SECONDS", "60"))
+SETTLING = int(os.environ.get("SETTLING_SECONDS", PATIENCE))
 DAEMON = re.compile(r"coracle (server|agent)\b[^\n]*\n")
 ADMIN = "kubectl --kubeconfig /var/lib/coracle/admin.kubeconfig --request-timeout 10s"
 

@@ -20,7 +20,7 @@ prepare_devices() {
 # power_on N...: new devices without Coracle, for the rest of the case
 power_on() {
   local n name
-  OWN=$*
+  OWN="${OWN:-} $*"
   trap 'drop_own_hosts $?' EXIT
   for n in "$@"; do
     name=gw$n
@@ -58,6 +58,12 @@ start_one_node() {
   ssh gw1 coracle server < /dev/null >> "$WORK/h1/log" 2>&1 &
   export KUBECONFIG=/var/lib/coracle/admin.kubeconfig
   eventually 20 ssh gw1 kubectl wait --for=condition=Ready node/gw1
+}
+
+load_program() {  # load_program PROGRAM IMAGE: gives gw1 an image of that name, made of this machine's program
+  IMAGE_PROGRAM=$(command -v "$1") "$TOP/tools/demo_image.sh" "$WORK/$1.tar" "$2"
+  host 1 coracle image load "$WORK/$1.tar"
+  rm "$WORK/$1.tar"
 }
 
 run_page() { "$TOP/tests/docs/commands.py" "$@"; }

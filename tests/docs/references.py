@@ -18,6 +18,7 @@ FOLDERS = ["src", "port", "tests", "tools", "docs", "board-configs", "rootfs-ove
 MODULE_PAGES = sorted(page for top in FOLDERS for page in glob.glob(f"{top}/**/README.md", recursive=True))
 REPOSITORY_PATH = re.compile(r"(?<![\w/.$-])(?:" + "|".join(FOLDERS) + r")/[\w./*-]*(?![\w./*<{-])")
 FLAG = re.compile(r"(?<![\w-])--[a-z][a-z0-9-]*")
+WORDS_MAX = 30000
 problems = []
 
 
@@ -116,16 +117,32 @@ def check_completeness():
                 problems.append(f"{path}: cites {cited}, which docs/architecture.md lacks")
 
 
+def check_pages_named_in_sources():
+    for path in (path for top in ("src", "port", "tools", "rootfs-overlay") for path in glob.glob(f"{top}/**", recursive=True)):
+        for page in re.findall(r"docs/[a-z-]+\.md", read(path) if os.path.isfile(path) else ""):
+            if page not in PAGES:
+                problems.append(f"{path}: names {page}, which does not exist")
+
+
+def check_scope():
+    words = sum(len(read(page).split()) for page in PAGES[1:])
+    if words > WORDS_MAX:
+        problems.append(f"the manual has {words} words; the limit is {WORDS_MAX}")
+    for page in set(PAGES) - {"docs/upgrades.md", "docs/formats.md"}:
+        if re.search(r"[Rr]elease\s+\d+\.\d", read(page)):
+            problems.append(f"{page}: names an old release; that belongs in docs/upgrades.md")
+
+
 def check_deletion_tests():
     units = "".join(read(path) for path in glob.glob("tests/unit/**/*.cc", recursive=True))
-    for row in re.findall(r"^\|.*\|(.*)\|$", read("docs/deletions.md"), re.M):
+    for row in re.findall(r"^\|.*\|(.*)\|$", read("tests/deletions.md"), re.M):
         for name in re.findall(r"`([^`]+)`", row):
             if not glob.glob(f"tests/*/{name}/case.sh") and f"({name.replace('.', ', ')})" not in units:
-                problems.append(f"docs/deletions.md: the test {name} does not exist")
+                problems.append(f"tests/deletions.md: the test {name} does not exist")
 
 
 def main():
-    for page in PAGES + MODULE_PAGES:
+    for page in PAGES + MODULE_PAGES + ["tests/deletions.md"]:
         check_links(page)
         for number, code in code_of(page):
             check_paths(f"{page}:{number}", code)
@@ -134,6 +151,8 @@ def main():
                 check_flags(f"{page}:{number}", code)
     check_completeness()
     check_deletion_tests()
+    check_pages_named_in_sources()
+    check_scope()
     print("\n".join(problems + [f"{len(PAGES + MODULE_PAGES)} pages, {len(problems)} problems"]))
     return 1 if problems else 0
 

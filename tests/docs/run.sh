@@ -12,8 +12,13 @@ BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 select_cases docs "$TOP/tests/docs" "${@:2}"
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   require_root docs ${#CASES[@]}
+  ! cases_need helm || "$TOP/tools/clients.sh"
+  ! cases_need prometheus || "$TOP/tools/prometheus.sh" || echo "Prometheus is missing" >&2
+  ! cases_need traefik || "$TOP/tools/traefik.sh" || echo "Traefik is missing" >&2
   enter_world "$0" "$@"
 fi
+PATH=$TOP/build/prometheus/usr/bin:$TOP/build/traefik/bin:$PATH
+HELM=${HELM:-$(command -v "$TOP/build/clients/helm" helm | head -n 1 || true)}
 export TOP BUILD_DIR PYTHONDONTWRITEBYTECODE=1
 enter_world test-docs
 stop_server() { :; }  # Each case switches its own devices off.

@@ -59,6 +59,6 @@ start_control_plane() {
     --from-literal usage-bootstrap-authentication=true > /dev/null
   # The nodes get exactly the permissions that the manual lists.
   # shellcheck disable=SC2016
-  sed -n '/^# What kube-proxy reads/,/^`/{/^`/d; s/^kubectl/k/; p}' "$TOP/docs/other-control-planes.md" > "$WORK/rbac.sh"
+  sed -n '/^# What kube-proxy reads/,/^`/{/^`/d; s/^kubectl/k/; p}' "$TOP/docs/nodes.md" > "$WORK/rbac.sh"
   . "$WORK/rbac.sh" > /dev/null
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # boot.sh IMAGE: `make boot`. Starts an emulated device with that image in the background, and prints how to reach it.
-# The device keeps its data from one start to the next. docs/boot-images.md has the variables DEVICE, PROVISION, MEMORY and PORT.
+# The device keeps its data from one start to the next. tools/boot/README.md has the variables DEVICE, PROVISION, MEMORY and PORT.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 image=$1 device=${DEVICE:-$1/device} board=tools/boot/board.py

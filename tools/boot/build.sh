@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # build.sh BUILD BOARD: `make image BOARD=...`. Makes the bootable disk image build/boot/BOARD/disk.img.
-# BUILD holds a coracle for this machine; one for another architecture is cross-compiled. docs/boot-images.md has the variables
+# BUILD holds a coracle for this machine; one for another architecture is cross-compiled. tools/boot/README.md has the variables
 # IMAGES, MODULES, OVERLAY, UPDATES, VERSION, RAUC_CERT and RAUC_KEY. PROGRAMS names a build to take the board's programs from, and
 # OUTPUT another directory for the result. PARTS=only stops after downloading and compiling, and PARTS=ready skips those.
 set -euo pipefail

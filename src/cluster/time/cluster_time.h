@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The time by which credentials are issued and checked (docs/security.md, "Clocks"). While an
+// The time by which credentials are issued and checked (README.md in this folder). While an
 // object of this class exists, port::Clock::trusted() returns it.
 #pragma once
 

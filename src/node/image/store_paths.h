@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The layout of an image store on disk; docs/images.md describes the formats.
+// The layout of an image store on disk; docs/formats.md describes the formats.
 #pragma once
 
 #include <array>

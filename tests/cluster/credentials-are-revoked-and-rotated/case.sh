@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# The five commands of docs/three-node-cluster.md, all at once.
+# Five devices with one token, started at once.
 # Then a device and kubeconfigs are revoked, and the CA is rotated across a crash.
 SERVERS="6 7 8"
 own_hosts 6 7 8 9 10
