@@ -173,7 +173,7 @@ image-tests: coracle
 	@tests/images/run.sh $(BUILD)
 
 bench-images: coracle
-	@tools/bench_images.sh $(BUILD)
+	@tools/bench/images.sh $(BUILD)
 
 kubectl-tests: coracle
 	@tests/kubectl/run.sh $(BUILD)
@@ -195,14 +195,14 @@ fuzz: deps
 	@tools/fuzz.sh $(SECONDS_EACH)
 
 bench: coracle
-	@tools/bench.sh $(BUILD) $(ROWS)
+	@tools/bench/run.sh $(BUILD) $(ROWS)
 
 bench-traffic: coracle
 	@AGENTS= SUITE=traffic tests/cluster/run.sh $(BUILD)
 	@cat build/test-traffic/report.txt
 
 flash: coracle
-	@tools/bench_flash.sh $(BUILD)
+	@tools/bench/flash.sh $(BUILD)
 
 budget: coracle
 	@tools/budget.sh $(BUILD)

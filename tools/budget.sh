@@ -6,7 +6,7 @@
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 timed=yes
 [ "${2:-}" != --untimed ] || timed=
@@ -17,7 +17,7 @@ fi
 export TOP BUILD_DIR
 enter_world budget
 watch_substitutions "$WORK/substitutions"
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 
 report() {  # report NAME VALUE
   local limit unit verdict=ok

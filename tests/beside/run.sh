@@ -4,7 +4,7 @@
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 PROGRAMS=$("$TOP/tools/peers.sh" 1.34)
 if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait

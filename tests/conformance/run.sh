@@ -4,7 +4,7 @@
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   require_root conformance "$(TOP=$TOP python3 -B "$TOP/tests/conformance/run.py" --count "${@:2}")"

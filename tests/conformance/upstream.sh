@@ -66,7 +66,7 @@ build() {
 if [ -z "${CORACLE_INSIDE:-}" ] && [ ! -x "$UP/agnhost" ]; then
   (fetch; [ -e "$SOURCE/test/e2e/generated/bindata.go" ] || trim; build)
 fi
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"

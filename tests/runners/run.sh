@@ -34,7 +34,7 @@ suite() {
     mkdir "$scratch/cases/$((++number))"
     echo "$text" > "$scratch/cases/$number/case.sh"
   done
-  bash -euo pipefail -c '. "$TOP/tests/kubectl/world.sh"; . "$TOP/tests/kubectl/lib.sh"
+  bash -euo pipefail -c '. "$TOP/tests/lib/world.sh"; . "$TOP/tests/kubectl/lib.sh"
     KUBECTL_MINOR=${KUBECTL_MINOR:-34}
     select_cases self "$WORK/cases"
     trap "close_cases \$? || exit 1" EXIT

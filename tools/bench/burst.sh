@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The part of bench.sh in which three slow servers get a burst of Pods (tests/large/burst.sh). Usage: burst.sh BUILD; from bench.sh
+# The part of bench/run.sh in which three slow servers get a burst of Pods (tests/large/burst.sh). Usage: burst.sh BUILD; from bench/run.sh
 # with RESULTS set.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"

@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The part of bench.sh that compares a server under a special load with itself: many tokens, a large schema, Job Pods that come and
+# The part of bench/run.sh that compares a server under a special load with itself: many tokens, a large schema, Job Pods that come and
 # go, and 100 handshakes at once with three servers that have a tenth of a core each. bench/costs.py takes the figures.
-# Usage: bench/costs.sh BUILD; inside bench.sh with RESULTS and SCALE set, alone it prints its lines.
+# Usage: bench/costs.sh BUILD; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
@@ -14,7 +14,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
 enter_world bench-costs
 if [ -z "${RESULTS:-}" ]; then RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
 export TOP BUILD_DIR SCALE PYTHONDONTWRITEBYTECODE=1 AGENTS=""
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 stop_server() { for n in ${SERVERS:-}; do crash "$n"; done; }  # also at the end, called by the world
 take() { "$TOP/tools/bench/costs.py" "$WORK/h1/data/pki" "$@" | cat >> "$RESULTS"; }
 new_cluster() {  # new_cluster SERVERS

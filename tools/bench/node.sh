@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The part of bench.sh that compares a node with the kubelet and containerd, and a whole idle cluster with upstream's. The sides
+# The part of bench/run.sh that compares a node with the kubelet and containerd, and a whole idle cluster with upstream's. The sides
 # run one after the other, each with its own control plane, on test hosts (tests/cluster/hosts.sh). bench/node.py takes the figures.
-# Usage: bench/node.sh BUILD [coracle|upstream]; inside bench.sh with RESULTS and SCALE set, alone it prints its lines.
+# Usage: bench/node.sh BUILD [coracle|upstream]; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"

@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The part of bench.sh for what Pods cost the flash. Each node has its data directory on an ext4 of its own, whose block device
+# The part of bench/run.sh for what Pods cost the flash. Each node has its data directory on an ext4 of its own, whose block device
 # counts the bytes. It takes 17 minutes, nearly all of them waiting for back-offs and for the store, which moves a few
 # changed rows to its database after 10 minutes.
-# Usage: bench/pod_flash.sh BUILD; inside bench.sh with RESULTS and SCALE set, alone it prints its lines.
+# Usage: bench/pod_flash.sh BUILD; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
@@ -15,7 +15,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
 export TOP BUILD_DIR
 enter_world "bench-pod-flash/${BUILD_DIR##*/}"
 if [ -z "${RESULTS:-}" ]; then RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 HOSTS="1 2 3 4 5"  # 1 and 2 are single servers; 4 and 5 are agents of 3
 stop_server() {  # at the end, called by the world
   for n in $HOSTS; do crash "$n"; done

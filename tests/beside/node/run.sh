@@ -7,7 +7,7 @@ set -euo pipefail
 TOP=$(cd "$(dirname "$0")/../../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 HERE=$TOP/tests/beside/node
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"

@@ -1,14 +1,14 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make flash`: what three idle servers write to flash, a day and a member. Each has its data directory on an ext4 of its
-# own, whose block device counts what arrives (/proc/PID/io counts whole folios). Usage: bench_flash.sh BUILD [WINDOW].
+# own, whose block device counts what arrives (/proc/PID/io counts whole folios). Usage: bench/flash.sh BUILD [WINDOW].
 # Nodes write on each half hour of the clock and rest in between: the clocks are set so that one passes in the window, and a
 # day has 48 of them.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 WINDOW=${2:-120}  # seconds
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Scrapes port 10250 of this machine as Prometheus does, over one connection and with gzip, and prints the daemon's CPU time for a
-scrape as lines for bench/report.py. Usage: bench_scrape.py PID CA_FILE TOKEN_FILE"""
+scrape as lines for bench/report.py. Usage: bench/scrape.py PID CA_FILE TOKEN_FILE"""
 import http.client
 import json
 import ssl

@@ -2,11 +2,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Pulls beside Debian's containerd, from one docker-registry over TLS, each onto a fresh ext4 file system. Coracle's time is
 # from the creation of a Pod until it is Running, with the image synced. containerd's is that of `ctr images pull` and `ctr run`,
-# without a Pod sandbox or a sync. Usage: bench_images.sh BUILD; from bench.sh with RESULTS set.
+# without a Pod sandbox or a sync. Usage: bench/images.sh BUILD; from bench/run.sh with RESULTS set.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   ninja -C "$BUILD_DIR" coracle_bench > /dev/null
@@ -15,7 +15,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
 fi
 export TOP BUILD_DIR
 enter_world bench-images
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 . "$TOP/tests/images/registry.sh"
 RESULTS=${RESULTS:-/dev/stdout}
 REGISTRY=172.30.0.1:5000

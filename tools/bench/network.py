@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Takes the figures of bench_network.sh, as lines of JSON. Usage: bench_network.py services|policies WORK SCALE AGENT_COMMAND...
+"""Takes the figures of bench/network.sh, as lines of JSON. Usage: bench/network.py services|policies WORK SCALE AGENT_COMMAND...
 
 Every time ends with a real TCP connection. kube-proxy's first sync is one transaction with an anonymous map for each Service, and
 the kernel's time for it grows with the square of their number: at 10,000 it blocks a core and nftables long enough for a soft

@@ -1,18 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The part of bench.sh with three servers, each on a test host of its own (tests/cluster/hosts.sh), and then three members
+# The part of bench/run.sh with three servers, each on a test host of its own (tests/cluster/hosts.sh), and then three members
 # of etcd on the same hosts: all share this machine's cores and its one device. Reads are linearizable with both.
-# Usage, inside namespaces of its own: bench_ha.sh BUILD, with PEERS, RESULTS, SCALE and RUN (which one this is) set.
+# Usage, inside namespaces of its own: bench/ha.sh BUILD, with PEERS, RESULTS, SCALE and RUN (which one this is) set.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 export TOP BUILD_DIR
 enter_world bench-ha
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 . "$TOP/tools/bench/upstream.sh"
 ip link del lan0
 export SERVERS="1 2 3" AGENTS=""

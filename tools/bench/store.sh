@@ -1,12 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The part of bench.sh that asks what a write costs the flash and what a read costs that must be the newest: a server, then
+# The part of bench/run.sh that asks what a write costs the flash and what a read costs that must be the newest: a server, then
 # etcd, each with an ext4 of its own. What is still in memory counts, too: bytes are taken when the program has ended.
-# Usage: bench_store.sh BUILD; inside bench.sh with RESULTS and SCALE set, alone it prints its lines.
+# Usage: bench/store.sh BUILD; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tools/bench/upstream.sh"
 PEERS=$("$TOP/tools/peers.sh")
@@ -14,7 +14,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
 export TOP BUILD_DIR
 enter_world bench-store
 if [ -z "${RESULTS:-}" ]; then export RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 
 flushes() { awk -v d="$DEVICE" '$1 ":" $2 == d {print $19}' /proc/diskstats; }
 per() { awk -v a="$1" -v b="$2" 'BEGIN {printf "%.3f", a / b}'; }  # per COUNT OPERATIONS

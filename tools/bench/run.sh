@@ -1,11 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make bench`: measures Coracle and its peers (tools/peers.sh) in turn, three times, and writes report.json, report.md and
-# report.svg to build/bench. Usage: bench.sh BUILD [ROW...], where a ROW is a name in the report or its first parts, such as
+# report.svg to build/bench. Usage: bench/run.sh BUILD [ROW...], where a ROW is a name in the report or its first parts, such as
 # write.create.c64 or node.start. Refuses a machine that is less than 85 % idle, unless BENCH_FORCE=1. BENCH_RUNS and BENCH_SCALE
 # (percent of the operations) make it shorter; BENCH_NO_BUILD=1 takes the clients in BUILD as they are.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP/$1" && pwd)
 RUNS=${BENCH_RUNS:-3}
 SCALE=${BENCH_SCALE:-100}
@@ -13,7 +13,7 @@ SCALE=${BENCH_SCALE:-100}
 PEERS=$("$TOP/tools/peers.sh")
 export BENCH_ROWS=${*:2} PEERS KUBE_PROXY=${KUBE_PROXY:-$PEERS/kube-proxy}
 . "$TOP/tools/bench/upstream.sh"
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 
 idle_percent() {  # over three seconds
@@ -42,7 +42,7 @@ fi
 export TOP BUILD_DIR
 enter_world bench
 export RESULTS=$WORK/lines.jsonl SCALE
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 
 bench_idle_node() {
   local cpu seconds=60
@@ -79,7 +79,7 @@ bench_scrape() {
   k -n bench-scrape rollout status deployment/idle --timeout=120s > /dev/null
   k create clusterrolebinding bench-scrape --clusterrole=system:kubelet-api-admin --serviceaccount=bench-scrape:default > /dev/null
   k -n bench-scrape create token default > "$WORK/scrape.token"
-  "$TOP/tools/bench_scrape.py" "$TARGET_PID" "$WORK/data/pki/ca.crt" "$WORK/scrape.token" >> "$RESULTS"
+  "$TOP/tools/bench/scrape.py" "$TARGET_PID" "$WORK/data/pki/ca.crt" "$WORK/scrape.token" >> "$RESULTS"
   k delete namespace bench-scrape > /dev/null
 }
 
@@ -273,14 +273,14 @@ for run in $(seq 1 "$RUNS"); do
   if is_wanted customs discovery openapi; then bench_customs; fi
   if is_wanted node; then apart node bench/node.sh; fi
   if is_wanted cost storm; then apart costs bench/costs.sh; fi
-  if is_wanted flash.{one,many}; then apart store bench_store.sh; fi
+  if is_wanted flash.{one,many}; then apart store bench/store.sh; fi
   if is_wanted flash.{job,crash} && [ "$run" = 1 ]; then apart pod-flash bench/pod_flash.sh; fi  # it counts bytes, for 17 minutes
-  if is_wanted leader namespaces; then apart leader bench_leader.sh; fi
+  if is_wanted leader namespaces; then apart leader bench/leader.sh; fi
   if is_wanted burst; then apart burst bench/burst.sh; fi
-  if is_wanted ha; then apart ha bench_ha.sh; fi
-  if is_wanted release; then apart release bench_release.sh; fi
-  if is_wanted image; then apart images bench_images.sh; fi
-  if is_wanted services policies; then apart network bench_network.sh; fi
+  if is_wanted ha; then apart ha bench/ha.sh; fi
+  if is_wanted release; then apart release bench/release.sh; fi
+  if is_wanted image; then apart images bench/images.sh; fi
+  if is_wanted services policies; then apart network bench/network.sh; fi
 done
 stop_server 2> /dev/null
 "$TOP/tools/bench/report.py" "$RESULTS" "$WORK" --idle "$BENCH_IDLE" --runs "$RUNS" --scale "$SCALE" \

@@ -1,15 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The part of bench.sh that compares this build with the last release. Clusters of both run side by side and take turns for
+# The part of bench/run.sh that compares this build with the last release. Clusters of both run side by side and take turns for
 # each row, because the speed of a shared machine drifts within a minute.
-# Usage: bench_release.sh BUILD [three-servers|pods|lease]...; alone it prints its table. BENCH_ROUNDS: turns for each row.
+# Usage: bench/release.sh BUILD [three-servers|pods|lease]...; alone it prints its table. BENCH_ROUNDS: turns for each row.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 RELEASED=$("$TOP/tools/released.sh")
 ROUNDS=${BENCH_ROUNDS:-3}
 export TOP BUILD_DIR RELEASED
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
@@ -17,7 +17,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
 enter_world bench-release
 OWN_RESULTS=$WORK/lines.jsonl
 RESULTS=${RESULTS:-$OWN_RESULTS} SCALE=${SCALE:-${BENCH_SCALE:-100}}
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 ip link del lan0
 BUILDS="current released"
 SIZE=1  # servers in each cluster

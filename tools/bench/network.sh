@@ -1,13 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# The part of bench.sh for Services and NetworkPolicies. A server without an agent, a Coracle agent and kube-proxy each have a
-# test host (tests/cluster/hosts.sh), and all data is in memory. bench_network.py takes the figures.
-# Usage: bench_network.sh BUILD [services|policies]; inside bench.sh with RESULTS and SCALE set, alone it prints its lines.
+# The part of bench/run.sh for Services and NetworkPolicies. A server without an agent, a Coracle agent and kube-proxy each have a
+# test host (tests/cluster/hosts.sh), and all data is in memory. bench/network.py takes the figures.
+# Usage: bench/network.sh BUILD [services|policies]; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 # kube-proxy is $KUBE_PROXY, or comes from tools/peers.sh.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
@@ -43,5 +43,5 @@ eventually 20 k wait --for=condition=Ready node/h2
 stop_daemon 2
 for part in ${2:-policies services}; do
   # shellcheck disable=SC2046
-  PYTHONDONTWRITEBYTECODE=1 "$TOP/tools/bench_network.py" "$part" "$WORK" "$SCALE" "$CORACLE" agent $(common_options 2) --max-pods 110 | cat >> "$RESULTS"
+  PYTHONDONTWRITEBYTECODE=1 "$TOP/tools/bench/network.py" "$part" "$WORK" "$SCALE" "$CORACLE" agent $(common_options 2) --max-pods 110 | cat >> "$RESULTS"
 done

@@ -1,18 +1,18 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What a leader needs for 100 nodes with 10,000 Pods, and how long 1,000 namespaces take to come and to go. The nodes are
-# real to the server (coracle_herd): connections, watches, signs of life, but nothing runs there. Usage: bench_leader.sh BUILD;
-# from bench.sh with RESULTS set. BENCH_SCALE (percent) makes it smaller.
+# real to the server (coracle_herd): connections, watches, signs of life, but nothing runs there. Usage: bench/leader.sh BUILD;
+# from bench/run.sh with RESULTS set. BENCH_SCALE (percent) makes it smaller.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
+TOP=$(cd "$(dirname "$0")/../.." && pwd)
 BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
 SCALE=${BENCH_SCALE:-100}
-. "$TOP/tests/kubectl/world.sh"
+. "$TOP/tests/lib/world.sh"
 . "$TOP/tests/kubectl/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
 export TOP BUILD_DIR
 enter_world bench-leader
-. "$TOP/tools/bench_measure.sh"
+. "$TOP/tools/bench/measure.sh"
 RESULTS=${RESULTS:-$WORK/lines.jsonl}
 
 resident() { rss "$(cat "$WORK/server.pid")"; }

@@ -4,7 +4,7 @@
 # that this machine may already run. There is no default route in there.
 
 . "$TOP/tools/report.sh"
-. "$TOP/tests/kubectl/cases.sh"
+. "$TOP/tests/lib/cases.sh"
 
 # require_root SUITE COUNT: without root and its right to create namespaces, ends the script with COUNT tests skipped
 require_root() {
