@@ -1,22 +1,28 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Start with `make run` and `make test`. Targets that build first install the Debian packages that are missing.
+# Targets that build first install the Debian packages that are missing.
 #
-# Use
 #   make run               build, start a one-node cluster on this machine, deploy a demo and fetch its page
 #   make stop              stop that daemon and its Pods, and remove their network links and rules
 #   make install           install under PREFIX (/usr/local), below DESTDIR if it is set; `make uninstall` removes it
 #   make package           a .deb for this machine in build/packages (CROSS=arm64 or armhf: for that architecture)
+#   make image BOARD=x     a bootable disk image in build/boot/x, for qemu-aarch64, qemu-armv7 or qemu-x86_64
+#   make test              what CI runs first: `make check`, the budgets, and the unit, simulator and end-to-end tests
+#   make test-all          every suite, for many hours; a second run continues (SUITES="a b": those of tests/suites.txt)
+#   make check             layering, banned constructs, formatting, clang-tidy and the linters for scripts
+#   make bench             benchmarks beside upstream's programs: build/bench/report.md (ROWS="a b": those rows)
+#   make clean             remove build/
+#   make help-all          list the other targets too, which `make help` leaves out
+#
+# Build
 #   make packages          the .deb files for this machine, arm64 and armhf
 #   make image             the files for a device image in build/image (CROSS=arm64 or armhf: for that architecture)
-#   make image BOARD=x     a bootable disk image in build/boot/x, for qemu-aarch64, qemu-armv7 or qemu-x86_64
 #   make boot BOARD=x      start that image in QEMU, and print how to reach it with kubectl
 #   make coracle           build only the daemon and its shim; `make all` also builds the tests
+#   make product           the same, for CROSS if it is set
+#   make configure         only run CMake
 #   make deps              only install what building and testing need
-#   make clean             remove build/
 #
-# Test
-#   make test              what CI runs first: `make check`, the budgets, and the unit, simulator and end-to-end tests
-#   make check             layering, banned constructs, formatting, clang-tidy and the linters for scripts
+# Parts of `make test`
 #   make unit              only the unit tests
 #   make kubectl-tests     only the kubectl cases
 #   make mbedtls3-tests    only the TLS tests with mbedTLS 3.6, which Buildroot and Yocto ship
@@ -47,7 +53,6 @@
 #   make client-go-test    a program built with Debian's client-go, in JSON and protobuf
 #
 # Measure
-#   make bench             benchmarks beside upstream's programs: build/bench/report.md (ROWS="a b": those rows)
 #   make bench-images      only the benchmarks that pull images
 #   make bench-traffic     what an idle agent sends and receives, by default and with --metered (TRAFFIC_SECONDS=3600)
 #   make flash             what three idle servers write to their flash; takes four minutes
@@ -78,6 +83,13 @@ PRODUCT = $(if $(FOREIGN),build/$(FOREIGN),$(BUILD))
 .DEFAULT_GOAL := all
 .PHONY: all deps configure run stop test unit kubectl-tests image-tests bench-images check analyze sim sim-teeth upgrade-test history-test large-store-test field-test damage-test beside golden fuzz bench flash budget image clean
 .PHONY: bench-traffic product install uninstall package packages package-test sanitize
+
+.PHONY: help help-all test-all
+help:
+	@sed -n '2,/make help-all/s/^# \?//p' Makefile
+
+help-all:
+	@sed -n '2,/^$$/s/^# \?//p' Makefile
 
 deps:
 	@tools/deps.sh $(if $(filter deps,$(MAKECMDGOALS)),--tests)
@@ -180,6 +192,10 @@ kubectl-tests: coracle
 
 test: configure
 	@tools/test.sh $(BUILD)
+
+test-all: all
+	@tools/deps.sh --tests
+	@tools/test_all.sh $(BUILD) $(SUITES)
 
 check: configure
 	@tools/check.sh $(BUILD)

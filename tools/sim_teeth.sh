@@ -52,5 +52,5 @@ while [ $# -gt 0 ]; do
   rm -f "$report.a" "$report.b"
 done
 missed=$(grep -c '^MISSED' "$report")
-echo "$(grep -c '^found' "$report") found, $missed missed"
+echo "$(grep -c '^found' "$report") passed, $missed failed"
 [ "$missed" -eq 0 ]

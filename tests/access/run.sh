@@ -2,17 +2,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Sends the same requests to Coracle and to upstream's kube-apiserver and compares who is refused: run.sh BUILD [--live|--record]
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../lib/runner.sh"
+use_build "$1"
 [ $# = 1 ] || PROGRAMS=$("$TOP/tools/peers.sh" 1.34)
-if [ -z "${CORACLE_INSIDE:-}" ]; then
-  require_root access 1
-  enter_world "$0" "$@"
-fi
-export TOP BUILD_DIR
-enter_world test-access
+begin_suite access 1
 openssl ecparam -name prime256v1 -genkey -noout -out "$WORK/test.key"
 
 if [ $# -gt 1 ]; then
@@ -33,6 +26,7 @@ for user in view edit admin "system:node:gw1 system:nodes"; do
   "$CORACLE" kubeconfig $user --data-dir "$WORK/data" --run-dir "$WORK/run" --server https://127.0.0.1:6443 \
     > "$WORK/${user%% *}.kubeconfig"
 done
-python3 -B "$TOP/tests/access/compare.py" "${@:2}"
-server_alive || fail "the server died: $(tail -n 30 "$WORK/server.log")"
-if sanitizer_reports "$WORK/server.log"; then exit 1; fi
+run_part "$WORK/compare.log" python3 "$TOP/tests/access/compare.py" "${@:2}"
+check_server_survived
+fail_on_sanitizer_reports "$WORK/server.log"
+close_report access

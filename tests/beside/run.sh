@@ -2,10 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Tells the same stories to Coracle and to upstream's control plane and compares what becomes of them: run.sh BUILD [STORY...]
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../lib/runner.sh"
+use_build "$1"
+require_upstream beside 1
 PROGRAMS=$("$TOP/tools/peers.sh" 1.34)
 if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
   [ $# -gt 1 ] || set -- "$1" "$TOP"/tests/beside/stories/*.sh field-managers zero-values admission node
@@ -18,13 +17,9 @@ if [ $# != 2 ]; then  # each story has clusters of its own; they mostly wait
   exit $status
 fi
 [ "$2" != node ] || exec "$TOP/tests/beside/node/run.sh" "$1"
-if [ -z "${CORACLE_INSIDE:-}" ]; then
-  [ "$2" != zero-values ] || GO_CLIENT=$("$TOP/tests/client-go/build.sh")
-  export GO_CLIENT
-  enter_world "$0" "$@"
-fi
-export TOP BUILD_DIR NS=$2
-enter_world "test-beside/$NS"
+export NS=$2 GO_CLIENT
+prepare_suite() { [ "$NS" != zero-values ] || GO_CLIENT=$("$TOP/tests/client-go/build.sh"); }
+begin_suite "beside/$NS" 1
 start_server
 
 # With Coracle's authority and certificates, so that one kubeconfig serves both. All end with this script's pid namespace.

@@ -4,17 +4,14 @@
 # A case is tests/boot/<what-happens>/case.sh, or in tests/NAME with SUITE=NAME. It names its images in a line "# boards: BOARD...",
 # where BOARD-rauc is the variant with A/B updates. Debian packages in a line "# packages: ..." are unpacked into build/debian/boot-tests.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/boot/lib.sh"
 SUITE=${SUITE:-boot}
 select_cases "$SUITE" "$TOP/tests/$SUITE" "${@:2}"
 
 obtain_parts() {  # while there is a network
   local name image packages
-  "$TOP/tools/clients.sh" kubectl
   for image in $(for name in "${CASES[@]}"; do sed -n 's/^# boards: //p' "$TOP/tests/$SUITE/$name/case.sh"; done | xargs -n 1 | sort -u); do
     "$TOP/tools/boot/deps.sh" "$([ "$image" = qemu-x86_64 ] && echo qemu-system-x86 || echo qemu-system-arm)"
     PARTS=${PARTS:-only} run_builder "$image"
@@ -23,18 +20,11 @@ obtain_parts() {  # while there is a network
   [ ${#packages[@]} = 0 ] || "$TOP/tools/debian_unpack.sh" bookworm amd64 "$TOP/build/debian/boot-tests" "${packages[@]}"
 }
 
-if [ -z "${CORACLE_INSIDE:-}" ]; then
-  require_root "$SUITE" ${#CASES[@]}
-  if [ ! -c /dev/net/tun ]; then
-    count_missing "needs /dev/net/tun" ${#CASES[@]}
-    close_report "$SUITE"
-    exit
-  fi
+prepare_suite() {
+  [ -c /dev/net/tun ] || skip_suite "$SUITE" "needs /dev/net/tun" ${#CASES[@]}
   [ "${PARTS:-}" = ready ] || obtain_parts
-  enter_world "$0" "$@"
-fi
-export TOP BUILD_DIR PYTHONDONTWRITEBYTECODE=1
-enter_world "test-${WORK_NAME:-$SUITE}"
+}
+begin_suite "$SUITE"
 start_dhcp_server
 
 stop_server() { for device in "$WORK"/*/device-*; do "$BOARD_TOOL" cut "$device"; done; }  # also called by the world, at the end

@@ -3,10 +3,8 @@
 # A whole cluster works under seeded faults, and must then converge, lose nothing and leak nothing. See README.md.
 # Usage: [JOBS=N] run.sh BUILD [SEED...] [-- OPTIONS OF main.py]
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 shift
 seeds=()
@@ -19,24 +17,17 @@ done
 [ ${#seeds[@]} != 0 ] || seeds=(1)
 
 if [ -n "${CHAOS_ONE_SEED:-}" ]; then
-  [ -n "${CORACLE_INSIDE:-}" ] || enter_world "$0" "$BUILD_DIR" "${seeds[0]}" -- "$@"
-  enter_world "test-chaos/${seeds[0]}"
+  begin_suite "chaos/${seeds[0]}" 1
   stop_server() { :; }  # the devices end with the namespaces
-  ip link del lan0
-  make_switch
+  prepare_for_hosts
   mkdir "$WORK/cards"
   mount -t tmpfs tmpfs "$WORK/cards"
-  "$TOP/tools/demo_image.sh" "$WORK/demo.tar"
   python3 -B -u "$TOP/tests/chaos/main.py" --seed "${seeds[0]}" "$@"
   exit
 fi
 
 require_root chaos ${#seeds[@]}
-if [ ! -e /dev/loop-control ]; then
-  count_missing "needs loop devices" ${#seeds[@]}
-  close_report chaos
-  exit
-fi
+[ -e /dev/loop-control ] || skip_suite chaos "needs loop devices" ${#seeds[@]}
 "$TOP/tools/clients.sh"
 results=$TOP/build/test-chaos
 mkdir -p "$results"

@@ -5,34 +5,18 @@
 # A case is tests/cluster/<what-happens>/case.sh; it runs with `set -e` and leaves the cluster whole. With SUITE=NAME the
 # cases are those of tests/NAME, whose setup.sh is sourced before the hosts boot.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 SUITE=${SUITE:-cluster}
 select_cases "$SUITE" "$TOP/tests/$SUITE" "${@:2}"
-if [ -z "${CORACLE_INSIDE:-}" ]; then
-  require_root "$SUITE" ${#CASES[@]}
-  "$TOP/tools/clients.sh"
-  ! cases_need promtool || "$TOP/tools/prometheus.sh" || echo "Prometheus is missing" >&2
-  ! cases_need containerd || "$TOP/tools/image_tools.sh" peers cni || echo "containerd is missing" >&2
-  CLIENT_NODE=$("$TOP/tools/client_node.sh")  # no network in there
-  export CLIENT_NODE
-  enter_world "$0" "$@"
-fi
-PATH=$TOP/build/prometheus/usr/bin:$TOP/build/image-tools/bin:$PATH  # the machine may have other versions
-HELM=${HELM:-$(command -v "$TOP/build/clients/helm" helm | head -n 1 || true)}
-export TOP BUILD_DIR HELM
-enter_world "test-${WORK_NAME:-$SUITE}"
-ip link del lan0
+begin_suite "$SUITE"
 KUBECTL_MINOR=99  # any will do here
 export SERVERS=${SERVERS:-1 2 3} AGENTS=${AGENTS-4 5}
 stop_server() { for n in $SERVERS $AGENTS; do crash "$n"; done; }  # at the end, called by the world
-"$TOP/tools/demo_image.sh" "$WORK/demo.tar"
 
-make_switch
+prepare_for_hosts
 [ "$SUITE" = cluster ] || . "$TOP/tests/$SUITE/setup.sh"
 begin=$(date +%s%N)
 bring_up
@@ -53,7 +37,4 @@ after_failure() {
   for n in $SERVERS $AGENTS; do mend "$n"; resume_daemon "$n" 2> /dev/null || true; done
 }
 run_cases
-for n in $SERVERS $AGENTS; do
-  if ! daemon_alive "$n"; then echo "FAILED: the daemon of h$n died"; tail -n 30 "$WORK/h$n/log" | sed 's/^/    /'; count_failed; fi
-done
-fail_on_sanitizer_reports "$WORK"/h*/log
+check_daemons_survived $SERVERS $AGENTS

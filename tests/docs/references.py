@@ -107,9 +107,10 @@ def check_completeness():
     for page in PAGES[1:]:
         if f"]({page})" not in read("README.md"):
             problems.append(f"README.md: {page} is missing from the table of pages")
+    described = subprocess.check_output(["make", "help-all"], text=True)
     for target in sorted(make_targets()):
-        if f"`make {target}`" not in read("docs/contributing.md"):
-            problems.append(f"docs/contributing.md: `make {target}` is not described")
+        if not re.search(rf"make {target}[ `]", described):
+            problems.append(f"Makefile: `make {target}` is not described by `make help-all`")
     decisions = re.findall(r"^### ([DS]\d+):", read("docs/architecture.md"), re.M)
     for path in (path for top in ("src", "port") for path in glob.glob(f"{top}/**/*.[ch]*", recursive=True)):
         for cited in re.findall(r"(?:\(|ARCHITECTURE |reliability |// )([DS]\d{1,2})\)", read(path)):

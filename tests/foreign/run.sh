@@ -3,27 +3,18 @@
 # Two agents under upstream's control plane (tools/peers.sh), with the Node authorizer and NodeRestriction.
 # Usage: run.sh BUILD [CASE...]. A case is tests/foreign/<what-happens>/case.sh.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 . "$TOP/tests/cluster/static_pods.sh"
 . "$TOP/tests/foreign/control_plane.sh"
 select_cases foreign "$TOP/tests/foreign" "${@:2}"
-if [ -z "${CORACLE_INSIDE:-}" ]; then
-  require_root foreign ${#CASES[@]}
-  UPSTREAM_BIN=$("$TOP/tools/peers.sh")  # no network in there
-  export UPSTREAM_BIN
-  enter_world "$0" "$@"
-fi
-export TOP BUILD_DIR
-enter_world test-foreign
-ip link del lan0
+export UPSTREAM_BIN
+prepare_suite() { require_upstream foreign ${#CASES[@]}; UPSTREAM_BIN=$("$TOP/tools/peers.sh"); }
+begin_suite foreign
 stop_server() { crash 1; crash 2; }  # the control plane ends with the namespace
-"$TOP/tools/demo_image.sh" "$WORK/demo.tar"
-make_switch
+prepare_for_hosts
 start_control_plane
 
 start_node() {  # start_node N
@@ -58,7 +49,4 @@ after_failure() {
   tail -n 25 "$WORK/$CASE.log"
 }
 run_cases
-for n in 1 2; do
-  if ! daemon_alive "$n"; then echo "FAILED: the daemon of h$n died"; count_failed; fi
-done
-fail_on_sanitizer_reports "$WORK"/h*/log
+check_daemons_survived 1 2

@@ -3,6 +3,6 @@
 # Images end to end: three servers and an agent pull from Debian's docker-registry, and run what skopeo, umoci and buildah
 # have built. Usage: run.sh BUILD [CASE...]
 set -euo pipefail
-top=$(cd "$(dirname "$0")/../.." && pwd)
-[ "$(id -u)" != 0 ] || "$top/tools/image_tools.sh"  # without root every case is skipped
-SUITE=images AGENTS=4 exec "$top/tests/cluster/run.sh" "$@"
+. "$(dirname "$0")/../lib/runner.sh"
+[ "$(id -u)" != 0 ] || "$TOP/tools/image_tools.sh"  # without root every case is skipped
+SUITE=images AGENTS=4 exec "$TOP/tests/cluster/run.sh" "$@"

@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 # Sourced by world.sh: runs the cases of a suite, each a folder with a case.sh. A runner calls select_cases and run_cases,
 # defines run_case and after_failure, and calls close_cases on exit. Both functions find the case in $CASE and $NS.
+# If CASE_RECORDS names a directory, results are kept there, and a case that has passed is not run again.
 
 select_cases() {  # select_cases SUITE FOLDER [CASE...]: all cases of the folder unless some are named
   local folder
@@ -45,9 +46,14 @@ case_summary() { :; }  # A runner may print more on the line of a case.
 
 run_or_skip_case() {
   local file=$CASES_FOLDER/$CASE/case.sh log=$WORK/$CASE.log reason begin status result=ok
+  local record=${CASE_RECORDS:+$CASE_RECORDS/${WORK##*/}.$CASE}
   if [ ! -f "$file" ]; then
     printf '%-60s FAILED: no such case\n' "$CASE"
     count_failed
+    return
+  elif [ -n "$record" ] && [ -e "$record.ok" ]; then
+    printf '%-60s ok (in an earlier run)\n' "$CASE"
+    count_passed
     return
   elif reason=$(missing_tool "$file"); then
     printf '%-60s not run: needs %s\n' "$CASE" "$reason"
@@ -72,8 +78,14 @@ run_or_skip_case() {
     status=1
   fi
   if sanitizer_reports "$log" > /dev/null; then status=1; fi
-  if [ $status = 0 ]; then count_passed; else count_failed; result=FAILED; fi
-  printf '%-60s %s (%d ms)%s\n' "$CASE" $result $((($(date +%s%N) - begin) / 1000000)) "$(case_summary)"
+  [ $status = 0 ] || result=FAILED
+  if [ $status = 0 ] && [ -n "$record" ] && [ -e "$record.FAILED" ]; then
+    result="FAILED: flaky, since it failed in an earlier run"
+  elif [ -n "$record" ] && [ $status != 130 ] && [ $status != 143 ]; then  # An interruption is no result.
+    cp "$log" "$record.$result"
+  fi
+  if [ "$result" = ok ]; then count_passed; else count_failed; fi
+  printf '%-60s %s (%d ms)%s\n' "$CASE" "$result" $((($(date +%s%N) - begin) / 1000000)) "$(case_summary)"
   [ $status = 0 ] || after_failure 2>&1 | sed 's/^/    /' || true
 }
 

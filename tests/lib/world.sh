@@ -1,22 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Sourced first by scripts that need a server of their own: TOP and BUILD_DIR are set, the first call re-executes the
+# Part of runner.sh, for scripts that need a server of their own. The first call of enter_world re-executes the
 # script in fresh network, mount, pid and uts namespaces, so that a run leaves nothing behind and does not meet a cluster
 # that this machine may already run. There is no default route in there.
 
 . "$TOP/tools/report.sh"
 . "$TOP/tests/lib/cases.sh"
 
-# require_root SUITE COUNT: without root and its right to create namespaces, ends the script with COUNT tests skipped
-require_root() {
-  if [ "$(id -u)" != 0 ]; then
-    count_missing "needs root" "$2"
-  elif ! unshare -m -u -n -p -f --mount-proc true 2> /dev/null; then
-    count_missing "needs the right to create namespaces" "$2"
-  else
-    return 0
-  fi
+skip_suite() {  # skip_suite SUITE REASON COUNT: ends the script, because the machine lacks something
+  count_missing "$2" "$3"
   close_report "$1" || exit 1
   exit 0
+}
+
+require_root() {  # require_root SUITE COUNT
+  [ "$(id -u)" = 0 ] || skip_suite "$1" "needs root" "$2"
+  unshare -m -u -n -p -f --mount-proc true 2> /dev/null || skip_suite "$1" "needs the right to create namespaces" "$2"
 }
 
 # The configuration, manifests and images of a Coracle that this machine runs must not reach the tests' daemons, nor its proxy settings.

@@ -3,21 +3,13 @@
 # run.sh BUILD [CASE...]: the unit tests that use TLS and some kubectl cases, or only the named cases, with Debian 13's
 # mbedTLS 3.6. Buildroot and Yocto ship that version; Debian 12 has 2.28, without TLS 1.3.
 set -uo pipefail
-cd "$(dirname "$0")/../.." || exit 1
-. tools/report.sh
+. "$(dirname "$0")/../lib/runner.sh"
+cd "$TOP" || exit 1
 build=$1 programs=$1/mbedtls3
 cases=(resumed-sessions-keep-their-identity webhooks-have-many-kinds-of-certificates strangers-are-kept-out
   certificates-are-asked-for-approved-and-issued)
 modules=(http pki peer)
 [ $# = 1 ] || cases=("${@:2}") modules=()
-
-suite() {  # suite NAME COMMAND...
-  local log=$programs/$1.log status
-  "${@:2}" > "$log" 2>&1
-  status=$?
-  grep -av '^skipped \|^[a-z]*: [0-9]* passed, ' "$log"
-  count_suite "$1" $status "$log"
-}
 
 if ! tools/debian_unpack.sh trixie "$(dpkg --print-architecture)" build/mbedtls3-dev 'libmbedtls-dev!'; then
   count_missing "cannot download mbedTLS 3.6 from Debian 13"
@@ -29,7 +21,7 @@ elif readelf --dynamic "$programs"/{coracle,http_test,pki_test,peer_test} | grep
   echo "FAILED: a program also uses this machine's mbedTLS"
   count_failed
 else
-  for module in "${modules[@]}"; do suite "$module" env ROOM="$module" tools/unit.sh "$programs"; done
-  suite kubectl env EXPECT_TLS13=1 WORK_NAME=mbedtls3 tests/kubectl/run.sh "$programs" "${cases[@]}"
+  for module in "${modules[@]}"; do run_part "$programs/$module.log" env ROOM="$module" tools/unit.sh "$programs"; done
+  run_part "$programs/kubectl.log" env EXPECT_TLS13=1 WORK_NAME=mbedtls3 tests/kubectl/run.sh "$programs" "${cases[@]}"
 fi
 close_report mbedtls3

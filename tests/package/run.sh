@@ -3,10 +3,8 @@
 # run.sh BUILD [CASE...]: tests the .deb and `make install` of a finished build. A case is tests/package/NAME/case.sh, and runs in
 # mount and process namespaces of its own. Cases marked `# slow` run only when they are named, or with SLOW=1.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-export TOP BUILD_DIR
-. "$TOP/tools/report.sh"
+. "$(dirname "$0")/../lib/runner.sh"
+use_build "$1"
 cd "$TOP/tests/package"
 cases=("${@:2}")
 if [ ${#cases[@]} = 0 ]; then

@@ -4,13 +4,15 @@
 # With `fixture` it writes the fixture of `make test` that $FIXTURE_NAME names instead. $RELEASED names a ready binary of the release,
 # with its coracle-shim beside it; otherwise that commit is built from git, below build/.
 set -euo pipefail
-top=$(cd "$(dirname "$0")/../.." && pwd)
+. "$(dirname "$0")/../lib/runner.sh"
 if [ $# = 1 ] && [ -z "${RELEASE:-}${RELEASED:-}" ]; then
-  status=0
-  for release in 50f4532 eb61e35f; do RELEASE=$release WORK_NAME=upgrade-$release "$0" "$1" || status=$?; done
-  exit $status
+  for release in 50f4532 eb61e35f; do
+    RELEASE=$release WORK_NAME=upgrade-$release run_part "$TOP/build/upgrade-$release.log" "$0" "$1"
+  done
+  close_report upgrade
+  exit
 fi
-[ "$(id -u)" != 0 ] || RELEASED=$("$top/tools/released.sh")
+[ "$(id -u)" != 0 ] || RELEASED=$("$TOP/tools/released.sh")
 export RELEASED
 names=(a-live-cluster-is-upgraded running-pods-pass-between-releases)
 if [ "${RELEASE:-50f4532}" = 50f4532 ]; then
@@ -22,4 +24,4 @@ else
 fi
 [ $# = 1 ] || names=("${@:2}")
 [ "${2:-}" != fixture ] || names=(the-release-writes-the-fixture)
-SUITE=upgrade SERVERS=1 AGENTS='' exec "$top/tests/cluster/run.sh" "$1" "${names[@]}"
+SUITE=upgrade SERVERS=1 AGENTS='' exec "$TOP/tests/cluster/run.sh" "$1" "${names[@]}"

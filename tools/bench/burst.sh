@@ -3,14 +3,11 @@
 # The part of bench/run.sh in which three slow servers get a burst of Pods (tests/large/burst.sh). Usage: burst.sh BUILD; from bench/run.sh
 # with RESULTS set.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
-export TOP BUILD_DIR
 enter_world bench-burst
 . "$TOP/tests/large/setup.sh"
 . "$TOP/tests/large/burst.sh"

@@ -4,16 +4,14 @@
 # go, and 100 handshakes at once with three servers that have a tenth of a core each. bench/costs.py takes the figures.
 # Usage: bench/costs.sh BUILD; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
 enter_world bench-costs
 if [ -z "${RESULTS:-}" ]; then RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
-export TOP BUILD_DIR SCALE PYTHONDONTWRITEBYTECODE=1 AGENTS=""
+export SCALE PYTHONDONTWRITEBYTECODE=1 AGENTS=""
 . "$TOP/tools/bench/measure.sh"
 stop_server() { for n in ${SERVERS:-}; do crash "$n"; done; }  # also at the end, called by the world
 take() { "$TOP/tools/bench/costs.py" "$WORK/h1/data/pki" "$@" | cat >> "$RESULTS"; }

@@ -5,15 +5,12 @@
 # Nodes write on each half hour of the clock and rest in between: the clocks are set so that one passes in the window, and a
 # day has 48 of them.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 WINDOW=${2:-120}  # seconds
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
-export TOP BUILD_DIR
 enter_world "bench-flash"
 ip link del lan0
 export SERVERS="1 2 3" AGENTS=""

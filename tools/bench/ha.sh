@@ -4,13 +4,10 @@
 # of etcd on the same hosts: all share this machine's cores and its one device. Reads are linearizable with both.
 # Usage, inside namespaces of its own: bench/ha.sh BUILD, with PEERS, RESULTS, SCALE and RUN (which one this is) set.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
-export TOP BUILD_DIR
 enter_world bench-ha
 . "$TOP/tools/bench/measure.sh"
 . "$TOP/tools/bench/upstream.sh"

@@ -4,16 +4,13 @@
 # from the creation of a Pod until it is Running, with the image synced. containerd's is that of `ctr images pull` and `ctr run`,
 # without a Pod sandbox or a sync. Usage: bench/images.sh BUILD; from bench/run.sh with RESULTS set.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   ninja -C "$BUILD_DIR" coracle_bench > /dev/null
   "$TOP/tools/image_tools.sh" peers
   enter_world "$0" "$@"
 fi
-export TOP BUILD_DIR
 enter_world bench-images
 . "$TOP/tools/bench/measure.sh"
 . "$TOP/tests/images/registry.sh"

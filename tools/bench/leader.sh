@@ -4,13 +4,10 @@
 # real to the server (coracle_herd): connections, watches, signs of life, but nothing runs there. Usage: bench/leader.sh BUILD;
 # from bench/run.sh with RESULTS set. BENCH_SCALE (percent) makes it smaller.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 SCALE=${BENCH_SCALE:-100}
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
-export TOP BUILD_DIR
 enter_world bench-leader
 . "$TOP/tools/bench/measure.sh"
 RESULTS=${RESULTS:-$WORK/lines.jsonl}

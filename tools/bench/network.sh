@@ -5,10 +5,8 @@
 # Usage: bench/network.sh BUILD [services|policies]; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 # kube-proxy is $KUBE_PROXY, or comes from tools/peers.sh.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 
@@ -19,7 +17,6 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
   export KUBE_PROXY=${KUBE_PROXY:-}
   enter_world "$0" "$@"
 fi
-export TOP BUILD_DIR
 enter_world bench-network
 if [ -z "${RESULTS:-}" ]; then RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
 stop_server() { for n in 1 2 3; do crash "$n"; done; }  # at the end, called by the world

@@ -4,10 +4,8 @@
 # run one after the other, each with its own control plane, on test hosts (tests/cluster/hosts.sh). bench/node.py takes the figures.
 # Usage: bench/node.sh BUILD [coracle|upstream]; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 . "$TOP/tools/bench/upstream.sh"
@@ -17,7 +15,7 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
   "$TOP/tools/image_tools.sh" peers cni >&2
   enter_world "$0" "$@"
 fi
-export TOP BUILD_DIR PATH=$TOP/build/image-tools/bin:$PATH PYTHONDONTWRITEBYTECODE=1
+export PATH=$TOP/build/image-tools/bin:$PATH PYTHONDONTWRITEBYTECODE=1
 enter_world bench-node
 if [ -z "${RESULTS:-}" ]; then RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
 export SCALE

@@ -5,14 +5,11 @@
 # changed rows to its database after 10 minutes.
 # Usage: bench/pod_flash.sh BUILD; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
-export TOP BUILD_DIR
 enter_world "bench-pod-flash/${BUILD_DIR##*/}"
 if [ -z "${RESULTS:-}" ]; then RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
 . "$TOP/tools/bench/measure.sh"

@@ -4,13 +4,11 @@
 # each row, because the speed of a shared machine drifts within a minute.
 # Usage: bench/release.sh BUILD [three-servers|pods|lease]...; alone it prints its table. BENCH_ROUNDS: turns for each row.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 RELEASED=$("$TOP/tools/released.sh")
 ROUNDS=${BENCH_ROUNDS:-3}
-export TOP BUILD_DIR RELEASED
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+export RELEASED
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi

@@ -5,16 +5,14 @@
 # write.create.c64 or node.start. Refuses a machine that is less than 85 % idle, unless BENCH_FORCE=1. BENCH_RUNS and BENCH_SCALE
 # (percent of the operations) make it shorter; BENCH_NO_BUILD=1 takes the clients in BUILD as they are.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP/$1" && pwd)
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 RUNS=${BENCH_RUNS:-3}
 SCALE=${BENCH_SCALE:-100}
 "$TOP/tools/bench/report.py" --check-rows "${@:2}"
 PEERS=$("$TOP/tools/peers.sh")
 export BENCH_ROWS=${*:2} PEERS KUBE_PROXY=${KUBE_PROXY:-$PEERS/kube-proxy}
 . "$TOP/tools/bench/upstream.sh"
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
 
 idle_percent() {  # over three seconds
   local a b
@@ -39,7 +37,6 @@ if [ -z "${CORACLE_INSIDE:-}" ]; then
   fi
   enter_world "$0" "$@"
 fi
-export TOP BUILD_DIR
 enter_world bench
 export RESULTS=$WORK/lines.jsonl SCALE
 . "$TOP/tools/bench/measure.sh"
@@ -54,7 +51,7 @@ bench_idle_node() {
   cpu=$(ticks "$TARGET_PID")
   sleep $seconds
   note server.idle "$(core_percent $(($(ticks "$TARGET_PID") - cpu)) $seconds)" "% of a core"
-  k get nodes > /dev/null  # maps the code of a request, which the daemon unmapped after its start
+  k get nodes > /dev/null  # RSS counts only the code that has run
   note server.rss "$(mebibytes "$(rss "$TARGET_PID")")" MiB
 }
 

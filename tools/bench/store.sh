@@ -4,14 +4,11 @@
 # etcd, each with an ext4 of its own. What is still in memory counts, too: bytes are taken when the program has ended.
 # Usage: bench/store.sh BUILD; inside bench/run.sh with RESULTS and SCALE set, alone it prints its lines.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../../tests/lib/runner.sh"
+use_build "$1"
 . "$TOP/tools/bench/upstream.sh"
 PEERS=$("$TOP/tools/peers.sh")
 if [ -z "${CORACLE_INSIDE:-}" ]; then enter_world "$0" "$@"; fi
-export TOP BUILD_DIR
 enter_world bench-store
 if [ -z "${RESULTS:-}" ]; then export RESULTS=/dev/stdout SCALE=${BENCH_SCALE:-100}; fi
 . "$TOP/tools/bench/measure.sh"

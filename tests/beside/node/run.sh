@@ -4,23 +4,17 @@
 # the containers see and what the Pods report. Usage: run.sh BUILD [SIDE...]
 # A side (kubelet, crun, containerd) that is not named keeps its results of the last run, in build/beside-node.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/../../.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
+. "$(dirname "$0")/../../lib/runner.sh"
+use_build "$1"
 HERE=$TOP/tests/beside/node
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
 . "$TOP/tests/cluster/hosts.sh"
 . "$TOP/tests/cluster/lib.sh"
 . "$TOP/tests/cri/hosts.sh"
 . "$TOP/tools/bench/upstream.sh"
 . "$TOP/tools/bench/kubelet.sh"
 PEERS=$("$TOP/tools/peers.sh" 1.34)
-if [ -z "${CORACLE_INSIDE:-}" ]; then
-  "$TOP/tools/image_tools.sh" peers cni >&2
-  enter_world "$0" "$@"
-fi
-export TOP BUILD_DIR PATH=$TOP/build/image-tools/bin:$PATH PYTHONDONTWRITEBYTECODE=1
-enter_world test-beside/node
+prepare_suite() { "$TOP/tools/image_tools.sh" peers cni >&2; }
+begin_suite beside/node 1
 [ $# -gt 1 ] || set -- "$1" kubelet crun containerd
 RESULTS=$TOP/build/beside-node
 PKI=$WORK/h1/data/pki
@@ -106,10 +100,8 @@ systemReserved: {memory: 256Mi}" "$WORK/resolv.conf"
   observe kubelet 3 "$CGROUP_PARENT-kubelet/kubepods"
 }
 
-ip link del lan0
-make_switch
+prepare_for_hosts
 mkdir -p "$RESULTS" "$WORK/look"
-"$TOP/tools/demo_image.sh" "$WORK/demo.tar"
 make_image configured app
 make_image with-group 1000:7
 cp "$HERE/look.sh" "$WORK/look"

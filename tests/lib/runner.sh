@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+# The library that every runner sources first. It brings the counting (tools/report.sh), the cases (cases.sh), the namespaces
+# (world.sh) and the assertions (tests/kubectl/lib.sh). A typical runner calls use_build, select_cases, begin_suite and run_cases.
+TOP=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+RUNNER=("$0" "$@")
+export TOP PYTHONDONTWRITEBYTECODE=1
+. "$TOP/tests/lib/world.sh"
+. "$TOP/tests/kubectl/lib.sh"
+
+use_build() {  # use_build DIRECTORY: absolute, or relative to the top of the tree
+  BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
+  export BUILD_DIR
+}
+
+# A runner defines this to download or build what it needs, because its namespaces have no network.
+prepare_suite() { :; }
+
+# A tool that cannot be fetched is reported by the cases that need it.
+fetch_tools_of_cases() {
+  "$TOP/tools/clients.sh"
+  ! cases_need 'prom\(tool\|etheus\)' || "$TOP/tools/prometheus.sh" || echo "Prometheus is missing" >&2
+  ! cases_need traefik || "$TOP/tools/traefik.sh" || echo "Traefik is missing" >&2
+  ! cases_need containerd || "$TOP/tools/image_tools.sh" peers cni || echo "containerd is missing" >&2
+  ! cases_need client-node || CLIENT_NODE=$("$TOP/tools/client_node.sh")
+  export CLIENT_NODE
+}
+
+require_upstream() {  # require_upstream SUITE COUNT: skips the suite if tools/peers.sh has no source for upstream's programs
+  [ -n "${UPSTREAM_BIN:-}" ] || compgen -G "$TOP/build/peers/*/complete" > /dev/null || command -v micromamba > /dev/null ||
+    skip_suite "$1" "needs upstream's programs (install micromamba, or set UPSTREAM_BIN)" "$2"
+}
+
+budget_of() { awk -v name="$1" '$1 == name {print $3}' "$TOP/tools/budgets.txt"; }  # budget_of NAME: its limit
+
+find_helm() { export HELM=${HELM:-$(command -v "$TOP/build/clients/helm" helm | head -n 1 || true)}; }
+
+# begin_suite NAME [COUNT]: starts the runner again in namespaces of its own, and returns there with $WORK at build/test-NAME.
+# Without root it skips COUNT tests, by default the selected cases.
+begin_suite() {
+  if [ -z "${CORACLE_INSIDE:-}" ]; then
+    require_root "$1" "${2:-${#CASES[@]}}"
+    if [ -n "${CASES_SUITE:-}" ]; then fetch_tools_of_cases; else "$TOP/tools/clients.sh" kubectl; fi
+    prepare_suite
+    enter_world "${RUNNER[@]}"
+  fi
+  PATH=$TOP/build/prometheus/usr/bin:$TOP/build/traefik/bin:$TOP/build/image-tools/bin:$PATH  # The machine may have other versions.
+  find_helm
+  enter_world "test-${WORK_NAME:-$1}"
+}
+
+# For suites whose daemons run on the hosts of tests/cluster/hosts.sh.
+prepare_for_hosts() {
+  ip link del lan0
+  make_switch
+  "$TOP/tools/demo_image.sh" "$WORK/demo.tar"
+}
+
+# These two suit cases that share one server. Other runners define their own.
+run_case() {
+  cd -P "$CASES_FOLDER/$CASE" || exit
+  k create namespace "$NS" > /dev/null
+  . ./case.sh
+  k delete namespace "$NS" --wait=false > /dev/null
+}
+after_failure() {
+  { kn get pods -o wide || true; kn get events || true; tail -n 25 "$WORK/$CASE.log"; } 2>&1 | tail -n 60
+  k delete namespace "$NS" --wait=false > /dev/null 2>&1 || true
+}
+
+count_death() {  # count_death WHO LOG
+  echo "FAILED: $1 died"
+  tail -n 30 "$2" | sed 's/^/    /'
+  count_failed
+}
+check_server_survived() { server_alive || count_death "the server" "$WORK/server.log"; }
+check_daemons_survived() {  # check_daemons_survived HOST...
+  local n
+  for n; do daemon_alive "$n" || count_death "the daemon of h$n" "$WORK/h$n/log"; done
+  fail_on_sanitizer_reports "$WORK"/h*/log
+}
+
+# run_part LOG COMMAND...: runs a program that has a closing line of its own, and adds its counts to this runner's
+run_part() {
+  local status=0
+  "${@:2}" 2>&1 | tee "$1" | sed -uE '/^skipped [0-9]+: |^[a-z-]+: [0-9]+ passed, /d' || status=$?
+  count_suite "$(basename "$1" .log)" $status "$1"
+}
