@@ -4,17 +4,15 @@
 # Usage: budget.sh BUILD [--untimed]. `make test` passes --untimed, which leaves out what depends on the machine's load or
 # takes a minute: the boot time and the idle figures.
 set -euo pipefail
-TOP=$(cd "$(dirname "$0")/.." && pwd)
-BUILD_DIR=$(cd "$TOP" && cd "$1" && pwd)
-. "$TOP/tests/lib/world.sh"
-. "$TOP/tests/kubectl/lib.sh"
+. "$(dirname "$0")/../tests/lib/runner.sh"
+use_build "$1"
 timed=yes
 [ "${2:-}" != --untimed ] || timed=
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   require_root budget "$(grep -cE "^(node|shim)\.$([ $timed ] || echo '(size|rss|pss)')" "$TOP/tools/budgets.txt")"
+  "$TOP/tools/clients.sh"
   enter_world "$0" "$@"
 fi
-export TOP BUILD_DIR
 enter_world budget
 watch_substitutions "$WORK/substitutions"
 . "$TOP/tools/bench/measure.sh"
@@ -41,11 +39,8 @@ report shim.size $((($(stat -c %s "$BUILD_DIR/coracle-shim") + 1023) / 1024))
 start_server; stop_server  # the second start is the warm one
 if [ $timed ]; then report node.boot "$(boot_ms)"; else start_server; fi
 server=$(cat "$WORK/server.pid")
-# The daemon unmaps its code after the start. A heartbeat of the node and a client map again what an idle server uses.
-sleep 12
-k get nodes > /dev/null
-report node.rss "$(rss "$server")"
 if [ $timed ]; then
+  sleep 12  # for the work that follows a start
   sync -f "$WORK/data"  # what the start wrote may still be in the journal's open transaction, or in the page cache
   cpu=$(ticks "$server") wakes=$(switches "$server") sectors=$(sectors)
   sleep 60
@@ -58,6 +53,17 @@ scale() {  # scale PODS
   k scale deployment/idle --replicas="$1" > /dev/null
   eventually_equal 30 "$1" k get deployment/idle -o 'jsonpath={.status.readyReplicas}'
 }
+# RSS counts only the code that has run, so the server first does what a user would ask of it. The chart adds a tenth Pod.
+use_ordinarily() {
+  k expose deployment idle --port=80
+  k describe nodes,deployments,services,pods
+  equal logs "$(k logs deployment/idle 2> /dev/null)" started
+  contains exec "$(k exec deployment/idle -- nslookup -type=a idle.default.svc.cluster.local)" "Name:"
+  "$HELM" create "$WORK/chart"
+  sed -i 's|imagePullPolicy:.*|&\n          command: [sh, -c, "echo page > /www/index.html; exec httpd -f -h /www"]|' \
+    "$WORK/chart/templates/deployment.yaml"
+  "$HELM" install web "$WORK/chart" --set-string image.repository=coracle.local/demo,image.tag=1 --wait --timeout 120s
+} > "$WORK/use.log"
 shims_pss() {  # shims_pss PODS: the sum over their shims
   local pid total=0
   equal "shims" "$(pgrep -cx coracle-shim)" "$1"
@@ -66,15 +72,21 @@ shims_pss() {  # shims_pss PODS: the sum over their shims
 }
 "$TOP/tools/demo_image.sh" "$WORK/demo.tar"
 "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/data" --run-dir "$WORK/run" > /dev/null
-k create deployment idle --image=coracle.local/demo:1 --replicas=0 -- sleep 100000 > /dev/null
-scale 10
+k create deployment idle --image=coracle.local/demo:1 --replicas=0 -- sh -c 'echo started; exec sleep 100000' > /dev/null
+scale 9
+find_helm
+if [ -n "$HELM" ]; then use_ordinarily; else scale 10; fi
 daemon_10=$(settled_rss "$server") shims_10=$(shims_pss 10)
-report node.rss.10pods "$daemon_10"
-report node.rss.anonymous "$(awk '/^RssAnon/ {print $2}' "/proc/$server/status")"
+if [ -n "$HELM" ]; then
+  report node.rss "$daemon_10"
+  report node.rss.anonymous "$(awk '/^RssAnon/ {print $2}' "/proc/$server/status")"
+else
+  count_missing "needs Helm 4 (put it on the PATH, or install micromamba)" 2
+fi
 report shim.pss $((shims_10 / 10))
 
 # All that one more Pod adds beside its workload: the daemon's growth and a shim. The first Pods also load code, once.
-scale 30
+scale $(($(k get deployment/idle -o 'jsonpath={.spec.replicas}') + 20))
 daemon_30=$(settled_rss "$server") shims_30=$(shims_pss 30)
 report node.rss.pod $(((daemon_30 - daemon_10 + shims_30 - shims_10) / 20))
 close_report budget

@@ -46,8 +46,7 @@ check_limits() {
   equal "a Pod over its limit" "$(k get pod hungry -o 'jsonpath={.status.containerStatuses[0].state.terminated.reason}')" OOMKilled
 }
 
-# shellcheck disable=SC2016
-daemon_rss() { on 1 'awk "/VmRSS/ {print \$2}" "/proc/$(cat /run/coracle/coracle.pid)/status"'; }  # in KiB
+daemon_memory() { on 1 "grep $1 /proc/\$(cat /run/coracle/coracle.pid)/status" | awk '{print $2}'; }  # daemon_memory FIELD: in KiB
 emulator_ms() { awk -v hz="$(getconf CLK_TCK)" '{print int(($14 + $15) * 1000 / hz)}' "/proc/$(cat device-1/qemu.pid)/stat"; }
 
 # Prints the emulator's CPU time from the start of the daemon to that of the client's container.
@@ -68,22 +67,25 @@ check_shutdown() {
   equal "what the Pod saw" "$(debugfs -R 'cat /record/events' "$(data_partition 1)" | xargs)" "preStop TERM"
 }
 
-run_single_board() {  # run_single_board BOARD ARCHITECTURE [RSS_LIMIT_KIB]
-  local idle figures
+run_single_board() {  # run_single_board BOARD ARCHITECTURE
+  local rss anonymous figures
   build_image "$1"
   [ "$(stat -c %s "$1/disk.img")" -le $((48 << 20)) ] || fail "the image is larger than 48 MiB"
   board flash 1 "$1"
   power_on 1 --append coracle.node-label=site=roof
   wait_until_healthy 1
   use_server 1
-  idle=$(daemon_rss)
-  [ "$idle" -le "${3:-$idle}" ] || fail "the idle server has an RSS of $idle KiB, more than $3"
   check_system "$2"
   start_client
   deploy_demo
   k wait --for=condition=Ready pod/client --timeout="${PATIENCE}s"
   await prints "Hello from Coracle." k exec client -- wget -q -O - http://demo.default.svc.cluster.local
-  figures="RSS $idle KiB, $(daemon_rss) with three Pods"
+  k describe nodes,deployments,services,pods > /dev/null
+  k logs client > /dev/null
+  rss=$(daemon_memory VmRSS) anonymous=$(daemon_memory RssAnon)
+  figures="RSS $rss KiB with three Pods, $anonymous anonymous"
+  [ "$rss" -le "$(budget_of node.rss)" ] || fail "over the budget: $figures"
+  [ "$anonymous" -le "$(budget_of node.rss.anonymous)" ] || fail "over the budget: $figures"
   check_limits
   [ -z "${TIMED:-}" ] || figures+="; first Pod after $(measure_start) ms of CPU"
   check_shutdown

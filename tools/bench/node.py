@@ -12,6 +12,7 @@ import sys
 import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
 
 from client import Api, Json, note, scaled, tls_context
 
@@ -78,11 +79,12 @@ def connect() -> Api:
 def pod(name: str) -> Json:
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
             "spec": {"nodeSelector": {"kubernetes.io/hostname": f"h{NODE}"}, "terminationGracePeriodSeconds": 1,
-                     "containers": [{"name": "main", "image": "coracle.local/demo:1", "command": ["sleep", "100000"]}]}}
+                     "containers": [{"name": "main", "image": "coracle.local/demo:1",
+                                     "command": ["sh", "-c", "echo started; exec sleep 100000"]}]}}
 
 
-def start(names: Sequence[str]) -> float:
-    """Milliseconds from the first create until a watch has shown all these Pods as Running."""
+def start(names: Sequence[str]) -> tuple[float, float]:
+    """The wall time of the first create, and the milliseconds from then until a watch has shown all these Pods as Running."""
     events, waiting = connect().watch(PODS), set(names)
     clients = [connect() for _ in names[:4]]
     for client in clients:
@@ -93,7 +95,7 @@ def start(names: Sequence[str]) -> float:
             clients[index].call("POST", PODS, pod(name))
 
     with ThreadPoolExecutor(len(clients)) as pool:
-        began = time.monotonic()
+        created, began = time.time(), time.monotonic()
         creates = pool.map(create_share, range(len(clients)))
         for event in events:
             status = event["object"].get("status", {})
@@ -107,7 +109,17 @@ def start(names: Sequence[str]) -> float:
         list(creates)
     if waiting:
         sys.exit(f"bench: {len(waiting)} Pods did not start")
-    return took * 1000
+    return created, took * 1000
+
+
+def first_output(name: str) -> float:
+    """The wall time at which the runtime logged the Pod's first line. Unlike the status, it does not wait for the kubelet's poll."""
+    for _ in range(600):
+        for path in glob.glob(f"{init_of(NODE)}/root/var/log/pods/default_{name}_*/main/0.log"):
+            if (line := read(path)).endswith(" started\n"):
+                return datetime.fromisoformat(line.split()[0]).timestamp()
+        time.sleep(0.1)
+    sys.exit(f"bench: the Pod {name} has logged nothing")
 
 
 def delete(names: Sequence[str]) -> None:
@@ -122,13 +134,16 @@ def main() -> None:
     note_idle_cost()
     note_node_memory(0)
     singles = [f"single-{i}" for i in range(max(3, scaled(10)))]
-    times = []
+    times, outputs = [], []
     for index, name in enumerate(singles):
         time.sleep(0.5 + index / len(singles))  # the kubelet looks at its containers once a second
-        times.append(start([name]))
+        created, running_ms = start([name])
+        times.append(running_ms)
+        outputs.append((first_output(name) - created) * 1000)
+    note(f"{PREFIX}node.start.output", statistics.median(outputs), "ms")
     note(f"{PREFIX}node.start.one", statistics.median(times), "ms")
     many = [f"many-{i}" for i in range(scaled(100))]
-    note(f"{PREFIX}node.start.100", start(many), "ms")
+    note(f"{PREFIX}node.start.100", start(many)[1], "ms")
     note_node_memory(110)
     delete(many[scaled(20):])
     note_node_memory(30)

@@ -2,4 +2,4 @@
 # shellcheck shell=bash
 # boards: qemu-armv7
 . "$TOP/tests/boot/single_board.sh"
-run_single_board qemu-armv7 arm $((9 * 1024))
+run_single_board qemu-armv7 arm

@@ -96,5 +96,5 @@ for n in 1 2; do
   # shellcheck disable=SC2016
   rss=$(host "$n" awk '/^VmRSS/ {print $2}' "/proc/$(daemon_pid "$n")/status")
   echo "RSS of h$n: $rss KiB"
-  [ "$rss" -le 12288 ] || fail "h$n has $rss KiB"
+  [ "$rss" -le "$(budget_of node.rss)" ] || fail "h$n has $rss KiB"
 done
