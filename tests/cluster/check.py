@@ -48,7 +48,7 @@ def main():
             first = known
         elif known != first:
             faults.append(f"{address}: differs from {servers[0]}")
-    if gap > 4 * worst_allowed:  # as `eventually` allows for a busy machine; make bench measures the failover
+    if gap > worst_allowed:
         faults.append(f"no write was acknowledged for {gap} ms")
     print(f"{len(acked)} acknowledged, {len(refused)} refused, {len(maybe)} unknown, worst gap {gap} ms, {len(faults)} faults")
     for fault in faults[:10]:

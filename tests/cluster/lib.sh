@@ -100,10 +100,9 @@ longest_gap_since() {
   awk -v from="$1" '$1 == "ack" && ++n >= from {if (n > from && $4 - last > gap) gap = $4 - last; last = $4} END {print gap + 0}' \
     "$WORK/$CASE.writes"
 }
-# stop_writers WORST_GAP_MS: with TIMED=1, the longest time without an acknowledged write is limited, too
+# stop_writers WORST_GAP_MS: also limits the longest time without an acknowledged write, as `timed` does
 stop_writers() {
-  local limit=3600000
-  [ -z "${TIMED:-}" ] || limit=$1
+  local limit; limit=$(allowed_ms "$1")
   kill -TERM $WRITER
   wait $WRITER || { tail -n 20 "$WORK/$CASE.writer.log"; fail "the writer saw what must not be"; }
   python3 "$TOP/tests/cluster/check.py" "$WORK/$CASE.writes" "$limit" $(for n in ${SERVERS:-1 2 3}; do address "$n"; done)

@@ -46,9 +46,8 @@ def main():
         beside = pool.map(run, sorted((r for r in chosen if not r.alone), key=lambda r: -r.seconds))
         done = [*beside, *map(run, (r for r in chosen if r.alone))]
         for replay, wrong, seconds in done:
-            if wrong and len(chosen) > AT_ONCE:  # starved by the others, maybe: it gets a second try alone
-                print(f"again: {replay.name}: {wrong.splitlines()[-1]}")
-                replay, wrong, seconds = run(replay)
+            if wrong and len(chosen) > AT_ONCE and not run(replay)[1]:
+                wrong += "\nflaky: it passed when it was run again alone"
             if wrong or os.environ.get("VERBOSE") or len(chosen) < 20:
                 print(f"{'FAILED' if wrong else 'ok'} ({seconds:.1f} s) {replay.name}")
                 print("".join(f"    {line}\n" for line in wrong.splitlines()), end="")

@@ -90,10 +90,12 @@ eventually_equal() {
     sleep 0.1
   done
 }
-# timed WHAT MILLISECONDS LIMIT: prints a duration. The limit holds only with TIMED=1, which is for an idle machine.
-timed() {
-  echo "$1: $2 ms (limit with TIMED=1: $3 ms)"
-  [ -z "${TIMED:-}" ] || [ "$2" -le "$3" ] || fail "$1 took $2 ms, more than $3"
+# allowed_ms LIMIT: what a busy machine is allowed where an idle one needs LIMIT. TIMED=1 says that this one is idle.
+allowed_ms() { if [ -n "${TIMED:-}" ]; then echo "$1"; else echo $((2 * $1 + 10000)); fi; }
+timed() {  # timed WHAT MILLISECONDS LIMIT
+  local limit; limit=$(allowed_ms "$3")
+  echo "$1: $2 ms (limit: $limit ms)"
+  [ "$2" -le "$limit" ] || fail "$1 took $2 ms, more than $limit"
 }
 
 # A node of paper: Ready for 40 seconds, and nobody runs its pods.

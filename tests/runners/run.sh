@@ -3,11 +3,10 @@
 # Tests the test runners and assertions themselves: each must fail when it is given a failure. Needs no build and no root.
 # shellcheck disable=SC2016,SC2317
 set -uo pipefail
-TOP=$(cd "$(dirname "$0")/../.." && pwd)
-. "$TOP/tools/report.sh"
+. "$(dirname "$0")/../lib/runner.sh"
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-export TOP WORK=$scratch SHORTEST_WAIT=0 CI='' ROOM='' TIMED=''
+export TOP WORK=$scratch SHORTEST_WAIT=0 CI='' ROOM='' TIMED='' CASE_RECORDS='' FRESH=''
 
 # expect "PASSED FAILED SKIPPED" WHAT COMMAND...: the closing line has these counts, and the exit status agrees
 expect() {
@@ -34,7 +33,7 @@ suite() {
     mkdir "$scratch/cases/$((++number))"
     echo "$text" > "$scratch/cases/$number/case.sh"
   done
-  bash -euo pipefail -c '. "$TOP/tests/lib/world.sh"; . "$TOP/tests/kubectl/lib.sh"
+  bash -euo pipefail -c '. "$TOP/tests/lib/runner.sh"
     KUBECTL_MINOR=${KUBECTL_MINOR:-34}
     select_cases self "$WORK/cases"
     trap "close_cases \$? || exit 1" EXIT
@@ -77,6 +76,7 @@ fails 'refuses "" true'
 fails 'refuses a sh -c "echo b; exit 1"'
 fails 'refuses "not found" no-such-command'
 fails 'ulimit -c 0; refuses a sh -c "echo a; kill -SEGV \$\$"'
+fails 'timed x 60000 5000'
 fails 'TIMED=1 timed x 2 1'
 fails 'echo "a.cc:1:2: runtime error: overflow"'
 
@@ -128,4 +128,20 @@ expect "1 1 0" "a suite without a closing line" sum 0 "starting"
 expect "1 1 0" "a suite without tests" sum 0 "0 passed, 0 failed, 0 skipped"
 SAYS="skipped 2: needs root" expect "2 0 3" "a suite with skips" sum 0 "skipped 2: needs root\nx: 1 passed, 0 failed, 3 skipped"
 
+part() { bash -euo pipefail -c '. "$TOP/tests/lib/runner.sh"; for each; do run_part "$WORK/part.log" sh -c "$each"; done; close_report' - "$@"; }
+expect "3 1 0" "a part that fails before one that passes" part 'echo "a: 1 passed, 0 failed"; false' 'echo "b: 2 passed, 0 failed"'
+
+mkdir "$scratch/records"
+CASE_RECORDS=$scratch/records expect "1 1 1" "recorded cases" suite true false '# needs: no-such-tool'
+SAYS=flaky CASE_RECORDS=$scratch/records expect "1 2 0" "only a case that has passed is not repeated" suite false true false
+
+# The conformance runner, with 30 replays of which one fails once.
+mkdir "$scratch/replays"
+cp "$TOP"/tests/conformance/{run,replay}.py "$scratch/replays"
+echo 'from unittest.mock import Mock; tls_context = Mock(); Test = lambda: Mock(told=str)' > "$scratch/replays/cluster.py"
+printf '%s\n' 'from replay import replays' 'divisors = list(range(31))' \
+  'for n in range(30): replays(str(n))(lambda test: 1 / divisors.pop(0))' > "$scratch/replays/fake_tests.py"
+SAYS=flaky expect "29 1 0" "a flaky replay" python3 "$scratch/replays/run.py"
+
+. "$TOP/tests/runners/test_all.sh"
 close_report runners

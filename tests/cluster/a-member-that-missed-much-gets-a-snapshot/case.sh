@@ -5,6 +5,8 @@ forget_peak() { host "$1" sh -c "echo 5 > /proc/$(daemon_pid "$1")/clear_refs"; 
 
 away=$(other_than "$(leader)" | tail -n 1)
 stop_daemon "$away"
+snapshots() { grep -c "snapshot installed" "$WORK/h$away/log" || true; }
+earlier=$(snapshots)  # It has joined by one.
 start_writers
 # More than the log keeps: 12 MiB in 96 objects.
 head -c 131072 /dev/urandom | base64 -w 0 > "$WORK/bulk"
@@ -16,11 +18,10 @@ forget_peak "$busy"
 before=$(memory "$busy" VmRSS) code=$(memory "$busy" RssFile)
 start_server "$away"
 eventually 30 is_ready "$away"
-grep -q "snapshot installed" "$WORK/h$away/log" || echo "caught up from the log alone"
+eventually 5 prints_other_than "$earlier" snapshots
 more_acknowledged 30 10
 # It goes row by row: neither side may hold much of it (8 MiB).
 echo "leader: $before KiB before, $(memory "$busy" VmHWM) at most; newcomer: $(memory "$away" VmHWM) at most"
 [ $(($(memory "$busy" VmHWM) - before - ($(memory "$busy" RssFile) - code))) -le 8192 ]
-# The newcomer's peak includes up to 3 MiB of code that it unmaps after its start.
-[ $(($(memory "$away" VmHWM) - $(memory "$away" VmRSS) - 3072)) -le 8192 ]
+[ $(($(memory "$away" VmHWM) - $(memory "$away" VmRSS))) -le 8192 ]
 stop_writers 5000
