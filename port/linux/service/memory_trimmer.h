@@ -10,10 +10,6 @@
 
 namespace coracle::port_linux {
 
-// Unmaps the read-only segments of the program and its libraries. Their pages stay in the page
-// cache and are mapped again when they are used; the others are then the first to be reclaimed.
-void unmap_read_only_segments();
-
 class MemoryTrimmer final : SleepListener, port::Alarm {
  public:
   MemoryTrimmer(Loop& loop, port::Clock& clock);
@@ -33,7 +29,6 @@ class MemoryTrimmer final : SleepListener, port::Alarm {
   Mono interval_end_;
   Duration cpu_time_at_start_;
   bool is_first_interval_ = true;
-  bool is_starting_ = true;  // until the first quiet interval
 };
 
 }  // namespace coracle::port_linux

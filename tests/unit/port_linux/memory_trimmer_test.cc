@@ -8,8 +8,6 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
-#include <sys/mman.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "port/linux/os_error.h"
@@ -60,33 +58,6 @@ TEST(MemoryTrimmer, ReturnsFreePagesBetweenLiveBlocks) {
   }
   EXPECT_LT(std::ranges::count_if(freed, is_mapped), 16);
   EXPECT_EQ(blocks.back()[kBlockBytes / 2], 'x');
-}
-
-// As a text relocation or a breakpoint would. The child keeps the change from other tests.
-TEST(MemoryTrimmer, KeepsModifiedPagesOfReadOnlySegments) {
-  alignas(kPageBytes) static constexpr char kConstant[3 * kPageBytes] = {1};
-  const pid_t child = ::fork();
-  if (child == 0) {
-    char* const page = const_cast<char*>(kConstant) + kPageBytes;
-    volatile char* const byte = page;
-    if (::mprotect(page, kPageBytes, PROT_READ | PROT_WRITE) != 0) ::_exit(2);
-    *byte = 7;
-    if (::mprotect(page, kPageBytes, PROT_READ) != 0) ::_exit(2);
-    unmap_read_only_segments();
-    ::_exit(*byte == 7 ? 0 : 1);
-  }
-  int status = -1;
-  ASSERT_EQ(::waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
-}
-
-TEST(MemoryTrimmer, UnmapsLibraryCodeThatIsUsedAgainLater) {
-  const auto* code = reinterpret_cast<const void*>(&uv_version);
-  const unsigned version = uv_version();
-  ASSERT_TRUE(is_mapped(code));
-  unmap_read_only_segments();
-  EXPECT_FALSE(is_mapped(code));
-  EXPECT_EQ(uv_version(), version);
 }
 
 #endif
