@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "base/crc32c.h"
-
 #include <array>
 #include <bit>
 #include <cstring>
-
-#if defined(__x86_64__)
-#include <cpuid.h>
-#endif
 
 #include "base/bytes.h"
 
@@ -38,30 +32,9 @@ CrcTables make_crc_tables() {
   return std::endian::native == std::endian::little ? word : __builtin_bswap64(word);
 }
 
-#if defined(__x86_64__)
-bool has_crc32c_instruction() {
-  unsigned a = 0;
-  unsigned b = 0;
-  unsigned c = 0;
-  unsigned d = 0;
-  return __get_cpuid(1, &a, &b, &c, &d) != 0 && (c & bit_SSE4_2) != 0;
-}
-
-[[gnu::target("sse4.2")]] uint32_t crc32c_by_instruction(std::string_view bytes, uint32_t seed) {
-  uint64_t crc = ~seed;
-  const char* at = bytes.data();
-  size_t left = bytes.size();
-  for (; left >= 8; left -= 8, at += 8)
-    crc = __builtin_ia32_crc32di(crc, little_endian_at(at));
-  for (; left > 0; --left, ++at)
-    crc = __builtin_ia32_crc32qi(static_cast<uint32_t>(crc), static_cast<uint8_t>(*at));
-  return ~static_cast<uint32_t>(crc);
-}
-#endif
-
 }  // namespace
 
-[[gnu::flatten]] uint32_t crc32c_by_tables(std::string_view bytes, uint32_t seed) {
+[[gnu::flatten]] uint32_t crc32c(std::string_view bytes, uint32_t seed) {
   static const CrcTables kTables = make_crc_tables();  // 8 KiB that no flash needs to hold
   uint32_t crc = ~seed;
   const char* at = bytes.data();
@@ -77,14 +50,6 @@ bool has_crc32c_instruction() {
     crc = (crc >> 8) ^ kTables[0][(crc ^ static_cast<uint8_t>(*at)) & 0xFF];
   }
   return ~crc;
-}
-
-uint32_t crc32c(std::string_view bytes, uint32_t seed) {
-#if defined(__x86_64__)
-  static const bool kHasInstruction = has_crc32c_instruction();
-  if (kHasInstruction) return crc32c_by_instruction(bytes, seed);
-#endif
-  return crc32c_by_tables(bytes, seed);
 }
 
 }  // namespace coracle

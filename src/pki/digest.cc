@@ -2,7 +2,6 @@
 #include "pki/digest.h"
 
 #include "pki/mbedtls.h"
-#include "pki/sha256_x86.h"
 
 namespace coracle::pki {
 
@@ -24,7 +23,6 @@ class Sha256::State {
   State& operator=(const State&) = delete;
 
   void add(std::string_view bytes) {
-    if (Sha256X86::is_supported()) return accelerated_.add(bytes);
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000
     const int code = mbedtls_sha256_update(&context_, raw(bytes), bytes.size());
 #else
@@ -34,7 +32,6 @@ class Sha256::State {
   }
 
   std::string finish() {
-    if (Sha256X86::is_supported()) return accelerated_.finish();
     unsigned char out[32];
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000
     const int code = mbedtls_sha256_finish(&context_, out);
@@ -47,7 +44,6 @@ class Sha256::State {
 
  private:
   mbedtls_sha256_context context_;
-  Sha256X86 accelerated_;
 };
 
 Sha256::Sha256() : state_(std::make_unique<State>()) {}

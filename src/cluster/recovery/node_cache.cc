@@ -5,7 +5,6 @@
 
 #include "api/network/agent_link.h"
 #include "api/skim.h"
-#include "base/crc32c.h"
 #include "base/log.h"
 #include "client/cache.h"
 #include "client/memory.h"

@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "base/crc32c.h"
-
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
@@ -18,7 +16,6 @@ uint32_t crc32c_bit_by_bit(std::string_view bytes, uint32_t seed) {
   return ~crc;
 }
 
-// Machines with and without the instruction exchange snapshots and backups.
 TEST(Crc32c, FollowsItsDefinitionAtEveryLengthAndAlignment) {
   std::string bytes;
   for (int i = 0; i < 64; ++i)
@@ -28,7 +25,6 @@ TEST(Crc32c, FollowsItsDefinitionAtEveryLengthAndAlignment) {
       const std::string_view part = std::string_view(bytes).substr(begin, size);
       const uint32_t seed = begin << 29;
       EXPECT_EQ(crc32c(part, seed), crc32c_bit_by_bit(part, seed));
-      EXPECT_EQ(crc32c_by_tables(part, seed), crc32c_bit_by_bit(part, seed));
     }
   }
 }
