@@ -106,15 +106,6 @@ std::string start_of(json::Node pod) {
   return std::string(started.empty() ? pod["metadata"]["creationTimestamp"].string() : started);
 }
 
-// A Pod of another scheduler matters only once it has a node.
-bool waits_for_another(const api::Object& pod, const std::vector<Profile>& profiles) {
-  if (contains(pod.after_metadata(), R"("schedulerName":"default-scheduler")") ||
-      !api::node_of(pod).empty())
-    return false;
-  const std::string_view name = api::skim(pod.text(), {"spec", "schedulerName"});
-  return !name.empty() && std::ranges::find(profiles, name, &Profile::name) == profiles.end();
-}
-
 }  // namespace
 
 Scheduler::Scheduler(api::Client& client, port::Clock& clock, port::Random& random)
@@ -249,7 +240,6 @@ void Scheduler::forget(const PodName& name) {
 
 void Scheduler::see_pod(const api::Object& object) {
   const PodName name = name_of(object);
-  if (waits_for_another(object, profiles_)) return forget(name);
   json::Tree tree;
   const json::Node pod = api::parse_unmanaged(object.text(), tree);
   if (api::has_ended(pod)) return forget(name);
