@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// An agent, put together as daemon/agent_daemon.cc does it: joins with a token, and runs the node
-// agent on a RemoteClient that remembers its objects across restarts.
+// An agent, put together as daemon/agent/agent_daemon.cc does it: joins with a token, and runs the
+// node agent on a RemoteClient that remembers its objects across restarts.
 #pragma once
 
 #include <memory>

@@ -11,8 +11,8 @@
 #include "cluster/join/member_admission.h"
 #include "cluster/join/server_join.h"
 #include "cluster/recovery/cluster_reset.h"
-#include "daemon/leader_side.h"
-#include "daemon/state_confirmation.h"
+#include "daemon/server/leader_side.h"
+#include "daemon/server/state_confirmation.h"
 #include "tests/sim/servers/api_client.h"
 
 namespace coracle::sim {

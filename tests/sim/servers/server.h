@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A whole server, put together as daemon/server.cc does it: join, identity, store, API over TLS,
-// what the leader runs, and the node agent. PeerNet stands in for the peer connections; there is no
-// Service proxy, DNS or control socket.
+// A whole server, put together as daemon/server/server.cc does it: join, identity, store, API over
+// TLS, what the leader runs, and the node agent. PeerNet stands in for the peer connections; there
+// is no Service proxy, DNS or control socket.
 #pragma once
 
 #include <memory>

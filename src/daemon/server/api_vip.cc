@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemon/api_vip.h"
+#include "daemon/server/api_vip.h"
 
 #include "base/bytes.h"
 #include "base/log.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemon/agent_daemon.h"
+#include "daemon/agent/agent_daemon.h"
 
 #include <algorithm>
 

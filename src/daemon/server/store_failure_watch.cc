@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemon/store_failure_watch.h"
+#include "daemon/server/store_failure_watch.h"
 
 #include <utility>
 

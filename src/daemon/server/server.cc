@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemon/server.h"
+#include "daemon/server/server.h"
 
 #include <algorithm>
 

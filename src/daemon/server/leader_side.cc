@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemon/leader_side.h"
+#include "daemon/server/leader_side.h"
 
 #include <algorithm>
 #include <utility>

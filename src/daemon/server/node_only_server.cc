@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemon/node_only_server.h"
+#include "daemon/server/node_only_server.h"
 
 #include <utility>
 
@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "cluster/recovery/node_of_server.h"
 #include "cluster/startup/node_name.h"
-#include "daemon/store_failure_watch.h"
+#include "daemon/server/store_failure_watch.h"
 
 namespace coracle::daemon {
 

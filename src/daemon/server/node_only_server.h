@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "daemon/agent_daemon.h"
+#include "daemon/agent/agent_daemon.h"
 #include "node/disk/disk_monitor.h"
 
 namespace coracle::daemon {

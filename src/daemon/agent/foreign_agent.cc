@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "cluster/startup/node_name.h"
 #include "config/release.h"
-#include "daemon/agent_daemon.h"
+#include "daemon/agent/agent_daemon.h"
 
 namespace coracle::daemon {
 

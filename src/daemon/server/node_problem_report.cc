@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemon/node_problem_report.h"
+#include "daemon/server/node_problem_report.h"
 
 #include <utility>
 

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/join/bootstrap_token.h"
-#include "daemon/server.h"
+#include "daemon/server/server.h"
 
 namespace coracle::daemon {
 

@@ -2,7 +2,7 @@
 // What a server answers on its control socket.
 #include "cluster/time/clock_problem.h"
 #include "control/health.h"
-#include "daemon/server.h"
+#include "daemon/server/server.h"
 
 namespace coracle::daemon {
 

@@ -13,7 +13,7 @@
 #include "cluster/time/cluster_time.h"
 #include "config/layout.h"
 #include "control/member_desk.h"
-#include "daemon/peer_line.h"
+#include "daemon/server/peer_line.h"
 #include "peer/peers.h"
 #include "port/linux/machine.h"
 #include "store/store.h"

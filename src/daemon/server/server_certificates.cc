@@ -5,7 +5,7 @@
 #include "base/log.h"
 #include "cluster/join/server_join.h"
 #include "cluster/startup/admin_kubeconfig.h"
-#include "daemon/server.h"
+#include "daemon/server/server.h"
 #include "pki/kubeconfig.h"
 
 namespace coracle::daemon {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "daemon/peer_side.h"
+#include "daemon/server/peer_side.h"
 
 #include <algorithm>
 

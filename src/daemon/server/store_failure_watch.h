@@ -12,7 +12,7 @@
 
 #include "cluster/identity.h"
 #include "config/config.h"
-#include "daemon/node_problem_report.h"
+#include "daemon/server/node_problem_report.h"
 #include "node/disk/disk_monitor.h"
 #include "port/jobs.h"
 #include "store/store.h"
