@@ -70,22 +70,10 @@ void Ring::trim(Mono now) {
   }
   peak_bytes_ = std::max(peak_bytes_, bytes_);
   const bool is_quiet = recent_bytes_ < bounds_.bytes / 16;
-  if (is_quiet && peak_bytes_ > bounds_.bytes && peak_bytes_ > bytes_ + bounds_.bytes / 2)
-    end_burst(now);
-}
-
-// The resources of the burst have lost a part of their history anyway. They now give up what would
-// go when it is old.
-void Ring::end_burst(Mono now) {
-  while (bytes_ - changes_.size() * sizeof(Kept) > bounds_.bytes / 4) {
-    Kept& oldest = oldest_of(*std::ranges::max_element(resources_, {}, &Resource::bytes));
-    if (now - oldest.at <= bounds_.recent_age) break;  // watchers may not have read it yet
-    evict(oldest);
+  if (is_quiet && peak_bytes_ > bytes_ + bounds_.bytes / 2) {
+    compact();
+    peak_bytes_ = bytes_;
   }
-  while (!changes_.empty() && !changes_.front().change.after)
-    pop_front();
-  compact();
-  peak_bytes_ = bytes_;
 }
 
 // What remains of a burst is spread over the heap that the burst needed, and keeps several times

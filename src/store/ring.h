@@ -10,7 +10,6 @@
 // seconds and then watch from the list's version; one rollout writes the usual bound in that time.
 // At this bound a resource's bytes are weighted by the age of its oldest change: a new burst
 // displaces the earlier bursts of other resources, but not the few changes of a quiet one.
-// When a burst is no longer recent, the history shrinks to the quarter at once.
 #pragma once
 
 #include <cstdint>
@@ -71,7 +70,6 @@ class Ring {
   void end_recent(Kept& kept);
   Kept& oldest_of(Resource& resource);  // which must have a change
   void pop_front();
-  void end_burst(Mono now);
   void compact();
 
   Bounds bounds_;
@@ -81,7 +79,7 @@ class Ring {
   uint64_t floor_ = 0;         // for all resources
   uint64_t first_recent_ = 0;  // no recent change has a lower sequence number
   size_t bytes_ = 0;
-  size_t peak_bytes_ = 0;    // since the end of the last burst
+  size_t peak_bytes_ = 0;    // since the last compaction
   size_t recent_bytes_ = 0;  // part of bytes_
 };
 

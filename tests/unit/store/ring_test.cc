@@ -39,9 +39,11 @@ TEST(Ring, KeepsABurstOfSmallChangesWhileItIsRecent) {
   EXPECT_TRUE(history.reaches(0, api::kNamespace));
   history.ring.trim(history.now + history.bounds.recent_age + seconds(1));
   EXPECT_FALSE(history.reaches(0, api::kNamespace));
-  EXPECT_TRUE(history.reaches(940, api::kNamespace));
+  EXPECT_TRUE(history.reaches(600, api::kNamespace));
   EXPECT_TRUE(history.reaches(0, api::kNode));
-  EXPECT_LE(history.ring.bytes(), history.bounds.bytes / 3);
+  EXPECT_LE(history.ring.bytes(), history.bounds.bytes);
+  history.ring.trim(history.now + history.bounds.age_min + seconds(1));
+  EXPECT_LE(history.ring.bytes(), history.bounds.bytes / 4);
 }
 
 TEST(Ring, CopiesWhatRemainsOfABurstAndKeepsObjectsShared) {
