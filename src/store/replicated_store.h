@@ -210,10 +210,7 @@ class ReplicatedStore final : public Store,
   void on_tick();
   void on_slice_end() override;
   void arm_tick();
-  void defer_ticks(const raft::Message& of_leader);
-  static bool is_plain_heartbeat(const raft::Message& message);
-  void note_activity();
-  bool may_skip_heartbeat() const;
+  void defer_ticks(raft::NodeId leader);
   bool waits_for_disk() const;
   bool stalled() const;
   void note_progress();
@@ -306,8 +303,6 @@ class ReplicatedStore final : public Store,
   raft::Index recovered_end_ = 0;
   Mono last_tick_;
   Mono tick_due_;
-  Mono active_at_;  // the last entry, read or change of leader
-  bool skips_heartbeat_ = false;
   uint32_t deferred_ticks_ = 0;        // that the timer waits for, beyond the one at tick_due_
   Mono leader_known_at_;               // at the last tick with a leader, or the start
   std::optional<Mono> blocked_since_;  // committed entries wait for this member's disk

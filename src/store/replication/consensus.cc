@@ -227,7 +227,6 @@ void ReplicatedStore::handle_soft(const raft::SoftState& soft) {
   undecided_.clear();
   seals_again_ = true;
   silent_ticks_ = 0;
-  note_activity();
   if (std::exchange(deferred_ticks_, 0) > 0) tick_timer_->arm(tick_due_);
   reads_.ask_again();
   if (soft.leader != parts_.identity.member) desk_.leader_is(soft.leader);
@@ -244,7 +243,6 @@ void ReplicatedStore::handle_message(raft::Message message) {
     case raft::MessageType::kSnapshot:
       return send_snapshot(std::move(message));
     default:
-      if (leads() && !is_plain_heartbeat(message)) note_activity();
       if (parts_.options.transport != nullptr) parts_.options.transport->send(std::move(message));
   }
 }

@@ -50,7 +50,7 @@ void ReplicatedStore::on_message(raft::NodeId from, raft::Message message) {
   if (leads()) heard_[from] = parts_.clock.now();
   const raft::Machine& machine = core_->machine();
   if (from_leader(message.type) && from == machine.leader() && message.term == machine.term())
-    defer_ticks(message);
+    defer_ticks(from);
   give({.kind = raft::Input::Kind::kMessage, .message = std::move(message)});
 }
 

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Raft's ticks, and how few wake-ups they can be given with.
-//
-// An idle leader leaves out every second heartbeat. Its followers add that time to their election
-// timeout, so a heartbeat may be as late as ever. Nothing announces this: each member counts from
-// the last entry or read, and the followers begin well before the leader.
 #include <algorithm>
 #include <utility>
 
@@ -14,31 +10,8 @@ namespace {
 
 // Longer than the slowest sync that a working card is expected to take.
 constexpr Duration kStallAfter = seconds(6);
-constexpr Duration kFollowerIdleAfter = seconds(2);
-constexpr Duration kLeaderIdleAfter = seconds(4);
 
 }  // namespace
-
-bool ReplicatedStore::is_plain_heartbeat(const raft::Message& message) {
-  return message.type == raft::MessageType::kHeartbeat && message.read_number == 0;
-}
-
-void ReplicatedStore::note_activity() {
-  active_at_ = parts_.clock.now();
-  if (std::exchange(skips_heartbeat_, false) && tick_timer_->armed()) tick_timer_->arm(tick_due_);
-}
-
-// Not while a member is silent: a leader that is cut off would step down twice as late.
-bool ReplicatedStore::may_skip_heartbeat() const {
-  const Mono now = parts_.clock.now();
-  if (!leads() || now - active_at_ < kLeaderIdleAfter || !all_speak(Dialect::kClocks)) return false;
-  const Duration silence_max = parts_.options.timing.heartbeat() * 3;
-  return std::ranges::all_of(members(), [&](const Member& member) {
-    const auto heard = heard_.find(member.id);
-    return member.id == parts_.identity.member ||
-           (heard != heard_.end() && now - heard->second < silence_max);
-  });
-}
 
 void ReplicatedStore::arm_tick() {
   if (alone() || stopped() || tick_timer_->armed()) return;
@@ -46,23 +19,21 @@ void ReplicatedStore::arm_tick() {
   state_.slices().listen(*this, timing.tick);
   // A leader wakes only for its heartbeats; keep_heartbeat_interval() gives the ticks in between.
   tick_due_ = parts_.clock.now() + (leads() ? timing.heartbeat() : timing.tick);
-  skips_heartbeat_ = may_skip_heartbeat();
-  tick_timer_->arm(skips_heartbeat_ ? tick_due_ + timing.heartbeat() : tick_due_);
+  tick_timer_->arm(tick_due_);
 }
 
 // The leader's next heartbeat would void the ticks before it, so a follower wakes for them only if
 // it is late. They keep their phase: followers that tick together would split the vote more often.
-void ReplicatedStore::defer_ticks(const raft::Message& of_leader) {
+void ReplicatedStore::defer_ticks(raft::NodeId leader) {
   const Timing& timing = parts_.options.timing;
   const Mono now = parts_.clock.now();
-  if (!is_plain_heartbeat(of_leader)) note_activity();
   if (now >= tick_due_) {
     tick_due_ = tick_due_ + timing.tick * ((now - tick_due_).ns / timing.tick.ns + 1);
     expire_requests(now);
   }
   deferred_ticks_ = timing.heartbeat_ticks;
-  const bool is_idle = now - active_at_ >= kFollowerIdleAfter;
-  tick_timer_->arm(tick_due_ + timing.heartbeat() * (is_idle ? 2 : 1));
+  const bool may_skip_heartbeat = parts_.options.transport->dialect(leader) == Dialect::kClocks;
+  tick_timer_->arm(tick_due_ + timing.heartbeat() * (may_skip_heartbeat ? 2 : 1));
 }
 
 // Such a member cannot vote, not even for itself, and a vote that it has given is still being

@@ -30,7 +30,7 @@ enum class Dialect : uint8_t {
   kSealed = 3,        // Secrets: vault.h
   kPacked = 4,        // the text of objects: pack.h
   kClaims = 5,        // forwarded proposals carry claims: entry.h
-  kClocks = 6,        // clock reports: peer/frame.h; fewer heartbeats when idle: ticks.cc
+  kClocks = 6,        // clock reports: peer/frame.h. Only its idle leaders skip heartbeats.
   kSnapshotKeys = 7,  // snapshot_keys.h
   kNewest = kSnapshotKeys
 };

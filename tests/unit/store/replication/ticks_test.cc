@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// An idle cluster sends fewer heartbeats, and tolerates and detects failures as a busy one does.
+// An idle cluster tolerates and detects failures as a busy one does.
 #include <gtest/gtest.h>
 
 #include "base/log.h"
@@ -36,8 +36,23 @@ struct TicksTest : ::testing::Test {
   }
   bool all_follow() {
     return std::ranges::all_of(group.peers(), [this](const auto& peer) {
-      return peer->store->membership().standing().leader == leader;
+      return peer->id == leader || peer->store->membership().standing().leader == leader;
     });
+  }
+  void expect_to_tolerate_delay(uint32_t delay_us) {
+    for (int round = 0; round < 20; ++round) {
+      const raft::NodeId next = leader % 3 + 1;  // a new term draws new election timeouts
+      sim::StoreGroup::Change transfer;
+      group.store(leader).membership().transfer(next, transfer);
+      world.run_for(seconds(10));
+      ASSERT_TRUE(transfer.done);
+      leader = next;
+      await_heartbeat();
+      group.net().weather = {.delay_least_us = delay_us, .delay_most_us = delay_us};
+      EXPECT_FALSE(world.run_until([this] { return !all_follow(); }, seconds(1))) << round;
+      group.net().heal();
+      world.run_for(seconds(5));  // The replies were late too, so the leader may have stepped down.
+    }
   }
 
   port_sim::World world{7};
@@ -46,31 +61,20 @@ struct TicksTest : ::testing::Test {
 };
 
 // A round is two heartbeats and their replies.
-TEST_F(TicksTest, AWriteEndsTheLongerIntervalAtOnce) {
-  EXPECT_NEAR(static_cast<double>(messages_in(seconds(10))), 4 * 20, 4);
+TEST_F(TicksTest, HeartbeatsKeepTheirIntervalWhenIdle) {
+  EXPECT_NEAR(static_cast<double>(messages_in(seconds(10))), 4 * 40, 4);
   write("a");
   EXPECT_NEAR(static_cast<double>(messages_in(seconds(3))), 4 * 12, 4);
 }
 
-TEST_F(TicksTest, MembersOfTheLastReleaseGetEveryHeartbeat) {
-  group.peer(leader).transport->spoken = Dialect::kPacked;
-  EXPECT_NEAR(static_cast<double>(messages_in(seconds(10))), 4 * 40, 8);
+TEST_F(TicksTest, AHeartbeatMayBeLate) {
+  expect_to_tolerate_delay(350'000);
 }
 
-TEST_F(TicksTest, AnIdleHeartbeatMayBeAsLateAsAnother) {
-  for (int round = 0; round < 20; ++round) {
-    const raft::NodeId next = leader % 3 + 1;  // a new term draws new election timeouts
-    sim::StoreGroup::Change transfer;
-    group.store(leader).membership().transfer(next, transfer);
-    world.run_for(seconds(10));
-    ASSERT_TRUE(transfer.done);
-    leader = next;
-    await_heartbeat();
-    group.net().weather = {.delay_least_us = 350'000, .delay_most_us = 350'000};
-    EXPECT_FALSE(world.run_until([this] { return !all_follow(); }, seconds(1))) << round;
-    group.net().heal();
-    world.run_for(seconds(1));
-  }
+TEST_F(TicksTest, ALeaderOfTheLastReleaseMayAlsoSkipOne) {
+  for (const auto& peer : group.peers())
+    peer->transport->spoken = Dialect::kClocks;
+  expect_to_tolerate_delay(600'000);
 }
 
 TEST_F(TicksTest, AnIdleLeaderThatIsCutOffIsReplacedAndStepsDown) {
@@ -80,7 +84,7 @@ TEST_F(TicksTest, AnIdleLeaderThatIsCutOffIsReplacedAndStepsDown) {
     const sim::StoreGroup::Peer* now = group.leader();
     return now != nullptr && now->id != leader;
   };
-  EXPECT_TRUE(world.run_until(is_replaced, milliseconds(1800)));
+  EXPECT_TRUE(world.run_until(is_replaced, milliseconds(1550)));
   EXPECT_TRUE(world.run_until(
       [this] { return !group.store(leader).membership().standing().leading; }, seconds(1)));
 }
