@@ -15,9 +15,7 @@ eventually_equal 30 2 voters
 take_image member
 eventually 30 ks 7 create configmap settings
 
-# An image of a member catches up, unless a leader still remembers what it had acknowledged.
-crash 6
-eventually 20 eval '! leader_by 7'
+# An image of a member catches up, even if the leader still remembers what it had acknowledged.
 put_image member
 eventually 60 ks 6 get configmap settings
 
