@@ -14,7 +14,7 @@
 namespace coracle::cli {
 
 // Runs the command `server` or `agent` until it is stopped.
-using RunDaemon = Result<int> (*)(std::string_view command, const Config& config);
+using RunDaemon = Result<int> (*)(const Config& config);
 
 // Returns the exit code: 0 done, 1 failed, 2 used wrongly.
 int run_command_line(std::span<const std::string> arguments,

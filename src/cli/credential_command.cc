@@ -5,7 +5,7 @@
 #include "cli/cli.h"
 #include "cli/command_table.h"
 #include "cli/json_output.h"
-#include "cluster/host.h"
+#include "cli/pause.h"
 #include "control/control.h"
 
 namespace coracle::cli {
@@ -65,7 +65,7 @@ Result<int> run_certificate(const Arguments& arguments) {
   Mono until = machine.clock().now() + kPatience;
   while ((!has_arrived() || status.find("waiting for") != std::string::npos) &&
          machine.clock().now() < until) {
-    cluster::pause(machine, kPoll);
+    pause(machine, kPoll);
     const Result<std::string> now = ask(machine, config, {"certificate", "status"});
     if (!now || *now == status) continue;  // an election, for instance
     status = *now;

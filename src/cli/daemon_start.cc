@@ -36,7 +36,7 @@ Result<> resolve_node_name(Config& config) {
 
 Result<int> start_daemon(std::string_view command, Config config, RunDaemon run_daemon) {
   const Result<> prepared = prepare_daemon(command, config);
-  Result<int> code = prepared ? run_daemon(config.role, config) : prepared.error();
+  Result<int> code = prepared ? run_daemon(config) : prepared.error();
   port_linux::Machine machine;
   if (code)
     cluster::remove_daemon_status(machine.disk(), config.run_dir);

@@ -11,8 +11,8 @@
 #include "cli/cli.h"
 #include "cli/command_table.h"
 #include "cli/json_output.h"
+#include "cli/pause.h"
 #include "cli/progress_bar.h"
-#include "cluster/host.h"
 #include "config/image_settings.h"
 #include "control/local_image_store.h"
 #include "node/agent.h"
@@ -42,7 +42,7 @@ Result<std::string> ask_patiently(port_linux::Machine& machine,
         control::ask_daemon(machine, control::control_path(config.run_dir), words);
     const bool is_absent = !answer && answer.error().code == Code::kNotFound;
     if (!is_absent || asked == kAsksMost || !daemon_lives(machine, config.pid_file)) return answer;
-    cluster::pause(machine, kAskAgain);
+    pause(machine, kAskAgain);
   }
 }
 

@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "cli/api_session.h"
 #include "cli/cli.h"
 #include "cli/data_disk_report.h"
 #include "cli/json_output.h"
 #include "cli/printable.h"
 #include "cli/status_device.h"
 #include "cli/status_json.h"
-#include "cluster/api_session.h"
 #include "cluster/recovery/cluster_reset.h"
 #include "control/control.h"
 #include "json/tree.h"
@@ -73,7 +73,7 @@ void print_lines(const Lines& lines) {
   }
 }
 
-Result<> show(cluster::ApiSession& session, const std::string& path, bool with_namespace) {
+Result<> show(ApiSession& session, const std::string& path, bool with_namespace) {
   const std::string text = TRY(session.get(path, {}, kTable));
   json::Tree tree;
   const json::Node table = TRY(tree.parse(text));
@@ -84,7 +84,7 @@ Result<> show(cluster::ApiSession& session, const std::string& path, bool with_n
   return {};
 }
 
-Result<> show_node_problems(cluster::ApiSession& session) {
+Result<> show_node_problems(ApiSession& session) {
   json::Tree tree;
   const json::Node nodes = tree.detached_array();
   TRY(add_node_summaries(session, nodes));
@@ -108,7 +108,7 @@ std::string without_quorum(port::Disk& disk, const Config& config) {
 }
 
 Result<> show_objects(port_linux::Machine& machine, const Config& config) {
-  const auto session = TRY(cluster::ApiSession::open(machine, config.kubeconfig));
+  const auto session = TRY(ApiSession::open(machine, config.kubeconfig));
   TRY(session->get("/api/v1/nodes", "limit=1"));  // no heading above nothing
   print("Nodes\n");
   TRY(show(*session, "/api/v1/nodes", false));

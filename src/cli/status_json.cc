@@ -5,9 +5,9 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "cli/api_session.h"
 #include "cli/json_output.h"
 #include "cli/status_device.h"
-#include "cluster/api_session.h"
 #include "control/agent_status.h"
 #include "control/control.h"
 #include "json/tree.h"
@@ -74,7 +74,7 @@ void summarize_pod(json::Node pod, json::Node out) {
 using Summarize = void (*)(json::Node object, json::Node out);
 
 // Reads in pages, because the parser limits the size of a document.
-Result<> append_summaries(cluster::ApiSession& session,
+Result<> append_summaries(ApiSession& session,
                           const std::string& path,
                           Summarize summarize,
                           json::Node out) {
@@ -92,7 +92,7 @@ Result<> append_summaries(cluster::ApiSession& session,
 }
 
 Result<> add_objects(port_linux::Machine& machine, const Config& config, json::Node report) {
-  const auto session = TRY(cluster::ApiSession::open(machine, config.kubeconfig));
+  const auto session = TRY(ApiSession::open(machine, config.kubeconfig));
   json::Tree tree;
   const json::Node lists = tree.make_object();
   TRY(append_summaries(*session, "/api/v1/nodes", summarize_node, lists.array("nodes")));
@@ -129,7 +129,7 @@ Result<> add_local_server(port_linux::Machine& machine, const Config& config, js
 
 }  // namespace
 
-Result<> add_node_summaries(cluster::ApiSession& session, json::Node array) {
+Result<> add_node_summaries(ApiSession& session, json::Node array) {
   return append_summaries(session, "/api/v1/nodes", summarize_node, array);
 }
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/result.h"
-#include "cluster/api_session.h"
+#include "cli/api_session.h"
 #include "config/config.h"
 #include "json/tree.h"
 #include "port/linux/machine.h"
@@ -20,6 +20,6 @@ Result<> add_local_agent(port_linux::Machine& machine, const Config& config, jso
 // The problem that such a report names, as the command's error.
 Result<> check_local_agent(json::Node report);
 
-Result<> add_node_summaries(cluster::ApiSession& session, json::Node array);
+Result<> add_node_summaries(ApiSession& session, json::Node array);
 
 }  // namespace coracle::cli

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `coracle token`: the Secrets that let devices join, through the API as the administrator.
 #include "base/bytes.h"
+#include "cli/api_session.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
-#include "cluster/api_session.h"
 #include "cluster/join/bootstrap_token.h"
 #include "pki/join_token.h"
 #include "port/linux/machine.h"
@@ -27,7 +27,7 @@ Wall cluster_time(json::Node authority_answer, port_linux::Machine& machine) {
   return parse_rfc3339(authority_answer["time"].string()).value_or(machine.clock().trusted());
 }
 
-Result<> create(const Config& config, port_linux::Machine& machine, cluster::ApiSession& session) {
+Result<> create(const Config& config, port_linux::Machine& machine, ApiSession& session) {
   if (config.role != "agent" && config.role != "server")
     return fail(Code::kBadRequest,
                 join({"role: invalid value \"", config.role, "\": expected agent or server"}));
@@ -76,7 +76,7 @@ void print_tokens_json(json::Node secrets, Wall now) {
   print_json(tree.root());
 }
 
-Result<> list(const Config& config, port_linux::Machine& machine, cluster::ApiSession& session) {
+Result<> list(const Config& config, port_linux::Machine& machine, ApiSession& session) {
   const std::string text = TRY(
       session.get(std::string(kSecrets), "fieldSelector=type%3Dbootstrap.kubernetes.io%2Ftoken"));
   json::Tree tree;
@@ -103,7 +103,7 @@ Result<> list(const Config& config, port_linux::Machine& machine, cluster::ApiSe
   return {};
 }
 
-Result<> revoke(cluster::ApiSession& session, std::string_view id) {
+Result<> revoke(ApiSession& session, std::string_view id) {
   // The whole token is taken as well: it is what people have at hand.
   const Result<pki::JoinToken> token = pki::parse_join_token(id);
   const std::string name =
@@ -121,7 +121,7 @@ Result<> revoke(cluster::ApiSession& session, std::string_view id) {
 Result<int> run_token(const Arguments& arguments) {
   const std::string& what = arguments.positional[0];
   port_linux::Machine machine;
-  const auto session = TRY(cluster::ApiSession::open(machine, arguments.config.kubeconfig));
+  const auto session = TRY(ApiSession::open(machine, arguments.config.kubeconfig));
   if (what == "create") TRY(create(arguments.config, machine, *session));
   if (what == "list") TRY(list(arguments.config, machine, *session));
   if (what == "revoke") TRY(revoke(*session, arguments.positional[1]));

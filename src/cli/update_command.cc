@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "cli/api_session.h"
 #include "cli/cli.h"
+#include "cli/pause.h"
 #include "cluster/agent_identity.h"
-#include "cluster/api_session.h"
-#include "cluster/host.h"
 #include "cluster/join/bootstrap_token.h"
 #include "control/control.h"
 #include "control/health.h"
@@ -40,7 +40,7 @@ Result<int> pass_gate(const Config& config, Gate gate) {
     }
     if (!config.wait || (timeout && machine.clock().now() - start >= *timeout))
       return fail(Code::kUnavailable, passed.error().message);
-    cluster::pause(machine, kGatePoll);
+    pause(machine, kGatePoll);
   }
 }
 
@@ -56,7 +56,7 @@ Result<> check_server_is_ready(port_linux::Machine& machine,
   http::TlsClientOptions tls;
   tls.ca_pem = ca;
   tls.server_name = "kubernetes";
-  const auto session = TRY(cluster::ApiSession::open(machine, endpoint, tls));
+  const auto session = TRY(ApiSession::open(machine, endpoint, tls));
   const Result<std::string> ready = session->get("/readyz");
   if (ready) return {};
   return session->status() == 0 ? ready.error() : fail(Code::kUnavailable, "it is not ready");

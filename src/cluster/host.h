@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The port interfaces and the event loop of the machine that this module runs on. Host is a cheap
+// The port interfaces of the machine that this module runs on. Host is a cheap
 // reference to a port_linux::Machine, or to any other type with the same member functions.
 #pragma once
 
@@ -24,19 +24,15 @@ class Host {
         network_(&machine.network()),
         disk_(&machine.disk()),
         queues_(&machine.queues()),
-        links_(&machine.links()),
-        machine_(&machine),
-        run_([](void* self) { static_cast<Machine*>(self)->run(); }),
-        stop_([](void* self) { static_cast<Machine*>(self)->stop(); }) {}
+        links_(&machine.links()) {}
 
   port::Clock& clock() const { return *clock_; }
   port::Random& random() const { return *random_; }
   port::Network& network() const { return *network_; }
   port::Disk& disk() const { return *disk_; }
+  port::JobQueues& queues() const { return *queues_; }
   port::JobQueue& queue(port::QueueName name) const { return queues_->queue(name); }
   port::Links& links() const { return *links_; }
-  void run() const { run_(machine_); }  // returns after stop()
-  void stop() const { stop_(machine_); }
 
  private:
   port::Clock* clock_;
@@ -45,12 +41,6 @@ class Host {
   port::Disk* disk_;
   port::JobQueues* queues_;
   port::Links* links_;
-  void* machine_;
-  void (*run_)(void*);
-  void (*stop_)(void*);
 };
-
-// Runs the event loop for `length`.
-void pause(Host host, Duration length);
 
 }  // namespace coracle::cluster

@@ -1,40 +1,18 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "control/runtime_version.h"
 
+#include <optional>
+
 #include "base/bytes.h"
 
 namespace coracle::control {
 
 namespace {
 
+constexpr size_t kVersionBytesMax = 4096;
 constexpr Duration kPatience = seconds(5);
 constexpr const char* kPlaces[] = {"/usr/bin/crun", "/usr/local/bin/crun", "/usr/sbin/crun",
                                    "/bin/crun"};
-
-class Asking final : port::ProcessEvents, port::Alarm {
- public:
-  static std::string ask(port_linux::Machine& machine, const std::string& crun) {
-    Asking asking(machine);
-    port::SpawnOptions options;
-    options.arguments = {crun, "--version"};
-    options.capture_output = true;
-    const auto process = machine.processes().spawn(options, asking);
-    if (!process) return {};
-    const auto timer = machine.clock().timer(asking);
-    timer->arm(machine.clock().now() + kPatience);
-    machine.run();
-    return std::move(asking.output_);
-  }
-
- private:
-  explicit Asking(port_linux::Machine& machine) : machine_(machine) {}
-  void on_output(std::string_view bytes) override { output_ += bytes.substr(0, 4096); }
-  void on_exit(int, int) override { machine_.stop(); }
-  void on_alarm(port::Timer&) override { machine_.stop(); }
-
-  port_linux::Machine& machine_;
-  std::string output_;
-};
 
 // "crun version 1.8.1\n..." -> "1.8.1"
 std::string parse_version(std::string_view output) {
@@ -47,24 +25,55 @@ std::string parse_version(std::string_view output) {
 
 }  // namespace
 
+void RuntimeVersionQuery::start(std::string crun,
+                                const std::string& directory,
+                                cluster::Completion<std::string> done) {
+  port::Disk& disk = machine_.disk();
+  for (const char* place : kPlaces) {
+    if (crun.empty() && disk.stat(place)) crun = place;
+  }
+  const auto stat = disk.stat(crun);
+  if (!stat) return done.complete("unknown");
+  stamp_ =
+      join({crun, " ", std::to_string(stat->size), " ", std::to_string(stat->modified.ns), " "});
+  path_ = directory + "/runtime-version";
+  const auto known = disk.read_file(path_, kVersionBytesMax);
+  if (known && known->starts_with(stamp_)) return done.complete(known->substr(stamp_.size()));
+  port::SpawnOptions options;
+  options.arguments = {crun, "--version"};
+  options.capture_output = true;
+  auto process = machine_.processes().spawn(options, *this);
+  if (!process) return done.complete("unknown");
+  process_ = std::move(*process);
+  done_ = std::move(done);
+  timer_->arm(machine_.clock().now() + kPatience);
+}
+
+void RuntimeVersionQuery::on_output(std::string_view bytes) {
+  output_ += bytes.substr(0, kVersionBytesMax - output_.size());
+}
+
+void RuntimeVersionQuery::on_alarm(port::Timer&) {
+  process_.reset();
+  std::string version = parse_version(output_);
+  // The file only saves time, so its loss is harmless.
+  static_cast<void>(machine_.disk().write_file(path_, stamp_ + version, 0600));
+  done_.complete(std::move(version));
+}
+
 std::string runtime_version(port_linux::Machine& machine,
                             const std::string& crun,
-                            const std::string& data_dir) {
-  std::string program = crun;
-  for (const char* place : kPlaces) {
-    if (program.empty() && machine.disk().stat(place)) program = place;
-  }
-  const auto stat = machine.disk().stat(program);
-  if (!stat) return "unknown";
-  const std::string mark =
-      join({program, " ", std::to_string(stat->size), " ", std::to_string(stat->modified.ns), " "});
-  const std::string path = data_dir + "/runtime-version";
-  const auto known = machine.disk().read_file(path, 4096);
-  if (known && known->starts_with(mark)) return known->substr(mark.size());
-  std::string version = parse_version(Asking::ask(machine, program));
-  static_cast<void>(
-      machine.disk().write_file(path, mark + version, 0600));  // only saves time: loss is harmless
-  return version;
+                            const std::string& directory) {
+  std::optional<std::string> version;
+  bool is_waiting = false;
+  RuntimeVersionQuery query(machine);
+  query.start(crun, directory, [&](std::string found) {
+    version = std::move(found);
+    if (is_waiting) machine.stop();
+  });
+  is_waiting = !version;
+  if (is_waiting) machine.run();
+  return version.value_or("unknown");
 }
 
 }  // namespace coracle::control

@@ -2,14 +2,12 @@
 // `coracle server` and `coracle agent`.
 #pragma once
 
-#include <string_view>
-
 #include "base/result.h"
 #include "config/config.h"
 
 namespace coracle::daemon {
 
 // Returns the exit code when the daemon has stopped.
-Result<int> run_daemon(std::string_view command, const Config& config);
+Result<int> run_daemon(const Config& config);
 
 }  // namespace coracle::daemon

@@ -3,7 +3,6 @@
 
 #include "api/network/agent_link.h"
 #include "api/node_labels.h"
-#include "api/pod_cidrs.h"
 #include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -11,7 +10,6 @@
 #include "config/image_settings.h"
 #include "config/node_taints.h"
 #include "config/pod_settings.h"
-#include "control/runtime_version.h"
 #include "daemon/cri_components.h"
 #include "node/cri/runtime_choice.h"
 #include "node/device/devices.h"
@@ -35,27 +33,6 @@ void drop_restricted_labels(const api::State& state, node::AgentOptions& options
 }
 
 }  // namespace
-
-std::optional<Networks> own_pod_range(const api::State& state, std::string_view node_name) {
-  const api::ObjectRef own = state.get(api::kNode, {}, node_name);
-  json::Tree tree;
-  return own ? api::pod_cidrs(own->parse(tree)) : std::nullopt;
-}
-
-void log_range_change(const Networks& old, const Networks& now) {
-  LOG(kWarn, "daemon: this node's Pod range was given to another; its Pods restart in a new one",
-      kv("old", old.text()), kv("new", now.text()));
-}
-
-bool has_other_pod_range(const api::State& state, const Layout& layout) {
-  const std::optional<Networks> range = own_pod_range(state, layout.node_name);
-  if (!range || *range == layout.node_cidr) return false;
-  log_range_change(layout.node_cidr, *range);
-  return true;
-}
-
-NodeSide::NodeSide(port_linux::Machine& machine, const Config& config)
-    : NodeSide(machine, config, control::runtime_version(machine, config.crun, config.data_dir)) {}
 
 NodeSide::NodeSide(port_linux::Machine& machine, const Config& config, std::string runtime_version)
     : machine_(machine),

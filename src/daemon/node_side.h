@@ -11,6 +11,7 @@
 #include "cluster/report/node_warnings.h"
 #include "config/config.h"
 #include "config/layout.h"
+#include "daemon/local_node.h"
 #include "daemon/node_network.h"
 #include "daemon/runtime_check.h"
 #include "node/agent.h"
@@ -23,38 +24,16 @@ namespace coracle::daemon {
 
 struct CriComponents;
 
-struct NodeClients {
-  api::Client& node;          // acts as system:node:<name>
-  api::Client& proxy;         // reads Services and NetworkPolicies
-  api::Client& policy_peers;  // reads all Pods and Namespaces
-  proxy::ClusterHealth& health;
-};
-
-struct NodeRole {
-  bool is_server = false;
-  bool is_confirmed = true;  // the state is not only remembered; see node::AgentOptions
-  bool has_foreign_server = false;
-};
-
-std::optional<Networks> own_pod_range(const api::State& state, std::string_view node_name);
-void log_range_change(const Networks& old, const Networks& now);
-// Whether the Node has another Pod range than the one that is in use. If so, that is logged.
-bool has_other_pod_range(const api::State& state, const Layout& layout);
-
-class NodeSide final : node::StaticPods::Listener {
+class NodeSide final : public LocalNode, node::StaticPods::Listener {
  public:
-  // Before the machine runs: it may run it, to ask the runtime for its version.
-  NodeSide(port_linux::Machine& machine, const Config& config);
   NodeSide(port_linux::Machine& machine, const Config& config, std::string runtime_version);
-  ~NodeSide();
+  ~NodeSide() override;
 
-  // The bridge first: it carries the address that pods reach the API at.
-  Result<> set_up_links(const Layout& layout);
-  // Once the clients' state is complete and layout.node_cidr is this node's.
-  Result<> start(const Layout& layout, NodeClients clients, NodeRole role);
-  void on_links_changed();
-  Result<> check_runtime() const;  // fails until a container is known to start
-  node::Agent* agent() { return agent_.get(); }
+  Result<> set_up_links(const Layout& layout) override;
+  Result<> start(const Layout& layout, NodeClients clients, NodeRole role) override;
+  void on_links_changed() override;
+  Result<> check_runtime() const override;
+  node::Agent* agent() override { return agent_.get(); }
 
  private:
   Result<> choose_runtime();

@@ -9,6 +9,8 @@
 #include "cluster/network_files.h"
 #include "cluster/recovery/node_cache.h"
 #include "cluster/settings/settings.h"
+#include "node/network/network_reconciler.h"
+#include "node/static_pod/static_pods.h"
 
 namespace coracle::daemon {
 
@@ -32,16 +34,15 @@ bool has_only_static_pods(port::Disk& disk, const Config& config) {
 
 }  // namespace
 
-std::unique_ptr<StandaloneNode> StandaloneNode::start(port_linux::Machine& machine,
-                                                      const Config& config) {
+std::unique_ptr<StandaloneNode> StandaloneNode::start(Platform& machine, const Config& config) {
   if (config.disable_agent || !has_only_static_pods(machine.disk(), config)) return nullptr;
   std::unique_ptr<StandaloneNode> node(
       new StandaloneNode(machine, with_provisional_networks(config)));
-  node->node_ = std::make_unique<NodeSide>(machine, node->config_);
+  node->node_ = machine.make_node(node->config_);
   return node;
 }
 
-std::unique_ptr<StandaloneNode> StandaloneNode::start_from_cache(port_linux::Machine& machine,
+std::unique_ptr<StandaloneNode> StandaloneNode::start_from_cache(Platform& machine,
                                                                  const Config& config) {
   if (config.disable_agent) return nullptr;
   std::unique_ptr<StandaloneNode> node(new StandaloneNode(machine, config));
@@ -49,7 +50,7 @@ std::unique_ptr<StandaloneNode> StandaloneNode::start_from_cache(port_linux::Mac
   return node;
 }
 
-StandaloneNode::StandaloneNode(port_linux::Machine& machine, Config config)
+StandaloneNode::StandaloneNode(Platform& machine, Config config)
     : machine_(machine),
       config_(std::move(config)),
       timer_(machine.clock().timer(*this)) {
@@ -84,7 +85,7 @@ void StandaloneNode::on_alarm(port::Timer&) {
     if (!cached && !has_only_static_pods(machine_.disk(), config_)) return;
     if (!cached) config_ = with_provisional_networks(config_);
     if (!cached) cache_ = {};
-    node_ = std::make_unique<NodeSide>(machine_, config_, "unknown");
+    node_ = machine_.make_node(config_);
   }
   if (!has_cache) {
     if (!watch_) watch_ = machine_.files().watch(config_.pod_manifest_path, *this);

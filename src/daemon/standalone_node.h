@@ -9,7 +9,8 @@
 #include <memory>
 
 #include "client/cache.h"
-#include "daemon/node_side.h"
+#include "daemon/local_node.h"
+#include "daemon/platform.h"
 #include "port/file_watch.h"
 #include "port/jobs.h"
 
@@ -17,12 +18,11 @@ namespace coracle::daemon {
 
 class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents, port::Alarm {
  public:
-  // Before the machine runs. Null if the data directory has Pods of a cluster, whose network must
+  // Null if the data directory has Pods of a cluster, whose network must
   // stay as it is.
-  static std::unique_ptr<StandaloneNode> start(port_linux::Machine& machine, const Config& config);
-  // Likewise. It does nothing unless the machine runs for some seconds before it is destroyed.
-  static std::unique_ptr<StandaloneNode> start_from_cache(port_linux::Machine& machine,
-                                                          const Config& config);
+  static std::unique_ptr<StandaloneNode> start(Platform& machine, const Config& config);
+  // It does nothing if it is destroyed within some seconds.
+  static std::unique_ptr<StandaloneNode> start_from_cache(Platform& machine, const Config& config);
 
   node::Agent* agent() { return node_ ? node_->agent() : nullptr; }
   void on_links_changed() {
@@ -30,7 +30,7 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
   }
 
  private:
-  StandaloneNode(port_linux::Machine& machine, Config config);
+  StandaloneNode(Platform& machine, Config config);
   Result<> use_cache();
   Result<> start_node();
 
@@ -44,13 +44,13 @@ class StandaloneNode final : api::Client, proxy::ClusterHealth, port::FileEvents
   void on_files_changed() override;
   void on_alarm(port::Timer& timer) override;
 
-  port_linux::Machine& machine_;
+  Platform& machine_;
   Config config_;
   bool reads_cache_ = false;
   client::Cache cache_;
   std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<port::FileWatch> watch_;  // until there is a manifest
-  std::unique_ptr<NodeSide> node_;
+  std::unique_ptr<LocalNode> node_;
 };
 
 }  // namespace coracle::daemon

@@ -10,7 +10,6 @@
 #include "cluster/damaged_file.h"
 #include "cluster/join/join.h"
 #include "cluster/network_files.h"
-#include "cluster/recovery/key_repair.h"
 #include "cluster/recovery/member_file.h"
 #include "cluster/search/former_cluster.h"
 #include "cluster/startup/node_name.h"
@@ -105,22 +104,6 @@ Result<> check_room(port::Disk& disk, const std::string& directory) {
                     " MiB; a server needs ", std::to_string(kNeeded >> 20)}));
 }
 
-Result<> apply(Host machine, const Config& config) {
-  if (config.token.empty())
-    return fail(Code::kBadRequest,
-                "--join needs --token, and so does --server; `coracle token create --role server` "
-                "on a server of the "
-                "cluster prints one");
-  const Layout layout = TRY(make_layout(config, machine.disk(), machine.links()));
-  TRY(check_room(machine.disk(), config.data_dir));
-  TRY(pki::parse_join_token(config.token));
-  Application application = server_application(layout);
-  const std::string key = TRY(joining_key(machine, config, layout.node_name));
-  application.public_key = TRY(pki::public_key_pem(key, machine.random()));
-  const JoinAnswer answer = TRY(apply_to_join(machine, config, application));
-  return keep_welcome(machine.disk(), config, answer.text);
-}
-
 }  // namespace
 
 std::string welcome_text(const Welcome& welcome) {
@@ -205,29 +188,45 @@ Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string&
   return {};
 }
 
-Result<std::optional<store::Joining>> join_as_server(Host machine, Config& config) {
-  port::Disk& disk = machine.disk();
+Result<Application> prepare_server_join(Host machine, const Config& config) {
+  if (config.token.empty())
+    return fail(Code::kBadRequest,
+                "--join needs --token, and so does --server; `coracle token create --role server` "
+                "on a server of the "
+                "cluster prints one");
+  const Layout layout = TRY(make_layout(config, machine.disk(), machine.links()));
+  TRY(check_room(machine.disk(), config.data_dir));
+  TRY(pki::parse_join_token(config.token));
+  Application application = server_application(layout);
+  const std::string key = TRY(joining_key(machine, config, layout.node_name));
+  application.public_key = TRY(pki::public_key_pem(key, machine.random()));
+  return application;
+}
+
+Result<ServerStart> plan_server_start(port::Disk& disk, const Config& config) {
   const Paths paths(config);
   TRY(repair_networks(disk, config.data_dir));
-  const bool stored = has_store(disk, paths);
-  const bool welcomed = port::may_exist(disk, paths.welcome);
-  if (stored && !welcomed) TRY(repair_key_files(machine, config));
-  if (!stored && !welcomed) {
-    const bool was_member =
-        port::may_exist(disk, paths.cluster) || port::may_exist(disk, paths.networks);
-    if (was_member && (config.join.empty() || config.token.empty())) return store_is_gone(config);
-    if (!config.join.empty())
-      TRY(apply(machine, config));
-    else if (port::may_exist(disk, agent_identity_path(config.data_dir)))
-      return fail(
-          Code::kConflict,
-          join({"this device is an agent of a cluster: start `coracle agent`; to make it a server "
-                "of that cluster, add --join and --token; to create a new cluster, empty ",
-                config.data_dir, " first"}));
-  }
+  if (port::may_exist(disk, paths.welcome)) return ServerStart::kResumeJoin;
+  if (has_store(disk, paths)) return ServerStart::kReopen;
+  const bool was_member =
+      port::may_exist(disk, paths.cluster) || port::may_exist(disk, paths.networks);
+  if (was_member && (config.join.empty() || config.token.empty())) return store_is_gone(config);
+  if (!config.join.empty()) return ServerStart::kJoin;
+  if (!port::may_exist(disk, agent_identity_path(config.data_dir))) return ServerStart::kCreate;
+  return fail(
+      Code::kConflict,
+      join({"this device is an agent of a cluster: start `coracle agent`; to make it a server "
+            "of that cluster, add --join and --token; to create a new cluster, empty ",
+            config.data_dir, " first"}));
+}
+
+Result<std::optional<store::Joining>> load_membership(Host machine, Config& config) {
+  port::Disk& disk = machine.disk();
+  const Paths paths(config);
   TRY(load_networks(disk, config));
   // Before the store exists, but not for options that are about to be refused.
-  if (stored || make_layout(config, disk, machine.links())) save_node_name(disk, config);
+  if (has_store(disk, paths) || make_layout(config, disk, machine.links()))
+    save_node_name(disk, config);
   // Also if its store was begun: who lost power in between would found a cluster of his own.
   if (!port::may_exist(disk, paths.welcome)) return std::optional<store::Joining>();
   Welcome welcome = TRY(load_welcome(disk, paths.welcome));

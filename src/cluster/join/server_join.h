@@ -29,14 +29,24 @@ struct Welcome {
 std::string welcome_text(const Welcome& welcome);  // JSON
 Result<Welcome> read_welcome(json::Node from);
 
+enum class ServerStart : uint8_t {
+  kCreate,  // a new cluster
+  kJoin,
+  kResumeJoin,  // It was admitted, and has not opened its store yet.
+  kReopen,
+};
+// What the options and the data directory ask for. It repairs the file of the cluster's networks.
+Result<ServerStart> plan_server_start(port::Disk& disk, const Config& config);
+
 Application server_application(const Layout& layout);
-// The answer to it, so that the next join_as_server() finds it, whatever happens in between.
+// The same with a key, after the checks that must come before a token is used up.
+Result<Application> prepare_server_join(Host machine, const Config& config);
+// The answer to it, so that the next load_membership() finds it, whatever happens in between.
 Result<> keep_welcome(port::Disk& disk, const Config& config, const std::string& text);
 
-// Joins if the configuration says so and this device has not; then the member to open the store as.
-// Once this device is in a cluster, it also repairs the files that come from there, and puts the
-// cluster's networks into `config`.
-Result<std::optional<store::Joining>> join_as_server(Host machine, Config& config);
+// Puts the cluster's networks into `config`. After a join it installs the cluster's keys, and
+// returns the member to open the store as.
+Result<std::optional<store::Joining>> load_membership(Host machine, Config& config);
 // The store was opened: from now on it knows who it is, and the networks are settled.
 Result<> finish_joining(port::Disk& disk, const Config& config);
 

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/recovery/member_file.h"
-#include "cluster/recovery/quorum_probe.h"
 #include "port/may_exist.h"
 #include "store/disk/damage.h"
 
@@ -16,26 +15,21 @@ constexpr const char* kLastRecoveryFile = "/last-recovery";
 
 Result<> reset(Host host,
                const Config& config,
-               const Identity& identity,
+               const std::string& alive,
                const store::StoreOptions& options,
                store::Vault& vault) {
   port::Disk& disk = host.disk();
-  const bool resumes = store::reset_was_interrupted(options.directory, disk);
   const Result<store::Joining> former = store::read_remains(options.directory, disk);
   if (options.joining || (!former && former.error().code == Code::kNotFound)) {
     LOG(kWarn, "daemon: --cluster-reset is ignored: this server has no state yet");
     return {};
   }
-  if (former && !resumes) {
-    const std::string alive =
-        TRY(find_server_with_quorum(host, member_file_of(*former).others, identity));
-    if (!alive.empty()) {
-      LOG(kError,
-          "daemon: --cluster-reset is ignored: the other servers have a quorum. Use `coracle "
-          "member remove` for lost servers, or stop the others first",
-          kv("server", alive));
-      return {};
-    }
+  if (!alive.empty()) {
+    LOG(kError,
+        "daemon: --cluster-reset is ignored: the other servers have a quorum. Use `coracle "
+        "member remove` for lost servers, or stop the others first",
+        kv("server", alive));
+    return {};
   }
   TRY(disk.remove(config.data_dir + kMemberFile));
   const auto report =
@@ -62,9 +56,20 @@ Result<> reset(Host host,
 
 }  // namespace
 
+std::vector<port::Endpoint> servers_to_probe_for_reset(port::Disk& disk,
+                                                       const Config& config,
+                                                       const store::StoreOptions& options) {
+  if (!config.cluster_reset || options.joining ||
+      port::may_exist(disk, config.data_dir + kResetSeenFile) ||
+      store::reset_was_interrupted(options.directory, disk))
+    return {};
+  const Result<store::Joining> former = store::read_remains(options.directory, disk);
+  return former ? member_file_of(*former).others : std::vector<port::Endpoint>();
+}
+
 Result<> reset_cluster_if_asked(Host host,
                                 const Config& config,
-                                const Identity& identity,
+                                const std::string& alive,
                                 const store::StoreOptions& options,
                                 store::Vault& vault) {
   port::Disk& disk = host.disk();
@@ -77,7 +82,7 @@ Result<> reset_cluster_if_asked(Host host,
         kv("file", seen));
     return {};
   }
-  TRY(reset(host, config, identity, options, vault).with("cluster-reset"));
+  TRY(reset(host, config, alive, options, vault).with("cluster-reset"));
   return disk.replace_file(seen, "", 0600);
 }
 

@@ -18,10 +18,15 @@ namespace coracle::cluster {
 
 inline constexpr const char* kResetSeenFile = "/cluster-reset-done";  // below the data directory
 
-// Before the store is opened with the same `options` and `vault`.
+// A reset is ignored while these have a quorum (quorum_probe.h).
+std::vector<port::Endpoint> servers_to_probe_for_reset(port::Disk& disk,
+                                                       const Config& config,
+                                                       const store::StoreOptions& options);
+
+// Before the store is opened with the same `options` and `vault`. `alive` is the probe's result.
 Result<> reset_cluster_if_asked(Host host,
                                 const Config& config,
-                                const Identity& identity,
+                                const std::string& alive,
                                 const store::StoreOptions& options,
                                 store::Vault& vault);
 

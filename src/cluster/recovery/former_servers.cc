@@ -7,7 +7,6 @@
 #include "api/ports.h"
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
-#include "cluster/recovery/quorum_probe.h"
 #include "store/backup/fence.h"
 #include "store/disk/database.h"
 
@@ -68,19 +67,19 @@ Result<> confirm_restore(port::Disk& disk, const std::string& directory) {
   return disk.sync_directory(directory);
 }
 
-Result<> check_former_servers(Host host,
-                              const Config& config,
-                              const Identity& identity,
-                              const store::StoreOptions& options) {
-  const Result<std::string> text = host.disk().read_file(options.directory + kUnconfirmedFile);
+std::optional<std::vector<port::Endpoint>> servers_to_probe_for_restore(
+    port::Disk& disk, const Config& config, const store::StoreOptions& options) {
+  const Result<std::string> text = disk.read_file(options.directory + kUnconfirmedFile);
   if (!text || options.transport == nullptr) return {};  // a server on loopback meets no other
   std::vector<port::Endpoint> servers;
   for (const std::string_view line : split(trim(*text), '\n')) {
     if (const Result<port::Endpoint> server = parse_server(line)) servers.push_back(*server);
   }
   if (config.force) servers.clear();
-  const std::string alive = TRY(find_server_with_quorum(host, servers, identity));
-  if (alive.empty()) return confirm_restore(host.disk(), options.directory);
+  return servers;
+}
+
+Error restored_cluster_still_runs(std::string_view alive) {
   return fail(Code::kConflict,
               join({"the cluster of the restored backup still runs: the server at ", alive,
                     " has a quorum, and this one would stop it. To replace that cluster, stop its "

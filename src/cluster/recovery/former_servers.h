@@ -4,7 +4,9 @@
 // them. Until then, store/unconfirmed-restore lists their API addresses, one a line.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "cluster/host.h"
@@ -22,11 +24,9 @@ Result<std::string> record_former_servers(port::Disk& disk,
                                           const store::Vault& vault);
 Result<> confirm_restore(port::Disk& disk, const std::string& directory);
 
-// Before the store is opened. kConflict while a former server has a quorum, unless --force is
-// given.
-Result<> check_former_servers(Host host,
-                              const Config& config,
-                              const Identity& identity,
-                              const store::StoreOptions& options);
+// Before the store is opened. Unset: no restore waits for confirmation. Empty with --force.
+std::optional<std::vector<port::Endpoint>> servers_to_probe_for_restore(
+    port::Disk& disk, const Config& config, const store::StoreOptions& options);
+Error restored_cluster_still_runs(std::string_view alive);  // That server has a quorum.
 
 }  // namespace coracle::cluster

@@ -7,10 +7,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
-#include "cluster/api_session.h"
 #include "cluster/cluster_files.h"
-#include "cluster/join/server_join.h"
-#include "cluster/recovery/member_file.h"
 #include "pki/digest.h"
 #include "pki/envelope.h"
 #include "pki/integrity.h"
@@ -25,13 +22,6 @@ namespace {
 constexpr Duration kKeyRepairTimeout = seconds(30);
 constexpr Duration kKeyRepairPause = seconds(1);
 constexpr size_t kProofsMax = 3;
-
-struct KeyFetch {
-  std::vector<std::string> signing_keys;
-  std::string envelope_key;
-  std::string public_key;
-  http::Request request;
-};
 
 std::string answer_claims(std::string_view public_key, std::string_view envelope) {
   return join({R"({"keysAnswer":")", hex(pki::sha256(join({public_key, envelope}))), R"("})"});
@@ -88,58 +78,6 @@ Result<Welcome> open_answer(const KeyFetch& fetch, std::string_view text, port::
   return fail(Code::kUnauthorized, "the answer is not signed by a server of this cluster");
 }
 
-// Asks in turn until one server answers, all have refused, or the time is over.
-Result<Welcome> fetch_keys_from(Host host,
-                                const std::vector<port::Endpoint>& servers,
-                                const KeyFetch& fetch) {
-  http::TlsClientOptions tls;
-  tls.server_name = "kubernetes";
-  tls.unverified = true;
-  const Mono deadline = host.clock().now() + kKeyRepairTimeout;
-  for (;;) {
-    Result<Welcome> welcome = fail(Code::kUnavailable, "there is no other server");
-    bool all_refused = true;
-    for (const port::Endpoint& server : servers) {
-      const auto session = TRY(ApiSession::open(host, server, tls));
-      const Result<std::string> text = session->ask(fetch.request);
-      welcome = text ? open_answer(fetch, *text, host.random()) : Result<Welcome>(text.error());
-      if (welcome) return welcome;
-      all_refused = all_refused && session->status() != 0 && session->status() < 429;
-    }
-    if (all_refused || host.clock().now() >= deadline) return welcome;
-    pause(host, kKeyRepairPause);
-  }
-}
-
-// Only the files that differ are written.
-Result<> replace_key_files(Host host,
-                           const Config& config,
-                           const MemberFile& self,
-                           const Result<SharedKeys>& present) {
-  const std::string directory = config.data_dir + "/pki";
-  std::vector<std::string> signing_keys = intact_signing_keys(host, directory);
-  if (present && present->rotation) signing_keys.push_back(present->rotation->to.ca.key_pem);
-  const KeyFetch fetch = TRY(prepare_fetch(std::move(signing_keys), self, host.random()));
-  const Welcome welcome = TRY(fetch_keys_from(host, self.others, fetch));
-  if (!present) return save_shared_keys(directory, welcome.keys, host.disk());
-  return replace_secrets_keys(host.disk(), config.data_dir, welcome.secrets_keys);
-}
-
-Result<> repair_once(Host host,
-                     const Config& config,
-                     const MemberFile& self,
-                     const Error& damage,
-                     const Result<SharedKeys>& present) {
-  LOG(kWarn, "cluster: asking the other servers for a key file", kv("error", damage.message));
-  const Result<> replaced = replace_key_files(host, config, self, present);
-  if (!replaced) {
-    return fail(damage.code, join({damage.message,
-                                   ". No other server supplied it: ", replaced.error().message}));
-  }
-  LOG(kInfo, "cluster: the key file was replaced by that of another server");
-  return {};
-}
-
 Error changed_secrets_key(const Config& config) {
   return fail(Code::kCorrupt,
               join({config.data_dir, kSecretsKeyFile,
@@ -148,35 +86,83 @@ Error changed_secrets_key(const Config& config) {
 
 }  // namespace
 
-Result<> repair_key_files(Host host, const Config& config) {
-  port::Disk& disk = host.disk();
-  std::optional<MemberFile> self = read_member_file(disk, config.data_dir);
-  const bool lost_secrets_key =
-      self && !has_secrets_key(disk, config.data_dir, self->secrets_key_digest);
+void KeyRepair::start(Completion<Result<>> done) {
+  done_ = std::move(done);
+  port::Disk& disk = host_.disk();
+  std::optional<MemberFile> self = read_member_file(disk, config_.data_dir);
+  lacks_secrets_key_ = self && !has_secrets_key(disk, config_.data_dir, self->secrets_key_digest);
   if (self && self->others.empty()) {
     // The store refuses to open if it holds a Secret that needs the key.
-    if (lost_secrets_key)
+    if (lacks_secrets_key_)
       LOG(kWarn, "cluster: a key changed; if the server starts, copy the file again for backups",
-          kv("error", changed_secrets_key(config).message));
-    return {};
+          kv("error", changed_secrets_key(config_).message));
+    return done_.complete({});
   }
-  const auto load = [&] {
-    return load_shared_keys(config.data_dir + "/pki", Creation::kNothing, disk, host.random(),
-                            host.clock().trusted());
-  };
-  Result<SharedKeys> keys = load();
-  if (!keys && !self) {
-    const Result<store::Joining> remains = store::read_remains(config.data_dir + "/store", disk);
+  load_keys();
+  if (!keys_ && !self) {
+    const Result<store::Joining> remains = store::read_remains(config_.data_dir + "/store", disk);
     if (remains) self = member_file_of(*remains);
   }
-  if (!self || self->others.empty()) return {};
-  if (!keys) {
-    const Result<> repaired = repair_once(host, config, *self, keys.error(), keys);
-    if (!repaired) return config.new_ca ? Result<>() : repaired;
-    keys = load();
+  if (!self || self->others.empty() || (keys_ && !lacks_secrets_key_)) return done_.complete({});
+  self_ = std::move(*self);
+  fetch();
+}
+
+void KeyRepair::load_keys() {
+  keys_ = load_shared_keys(config_.data_dir + "/pki", Creation::kNothing, host_.disk(),
+                           host_.random(), host_.clock().trusted());
+}
+
+// The shared keys are repaired first, and then the Secrets key.
+Error KeyRepair::damage() const {
+  return keys_ ? changed_secrets_key(config_) : keys_.error();
+}
+
+void KeyRepair::fetch() {
+  LOG(kWarn, "cluster: asking the other servers for a key file", kv("error", damage().message));
+  std::vector<std::string> signing_keys = intact_signing_keys(host_, config_.data_dir + "/pki");
+  if (keys_ && keys_->rotation) signing_keys.push_back(keys_->rotation->to.ca.key_pem);
+  Result<KeyFetch> prepared = prepare_fetch(std::move(signing_keys), self_, host_.random());
+  if (!prepared) return give_up(prepared.error());
+  fetch_ = std::move(*prepared);
+  deadline_ = host_.clock().now() + kKeyRepairTimeout;
+  ask(0, 0);
+}
+
+// Asks in turn until one server answers, all have refused, or the time is over.
+void KeyRepair::ask(size_t server, size_t earlier_refusals) {
+  const auto on_response = [this, server, earlier_refusals](const ApiResponse& response) {
+    const Result<Welcome> welcome =
+        response.body ? open_answer(fetch_, *response.body, host_.random()) : response.body.error();
+    if (welcome) return install(*welcome);
+    const size_t refusals = earlier_refusals + (response.is_final() ? 1 : 0);
+    if (server + 1 < self_.others.size()) return ask(server + 1, refusals);
+    if (refusals == self_.others.size() || host_.clock().now() >= deadline_)
+      return give_up(welcome.error());
+    call_.wait(kKeyRepairPause, [this] { ask(0, 0); });
+  };
+  call_.send_to(self_.others[server], unverified_api_server_tls(), fetch_.request, on_response);
+}
+
+// Only the files that differ are written.
+void KeyRepair::install(const Welcome& welcome) {
+  const Result<> saved =
+      keys_ ? replace_secrets_keys(host_.disk(), config_.data_dir, welcome.secrets_keys)
+            : save_shared_keys(config_.data_dir + "/pki", welcome.keys, host_.disk());
+  if (!saved) return give_up(saved.error());
+  LOG(kInfo, "cluster: the key file was replaced by that of another server");
+  if (!keys_ && lacks_secrets_key_) {
+    load_keys();
+    if (keys_) return fetch();
   }
-  if (!lost_secrets_key || !keys) return {};
-  return repair_once(host, config, *self, changed_secrets_key(config), keys);
+  done_.complete({});
+}
+
+void KeyRepair::give_up(const Error& cause) {
+  if (!keys_ && config_.new_ca) return done_.complete({});
+  const Error found = damage();
+  done_.complete(
+      fail(found.code, join({found.message, ". No other server supplied it: ", cause.message})));
 }
 
 Result<KeyRequest> read_key_request(json::Node body, const Identity& identity) {

@@ -9,10 +9,14 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
+#include "cluster/api_call.h"
 #include "cluster/host.h"
 #include "cluster/identity.h"
+#include "cluster/join/server_join.h"
+#include "cluster/recovery/member_file.h"
 #include "config/config.h"
 #include "json/tree.h"
 
@@ -20,8 +24,38 @@ namespace coracle::cluster {
 
 inline constexpr std::string_view kKeysPath = "/coracle/v1/keys";
 
-// Before the keys are loaded. Does nothing if they are intact or there is no other member.
-Result<> repair_key_files(Host host, const Config& config);
+struct KeyFetch {
+  std::vector<std::string> signing_keys;
+  std::string envelope_key;
+  std::string public_key;
+  http::Request request;
+};
+
+class KeyRepair {
+ public:
+  KeyRepair(Host host, const Config& config) : host_(host), config_(config), call_(host) {}
+
+  // Before the keys are loaded. It is done at once if they are intact or there is no other member.
+  void start(Completion<Result<>> done);
+
+ private:
+  void load_keys();
+  Error damage() const;
+  void fetch();
+  void ask(size_t server, size_t earlier_refusals);
+  void install(const Welcome& welcome);
+  void give_up(const Error& cause);
+
+  Host host_;
+  const Config& config_;
+  ApiCall call_;
+  MemberFile self_;
+  Result<SharedKeys> keys_ = SharedKeys();
+  bool lacks_secrets_key_ = false;
+  KeyFetch fetch_;
+  Mono deadline_;
+  Completion<Result<>> done_;
+};
 
 struct KeyRequest {
   uint64_t cluster = 0;

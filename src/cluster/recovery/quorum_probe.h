@@ -2,20 +2,44 @@
 // Finds out whether servers still work, before a reset or a restore replaces their cluster.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "base/result.h"
-#include "cluster/host.h"
+#include "cluster/api_call.h"
 #include "cluster/identity.h"
-#include "port/net.h"
 
 namespace coracle::cluster {
 
-// Asks all servers at once for a read that needs a quorum. Returns the address of one that serves
-// it, or nothing if none does within a few seconds.
-Result<std::string> find_server_with_quorum(Host host,
-                                            const std::vector<port::Endpoint>& servers,
-                                            const Identity& identity);
+class QuorumProbe final : port::Alarm {
+ public:
+  explicit QuorumProbe(Host host) : host_(host), timer_(host.clock().timer(*this)) {}
+
+  // Asks all servers at once for a read that needs a quorum. `done` gets the address of one that
+  // serves it, or nothing if none does within a few seconds. After an error it is not called.
+  Result<> start(const std::vector<port::Endpoint>& servers,
+                 const Identity& identity,
+                 Completion<std::string> done);
+
+ private:
+  struct Target {
+    explicit Target(Host host) : read(host), readiness(host) {}
+    std::string address;
+    ApiCall read;
+    ApiCall readiness;
+    int read_status = 0;
+    int readiness_status = 0;
+  };
+
+  void send(ApiCall& call, std::string path, std::string query, int& status);
+  std::string with_quorum() const;
+  void on_alarm(port::Timer& timer) override;
+
+  Host host_;
+  std::unique_ptr<port::Timer> timer_;
+  std::vector<std::unique_ptr<Target>> targets_;
+  size_t pending_ = 0;
+  Completion<std::string> done_;
+};
 
 }  // namespace coracle::cluster

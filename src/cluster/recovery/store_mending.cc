@@ -4,12 +4,8 @@
 #include "api/conditions.h"
 #include "api/kind.h"
 #include "base/bytes.h"
-#include "base/error_reason.h"
 #include "base/log.h"
-#include "base/search.h"
-#include "cluster/join/join.h"
 #include "cluster/recovery/member_file.h"
-#include "cluster/search/former_cluster.h"
 #include "port/save.h"
 #include "store/backup/fence.h"
 #include "store/disk/damage.h"
@@ -23,67 +19,7 @@ constexpr Duration kLookAgain = minutes(10);
 constexpr size_t kDamagedMax = 256;
 constexpr std::string_view kCondition = "StoreDamaged";
 
-// The store's errors say what is wrong, but not always in which file.
-std::string with_file_name(const Config& config, const Error& damage) {
-  const std::string directory = config.data_dir + "/store";
-  if (contains(damage.message, config.data_dir + "/")) return damage.message;
-  if (has_reason(damage, kLogDamaged)) return join({directory, "/log: ", damage.message});
-  return join({directory, "/state.db (or state.2.db, or their -wal file): ", damage.message});
-}
-
 }  // namespace
-
-Error without_other_servers(const Config& config, const Error& damage) {
-  if (has_reason(damage, kSecretsKeyUnusable))
-    return fail(Code::kCorrupt,
-                damage.message + ", or put back the copy that you keep for backups");
-  const std::string directory = config.data_dir + "/store";
-  return fail(
-      Code::kCorrupt,
-      join({with_file_name(config, damage),
-            "; there is no other server to get the state from: move ", directory,
-            " away and `coracle restore <backup>`. If only the log is damaged, moving ", directory,
-            "/log away and starting with --cluster-reset keeps all ", "but the latest writes"}));
-}
-
-Result<store::Joining> replace_store(Host machine,
-                                     const Config& config,
-                                     const Layout& layout,
-                                     const Identity& identity,
-                                     const Error& damage) {
-  port::Disk& disk = machine.disk();
-  const std::string directory = config.data_dir + "/store";
-  const auto remains = store::read_remains(directory, disk);
-  const std::optional<MemberFile> self =
-      remains ? member_file_of(*remains) : read_member_file(disk, config.data_dir);
-  if (!self)
-    return fail(Code::kCorrupt,
-                join({with_file_name(config, damage), "; the other servers are not known (",
-                      remains.error().message, "): move ", directory,
-                      " away and start once with --join and --token, or use `coracle restore "
-                      "<backup>`"}));
-  std::vector<port::Endpoint> others = self->others;
-  if (const auto found = found_server(disk, config.data_dir)) others.push_back(*found);
-  if (others.empty()) return without_other_servers(config, damage);
-  LOG(kError, "daemon: the store is damaged; rebuilding it from the other servers",
-      kv("error", with_file_name(config, damage)), kv("member", self->member),
-      kv("servers", others.size()));
-  static_cast<void>(store::condemn(directory, damage.message, disk));
-  http::TlsClientOptions tls;
-  tls.ca_pem = identity.ca_bundle;
-  tls.certificate_pem = identity.admin.certificate_pem;
-  tls.key_pem = identity.admin.key_pem;
-  Application application = server_application(layout);
-  application.ca_key_pem = identity.newest_ca_key();
-  const std::string answer =
-      TRY(apply_to_rejoin(machine, others, std::move(tls), application, config.run_dir));
-  TRY(keep_welcome(disk, config, answer));
-  TRY(store::set_aside(directory, disk));
-  Config same = config;
-  auto joining = TRY(join_as_server(machine, same));
-  if (!joining) return fail(Code::kCorrupt, "no response from the other servers");
-  return std::move(*joining);
-}
 
 StoreMending::StoreMending(Parts parts)
     : parts_(std::move(parts)),
@@ -117,21 +53,22 @@ void StoreMending::on_standing() {
     const auto read = [&disk = parts_.machine.disk(), directory = parts_.directory] {
       return store::check_not_fenced(directory, disk);
     };
-    const auto end_if_fenced = [this](Result<> fenced) {
-      if (fenced) return;
-      parts_.failure = std::move(fenced);
-      parts_.machine.stop();
+    const auto end_if_fenced = [this](const Result<>& fenced) {
+      if (!fenced) report_unusable(fenced.error());
     };
     // The store writes its fence on this queue.
     return parts_.machine.queue(port::QueueName::kDatabase)
         .submit(fence_check_, port::make_job(port::IfCancelled::kSkip, read, end_if_fenced));
   }
-  if (standing.failed && !standing.damaged) return;  // daemon/store_failure_watch.h
+  if (standing.failed && !standing.damaged) return;  // daemon/server/store_failure_watch.h
   if (!standing.damaged) return write_member_file();
-  parts_.failure =
+  report_unusable(
       fail(Code::kCorrupt,
-           "the store is damaged; restart this server to rebuild it from the other servers");
-  parts_.machine.stop();
+           "the store is damaged; restart this server to rebuild it from the other servers"));
+}
+
+void StoreMending::report_unusable(Error error) {
+  if (parts_.on_unusable.is_pending()) parts_.on_unusable.complete(std::move(error));
 }
 
 std::string StoreMending::data_dir() const {

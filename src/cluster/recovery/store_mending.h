@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A server whose store is damaged (store/disk/damage.h): asks the others to take it back as a new
-// member, proving by the cluster's own authority, which only servers hold, that it is one of them.
-// Until then it serves nobody; its Pods go on. Whoever looks after the devices is told of each
-// damage, that of single rows too: flash that begins to forget is to be replaced.
+// Reports each damage of a running server's store (store/disk/damage.h), that of single rows too:
+// flash that begins to lose data should be replaced.
 #pragma once
 
 #include <memory>
@@ -13,24 +11,12 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "base/result.h"
+#include "cluster/completion.h"
 #include "cluster/host.h"
-#include "cluster/identity.h"
-#include "cluster/join/server_join.h"
-#include "config/layout.h"
 #include "port/clock.h"
 #include "store/store.h"
 
 namespace coracle::cluster {
-
-// As whom to open a new store; the damaged one is set aside. Waits for servers that are away.
-Result<store::Joining> replace_store(Host machine,
-                                     const Config& config,
-                                     const Layout& layout,
-                                     const Identity& identity,
-                                     const Error& damage);
-
-// `damage` with the remedies of a server that is alone.
-Error without_other_servers(const Config& config, const Error& damage);
 
 // While a server runs: ends it when its store is found to be damaged, and tells of a replaced one
 // when that has a vote again. Tells by an Event and by the Node's condition StoreDamaged, which is
@@ -43,7 +29,7 @@ class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
     api::Client& client;
     std::string directory;  // of the store
     std::string node_name;
-    Result<>& failure;  // why the server ended
+    Completion<Error> on_unusable;  // The store is damaged or fenced.
   };
   explicit StoreMending(Parts parts);
   ~StoreMending();
@@ -59,6 +45,7 @@ class StoreMending final : store::StandingListener, api::Caller, port::Alarm {
   bool can_read(const std::string& key) const;
   std::string data_dir() const;
   void write_member_file();
+  void report_unusable(Error error);
 
   Parts parts_;
   std::string secrets_key_digest_;

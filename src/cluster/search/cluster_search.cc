@@ -98,22 +98,4 @@ void ClusterSearch::finish() {
   listener_.on_search_ended(std::exchange(best_, std::nullopt));
 }
 
-std::optional<FoundCluster> search_for_cluster(Host host,
-                                               port::DatagramNetwork& network,
-                                               const Config& config) {
-  struct Waiter final : ClusterSearch::Listener {
-    explicit Waiter(Host waiting) : host(waiting) {}
-    void on_search_ended(const std::optional<FoundCluster>& result) override {
-      found = result;
-      host.stop();
-    }
-    Host host;
-    std::optional<FoundCluster> found;
-  } waiter(host);
-  ClusterSearch search(host, network, config, waiter);
-  search.start({});
-  host.run();
-  return waiter.found;
-}
-
 }  // namespace coracle::cluster

@@ -68,9 +68,4 @@ class ClusterSearch final : port::DatagramEvents, port::Alarm {
   std::optional<FoundCluster> best_;
 };
 
-// Runs the event loop for one search of a server without a store.
-std::optional<FoundCluster> search_for_cluster(Host host,
-                                               port::DatagramNetwork& network,
-                                               const Config& config);
-
 }  // namespace coracle::cluster

@@ -51,6 +51,10 @@ std::optional<FoundCluster> load_found(port::Disk& disk, const std::string& data
                       (*root)["proven"].boolean(), (*root)["deferred"].boolean()};
 }
 
+bool is_ignored(const FoundCluster& found, const Config& config) {
+  return found.is_deferred && (config.join.empty() || config.token.empty());
+}
+
 std::string describe(const FoundCluster& found, const Config& config) {
   const std::string cluster = "the cluster of the server at " + endpoint_text(found.server);
   if (found.relation == Relation::kHasToken) return cluster + " has the same token";
@@ -69,28 +73,33 @@ Error refuse_second_cluster(const FoundCluster& found, const Config& config) {
 
 }  // namespace
 
-Result<> check_for_former_cluster(Host host, port::DatagramNetwork& network, Config& config) {
+Result<bool> prepare_search(Host host, const Config& config) {
   port::Disk& disk = host.disk();
   const std::string& data_dir = config.data_dir;
-  if (config.bind_address.starts_with("127.")) return {};
+  if (config.bind_address.starts_with("127.")) return false;
   std::optional<FoundCluster> found = load_found(disk, data_dir);
-  if (found && found->relation == Relation::kHasGrown) return {};
+  if (found && found->relation == Relation::kHasGrown) return false;
   if (config.force && (found || !has_server_state(disk, data_dir))) {
     TRY(disk.replace_file(data_dir + kSeparateClusterFile, "", 0600));
-    return forget_found_cluster(disk, data_dir);
+    TRY(forget_found_cluster(disk, data_dir));
+    return false;
   }
-  if (found && found->is_deferred && (config.join.empty() || config.token.empty())) found.reset();
+  if (found && is_ignored(*found, config)) found.reset();
   if (found && !disk.stat(data_dir + kJoinedFile) && has_server_state(disk, data_dir)) {
     TRY(set_server_state_aside(disk, data_dir));
     static_cast<void>(host.links().remove_link(config.bridge));  // it has that cluster's addresses
   }
-  if (has_server_state(disk, data_dir)) return {};
+  if (has_server_state(disk, data_dir)) return false;
   const bool may_create = config.join.empty() && !has_agent_state(disk, data_dir);
   // Without a token, the start is not delayed: FormerClusterWatch has its answer a moment later.
-  if (!may_create || disk.stat(data_dir + kSeparateClusterFile) || (config.token.empty() && !found))
-    return {};
-  if (auto fresh = search_for_cluster(host, network, config)) found = std::move(fresh);
-  if (!found) return {};
+  return may_create && !disk.stat(data_dir + kSeparateClusterFile) &&
+         (!config.token.empty() || found);
+}
+
+Result<> use_search_result(port::Disk& disk, Config& config, std::optional<FoundCluster> found) {
+  const std::string& data_dir = config.data_dir;
+  if (!found) found = load_found(disk, data_dir);
+  if (!found || is_ignored(*found, config)) return {};
   TRY(save_found(disk, data_dir, *found));
   if (!found->is_proven || found->relation == Relation::kHasToken || config.token.empty())
     return refuse_second_cluster(*found, config);
@@ -111,8 +120,9 @@ Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir) {
   return disk.sync_directory(data_dir);
 }
 
-FormerClusterWatch::FormerClusterWatch(const Parts& parts)
+FormerClusterWatch::FormerClusterWatch(const Parts& parts, Completion<> on_found)
     : parts_(parts),
+      on_found_(std::move(on_found)),
       started_(parts.host.clock().now()),
       search_(parts.host, parts.network, parts.config, *this),
       warnings_(parts.client, parts.host.clock()),
@@ -230,7 +240,7 @@ bool FormerClusterWatch::is_unused() const {
 }
 
 void FormerClusterWatch::restart_with(const FoundCluster& found) {
-  if (restarting_.is_pending()) return;
+  if (restarting_.is_pending() || !on_found_.is_pending()) return;
   const auto save = [&disk = parts_.host.disk(), data_dir = parts_.config.data_dir,
                      found]() -> Result<> {
     TRY(save_found(disk, data_dir, found));
@@ -246,8 +256,7 @@ void FormerClusterWatch::restart_with(const FoundCluster& found) {
     }
     LOG(kWarn, "cluster: found the cluster that this server belongs to; restarting",
         kv("server", endpoint_text(server)));
-    parts_.restart = true;
-    parts_.host.stop();
+    on_found_.complete();
   };
   job_queue().submit(restarting_, port::make_job(port::IfCancelled::kRun, save, restart));
 }

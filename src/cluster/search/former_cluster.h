@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/backoff.h"
+#include "cluster/completion.h"
 #include "cluster/identity.h"
 #include "cluster/join/join_site.h"
 #include "cluster/report/node_warnings.h"
@@ -19,16 +20,18 @@
 
 namespace coracle::cluster {
 
-// Before join_as_server(). If a cluster expects this new server, sets `config.join`, or fails with
-// the command to use. With --force, clusters on the network are ignored from then on.
-Result<> check_for_former_cluster(Host host, port::DatagramNetwork& network, Config& config);
+// Before plan_server_start(). Acts on what an earlier search has found, and returns whether this
+// start must search first. With --force, clusters on the network are ignored from then on.
+Result<bool> prepare_search(Host host, const Config& config);
+// If a cluster expects this new server, sets `config.join`, or fails with the command to use.
+Result<> use_search_result(port::Disk& disk, Config& config, std::optional<FoundCluster> found);
 
 // The server that a search has found, for a store that knows no other member.
 std::optional<port::Endpoint> found_server(port::Disk& disk, const std::string& data_dir);
 Result<> forget_found_cluster(port::Disk& disk, const std::string& data_dir);
 
 // Searches, less and less often, while a running server is the only member: the other servers may
-// be switched on later. If they expect it, it stops the event loop to be started anew, provided
+// be switched on later. If they expect it, `on_found` must restart the server, provided
 // that nothing is lost by that. Otherwise it warns, and admits no device.
 class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListener, port::Alarm {
  public:
@@ -41,9 +44,8 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
     const Identity& identity;
     const Config& config;
     bool is_first_start;
-    bool& restart;
   };
-  explicit FormerClusterWatch(const Parts& parts);
+  FormerClusterWatch(const Parts& parts, Completion<> on_found);
   ~FormerClusterWatch();
   FormerClusterWatch(const FormerClusterWatch&) = delete;
   FormerClusterWatch& operator=(const FormerClusterWatch&) = delete;
@@ -66,6 +68,7 @@ class FormerClusterWatch final : ClusterSearch::Listener, store::StandingListene
   port::JobQueue& job_queue() const { return parts_.host.queue(port::QueueName::kNodeState); }
 
   const Parts parts_;
+  Completion<> on_found_;
   const Mono started_;
   ClusterSearch search_;
   NodeWarnings warnings_;

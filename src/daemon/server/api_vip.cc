@@ -36,22 +36,23 @@ Result<api::AddressPool> read_address_pool(const Config& config, const Layout* l
 }
 
 bool MemberHealth::is_healthy() {
-  return control::check_member_health(*store_).has_value();
+  return control::check_member_health(store_).has_value();
 }
 
-std::unique_ptr<ApiVip> ApiVip::start(port_linux::Machine& machine,
+std::unique_ptr<ApiVip> ApiVip::start(Platform& machine,
                                       const Layout& layout,
-                                      proxy::ClusterHealth& health) {
+                                      store::Store& store) {
   // A server on loopback never had it, and may share the machine with one that does.
   if (!is_loopback(layout.bind_address)) static_cast<void>(machine.redirect().remove());
-  return layout.api_vip ? std::make_unique<ApiVip>(machine, layout, health) : nullptr;
+  return layout.api_vip ? std::make_unique<ApiVip>(machine, layout, store) : nullptr;
 }
 
-ApiVip::ApiVip(port_linux::Machine& machine, const Layout& layout, proxy::ClusterHealth& health)
+ApiVip::ApiVip(Platform& machine, const Layout& layout, store::Store& store)
     : redirect_(machine.redirect()),
       layout_(layout),
+      health_(store),
       announcer_(
-          {machine.clock(), machine.frames(), machine.host_network(), health, kApiDoubt, this}) {
+          {machine.clock(), machine.frames(), machine.host_network(), health_, kApiDoubt, this}) {
   announcer_.set_addresses({*layout.api_vip});
 }
 

@@ -4,7 +4,7 @@
 
 #include "api/network/address_pool.h"
 #include "config/layout.h"
-#include "port/linux/machine.h"
+#include "daemon/platform.h"
 #include "proxy/vip/announcer.h"
 #include "store/store.h"
 
@@ -16,21 +16,21 @@ Result<api::AddressPool> read_address_pool(const Config& config, const Layout* l
 
 class MemberHealth final : public proxy::ClusterHealth {
  public:
-  explicit MemberHealth(const std::unique_ptr<store::Store>& store) : store_(store) {}
+  explicit MemberHealth(store::Store& store) : store_(store) {}
   bool is_healthy() override;
 
  private:
-  const std::unique_ptr<store::Store>& store_;
+  store::Store& store_;
 };
 
 // Gives the address up when it is destroyed.
 class ApiVip final : proxy::VipAnnouncer::Listener {
  public:
   // Null without the option; then it only removes what an earlier daemon may have left.
-  static std::unique_ptr<ApiVip> start(port_linux::Machine& machine,
+  static std::unique_ptr<ApiVip> start(Platform& machine,
                                        const Layout& layout,
-                                       proxy::ClusterHealth& health);
-  ApiVip(port_linux::Machine& machine, const Layout& layout, proxy::ClusterHealth& health);
+                                       store::Store& store);
+  ApiVip(Platform& machine, const Layout& layout, store::Store& store);
   ~ApiVip();
   ApiVip(const ApiVip&) = delete;
   ApiVip& operator=(const ApiVip&) = delete;
@@ -42,6 +42,7 @@ class ApiVip final : proxy::VipAnnouncer::Listener {
 
   port::Redirect& redirect_;
   const Layout& layout_;
+  MemberHealth health_;
   bool holds_ = false;
   proxy::VipAnnouncer announcer_;
 };

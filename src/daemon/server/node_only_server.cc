@@ -22,13 +22,24 @@ bool NodeOnlyServer::is_needed(port::Disk& disk, const Config& config) {
          node::is_read_only(disk, config.data_dir);
 }
 
-NodeOnlyServer::NodeOnlyServer(port_linux::Machine& machine, const Config& config)
+NodeOnlyServer::NodeOnlyServer(Platform& machine, const Config& config, LifecycleInputs& inputs)
     : machine_(machine),
       config_(config),
       monitor_(machine.clock(), machine.disk(), machine.queues(), config.data_dir, *this),
-      timer_(machine.clock().timer(*this)) {}
+      timer_(machine.clock().timer(*this)),
+      inputs_(inputs),
+      agent_(machine, config, inputs) {}
 
-Result<> NodeOnlyServer::start() {
+Result<Input> NodeOnlyServer::perform(Effect effect) {
+  if (effect == Effect::kInspect) return inspect();
+  if (effect == Effect::kStartServices) {
+    inputs_.post(Input::kDiskFails);
+    timer_->arm(machine_.clock().now());
+  }
+  return agent_.perform(effect);
+}
+
+Result<Input> NodeOnlyServer::inspect() {
   Result<cluster::AgentIdentity> identity = cluster::load_node_identity(machine_, config_);
   if (!identity)
     return fail(Code::kIo, join({"the data directory ", config_.data_dir, " is read-only, and ",
@@ -36,11 +47,7 @@ Result<> NodeOnlyServer::start() {
                                  ". Read `dmesg`, then `reboot` to check the file system; replace "
                                  "a failing card"}));
   LOG(kError, "daemon: the data directory is read-only; this server runs only its node");
-  agent_ = std::make_unique<AgentDaemon>(machine_, config_);
-  agent_->use_identity(std::move(*identity));
-  TRY(agent_->start());
-  timer_->arm(machine_.clock().now());
-  return {};
+  return agent_.prepare_as(std::move(*identity));
 }
 
 void NodeOnlyServer::on_alarm(port::Timer&) {
@@ -49,8 +56,7 @@ void NodeOnlyServer::on_alarm(port::Timer&) {
 }
 
 void NodeOnlyServer::on_data_disk_probed() {
-  is_writable_ = monitor_.problem().message.empty();
-  if (is_writable_) return machine_.stop();
+  if (monitor_.problem().message.empty()) return inputs_.post(Input::kDiskWorks);
   write_unwritable_status(machine_.disk(), config_, monitor_.problem(),
                           "It does not vote and serves no API, and running Pods go on");
 }

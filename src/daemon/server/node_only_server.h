@@ -10,28 +10,28 @@
 
 namespace coracle::daemon {
 
-class NodeOnlyServer final : node::DiskMonitorListener, port::Alarm {
+class NodeOnlyServer final : public Role, node::DiskMonitorListener, port::Alarm {
  public:
   // Whether a server with this configuration has to start as one.
   static bool is_needed(port::Disk& disk, const Config& config);
 
-  NodeOnlyServer(port_linux::Machine& machine, const Config& config);
+  NodeOnlyServer(Platform& machine, const Config& config, LifecycleInputs& inputs);
 
-  Result<> start();
-  Result<> failure() const { return agent_->failure(); }
-  bool moved() const { return is_writable_ || agent_->moved(); }  // to be started anew
+  Result<Input> perform(Effect effect) override;
+  void on_links_changed() override { agent_.on_links_changed(); }
 
  private:
+  Result<Input> inspect();
   void on_data_disk_changed() override {}
   void on_data_disk_probed() override;
   void on_alarm(port::Timer& timer) override;
 
-  port_linux::Machine& machine_;
+  Platform& machine_;
   const Config& config_;
   node::DiskMonitor monitor_;
   std::unique_ptr<port::Timer> timer_;
-  std::unique_ptr<AgentDaemon> agent_;
-  bool is_writable_ = false;
+  LifecycleInputs& inputs_;
+  AgentDaemon agent_;
 };
 
 }  // namespace coracle::daemon

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/conditions.h"
-#include "cluster/node_identity.h"
+#include "cluster/join/join.h"
 
 namespace coracle::daemon {
 
@@ -21,8 +21,7 @@ client::RemoteOptions without_cache(const cluster::AgentIdentity& identity) {
 
 }  // namespace
 
-NodeProblemReport::NodeProblemReport(port_linux::Machine& machine,
-                                     const cluster::AgentIdentity& identity)
+NodeProblemReport::NodeProblemReport(Platform& machine, const cluster::AgentIdentity& identity)
     : machine_(machine),
       node_name_(identity.node_name),
       client_({machine.clock(), machine.network(), machine.random(), machine.disk(),
@@ -31,14 +30,8 @@ NodeProblemReport::NodeProblemReport(port_linux::Machine& machine,
       timer_(machine.clock().timer(*this)) {}
 
 Result<> NodeProblemReport::start(const cluster::AgentIdentity& identity) {
-  http::TlsClientOptions tls;
-  tls.ca_pem = identity.authority_pem;
-  tls.certificate_pem = identity.own.certificate_pem;
-  tls.key_pem = identity.own.key_pem;
-  tls.server_name = "kubernetes";
-  tls.server_subject = cluster::kApiServerSubject;
+  http::TlsClientOptions tls = cluster::api_server_tls(identity.authority_pem, identity.own);
   tls.http2 = true;
-  tls.ignore_dates = true;
   client_.use_tls(TRY(http::make_tls_client(tls, machine_.random())));
   client_.start(*this);
   return {};

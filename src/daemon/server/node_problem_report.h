@@ -8,15 +8,15 @@
 
 #include "client/remote_client.h"
 #include "cluster/agent_identity.h"
+#include "daemon/platform.h"
 #include "node/node_problem.h"
 #include "port/jobs.h"
-#include "port/linux/machine.h"
 
 namespace coracle::daemon {
 
 class NodeProblemReport final : client::RemoteListener, api::Caller, port::Alarm {
  public:
-  NodeProblemReport(port_linux::Machine& machine, const cluster::AgentIdentity& identity);
+  NodeProblemReport(Platform& machine, const cluster::AgentIdentity& identity);
   ~NodeProblemReport() { client_.forget(*this); }
   NodeProblemReport(const NodeProblemReport&) = delete;
   NodeProblemReport& operator=(const NodeProblemReport&) = delete;
@@ -35,7 +35,7 @@ class NodeProblemReport final : client::RemoteListener, api::Caller, port::Alarm
   void patch_condition(const api::Object& node);
   void submit(api::Call call);
 
-  port_linux::Machine& machine_;
+  Platform& machine_;
   const std::string node_name_;
   node::NodeProblem problem_;
   client::RemoteClient client_;

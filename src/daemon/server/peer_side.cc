@@ -19,7 +19,7 @@ constexpr Duration kSearchFirst = seconds(1);
 
 }  // namespace
 
-PeerSide::PeerSide(port_linux::Machine& machine, const Layout& layout, cluster::ClusterTime& time)
+PeerSide::PeerSide(Platform& machine, const Layout& layout, cluster::ClusterTime& time)
     : machine_(machine),
       layout_(layout),
       time_(time),

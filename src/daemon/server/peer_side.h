@@ -13,9 +13,9 @@
 #include "cluster/time/cluster_time.h"
 #include "config/layout.h"
 #include "control/member_desk.h"
+#include "daemon/platform.h"
 #include "daemon/server/peer_line.h"
 #include "peer/peers.h"
-#include "port/linux/machine.h"
 #include "store/store.h"
 
 namespace coracle::daemon {
@@ -29,7 +29,7 @@ class PeerSide final : public cluster::ClockReportSender,
                        cluster::BeaconListener,
                        port::Alarm {
  public:
-  PeerSide(port_linux::Machine& machine, const Layout& layout, cluster::ClusterTime& time);
+  PeerSide(Platform& machine, const Layout& layout, cluster::ClusterTime& time);
   ~PeerSide();
   PeerSide(const PeerSide&) = delete;
   PeerSide& operator=(const PeerSide&) = delete;
@@ -73,7 +73,7 @@ class PeerSide final : public cluster::ClockReportSender,
   void search();
   void tell_addresses();
 
-  port_linux::Machine& machine_;
+  Platform& machine_;
   const Layout& layout_;
   cluster::ClusterTime& time_;
   const bool reachable_;

@@ -1,79 +1,96 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// How a server loads its keys and certificates, and puts renewed ones to use.
+#include "daemon/server/server_certificates.h"
+
 #include <algorithm>
 
 #include "base/log.h"
-#include "cluster/join/server_join.h"
 #include "cluster/startup/admin_kubeconfig.h"
-#include "daemon/server/server.h"
 #include "pki/kubeconfig.h"
 
 namespace coracle::daemon {
+
 namespace {
 
 constexpr Duration kRenewalCheckInterval = minutes(60);
 
 }  // namespace
 
-Result<> Server::load_identity() {
-  identity_options_ = {
-      config_.data_dir + "/pki", layout_.server_names, layout_.server_addresses, {}};
-  identity_options_.life = settings_.certificate_life;
-  const bool is_first = identity_.ca_pem.empty();
-  identity_options_.creation =
-      is_first ? cluster::key_creation(machine_.disk(), config_) : cluster::Creation::kNothing;
+ServerCertificates::ServerCertificates(ServerState& state,
+                                       ControlPlane& control_plane,
+                                       ApiListener& listener,
+                                       EmbeddedNode* node)
+    : state_(state),
+      control_plane_(control_plane),
+      listener_(listener),
+      node_(node),
+      renewal_(state.platform.clock().timer(*this)),
+      updater_({state.platform.clock(), state.platform.disk(), state.platform.random(),
+                state.platform.queue(port::QueueName::kNodeState), state.identity_options, *this}),
+      join_tokens_(control_plane.client(), state.platform.clock()) {}
+
+cluster::CredentialContext ServerCertificates::context() {
+  return {state_.record_context(),
+          control_plane_.client(),
+          state_.vault,
+          state_.identity,
+          state_.identity_options,
+          updater_,
+          *state_.time,
+          *this};
+}
+
+Result<> ServerCertificates::install_serving_certificate() {
+  const auto tls = TRY(control_plane_.make_serving_tls());
+  listener_.http().use_tls(tls);
+  if (node_ != nullptr) node_->http().use_tls(tls);
+  return {};
+}
+
+Result<> ServerCertificates::start() {
+  const Config& config = state_.options();
+  cluster::ServerRecordOptions options{
+      state_.node_name(), {}, !config.tls_san.empty(), config.disable_agent};
+  // With a token that is agreed on beforehand, all devices of a cluster start with the same
+  // options.
+  if (!config.token.empty() && config.join.empty() && is_founder(*state_.store))
+    options.first_token = TRY(pki::parse_join_token(config.token));
+  records_ = std::make_unique<cluster::ServerRecords>(context(), std::move(options));
+  listener_.joins().await_token_of(records_.get());
+  TRY(cluster::write_admin_kubeconfig(state_.platform.disk(), config, kubeconfig_text())
+          .with("write-kubeconfig"));
   arm_renewal();
-  identity_ = TRY(cluster::load_or_make_identity(identity_options_, machine_.disk(),
-                                                 machine_.random(), machine_.clock().trusted())
-                      .with("cannot load the keys and certificates"));
-  cluster::record_expiries(identity_);
+  state_.time->listen(*this);
   return {};
 }
 
-void Server::arm_renewal() {
-  renewal_->arm(machine_.clock().now() +
-                std::min(kRenewalCheckInterval, Duration{identity_options_.life.ns / 6}));
+void ServerCertificates::arm_renewal() {
+  renewal_->arm(state_.platform.clock().now() +
+                std::min(kRenewalCheckInterval, Duration{state_.identity_options.life.ns / 6}));
 }
 
-// Also again, whenever a part was renewed: connections made from then on use it.
-Result<> Server::use_certificates() {
-  http::TlsServerOptions tls;
-  tls.certificate_pem = identity_.server.certificate_pem;
-  tls.key_pem = identity_.server.key_pem;
-  tls.client_ca_pem = identity_.ca_bundle;
-  tls.extensions = kubeconfigs_.get();
-  const auto context = TRY(http::make_tls_server(tls, machine_.random()).with("tls"));
-  http_->use_tls(context);
-  if (log_server_ != nullptr) log_server_->use_tls(context);
-  return {};
-}
-
-void Server::renew() {
+void ServerCertificates::renew() {
   arm_renewal();
   updater_.renew();
 }
 
-void Server::on_time_step(Duration step) {
-  kubeconfigs_->check();
+void ServerCertificates::on_time_step(Duration step) {
+  control_plane_.on_time_step();
   renew();
-  if (time_->has_stepped_from_estimate())
-    join_tokens_->on_date_learned(machine_.clock().trusted(), step);
+  if (state_.time->has_stepped_from_estimate())
+    join_tokens_.on_date_learned(state_.platform.clock().trusted(), step);
 }
 
-Result<> Server::use_identity(cluster::Identity identity, const pki::KeyAndCertificate& member) {
-  identity_ = std::move(identity);
-  cluster::record_expiries(identity_);
-  vault_.use_secret(identity_.service_account_key);
-  TRY(use_certificates());
-  TRY(peers_->renew(identity_, member));
-  logs_->use_client(identity_.ca_bundle, identity_.kubelet_client);
-  api_->use_keys(identity_.token_keys, identity_.ca_bundle);
-  if (leader_bundle_ != identity_.ca_bundle) {
-    make_leader_side();
-    leader_->start();
-  }
+Result<> ServerCertificates::use_identity(cluster::Identity identity,
+                                          const pki::KeyAndCertificate& member) {
+  state_.identity = std::move(identity);
+  cluster::record_expiries(state_.identity);
+  state_.vault.use_secret(state_.identity.service_account_key);
+  TRY(install_serving_certificate());
+  TRY(state_.peers->renew(state_.identity, member));
+  control_plane_.on_identity_changed();
   records_->check();
-  const auto write = [&disk = machine_.disk(), config = config_, text = kubeconfig_text()] {
+  const auto write = [&disk = state_.platform.disk(), config = state_.options(),
+                      text = kubeconfig_text()] {
     return cluster::write_admin_kubeconfig(disk, config, text);
   };
   const auto report = [](const Result<>& written) {
@@ -81,26 +98,26 @@ Result<> Server::use_identity(cluster::Identity identity, const pki::KeyAndCerti
       LOG(kError, "daemon: cannot write the admin kubeconfig",
           kv("error", written.error().message));
   };
-  machine_.queues()
+  state_.platform.queues()
       .queue(port::QueueName::kNodeState)
       .submit(port::make_job(port::IfCancelled::kRun, write, report));
   return {};
 }
 
-void Server::renew_pod_tokens() {
-  if (node_ && node_->agent() != nullptr) node_->agent()->renew_tokens();
+void ServerCertificates::renew_pod_tokens() {
+  if (agent() != nullptr) agent()->renew_tokens();
 }
 
-bool Server::is_renewing_pod_tokens() const {
-  return node_ && node_->agent() != nullptr && node_->agent()->is_renewing_tokens();
+bool ServerCertificates::is_renewing_pod_tokens() const {
+  return agent() != nullptr && agent()->is_renewing_tokens();
 }
 
-std::string Server::kubeconfig_text() const {
+std::string ServerCertificates::kubeconfig_text() const {
   pki::KubeconfigOptions options;
-  options.server = layout_.local_url;
-  options.ca_pem = identity_.ca_bundle;
-  options.certificate_pem = identity_.admin.certificate_pem;
-  options.key_pem = identity_.admin.key_pem;
+  options.server = state_.layout().local_url;
+  options.ca_pem = state_.identity.ca_bundle;
+  options.certificate_pem = state_.identity.admin.certificate_pem;
+  options.key_pem = state_.identity.admin.key_pem;
   return pki::kubeconfig(options);
 }
 

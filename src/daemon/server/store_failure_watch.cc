@@ -44,8 +44,12 @@ StoreFailureWatch::~StoreFailureWatch() {
 void StoreFailureWatch::on_standing() {
   const store::Standing standing = parts_.membership.standing();
   if (standing.damaged || monitor_ != nullptr) return;
-  port_linux::Machine& machine = parts_.machine;
+  Platform& machine = parts_.machine;
   if (standing.failed) {
+    parts_.inputs.post(
+        Input::kStoreFailed,
+        fail(Code::kIo, join({"a write or sync failed in ", parts_.config.data_dir,
+                              "/store: the server is exiting and must be restarted"})));
     node::DiskMonitorListener& listener = *this;
     monitor_ = std::make_unique<node::DiskMonitor>(
         machine.clock(), machine.disk(), machine.queues(), parts_.config.data_dir, listener);
@@ -61,7 +65,8 @@ void StoreFailureWatch::on_standing() {
 void StoreFailureWatch::on_alarm(port::Timer&) {
   if (monitor_ == nullptr) return report(node::hanging_disk_problem(parts_.config.data_dir));
   const bool is_read_only = monitor_->problem().reason == node::kDataDiskReadOnly;
-  if (is_read_only && report_ != nullptr && report_->is_stored()) return restart();
+  if (is_read_only && report_ != nullptr && report_->is_stored())
+    return parts_.inputs.post(Input::kReadOnlyDiskReported);
   monitor_->probe();
   timer_->arm(parts_.machine.clock().now() + kProbeFailedDiskEvery);
 }
@@ -69,18 +74,14 @@ void StoreFailureWatch::on_alarm(port::Timer&) {
 void StoreFailureWatch::on_data_disk_changed() {
   const node::NodeProblem& problem = monitor_->problem();
   if (problem.message.empty()) return;
-  has_disk_failed_ = true;
+  parts_.inputs.post(Input::kDiskFails);
   write_unwritable_status(parts_.machine.disk(), parts_.config, problem,
                           "It accepts no write, and running Pods go on");
   report(problem);
 }
 
 void StoreFailureWatch::on_data_disk_probed() {
-  if (!monitor_->problem().message.empty()) return;
-  if (has_disk_failed_) return restart();
-  parts_.failure = fail(Code::kIo, join({"a write or sync failed in ", parts_.config.data_dir,
-                                         "/store: the server is exiting and must be restarted"}));
-  parts_.machine.stop();
+  if (monitor_->problem().message.empty()) parts_.inputs.post(Input::kDiskWorks);
 }
 
 void StoreFailureWatch::report(const node::NodeProblem& problem) {
@@ -99,11 +100,6 @@ void StoreFailureWatch::report(const node::NodeProblem& problem) {
   if (!started)
     LOG(kError, "daemon: cannot report the disk's failure through another server",
         kv("error", started.error().message));
-}
-
-void StoreFailureWatch::restart() {
-  parts_.restart = true;
-  parts_.machine.stop();
 }
 
 }  // namespace coracle::daemon

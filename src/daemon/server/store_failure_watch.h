@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a running server does when its store can no longer write. A failed store is never used for
-// writes again: only a new Server, which reads back what reached the disk, acknowledges any.
+// Gives the life cycle its inputs when the store of a running server can no longer write. A failed
+// store is never used for writes again: only a new Server, which reads back what reached the disk,
+// acknowledges any.
 //
 // - The disk takes other writes: the server exits, and its supervisor starts it again.
 // - It does not, or it hangs: the server stays, so that its Pods keep DNS, probes and logs, and
@@ -12,6 +13,7 @@
 
 #include "cluster/identity.h"
 #include "config/config.h"
+#include "daemon/role.h"
 #include "daemon/server/node_problem_report.h"
 #include "node/disk/disk_monitor.h"
 #include "port/jobs.h"
@@ -22,12 +24,11 @@ namespace coracle::daemon {
 class StoreFailureWatch final : store::StandingListener, node::DiskMonitorListener, port::Alarm {
  public:
   struct Parts {
-    port_linux::Machine& machine;
+    Platform& machine;
     store::Membership& membership;
     const cluster::Identity& identity;
     const Config& config;
-    Result<>& failure;  // why the server ended
-    bool& restart;
+    LifecycleInputs& inputs;
   };
   explicit StoreFailureWatch(const Parts& parts);
   ~StoreFailureWatch();
@@ -40,13 +41,11 @@ class StoreFailureWatch final : store::StandingListener, node::DiskMonitorListen
   void on_data_disk_probed() override;
   void on_alarm(port::Timer& timer) override;
   void report(const node::NodeProblem& problem);
-  void restart();
 
   const Parts parts_;
   std::unique_ptr<port::Timer> timer_;          // armed only while the store is stalled or failed
   std::unique_ptr<node::DiskMonitor> monitor_;  // once it has failed
   std::unique_ptr<NodeProblemReport> report_;
-  bool has_disk_failed_ = false;
 };
 
 // For `coracle status`. `consequence` says what the daemon does meanwhile.

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "api/pod_cidrs.h"
-#include "cluster/join/join.h"
+#include "cluster/join/agent_enrollment.h"
 
 namespace coracle::sim {
 namespace {
@@ -22,7 +22,12 @@ Agent::Agent(port_sim::World& world, Ledger& ledger, Findings& findings, const s
 Result<> Agent::start() {
   start_cluster_time();
   time_->start_as_agent();
-  if (tls_ == nullptr) identity_ = TRY(cluster::join_as_agent(*this, config_, name()));
+  if (tls_ == nullptr) {
+    cluster::AgentEnrollment enrollment(*this, config_);
+    TRY(enrollment.load());
+    TRY(await<Nothing>([&](auto done) { return enrollment.join_cluster(done); }));
+    identity_ = enrollment.identity();
+  }
   job_queue_ = machine_.create_queue();
   client_ = std::make_unique<client::RemoteClient>(
       client::RemotePorts{clock(), network(), random(), disk(), *job_queue_},

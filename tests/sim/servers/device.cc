@@ -38,11 +38,6 @@ Device::Device(port_sim::World& world, Ledger& ledger, Findings& findings, const
   ASSERT(disk().sync_file_system("/"));
 }
 
-void Device::run() {
-  ASSERT(world_.run_until([this] { return stopped_; }, minutes(5)));
-  stopped_ = false;
-}
-
 void Device::cut_power() {
   machine_.disk().power_off();
   kill();

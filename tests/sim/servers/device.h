@@ -46,10 +46,16 @@ class Device {
   port::Disk& disk() { return machine_.disk(); }
   port::Links& links() { return links_; }
   port::JobQueues& queues() { return machine_.queues(); }
-  void run();
-  void stop() { stopped_ = true; }
 
  protected:
+  // Calls `begin` with a completion, and runs the world until that has received its result.
+  template <class T, class Begin>
+  Result<T> await(Begin begin) {
+    std::optional<Result<T>> result;
+    TRY(begin([&result](Result<T> given) { result = std::move(given); }));
+    ASSERT(world_.run_until([&] { return result.has_value(); }, minutes(5)));
+    return std::move(*result);
+  }
   Result<> start_node_agent(api::Client& client, const Networks& pod_cidr, bool is_confirmed);
   void kill_node_agent();
   void start_cluster_time();
@@ -70,7 +76,6 @@ class Device {
   api::Client* client_ = nullptr;  // of the node agent
   Mono disk_fast_from_;            // jobs that began on a slow disk have ended by then
   Mono killed_at_;
-  bool stopped_ = false;
 };
 
 }  // namespace coracle::sim

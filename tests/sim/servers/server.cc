@@ -10,7 +10,9 @@
 #include "cluster/join/join_site.h"
 #include "cluster/join/member_admission.h"
 #include "cluster/join/server_join.h"
+#include "cluster/join/token_join.h"
 #include "cluster/recovery/cluster_reset.h"
+#include "cluster/recovery/quorum_probe.h"
 #include "daemon/server/leader_side.h"
 #include "daemon/server/state_confirmation.h"
 #include "tests/sim/servers/api_client.h"
@@ -69,7 +71,14 @@ store::Store& Server::store() {
 
 Result<> Server::start() {
   start_cluster_time();
-  std::optional<store::Joining> joining = TRY(cluster::join_as_server(*this, config_));
+  if (TRY(cluster::plan_server_start(disk(), config_)) == cluster::ServerStart::kJoin) {
+    cluster::TokenJoin request(*this, config_);
+    const cluster::Application application = TRY(cluster::prepare_server_join(*this, config_));
+    const cluster::JoinAnswer answer = TRY(
+        await<cluster::JoinAnswer>([&](auto done) { return request.start(application, done); }));
+    TRY(cluster::keep_welcome(disk(), config_, answer.text));
+  }
+  std::optional<store::Joining> joining = TRY(cluster::load_membership(*this, config_));
   if (joining) member_ = joining->member;
   layout_ = TRY(make_layout(config_, disk(), links()));
   TRY(load_identity());
@@ -114,7 +123,11 @@ Result<> Server::open_store(std::optional<store::Joining> joining) {
   if (config_.cluster_reset) member_ = 1;
   daemon->transport = std::make_unique<PeerTransport>(net_, member_);
   options.transport = daemon->transport.get();
-  TRY(cluster::reset_cluster_if_asked(*this, config_, identity_, options, daemon->vault));
+  cluster::QuorumProbe probe(*this);
+  const auto others = cluster::servers_to_probe_for_reset(disk(), config_, options);
+  const std::string alive =
+      TRY(await<std::string>([&](auto done) { return probe.start(others, identity_, done); }));
+  TRY(cluster::reset_cluster_if_asked(*this, config_, alive, options, daemon->vault));
   daemon->store = TRY(store::open_store(options, daemon->vault, clock(), disk(), *daemon->log_queue,
                                         *daemon->database_queue));
   TRY(cluster::finish_joining(disk(), config_));

@@ -81,8 +81,6 @@ struct ClusterSearchTest : ::testing::Test, port::DatagramEvents {
   port::Disk& disk() { return asker.disk(); }
   port::Links& links() { return link; }
   port::JobQueues& queues() { return asker.queues(); }
-  void run() {}
-  void stop() {}
 
   port_sim::World world{5};
   port_sim::Machine& first = world.machine("a");

@@ -1,17 +1,24 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// How a server checks its options, and puts the cluster's settings in their place.
-#include <utility>
+#include "daemon/server/server_config.h"
 
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "cluster/agentless.h"
 #include "cluster/join/bootstrap_token.h"
-#include "daemon/server/server.h"
+#include "cluster/pod_network.h"
+#include "cluster/settings/settings_keeper.h"
+#include "control/backup_desk.h"
+#include "daemon/local_node.h"
+#include "daemon/server/api_vip.h"
+#include "pki/join_token.h"
+#include "store/backup/fence.h"
 
 namespace coracle::daemon {
 
 namespace {
 
+constexpr raft::NodeId kFounder = 1;
 constexpr Duration kForEver = seconds(int64_t{30} * 365 * 86'400);
 
 Result<uint64_t> store_size_of(std::string_view text) {
@@ -45,7 +52,26 @@ Result<ServerSettings> ServerSettings::of(const Config& config) {
   return settings;
 }
 
-Result<Config> Server::try_settings(const cluster::SettingValues& values) {
+bool is_founder(store::Store& store) {
+  return store.membership().standing().self == kFounder;
+}
+
+Result<> ServerConfig::check_options() {
+  settings_ = TRY(ServerSettings::of(config_));
+  TRY(control::check_backup_options(config_));
+  if (!config_.token.empty() && config_.join.empty()) TRY(pki::parse_join_token(config_.token));
+  return {};
+}
+
+Result<> ServerConfig::resolve_layout(Platform& platform) {
+  layout_ = TRY(make_layout(config_, platform.disk(), platform.links()));
+  pool_ = TRY(read_address_pool(config_, &layout_));
+  // Without an agent there is no bridge to listen on.
+  if (config_.disable_agent) layout_.listen_addresses = {layout_.bind_address};
+  return check_new_ranges(config_, layout_, platform.disk(), platform.host_network());
+}
+
+Result<Config> ServerConfig::try_settings(const cluster::SettingValues& values) const {
   Config config =
       TRY(cluster::with_settings(TRY(cluster::with_settings(config_, own_settings_)), values));
   // The later of two options that exclude each other has been stored beside the earlier.
@@ -57,9 +83,8 @@ Result<Config> Server::try_settings(const cluster::SettingValues& values) {
   return config;
 }
 
-// Returns whether anything has changed. Settings that do not fit this device leave it its own.
-Result<bool> Server::adopt_settings() {
-  Result<Config> adopted = try_settings(cluster::cluster_settings(*store_, given_settings_));
+Result<bool> ServerConfig::adopt_settings(store::Store& store) {
+  Result<Config> adopted = try_settings(cluster::cluster_settings(store, given_settings_));
   if (!adopted || cluster::settings_in_force(*adopted) == cluster::settings_in_force(config_))
     return false;
   config_ = std::move(*adopted);
@@ -69,20 +94,29 @@ Result<bool> Server::adopt_settings() {
   return true;
 }
 
-void Server::on_settings(const cluster::SettingValues& values) {
-  const Result<Config> wanted = try_settings(values);
-  if (wanted && (store_settings_differ_ ||
-                 cluster::settings_in_force(*wanted) != cluster::settings_in_force(config_))) {
-    LOG(kInfo, "daemon: the cluster's settings have changed; restarting",
-        kv("settings", cluster::settings_text(values)));
-    return restart();
-  }
-  const std::string problem =
-      wanted ? cluster::ignored_options(given_settings_, config_)
-             : "this server cannot use the cluster's settings: " + wanted.error().message;
-  if (!problem.empty())
-    LOG(kWarn, "daemon: options differ from the cluster's settings", kv("error", problem));
-  ignored_options_->set(problem);
+// The first server takes the first part of the pod addresses; the others wait for theirs.
+bool ServerConfig::find_pod_range(store::Store& store) {
+  if (config_.disable_agent) return false;
+  std::optional<Networks> pods = own_pod_range(store, layout_.node_name);
+  if (!pods && !config_.node_cidr.empty()) return true;
+  if (pods && !config_.node_cidr.empty() && *pods != layout_.node_cidr)
+    LOG(kWarn, "daemon: node-cidr is ignored: the Node has another range",
+        kv("range", pods->text()));
+  const bool founder = is_founder(store);
+  const bool recovered = store::first_version_of(store.membership().cluster()) != 0;
+  const bool was_agentless = cluster::is_agentless(store, layout_.node_name);
+  if (!pods && founder && (recovered || was_agentless))
+    pods = cluster::first_free_pod_network(store, layout_.cluster_cidr);
+  if (!pods) return founder;
+  layout_.node_cidr = *pods;
+  return true;
+}
+
+Result<> ServerConfig::follow_gateway(cluster::Host host) {
+  Config with_range = config_;
+  with_range.node_cidr = layout_.node_cidr.text();
+  layout_ = TRY(make_layout(with_range, host.disk(), host.links()));
+  return {};
 }
 
 }  // namespace coracle::daemon

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-#include "cluster/api_session.h"
+#include "cli/api_session.h"
 
 #include "base/bytes.h"
 #include "json/tree.h"
 
-namespace coracle::cluster {
+namespace coracle::cli {
 
 namespace {
 
-constexpr Duration kPatience = seconds(10);
 constexpr size_t kAnswerBytesMax = 64 * 1024 * 1024;
 
 Result<std::string> inline_pem(json::Node holder, std::string_view name) {
@@ -33,7 +32,11 @@ Result<port::Endpoint> server_endpoint(std::string_view url) {
 
 }  // namespace
 
-Result<std::unique_ptr<ApiSession>> ApiSession::open(Host machine,
+ApiSession::ApiSession(port_linux::Machine& machine)
+    : machine_(machine),
+      call_(machine, kAnswerBytesMax) {}
+
+Result<std::unique_ptr<ApiSession>> ApiSession::open(port_linux::Machine& machine,
                                                      const std::string& kubeconfig_path) {
   const Result<std::string> text = machine.disk().read_file(kubeconfig_path);
   if (!text)
@@ -54,16 +57,11 @@ Result<std::unique_ptr<ApiSession>> ApiSession::open(Host machine,
   return open(machine, server, options);
 }
 
-Result<std::unique_ptr<ApiSession>> ApiSession::open(Host machine,
+Result<std::unique_ptr<ApiSession>> ApiSession::open(port_linux::Machine& machine,
                                                      const port::Endpoint& server,
                                                      const http::TlsClientOptions& options) {
-  http::TlsClientOptions with_any_clock = options;
-  with_any_clock.ignore_dates = true;
-  auto tls = TRY(http::make_tls_client(with_any_clock, machine.random()));
   std::unique_ptr<ApiSession> session(new ApiSession(machine));
-  session->host_ = join({server.host, ":", std::to_string(server.port)});
-  session->client_ =
-      std::make_unique<http::Client>(machine.clock(), machine.network(), server, std::move(tls));
+  TRY(session->call_.connect(server, options));
   return session;
 }
 
@@ -79,50 +77,14 @@ Result<std::string> ApiSession::get(const std::string& path,
 }
 
 Result<std::string> ApiSession::ask(const http::Request& request) {
-  status_ = 0;
-  body_.clear();
-  failure_.clear();
-  const auto timer = machine_.clock().timer(*this);
-  timer->arm(machine_.clock().now() + kPatience);
-  client_->send(request, *this);
+  cluster::ApiResponse response;
+  call_.send(request, [&](cluster::ApiResponse received) {
+    response = std::move(received);
+    machine_.stop();
+  });
   machine_.run();
-  if (!failure_.empty())
-    return fail(Code::kUnavailable,
-                join({"request to the server at ", host_, " failed: ", failure_}));
-  if (status_ >= 200 && status_ <= 299) return body_;
-  json::Tree tree;
-  const auto status = tree.parse(body_);
-  const std::string_view message = status ? (*status)["message"].string() : std::string_view();
-  return fail(Code::kUnavailable,
-              join({"the server returned HTTP status ", std::to_string(status_), ": ", message}));
+  status_ = response.status;
+  return std::move(response.body);
 }
 
-void ApiSession::on_head(int status, const std::vector<http::Header>& headers) {
-  status_ = status;
-  has_retry_after_ = std::ranges::any_of(
-      headers, [](const http::Header& each) { return lower_case(each.name) == "retry-after"; });
-}
-
-void ApiSession::on_body(std::string_view bytes) {
-  if (body_.size() + bytes.size() <= kAnswerBytesMax) {
-    body_ += bytes;
-    return;
-  }
-  on_failed("the response is too large");
-}
-
-void ApiSession::on_end() {
-  machine_.stop();
-}
-
-void ApiSession::on_failed(std::string_view why) {
-  failure_ = std::string(why);
-  machine_.stop();
-}
-
-void ApiSession::on_alarm(port::Timer&) {
-  client_->close();
-  on_failed("no response within 10 s");
-}
-
-}  // namespace coracle::cluster
+}  // namespace coracle::cli

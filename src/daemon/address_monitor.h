@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Reports when the node should take another address. Its certificates, its Node and the member list
+// all name the address, so the daemon then restarts.
+#pragma once
+
+#include "api/client.h"
+#include "cluster/host.h"
+#include "config/layout.h"
+#include "daemon/role.h"
+
+namespace coracle::daemon {
+
+class AddressMonitor final : api::Feed, AddressWatch::Listener {
+ public:
+  AddressMonitor(cluster::Host host,
+                 const Config& config,
+                 const Layout& layout,
+                 api::Client& client,
+                 LifecycleInputs& inputs)
+      : client_(client),
+        inputs_(inputs),
+        watch_({config, host.clock(), host.disk(), host.queue(port::QueueName::kNodeState),
+                host.links(), client.state(), *this},
+               layout.node_name,
+               layout.chosen_address) {
+    client_.subscribe(*this);
+  }
+  ~AddressMonitor() { client_.unsubscribe(*this); }
+  AddressMonitor(const AddressMonitor&) = delete;
+  AddressMonitor& operator=(const AddressMonitor&) = delete;
+
+  void on_links_changed() { watch_.check(); }
+
+ private:
+  void on_change(const api::Change& change) override { watch_.observe(change); }
+  void on_address_changed() override { inputs_.post(Input::kAddressChanged); }
+
+  api::Client& client_;
+  LifecycleInputs& inputs_;
+  AddressWatch watch_;
+};
+
+}  // namespace coracle::daemon

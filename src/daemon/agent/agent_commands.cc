@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemon/agent/agent_commands.h"
+
+#include "control/agent_status.h"
+#include "control/health.h"
+
+namespace coracle::daemon {
+
+Result<> AgentCommands::listen() {
+  return control_.listen(state_.platform.network(), control::control_path(state_.config.run_dir));
+}
+
+void AgentCommands::on_command(uint64_t token, const std::vector<std::string>& words) {
+  if (node_.agent() != nullptr) images_.open(node_.agent()->images());
+  if (images_.take(token, words) || stops_.take(token, words, node_.agent_with_pods())) return;
+  control_.answer(token, answer(words));
+}
+
+Result<std::string> AgentCommands::answer(const std::vector<std::string>& words) {
+  if (!words.empty() && words[0] == "reboot") return std::string();  // An agent needs no lock.
+  const std::string_view word = words.size() == 1 ? words[0] : std::string_view();
+  if (word == control::kHealthCommand) return health();
+  if (word == control::kAgentStatusCommand) return status();
+  if (word == "clock") return connection_.clock_status();
+  return fail(Code::kBadRequest, std::string(control::kUnknownToAgent));
+}
+
+Result<std::string> AgentCommands::health() {
+  if (!connection_.is_healthy() || !connection_.client().complete())
+    return fail(Code::kUnavailable, "this agent is not connected to a server");
+  TRY(node_.check_runtime());
+  TRY(control::check_node_health(connection_.client().state(), state_.layout.node_name,
+                                 control::read_boot_id(state_.platform.disk())));
+  return std::string();
+}
+
+std::string AgentCommands::status() {
+  const client::Connection now = connection_.status();
+  const control::AgentFacts facts{state_.layout.node_name, now.server,  now.is_up,
+                                  now.is_refused,          now.problem, state_.config.data_dir,
+                                  connection_.is_foreign()};
+  return control::agent_status(facts, connection_.client().state());
+}
+
+}  // namespace coracle::daemon

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Serves the kubelet API of this node on port 10250: logs, streams, metrics and image layers.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "api/ports.h"
+#include "daemon/platform.h"
+#include "http/server.h"
+#include "node/agent.h"
+#include "nodeapi/image_handler.h"
+#include "nodeapi/log_site.h"
+
+namespace coracle::daemon {
+
+class KubeletServer {
+ public:
+  // `client` reviews the credentials of callers.
+  KubeletServer(Platform& platform, api::Client& client, const nodeapi::AuthOptions& auth)
+      : platform_(platform),
+        node_name_(auth.node_name),
+        handler_(client, platform.clock(), platform.budget(), auth),
+        http_(platform.clock(), platform.budget(), handler_) {}
+
+  http::Server& http() { return http_; }
+  Result<> listen(const std::string& address) {
+    TRY(http_.listen(platform_.network(), {address, api::kAgentPort}));
+    return {};
+  }
+
+  // Before serve(). `ca_pem` and `certificate`, which are for calls to other nodes, outlive this.
+  void share_images(api::Client& client,
+                    node::Agent& agent,
+                    const std::string& ca_pem,
+                    const pki::KeyAndCertificate& certificate) {
+    handler_.share_images(std::make_unique<nodeapi::ImageHandler>(nodeapi::ImageHandler::Context{
+        client,
+        {platform_.clock(), platform_.disk(), platform_.random(), platform_.queues()},
+        platform_.host_network(),
+        agent.images(),
+        node_name_,
+        ca_pem,
+        certificate}));
+  }
+  void serve(node::Agent& agent) { handler_.open(agent); }
+
+ private:
+  Platform& platform_;
+  const std::string node_name_;
+  nodeapi::LogSite handler_;
+  http::Server http_;
+};
+
+}  // namespace coracle::daemon

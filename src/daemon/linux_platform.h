@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The real machine, for one run of the daemon.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "base/blocking.h"
+#include "control/runtime_version.h"
+#include "daemon/platform.h"
+#include "port/linux/machine.h"
+#include "port/linux/service/watchdog.h"
+
+namespace coracle::daemon {
+
+class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linux::LinkEvents {
+ public:
+  LinuxPlatform(port_linux::Machine& machine, const Config& config, bool is_restart);
+
+  void run();  // the event loop, until end_run()
+
+  budget::Budget& budget() override { return machine_.budget(); }
+  port::DatagramNetwork& datagrams() override { return machine_.datagrams(); }
+  port::FileWatcher& files() override { return machine_.files(); }
+  port::FrameNetwork& frames() override { return machine_.frames(); }
+  port::HostNetwork& host_network() override { return machine_.host_network(); }
+  port::Redirect& redirect() override { return machine_.redirect(); }
+  void query_runtime(cluster::Completion<> done) override;
+  std::unique_ptr<LocalNode> make_node(const Config& config) override;
+  void on_phase(Phase phase) override;
+  Result<> watch(PlatformEvents& events) override;
+  void announce_ready() override;
+  void end_run() override { machine_.stop(); }
+
+ private:
+  void on_signal(int signal) override;
+  void on_links_changed() override { events_->on_links_changed(); }
+
+  port_linux::Machine& machine_;
+  const Config& config_;
+  port_linux::Watchdog watchdog_;
+  control::RuntimeVersionQuery runtime_query_;
+  std::string runtime_version_ = "unknown";
+  PlatformEvents* events_ = nullptr;
+  std::optional<RunningLoop> running_;
+};
+
+}  // namespace coracle::daemon

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemon/server/control_plane.h"
+
+#include "base/bytes.h"
+#include "config/image_settings.h"
+#include "config/release.h"
+
+namespace coracle::daemon {
+
+namespace {
+
+apiserver::ServerOptions api_options(const ServerState& state) {
+  const Layout& layout = state.layout();
+  apiserver::ServerOptions options;
+  options.token_key_pem = state.identity.token_keys;
+  options.ca_pem = state.identity.ca_bundle;
+  options.service_cidr = layout.service_cidr.text();
+  options.pod_cidr = layout.cluster_cidr.text();
+  options.cluster_dns = layout.cluster_dns.text();
+  options.server_address = layout.advertised;
+  options.pool = state.config.pool();
+  options.version.platform = join({"linux/", node::architecture()});
+  options.version.commit = kSource.commit;
+  options.version.build_date = kSource.date;
+  return options;
+}
+
+nodeapi::LogRouterOptions router_options(const ServerState& state) {
+  const Ip4 bound = state.layout().bind_address;
+  return {state.node_name(), is_loopback(bound) ? bound.text() : "", state.identity.ca_bundle,
+          state.identity.kubelet_client};
+}
+
+}  // namespace
+
+ControlPlane::ControlPlane(ServerState& state)
+    : state_(state),
+      api_(state.platform.clock(),
+           state.platform.random(),
+           state.platform.budget(),
+           *state.store,
+           api_options(state)),
+      client_(api_, apiserver::LocalUser{"system:apiserver", {"system:masters"}}),
+      nodes_(*state.store,
+             state.platform.clock(),
+             state.platform.network(),
+             state.platform.random(),
+             router_options(state)),
+      usages_(state.platform.clock(), state.platform.budget().memory, nodes_) {
+  Platform& platform = state.platform;
+  const Config& config = state.options();
+  if (config.audit_log_maxsize > 0) {
+    audit_ = std::make_unique<apiserver::AuditLog>(
+        platform.clock(), platform.disk(), platform.queues().queue(port::QueueName::kAuditLog),
+        config.data_dir + "/audit.log", static_cast<size_t>(config.audit_log_maxsize) << 20);
+    api_.use_audit(audit_.get());
+  }
+  api_.use_zones_of(platform.disk());
+  api_.use_system_cas(platform.disk(), system_ca_bundles());
+  api_.start();
+  api_.use_pod_logs(&nodes_);
+  api_.use_usages(&usages_);
+  api_.use_agents(&nodes_);
+  kubeconfigs_ = std::make_unique<cluster::KubeconfigExpiry>(
+      state.record_context(), *state.time, state.identity,
+      state.config.settings().certificate_life);
+}
+
+// The controllers publish the bundle and sign with its first CA.
+void ControlPlane::start_controllers() {
+  leader_.reset();
+  leader_bundle_ = state_.identity.ca_bundle;
+  LeaderOptions options{.node_name = state_.node_name(),
+                        .authority = {state_.identity.ca_key_pem, leader_bundle_},
+                        .cluster_cidr = state_.layout().cluster_cidr.text(),
+                        .profiles = state_.config.settings().profiles,
+                        .balances = state_.options().load_balancer == "nodes",
+                        .is_agentless = state_.options().disable_agent,
+                        .pool = state_.config.pool(),
+                        .plan_bytes_max = state_.platform.budget().request_bytes_max / 2};
+  leader_ = std::make_unique<LeaderSide>(state_.platform, *state_.store, api_, usages_,
+                                         std::move(options));
+  leader_->start();
+}
+
+void ControlPlane::use_local_node(node::Agent& agent) {
+  nodes_.use_local(&agent);
+  usages_.use_local(&agent);
+  api_.use_pod_streams(&agent);
+}
+
+void ControlPlane::on_identity_changed() {
+  const cluster::Identity& identity = state_.identity;
+  nodes_.use_client(identity.ca_bundle, identity.kubelet_client);
+  api_.use_keys(identity.token_keys, identity.ca_bundle);
+  if (leader_bundle_ != identity.ca_bundle) start_controllers();
+}
+
+void ControlPlane::stop() {
+  api_.stop();
+  leader_->stop();
+  if (audit_) audit_->flush();
+}
+
+Result<std::shared_ptr<const http::TlsServerContext>> ControlPlane::make_serving_tls() {
+  http::TlsServerOptions tls;
+  tls.certificate_pem = state_.identity.server.certificate_pem;
+  tls.key_pem = state_.identity.server.key_pem;
+  tls.client_ca_pem = state_.identity.ca_bundle;
+  tls.extensions = kubeconfigs_.get();
+  return http::make_tls_server(tls, state_.platform.random()).with("tls");
+}
+
+}  // namespace coracle::daemon

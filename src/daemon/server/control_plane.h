@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The API server, its way to the nodes, and the controllers and scheduler of a leader.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "apiserver/audit_log.h"
+#include "apiserver/local_client.h"
+#include "apiserver/server.h"
+#include "cluster/time/kubeconfig_expiry.h"
+#include "daemon/server/leader_side.h"
+#include "daemon/server/server_state.h"
+#include "node/agent.h"
+#include "nodeapi/pod_log_router.h"
+#include "nodeapi/usage_router.h"
+
+namespace coracle::daemon {
+
+class ControlPlane {
+ public:
+  explicit ControlPlane(ServerState& state);
+  ~ControlPlane() { api_.use_usages(nullptr); }
+  ControlPlane(const ControlPlane&) = delete;
+  ControlPlane& operator=(const ControlPlane&) = delete;
+
+  void start_controllers();  // From now on they run whenever this server leads.
+  void use_local_node(node::Agent& agent);
+  void on_identity_changed();
+  void on_time_step() { kubeconfigs_->check(); }
+  void stop();
+
+  Result<std::shared_ptr<const http::TlsServerContext>> make_serving_tls();
+  apiserver::ApiServer& api() { return api_; }
+  apiserver::LocalClient& client() { return client_; }  // with all rights
+  nodeapi::PodLogRouter& nodes() { return nodes_; }
+
+ private:
+  ServerState& state_;
+  std::unique_ptr<apiserver::AuditLog> audit_;
+  apiserver::ApiServer api_;
+  apiserver::LocalClient client_;
+  std::unique_ptr<cluster::KubeconfigExpiry> kubeconfigs_;
+  nodeapi::PodLogRouter nodes_;
+  nodeapi::UsageRouter usages_;
+  std::unique_ptr<LeaderSide> leader_;
+  std::string leader_bundle_;  // the CAs that leader_ was made with
+};
+
+}  // namespace coracle::daemon

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A leader that is about to stop passes its leadership on, so that the others need no election
+// timeout.
+#pragma once
+
+#include <memory>
+
+#include "daemon/role.h"
+#include "port/clock.h"
+#include "store/replication/membership.h"
+
+namespace coracle::daemon {
+
+class LeadershipTransfer final : store::MembershipWaiter, port::Alarm {
+ public:
+  // Posts Input::kLeadershipReleased: at once if there is nothing to transfer, and after a second
+  // at the latest.
+  LeadershipTransfer(store::Membership& membership, port::Clock& clock, LifecycleInputs& inputs);
+  ~LeadershipTransfer() { membership_.forget(*this); }
+  LeadershipTransfer(const LeadershipTransfer&) = delete;
+  LeadershipTransfer& operator=(const LeadershipTransfer&) = delete;
+
+ private:
+  void on_membership(Result<>) override { inputs_.post(Input::kLeadershipReleased); }
+  void on_alarm(port::Timer&) override { inputs_.post(Input::kLeadershipReleased); }
+
+  store::Membership& membership_;
+  LifecycleInputs& inputs_;
+  std::unique_ptr<port::Timer> timeout_;
+};
+
+}  // namespace coracle::daemon

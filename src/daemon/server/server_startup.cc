@@ -1,0 +1,251 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "daemon/server/server_startup.h"
+
+#include "base/log.h"
+#include "cluster/network_files.h"
+#include "cluster/recovery/cluster_reset.h"
+#include "cluster/recovery/former_servers.h"
+#include "cluster/startup/node_name.h"
+
+namespace coracle::daemon {
+
+namespace {
+
+constexpr Duration kStatePollInterval = milliseconds(20);
+
+}  // namespace
+
+ServerStartup::ServerStartup(ServerState& state)
+    : state_(state),
+      platform_(state.platform),
+      config_(state.config.options()),
+      search_(platform_, platform_.datagrams(), config_, *this),
+      key_repair_(platform_, config_),
+      join_(platform_, config_),
+      probe_(platform_),
+      rejoin_(platform_, config_),
+      poll_(platform_.clock().timer(*this)) {}
+
+Result<Input> ServerStartup::perform(Effect effect) {
+  switch (effect) {
+    case Effect::kInspect:
+      return inspect();
+    case Effect::kSearch:
+      search_.start({});
+      return Input::kNone;
+    case Effect::kCheckCredentials:
+      return check_keys();
+    case Effect::kJoin:
+      return join_cluster();
+    case Effect::kRecover:
+      return confirm_restore();
+    case Effect::kOpenStore:
+      return open_store();
+    case Effect::kRejoin:
+      return rejoin();
+    default:
+      ASSERT(effect == Effect::kAwaitState);
+      LOG(kInfo, "daemon: waiting for the cluster state from the leader");
+      return await_state();
+  }
+}
+
+Result<Input> ServerStartup::inspect() {
+  port::Disk& disk = platform_.disk();
+  TRY(state_.config.check_options());
+  TRY(check_data_directory(config_.data_dir, disk));
+  state_.is_first_start = !cluster::has_server_state(disk, config_.data_dir);
+  format_ = TRY(cluster::read_data_format(disk, config_.data_dir));
+  state_.time = std::make_unique<cluster::ClusterTime>(
+      config_.data_dir, platform_.clock(), disk, platform_.queue(port::QueueName::kNodeState));
+  if (!state_.is_first_start) standalone_ = StandaloneNode::start_from_cache(platform_, config_);
+  if (TRY(cluster::prepare_search(platform_, config_))) return Input::kNeedsSearch;
+  return plan();
+}
+
+void ServerStartup::on_search_ended(const std::optional<cluster::FoundCluster>& found) {
+  const Result<> used = cluster::use_search_result(platform_.disk(), config_, found);
+  state_.inputs.post(used ? plan() : used.error());
+}
+
+Result<Input> ServerStartup::plan() {
+  if (state_.is_first_start && !config_.join.empty())
+    standalone_ = StandaloneNode::start(platform_, config_);
+  const cluster::ServerStart start = TRY(cluster::plan_server_start(platform_.disk(), config_));
+  if (start == cluster::ServerStart::kJoin) return Input::kNeedsJoin;
+  if (start == cluster::ServerStart::kReopen) return Input::kNeedsCredentialCheck;
+  return prepare_store();
+}
+
+Result<Input> ServerStartup::check_keys() {
+  key_repair_.start([this](const Result<>& intact) {
+    state_.inputs.post(intact ? prepare_store() : intact.error());
+  });
+  return Input::kNone;
+}
+
+Result<Input> ServerStartup::join_cluster() {
+  cluster::Application application = TRY(cluster::prepare_server_join(platform_, config_));
+  const auto on_answer = [this](const Result<cluster::JoinAnswer>& answer) {
+    const Result<> kept =
+        answer ? cluster::keep_welcome(platform_.disk(), config_, answer->text) : answer.error();
+    state_.inputs.post(kept ? prepare_store() : kept.error());
+  };
+  TRY(join_.start(std::move(application), on_answer));
+  return Input::kNone;
+}
+
+Result<Input> ServerStartup::prepare_store() {
+  store::StoreOptions& options = state_.store_options;
+  options.joining = TRY(cluster::load_membership(platform_, config_));
+  TRY(state_.config.resolve_layout(platform_));
+  TRY(load_identity());
+  state_.peers = std::make_unique<PeerSide>(platform_, state_.layout(), *state_.time);
+  options.entropy = platform_.random().next();
+  options.self = state_.peers->self();
+  options.directory = config_.data_dir + "/store";
+  options.transport = state_.peers->transport();
+  state_.vault = store::Vault(
+      {config_.data_dir + cluster::kSecretsKeyFile, state_.identity.service_account_key},
+      platform_.disk(), platform_.random());
+  if (config_.cluster_reset ||
+      cluster::servers_to_probe_for_restore(platform_.disk(), config_, options))
+    return Input::kNeedsRecovery;
+  return reset_if_asked({});  // A start without the flag lets it act again.
+}
+
+// Again whenever the names, the life of certificates or the shared keys have changed.
+Result<> ServerStartup::load_identity() {
+  const bool is_first = state_.identity.ca_pem.empty();
+  state_.identity_options = {
+      config_.data_dir + "/pki", state_.layout().server_names, state_.layout().server_addresses,
+      state_.config.settings().certificate_life,
+      is_first ? cluster::key_creation(platform_.disk(), config_) : cluster::Creation::kNothing};
+  state_.identity =
+      TRY(cluster::load_or_make_identity(state_.identity_options, platform_.disk(),
+                                         platform_.random(), platform_.clock().trusted())
+              .with("cannot load the keys and certificates"));
+  cluster::record_expiries(state_.identity);
+  return {};
+}
+
+Result<Input> ServerStartup::confirm_restore() {
+  const auto servers =
+      cluster::servers_to_probe_for_restore(platform_.disk(), config_, state_.store_options);
+  if (!servers) return probe_for_reset();
+  const auto on_probed = [this](const std::string& alive) {
+    const Result<> confirmed =
+        alive.empty() ? cluster::confirm_restore(platform_.disk(), state_.store_options.directory)
+                      : cluster::restored_cluster_still_runs(alive);
+    state_.inputs.post(confirmed ? probe_for_reset() : confirmed.error());
+  };
+  TRY(probe_.start(*servers, state_.identity, on_probed));
+  return Input::kNone;
+}
+
+Result<Input> ServerStartup::probe_for_reset() {
+  const auto on_probed = [this](const std::string& alive) {
+    state_.inputs.post(reset_if_asked(alive));
+  };
+  TRY(probe_.start(
+      cluster::servers_to_probe_for_reset(platform_.disk(), config_, state_.store_options),
+      state_.identity, on_probed));
+  return Input::kNone;
+}
+
+Result<Input> ServerStartup::reset_if_asked(const std::string& alive) {
+  TRY(cluster::reset_cluster_if_asked(platform_, config_, alive, state_.store_options,
+                                      state_.vault));
+  return Input::kNeedsStore;
+}
+
+Result<> ServerStartup::open_store_files() {
+  ASSERT(state_.store == nullptr);
+  state_.store_options.timing = state_.config.settings().timing;
+  state_.store_options.bytes_max = state_.config.settings().store_bytes_max;
+  state_.store = TRY(store::open_store(state_.store_options, state_.vault, platform_.clock(),
+                                       platform_.disk(), platform_.queue(port::QueueName::kLog),
+                                       platform_.queue(port::QueueName::kDatabase)));
+  return {};
+}
+
+Result<Input> ServerStartup::open_store() {
+  Result<> opened = open_store_files();
+  if (!opened && opened.error().code == Code::kCorrupt && !damage_) {
+    damage_ = opened.error();
+    if (state_.store_options.transport != nullptr) return Input::kStoreDamaged;
+    opened = cluster::without_other_servers(config_, *damage_);
+  }
+  TRY(std::move(opened).with("store"));
+  const bool is_new = state_.store_options.joining.has_value();
+  if (!is_new && TRY(state_.config.adopt_settings(*state_.store))) TRY(load_identity());
+  if (state_.has_outdated_store_options()) {
+    static_cast<void>(state_.store->close());  // What it could not flush is in the log.
+    state_.store.reset();
+    TRY(open_store_files().with("store"));
+  }
+  TRY(connect_store());
+  state_.rollback = std::make_unique<cluster::RollbackCopy>(
+      config_.data_dir, platform_.clock(), platform_.disk(),
+      platform_.queue(port::QueueName::kBackups), *state_.time);
+  state_.rollback->start(is_new ? cluster::DataFormat::kUnrecorded : format_, *state_.store);
+  return is_new ? Input::kStoreEmpty : finish();
+}
+
+Result<> ServerStartup::connect_store() {
+  store::Store& store = *state_.store;
+  TRY(cluster::check_networks(store, platform_.disk(), config_));
+  TRY(cluster::finish_joining(platform_.disk(), config_));
+  TRY(cluster::check_same_cluster(config_, state_.identity));
+  TRY(cluster::check_wish_to_join(store, platform_.disk(), config_));
+  state_.time->start_as_server(store, *state_.peers);
+  TRY(state_.peers->open(store.membership(), state_.identity, state_.identity_options));
+  const Networks assumed = state_.layout().node_cidr;
+  state_.config.find_pod_range(store);
+  if (state_.layout().node_cidr == assumed || !is_loopback(state_.layout().bind_address)) return {};
+  TRY(state_.config.follow_gateway(platform_));
+  return load_identity();
+}
+
+Result<Input> ServerStartup::rejoin() {
+  ASSERT(damage_);
+  const auto on_rejoined = [this](Result<> rejoined) {
+    state_.inputs.post(rejoined ? prepare_replacement()
+                                : std::move(rejoined).error().with("store"));
+  };
+  TRY(rejoin_.start(state_.layout(), state_.identity, *damage_, on_rejoined).with("store"));
+  return Input::kNone;
+}
+
+Result<Input> ServerStartup::prepare_replacement() {
+  TRY(cluster::repair_networks(platform_.disk(), config_.data_dir));
+  state_.store_options.joining = TRY(cluster::load_membership(platform_, config_));
+  if (!state_.store_options.joining)
+    return fail(Code::kCorrupt, "store: no response from the other servers");
+  TRY(load_identity());  // The others may have rotated the keys.
+  state_.vault.use_secret(state_.identity.service_account_key);
+  return Input::kNeedsStore;
+}
+
+// A new member serves nobody before it has received the cluster's state.
+Result<Input> ServerStartup::await_state() {
+  store::Store& store = *state_.store;
+  if (store.membership().standing().failed)
+    return fail(Code::kIo, "cannot store the cluster state in " + state_.store_options.directory);
+  const bool has_state = config_.disable_agent ? store.get(api::kNamespace, {}, "kube-system") &&
+                                                     store.may_serve_cached()
+                                               : state_.config.find_pod_range(store);
+  if (!has_state) {
+    poll_->arm(platform_.clock().now() + kStatePollInterval);
+    return Input::kNone;
+  }
+  if (TRY(state_.config.adopt_settings(store))) TRY(load_identity());
+  return finish();
+}
+
+Input ServerStartup::finish() {
+  standalone_.reset();
+  return Input::kPrepared;
+}
+
+}  // namespace coracle::daemon

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The effects of the life cycle until a server has the cluster's state. Meanwhile its node runs
+// what it can without. Each function returns the next input, or Input::kNone if it posts that.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "cluster/join/server_rejoin.h"
+#include "cluster/join/token_join.h"
+#include "cluster/recovery/key_repair.h"
+#include "cluster/recovery/quorum_probe.h"
+#include "cluster/search/cluster_search.h"
+#include "daemon/server/server_state.h"
+#include "daemon/standalone_node.h"
+
+namespace coracle::daemon {
+
+class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
+ public:
+  explicit ServerStartup(ServerState& state);
+
+  Result<Input> perform(Effect effect);
+
+ private:
+  Result<Input> inspect();
+  void on_search_ended(const std::optional<cluster::FoundCluster>& found) override;
+  Result<Input> plan();
+  Result<Input> check_keys();
+  Result<Input> join_cluster();
+  Result<Input> prepare_store();
+  Result<> load_identity();
+  Result<Input> confirm_restore();
+  Result<Input> probe_for_reset();
+  Result<Input> reset_if_asked(const std::string& alive);
+  Result<> open_store_files();
+  Result<Input> open_store();
+  Result<> connect_store();
+  Result<Input> rejoin();
+  Result<Input> prepare_replacement();
+  Result<Input> await_state();
+  void on_alarm(port::Timer&) override { state_.inputs.post(await_state()); }
+  Input finish();
+
+  ServerState& state_;
+  Platform& platform_;
+  Config& config_;
+  cluster::DataFormat format_ = cluster::DataFormat::kUnrecorded;
+  std::optional<Error> damage_;  // of the store that is replaced
+  std::unique_ptr<StandaloneNode> standalone_;
+  cluster::ClusterSearch search_;
+  cluster::KeyRepair key_repair_;
+  cluster::TokenJoin join_;
+  cluster::QuorumProbe probe_;
+  cluster::ServerRejoin rejoin_;
+  std::unique_ptr<port::Timer> poll_;
+};
+
+}  // namespace coracle::daemon
