@@ -45,13 +45,11 @@ Result<> ServerRejoin::start(const Layout& layout,
                              Completion<Result<>> done) {
   port::Disk& disk = host_.disk();
   const std::string directory = config_.data_dir + "/store";
-  const auto remains = store::read_remains(directory, disk);
-  const std::optional<MemberFile> self =
-      remains ? member_file_of(*remains) : read_member_file(disk, config_.data_dir);
+  const Result<MemberFile> self = read_known_members(disk, config_.data_dir);
   if (!self)
     return fail(Code::kCorrupt,
                 join({with_file_name(config_, damage), "; the other servers are not known (",
-                      remains.error().message, "): move ", directory,
+                      self.error().message, "): move ", directory,
                       " away and start once with --join and --token, or use `coracle restore "
                       "<backup>`"}));
   servers_ = self->others;

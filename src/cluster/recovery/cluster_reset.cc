@@ -63,8 +63,8 @@ std::vector<port::Endpoint> servers_to_probe_for_reset(port::Disk& disk,
       port::may_exist(disk, config.data_dir + kResetSeenFile) ||
       store::reset_was_interrupted(options.directory, disk))
     return {};
-  const Result<store::Joining> former = store::read_remains(options.directory, disk);
-  return former ? member_file_of(*former).others : std::vector<port::Endpoint>();
+  const Result<MemberFile> former = read_known_members(disk, config.data_dir);
+  return former ? former->others : std::vector<port::Endpoint>();
 }
 
 Result<> reset_cluster_if_asked(Host host,

@@ -9,6 +9,7 @@
 #include "config/text_file.h"
 #include "json/checksum.h"
 #include "pki/digest.h"
+#include "store/disk/damage.h"
 #include "store/disk/vault.h"
 
 namespace coracle::cluster {
@@ -72,6 +73,19 @@ bool has_secrets_key(port::Disk& disk, const std::string& data_dir, const std::s
   const std::vector<std::string> digests = secrets_key_digests(disk, data_dir);
   return digest.empty() || digests.size() >= store::kSecretsKeysMax ||
          std::ranges::find(digests, digest) != digests.end();
+}
+
+Result<MemberFile> read_known_members(port::Disk& disk, const std::string& data_dir) {
+  const Result<store::Joining> remains = store::read_remains(data_dir + "/store", disk);
+  std::optional<MemberFile> recorded = read_member_file(disk, data_dir);
+  if (!remains) return recorded ? Result<MemberFile>(std::move(*recorded)) : remains.error();
+  MemberFile known = member_file_of(*remains);
+  if (!recorded || recorded->cluster != known.cluster) return known;
+  for (const port::Endpoint& server : recorded->others) {
+    if (std::ranges::count(known.others, endpoint_text(server), endpoint_text) == 0)
+      known.others.push_back(server);
+  }
+  return known;
 }
 
 }  // namespace coracle::cluster

@@ -33,4 +33,8 @@ std::optional<MemberFile> read_member_file(port::Disk& disk, const std::string& 
 std::string newest_secrets_key_digest(port::Disk& disk, const std::string& data_dir);
 bool has_secrets_key(port::Disk& disk, const std::string& data_dir, const std::string& digest);
 
+// For a store that is not open. Its database lacks the members whose entries are only in the log,
+// so this adds those of member.json. The error is that of the database, if neither can be read.
+Result<MemberFile> read_known_members(port::Disk& disk, const std::string& data_dir);
+
 }  // namespace coracle::cluster
