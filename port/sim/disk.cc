@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "port/sim/vfs.h"
 
 namespace coracle::port_sim {
@@ -88,7 +89,7 @@ Error trouble_error(Trouble trouble, std::string_view what) {
     case Trouble::kPower:
       return fail(Code::kIo, join({what, ": the power is off"}));
     default:
-      return fail(Code::kIo, join({what, ": input/output error"}));
+      return with_reason(fail(Code::kIo, join({what, ": input/output error"})), kInputOutputError);
   }
 }
 
