@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/crd/schema_cache.h"
 #include "api/kind.h"
 
 namespace coracle::api {
@@ -46,6 +47,7 @@ struct CustomKind final : Kind {
   uint64_t defaults_since = 0;  // objects of older versions may lack what the schema fills in
   std::string selectable_text;  // ".spec.x|.spec.y": what field selectors may name
   std::string deprecation;      // a warning for every request
+  mutable ParsedSchema parsed_schema;
   std::vector<CustomColumn> own_columns;
   const CustomKind* storage = nullptr;  // the version that objects are written in
   std::string converter;  // spec.conversion.webhook as JSON; empty: versions differ by name only

@@ -3,8 +3,13 @@
 // and parsing a large one costs many times the rest of the request.
 #pragma once
 
+#include <memory>
+#include <string>
+#include <vector>
+
 #include "api/kind.h"
 #include "json/tree.h"
+#include "port/clock.h"
 
 namespace coracle::api {
 
@@ -12,22 +17,38 @@ namespace coracle::api {
 // not be changed, and is valid until the caller returns to the event loop.
 json::Node parsed_schema(const Kind& kind);
 
-// The kind's schema has changed, or its definition is deleted.
-void forget_schema(const Kind& kind);
+class SchemaCache;
 
-// Frees the trees that were not used since the last call, and the least recently used ones while
-// the cache is over its size. Returns whether any are left.
-bool trim_schema_cache();
-
-// Has trim_schema_cache() called from the event loop.
-class SchemaCacheOwner {
- public:
-  virtual void on_schema_parsed(bool over_size) = 0;
-
- protected:
-  ~SchemaCacheOwner() = default;
+// A member of CustomKind. It is reset when the schema changes.
+struct ParsedSchema {
+  SchemaCache* cache = nullptr;  // Without one, the tree stays.
+  std::string text =
+      {};  // outlives the tree, so that a rare write does not parse descriptions either
+  std::unique_ptr<json::Tree> tree = {};
+  uint64_t used_at = 0;
 };
-void set_schema_cache_owner(SchemaCacheOwner& owner);
-void remove_schema_cache_owner(const SchemaCacheOwner& owner);
+
+// Frees the trees that are no longer used, and the least recently used ones while there are too
+// many.
+class SchemaCache final : port::Alarm {
+ public:
+  explicit SchemaCache(port::Clock& clock) : clock_(clock), timer_(clock.timer(*this)) {}
+  ~SchemaCache();
+  SchemaCache(const SchemaCache&) = delete;
+  SchemaCache& operator=(const SchemaCache&) = delete;
+
+  void reset(ParsedSchema& schema);  // It belongs to this cache from now on, and must outlive it.
+  void on_used(ParsedSchema& schema, bool was_parsed);
+
+ private:
+  void on_alarm(port::Timer& timer) override;
+  ParsedSchema* surplus() const;
+
+  port::Clock& clock_;
+  std::unique_ptr<port::Timer> timer_;  // armed only while there are trees
+  std::vector<ParsedSchema*> schemas_;
+  uint64_t uses_ = 0;
+  uint64_t trimmed_at_ = 0;
+};
 
 }  // namespace coracle::api

@@ -14,8 +14,6 @@
 namespace coracle::apiserver {
 namespace {
 
-constexpr Duration kSchemaTrimInterval = seconds(20);
-
 std::string joined(json::Node list) {
   std::string text;
   for (const json::Node each : list) {
@@ -133,7 +131,6 @@ void note_stored_version(json::Node spec, json::Node status) {
 
 CustomResources::~CustomResources() {
   if (started_) store_.unsubscribe(*this);
-  api::remove_schema_cache_owner(*this);
   // Other servers of this process (tests) have definitions of their own.
   for (api::CustomKind* kind : served_)
     kind->served = false;
@@ -145,18 +142,7 @@ void CustomResources::start() {
     take(object->parse(tree), *object);
   });
   store_.subscribe(*this);
-  api::set_schema_cache_owner(*this);
   started_ = true;
-}
-
-void CustomResources::on_schema_parsed(bool over_size) {
-  if (!trim_timer_) trim_timer_ = clock_.timer(*this);
-  if (over_size) return trim_timer_->arm(clock_.now());
-  if (!trim_timer_->armed()) trim_timer_->arm(clock_.now() + kSchemaTrimInterval);
-}
-
-void CustomResources::on_alarm(port::Timer& timer) {
-  if (api::trim_schema_cache()) timer.arm(clock_.now() + kSchemaTrimInterval);
 }
 
 void CustomResources::on_change(const api::Change& change) {
@@ -195,6 +181,7 @@ void CustomResources::take(json::Node definition, const api::Object& object) {
     kind->namespaced = spec["scope"].string() == "Namespaced";
     read_version(spec, version, *kind);
     read_schema(version, object.version(), *kind);
+    schemas_.reset(kind->parsed_schema);
     kind->served = version["served"].boolean();
     if (std::ranges::find(served_, kind) == served_.end()) served_.push_back(kind);
     kind->terminating = object.deleting();
@@ -236,7 +223,7 @@ void CustomResources::retire(std::string_view group, std::string_view plural) {
   for (api::CustomKind* kind : api::custom_kinds()) {
     if (kind->group != group || kind->plural != plural) continue;
     kind->served = false;
-    api::forget_schema(*kind);
+    schemas_.reset(kind->parsed_schema);
   }
 }
 

@@ -19,12 +19,12 @@ namespace coracle::apiserver {
 inline constexpr std::string_view kDefinitionFinalizer =
     "customresourcecleanup.apiextensions.k8s.io";
 
-class CustomResources final : api::Feed, api::SchemaCacheOwner, port::Alarm {
+class CustomResources final : api::Feed {
  public:
   CustomResources(store::Store& store, Pages& pages, port::Clock& clock)
       : store_(store),
         pages_(pages),
-        clock_(clock) {}
+        schemas_(clock) {}
   ~CustomResources();
   CustomResources(const CustomResources&) = delete;
   CustomResources& operator=(const CustomResources&) = delete;
@@ -37,13 +37,10 @@ class CustomResources final : api::Feed, api::SchemaCacheOwner, port::Alarm {
   void on_change(const api::Change& change) override;
   void take(json::Node definition, const api::Object& object);
   void retire(std::string_view group, std::string_view plural);
-  void on_schema_parsed(bool over_size) override;
-  void on_alarm(port::Timer& timer) override;
 
   store::Store& store_;
   Pages& pages_;
-  port::Clock& clock_;
-  std::unique_ptr<port::Timer> trim_timer_;  // armed only while schemas are cached
+  api::SchemaCache schemas_;
   bool started_ = false;
   // status.acceptedNames as JSON, by group and definition. Whole definitions are too large to read.
   std::map<std::string, std::map<std::string, std::string>, std::less<>> accepted_names_;
