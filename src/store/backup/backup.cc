@@ -7,8 +7,10 @@
 
 #include "base/bytes.h"
 #include "store/backup/fence.h"
+#include "store/backup/row_stream.h"
 #include "store/disk/later_format.h"
-#include "store/replicated_store.h"
+#include "store/disk/state_files.h"
+#include "store/replication/roster.h"
 
 namespace coracle::store {
 namespace {
@@ -78,23 +80,20 @@ Result<> remove_contents(port::Disk& disk, const std::string& directory) {
 
 }  // namespace
 
-Result<std::unique_ptr<SnapshotSource>> ReplicatedStore::backup() {
-  if (installing_) return fail(Code::kUnavailable, "the state is being replaced: try again");
-  auto rows = TRY(RowStream::open(parts_.path, parts_.disk.sqlite_vfs(), state_.memtable(), pins_));
+std::unique_ptr<SnapshotSource> make_backup(const BackupHead& head,
+                                            std::unique_ptr<SnapshotSource> rows) {
   std::string origin;
-  put_u64(origin, static_cast<uint64_t>(parts_.clock.wall().ns));
-  std::deque<std::string> pieces{head_of(last_applied_, parts_.identity.cluster),
-                                 section(kOrigin, origin + roster_.encode())};
-  const std::vector<raft::Entry> entries = TRY(unapplied_entries());
-  for (const raft::Entry& entry : entries) {
+  put_u64(origin, static_cast<uint64_t>(head.created.ns));
+  std::deque<std::string> pieces{head_of(head.applied, head.cluster),
+                                 section(kOrigin, origin + head.roster)};
+  for (const raft::Entry& entry : head.unapplied) {
     std::string contents;
     put_u64(contents, entry.term);
     put_u64(contents, entry.index);
     pieces.push_back(section(kEntry, contents.append(entry.data.view())));
   }
   pieces.push_back(section(kEnd, {}));
-  return std::unique_ptr<SnapshotSource>(
-      std::make_unique<PrefixedSource>(std::move(pieces), std::move(rows)));
+  return std::make_unique<PrefixedSource>(std::move(pieces), std::move(rows));
 }
 
 std::unique_ptr<SnapshotSource> with_attachment(std::unique_ptr<SnapshotSource> backup,

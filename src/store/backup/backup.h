@@ -23,6 +23,17 @@
 
 namespace coracle::store {
 
+// What a backup holds before its rows.
+struct BackupHead {
+  Wall created;
+  uint64_t cluster = 0;
+  raft::EntryId applied;
+  std::string roster;
+  std::vector<raft::Entry> unapplied;
+};
+std::unique_ptr<SnapshotSource> make_backup(const BackupHead& head,
+                                            std::unique_ptr<SnapshotSource> rows);
+
 // The same backup with an attachment: bytes that the store does not interpret, encrypted with the
 // vault's newest key. The vault must have a key.
 std::unique_ptr<SnapshotSource> with_attachment(std::unique_ptr<SnapshotSource> backup,

@@ -5,9 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/log.h"
 #include "port/may_exist.h"
-#include "store/replicated_store.h"
 
 namespace coracle::store {
 namespace {
@@ -62,26 +60,6 @@ uint64_t fenced_by(const std::string& directory, port::Disk& disk) {
 
 Result<> remove_fence(const std::string& directory, port::Disk& disk) {
   return disk.remove(directory + kFenceFile);
-}
-
-// This member stops serving at once. The fence is on disk before the daemon looks for it, because
-// both use the database's queue.
-void ReplicatedStore::on_superseded(uint64_t later_cluster) {
-  if (gone_ || std::exchange(superseded_by_, later_cluster) == later_cluster) return;
-  const auto write = [&disk = parts_.disk, directory = parts_.options.directory, later_cluster] {
-    return fenced_by(directory, disk) == later_cluster ? Result<>()
-                                                       : fence(directory, later_cluster, disk);
-  };
-  parts_.database_queue.submit(
-      port::make_job(port::IfCancelled::kRun, write, [](const Result<>& kept) {
-        if (!kept)
-          LOG(kError, "store: cannot write the former-member marker",
-              kv("error", kept.error().message));
-      }));
-  LOG(kError, "store: the cluster was reset or restored without this server");
-  removed_ = true;
-  members_changed_ = true;
-  parts_.clock.at_turn_end(*this);
 }
 
 }  // namespace coracle::store

@@ -182,38 +182,4 @@ Result<RecoveryReport> reset_store(const StoreOptions& options,
   return report;
 }
 
-// A change of members becomes an empty entry: a recovery replaces the members anyway.
-Result<std::vector<raft::Entry>> ReplicatedStore::unapplied_entries() const {
-  const raft::Index end = raft_log_.last_index() + 1;
-  if (last_applied_.index + 1 >= end) return std::vector<raft::Entry>();
-  std::vector<raft::Entry> entries =
-      TRY(raft_log_.entries(last_applied_.index + 1, end, UINT64_MAX));
-  // Entries of an older term are about to be overwritten by what was applied already.
-  if (entries.front().term < last_applied_.term) entries.clear();
-  for (raft::Entry& entry : entries) {
-    if (entry.type != raft::EntryType::kNormal) entry = {entry.term, entry.index};
-  }
-  return entries;
-}
-
-Result<raft::EntryId> ReplicatedStore::apply_unconfirmed(std::span<const raft::Entry> entries) {
-  starting_ = true;
-  for (const raft::Entry& entry : entries) {
-    if (failed_) break;
-    apply_entry(entry);
-    state_.drop_fresh();
-    if (flusher_.over()) flusher_.consider();
-    parts_.database_queue.drain();
-  }
-  parts_.database_queue.drain();
-  if (!damage_.empty()) return fail(Code::kCorrupt, damage_);
-  flusher_.flush_all();
-  parts_.database_queue.drain();
-  if (failed_) return fail(Code::kIo, "cannot write the state: the disk failed");
-  if (!state_.memtable().clean())
-    return fail(Code::kUnavailable, "cannot write the state: the disk is full");
-  TRY(vault_.check_kept());
-  return last_applied_;
-}
-
 }  // namespace coracle::store

@@ -5,7 +5,8 @@
 #include "base/log.h"
 #include "port/jobs.h"
 #include "store/disk/database.h"
-#include "store/replicated_store.h"
+#include "store/disk/state_files.h"
+#include "store/replication/roster.h"
 
 namespace coracle::store {
 namespace {
@@ -60,31 +61,6 @@ bool is_aside(const std::string& directory, port::Disk& disk) {
 Result<> forget_aside(const std::string& directory, port::Disk& disk) {
   if (!is_aside(directory, disk)) return {};
   return disk.remove_tree(directory + kAside);
-}
-
-void ReplicatedStore::give_up(std::string_view why) {
-  class Condemnation : public port::Job {
-   public:
-    Condemnation(port::Disk& disk, std::string directory, std::string why)
-        : disk_(disk),
-          directory_(std::move(directory)),
-          why_(std::move(why)) {}
-    void run() override { static_cast<void>(condemn(directory_, why_, disk_)); }
-    void done() override {}
-
-   private:
-    port::Disk& disk_;
-    std::string directory_;
-    std::string why_;
-  };
-  if (failed_) return;
-  damage_ = why;
-  LOG(kError, "store: damaged; this member stops serving", kv("error", why));
-  if (!sole_voter()) {
-    parts_.log_queue.submit(
-        std::make_unique<Condemnation>(parts_.disk, parts_.options.directory, damage_));
-  }
-  fail_for_good(fail(Code::kCorrupt, damage_));
 }
 
 }  // namespace coracle::store

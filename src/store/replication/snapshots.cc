@@ -1,55 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A snapshot comes in and takes the place of the state. It fills a file of another name; the file
-// `current` says which one counts, so the old state, with its WAL, stays until the new one is
-// complete and durable. Readers go on in the old one until then.
+#include "store/replication/snapshots.h"
+
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/log.h"
-#include "port/jobs.h"
-#include "store/replicated_store.h"
+#include "store/disk/state_files.h"
 #include "store/replication/snapshot_keys.h"
 
 namespace coracle::store {
+
 namespace {
 
-std::string other_file(const std::string& path) {
-  const size_t name = path.rfind('/') + 1;
-  return path.substr(0, name) +
-         (path.substr(name) == kStateFiles[0] ? kStateFiles[1] : kStateFiles[0]);
-}
-
-Result<> make_current(port::Disk& disk, const std::string& path) {
-  const size_t name = path.rfind('/') + 1;
-  const std::string directory = path.substr(0, name - 1);
-  {
-    const std::unique_ptr<port::File> file = TRY(disk.open(path, port::OpenMode::kReadWrite));
-    TRY(file->sync());
-  }
-  TRY(disk.sync_directory(directory));
-  return disk.replace_file(directory + "/" + kCurrentFile, path.substr(name), 0600);
-}
+constexpr size_t kStreamsMax = 2;
 
 }  // namespace
 
-// Without room for the copy the store works as before, and the next start tries again.
-Result<> make_shrinkable(ReplicatedStore::Parts& parts) {
-  if (parts.writer->can_shrink()) return {};
-  const std::string copy = other_file(parts.path);
-  if (const Result<> copied = parts.writer->copy_to(copy); !copied) {
-    LOG(kWarn, "store: cannot convert the database; its file will not shrink",
-        kv("error", copied.error().message));
-    return remove_database(parts.disk, copy);
-  }
-  TRY(make_current(parts.disk, copy));
-  parts.writer.reset();
-  TRY(remove_database(parts.disk, std::exchange(parts.path, copy)));
-  parts.writer = TRY(Writer::open(parts.path, parts.disk.sqlite_vfs()));
-  return {};
-}
-
 // Jobs on the database's queue fill the other database file with it.
-struct ReplicatedStore::IncomingSnapshot {
+struct Snapshots::IncomingSnapshot {
   raft::NodeId from;
   Applied about;
   Vault vault;  // a copy, which the loop does not change
@@ -64,20 +31,20 @@ struct ReplicatedStore::IncomingSnapshot {
   std::unique_ptr<RowLoader> loader = {};
 };
 
-class ReplicatedStore::InstallJob : public port::Job {
+class Snapshots::InstallJob : public port::Job {
  public:
-  InstallJob(ReplicatedStore& store, Applied applied)
-      : store_(store),
-        path_(other_file(store.parts_.path)),
+  InstallJob(Snapshots& owner, Applied applied)
+      : owner_(owner),
+        path_(other_file(owner.parts_.path)),
         applied_(std::move(applied)),
-        incoming_(std::move(store.incoming_)) {}
+        incoming_(std::move(owner.incoming_)) {}
   void run() override { result_ = install(); }
-  void done() override { store_.on_installed(applied_, std::move(result_)); }
+  void done() override { owner_.on_installed(applied_, std::move(result_)); }
 
  private:
   Result<> install() {
-    Parts& parts = store_.parts_;
-    static_cast<void>(store_.install_room_.release());
+    StoreParts& parts = owner_.parts_;
+    static_cast<void>(owner_.install_room_.release());
     const std::unique_ptr<RowLoader> loader = std::move(incoming_->loader);
     TRY(loader->seal(applied_, parts.identity));
     parts.writer.reset();
@@ -86,16 +53,55 @@ class ReplicatedStore::InstallJob : public port::Job {
     return {};
   }
 
-  ReplicatedStore& store_;
+  Snapshots& owner_;
   std::string path_;
   Applied applied_;
   std::shared_ptr<IncomingSnapshot> incoming_;
   Result<> result_;
 };
 
+Snapshots::Snapshots(const Replica& replica, MemberChanges& members, EntryApplier& applier)
+    : parts_(replica.parts),
+      status_(replica.status),
+      raft_(replica.raft),
+      storage_(replica.storage),
+      proposer_(replica.proposer),
+      members_(members),
+      applier_(applier),
+      install_room_(parts_.disk, parts_.options.directory + kInstallRoomFile) {}
+
+// Runs in the turn in which raft decided for it: the state is just what the message says.
+void Snapshots::send_snapshot(raft::Message message) {
+  const raft::NodeId to = message.to;
+  Result<std::unique_ptr<RowStream>> stream =
+      fail(Code::kUnavailable, "too many concurrent snapshot transfers");
+  if (parts_.options.transport != nullptr && message.snapshot.index == raft_.applied().index &&
+      storage_.pins()->streams < kStreamsMax) {
+    stream = RowStream::open(parts_.path, parts_.disk.sqlite_vfs(), storage_.state().memtable(),
+                             storage_.pins());
+  }
+  if (!stream) {
+    LOG(kWarn, "store: cannot send a snapshot", kv("to", to), kv("error", stream.error().message));
+    return raft_.give({.kind = raft::Input::Kind::kSnapshotDone, .node = to, .failed = true});
+  }
+  LOG(kInfo, "store: sending a snapshot", kv("to", to), kv("index", message.snapshot.index));
+  std::unique_ptr<SnapshotSource> source = std::move(*stream);
+  if (parts_.options.transport->dialect(to) >= Dialect::kSnapshotKeys)
+    source = prepend_keys(parts_.vault.export_keys(), std::move(source));
+  parts_.options.transport->send_snapshot(std::move(message), std::move(source));
+}
+
+void Snapshots::on_snapshot_sent(raft::NodeId to, bool failed) {
+  if (status_.stopped()) return;
+  LOG(kInfo, "store: snapshot transfer finished", kv("to", to),
+      kv("failed", failed ? "yes" : "no"));
+  raft_.give({.kind = raft::Input::Kind::kSnapshotDone, .node = to, .failed = failed});
+  status_.schedule_turn();
+}
+
 // `work` receives the snapshot, and returns whether its file is finished.
 template <class Work>
-void ReplicatedStore::write_snapshot(Work work) {
+void Snapshots::write_snapshot(Work work) {
   struct Written {
     Result<bool> is_finished;
     bool lacks_key;
@@ -106,11 +112,11 @@ void ReplicatedStore::write_snapshot(Work work) {
     return written;
   };
   const auto report = [this, snapshot = incoming_](const Written& written) {
-    if (gone_ || snapshot != incoming_) return;
+    if (status_.is_destroyed() || snapshot != incoming_) return;
     snapshot->is_finished = written.is_finished && *written.is_finished;
     if (!written.is_finished && snapshot->outcome) snapshot->outcome = written.is_finished.error();
     if (written.lacks_key)
-      give_up(written.is_finished.error().message);  // The others give it the keys.
+      raft_.give_up(written.is_finished.error().message);  // The others give it the keys.
     if (--snapshot->jobs == 0) parts_.options.transport->resume_snapshot();
   };
   ++incoming_->jobs;
@@ -118,13 +124,17 @@ void ReplicatedStore::write_snapshot(Work work) {
                                port::make_job(port::IfCancelled::kSkip, std::move(run), report));
 }
 
-bool ReplicatedStore::is_writing_snapshot() const {
+bool Snapshots::is_writing_snapshot() const {
   return incoming_ != nullptr && incoming_->jobs > 0;
+}
+
+bool Snapshots::is_receiving_from(raft::NodeId member) const {
+  return incoming_ != nullptr && member == incoming_->from && !installing_;
 }
 
 // It also removes the database that an installed snapshot has replaced. If that fails, the next
 // start does it.
-void ReplicatedStore::discard_snapshot() {
+void Snapshots::discard_snapshot() {
   const auto discard = [this, snapshot = std::move(incoming_), path = other_file(parts_.path)] {
     if (snapshot != nullptr) snapshot->loader.reset();
     static_cast<void>(install_room_.release());
@@ -134,18 +144,19 @@ void ReplicatedStore::discard_snapshot() {
       port::make_job(port::IfCancelled::kRun, discard, [](const Result<>&) {}));
 }
 
-Result<> ReplicatedStore::on_snapshot_begin(raft::NodeId from, const raft::Message& message) {
-  if (stopped() || closing_) return fail(Code::kUnavailable, "the store has stopped");
+Result<> Snapshots::on_snapshot_begin(raft::NodeId from, const raft::Message& message) {
+  if (status_.stopped() || status_.is_closing())
+    return fail(Code::kUnavailable, "the store has stopped");
   // Raft may have accepted one whose installation has not begun. Its rows must stay in incoming_.
-  if (installing_ || !core_->machine().log().unstable().snapshot().empty())
+  if (installing_ || !raft_.machine().log().unstable().snapshot().empty())
     return fail(Code::kUnavailable, "another snapshot is being installed");
-  if (message.from != from || message.snapshot.index <= last_applied_.index)
+  if (message.from != from || message.snapshot.index <= raft_.applied().index)
     return fail(Code::kConflict, "the snapshot is older than the local state");
   if (incoming_ != nullptr) discard_snapshot();
   const Applied about{{message.snapshot.term, message.snapshot.index},
                       parts_.log->end(),
                       std::string(message.snapshot.data.view())};
-  incoming_ = std::make_shared<IncomingSnapshot>(IncomingSnapshot{from, about, vault_});
+  incoming_ = std::make_shared<IncomingSnapshot>(IncomingSnapshot{from, about, parts_.vault});
   write_snapshot([&disk = parts_.disk,
                   path = other_file(parts_.path)](IncomingSnapshot& snapshot) -> Result<bool> {
     TRY(remove_database(disk, path));
@@ -156,19 +167,18 @@ Result<> ReplicatedStore::on_snapshot_begin(raft::NodeId from, const raft::Messa
   return {};
 }
 
-Result<> ReplicatedStore::on_snapshot_chunk(raft::NodeId from, std::string_view chunk) {
-  if (incoming_ == nullptr || from != incoming_->from || installing_)
-    return fail(Code::kConflict, "no snapshot was announced");
-  silent_ticks_ = 0;
+Result<> Snapshots::on_snapshot_chunk(raft::NodeId from, std::string_view chunk) {
+  if (!is_receiving_from(from)) return fail(Code::kConflict, "no snapshot was announced");
+
   if (Result<> outcome = incoming_->outcome; !outcome) {
     discard_snapshot();
     return outcome;
   }
   const bool is_first = !std::exchange(incoming_->has_chunks, true);
   if (const auto keys = is_first ? keys_in(chunk) : std::nullopt) {
-    incoming_->outcome = vault_.import_keys(*keys);
-    vault_.keep(parts_.database_queue, jobs_);
-    write_snapshot([vault = vault_](IncomingSnapshot& snapshot) -> Result<bool> {
+    incoming_->outcome = parts_.vault.import_keys(*keys);
+    storage_.save_keys();
+    write_snapshot([vault = parts_.vault](IncomingSnapshot& snapshot) -> Result<bool> {
       snapshot.vault = vault;
       return false;
     });
@@ -186,14 +196,13 @@ Result<> ReplicatedStore::on_snapshot_chunk(raft::NodeId from, std::string_view 
   return {};
 }
 
-Result<> ReplicatedStore::on_snapshot_end(raft::NodeId from, raft::Message message) {
-  if (incoming_ == nullptr || from != incoming_->from || installing_ || stopped() ||
-      message.from != from)
+Result<> Snapshots::on_snapshot_end(raft::NodeId from, raft::Message message) {
+  if (!is_receiving_from(from) || status_.stopped() || message.from != from)
     return fail(Code::kConflict, "no snapshot was announced");
   const raft::EntryId at{message.snapshot.term, message.snapshot.index};
   const std::optional<Roster> roster = Roster::decode(message.snapshot.data.view());
   Result<> whole = incoming_->outcome;
-  if (whole) whole = vault_.check_kept();
+  if (whole) whole = parts_.vault.check_kept();
   if (whole && !incoming_->is_finished)
     whole = fail(Code::kCorrupt, "the snapshot stream is damaged");
   if (whole && !(at == incoming_->about.last))
@@ -204,29 +213,31 @@ Result<> ReplicatedStore::on_snapshot_end(raft::NodeId from, raft::Message messa
     on_snapshot_broken(from);
     return whole;
   }
-  give({.kind = raft::Input::Kind::kMessage, .message = std::move(message)});
-  parts_.clock.at_turn_end(*this);
+  raft_.give({.kind = raft::Input::Kind::kMessage, .message = std::move(message)});
+  status_.schedule_turn();
   return {};
 }
 
-void ReplicatedStore::on_snapshot_broken(raft::NodeId from) {
-  if (incoming_ == nullptr || from != incoming_->from || installing_) return;
+void Snapshots::on_snapshot_broken(raft::NodeId from) {
+  if (!is_receiving_from(from)) return;
   discard_snapshot();
 }
 
 // Raft took it; the log rests.
-void ReplicatedStore::on_install(const raft::Snapshot& snapshot) {
+void Snapshots::on_install(const raft::Snapshot& snapshot) {
   installing_ = snapshot;
   try_install();
 }
 
-void ReplicatedStore::try_install() {
-  if (!installing_ || install_runs_ || flusher_.busy() || resumes_applying_ || stopped()) return;
+void Snapshots::try_install() {
+  if (!installing_ || stage_ != Stage::kIdle || storage_.flusher().busy() || applier_.is_paused() ||
+      status_.stopped())
+    return;
   const bool loaded = incoming_ != nullptr && incoming_->is_finished &&
                       incoming_->about.last == raft::EntryId{installing_->term, installing_->index};
-  if (!loaded) return fail_for_good(fail(Code::kInternal, "the snapshot has no data"));
-  install_runs_ = true;
-  pins_->generation++;
+  if (!loaded) return status_.fail_for_good(fail(Code::kInternal, "the snapshot has no data"));
+  stage_ = Stage::kReplacing;
+  storage_.pins()->generation++;
   parts_.log->jump(installing_->index);
   Applied applied{{installing_->term, installing_->index},
                   parts_.log->end(),
@@ -234,42 +245,40 @@ void ReplicatedStore::try_install() {
   parts_.database_queue.submit(std::make_unique<InstallJob>(*this, std::move(applied)));
 }
 
-void ReplicatedStore::on_installed(const Applied& applied, Result<> result) {
-  if (gone_) return;
-  state_.deliver_changes();
+void Snapshots::on_installed(const Applied& applied, Result<> result) {
+  if (status_.is_destroyed()) return;
+  storage_.state().deliver_changes();
   snapshots_installed_++;
   std::optional<Roster> roster = Roster::decode(applied.roster);
   if (result && !roster) result = fail(Code::kCorrupt, "the snapshot's member list is damaged");
   const std::string old = std::exchange(parts_.path, other_file(parts_.path));
   Result<std::unique_ptr<Reader>> old_rows = Reader::open(old, parts_.disk.sqlite_vfs());
-  Memtable old_memory = state_.memtable().copy();
+  Memtable old_memory = storage_.state().memtable().copy();
   if (result) result = parts_.reader->reopen(parts_.path);
-  if (result) result = state_.start(applied.last.index);
-  if (!result) return fail_for_good(std::move(result).error());
+  if (result) result = storage_.state().start(applied.last.index);
+  if (!result) return status_.fail_for_good(std::move(result).error());
   LOG(kInfo, "store: snapshot installed", kv("index", applied.last.index));
-  last_applied_ = applied.last;
-  roster_ = std::move(*roster);
-  raft_log_.jump(applied.last);
-  raft_log_.applied(applied.last);
-  roster_changed();
+  raft_.restore(applied.last, std::move(*roster));
+  members_.roster_changed();
   proposer_.reset();
-  flusher_.restart(applied);
-  if (old_rows) state_.begin_comparison(std::move(*old_rows), std::move(old_memory));
-  finishing_install_ = true;
-  parts_.clock.at_turn_end(*this);
+  storage_.flusher().restart(applied);
+  if (old_rows) storage_.state().begin_comparison(std::move(*old_rows), std::move(old_memory));
+  ASSERT(stage_ == Stage::kReplacing);
+  stage_ = Stage::kComparing;
+  status_.schedule_turn();
 }
 
 // Raft learns that the snapshot is stored only after the last slice, so nothing is applied and no
 // campaign starts meanwhile. Heartbeats are answered between the slices.
-void ReplicatedStore::finish_install() {
-  state_.continue_comparison();
-  if (state_.comparing()) return parts_.clock.at_turn_end(*this);
-  finishing_install_ = false;
-  install_runs_ = false;
+void Snapshots::finish_install() {
+  if (stage_ != Stage::kComparing) return;
+  storage_.state().continue_comparison();
+  if (storage_.state().comparing()) return status_.schedule_turn();
+  stage_ = Stage::kIdle;
   installing_.reset();
   discard_snapshot();
-  appender_->install_ended();
-  apply_waiting();
+  storage_.appender()->install_ended();
+  applier_.apply_waiting();
 }
 
 }  // namespace coracle::store

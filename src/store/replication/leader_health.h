@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Transfers the leadership away from a member whose disk hangs, is full or has damaged rows.
+#pragma once
+
+#include "store/replica.h"
+
+namespace coracle::store {
+
+class LeaderHealth {
+ public:
+  explicit LeaderHealth(const Replica& replica);
+
+  void hand_over_if_unfit();
+
+ private:
+  StoreParts& parts_;
+  RaftNode& raft_;
+  LocalStorage& storage_;
+
+  Mono next_hand_over_;
+  raft::NodeId handed_to_ = raft::kNobody;
+  uint64_t damage_known_ = 0;  // rows met before the last transfer
+};
+
+}  // namespace coracle::store

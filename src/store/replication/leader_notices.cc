@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "store/replication/leader_notices.h"
+
+#include <utility>
+
+namespace coracle::store {
+
+namespace {
+
+constexpr Duration kScrubEvery = minutes(1);
+constexpr size_t kScrubRows = 16;
+
+}  // namespace
+
+LeaderNotices::LeaderNotices(const Replica& replica, SecretsEncryption& keys)
+    : parts_(replica.parts),
+      status_(replica.status),
+      raft_(replica.raft),
+      storage_(replica.storage),
+      proposer_(replica.proposer),
+      desk_(replica.desk),
+      keys_(keys) {}
+
+// What gets lost on the way is said again before long.
+bool LeaderNotices::tell_leader(const Word& word) {
+  if (raft_.stance() == Stance::kLeading) {
+    hear(word);
+    return true;
+  }
+  Transport* transport = parts_.options.transport;
+  const raft::NodeId leader = raft_.machine().leader();
+  if (raft_.stance() != Stance::kFollowing || transport == nullptr) return false;
+  if (transport->dialect(leader) < Dialect::kWords) return false;
+  raft::Message message{
+      .type = raft::MessageType::kPropose, .to = leader, .from = parts_.identity.member};
+  message.entries.emplace_back().data = raft::Payload(word.encode());
+  transport->send(std::move(message));
+  return true;
+}
+
+// On the leader. A row that is damaged somewhere is written again as it is: every member replaces
+// its own by it.
+void LeaderNotices::hear(const Word& word) {
+  if (word.about == Word::About::kNodeAlive) return desk_.tell_alive(word.name);
+  if (word.about == Word::About::kNewKey) return keys_.make_key();
+  const api::StoredName name = api::parse_storage_key(word.name);
+  if (name.kind == nullptr) return;
+  const Result<api::ObjectRef> object = storage_.state().find(*name.kind, name.ns, name.name);
+  if (!object || !*object) return;
+  const Mutation same{Operation::kPut, (*object)->version(), word.name, (*object)->text(), {}};
+  proposer_.take_foreign(raft::Payload(same.encode()));
+  status_.schedule_turn();
+}
+
+// The machine is awake anyway: time to look at some rows that perhaps nobody has read for years.
+bool LeaderNotices::vouch(std::string_view node) {
+  if (parts_.clock.now() >= next_scrub_ && !status_.stopped()) {
+    next_scrub_ = parts_.clock.now() + kScrubEvery;
+    storage_.state().scrub(kScrubRows);
+  }
+  storage_.state().trim_history();
+  for (const std::string& key : storage_.state().take_damaged()) {
+    static_cast<void>(tell_leader({Word::About::kRowDamaged, key}));
+    desk_.tell_damaged(key);
+  }
+  return tell_leader({Word::About::kNodeAlive, node});
+}
+
+Result<> LeaderNotices::renew_key() {
+  if (parts_.vault.lacks_keys())
+    return fail(Code::kConflict,
+                "Secrets are not encrypted yet: all servers must be up and run this release");
+  if (tell_leader({Word::About::kNewKey, {}})) return {};
+  return fail(Code::kUnavailable, "there is no leader: no quorum of the servers is reachable");
+}
+
+}  // namespace coracle::store

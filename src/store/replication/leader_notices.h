@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What a member reports to the leader outside the log: heartbeats of nodes, damaged rows, and the
+// request for a new Secrets key.
+#pragma once
+
+#include "store/replica.h"
+#include "store/secrets_encryption.h"
+
+namespace coracle::store {
+
+class LeaderNotices final : public Vault::Owner {
+ public:
+  LeaderNotices(const Replica& replica, SecretsEncryption& keys);
+
+  void hear(const Word& word);
+  bool vouch(std::string_view node);
+
+ private:
+  bool tell_leader(const Word& word);
+  Result<> renew_key() override;
+
+  StoreParts& parts_;
+  StoreStatus& status_;
+  RaftNode& raft_;
+  LocalStorage& storage_;
+  Proposer& proposer_;
+  MemberDesk& desk_;
+  SecretsEncryption& keys_;
+
+  Mono next_scrub_;
+};
+
+}  // namespace coracle::store
