@@ -22,8 +22,8 @@ class HostNamespaces {
                                 const std::string& target) = 0;
   // After a success, nothing is mounted below the directory. It need not exist.
   virtual Result<> unmount_below(const std::string& directory) = 0;
-  // TCP within the network namespace of a process.
-  virtual Result<std::unique_ptr<Stream>> connect_in(int64_t pid,
+  // TCP within the network namespace at a path.
+  virtual Result<std::unique_ptr<Stream>> connect_in(const std::string& network_namespace,
                                                      const Endpoint& to,
                                                      StreamEvents& events) = 0;
   virtual int64_t own_pid() const = 0;

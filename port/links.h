@@ -15,8 +15,12 @@ struct PodAddress {
   Ip gateway;    // default route inside
 };
 
+inline std::string network_namespace_of(int64_t pid) {
+  return "/proc/" + std::to_string(pid) + "/ns/net";
+}
+
 struct PodLink {
-  int64_t namespace_pid = 0;          // a process inside the pod's network namespace
+  std::string network_namespace;      // the path of the pod's
   std::string host_name;              // name of the host end, <= 15 characters
   std::string bridge;                 // the host end is enslaved to it
   std::vector<PodAddress> addresses;  // one a family

@@ -17,6 +17,7 @@
 #include "node/cri/runtime_choice.h"
 #include "node/network/peer_tunnel.h"
 #include "node/pod/detached_pod.h"
+#include "node/runtime/crun_runtime.h"
 #include "node/runtime/links.h"
 #include "port/linux/machine.h"
 #include "port/linux/sandbox/host_namespaces.h"
@@ -73,8 +74,9 @@ class DetachedPods final : node::StoppablePods, node::ShutdownListener, port::Al
       cri_.emplace(node::CriPorts{machine.clock(), machine.disk(), machine.network(), host_,
                                   machine.queues()},
                    socket, config.run_dir);
+    node::Runtime& runtime = cri_ ? static_cast<node::Runtime&>(*cri_) : crun_;
     const node::DetachedPodPorts ports{machine.clock(), machine.disk(), machine.network(),
-                                       machine.random(), cri_ ? *cri_ : machine.sandboxes()};
+                                       machine.random(), runtime};
     const auto uids = machine.disk().list(directory);
     for (const std::string& uid : uids ? *uids : std::vector<std::string>())
       pods_.push_back(std::make_unique<node::DetachedPod>(ports, join({directory, "/", uid}),
@@ -117,6 +119,7 @@ class DetachedPods final : node::StoppablePods, node::ShutdownListener, port::Al
 
   port_linux::Machine& machine_;
   port_linux::RealHostNamespaces host_{machine_.network()};
+  node::CrunRuntime crun_{machine_.disk(), machine_.sandboxes()};
   std::optional<node::CriRuntime> cri_;
   std::vector<std::unique_ptr<node::DetachedPod>> pods_;
   Mono give_up_at_;

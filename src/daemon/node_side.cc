@@ -76,9 +76,8 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
         "after the node registered",
         kv("pods", layout.node_cidr.text()), kv("cluster-cidr", layout.cluster_cidr.text()));
   TRY(choose_runtime());
-  port::Sandboxes& sandboxes = cri_ ? cri_->runtime : machine_.sandboxes();
-  const node::AgentPorts ports{machine_.clock(),  machine_.disk(),  machine_.random(),
-                               machine_.links(),  sandboxes,        machine_.network(),
+  const node::AgentPorts ports{machine_.clock(),  machine_.disk(),      machine_.random(),
+                               machine_.links(),  machine_.sandboxes(), machine_.network(),
                                machine_.queues(), machine_.budget()};
   node::AgentOptions chosen = TRY(options(layout, role));
   chosen.runtime = std::make_shared<port_linux::Crun>(config_.crun);

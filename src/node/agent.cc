@@ -17,7 +17,7 @@
 #include "node/machine.h"
 #include "node/pod/status.h"
 #include "node/private_directory.h"
-#include "node/runtime/container_start.h"
+#include "node/runtime/container_paths.h"
 #include "node/static_pod/static_pods.h"
 #include "node/volume/claims.h"
 
@@ -53,6 +53,7 @@ Agent::Agent(api::Client& client, const AgentPorts& ports, AgentOptions options)
               options_,
               read_machine(ports.disk),
               options_.node_ip,
+              options_.cri != nullptr ? *options_.cri : crun_,
               images_,
               cgroups_,
               addresses_,
@@ -98,8 +99,8 @@ Result<> Agent::start() {
   client_.subscribe(*this);
   started_ = true;
   TickListener& ticks = *this;
-  registration_.start({around_.machine, images_.store(), evictor_.pressure(), node_events_, ticks,
-                       around_.node_ip, problem_});
+  registration_.start({around_.machine, around_.runtime, images_.store(), evictor_.pressure(),
+                       node_events_, ticks, around_.node_ip, problem_});
   TRY(adopt_all());
   take_all();
   if (options_.devices != nullptr)
@@ -166,7 +167,7 @@ void Agent::watch_clock() {
 
 void Agent::renew_tokens() {
   for (const auto& [uid, actor] : pods_)
-    actor->clock_jumped();
+    actor->renew_tokens();
 }
 
 bool Agent::is_renewing_tokens() const {
@@ -202,7 +203,7 @@ std::vector<NetworkedPod> Agent::networked_pods() const {
     const PodRecord& record = actor->record();
     const bool is_running = record.phase == Phase::kRunning || record.phase == Phase::kStopping;
     if (record.ip && (is_running || record.phase == Phase::kSettingUp))
-      all.push_back({record.ns, actor->object(), actor->link(), is_running});
+      all.push_back({record.ns, actor->object(), actor->sandbox().link(), is_running});
   }
   return all;
 }
@@ -358,6 +359,26 @@ void Agent::on_turn_end() {
   wake_blocked_pods();
 }
 
+Result<> Agent::check(const api::Object& pod, const api::PodCommand& command) const {
+  PodActor* actor = TRY(running(pod));
+  return actor->sandbox().check_running(command.container);
+}
+
+Result<std::unique_ptr<port::Command>> Agent::run(const api::Object& pod,
+                                                  const api::PodCommand& command,
+                                                  port::CommandEvents& events) {
+  PodActor* actor = TRY(running(pod));
+  return command.words.empty() ? actor->sandbox().attach(command, events)
+                               : actor->sandbox().exec(command, events);
+}
+
+Result<std::unique_ptr<port::Stream>> Agent::connect(const api::Object& pod,
+                                                     const port::Endpoint& to,
+                                                     port::StreamEvents& events) {
+  PodActor* actor = TRY(running(pod));
+  return actor->sandbox().connect(to, events);
+}
+
 // --- Logs
 
 namespace {
@@ -459,7 +480,7 @@ api::PodUsage Agent::pod_usage(const PodRecord& record, Wall now) {
 std::set<std::string> Agent::images_in_use() const {
   std::set<std::string> ids;
   for (const auto& [uid, actor] : pods_)
-    actor->add_images_in_use(ids);
+    actor->starter().add_images_in_use(ids);
   return ids;
 }
 

@@ -26,6 +26,7 @@
 #include "node/options.h"
 #include "node/pod/pod_actor.h"
 #include "node/registration.h"
+#include "node/runtime/crun_runtime.h"
 #include "node/static_pod/static_manifests.h"
 #include "node/surroundings.h"
 #include "node/usage.h"
@@ -150,6 +151,7 @@ class Agent final : public api::PodLogs,
   api::Client& client_;
   AgentPorts ports_;
   AgentOptions options_;
+  CrunRuntime crun_{ports_.disk, ports_.sandboxes, options_.runtime_version, options_.runtime};
   NodeImages images_;
   Cgroups cgroups_;
   Addresses addresses_;

@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/log_reader.h"
-#include "node/runtime/container_start.h"
+#include "node/runtime/container_paths.h"
 
 namespace coracle::node {
 namespace {

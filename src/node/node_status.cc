@@ -5,9 +5,9 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "base/sort.h"
-#include "node/cri/cri_runtime.h"
 #include "node/device/devices.h"
 #include "node/network/pod_network.h"
+#include "node/runtime/runtime.h"
 
 namespace coracle::node {
 
@@ -65,8 +65,8 @@ void put_conditions(json::Node status, json::Node stored, const NodeFacts& facts
   if (!facts.network_problem.empty())
     ready = {"Ready", false, "KubeletNotReady",
              join({"container runtime network not ready: ", facts.network_problem})};
-  if (const CriRuntime* cri = facts.options.cri; cri != nullptr && !cri->problem().empty())
-    ready = {"Ready", false, "KubeletNotReady", cri->problem()};
+  if (const std::string problem = facts.runtime.problem(); !problem.empty())
+    ready = {"Ready", false, "KubeletNotReady", problem};
   if (!facts.problem.message.empty())
     ready = {"Ready", false, facts.problem.reason, facts.problem.message};
   put_condition(list, stored, ready, facts.now);
@@ -127,12 +127,9 @@ void put_node_info(json::Node status, const NodeFacts& facts) {
   const json::Node at = status.object("nodeInfo");
   at.set("architecture", architecture());
   at.set("bootID", machine.boot_id);
-  const std::string& crun = facts.options.runtime_version;
-  const CriRuntime* cri = facts.options.cri;
-  if (cri == nullptr)
-    at.set("containerRuntimeVersion", join({"crun://", crun.empty() ? "unknown" : crun}));
-  else if (!cri->version().empty() || !at["containerRuntimeVersion"])
-    at.set("containerRuntimeVersion", cri->version());
+  if (const std::string version = facts.runtime.version();
+      !version.empty() || !at["containerRuntimeVersion"])
+    at.set("containerRuntimeVersion", version);
   at.set("kernelVersion", machine.kernel_version);
   at.set("kubeProxyVersion", "");
   at.set("kubeletVersion", facts.options.kubelet_version);

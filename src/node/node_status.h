@@ -18,6 +18,7 @@ namespace coracle::node {
 struct NodeFacts {
   const AgentOptions& options;
   const Machine& machine;
+  const Runtime& runtime;
   const Images& images;
   std::string_view node_ip;
   std::string_view network_problem;  // empty: the bridge stands

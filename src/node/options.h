@@ -17,9 +17,9 @@
 
 namespace coracle::node {
 
-class CriRuntime;
 class Devices;
 class PodNetwork;
+class Runtime;
 
 inline constexpr Duration kKubeletHeartbeat = seconds(10);
 
@@ -46,7 +46,7 @@ struct AgentOptions {
   Devices* devices = nullptr;              // outlives the agent; null: containers get none
   std::string runtime_version;             // of crun: "1.8.1"
   std::shared_ptr<port::Runtime> runtime;  // Jobs share it. Null: it has every feature
-  CriRuntime* cri = nullptr;               // outlives the agent; null: Pods run in crun
+  Runtime* cri = nullptr;                  // outlives the agent; null: Pods run in crun
   std::string kubelet_version = "v1.36.2+coracle";
   int64_t reserved_memory_bytes = 0;  // allocatable = capacity - reserved
   int64_t reserved_cpu_millis = 0;

@@ -205,15 +205,9 @@ bool Registration::patch_metadata(json::Node node) {
 }
 
 void Registration::patch_status(const api::Object& stored, json::Node node) {
-  NodeFacts facts{options_,
-                  sources_->machine,
-                  sources_->images,
-                  sources_->node_ip,
-                  network_problem_,
-                  sources_->pressure,
-                  {},
-                  clock_.wall(),
-                  sources_->problem};
+  NodeFacts facts{options_,          sources_->machine, sources_->runtime,  sources_->images,
+                  sources_->node_ip, network_problem_,  sources_->pressure, {},
+                  clock_.wall(),     sources_->problem};
   if (const Result<port::Space> space = disk_.space(options_.data_directory)) facts.space = *space;
   json::Tree tree;
   const json::Node wanted = make_node_status(tree, node["status"], facts);

@@ -48,6 +48,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
 
   struct Sources {
     const Machine& machine;
+    const Runtime& runtime;
     const Images& images;
     const Pressure& pressure;
     NodeEvents& events;

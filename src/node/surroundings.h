@@ -68,6 +68,7 @@ struct Surroundings : NodeFiles {
   AgentOptions options;
   Machine machine;
   std::string node_ip;
+  Runtime& runtime;
   NodeImages& images;
   Cgroups& cgroups;
   Addresses& addresses;

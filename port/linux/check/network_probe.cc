@@ -51,7 +51,7 @@ Result<> try_bridge() {
 Result<> try_veth() {
   TRY(own_network());
   Netlink netlink = TRY(Netlink::open(NETLINK_ROUTE));
-  TRY(add_veth(netlink, "probe1", ::getpid()));
+  TRY(add_veth(netlink, "probe1", "/proc/self/ns/net"));
   const int end = TRY(link_index(netlink, "probe1"));
   if (make_bridge(netlink)) {
     const int bridge = TRY(link_index(netlink, kBridge));

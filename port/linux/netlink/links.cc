@@ -34,7 +34,7 @@ Result<> ignore_routers(std::string_view link) {
 // same bridge would go past this node's connection tracking and arrive from an address the client
 // never called.
 Result<> configure_inside(const port::PodLink& pod, uint32_t mtu) {
-  NetworkVisit visit = TRY(NetworkVisit::enter(pod.namespace_pid));
+  NetworkVisit visit = TRY(NetworkVisit::enter(pod.network_namespace));
   Netlink inside = TRY(open_route());
   const int eth0 = TRY(link_index(inside, "eth0"));
   TRY(set_link_mtu(inside, eth0, mtu));
@@ -59,7 +59,7 @@ Result<> configure_inside(const port::PodLink& pod, uint32_t mtu) {
 }
 
 bool has_eth0(const port::PodLink& pod) {
-  Result<NetworkVisit> visit = NetworkVisit::enter(pod.namespace_pid);
+  Result<NetworkVisit> visit = NetworkVisit::enter(pod.network_namespace);
   Result<Netlink> inside = visit ? open_route() : fail(Code::kIo, "");
   return inside && link_index(*inside, "eth0");
 }
@@ -69,7 +69,7 @@ Result<> ensure_veth(Netlink& netlink, const port::PodLink& pod) {
     if (has_eth0(pod)) return {};
     TRY(delete_link(netlink, pod.host_name));  // of an earlier pod that was given the same name
   }
-  return add_veth(netlink, pod.host_name, pod.namespace_pid,
+  return add_veth(netlink, pod.host_name, pod.network_namespace,
                   mac_for(pod.addresses.front().address.address));
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include <fcntl.h>
 #include <linux/if_link.h>
 #include <linux/rtnetlink.h>
 #include <linux/veth.h>
@@ -159,7 +160,12 @@ Result<> add_bridge(Netlink& netlink, const std::string& name, const Ip& address
   return accept(netlink.talk(message, join({"add bridge ", name})), Code::kAlreadyExists);
 }
 
-Result<> add_veth(Netlink& netlink, const std::string& name, int64_t pid, std::string_view mac) {
+Result<> add_veth(Netlink& netlink,
+                  const std::string& name,
+                  const std::string& network_namespace,
+                  std::string_view mac) {
+  const Fd target(::open(network_namespace.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!target.valid()) return os_error(errno, network_namespace);
   Message message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
   message.extra<ifinfomsg>();
   put_name(message, name);
@@ -170,7 +176,7 @@ Result<> add_veth(Netlink& netlink, const std::string& name, int64_t pid, std::s
   message.extra<ifinfomsg>();
   put_name(message, "eth0");
   if (!mac.empty()) mnl_attr_put(message.get(), IFLA_ADDRESS, mac.size(), mac.data());
-  mnl_attr_put_u32(message.get(), IFLA_NET_NS_PID, static_cast<uint32_t>(pid));
+  mnl_attr_put_u32(message.get(), IFLA_NET_NS_FD, static_cast<uint32_t>(target.get()));
   mnl_attr_nest_end(message.get(), peer);
   mnl_attr_nest_end(message.get(), data);
   mnl_attr_nest_end(message.get(), info);

@@ -68,10 +68,10 @@ Result<LinkRow> find_link(Netlink& netlink, const std::string& name);  // kNotFo
 Result<int> link_index(Netlink& netlink, const std::string& name);     // kNotFound
 
 Result<> add_bridge(Netlink& netlink, const std::string& name, const Ip& address);
-// The other end is born as "eth0" in the namespace of `pid`, with `mac` or else a random address.
+// The other end is born as "eth0" in that namespace, with `mac` or else a random address.
 Result<> add_veth(Netlink& netlink,
                   const std::string& name,
-                  int64_t pid,
+                  const std::string& network_namespace,
                   std::string_view mac = {});
 Result<> delete_link(Netlink& netlink, const std::string& name);
 Result<> set_link_up(Netlink& netlink, int index);

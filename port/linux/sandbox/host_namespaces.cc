@@ -99,10 +99,9 @@ Result<> RealHostNamespaces::unmount_below(const std::string& directory) {
   return left.empty() ? Result<>() : fail(Code::kIo, "cannot unmount " + left.front());
 }
 
-Result<std::unique_ptr<port::Stream>> RealHostNamespaces::connect_in(int64_t pid,
-                                                                     const port::Endpoint& to,
-                                                                     port::StreamEvents& events) {
-  const Result<NetworkVisit> visit = NetworkVisit::enter(pid);
+Result<std::unique_ptr<port::Stream>> RealHostNamespaces::connect_in(
+    const std::string& network_namespace, const port::Endpoint& to, port::StreamEvents& events) {
+  const Result<NetworkVisit> visit = NetworkVisit::enter(network_namespace);
   if (!visit) return visit.error();
   return network_.connect(to, events);
 }

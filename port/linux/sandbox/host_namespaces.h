@@ -14,7 +14,7 @@ class RealHostNamespaces final : public port::HostNamespaces {
                         const std::string& path,
                         const std::string& target) override;
   Result<> unmount_below(const std::string& directory) override;
-  Result<std::unique_ptr<port::Stream>> connect_in(int64_t pid,
+  Result<std::unique_ptr<port::Stream>> connect_in(const std::string& network_namespace,
                                                    const port::Endpoint& to,
                                                    port::StreamEvents& events) override;
   int64_t own_pid() const override;

@@ -17,7 +17,11 @@ case $CNI_COMMAND in
   VERSION) echo '{"cniVersion": "0.4.0", "supportedVersions": ["0.4.0"]}' ;;
   ADD)
     uid=${CNI_ARGS##*K8S_POD_UID=}
-    cat "$pods/${uid%%;*}/cni.json" 2> /dev/null && exit
+    pod=$pods/${uid%%;*}
+    if cat "$pod/cni.json" 2> /dev/null; then
+      printf %s "$CNI_NETNS" > "$pod/sandbox/netns"
+      exit 0
+    fi
     echo '{"cniVersion": "0.4.0", "code": 100, "msg": "this is not a Pod of Coracle"}'
     exit 1 ;;
 esac
@@ -60,6 +64,11 @@ Result<> install_cni_plugin(port::Disk& disk,
             "pods=", shell_word(run_directory + "/pods"), kPluginBody});
   TRY(install_file(disk, directories.programs, "coracle", plugin, 0755));
   return install_file(disk, directories.configuration, "00-coracle.conflist", kNetworkConfig, 0644);
+}
+
+std::string cni_network_namespace(port::Disk& disk, const std::string& pod_run_directory) {
+  Result<std::string> path = disk.read_file(pod_run_directory + "/sandbox/netns", 4096);
+  return path ? std::move(*path) : std::string();
 }
 
 Result<> save_cni_result(port::Disk& disk,

@@ -27,6 +27,8 @@ Result<> install_cni_plugin(port::Disk& disk,
                             const CniDirectories& directories,
                             const std::string& run_directory);
 
+// The path that the runtime has passed to the plugin for the Pod's current sandbox, or nothing.
+std::string cni_network_namespace(port::Disk& disk, const std::string& pod_run_directory);
 // What the plugin will answer for a Pod.
 Result<> save_cni_result(port::Disk& disk,
                          const std::string& pod_run_directory,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Calls of CRI v1. Field numbers in this folder are those of k8s.io/cri-api's api.proto.
+// Calls of CRI v1.
 #pragma once
 
 #include <string>
@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "grpc/client.h"
+#include "node/cri/cri_fields.h"
 #include "port/disk.h"
 #include "port/host_namespaces.h"
 #include "port/jobs.h"
@@ -33,9 +34,8 @@ inline constexpr std::string_view kPodIpLabel = "coracle.io/pod-ip";  // empty w
 inline constexpr std::string_view kContainerLabel = "coracle.io/container";  // "<name>-<attempt>"
 inline constexpr std::string_view kTerminalLabel = "coracle.io/tty";
 
-// The encoded RunPodSandboxRequest in a sandbox's directory, and the ContainerConfig in a bundle.
-inline constexpr const char* kSandboxRequestFile = "/cri-sandbox.pb";
-inline constexpr const char* kContainerConfigFile = "/cri-container.pb";
+// The encoded RunPodSandboxRequest in a Pod's directory. Each CreateContainer repeats it.
+inline constexpr const char* kSandboxRequestFile = "/sandbox/cri-sandbox.pb";
 
 // Whether the runtime may have carried out a call that failed.
 inline bool is_outcome_unknown(const grpc::Status& status) {

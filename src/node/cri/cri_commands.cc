@@ -25,11 +25,12 @@ class SyncCommand final : public port::Command {
   CriCall call_;
 };
 
+// The requests for Exec, ExecSync and Attach begin with the same fields.
 grpc::Writer command_request(const CriCommand& command) {
   grpc::Writer request;
-  request.text(1, command.runtime_id);
+  request.text(cri::ExecRequest::kContainerId, command.runtime_id);
   for (const std::string& word : command.words)
-    request.item(2, word);
+    request.item(cri::ExecRequest::kCmd, word);
   return request;
 }
 
@@ -100,14 +101,20 @@ StreamingCommand::StreamingCommand(CriClient& client,
       has_terminal_(command.terminal) {
   grpc::Writer request = command_request(command);
   const bool is_attach = command.words.empty();
-  if (is_attach)  // stdin, tty, stdout, stderr
-    request.flag(2, has_input_).flag(3, has_terminal_).flag(4, true).flag(5, !has_terminal_);
-  else  // tty, stdin, stdout, stderr
-    request.flag(3, has_terminal_).flag(4, has_input_).flag(5, true).flag(6, !has_terminal_);
+  if (is_attach)
+    request.flag(cri::AttachRequest::kStdin, has_input_)
+        .flag(cri::AttachRequest::kTty, has_terminal_)
+        .flag(cri::AttachRequest::kStdout, true)
+        .flag(cri::AttachRequest::kStderr, !has_terminal_);
+  else
+    request.flag(cri::ExecRequest::kTty, has_terminal_)
+        .flag(cri::ExecRequest::kStdin, has_input_)
+        .flag(cri::ExecRequest::kStdout, true)
+        .flag(cri::ExecRequest::kStderr, !has_terminal_);
   call_ = client.runtime(is_attach ? "Attach" : "Exec", request,
                          [this, &network](const grpc::Status& status, grpc::Message reply) {
                            if (!status.ok()) return finish({false, 0, status.text()});
-                           connect(network, reply.text(1));
+                           connect(network, reply.text(cri::StreamingResponse::kUrl));
                          });
 }
 
@@ -210,14 +217,19 @@ void StreamingCommand::pause_output(bool paused) {
 
 std::unique_ptr<port::Command> cri_exec_sync(CriClient& client,
                                              const CriCommand& command,
+                                             Duration timeout,
                                              port::CommandEvents& events) {
+  // CRI-O kills the process only at this time-out, for which 0 means never. It is rounded up, so
+  // that the caller's own time-out comes first.
+  const int64_t limit = std::max<int64_t>((timeout + milliseconds(999)).seconds(), 1);
   return std::make_unique<SyncCommand>(client.runtime(
-      "ExecSync", command_request(command),
+      "ExecSync", command_request(command).number(cri::ExecSyncRequest::kTimeout, limit),
       [&events](const grpc::Status& status, grpc::Message reply) {
         if (!status.ok()) return events.on_command_over({false, 0, status.text()});
-        events.on_output(false, reply.text(1));
-        events.on_output(true, reply.text(2));
-        events.on_command_over({true, static_cast<int>(reply.number(3)), {}});
+        events.on_output(false, reply.text(cri::ExecSyncResponse::kStdout));
+        events.on_output(true, reply.text(cri::ExecSyncResponse::kStderr));
+        events.on_command_over(
+            {true, static_cast<int>(reply.number(cri::ExecSyncResponse::kExitCode)), {}});
       },
       Duration{}));
 }

@@ -20,6 +20,7 @@ struct CriCommand {
 // Without input or a terminal. The output arrives when the command has ended.
 std::unique_ptr<port::Command> cri_exec_sync(CriClient& client,
                                              const CriCommand& command,
+                                             Duration timeout,
                                              port::CommandEvents& events);
 
 // Through the runtime's streaming server.

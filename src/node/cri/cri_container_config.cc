@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A container's ContainerConfig. Capabilities, masked paths and resources are taken from the OCI
-// configuration that crun would get, so that both runtimes apply one set of rules. The runtime
-// itself merges the image's command, environment and accounts.
+#include "node/cri/cri_container_config.h"
+
 #include <algorithm>
 
 #include "node/cri/cri_messages.h"
-#include "node/cri/cri_pod.h"
-#include "node/cri/cri_runtime.h"
 #include "node/device/bundle_devices.h"
 #include "node/log_links.h"
-#include "node/runtime/bundle.h"
+#include "node/runtime/confinement.h"
+#include "node/runtime/container_config.h"
+#include "node/runtime/container_paths.h"
 #include "node/runtime/run_directory.h"
 #include "node/runtime/run_share.h"
 #include "node/runtime/seccomp.h"
@@ -18,33 +17,38 @@ namespace coracle::node {
 
 namespace {
 
+enum CriPropagation : uint8_t { kPrivateMount, kHostToContainer, kBidirectional };
 enum CriProfileType : uint8_t { kProfileDefault, kProfileUnconfined, kProfileLocalhost };
 
 grpc::Writer security_profile(json::Node profile, std::string_view localhost_ref) {
   const std::string_view type = profile["type"].string();
   if (type == "Localhost")
-    return grpc::Writer().number(1, kProfileLocalhost).text(2, localhost_ref);
-  return grpc::Writer().number(1, type == "RuntimeDefault" ? kProfileDefault : kProfileUnconfined);
+    return grpc::Writer()
+        .number(cri::SecurityProfile::kProfileType, kProfileLocalhost)
+        .text(cri::SecurityProfile::kLocalhostRef, localhost_ref);
+  return grpc::Writer().number(cri::SecurityProfile::kProfileType,
+                               type == "RuntimeDefault" ? kProfileDefault : kProfileUnconfined);
 }
 
 class CriContainerConfig {
  public:
-  explicit CriContainerConfig(const StartContext& context)
-      : c_(context),
-        files_(context.files),
-        disk_(context.files.disk),
-        uid_(context.record.uid),
-        spec_(context.container.node) {}
-  Result<PreparedContainer> prepare();
+  CriContainerConfig(const ContainerConfig& config, const std::string& sub_path_directory)
+      : c_(config),
+        files_(config.files),
+        disk_(config.files.disk),
+        uid_(config.record.uid),
+        spec_(config.container.node),
+        sub_path_directory_(sub_path_directory) {}
+  Result<CriContainerRequest> prepare();
 
  private:
   Result<ProcessUser> checked_user() const;
-  Result<> add_process(const Variables& variables);
-  Result<std::vector<BindMount>> binds(const VolumeContext& volumes, const Variables& variables);
+  void add_process(const Variables& variables);
+  Result<std::vector<BindMount>> binds();
   Result<> add_mounts(std::vector<BindMount> binds);
   void add_devices();
-  Result<> add_linux(json::Node oci, const ProcessUser& user);
-  Result<grpc::Writer> security_context(json::Node oci, const ProcessUser& user) const;
+  Result<> add_linux(const ProcessUser& user);
+  Result<grpc::Writer> security_context(const ProcessUser& user) const;
   void add_user(grpc::Writer& context, const ProcessUser& user) const;
   Result<> add_profiles(grpc::Writer& context) const;
   Result<std::string> target_id() const;
@@ -53,53 +57,34 @@ class CriContainerConfig {
     return own ? own : c_.pod["spec"]["securityContext"][field];
   }
 
-  const StartContext& c_;
+  const ContainerConfig& c_;
   const NodeFiles& files_;
   port::Disk& disk_;
   const std::string& uid_;
   const json::Node spec_;
+  const std::string& sub_path_directory_;
   const ContainerDevices& devices_ = c_.facts.devices;
   grpc::Writer config_;
-  port::ContainerStart start_;
+  std::string directory_;  // of this container, in the run directory
+  CriContainerRequest request_;
 };
 
-Result<PreparedContainer> CriContainerConfig::prepare() {
-  VolumeContext volumes = c_.volumes;
-  volumes.sandbox_pid = c_.facts.cri_pid;
-  Variables variables = TRY(pod_variables(volumes.state, c_.pod, spec_, c_.place, &volumes));
-  add_device_variables(devices_, variables);
+Result<CriContainerRequest> CriContainerConfig::prepare() {
   const ProcessUser user = TRY(checked_user());
-  start_.id = c_.id;
-  start_.terminal = spec_["tty"].boolean();
-  start_.bundle =
-      TRY(prepare_bundle_directory(disk_, {volumes.data_directory, volumes.run_directory}, c_.id));
-  TRY(add_process(variables));
-  std::vector<BindMount> mounts = TRY(binds(volumes, variables));
+  const PodDirectories pod{files_.pod_directory(uid_), files_.pod_run_directory(uid_)};
+  directory_ = TRY(prepare_container_directories(disk_, pod, c_.id));
+  request_.id = c_.id;
+  request_.has_terminal = spec_["tty"].boolean();
+  add_process(c_.variables);
+  std::vector<BindMount> mounts = TRY(binds());
   add_device_mounts(devices_, mounts);
   TRY(add_mounts(std::move(mounts)));
   add_devices();
-  const std::string oci =
-      oci_config({.pod = c_.pod,
-                  .container = spec_,
-                  .image = c_.image,
-                  .user = user,
-                  .arguments = {},
-                  .environment = {},
-                  .binds = {},
-                  .cgroup_path = {},
-                  .oom_score_adjust = oom_score_adjust(c_.pod, spec_, c_.facts.machine.memory_bytes,
-                                                       c_.facts.machine.own_oom_score),
-                  .capabilities = c_.facts.machine.capabilities,
-                  .cgroup_features = c_.facts.cgroup_features});
-  json::Tree tree;
-  const json::Node parsed = TRY(tree.parse(oci));
-  TRY(add_linux(parsed, user));
-  // joining_process() reads this file. Of its result, only the arguments reach the runtime.
-  TRY(disk_.write_file(start_.bundle + "/config.json", R"({"process":{}})", 0600));
-  TRY(charge_container_config(disk_, volumes.run_directory, c_.record.ns, c_.container.name(),
+  TRY(add_linux(user));
+  TRY(charge_container_config(disk_, pod.run, c_.record.ns, c_.container.name(),
                               config_.bytes().size()));
-  TRY(disk_.write_file(start_.bundle + kContainerConfigFile, config_.bytes(), 0600));
-  return PreparedContainer{std::move(start_), {}};
+  request_.config = config_.bytes();
+  return std::move(request_);
 }
 
 // Only the runtime can read the image's accounts. A placeholder lets a user name pass, unless
@@ -109,52 +94,47 @@ Result<ProcessUser> CriContainerConfig::checked_user() const {
   return process_user(c_.pod, spec_, c_.image, {is_name ? c_.image.user + ":x:1:0" : "", {}});
 }
 
-Result<> CriContainerConfig::add_process(const Variables& variables) {
+void CriContainerConfig::add_process(const Variables& variables) {
   const std::string name(c_.container.name());
-  config_.message(1, grpc::Writer().text(1, name).number(2, c_.attempt));
-  config_.message(2, grpc::Writer().text(1, c_.image.id).text(18, spec_["image"].string()));
+  config_.message(cri::ContainerConfig::kMetadata,
+                  grpc::Writer()
+                      .text(cri::ContainerMetadata::kName, name)
+                      .number(cri::ContainerMetadata::kAttempt, c_.attempt));
+  config_.message(cri::ContainerConfig::kImage,
+                  grpc::Writer()
+                      .text(cri::ImageSpec::kImage, c_.image.id)
+                      .text(cri::ImageSpec::kUserSpecifiedImage, spec_["image"].string()));
   for (const json::Node word : spec_["command"])
-    config_.item(3, expand(word.string(), variables));
+    config_.item(cri::ContainerConfig::kCommand, expand(word.string(), variables));
   for (const json::Node word : spec_["args"])
-    config_.item(4, expand(word.string(), variables));
-  config_.text(5, spec_["workingDir"].string());
+    config_.item(cri::ContainerConfig::kArgs, expand(word.string(), variables));
+  config_.text(cri::ContainerConfig::kWorkingDir, spec_["workingDir"].string());
   for (const auto& [key, value] : variables)
-    config_.entry(6, key, value);
-  add_pod_labels(config_, 9, c_.record, files_.run_directory);
-  config_.entry(9, "io.kubernetes.container.name", name).entry(9, kContainerLabel, c_.id);
-  if (start_.terminal) config_.entry(9, kTerminalLabel, "true");
-  config_.text(11, join({name, "/", std::to_string(c_.attempt), ".log"}));  // below log_directory
-  config_.flag(12, spec_["stdin"].boolean()).flag(13, spec_["stdinOnce"].boolean());
-  config_.flag(14, start_.terminal);
-  const std::string log = log_path(files_, uid_, name, c_.attempt);
-  return disk_.make_directories(log.substr(0, log.rfind('/')), 0755);
+    config_.entry(cri::ContainerConfig::kEnvs, key, value);
+  add_pod_labels(config_, cri::ContainerConfig::kLabels, c_.record, files_.run_directory);
+  config_.entry(cri::ContainerConfig::kLabels, "io.kubernetes.container.name", name)
+      .entry(cri::ContainerConfig::kLabels, kContainerLabel, c_.id);
+  if (request_.has_terminal) config_.entry(cri::ContainerConfig::kLabels, kTerminalLabel, "true");
+  config_.text(cri::ContainerConfig::kLogPath,
+               join({name, "/", std::to_string(c_.attempt), ".log"}));  // below log_directory
+  config_.flag(cri::ContainerConfig::kStdin, spec_["stdin"].boolean())
+      .flag(cri::ContainerConfig::kStdinOnce, spec_["stdinOnce"].boolean());
+  config_.flag(cri::ContainerConfig::kTty, request_.has_terminal);
 }
 
-Result<std::vector<BindMount>> CriContainerConfig::binds(const VolumeContext& volumes,
-                                                         const Variables& variables) {
+Result<std::vector<BindMount>> CriContainerConfig::binds() {
   for (const json::Node mount : spec_["volumeMounts"]) {
     if (mount["recursiveReadOnly"].string() == "Enabled")
       return fail(Code::kBadRequest,
                   "recursiveReadOnly: Enabled is not supported with a CRI runtime");
   }
-  std::vector<BindMount> all = TRY(container_volumes(volumes, spec_, variables));
+  std::vector<BindMount> all = c_.mounts;
   add_log_mount(files_, all);
-  const auto add = [&](const std::string& source, std::string_view target) {
-    if (std::ranges::find(all, target, &BindMount::target) == all.end())
-      all.push_back({source, std::string(target), is_read_only_pod_file(spec_, target)});
-  };
-  for (const std::string_view file : {"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"})
-    add(TRY(pod_file_source(volumes, file.substr(file.rfind('/') + 1))), file);
-  add(c_.pod["spec"]["hostIPC"].boolean() ? "/dev/shm" : shm_path(files_, uid_), "/dev/shm");
-  const std::string_view message = spec_["terminationMessagePath"].string("/dev/termination-log");
-  if (message.empty()) return all;
+  const std::string& target = c_.termination_message_path;
+  if (target.empty()) return all;
   const std::string path = termination_path(files_, uid_, c_.id);
-  const size_t slash = path.rfind('/');
-  TRY(disk_.make_directories(path.substr(0, slash), 0711));
-  TRY(disk_.write_file(path, {}, 0666));
-  const std::unique_ptr<port::Tree> directory = TRY(disk_.tree(path.substr(0, slash)));
-  TRY(directory->set_mode(path.substr(slash + 1), 0666));  // whatever the umask is
-  add(path, message);
+  TRY(create_termination_file(disk_, path));
+  if (std::ranges::count(all, target, &BindMount::target) == 0) all.push_back({path, target});
   return all;
 }
 
@@ -168,66 +148,81 @@ Result<> CriContainerConfig::add_mounts(std::vector<BindMount> binds) {
         return fail(Code::kBadRequest,
                     "a subPath with mountPropagation: Bidirectional is not supported with a CRI "
                     "runtime");
-      std::string pin = join(
-          {c_.facts.cri_sub_path_directory, "/", c_.id, "/", std::to_string(start_.mounts.size())});
-      start_.mounts.push_back({"subpath", bind.source, pin, bind.sub_path});
+      std::string pin =
+          join({sub_path_directory_, "/", c_.id, "/", std::to_string(request_.sub_paths.size())});
+      request_.sub_paths.push_back({bind.source, bind.sub_path, pin});
       bind.source = std::move(pin);
     }
     grpc::Writer mount;
-    mount.text(1, bind.target).text(2, bind.source).flag(3, bind.read_only);
-    mount.flag(4, is_own && c_.facts.machine.selinux);  // selinux_relabel
-    mount.number(5, bind.propagation == "rshared" ? 2 : bind.propagation == "rslave" ? 1 : 0);
-    config_.message(7, mount);
+    mount.text(cri::Mount::kContainerPath, bind.target)
+        .text(cri::Mount::kHostPath, bind.source)
+        .flag(cri::Mount::kReadonly, bind.read_only);
+    mount.flag(cri::Mount::kSelinuxRelabel, is_own && c_.facts.machine.selinux);
+    mount.number(cri::Mount::kPropagation, bind.propagation == "rshared"  ? kBidirectional
+                                           : bind.propagation == "rslave" ? kHostToContainer
+                                                                          : kPrivateMount);
+    config_.message(cri::ContainerConfig::kMounts, mount);
   }
   return {};
 }
 
 void CriContainerConfig::add_devices() {
   for (const ContainerDevices::Node& node : devices_.nodes) {
-    config_.message(8, grpc::Writer()
-                           .text(1, node.container_path)
-                           .text(2, node.host_path)
-                           .text(3, node.permissions));
+    config_.message(cri::ContainerConfig::kDevices,
+                    grpc::Writer()
+                        .text(cri::Device::kContainerPath, node.container_path)
+                        .text(cri::Device::kHostPath, node.host_path)
+                        .text(cri::Device::kPermissions, node.permissions));
   }
   for (const auto& [key, value] : devices_.annotations)
-    config_.entry(10, key, value);
+    config_.entry(cri::ContainerConfig::kAnnotations, key, value);
 }
 
-Result<> CriContainerConfig::add_linux(json::Node oci, const ProcessUser& user) {
-  const json::Node limits = oci["linux"]["resources"];
+Result<> CriContainerConfig::add_linux(const ProcessUser& user) {
+  const CgroupLimits& limits = c_.limits;
   grpc::Writer resources;
-  resources.number(1, limits["cpu"]["period"].integer())
-      .number(2, limits["cpu"]["quota"].integer());
-  resources.number(3, limits["cpu"]["shares"].integer());
-  resources.number(4, limits["memory"]["limit"].integer());
-  resources.number(5, oci["process"]["oomScoreAdj"].integer());
-  for (const json::Node setting : limits["unified"])
-    resources.entry(9, setting.key(), setting.string());
-  resources.number(10, limits["memory"]["swap"].integer());
-  const grpc::Writer context = TRY(security_context(oci, user));
-  config_.message(15, grpc::Writer().message(1, resources).message(2, context));
+  if (limits.cpu_limit_millis > 0) {
+    resources.number(cri::ContainerResources::kCpuPeriod, kCpuPeriod);
+    resources.number(cri::ContainerResources::kCpuQuota, cpu_quota(limits.cpu_limit_millis));
+  }
+  resources.number(cri::ContainerResources::kCpuShares, cpu_shares(limits.cpu_request_millis));
+  resources.number(cri::ContainerResources::kMemoryLimitInBytes, limits.memory_bytes);
+  resources.number(cri::ContainerResources::kOomScoreAdj, c_.oom_score_adjust);
+  for (const auto& [name, value] : unified_settings(limits, c_.facts.cgroup_features))
+    resources.entry(cri::ContainerResources::kUnified, name, value);
+  if (c_.facts.cgroup_features.swap)
+    resources.number(cri::ContainerResources::kMemorySwapLimitInBytes, limits.memory_bytes);
+  const grpc::Writer context = TRY(security_context(user));
+  config_.message(cri::ContainerConfig::kLinux,
+                  grpc::Writer()
+                      .message(cri::LinuxContainerConfig::kResources, resources)
+                      .message(cri::LinuxContainerConfig::kSecurityContext, context));
   return {};
 }
 
-Result<grpc::Writer> CriContainerConfig::security_context(json::Node oci,
-                                                          const ProcessUser& user) const {
-  constexpr std::string_view kPrefix = "CAP_";
+Result<grpc::Writer> CriContainerConfig::security_context(const ProcessUser& user) const {
+  const Confinement confinement = confinement_of(spec_, c_.facts.machine.capabilities);
   grpc::Writer capabilities;
-  for (const json::Node name : oci["process"]["capabilities"]["bounding"])
-    capabilities.item(1, name.string().substr(kPrefix.size()));
+  for (const std::string_view name : confinement.capabilities)
+    capabilities.item(cri::Capability::kAddCapabilities, name);
   const std::string target = TRY(target_id());
   grpc::Writer context;
-  context.message(1, capabilities.item(2, "ALL"));  // added, after all are dropped
-  context.flag(2, spec_["securityContext"]["privileged"].boolean());
-  context.message(3, namespace_options(c_.pod, target));
-  if (security("seLinuxOptions")) context.message(4, selinux_options(security("seLinuxOptions")));
+  context.message(cri::ContainerSecurityContext::kCapabilities,
+                  capabilities.item(cri::Capability::kDropCapabilities,
+                                    "ALL"));  // added, after all are dropped
+  context.flag(cri::ContainerSecurityContext::kPrivileged, confinement.privileged);
+  context.message(cri::ContainerSecurityContext::kNamespaceOptions,
+                  namespace_options(c_.pod, target));
+  if (security("seLinuxOptions"))
+    context.message(cri::ContainerSecurityContext::kSelinuxOptions,
+                    selinux_options(security("seLinuxOptions")));
   add_user(context, user);
-  context.flag(7, oci["root"]["readonly"].boolean());
-  context.flag(11, oci["process"]["noNewPrivileges"].boolean());
-  for (const json::Node path : oci["linux"]["maskedPaths"])
-    context.item(13, path.string());
-  for (const json::Node path : oci["linux"]["readonlyPaths"])
-    context.item(14, path.string());
+  context.flag(cri::ContainerSecurityContext::kReadonlyRootfs, confinement.read_only_root);
+  context.flag(cri::ContainerSecurityContext::kNoNewPrivs, confinement.no_new_privileges);
+  for (const std::string_view path : confinement.masked_paths)
+    context.item(cri::ContainerSecurityContext::kMaskedPaths, path);
+  for (const std::string_view path : confinement.read_only_paths)
+    context.item(cri::ContainerSecurityContext::kReadonlyPaths, path);
   TRY(add_profiles(context));
   return context;
 }
@@ -237,25 +232,27 @@ void CriContainerConfig::add_user(grpc::Writer& context, const ProcessUser& user
   const bool has_group = static_cast<bool>(security("runAsGroup"));
   const bool is_name = !c_.image.user.empty() && !parse_unsigned(c_.image.user);
   if (security("runAsUser") || !is_name)
-    context.message(5, grpc::Writer().number(1, user.uid));
+    context.message(cri::ContainerSecurityContext::kRunAsUser,
+                    grpc::Writer().number(cri::Wrapper::kValue, user.uid));
   else
-    context.text(6, c_.image.user);
-  if (has_group) context.message(12, grpc::Writer().number(1, user.gid));
-  context.packed(8, {user.groups.begin(), user.groups.end()});
-  context.flag(17, security("supplementalGroupsPolicy").string() == "Strict");
+    context.text(cri::ContainerSecurityContext::kRunAsUsername, c_.image.user);
+  if (has_group)
+    context.message(cri::ContainerSecurityContext::kRunAsGroup,
+                    grpc::Writer().number(cri::Wrapper::kValue, user.gid));
+  context.packed(cri::ContainerSecurityContext::kSupplementalGroups,
+                 {user.groups.begin(), user.groups.end()});
+  context.flag(cri::ContainerSecurityContext::kSupplementalGroupsPolicy,
+               security("supplementalGroupsPolicy").string() == "Strict");
 }
 
 Result<> CriContainerConfig::add_profiles(grpc::Writer& context) const {
   const json::Node seccomp = seccomp_profile(c_.pod, spec_);
-  const std::string path = start_.bundle + "/seccomp.json";
-  if (seccomp["type"].string() == "Localhost") {
-    const std::string text =
-        TRY(localhost_seccomp(disk_, files_.data_directory, seccomp["localhostProfile"].string()));
-    TRY(disk_.write_file(path, text, 0600));
-  }
-  context.message(15, security_profile(seccomp, path));
+  const std::string path = directory_ + "/seccomp.json";
+  if (!c_.seccomp.empty()) TRY(disk_.write_file(path, c_.seccomp, 0600));
+  context.message(cri::ContainerSecurityContext::kSeccomp, security_profile(seccomp, path));
   if (const json::Node app_armor = security("appArmorProfile"))
-    context.message(16, security_profile(app_armor, app_armor["localhostProfile"].string()));
+    context.message(cri::ContainerSecurityContext::kApparmor,
+                    security_profile(app_armor, app_armor["localhostProfile"].string()));
   return {};
 }
 
@@ -270,8 +267,9 @@ Result<std::string> CriContainerConfig::target_id() const {
 
 }  // namespace
 
-Result<PreparedContainer> prepare_cri_container(const StartContext& context) {
-  return CriContainerConfig(context).prepare();
+Result<PreparedContainer> PendingCriContainer::prepare(const ContainerConfig& config) {
+  request_ = TRY(CriContainerConfig(config, sub_path_directory_).prepare());
+  return PreparedContainer{};
 }
 
 }  // namespace coracle::node

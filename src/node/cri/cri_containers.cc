@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The containers of a CriSandbox: create, start, stop, status, removal and log rotation.
 #include "base/limits.h"
+#include "node/cri/cri_container_config.h"
 #include "node/cri/cri_runtime.h"
 #include "node/cri/cri_sandbox.h"
 
@@ -8,12 +9,27 @@ namespace coracle::node {
 
 namespace {
 
-enum CriContainerState : uint8_t { kCriCreated, kCriRunning, kCriExited };
-
 constexpr int kKilledExitCode = 137;
 // The Pod's actor counts the grace period and then asks for the kill.
 constexpr int64_t kEndlessGraceSeconds = 1'000'000'000;
 constexpr Duration kFirstRelist = milliseconds(200);  // init containers are often that short
+
+constexpr size_t kContainerMountsBytesMax = size_t{1} << 20;
+
+// The upper directory of the overlay that is a process's root; empty if it has none.
+std::string writable_layer_of(port::Disk& disk, int64_t pid) {
+  const Result<std::string> table =
+      disk.read_file(join({"/proc/", std::to_string(pid), "/mountinfo"}), kContainerMountsBytesMax);
+  if (!table) return {};
+  for (const std::string_view line : split(*table, '\n')) {
+    const std::vector<std::string_view> fields = split(line, ' ');
+    if (fields.size() < 5 || fields[3] != "/" || fields[4] != "/") continue;
+    for (const std::string_view option : split(fields.back(), ',')) {
+      if (option.starts_with("upperdir=/")) return std::string(option.substr(option.find('/')));
+    }
+  }
+  return {};
+}
 
 // True: there is no file at `path` now.
 bool rotate_if_full(port::Disk& disk, const std::string& path) {
@@ -29,31 +45,30 @@ bool rotate_if_full(port::Disk& disk, const std::string& path) {
 
 }  // namespace
 
-const CriContainer* CriSandbox::container(const std::string& id) const {
-  const auto found = containers_.find(id);
-  return found == containers_.end() ? nullptr : &found->second;
-}
-
 std::string CriSandbox::sub_paths(const std::string& id) const {
   return join({runtime_.sub_path_directory(uid_), "/", id});
 }
 
 // --- Requests of the Pod
 
-void CriSandbox::start(const port::ContainerStart& start) {
+std::unique_ptr<PendingContainer> CriSandbox::new_container() const {
+  return std::make_unique<PendingCriContainer>(runtime_.ports().host.own_pid(),
+                                               runtime_.sub_path_directory(uid_));
+}
+
+void CriSandbox::start(PendingContainer& pending) {
+  CriContainerRequest start = static_cast<PendingCriContainer&>(pending).take_request();
+  ASSERT(!start.config.empty());
   const CriPorts& ports = runtime_.ports();
   CriContainer& added = containers_[start.id];
   added.record.id = start.id;
-  added.has_terminal = start.terminal;
+  added.has_terminal = start.has_terminal;
+  added.config = std::move(start.config);
   schedule();
-  Result<std::string> config = ports.disk.read_file(start.bundle + kContainerConfigFile);
-  static_cast<void>(ports.disk.remove(start.bundle + kContainerConfigFile));  // it holds Secrets
-  Result<> ready = config ? Result<>() : config.error();
-  if (config) added.config = std::move(*config);
-  if (ready && !start.mounts.empty())
-    ready = ports.disk.make_directories(sub_paths(start.id), 0700);
-  for (const port::SandboxMount& mount : start.mounts) {
-    if (ready) ready = ports.host.bind_beneath(mount.source, mount.options, mount.target);
+  Result<> ready;
+  if (!start.sub_paths.empty()) ready = ports.disk.make_directories(sub_paths(start.id), 0700);
+  for (const CriContainerRequest::SubPath& mount : start.sub_paths) {
+    if (ready) ready = ports.host.bind_beneath(mount.root, mount.path, mount.target);
   }
   if (!ready) added.start_error = ready.error().message;
 }
@@ -107,7 +122,7 @@ void CriSandbox::advance_containers() {
 }
 
 void CriSandbox::advance(CriContainer& container) {
-  const grpc::Writer by_id = grpc::Writer().text(1, container.runtime_id);
+  const grpc::Writer by_id = grpc::Writer().text(cri::IdMessage::kId, container.runtime_id);
   if (container.needs_status) return inspect(container);
   if (!is_announced_ || !why_lost_.empty()) return;
   if (container.wants_removal)
@@ -136,13 +151,16 @@ void CriSandbox::advance(CriContainer& container) {
 
 void CriSandbox::create(CriContainer& container) {
   const Result<std::string> saved =
-      runtime_.ports().disk.read_file(directory_ + kSandboxRequestFile);
+      runtime_.ports().disk.read_file(directories_.data + kSandboxRequestFile);
   if (!saved) {
     container.start_error = saved.error().message;
     return schedule();
   }
   grpc::Writer request;
-  request.text(1, id_).item(2, container.config).item(3, grpc::Message(*saved).text(1));
+  request.text(cri::CreateContainerRequest::kPodSandboxId, id_)
+      .item(cri::CreateContainerRequest::kConfig, container.config)
+      .item(cri::CreateContainerRequest::kSandboxConfig,
+            grpc::Message(*saved).text(cri::RunPodSandboxRequest::kConfig));
   container.call = runtime_.client().runtime(
       "CreateContainer", request,
       [this, &container](const grpc::Status& status, grpc::Message reply) {
@@ -153,7 +171,7 @@ void CriSandbox::create(CriContainer& container) {
           return;
         }
         std::string().swap(container.config);
-        container.runtime_id = reply.text(1);
+        container.runtime_id = reply.text(cri::IdMessage::kId);
         container.needs_start = true;
         if (!container.runtime_id.empty()) return;
         container.start_error = status.text();
@@ -162,7 +180,8 @@ void CriSandbox::create(CriContainer& container) {
 }
 
 void CriSandbox::stop(CriContainer& container) {
-  grpc::Writer request = grpc::Writer().text(1, container.runtime_id);
+  grpc::Writer request =
+      grpc::Writer().text(cri::StopContainerRequest::kContainerId, container.runtime_id);
   if (container.wants_kill) {
     return call(container, "StopContainer", request, [&container](grpc::Message) {
       container.needs_status = true;
@@ -171,7 +190,7 @@ void CriSandbox::stop(CriContainer& container) {
   }
   if (!container.wants_stop || container.stop_call != nullptr) return;
   container.stop_call = runtime_.client().runtime(
-      "StopContainer", request.number(2, kEndlessGraceSeconds),
+      "StopContainer", request.number(cri::StopContainerRequest::kTimeout, kEndlessGraceSeconds),
       [this, &container](const grpc::Status& status, grpc::Message) {
         container.stop_call.reset();
         container.needs_status = !container.is_over();
@@ -183,7 +202,10 @@ void CriSandbox::stop(CriContainer& container) {
 
 void CriSandbox::inspect(CriContainer& container) {
   const bool verbose = container.record.phase == port::ContainerPhase::kStarting;  // for the PID
-  call(container, "ContainerStatus", grpc::Writer().text(1, container.runtime_id).flag(2, verbose),
+  call(container, "ContainerStatus",
+       grpc::Writer()
+           .text(cri::InspectRequest::kId, container.runtime_id)
+           .flag(cri::InspectRequest::kVerbose, verbose),
        [this, &container](grpc::Message reply) {
          container.needs_status = false;
          if (!container.is_over()) take_status(container, reply);
@@ -192,19 +214,22 @@ void CriSandbox::inspect(CriContainer& container) {
 
 void CriSandbox::take_status(CriContainer& container, grpc::Message reply) {
   port::ContainerRecord& record = container.record;
-  if (!reply.has(1)) {  // somebody has removed it
+  if (!reply.has(cri::StatusResponse::kStatus)) {  // somebody has removed it
     record.exit_code = kKilledExitCode;
     return report(container, port::ContainerPhase::kExited);
   }
-  const grpc::Message status = reply.message(1);
-  const int64_t state = status.number(3);
-  container.needs_start = state == kCriCreated;
+  const grpc::Message status = reply.message(cri::StatusResponse::kStatus);
+  const int64_t state = status.number(cri::ContainerStatus::kState);
+  container.needs_start = state == cri::kContainerCreated;
   if (container.needs_start) return;
-  record.started = {status.number(5)};
-  container.log_path = status.text(15);
-  const std::string_view reason = status.text(10);
-  if (state == kCriExited && (reason == "StartError" || !container.start_error.empty())) {
-    record.message = status.has(11) ? status.text(11) : container.start_error;
+  record.started = {status.number(cri::ContainerStatus::kStartedAt)};
+  container.log_path = status.text(cri::ContainerStatus::kLogPath);
+  const std::string_view reason = status.text(cri::ContainerStatus::kReason);
+  if (state == cri::kContainerExited &&
+      (reason == "StartError" || !container.start_error.empty())) {
+    record.message = status.has(cri::ContainerStatus::kMessage)
+                         ? status.text(cri::ContainerStatus::kMessage)
+                         : container.start_error;
     return report(container, port::ContainerPhase::kFailedToStart);
   }
   if (record.phase == port::ContainerPhase::kStarting) {
@@ -214,10 +239,10 @@ void CriSandbox::take_status(CriContainer& container, grpc::Message reply) {
     report(container, port::ContainerPhase::kRunning);
   }
   // The kubelet, too, kills a container whose state the runtime does not know.
-  if (state > kCriExited) container.wants_kill = container.is_paused = true;
-  if (state != kCriExited) return;
-  record.finished = {status.number(6)};
-  record.exit_code = static_cast<int>(status.number(7));
+  if (state > cri::kContainerExited) container.wants_kill = container.is_paused = true;
+  if (state != cri::kContainerExited) return;
+  record.finished = {status.number(cri::ContainerStatus::kFinishedAt)};
+  record.exit_code = static_cast<int>(status.number(cri::ContainerStatus::kExitCode));
   container.was_oom_killed = reason == "OOMKilled";
   report(container, port::ContainerPhase::kExited);
 }
@@ -225,7 +250,18 @@ void CriSandbox::take_status(CriContainer& container, grpc::Message reply) {
 // The exits in a lost sandbox are reported with the loss, or the Pod would restart them in it.
 void CriSandbox::report(CriContainer& container, port::ContainerPhase phase) {
   container.record.phase = phase;
-  if (is_announced_ && why_lost_.empty()) events_.on_container(container.record);
+  if (is_announced_ && why_lost_.empty()) listener_.on_container(status_of(container));
+}
+
+ContainerStatus CriSandbox::status_of(const CriContainer& container) const {
+  ContainerStatus status{container.record};
+  status.was_oom_killed = container.was_oom_killed;
+  if (container.runtime_id.empty()) return status;
+  status.runtime_id = join({runtime_.name(), "://", container.runtime_id});
+  status.cgroup_name = join({runtime_.name() == "cri-o" ? "crio-" : "", container.runtime_id});
+  if (status.phase == port::ContainerPhase::kRunning)
+    status.writable_layer = writable_layer_of(runtime_.ports().disk, status.pid);
+  return status;
 }
 
 // The runtime writes on into the renamed file until it has opened the new one. If that request
@@ -238,8 +274,8 @@ void CriSandbox::rotate_log(CriContainer& container) {
   };
   const auto reopen = [this, &container](bool is_missing) {
     if (!is_missing || container.call != nullptr || container.is_over()) return;
-    call(container, "ReopenContainerLog", grpc::Writer().text(1, container.runtime_id),
-         [](grpc::Message) {});
+    call(container, "ReopenContainerLog",
+         grpc::Writer().text(cri::IdMessage::kId, container.runtime_id), [](grpc::Message) {});
   };
   ports.queues.queue(port::QueueName::kContainerLogs)
       .submit(container.log_rotation, port::make_job(port::IfCancelled::kSkip, rotate, reopen));

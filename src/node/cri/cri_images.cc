@@ -25,7 +25,8 @@ Code pull_error_code(const grpc::Status& status) {
 }
 
 grpc::Writer image_request(std::string_view image) {
-  return grpc::Writer().message(1, grpc::Writer().text(1, image));
+  return grpc::Writer().message(cri::ImageRequest::kImage,
+                                grpc::Writer().text(cri::ImageSpec::kImage, image));
 }
 
 bool has_same_credentials(const std::vector<PullSecret>& a, const std::vector<PullSecret>& b) {
@@ -106,24 +107,28 @@ void CriImages::refresh() {
       "ListImages", {}, [this](const grpc::Status& s, grpc::Message reply) { on_list(s, reply); });
   if (!directory_.empty()) return;
   directory_call_ = client_.images("ImageFsInfo", {}, [this](const grpc::Status&, grpc::Message r) {
-    directory_ = r.message(1).message(2).text(1);  // image_filesystems.fs_id.mountpoint
+    directory_ = r.message(cri::ImageFsInfoResponse::kImageFilesystems)
+                     .message(cri::FilesystemUsage::kFsId)
+                     .text(cri::FilesystemIdentifier::kMountpoint);
   });
 }
 
 Image CriImages::read_image(grpc::Message listed) const {
   Image image;
-  image.id = listed.text(1);
-  for (const uint32_t field : {2U, 3U}) {  // repo_tags, repo_digests
+  image.id = listed.text(cri::Image::kId);
+  for (const uint32_t field : {cri::Image::kRepoTags, cri::Image::kRepoDigests}) {
     for (const std::string_view name : listed.texts(field))
       image.names.emplace_back(name);
   }
   sort(image.names);
-  image.bytes = static_cast<uint64_t>(listed.number(4));
-  image.user = listed.has(5) ? std::to_string(listed.message(5).number(1))  // uid
-                             : std::string(listed.text(6));                 // username
+  image.bytes = static_cast<uint64_t>(listed.number(cri::Image::kSize));
+  image.user = listed.has(cri::Image::kUid)
+                   ? std::to_string(listed.message(cri::Image::kUid).number(cri::Wrapper::kValue))
+                   : std::string(listed.text(cri::Image::kUsername));
   const Result<std::string> sandbox_image = api::normal_image_name(sandbox_image_);
-  const bool is_pinned = listed.flag(8) || (sandbox_image && image.has_name(*sandbox_image));
-  for (const std::string_view name : listed.texts(3)) {
+  const bool is_pinned =
+      listed.flag(cri::Image::kPinned) || (sandbox_image && image.has_name(*sandbox_image));
+  for (const std::string_view name : listed.texts(cri::Image::kRepoDigests)) {
     const size_t at = name.find('@');
     if (at == std::string_view::npos) continue;
     const std::string repository(name.substr(0, at));
@@ -151,7 +156,7 @@ void CriImages::on_list(const grpc::Status& status, grpc::Message reply) {
   };
   const auto read_all = [&] {
     std::vector<Image> images;
-    for (const grpc::Message& listed : reply.messages(1))
+    for (const grpc::Message& listed : reply.messages(cri::ListResponse::kItems))
       images.push_back(read_image(listed));
     return images;
   };
@@ -221,9 +226,11 @@ void CriImages::request(Pull& pull) {
   if (!pull.secrets.empty()) {
     const Credential& credential = pull.secrets.front().credential;
     grpc::Writer auth;
-    auth.text(1, credential.username).text(2, credential.password);
-    auth.text(5, credential.identity_token).text(6, credential.registry_token);
-    request.message(2, auth);
+    auth.text(cri::AuthConfig::kUsername, credential.username)
+        .text(cri::AuthConfig::kPassword, credential.password);
+    auth.text(cri::AuthConfig::kIdentityToken, credential.identity_token)
+        .text(cri::AuthConfig::kRegistryToken, credential.registry_token);
+    request.message(cri::ImageRequest::kAuth, auth);
     pull.grant_keys = pull.secrets.front().grant_keys();
   }
   pull.call = client_.images(
@@ -235,7 +242,7 @@ void CriImages::request(Pull& pull) {
 void CriImages::on_pulled(Pull& pull, const grpc::Status& status, grpc::Message reply) {
   if (status.ok()) {
     pull.stage = Pull::Stage::kPulled;
-    pull.image_ref = reply.text(1);
+    pull.image_ref = reply.text(cri::PullImageResponse::kImageRef);
     pull.listing = listings_ + 1;
     return refresh();
   }

@@ -17,16 +17,19 @@ inline grpc::Writer namespace_options(json::Node pod, std::string_view target_id
   if (spec["shareProcessNamespace"].boolean()) processes = kOfPod;
   if (spec["hostPID"].boolean()) processes = kOfNode;
   grpc::Writer options;
-  options.number(1, spec["hostNetwork"].boolean() ? kOfNode : kOfPod).number(2, processes);
-  options.number(3, spec["hostIPC"].boolean() ? kOfNode : kOfPod);
-  if (processes == kOfTarget) options.text(4, target_id);
+  options.number(cri::NamespaceOption::kNetwork, spec["hostNetwork"].boolean() ? kOfNode : kOfPod)
+      .number(cri::NamespaceOption::kPid, processes);
+  options.number(cri::NamespaceOption::kIpc, spec["hostIPC"].boolean() ? kOfNode : kOfPod);
+  if (processes == kOfTarget) options.text(cri::NamespaceOption::kTargetId, target_id);
   return options;
 }
 
 inline grpc::Writer selinux_options(json::Node options) {
   grpc::Writer out;
-  out.text(1, options["user"].string()).text(2, options["role"].string());
-  return out.text(3, options["type"].string()).text(4, options["level"].string());
+  out.text(cri::SelinuxOption::kUser, options["user"].string())
+      .text(cri::SelinuxOption::kRole, options["role"].string());
+  return out.text(cri::SelinuxOption::kType, options["type"].string())
+      .text(cri::SelinuxOption::kLevel, options["level"].string());
 }
 
 // The kubelet's labels, by which crictl and log collectors find a Pod, and kOwnerLabel.

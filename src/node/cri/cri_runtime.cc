@@ -7,8 +7,10 @@
 #include "json/tree.h"
 #include "node/cri/cni_plugin.h"
 #include "node/cri/cri_images.h"
+#include "node/cri/cri_pod.h"
 #include "node/cri/cri_sandbox.h"
 #include "node/network/pod_network.h"
+#include "node/pod/record.h"
 
 namespace coracle::node {
 
@@ -18,18 +20,16 @@ constexpr Duration kRelistPeriod = seconds(1);
 constexpr Duration kStatusPeriod = seconds(10);
 constexpr Duration kPollTimeout = seconds(30);  // a runtime that hangs counts as down after this
 
-// Of <data>/pods/<uid>/sandbox.
-std::string uid_of_directory(std::string_view directory) {
-  const std::vector<std::string_view> parts = split(directory, '/');
-  return std::string(parts[parts.size() - 2]);
-}
-
 std::string condition_problem(grpc::Message reply) {
-  for (const grpc::Message& condition : reply.message(1).messages(1)) {  // status.conditions
-    const std::string_view type = condition.text(1);
-    if (condition.flag(2) || (type != "RuntimeReady" && type != "NetworkReady")) continue;
+  for (const grpc::Message& condition :
+       reply.message(cri::StatusResponse::kStatus).messages(cri::RuntimeStatus::kConditions)) {
+    const std::string_view type = condition.text(cri::RuntimeCondition::kType);
+    if (condition.flag(cri::RuntimeCondition::kStatus) ||
+        (type != "RuntimeReady" && type != "NetworkReady"))
+      continue;
     return join({"container runtime ", type == "NetworkReady" ? "network " : "", "not ready: ",
-                 type, "=false reason:", condition.text(3), " message:", condition.text(4)});
+                 type, "=false reason:", condition.text(cri::RuntimeCondition::kReason),
+                 " message:", condition.text(cri::RuntimeCondition::kMessage)});
   }
   return {};
 }
@@ -52,11 +52,32 @@ void CriRuntime::serve_node(CriImages& images, NetworkedPods& node) {
 
 // --- Sandboxes
 
-Result<std::unique_ptr<port::Sandbox>> CriRuntime::create(const port::SandboxOptions& options,
-                                                          port::SandboxEvents& events) {
-  const std::string uid = uid_of_directory(options.directory);
+Result<> CriRuntime::check_supported(json::Node pod) const {
+  const auto refuse = [](std::string_view what) {
+    return fail(Code::kBadRequest, join({what, " is not supported with a CRI runtime"}));
+  };
+  const json::Node spec = pod["spec"];
+  if (!spec["hostUsers"].boolean(true)) return refuse("hostUsers: false");
+  if (spec["securityContext"]["supplementalGroupsPolicy"].string() == "Strict" &&
+      !has_groups_policy_)
+    return fail(Code::kBadRequest,
+                "supplementalGroupsPolicy: Strict is not supported by " + version_);
+  for (const json::Node volume : spec["volumes"]) {
+    if (volume["image"])
+      return refuse(join({"the image volume \"", volume["name"].string(), "\""}));
+  }
+  return {};
+}
+
+Result<std::unique_ptr<RuntimeSandbox>> CriRuntime::create(const SandboxConfig& config,
+                                                           SandboxListener& listener) {
+  const std::string& uid = config.record.uid;
+  if (!config.addresses.empty())
+    TRY(save_cni_result(ports_.disk, config.directories.run, config.addresses));
+  TRY(ports_.disk.write_file(config.directories.data + kSandboxRequestFile,
+                             sandbox_request(config, run_directory_).bytes(), 0600));
   release_mounts(uid);
-  for (const port::SandboxMount& mount : options.mounts) {
+  for (const port::SandboxMount& mount : config.mounts) {
     // "bind" and "peer" prepare Bidirectional volumes in the shim's mount namespace.
     Result<> made;
     if (mount.type == "tmpfs")
@@ -70,17 +91,18 @@ Result<std::unique_ptr<port::Sandbox>> CriRuntime::create(const port::SandboxOpt
     return made.error();
   }
   refresh_images();  // one may have been imported a moment ago
-  return add(std::make_unique<CriSandbox>(*this, uid, options.directory,
-                                          CriSandbox::Origin::kCreated, events));
+  return add(std::make_unique<CriSandbox>(*this, uid, config.directories,
+                                          CriSandbox::Origin::kCreated, listener));
 }
 
-Result<std::unique_ptr<port::Sandbox>> CriRuntime::adopt(const std::string& directory,
-                                                         port::SandboxEvents& events) {
-  return add(std::make_unique<CriSandbox>(*this, uid_of_directory(directory), directory,
-                                          CriSandbox::Origin::kAdopted, events));
+Result<std::unique_ptr<RuntimeSandbox>> CriRuntime::adopt(const std::string& uid,
+                                                          const PodDirectories& directories,
+                                                          SandboxListener& listener) {
+  return add(std::make_unique<CriSandbox>(*this, uid, directories, CriSandbox::Origin::kAdopted,
+                                          listener));
 }
 
-std::unique_ptr<port::Sandbox> CriRuntime::add(std::unique_ptr<CriSandbox> sandbox) {
+std::unique_ptr<RuntimeSandbox> CriRuntime::add(std::unique_ptr<CriSandbox> sandbox) {
   sandboxes_.push_back(sandbox.get());
   poll_within(kRelistPeriod);
   return sandbox;
@@ -154,8 +176,8 @@ void CriRuntime::on_alarm(port::Timer&) {
 }
 
 void CriRuntime::take_version(grpc::Message reply) {
-  name_ = reply.text(2);                     // runtime_name
-  std::string_view version = reply.text(3);  // runtime_version
+  name_ = reply.text(cri::VersionResponse::kRuntimeName);
+  std::string_view version = reply.text(cri::VersionResponse::kRuntimeVersion);
   if (version.starts_with('v')) version.remove_prefix(1);
   version_ = join({name_, "://", version});
   if (node_ != nullptr) node_->on_network_status();
@@ -163,10 +185,12 @@ void CriRuntime::take_version(grpc::Message reply) {
 }
 
 void CriRuntime::check_status() {
-  ask("Status", grpc::Writer().flag(1, !is_connected_ || !problem_.empty()),  // verbose
+  ask("Status",
+      grpc::Writer().flag(cri::StatusRequest::kVerbose, !is_connected_ || !problem_.empty()),
       [this](grpc::Message reply) {
         status_at_ = ports_.clock.now() + kStatusPeriod;
-        has_groups_policy_ = reply.message(4).flag(1);  // features.supplemental_groups_policy
+        has_groups_policy_ = reply.message(cri::StatusResponse::kFeatures)
+                                 .flag(cri::RuntimeFeatures::kSupplementalGroupsPolicy);
         if (images_ != nullptr && (!is_connected_ || !problem_.empty()))
           return prepare_runtime(reply);
         finish_status(condition_problem(reply));
@@ -176,7 +200,7 @@ void CriRuntime::check_status() {
 void CriRuntime::prepare_runtime(grpc::Message status) {
   // Only containerd publishes its configuration.
   json::Tree tree;
-  const Result<json::Node> parsed = tree.parse(status.lookup(2, "config"));  // info
+  const Result<json::Node> parsed = tree.parse(status.lookup(cri::StatusResponse::kInfo, "config"));
   const json::Node config = parsed ? *parsed : json::Node();
   images_->keep(config["sandboxImage"].string());
   const json::Node handlers = config["containerd"];
@@ -205,25 +229,30 @@ void CriRuntime::finish_status(std::string problem) {
 }
 
 void CriRuntime::list_sandboxes() {
-  const grpc::Writer filter = grpc::Writer().entry(3, kOwnerLabel, run_directory_);
-  ask("ListPodSandbox", grpc::Writer().message(1, filter), [this](grpc::Message reply) {
-    std::set<std::string, std::less<>> running;
-    for (const grpc::Message& sandbox : reply.messages(1)) {
-      if (sandbox.number(3) == 0) running.emplace(sandbox.text(1));  // SANDBOX_READY
-      if (find(sandbox.lookup(5, kPodUidLabel)) == nullptr) remove_orphan(sandbox);
-    }
-    list_containers(std::move(running));
-  });
+  const grpc::Writer filter =
+      grpc::Writer().entry(cri::PodSandboxFilter::kLabelSelector, kOwnerLabel, run_directory_);
+  ask("ListPodSandbox", grpc::Writer().message(cri::ListRequest::kFilter, filter),
+      [this](grpc::Message reply) {
+        std::set<std::string, std::less<>> running;
+        for (const grpc::Message& sandbox : reply.messages(cri::ListResponse::kItems)) {
+          if (sandbox.number(cri::PodSandbox::kState) == cri::kSandboxReady)
+            running.emplace(sandbox.text(cri::PodSandbox::kId));
+          if (find(sandbox.lookup(cri::PodSandbox::kLabels, kPodUidLabel)) == nullptr)
+            remove_orphan(sandbox);
+        }
+        list_containers(std::move(running));
+      });
 }
 
 void CriRuntime::list_containers(std::set<std::string, std::less<>> running) {
   grpc::Writer filter;
-  filter.message(2, grpc::Writer().number(1, 1));  // state: CONTAINER_RUNNING
-  filter.entry(4, kOwnerLabel, run_directory_);
-  ask("ListContainers", grpc::Writer().message(1, filter),
+  filter.message(cri::ContainerFilter::kState,
+                 grpc::Writer().number(cri::Wrapper::kValue, cri::kContainerRunning));
+  filter.entry(cri::ContainerFilter::kLabelSelector, kOwnerLabel, run_directory_);
+  ask("ListContainers", grpc::Writer().message(cri::ListRequest::kFilter, filter),
       [this, running = std::move(running)](grpc::Message reply) mutable {
-        for (const grpc::Message& container : reply.messages(1))
-          running.emplace(container.text(1));
+        for (const grpc::Message& container : reply.messages(cri::ListResponse::kItems))
+          running.emplace(container.text(cri::Container::kId));
         for (CriSandbox* sandbox : sandboxes_)
           sandbox->on_relist(running);
         const bool is_idle = sandboxes_.empty() && problem_.empty() && orphan_removal_ == nullptr;
@@ -234,15 +263,15 @@ void CriRuntime::list_containers(std::set<std::string, std::less<>> running) {
 // A sandbox of this node whose Pod has no directory any more.
 void CriRuntime::remove_orphan(grpc::Message sandbox) {
   if (orphan_removal_ != nullptr) return;
-  orphan_removal_ = client_.runtime("RemovePodSandbox", grpc::Writer().text(1, sandbox.text(1)),
-                                    [this, uid = std::string(sandbox.lookup(5, kPodUidLabel))](
-                                        const grpc::Status& status, grpc::Message) {
-                                      orphan_removal_.reset();
-                                      const bool is_uid = !uid.empty() && uid.find_first_of("/.") ==
-                                                                              std::string::npos;
-                                      if (status.ok() && is_uid && find(uid) == nullptr)
-                                        release_mounts(uid);
-                                    });
+  orphan_removal_ = client_.runtime(
+      "RemovePodSandbox",
+      grpc::Writer().text(cri::IdMessage::kId, sandbox.text(cri::PodSandbox::kId)),
+      [this, uid = std::string(sandbox.lookup(cri::PodSandbox::kLabels, kPodUidLabel))](
+          const grpc::Status& status, grpc::Message) {
+        orphan_removal_.reset();
+        const bool is_uid = !uid.empty() && uid.find_first_of("/.") == std::string::npos;
+        if (status.ok() && is_uid && find(uid) == nullptr) release_mounts(uid);
+      });
 }
 
 void CriRuntime::set_problem(std::string problem) {

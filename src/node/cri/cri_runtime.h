@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "node/cri/cri_client.h"
-#include "port/sandbox.h"
+#include "node/runtime/runtime.h"
 
 namespace coracle::node {
 
@@ -16,30 +16,29 @@ class CriImages;
 class CriSandbox;
 class NetworkedPods;
 
-class CriRuntime final : public port::Sandboxes, grpc::ChannelListener, port::Alarm {
+class CriRuntime final : public Runtime, grpc::ChannelListener, port::Alarm {
  public:
   CriRuntime(const CriPorts& ports, const std::string& socket, std::string run_directory);
   // Without this call it only adopts and stops Pods. `node` hears when problem() or version()
   // change.
   void serve_node(CriImages& images, NetworkedPods& node);
 
-  // The directory is <data>/pods/<uid>/sandbox; for create() it holds kSandboxRequestFile.
-  Result<std::unique_ptr<port::Sandbox>> create(const port::SandboxOptions& options,
-                                                port::SandboxEvents& events) override;
-  Result<std::unique_ptr<port::Sandbox>> adopt(const std::string& directory,
-                                               port::SandboxEvents& events) override;
-
-  const std::string& problem() const { return problem_; }  // why the node is not Ready, or empty
-  const std::string& name() const { return name_; }        // "containerd"; empty before it answers
-  const std::string& version() const { return version_; }  // "containerd://1.6.20"; likewise
-  bool has_groups_policy() const { return has_groups_policy_; }
-  const CriSandbox* find(std::string_view uid) const;
+  std::string version() const override { return version_; }
+  std::string problem() const override { return problem_; }
+  bool is_connected() const override { return is_connected_; }
+  std::optional<int> live_containers_max() const override { return std::nullopt; }
+  Result<> check_supported(json::Node pod) const override;
+  Result<std::unique_ptr<RuntimeSandbox>> create(const SandboxConfig& config,
+                                                 SandboxListener& listener) override;
+  Result<std::unique_ptr<RuntimeSandbox>> adopt(const std::string& uid,
+                                                const PodDirectories& directories,
+                                                SandboxListener& listener) override;
 
   // --- For its sandboxes
   const CriPorts& ports() const { return ports_; }
   CriClient& client() { return client_; }
   const std::string& run_directory() const { return run_directory_; }
-  bool is_connected() const { return is_connected_; }
+  const std::string& name() const { return name_; }  // "containerd"; empty before it answers
   void poll_within(Duration time);
   void refresh_images();
   void remove(CriSandbox& sandbox) { std::erase(sandboxes_, &sandbox); }
@@ -60,7 +59,8 @@ class CriRuntime final : public port::Sandboxes, grpc::ChannelListener, port::Al
   void list_containers(std::set<std::string, std::less<>> running);
   void remove_orphan(grpc::Message sandbox);
   void set_problem(std::string problem);
-  std::unique_ptr<port::Sandbox> add(std::unique_ptr<CriSandbox> sandbox);
+  const CriSandbox* find(std::string_view uid) const;
+  std::unique_ptr<RuntimeSandbox> add(std::unique_ptr<CriSandbox> sandbox);
 
   const CriPorts ports_;
   const std::string socket_;

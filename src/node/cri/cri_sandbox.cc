@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "json/tree.h"
+#include "node/cri/cni_plugin.h"
 #include "node/cri/cri_commands.h"
 #include "node/cri/cri_runtime.h"
 
@@ -12,19 +13,19 @@ namespace coracle::node {
 
 int64_t pid_of_status(grpc::Message reply) {
   json::Tree tree;
-  const Result<json::Node> info = tree.parse(reply.lookup(2, "info"));
+  const Result<json::Node> info = tree.parse(reply.lookup(cri::StatusResponse::kInfo, "info"));
   return info ? (*info)["pid"].integer() : 0;
 }
 
 CriSandbox::CriSandbox(CriRuntime& runtime,
                        std::string uid,
-                       std::string directory,
+                       PodDirectories directories,
                        Origin origin,
-                       port::SandboxEvents& events)
+                       SandboxListener& listener)
     : runtime_(runtime),
       uid_(std::move(uid)),
-      directory_(std::move(directory)),
-      events_(events),
+      directories_(std::move(directories)),
+      listener_(listener),
       needs_creation_(origin == Origin::kCreated),
       needs_container_list_(origin == Origin::kAdopted) {
   schedule();
@@ -83,7 +84,7 @@ bool CriSandbox::succeeded(std::string_view method, const grpc::Status& status) 
 void CriSandbox::advance() {
   if (needs_list_) return list();
   if (!stale_ids_.empty())
-    return call("RemovePodSandbox", grpc::Writer().text(1, stale_ids_.back()),
+    return call("RemovePodSandbox", grpc::Writer().text(cri::IdMessage::kId, stale_ids_.back()),
                 [this](grpc::Message) { stale_ids_.pop_back(); });
   if (!id_.empty() && needs_container_list_) return list_containers();
   if (!why_lost_.empty()) return advance_end();
@@ -94,32 +95,40 @@ void CriSandbox::advance() {
 
 void CriSandbox::list() {
   grpc::Writer filter;
-  filter.entry(3, kOwnerLabel, runtime_.run_directory()).entry(3, kPodUidLabel, uid_);
-  call("ListPodSandbox", grpc::Writer().message(1, filter), [this](grpc::Message reply) {
-    needs_list_ = false;
-    for (const grpc::Message& sandbox : reply.messages(1)) {
-      stale_ids_.emplace_back(sandbox.text(1));
-      if (!needs_creation_ && (id_.empty() || sandbox.number(3) == 0))  // SANDBOX_READY
-        id_ = sandbox.text(1);
-    }
-    std::erase(stale_ids_, id_);
-    if (!needs_creation_ && id_.empty()) lose("the runtime has no sandbox for the Pod");
-  });
+  filter.entry(cri::PodSandboxFilter::kLabelSelector, kOwnerLabel, runtime_.run_directory())
+      .entry(cri::PodSandboxFilter::kLabelSelector, kPodUidLabel, uid_);
+  call("ListPodSandbox", grpc::Writer().message(cri::ListRequest::kFilter, filter),
+       [this](grpc::Message reply) {
+         needs_list_ = false;
+         for (const grpc::Message& sandbox : reply.messages(cri::ListResponse::kItems)) {
+           stale_ids_.emplace_back(sandbox.text(cri::PodSandbox::kId));
+           if (!needs_creation_ &&
+               (id_.empty() || sandbox.number(cri::PodSandbox::kState) == cri::kSandboxReady))
+             id_ = sandbox.text(cri::PodSandbox::kId);
+         }
+         std::erase(stale_ids_, id_);
+         if (!needs_creation_ && id_.empty()) lose("the runtime has no sandbox for the Pod");
+       });
 }
 
 void CriSandbox::create() {
   if (!runtime_.problem().empty()) return;
   const Result<std::string> saved =
-      runtime_.ports().disk.read_file(directory_ + kSandboxRequestFile);
+      runtime_.ports().disk.read_file(directories_.data + kSandboxRequestFile);
   if (!saved) return lose(saved.error().message);
   const grpc::Message request(*saved);
   call_ = runtime_.client().runtime(
-      "RunPodSandbox", grpc::Writer().item(1, request.text(1)).text(2, request.text(2)),
+      "RunPodSandbox",
+      grpc::Writer()
+          .item(cri::RunPodSandboxRequest::kConfig,
+                request.text(cri::RunPodSandboxRequest::kConfig))
+          .text(cri::RunPodSandboxRequest::kRuntimeHandler,
+                request.text(cri::RunPodSandboxRequest::kRuntimeHandler)),
       [this](const grpc::Status& status, grpc::Message reply) {
         call_.reset();
         schedule();
         needs_creation_ = false;
-        id_ = reply.text(1);
+        id_ = reply.text(cri::IdMessage::kId);
         needs_list_ = id_.empty();  // a failure may leave a sandbox behind
         if (id_.empty()) lose(status.text());
       },
@@ -128,7 +137,10 @@ void CriSandbox::create() {
 
 void CriSandbox::inspect() {
   needs_status_ = true;
-  call("PodSandboxStatus", grpc::Writer().text(1, id_).flag(2, !is_announced_),
+  call("PodSandboxStatus",
+       grpc::Writer()
+           .text(cri::InspectRequest::kId, id_)
+           .flag(cri::InspectRequest::kVerbose, !is_announced_),
        [this](grpc::Message reply) {
          needs_status_ = false;
          if (const Result<> usable = take_status(reply); !usable) lose(usable.error().message);
@@ -136,59 +148,69 @@ void CriSandbox::inspect() {
 }
 
 Result<> CriSandbox::take_status(grpc::Message reply) {
-  const grpc::Message status = reply.message(1);
-  if (!reply.has(1) || status.number(3) != 0)
+  const grpc::Message status = reply.message(cri::StatusResponse::kStatus);
+  if (!reply.has(cri::StatusResponse::kStatus) ||
+      status.number(cri::PodSandboxStatus::kState) != cri::kSandboxReady)
     return fail(Code::kUnavailable, "the runtime's sandbox has stopped");
   if (is_announced_) return {};
   pid_ = pid_of_status(reply);
-  const std::string_view wanted = status.lookup(7, kPodIpLabel);
+  const std::string_view wanted = status.lookup(cri::PodSandboxStatus::kLabels, kPodIpLabel);
+  constexpr const char* kOwnNamespace = "/proc/self/ns/net";
+  port::Disk& disk = runtime_.ports().disk;
+  // A Pod of an earlier release has a pause container, but no record of the CNI plugin.
+  network_namespace_ = pid_ > 0         ? port::network_namespace_of(pid_)
+                       : wanted.empty() ? kOwnNamespace
+                                        : cni_network_namespace(disk, directories_.run);
   if (wanted.empty()) return {};
-  const grpc::Message network = status.message(5);
-  if (network.text(1) != wanted && network.message(2).text(1) != wanted)  // ip, additional_ips
+  const grpc::Message network = status.message(cri::PodSandboxStatus::kNetwork);
+  if (network.text(cri::PodSandboxNetworkStatus::kIp) != wanted &&
+      network.message(cri::PodSandboxNetworkStatus::kAdditionalIps).text(cri::PodIp::kIp) != wanted)
     return fail(Code::kConflict,
-                join({"another CNI plugin gave the Pod the address ", network.text(1),
+                join({"another CNI plugin gave the Pod the address ",
+                      network.text(cri::PodSandboxNetworkStatus::kIp),
                       "; remove the runtime's network configurations but 00-coracle.conflist"}));
   // These copy the network namespace when the sandbox starts, which is before it is connected.
   json::Tree tree;
-  const Result<json::Node> info = tree.parse(reply.lookup(2, "info"));
+  const Result<json::Node> info = tree.parse(reply.lookup(cri::StatusResponse::kInfo, "info"));
   const std::string_view type = info ? (*info)["runtimeType"].string() : "";
   if (type.find("kata") != std::string_view::npos || type.find("runsc") != std::string_view::npos)
     return fail(Code::kBadRequest, join({"the runtime ", type, " is not supported"}));
-  // With a wrong process, the agent would configure the node's own eth0.
-  port::Disk& disk = runtime_.ports().disk;
-  const Result<port::FileStat> own = disk.stat("/proc/self/ns/net");
-  const Result<port::FileStat> its = disk.stat(join({"/proc/", std::to_string(pid_), "/ns/net"}));
+  // With a wrong namespace, the agent would configure the node's own eth0.
+  const Result<port::FileStat> own = disk.stat(kOwnNamespace);
+  const Result<port::FileStat> its = disk.stat(network_namespace_);
   if (own && its && own->inode != its->inode) return {};
   return fail(Code::kUnavailable,
-              "the runtime names no process in the Pod's network namespace; it must run in the "
-              "same PID namespace as coracle, and keep a pause container");
+              "cannot find the Pod's network namespace; the runtime must run in the same PID and "
+              "mount namespaces as coracle");
 }
 
 // After an adoption, and after a CreateContainer whose outcome is unknown.
 void CriSandbox::list_containers() {
-  call("ListContainers", grpc::Writer().message(1, grpc::Writer().text(3, id_)),
+  call("ListContainers",
+       grpc::Writer().message(cri::ListRequest::kFilter,
+                              grpc::Writer().text(cri::ContainerFilter::kPodSandboxId, id_)),
        [this](grpc::Message reply) {
          needs_container_list_ = false;
-         for (const grpc::Message& listed : reply.messages(1)) {
-           const std::string id(listed.lookup(8, kContainerLabel));
+         for (const grpc::Message& listed : reply.messages(cri::ListResponse::kItems)) {
+           const std::string id(listed.lookup(cri::Container::kLabels, kContainerLabel));
            if (id.empty() || (is_announced_ && !containers_.contains(id))) continue;
            CriContainer& container = containers_[id];
            if (!container.runtime_id.empty() || container.call != nullptr) continue;
            container.record.id = id;
-           container.runtime_id = listed.text(1);
-           container.has_terminal = !listed.lookup(8, kTerminalLabel).empty();
+           container.runtime_id = listed.text(cri::Container::kId);
+           container.has_terminal = !listed.lookup(cri::Container::kLabels, kTerminalLabel).empty();
            container.needs_status = true;
          }
        });
 }
 
-// The Pod must hear of all its containers right after on_ready().
+// The Pod must hear of all its containers right after on_sandbox_ready().
 void CriSandbox::announce() {
   if (std::ranges::any_of(containers_, [](const auto& c) { return c.second.needs_status; })) return;
   is_announced_ = true;
-  events_.on_ready();
+  listener_.on_sandbox_ready();
   for (const auto& [id, container] : containers_)
-    events_.on_container(container.record);
+    listener_.on_container(status_of(container));
   schedule();
 }
 
@@ -203,44 +225,42 @@ void CriSandbox::advance_end() {
     if (is_stopped_ && (container.call != nullptr || container.needs_status)) return;
   }
   if (!id_.empty() && !is_stopped_) {
-    return call("StopPodSandbox", grpc::Writer().text(1, id_), [this](grpc::Message) {
-      is_stopped_ = true;
-      for (auto& [id, container] : containers_)
-        container.needs_status = !container.runtime_id.empty() && !container.is_over();
-    });
+    return call("StopPodSandbox", grpc::Writer().text(cri::IdMessage::kId, id_),
+                [this](grpc::Message) {
+                  is_stopped_ = true;
+                  for (auto& [id, container] : containers_)
+                    container.needs_status = !container.runtime_id.empty() && !container.is_over();
+                });
   }
   if (!id_.empty())
-    return call("RemovePodSandbox", grpc::Writer().text(1, id_),
+    return call("RemovePodSandbox", grpc::Writer().text(cri::IdMessage::kId, id_),
                 [this](grpc::Message) { id_.clear(); });
   is_over_ = true;
   runtime_.release_mounts(uid_);
   for (const auto& [id, container] : containers_) {
-    if (container.is_over() && !container.wants_removal) events_.on_container(container.record);
+    if (container.is_over() && !container.wants_removal)
+      listener_.on_container(status_of(container));
   }
   containers_.clear();
   const std::string why = why_lost_;
-  events_.on_lost(why);  // this may destroy the sandbox
+  listener_.on_sandbox_lost({why});  // this may destroy the sandbox
 }
 
 // --- Streams
 
 Result<const CriContainer*> CriSandbox::running(const std::string& id) const {
   if (!runtime_.is_connected()) return fail(Code::kUnavailable, runtime_.problem());
-  const CriContainer* found = container(id);
-  if (found != nullptr && !found->runtime_id.empty()) return found;
+  const auto found = containers_.find(id);
+  if (found != containers_.end() && !found->second.runtime_id.empty()) return &found->second;
   return fail(Code::kUnavailable, "the container is not running");
 }
 
-Result<std::unique_ptr<port::Command>> CriSandbox::run(const port::CommandOptions& options,
-                                                       port::CommandEvents& events) {
-  const CriContainer* found = TRY(running(options.id));
-  json::Tree tree;
-  const json::Node process = TRY(tree.parse(options.process));
-  CriCommand command{found->runtime_id, {}, options.input, options.terminal};
-  for (const json::Node word : process["args"])
-    command.words.emplace_back(word.string());
+Result<std::unique_ptr<port::Command>> CriSandbox::exec(const ExecRequest& request,
+                                                        port::CommandEvents& events) {
+  const CriContainer* found = TRY(running(request.id));
+  const CriCommand command{found->runtime_id, request.words, request.input, request.terminal};
   // Of the two calls, only ExecSync kills its process when it is cancelled.
-  if (options.kill_descendants) return cri_exec_sync(runtime_.client(), command, events);
+  if (request.timeout) return cri_exec_sync(runtime_.client(), command, *request.timeout, events);
   return cri_stream(runtime_.client(), runtime_.ports().network, command, events);
 }
 
@@ -255,10 +275,11 @@ Result<std::unique_ptr<port::Command>> CriSandbox::attach(const std::string& id,
 std::unique_ptr<port::Stream> CriSandbox::connect(const port::Endpoint& to,
                                                   port::StreamEvents& events) {
   const CriPorts& ports = runtime_.ports();
-  Result<std::unique_ptr<port::Stream>> stream = ports.host.connect_in(pid_, to, events);
+  Result<std::unique_ptr<port::Stream>> stream =
+      ports.host.connect_in(network_namespace_, to, events);
   if (stream) return std::move(*stream);
   // A failure must arrive as on_closed(), and no socket is ever created at this path.
-  return ports.network.connect_local(directory_ + "/stopped", events);
+  return ports.network.connect_local(directories_.run + "/stopped", events);
 }
 
 }  // namespace coracle::node

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "node/cri/cri_client.h"
-#include "port/sandbox.h"
+#include "node/runtime/runtime.h"
 
 namespace coracle::node {
 
@@ -38,23 +38,25 @@ struct CriContainer {
   bool is_over() const { return record.phase >= port::ContainerPhase::kExited; }
 };
 
-class CriSandbox final : public port::Sandbox, port::TurnEnd {
+class CriSandbox final : public RuntimeSandbox, port::TurnEnd {
  public:
   enum class Origin : uint8_t { kCreated, kAdopted };
   CriSandbox(CriRuntime& runtime,
              std::string uid,
-             std::string directory,
+             PodDirectories directories,
              Origin origin,
-             port::SandboxEvents& events);
+             SandboxListener& listener);
   ~CriSandbox() override;
 
   int64_t pid() const override { return pid_; }
-  void start(const port::ContainerStart& start) override;
+  std::string network_namespace() const override { return network_namespace_; }
+  std::unique_ptr<PendingContainer> new_container() const override;
+  void start(PendingContainer& pending) override;
   void signal(const std::string& id, int signal) override;  // always the image's stop signal
   void kill(const std::string& id) override;
   void forget(const std::string& id) override;
-  Result<std::unique_ptr<port::Command>> run(const port::CommandOptions& options,
-                                             port::CommandEvents& events) override;
+  Result<std::unique_ptr<port::Command>> exec(const ExecRequest& request,
+                                              port::CommandEvents& events) override;
   Result<std::unique_ptr<port::Command>> attach(const std::string& id,
                                                 bool input,
                                                 port::CommandEvents& events) override;
@@ -63,7 +65,6 @@ class CriSandbox final : public port::Sandbox, port::TurnEnd {
   void end() override { lose("ended"); }
 
   const std::string& uid() const { return uid_; }
-  const CriContainer* container(const std::string& id) const;
   // `running`: the IDs of the sandboxes and containers that ran a moment ago.
   void on_relist(const std::set<std::string, std::less<>>& running);
 
@@ -100,16 +101,18 @@ class CriSandbox final : public port::Sandbox, port::TurnEnd {
   void take_status(CriContainer& container, grpc::Message reply);
   void stop(CriContainer& container);
   void report(CriContainer& container, port::ContainerPhase phase);
+  ContainerStatus status_of(const CriContainer& container) const;
   void rotate_log(CriContainer& container);
   std::string sub_paths(const std::string& id) const;
 
   CriRuntime& runtime_;
   const std::string uid_;
-  const std::string directory_;
-  port::SandboxEvents& events_;
+  const PodDirectories directories_;
+  SandboxListener& listener_;
   std::string id_;
   std::vector<std::string> stale_ids_;  // other sandboxes of this Pod
-  int64_t pid_ = 0;
+  int64_t pid_ = 0;                     // of the pause container, if there is one
+  std::string network_namespace_;
   std::map<std::string, CriContainer> containers_;
   CriCall call_;
   std::string why_lost_;  // not empty: it is being removed
@@ -124,7 +127,7 @@ class CriSandbox final : public port::Sandbox, port::TurnEnd {
   bool is_over_ = false;
 };
 
-// The member "pid" of a verbose status, which containerd and CRI-O both have; 0 without it.
+// The member "pid" of a verbose status; 0 without it.
 int64_t pid_of_status(grpc::Message reply);
 
 }  // namespace coracle::node

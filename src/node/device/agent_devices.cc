@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Also the methods of PodActor that wait for devices.
 #include "node/device/agent_devices.h"
 
 #include "api/skim.h"
@@ -10,9 +9,6 @@
 
 namespace coracle::node {
 namespace {
-
-constexpr std::string_view kDevicesPending = "ContainerCreating";
-constexpr std::string_view kDeviceUnavailable = "DeviceUnavailable";
 
 class AgentDeviceHost final : public DeviceHost {
  public:
@@ -46,7 +42,7 @@ class AgentDeviceHost final : public DeviceHost {
     const auto found = pods_.find(uid);
     if (found == pods_.end()) return false;
     const ContainerState* state = found->second->record().find(container);
-    return (state != nullptr && state->alive()) || found->second->is_preparing_start(container);
+    return (state != nullptr && state->alive()) || found->second->starter().is_preparing(container);
   }
 
   std::string name_of(std::string_view uid) const override {
@@ -78,41 +74,6 @@ std::unique_ptr<DeviceHost> make_device_host(const PodActors& pods,
                                              const PodHost& agent,
                                              Registration& registration) {
   return std::make_unique<AgentDeviceHost>(pods, agent, registration);
-}
-
-bool PodActor::has_devices(ContainerState& state,
-                           json::Node pod,
-                           json::Node container,
-                           const std::string& id) {
-  if (around_.options.devices == nullptr) return true;
-  const DeviceReadiness readiness = around_.options.devices->prepare(pod, container, id);
-  if (readiness.state == DeviceReadiness::State::kReady) return true;
-  if (readiness.state == DeviceReadiness::State::kUnavailable) {
-    if (state.waiting_message != readiness.message)
-      warn(kDeviceUnavailable, readiness.message, state.name);
-    back_off_start(state, kDeviceUnavailable, readiness.message);
-    return false;
-  }
-  // While a failed call is repeated, the status goes on showing the failure.
-  if (state.waiting_reason != kDeviceUnavailable) {
-    state.waiting_reason = kDevicesPending;
-    state.waiting_message.clear();
-  }
-  state.not_before = around_.ports.clock.now() + minutes(1);
-  return false;
-}
-
-void PodActor::devices_changed() {
-  for (ContainerState& state : record_.containers) {
-    if (state.waiting_reason != kDevicesPending && state.waiting_reason != kDeviceUnavailable)
-      continue;
-    state.not_before = around_.ports.clock.now();
-    schedule();
-  }
-}
-
-void PodActor::report_to_devices(json::Node pod) {
-  if (around_.options.devices != nullptr) around_.options.devices->on_pod_changed(pod);
 }
 
 }  // namespace coracle::node

@@ -7,9 +7,10 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "node/pod/spec.h"
-#include "node/runtime/container_start.h"
+#include "node/runtime/container_paths.h"
 #include "node/volume/projection.h"
 #include "node/volume/volume_directory.h"
+#include "node/volume/volumes.h"
 
 namespace coracle::node {
 

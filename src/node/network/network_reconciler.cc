@@ -214,7 +214,7 @@ void NetworkReconciler::repair_pods(const port::NetworkState& state, NetworkStat
     const bool is_right = link != nullptr && link->is_up && link->master == bridge->name &&
                           link->has_hairpin && link->mtu == bridge->mtu;
     if (!pod.is_running || is_right) continue;
-    if (pod.link.namespace_pid <= 0) {  // it is being adopted, or is ending
+    if (pod.link.network_namespace.empty()) {  // it is being adopted, or is ending
       retry_->arm(ports_.clock.now() + kSandboxAgain);
       continue;
     }

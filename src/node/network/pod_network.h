@@ -15,7 +15,7 @@ namespace coracle::node {
 struct NetworkedPod {
   std::string ns;
   api::ObjectRef object;    // null while the API's form of an adopted Pod is unknown
-  port::PodLink link;       // namespace_pid is 0 while the sandbox does not answer
+  port::PodLink link;       // network_namespace is empty while the sandbox does not answer
   bool is_running = false;  // its link has been created
 };
 

@@ -49,7 +49,8 @@ DetachedPod::DetachedPod(const DetachedPodPorts& ports,
       run_directory_(std::move(run_directory)),
       timer_(ports.clock.timer(*this)) {
   load();
-  auto adopted = ports.sandboxes.adopt(directory_ + "/sandbox", *this);
+  const std::string uid = directory_.substr(directory_.rfind('/') + 1);
+  auto adopted = ports.runtime.adopt(uid, {directory_, run_directory_}, *this);
   if (adopted) sandbox_ = std::move(*adopted);
 }
 
@@ -87,12 +88,12 @@ void DetachedPod::kill() {
   schedule();
 }
 
-void DetachedPod::on_ready() {
+void DetachedPod::on_sandbox_ready() {
   is_connected_ = true;
   schedule();
 }
 
-void DetachedPod::on_container(const port::ContainerRecord& now) {
+void DetachedPod::on_container(const ContainerStatus& now) {
   for (ContainerState& state : record_.containers) {
     if (state.id() != now.id || now.phase == port::ContainerPhase::kStarting) continue;
     state.run =
@@ -101,7 +102,7 @@ void DetachedPod::on_container(const port::ContainerRecord& now) {
   schedule();
 }
 
-void DetachedPod::on_lost(std::string_view) {
+void DetachedPod::on_sandbox_lost(const SandboxLoss&) {
   is_lost_ = true;
 }
 
@@ -160,14 +161,13 @@ void DetachedPod::on_hook(size_t container, HookType, bool, std::string_view) {
 
 Result<std::unique_ptr<port::Command>> DetachedPod::run_in(size_t container,
                                                            const std::vector<std::string>& words,
+                                                           Duration timeout,
                                                            port::CommandEvents& events) {
-  port::CommandOptions options;
-  options.id = record_.containers[container].id();
-  const std::string bundle =
-      join({directory_, "/containers/", record_.containers[container].directory()});
-  options.process = TRY(joining_process(ports_.disk, bundle, words, false));
-  if (ports_.disk.stat(run_directory_)) options.scratch_directory = run_directory_;
-  return sandbox_->run(options, events);
+  const ContainerState& state = record_.containers[container];
+  return exec_in(
+      *sandbox_,
+      {.id = state.id(), .directory = state.directory(), .words = words, .timeout = timeout},
+      events);
 }
 
 }  // namespace coracle::node

@@ -11,9 +11,9 @@
 #include "json/tree.h"
 #include "node/pod/record.h"
 #include "node/probe/hook.h"
+#include "node/runtime/runtime.h"
 #include "node/shutdown.h"
 #include "port/disk.h"
-#include "port/sandbox.h"
 
 namespace coracle::node {
 
@@ -27,11 +27,11 @@ struct DetachedPodPorts {
   port::Disk& disk;
   port::Network& network;
   port::Random& random;
-  port::Sandboxes& sandboxes;
+  Runtime& runtime;
 };
 
 class DetachedPod final : public StoppablePod,
-                          port::SandboxEvents,
+                          SandboxListener,
                           port::Alarm,
                           HookListener,
                           CommandRunner {
@@ -49,13 +49,14 @@ class DetachedPod final : public StoppablePod,
 
  private:
   void load();
-  void on_ready() override;
-  void on_container(const port::ContainerRecord& now) override;
-  void on_lost(std::string_view why) override;
+  void on_sandbox_ready() override;
+  void on_container(const ContainerStatus& now) override;
+  void on_sandbox_lost(const SandboxLoss& loss) override;
   void on_alarm(port::Timer& timer) override;
   void on_hook(size_t container, HookType type, bool ok, std::string_view why) override;
   Result<std::unique_ptr<port::Command>> run_in(size_t container,
                                                 const std::vector<std::string>& words,
+                                                Duration timeout,
                                                 port::CommandEvents& events) override;
   void stop_container(size_t index);
   void signal_container(size_t index);
@@ -68,7 +69,7 @@ class DetachedPod final : public StoppablePod,
   json::Node pod_;
   PodRecord record_;
   std::unique_ptr<port::Timer> timer_;
-  std::unique_ptr<port::Sandbox> sandbox_;
+  std::unique_ptr<RuntimeSandbox> sandbox_;
   std::vector<std::unique_ptr<Hook>> hooks_;
   bool is_connected_ = false;
   bool is_killed_ = false;

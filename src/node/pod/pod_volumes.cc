@@ -1,123 +1,150 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a pod's volumes need before it gets a sandbox, and their updates while it runs. Jobs do the
-// work on the data disk.
+#include "node/pod/pod_volumes.h"
+
+#include <utility>
+
+#include "api/network/agent_link.h"
 #include "base/bytes.h"
-#include "node/log_links.h"
-#include "node/pod/pod_actor.h"
 #include "node/volume/claims.h"
 #include "node/volume/volume_quota.h"
-#include "node/volume/volumes.h"
 
 namespace coracle::node {
 
-void PodActor::refresh_volumes(json::Node pod) {
-  constexpr Duration kUpdateAgain = minutes(1);  // files of a running pod, e.g. on a full disk
-  if (!pod || record_.phase != Phase::kRunning) return;
-  const bool complete = tokens_.ensure(pod);
-  if (!volumes_dirty_ || !complete) return;
-  const Mono now = around_.ports.clock.now();
-  if (now < volumes_not_before_) return wake(volumes_not_before_);
-  const Place here = place();
-  const VolumeContext context{pod,
-                              around_.client.state(),
-                              around_.ports.disk,
-                              around_.pod_directory(record_.uid),
-                              around_.pod_run_directory(record_.uid),
-                              here,
-                              tokens_.all(),
-                              around_.ports.clock.wall(),
-                              around_.options.data_directory};
-  const Result<> updated = update_volumes(context);
-  volumes_dirty_ = !updated;
-  volumes_not_before_ = updated ? Mono{} : now + kUpdateAgain;
-  std::string why = updated ? std::string() : updated.error().message;
-  if (!updated) wake(volumes_not_before_);
-  if (!updated && why != volumes_lack_) warn("FailedMount", why);  // each event is a write to flash
-  volumes_lack_ = std::move(why);
+PodVolumes::PodVolumes(PodContext& context)
+    : context_(context),
+      tokens_(node_.client,
+              node_.ports.clock,
+              *this,
+              node_.options.remote_heartbeat >= api::kMeteredHeartbeat),
+      owner_(node_.ports.disk, node_.ports.queues, *this) {}
+
+std::optional<PreparedVolumes> PodVolumes::prepare(json::Node pod) {
+  ASSERT(record_.phase == Phase::kNew && !is_preparing_);
+  if (!tokens_.ensure(pod)) {
+    record_.retry_at = context_.now() + seconds(30);  // or when the answer comes
+    return std::nullopt;
+  }
+  std::optional<PreparedVolumes> volumes = std::exchange(prepared_, std::nullopt);
+  if (!volumes)
+    submit_job(pod);
+  else if (!are_ready(*volumes, pod))
+    volumes.reset();
+  return volumes;
 }
 
 // A Pod with volumes that may be on another disk gets its own queue, once its earlier jobs are
 // done.
-void PodActor::prepare_volumes_later(json::Node pod) {
+void PodVolumes::submit_job(json::Node pod) {
   bool needs_isolation = false;
   for (const json::Node volume : pod["spec"]["volumes"])
     needs_isolation = needs_isolation || volume["hostPath"] || is_claim(volume);
-  if (!needs_isolation || jobs_.is_isolated())
-    return jobs_.submit(make_volume_job(setup_request(pod)));
-  if (!is_starting()) starting_since_ = around_.ports.clock.now();
   is_preparing_ = true;
-  jobs_.then([this] {
+  if (!needs_isolation || context_.jobs.is_isolated())
+    return context_.jobs.submit(
+        make_volume_job({node_, pod, record_, context_.place(), tokens_.all()}, *this));
+  context_.jobs.then([this] {
     is_preparing_ = false;
-    if (!jobs_.is_pending()) jobs_.isolate();
-    schedule();
+    if (!context_.jobs.is_pending()) context_.jobs.isolate();
+    context_.schedule();
   });
 }
 
-void PodActor::on_volumes_prepared(PreparedVolumes volumes) {
+void PodVolumes::on_volumes_prepared(PreparedVolumes volumes) {
   is_preparing_ = false;
-  if (volumes.has_new_claims) around_.host.on_claims_created();
-  prepared_volumes_ = std::move(volumes);
-  schedule();
+  if (volumes.has_new_claims) node_.host.on_claims_created();
+  prepared_ = std::move(volumes);
+  context_.schedule();
 }
 
 // False: not now; the record says when to try again.
-bool PodActor::are_ready(const PreparedVolumes& volumes, json::Node pod) {
+bool PodVolumes::are_ready(const PreparedVolumes& volumes, json::Node pod) {
   if (!volumes.failure_reason.empty()) {
-    fail_sandbox(volumes.failure_reason, volumes.failure);
+    context_.fail_sandbox(volumes.failure_reason, volumes.failure);
     return false;
   }
   if (ensure_room(pod) && owner_.ensure(pod, volumes.group_volumes)) return true;
-  record_.retry_at = around_.ports.clock.now() + seconds(30);  // or when the walk is over
+  record_.retry_at = context_.now() + seconds(30);  // or when the walk is over
   return false;
 }
 
-// What its containers wrote goes at once. Its logs stay until the Pod is deleted, if there is room.
-void PodActor::free_storage() {
-  const std::string own = around_.pod_directory(record_.uid);
-  jobs_.remove_trees({own + "/containers", own + "/volumes"});
-  if (logs_at_end_ == Logs::kRemove) remove_log_files();
+void PodVolumes::on_tokens(bool ok, std::string_view why) {
+  if (ok) {
+    is_dirty_ = true;
+    if (record_.phase == Phase::kNew) record_.retry_at = context_.now();
+  } else if (record_.phase == Phase::kNew) {
+    context_.warn("FailedMount",
+                  join({"MountVolume.SetUp failed for volume : failed to fetch token: ", why}));
+  }
+  context_.schedule();
 }
 
-void PodActor::remove_log_files() {
-  const auto unlink = [files = around_.files(), uid = record_.uid] {
-    unlink_pod_logs(files, uid);
-    return true;
-  };
-  jobs_.run(unlink, [](bool) {});
-  jobs_.remove_trees(log_directories(around_, record_.uid));
-}
-
-void PodActor::remove_logs() {
-  remove_log_files();
-  warn("LogsRemoved", "The node was low on disk space, and removed the logs of this ended Pod.");
-}
-
-void PodActor::on_owned(const std::string& volume, const Result<>& outcome) {
-  schedule();
+void PodVolumes::on_owned(const std::string& volume, const Result<>& outcome) {
+  context_.schedule();
   if (record_.phase != Phase::kNew) return;
-  record_.retry_at = around_.ports.clock.now();
+  record_.retry_at = context_.now();
   if (outcome) return;
-  fail_sandbox("FailedMount", join({"MountVolume.SetUp failed for volume \"", volume,
-                                    "\" : applyFSGroup failed: ", outcome.error().message}));
+  context_.fail_sandbox("FailedMount",
+                        join({"MountVolume.SetUp failed for volume \"", volume,
+                              "\" : applyFSGroup failed: ", outcome.error().message}));
 }
 
 // Without this count, each successor of an evicted pod would write some more.
-bool PodActor::ensure_room(json::Node pod) {
-  std::vector<FootprintPart> parts = quota_parts(around_, pod);
+bool PodVolumes::ensure_room(json::Node pod) {
+  std::vector<FootprintPart> parts = quota_parts(node_, pod);
   if (has_room_ || parts.empty()) return true;
-  if (!counts_.is_pending()) measure_footprints(around_, counts_, std::move(parts), *this);
+  if (!counts_.is_pending()) measure_footprints(node_, counts_, std::move(parts), *this);
   return false;
 }
 
-void PodActor::on_footprints(const Footprints& footprints) {
-  schedule();
-  if (record_.phase != Phase::kNew || !pod_) return;
-  const auto tree = pod_tree();
+void PodVolumes::on_footprints(const Footprints& footprints) {
+  context_.schedule();
+  if (record_.phase != Phase::kNew || !context_.object) return;
+  const auto tree = context_.tree();
   const std::string excess =
-      quota_excess(around_.client.state(), tree->root, footprints.begin()->second);
+      quota_excess(node_.client.state(), tree->root, footprints.begin()->second);
   has_room_ = excess.empty();
-  record_.retry_at = around_.ports.clock.now();
-  if (!has_room_) fail_sandbox("FailedMount", excess + "Expand the claim, or mount it read-only.");
+  record_.retry_at = context_.now();
+  if (!has_room_)
+    context_.fail_sandbox("FailedMount", excess + "Expand the claim, or mount it read-only.");
+}
+
+void PodVolumes::on_source_changed() {
+  if (record_.phase == Phase::kNew) record_.retry_at = context_.now();
+  is_dirty_ = true;
+  update_not_before_ = {};
+}
+
+void PodVolumes::refresh(json::Node pod) {
+  update_files(pod);
+  const bool is_live = record_.phase == Phase::kNew || record_.phase == Phase::kRunning;
+  if (const std::optional<Mono> due = tokens_.due(); due && is_live) context_.wake(*due);
+}
+
+void PodVolumes::update_files(json::Node pod) {
+  constexpr Duration kUpdateAgain = minutes(1);  // files of a running pod, e.g. on a full disk
+  if (!pod || record_.phase != Phase::kRunning) return;
+  const bool complete = tokens_.ensure(pod);
+  if (!is_dirty_ || !complete) return;
+  const Mono now = context_.now();
+  if (now < update_not_before_) return context_.wake(update_not_before_);
+  const Place here = context_.place();
+  const VolumeContext context{pod,
+                              node_.client.state(),
+                              node_.ports.disk,
+                              context_.directory(),
+                              context_.run_directory(),
+                              here,
+                              tokens_.all(),
+                              node_.ports.clock.wall(),
+                              node_.options.data_directory};
+  const Result<> updated = update_volumes(context);
+  is_dirty_ = !updated;
+  update_not_before_ = updated ? Mono{} : now + kUpdateAgain;
+  std::string why = updated ? std::string() : updated.error().message;
+  if (!updated) context_.wake(update_not_before_);
+  if (!updated && why != update_error_)
+    context_.warn("FailedMount", why);  // each event is a write to flash
+  update_error_ = std::move(why);
 }
 
 }  // namespace coracle::node

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Changes of cpu and memory of running containers (pods/resize; upstream pkg/kubelet/allocation):
-// made in their control groups, at once.
+#include "node/pod/resize.h"
+
 #include <utility>
 
 #include "api/pod/allocated.h"
 #include "api/pod/pod_amounts.h"
 #include "base/bytes.h"
-#include "node/pod/pod_actor.h"
+#include "node/pod/decide.h"
 #include "node/pod/resize_room.h"
 
 namespace coracle::node {
@@ -55,7 +55,7 @@ std::string pod_resources_text(json::Node pod) {
 }
 
 // A container that starts while a resize waits must not give the Pod what was refused to it.
-json::Node PodActor::with_resources_in_force(json::Node pod, json::Tree& tree) {
+json::Node PodResizer::with_resources_in_force(json::Node pod, json::Tree& tree) {
   if (record_.resize.type.empty()) {
     record_.resources = pod_resources_text(pod);
     return pod;
@@ -71,7 +71,7 @@ json::Node PodActor::with_resources_in_force(json::Node pod, json::Tree& tree) {
 }
 
 // A container that has ended for good keeps the values of its last run, and does not count.
-bool PodActor::is_resized(json::Node pod) {
+bool PodResizer::is_resized(json::Node pod) {
   const std::vector<ContainerSpec> specs = containers_of(pod);
   bool differs = false;
   bool has_started = false;
@@ -87,7 +87,7 @@ bool PodActor::is_resized(json::Node pod) {
   return differs || (has_started && record_.resources != pod_resources_text(pod));
 }
 
-void PodActor::resize(json::Node pod) {
+void PodResizer::resize(json::Node pod) {
   record_.resize = {};
   const int64_t generation = pod["metadata"]["generation"].integer();
   if (record_.phase != Phase::kRunning || !pod ||
@@ -96,26 +96,27 @@ void PodActor::resize(json::Node pod) {
   if (is_resized(pod)) {
     json::Tree tree;
     record_.resize.type = api::kResizePending;
-    record_.resize =
-        room_for_resize(around_.client.state(), pod, with_resources_in_force(pod, tree), place());
-    if (!record_.resize.type.empty()) return wake(around_.ports.clock.now() + kAgainAfter);
+    record_.resize = room_for_resize(node_.client.state(), pod, with_resources_in_force(pod, tree),
+                                     context_.place());
+    if (!record_.resize.type.empty()) return context_.wake(context_.now() + kAgainAfter);
     const std::vector<ContainerSpec> specs = containers_of(pod);
     for (size_t i = 0; i < specs.size(); ++i)
       resize_container(record_.containers[i], specs[i], pod);
-    if (!record_.resize.type.empty()) return wake(around_.ports.clock.now() + kAgainAfter);
+    if (!record_.resize.type.empty()) return context_.wake(context_.now() + kAgainAfter);
   }
-  const Result<> done = around_.cgroups.configure_pod(record_.uid, pod, place().memory_bytes);
+  const Result<> done =
+      node_.cgroups.configure_pod(record_.uid, pod, context_.place().memory_bytes);
   if (!done && !record_.resources.empty() && record_.resources != pod_resources_text(pod)) {
     record_.resize = {kInProgress, "Error", done.error().message};
-    return wake(around_.ports.clock.now() + kAgainAfter);
+    return context_.wake(context_.now() + kAgainAfter);
   }
   record_.resources = pod_resources_text(pod);
   resized_generation_ = generation;
 }
 
-void PodActor::resize_container(ContainerState& state,
-                                const ContainerSpec& container,
-                                json::Node pod) {
+void PodResizer::resize_container(ContainerState& state,
+                                  const ContainerSpec& container,
+                                  json::Node pod) {
   const std::string wanted = resources_text(container.node);
   if (!state.alive()) {
     if (state.ended) state.resources = wanted;
@@ -135,23 +136,24 @@ void PodActor::resize_container(ContainerState& state,
       wants_restart(container.node, pod, *before, pod_before ? *pod_before : json::Node())) {
     state.kill_reason = join({"Container ", state.name, " resize requires restart"});
     record_.resize = {kInProgress, {}, {}};
-    return schedule();
+    return context_.schedule();
   }
-  const std::string path = around_.cgroups.container_path(record_.uid, state.id());
-  around_.cgroups.lift_pod_limits(record_.uid);
-  const Result<> done = around_.cgroups.limit(path, container_limits(pod, container.node));
+  const std::string path = node_.cgroups.container_path(record_.uid, state.id());
+  node_.cgroups.lift_pod_limits(record_.uid);
+  const Result<> done = node_.cgroups.limit(path, container_limits(pod, container.node));
   if (!done) {
     record_.resize = {kInProgress, "Error", done.error().message};
     json::Tree old;  // the Pod must not stay without limits
     const json::Node copy = old.make_root(pod);
     replace_resources(copy["spec"], record_.resources);
     if (!record_.resources.empty())
-      static_cast<void>(around_.cgroups.configure_pod(record_.uid, copy, place().memory_bytes));
+      static_cast<void>(
+          node_.cgroups.configure_pod(record_.uid, copy, context_.place().memory_bytes));
     return;
   }
   state.pod_resources = pod_resources_text(pod);
   if (std::exchange(state.resources, wanted) != wanted)
-    event("ResizeCompleted", join({"Pod resize completed: ", wanted}), state.name);
+    context_.event("ResizeCompleted", join({"Pod resize completed: ", wanted}), state.name);
 }
 
 }  // namespace coracle::node

@@ -6,9 +6,9 @@
 
 #include "base/bytes.h"
 #include "json/stored.h"
-#include "node/cri/cri_runtime.h"
 #include "node/device/bundle_devices.h"
 #include "node/image/manifest.h"
+#include "node/runtime/container_paths.h"
 #include "node/runtime/run_directory.h"
 #include "node/volume/nfs.h"
 #include "node/volume/propagation.h"
@@ -26,8 +26,7 @@ class SetupJob : public port::Job {
         record_(request.record),
         place_(request.place),
         tokens_(request.tokens),
-        now_(request.around.ports.clock.wall()),
-        listener_(request.listener) {}
+        now_(request.around.ports.clock.wall()) {}
 
   // The tree exists only while the job runs: many jobs may be waiting.
   void run() final {
@@ -57,12 +56,13 @@ class SetupJob : public port::Job {
   const Place place_;
   const std::vector<TokenText> tokens_;
   const Wall now_;
-  SetupListener& listener_;
 };
 
 class VolumeJob final : public SetupJob {
  public:
-  explicit VolumeJob(const SetupRequest& request) : SetupJob(request) {}
+  VolumeJob(const SetupRequest& request, VolumeJobListener& listener)
+      : SetupJob(request),
+        listener_(listener) {}
   void done() override { listener_.on_volumes_prepared(std::move(result_)); }
 
  private:
@@ -104,6 +104,7 @@ class VolumeJob final : public SetupJob {
     }
   }
 
+  VolumeJobListener& listener_;
   PreparedVolumes result_;
 };
 
@@ -118,25 +119,20 @@ StartFacts start_facts(const SetupRequest& request,
                    .cgroup_path = around.cgroups.container_path(uid, id),
                    .cgroup_features = around.cgroups.features(),
                    .names = {around.options.cluster_dns, around.options.cluster_domain},
-                   .resolv_conf = around.options.resolv_conf,
-                   .runtime = around.options.runtime};
+                   .resolv_conf = around.options.resolv_conf};
   for (const auto& [reference, image] : start.images)
     facts.layer_paths[&image] = around.images.store().layer_paths(image);
-  if (CriRuntime* cri = around.options.cri) {
-    facts.cri_pid = cri->ports().host.own_pid();
-    facts.cri_sub_path_directory = cri->sub_path_directory(uid);
-  }
   return facts;
 }
 
 class StartJob final : public SetupJob {
  public:
-  StartJob(const SetupRequest& request, PreparedStart start, int64_t first_pid)
+  StartJob(const SetupRequest& request, PreparedStart start, StartJobListener& listener)
       : SetupJob(request),
         start_(std::move(start)),
         id_(join({start_.container, "-", std::to_string(start_.attempt)})),
         facts_(start_facts(request, start_, id_)),
-        first_pid_(first_pid),
+        listener_(listener),
         config_path_(request.around.images.store().config_path(own_image())) {}
   void done() override { listener_.on_start_prepared(std::move(start_)); }
 
@@ -156,15 +152,18 @@ class StartJob final : public SetupJob {
     const std::vector<ContainerSpec> specs = containers_of(pod);
     const ContainerSpec& spec = *std::ranges::find(specs, start_.container, &ContainerSpec::name);
     const ContainerImages images = start_.image_pointers();
-    const VolumeContext volumes = volume_context(pod);
-    return prepare_container({files_, facts_, volumes, pod, spec, record_, own_image(), images,
-                              place_, id_, start_.attempt, start_.sandbox_pid, first_pid_});
+    VolumeContext volumes = volume_context(pod);
+    volumes.sandbox_pid = start_.pending->volume_pid();
+    const StartContext context{files_,      facts_, pod, spec,          record_,
+                               own_image(), images, id_, start_.attempt};
+    const ContainerConfig config = TRY(make_container_config(context, volumes));
+    return start_.pending->prepare(config);
   }
 
   PreparedStart start_;
   const std::string id_;
   const StartFacts facts_;
-  const int64_t first_pid_;
+  StartJobListener& listener_;
   const std::string config_path_;
 };
 
@@ -177,14 +176,15 @@ ContainerImages PreparedStart::image_pointers() const {
   return pointers;
 }
 
-std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request) {
-  return std::make_unique<VolumeJob>(request);
+std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request,
+                                           VolumeJobListener& listener) {
+  return std::make_unique<VolumeJob>(request, listener);
 }
 
 std::unique_ptr<port::Job> make_start_job(const SetupRequest& request,
                                           PreparedStart start,
-                                          int64_t first_pid) {
-  return std::make_unique<StartJob>(request, std::move(start), first_pid);
+                                          StartJobListener& listener) {
+  return std::make_unique<StartJob>(request, std::move(start), listener);
 }
 
 }  // namespace coracle::node

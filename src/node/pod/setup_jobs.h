@@ -8,9 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "node/eviction/footprint.h"
 #include "node/pod/job_state.h"
-#include "node/runtime/container_start.h"
+#include "node/runtime/container_config.h"
+#include "node/runtime/runtime.h"
+#include "node/surroundings.h"
 #include "node/volume/claims.h"
 
 namespace coracle::node {
@@ -31,7 +32,8 @@ struct PreparedStart {
   std::string image;      // as in the spec
   std::string resources;  // as in ContainerState
   int64_t attempt = 0;
-  int64_t sandbox_pid = 0;
+  uint64_t sandbox = 0;  // PodSandbox::generation()
+  std::shared_ptr<PendingContainer> pending = {};
   std::string pod_resources = {};            // as in ContainerState
   std::map<std::string, Image> images = {};  // by reference, with those of image volumes
   Result<PreparedContainer> result{fail(Code::kInternal, "the container was not prepared")};
@@ -39,13 +41,20 @@ struct PreparedStart {
   ContainerImages image_pointers() const;
 };
 
-class SetupListener {
+class VolumeJobListener {
  public:
   virtual void on_volumes_prepared(PreparedVolumes volumes) = 0;
+
+ protected:
+  ~VolumeJobListener() = default;
+};
+
+class StartJobListener {
+ public:
   virtual void on_start_prepared(PreparedStart start) = 0;
 
  protected:
-  ~SetupListener() = default;
+  ~StartJobListener() = default;
 };
 
 // Borrowed until the job is made.
@@ -55,12 +64,12 @@ struct SetupRequest {
   const PodRecord& record;
   Place place;
   const std::vector<TokenText>& tokens;
-  SetupListener& listener;
 };
 
-std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request);
+std::unique_ptr<port::Job> make_volume_job(const SetupRequest& request,
+                                           VolumeJobListener& listener);
 std::unique_ptr<port::Job> make_start_job(const SetupRequest& request,
                                           PreparedStart start,
-                                          int64_t first_pid);
+                                          StartJobListener& listener);
 
 }  // namespace coracle::node

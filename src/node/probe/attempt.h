@@ -41,6 +41,7 @@ class CommandRunner {
  public:
   virtual Result<std::unique_ptr<port::Command>> run_in(size_t container,
                                                         const std::vector<std::string>& words,
+                                                        Duration timeout,
                                                         port::CommandEvents& events) = 0;
 
  protected:

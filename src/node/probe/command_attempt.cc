@@ -19,7 +19,7 @@ class CommandAttempt final : public LateAttempt, port::CommandEvents {
     for (const std::string& word : deed.words)
       text_ += (text_.empty() ? "" : " ") + word;
     port::CommandEvents& events = *this;
-    auto command = place.runner.run_in(place.container, deed.words, events);
+    auto command = place.runner.run_in(place.container, deed.words, timeout, events);
     if (command)
       command_ = std::move(*command);
     else

@@ -14,7 +14,7 @@
 #include "json/writer.h"
 #include "node/device/bundle_devices.h"
 #include "node/pod/spec.h"
-#include "node/runtime/capabilities.h"
+#include "node/runtime/confinement.h"
 #include "node/runtime/seccomp.h"
 #include "node/runtime/sysctls.h"
 #include "node/runtime/user_namespace.h"
@@ -22,14 +22,6 @@
 namespace coracle::node {
 
 namespace {
-
-constexpr std::array<std::string_view, 12> kMaskedPaths = {
-    "/proc/acpi",       "/proc/asound",      "/proc/interrupts",
-    "/proc/kcore",      "/proc/keys",        "/proc/latency_stats",
-    "/proc/timer_list", "/proc/timer_stats", "/proc/sched_debug",
-    "/proc/scsi",       "/sys/firmware",     "/sys/devices/virtual/powercap"};
-constexpr std::array<std::string_view, 5> kReadOnlyPaths = {"/proc/bus", "/proc/fs", "/proc/irq",
-                                                            "/proc/sys", "/proc/sysrq-trigger"};
 
 struct BaseMount {
   std::string_view target;
@@ -60,7 +52,7 @@ class Config {
       : b_(bundle),
         out_(text_),
         security_(bundle.container["securityContext"]),
-        capabilities_(container_capabilities(bundle.container, bundle.capabilities)) {}
+        confinement_(confinement_of(bundle.container, bundle.capabilities)) {}
   std::string write();
 
  private:
@@ -81,14 +73,14 @@ class Config {
   void sysctls();
   void seccomp();
   void list(std::string_view name, const Strings& items);
-  bool privileged() const { return security_["privileged"].boolean(); }
+  bool privileged() const { return confinement_.privileged; }
   json::Node pod_security() const { return b_.pod["spec"]["securityContext"]; }
 
   const Bundle& b_;
   std::string text_;
   json::Writer out_;
   json::Node security_;
-  std::vector<std::string_view> capabilities_;
+  Confinement confinement_;
 };
 
 std::string Config::write() {
@@ -98,7 +90,7 @@ std::string Config::write() {
   out_.key("root");
   out_.begin_object();
   out_.member("path", std::string_view(b_.root));
-  out_.member("readonly", security_["readOnlyRootFilesystem"].boolean());
+  out_.member("readonly", confinement_.read_only_root);
   out_.end_object();
   mounts();
   linux_part();
@@ -135,7 +127,7 @@ void Config::process() {
   std::string_view directory = b_.container["workingDir"].string(b_.image.work_directory);
   out_.member("cwd", directory.empty() ? std::string_view("/") : directory);
   capabilities();
-  out_.member("noNewPrivileges", !security_["allowPrivilegeEscalation"].boolean(true));
+  out_.member("noNewPrivileges", confinement_.no_new_privileges);
   selinux_label();
   if (!b_.app_armor.empty()) out_.member("apparmorProfile", std::string_view(b_.app_armor));
   out_.member("oomScoreAdj", b_.oom_score_adjust);
@@ -156,7 +148,7 @@ void Config::selinux_label() {
 
 void Config::capabilities() {
   Strings held;
-  for (const std::string_view name : capabilities_)
+  for (const std::string_view name : confinement_.capabilities)
     held.push_back(join({"CAP_", name}));
   out_.key("capabilities");
   out_.begin_object();
@@ -214,9 +206,10 @@ void Config::linux_part() {
   id_mappings();
   resources();
   sysctls();
-  if (!privileged() && security_["procMount"].string() != "Unmasked") {
-    list("maskedPaths", {kMaskedPaths.begin(), kMaskedPaths.end()});
-    list("readonlyPaths", {kReadOnlyPaths.begin(), kReadOnlyPaths.end()});
+  if (!confinement_.masked_paths.empty()) {
+    list("maskedPaths", {confinement_.masked_paths.begin(), confinement_.masked_paths.end()});
+    list("readonlyPaths",
+         {confinement_.read_only_paths.begin(), confinement_.read_only_paths.end()});
   }
   seccomp();
   out_.end_object();
@@ -304,7 +297,7 @@ void Config::resources() {
   out_.end_object();
   write_device_rules(b_.devices, out_);
   // runc allows /dev/net/tun, and VPN clients rely on it. It is of no use without this capability.
-  if (std::ranges::count(capabilities_, "NET_ADMIN") > 0)
+  if (std::ranges::count(confinement_.capabilities, "NET_ADMIN") > 0)
     out_.raw(R"({"allow":true,"type":"c","major":10,"minor":200,"access":"rwm"})");
   out_.end_array();
   if (wanted.memory_bytes > 0) {
@@ -325,10 +318,8 @@ void Config::resources() {
   if (b_.cgroup_features.unified) {
     out_.key("unified");
     out_.begin_object();
-    // Versions of crun convert shares differently, and a resize must agree with the start.
-    out_.member("cpu.weight",
-                std::string_view(std::to_string(cpu_weight(wanted.cpu_request_millis))));
-    if (b_.cgroup_features.memory) out_.member("memory.oom.group", "1");
+    for (const auto& [name, value] : unified_settings(wanted, b_.cgroup_features))
+      out_.member(name, std::string_view(value));
     out_.end_object();
   }
   out_.key("pids");
@@ -351,7 +342,7 @@ void Config::sysctls() {
 void Config::seccomp() {
   if (!has_seccomp_filter(b_.pod, b_.container)) return;
   out_.key("seccomp");
-  out_.raw(b_.seccomp.empty() ? default_seccomp(capabilities_) : b_.seccomp);
+  out_.raw(b_.seccomp.empty() ? default_seccomp(confinement_.capabilities) : b_.seccomp);
 }
 
 // Each container's share of the memory that only spec.resources requests.

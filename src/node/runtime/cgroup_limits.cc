@@ -41,6 +41,16 @@ CgroupLimits pod_limits(json::Node pod) {
   return {request_of(pod, "cpu"), pod_limit(pod, "cpu"), pod_limit(pod, "memory")};
 }
 
+std::map<std::string_view, std::string> unified_settings(const CgroupLimits& limits,
+                                                         const CgroupFeatures& features) {
+  std::map<std::string_view, std::string> settings;
+  if (!features.unified) return settings;
+  // Versions of crun convert shares differently, and a resize must agree with the start.
+  settings["cpu.weight"] = std::to_string(cpu_weight(limits.cpu_request_millis));
+  if (features.memory) settings.emplace("memory.oom.group", "1");
+  return settings;
+}
+
 Error no_memory_controller() {
   return fail(Code::kUnavailable,
               "a memory limit needs the kernel's memory controller, which is off on this node; "

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <string>
 
 #include "base/result.h"
 #include "json/tree.h"
@@ -28,6 +30,10 @@ struct CgroupLimits {
 CgroupLimits container_limits(json::Node pod, json::Node container);  // spec.resources fills gaps
 // With its overhead. Without spec.resources, a Pod has a limit only if each container has one.
 CgroupLimits pod_limits(json::Node pod);
+
+// The files of a container's group that the runtime writes verbatim. Version 1 has none.
+std::map<std::string_view, std::string> unified_settings(const CgroupLimits& limits,
+                                                         const CgroupFeatures& features);
 
 Error no_memory_controller();
 

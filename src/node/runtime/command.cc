@@ -8,8 +8,6 @@ namespace coracle::node {
 
 namespace {
 
-constexpr size_t kConfigBytesMax = 4 * 1024 * 1024;
-
 // A container may answer the last input within this time.
 constexpr Duration kAttachLinger = milliseconds(250);
 
@@ -22,7 +20,7 @@ class Attached final : public port::Command, port::CommandEvents, port::Alarm {
   ~Attached() override {
     if (input_ == AttachInput::kOnce && command_ != nullptr) command_->close_input();
   }
-  Result<> open(port::Sandbox& sandbox, const std::string& id) {
+  Result<> open(RuntimeSandbox& sandbox, const std::string& id) {
     command_ = TRY(sandbox.attach(id, input_ != AttachInput::kNone, *this));
     return {};
   }
@@ -60,35 +58,19 @@ class Attached final : public port::Command, port::CommandEvents, port::Alarm {
   bool over_ = false;
 };
 
-void add_terminal_type(json::Node environment) {
-  for (const json::Node line : environment) {
-    if (line.string().starts_with("TERM=")) return;
-  }
-  environment.append("TERM=xterm");
-}
-
 }  // namespace
 
-Result<std::string> joining_process(port::Disk& disk,
-                                    const std::string& bundle,
-                                    const std::vector<std::string>& words,
-                                    bool terminal) {
-  const std::string text = TRY(disk.read_file(bundle + "/config.json", kConfigBytesMax));
-  json::Tree tree;
-  const json::Node process = TRY(tree.parse(text))["process"];
-  process.set("terminal", terminal);
-  const json::Node arguments = process.array("args");
-  arguments.clear();
-  for (const std::string& word : words) {
+Result<std::unique_ptr<port::Command>> exec_in(RuntimeSandbox& sandbox,
+                                               const ExecRequest& request,
+                                               port::CommandEvents& events) {
+  for (const std::string& word : request.words) {
     if (word.find('\0') != std::string::npos)
       return fail(Code::kBadRequest, "an argument of the command contains a NUL byte");
-    arguments.append(std::string_view(word));
   }
-  if (terminal) add_terminal_type(process.array("env"));
-  return json::write(process);
+  return sandbox.exec(request, events);
 }
 
-Result<std::unique_ptr<port::Command>> attach_to(port::Sandbox& sandbox,
+Result<std::unique_ptr<port::Command>> attach_to(RuntimeSandbox& sandbox,
                                                  port::Clock& clock,
                                                  const std::string& id,
                                                  AttachInput input,

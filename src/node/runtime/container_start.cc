@@ -6,21 +6,18 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/sort.h"
-#include "node/cri/cri_pod.h"
 #include "node/device/bundle_devices.h"
 #include "node/image/lower_directories.h"
 #include "node/log_buffers.h"
 #include "node/log_links.h"
-#include "node/pod/detached_pod.h"
 #include "node/pod/environment.h"
-#include "node/pod/pod_files.h"
 #include "node/runtime/app_armor.h"
 #include "node/runtime/bundle.h"
+#include "node/runtime/container_paths.h"
 #include "node/runtime/isolation.h"
 #include "node/runtime/kept_layer.h"
 #include "node/runtime/run_directory.h"
 #include "node/runtime/run_share.h"
-#include "node/runtime/seccomp.h"
 #include "node/runtime/user_namespace.h"
 #include "node/runtime/users.h"
 #include "node/runtime/writable_layer.h"
@@ -30,56 +27,6 @@ namespace coracle::node {
 namespace {
 
 constexpr size_t kMountOptionBytesMax = 4000;  // mount(2) takes one page, which may be 4 KiB
-
-Result<> write_open_file(port::Disk& disk,
-                         const std::string& path,
-                         std::string_view text,
-                         uint32_t mode) {
-  TRY(disk.write_file(path, text, mode));
-  const size_t slash = path.rfind('/');
-  const std::unique_ptr<port::Tree> tree = TRY(disk.tree(path.substr(0, slash)));
-  return tree->set_mode(path.substr(slash + 1), mode);  // whatever the umask is
-}
-
-// A pod in the network of the node has the node's.
-std::string hostname_of(const StartContext& context) {
-  if (!context.pod["spec"]["hostNetwork"].boolean())
-    return kernel_hostname(context.pod, context.facts.names.domain);
-  const Result<std::string> name = context.files.disk.read_file("/proc/sys/kernel/hostname", 256);
-  return name ? std::string(trim(*name)) : context.place.node_name;
-}
-
-std::string hosts_path(const NodeFiles& files, const std::string& uid) {
-  return files.pod_directory(uid) + "/etc/hosts";
-}
-
-// The hosts file comes last, because it shows that the others exist.
-Result<> ensure_pod_files(const StartContext& context) {
-  port::Disk& disk = context.files.disk;
-  const std::string hosts = hosts_path(context.files, context.record.uid);
-  if (const Result<port::FileStat> found = disk.stat(hosts); found && found->size > 0) return {};
-  const std::string own = context.files.pod_directory(context.record.uid);
-  const ClusterNames& names = context.facts.names;
-  TRY(disk.make_directories(own + "/etc", 0755));
-  TRY(save_shutdown_spec(disk, own, context.pod, context.place.pod_ip()));
-  TRY(write_open_file(disk, own + "/etc/hostname", hostname_of(context) + "\n", 0644));
-  const Result<std::string> node_resolv = disk.read_file(context.facts.resolv_conf, 64 * 1024);
-  TRY(write_open_file(disk, own + "/etc/resolv.conf",
-                      resolv_file(context.pod, node_resolv ? *node_resolv : "", names), 0644));
-  const Result<std::string> node_hosts = disk.read_file("/etc/hosts", 256 * 1024);
-  return write_open_file(
-      disk, hosts,
-      hosts_file(context.pod, context.place.pod_ips,
-                 node_hosts ? *node_hosts : "127.0.0.1\tlocalhost\n", names.domain),
-      0644);
-}
-
-bool is_mounted(json::Node container, std::string_view path) {
-  for (const json::Node mount : container["volumeMounts"]) {
-    if (mount["mountPath"].string() == path) return true;
-  }
-  return false;
-}
 
 size_t depth_of(const std::string& path) {
   return static_cast<size_t>(std::count(path.begin(), path.end(), '/')) -
@@ -107,18 +54,18 @@ bool has_recursive_read_only(std::string_view kernel_version) {
 class Starter {
  public:
   // `layer` names a KeptLayer, which is new if it is the container's ID. It may be empty.
-  Starter(const StartContext& context, std::string layer)
-      : c_(context),
-        files_(context.files),
-        uid_(context.record.uid),
-        first_host_id_(first_host_id(context.pod, context.record)),
+  Starter(const ContainerConfig& config, const ShimFacts& shim, std::string layer)
+      : c_(config),
+        shim_(shim),
+        files_(config.files),
+        uid_(config.record.uid),
+        first_host_id_(first_host_id(config.pod, config.record)),
         layer_(std::move(layer)),
-        directory_(layer_.empty() ? context.id : layer_) {}
-  Result<PreparedContainer> run();
+        directory_(layer_.empty() ? config.id : layer_) {}
+  Result<PreparedBundle> run();
 
  private:
-  Result<std::vector<BindMount>> binds(const Variables& variables);
-  VolumeContext volume_context() const;
+  Result<std::vector<BindMount>> binds();
   Result<> check_recursive_read_only(std::vector<BindMount>& all);
   std::string stage(const std::string& source, IdMapping mapping);
   Result<> pin_sub_path(BindMount& bind);
@@ -136,11 +83,10 @@ class Starter {
   }
   Result<> mount_root(const std::string& bundle);
   Result<> keep_layer(const std::vector<BindMount>& all);
-  Result<> write_bundle(const std::string& bundle,
-                        const Variables& variables,
-                        const ProcessUser& user);
+  Result<> write_bundle(const std::string& bundle, const ProcessUser& user);
 
-  const StartContext& c_;
+  const ContainerConfig& c_;
+  const ShimFacts& shim_;
   const NodeFiles& files_;
   const std::string& uid_;
   const uint32_t first_host_id_;
@@ -153,21 +99,17 @@ class Starter {
   bool recursive_read_only_ = false;
 };
 
-Result<PreparedContainer> Starter::run() {
+Result<PreparedBundle> Starter::run() {
   const json::Node container = c_.container.node;
   port::Disk& disk = files_.disk;
-  const VolumeContext volumes = volume_context();
-  Variables variables = TRY(pod_variables(volumes.state, c_.pod, container, c_.place, &volumes));
-  add_device_variables(devices_, variables);
   root_ = TRY(open_image(c_.image));
   const AccountFiles accounts = read_accounts(root_);
   const ProcessUser user = TRY(process_user(c_.pod, container, c_.image, accounts));
-  if (port::Runtime* runtime = c_.facts.runtime.get()) {
+  if (port::Runtime* runtime = shim_.crun.get()) {
     const port::RuntimeFeatures features = TRY(runtime->features());
     TRY(check_isolation(features, c_.pod, container, user));
   }
-  if (!c_.facts.cgroup_features.memory && container_limits(c_.pod, container).memory_bytes > 0)
-    return no_memory_controller();
+  if (!c_.facts.cgroup_features.memory && c_.limits.memory_bytes > 0) return no_memory_controller();
   if (reuses_layer()) {
     bundle_ = join({directories().run, "/bundles/", layer_});
     TRY(disk.remove_tree(bundle_ + "/sub"));
@@ -175,24 +117,17 @@ Result<PreparedContainer> Starter::run() {
     bundle_ = TRY(prepare_bundle_directory(disk, directories(), c_.id));
     TRY(mount_root(bundle_path(files_, uid_, c_.id)));
   }
-  TRY(write_bundle(bundle_, variables, user));
+  TRY(write_bundle(bundle_, user));
   port::ContainerStart start;
   start.id = c_.id;
   start.bundle = bundle_;
   start.mounts = std::move(pins_);
-  start.log_path = log_path(files_, uid_, std::string(c_.container.name()), c_.attempt);
+  start.log_path = c_.log_path;
   start.log_bytes_max = limits::kLogBytesMax;
   start.log_files_max = static_cast<uint32_t>(limits::kLogFilesMax);
   start.input = container["stdin"].boolean();
   start.terminal = container["tty"].boolean();
-  TRY(disk.make_directories(start.log_path.substr(0, start.log_path.rfind('/')), 0755));
-  return PreparedContainer{std::move(start), user_status(user), recursive_read_only_, layer_};
-}
-
-VolumeContext Starter::volume_context() const {
-  VolumeContext volumes = c_.volumes;
-  volumes.sandbox_pid = c_.sandbox_pid;
-  return volumes;
+  return PreparedBundle{std::move(start), {user_status(user), recursive_read_only_, layer_}};
 }
 
 std::string Starter::stage(const std::string& source, IdMapping mapping) {
@@ -279,27 +214,14 @@ Result<> Starter::keep_layer(const std::vector<BindMount>& all) {
   return {};
 }
 
-Result<std::vector<BindMount>> Starter::binds(const Variables& variables) {
-  const json::Node container = c_.container.node;
-  const VolumeContext volumes = volume_context();
+Result<std::vector<BindMount>> Starter::binds() {
   std::vector<BindMount> all;
-  for (const std::string_view name : {"hosts", "hostname", "resolv.conf"}) {
-    const std::string target = join({"/etc/", name});
-    if (!is_mounted(container, target))
-      all.push_back(
-          {.source = TRY(pod_file_source(volumes, name)), .target = target, .is_file = true});
-  }
-  const bool host_ipc = c_.pod["spec"]["hostIPC"].boolean();
-  if (!is_mounted(container, "/dev/shm"))
-    all.push_back({host_ipc ? "/dev/shm" : shm_path(files_, uid_), "/dev/shm"});
-  const std::string_view message =
-      container["terminationMessagePath"].string("/dev/termination-log");
-  if (!message.empty()) {
+  if (!c_.termination_message_path.empty()) {
     const std::string path = termination_path(files_, uid_, directory_);
-    if (!reuses_layer()) TRY(write_open_file(files_.disk, path, {}, 0666));
-    all.push_back({path, std::string(message)});
+    if (!reuses_layer()) TRY(create_termination_file(files_.disk, path));
+    all.push_back({path, c_.termination_message_path});
   }
-  for (BindMount& bind : TRY(container_volumes(volumes, container, variables))) {
+  for (BindMount bind : c_.mounts) {
     if (!bind.image.empty()) TRY(pin_image(bind));
     if (!bind.sub_path.empty()) TRY(pin_sub_path(bind));
     all.push_back(std::move(bind));
@@ -390,33 +312,26 @@ Result<> Starter::add_image_volumes(std::vector<BindMount>& all) {
 // Of the container that an ephemeral one is to look into, or of all; 0: of none.
 Result<int64_t> Starter::target_pid() const {
   const std::string_view name = c_.container.node["targetContainerName"].string();
-  if (name.empty() || c_.first_pid > 0) return c_.first_pid;
+  if (name.empty() || shim_.first_pid > 0) return shim_.first_pid;
   const ContainerState* target = c_.record.find(name);
   if (target != nullptr && target->run == RunState::kRunning && target->pid > 0) return target->pid;
   return fail(Code::kUnavailable, join({"container \"", name, "\" is not running"}));
 }
 
-Result<> Starter::write_bundle(const std::string& directory,
-                               const Variables& variables,
-                               const ProcessUser& user) {
+Result<> Starter::write_bundle(const std::string& directory, const ProcessUser& user) {
   const json::Node container = c_.container.node;
-  std::vector<std::string> arguments = process_arguments(c_.image, container, variables);
+  std::vector<std::string> arguments = process_arguments(c_.image, container, c_.variables);
   if (arguments.empty())
     return fail(Code::kBadRequest, "no command specified in the image or the container");
-  std::vector<std::string> environment = process_environment(c_.image, variables);
+  std::vector<std::string> environment = process_environment(c_.image, c_.variables);
   const auto add_default = [&](const std::string& name, const std::string& value) {
     const bool known = std::ranges::any_of(
         environment, [&](const std::string& line) { return line.starts_with(name + "="); });
     if (!known) environment.push_back(join({name, "=", value}));
   };
-  add_default("HOSTNAME", hostname_of(c_));
+  add_default("HOSTNAME", c_.hostname);
   add_default("HOME", user.home);
   if (container["tty"].boolean()) add_default("TERM", "xterm");
-  const json::Node profile = seccomp_profile(c_.pod, container);
-  std::string seccomp;
-  if (profile["type"].string() == "Localhost")
-    seccomp = TRY(localhost_seccomp(files_.disk, files_.data_directory,
-                                    profile["localhostProfile"].string()));
   const Bundle bundle{
       .pod = c_.pod,
       .container = container,
@@ -424,17 +339,16 @@ Result<> Starter::write_bundle(const std::string& directory,
       .user = user,
       .arguments = std::move(arguments),
       .environment = std::move(environment),
-      .binds = TRY(binds(variables)),
+      .binds = TRY(binds()),
       .devices = device_files(devices_, files_.disk, container, user),
-      .sandbox_pid = c_.sandbox_pid,
+      .sandbox_pid = shim_.pid,
       .target_pid = TRY(target_pid()),
       .cgroup_path = c_.facts.cgroup_path,
-      .oom_score_adjust = oom_score_adjust(c_.pod, container, c_.facts.machine.memory_bytes,
-                                           c_.facts.machine.own_oom_score),
+      .oom_score_adjust = c_.oom_score_adjust,
       .capabilities = c_.facts.machine.capabilities,
       .selinux = c_.facts.machine.selinux,
       .cgroup_features = c_.facts.cgroup_features,
-      .seccomp = std::move(seccomp),
+      .seccomp = c_.seccomp,
       .app_armor = TRY(prepare_app_armor(files_.disk, c_.pod, container, directory, pins_)),
       .root =
           first_host_id_ > 0 ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied) : "rootfs",
@@ -454,56 +368,18 @@ bool is_in_crash_loop(const ContainerState& state) {
 
 }  // namespace
 
-Result<PreparedContainer> prepare_container(const StartContext& context) {
-  const NodeFiles& files = context.files;
-  TRY(ensure_pod_files(context));
-  if (files.has_cri) return prepare_cri_container(context);
+Result<PreparedBundle> prepare_bundle(const ContainerConfig& config, const ShimFacts& shim) {
+  const NodeFiles& files = config.files;
   port::Disk& disk = files.disk;
-  const ContainerState& state = *context.record.find(context.container.name());
-  const PodDirectories pod{files.pod_directory(context.record.uid),
-                           files.pod_run_directory(context.record.uid)};
-  if (!is_in_crash_loop(state) || !may_keep_layer(disk, pod, context.pod, context.container.node))
-    return Starter(context, {}).run();
+  const ContainerState& state = *config.record.find(config.container.name());
+  const PodDirectories pod{files.pod_directory(config.record.uid),
+                           files.pod_run_directory(config.record.uid)};
+  if (!is_in_crash_loop(state) || !may_keep_layer(disk, pod, config.pod, config.container.node))
+    return Starter(config, shim, {}).run();
   if (!state.layer.empty() && KeptLayer(disk, pod, state.layer).is_unchanged()) {
-    if (Result<PreparedContainer> reused = Starter(context, state.layer).run()) return reused;
+    if (Result<PreparedBundle> reused = Starter(config, shim, state.layer).run()) return reused;
   }
-  return Starter(context, context.id).run();
-}
-
-Result<> remove_pod_files(const NodeFiles& files, const std::string& uid) {
-  return files.disk.remove(hosts_path(files, uid));
-}
-
-std::string bundle_path(const NodeFiles& files, const std::string& uid, const std::string& id) {
-  return join({files.pod_directory(uid), "/containers/", id});
-}
-
-// A container that release 0.1.0 started has no bundle in the run directory.
-std::string config_directory(const NodeFiles& files,
-                             const std::string& uid,
-                             const std::string& id) {
-  std::string bundle = join({files.pod_run_directory(uid), "/bundles/", id});
-  return files.disk.stat(bundle) ? bundle : bundle_path(files, uid, id);
-}
-
-std::string log_path(const NodeFiles& files,
-                     const std::string& uid,
-                     const std::string& container,
-                     int64_t attempt) {
-  return join(
-      {files.pod_directory(uid), "/logs/", container, "/", std::to_string(attempt), ".log"});
-}
-
-std::string termination_path(const NodeFiles& files,
-                             const std::string& uid,
-                             const std::string& id) {
-  std::string of_release = join({files.pod_directory(uid), "/termination/", id});  // 0.1.0
-  if (files.disk.stat(of_release)) return of_release;
-  return bundle_path(files, uid, id) + "/termination-log";
-}
-
-std::string shm_path(const NodeFiles& files, const std::string& uid) {
-  return files.pod_run_directory(uid) + "/shm";
+  return Starter(config, shim, config.id).run();
 }
 
 }  // namespace coracle::node

@@ -15,7 +15,7 @@
 
 namespace coracle::node {
 
-// False for a CRI runtime, for the shim of release 0.1.0, and for containers whose mounts outlast
+// False for the shim of release 0.1.0, and for containers whose mounts outlast
 // them or depend on the attempt.
 bool may_keep_layer(port::Disk& disk,
                     const PodDirectories& directories,

@@ -40,16 +40,25 @@ Result<> prepare_sandbox_directory(port::Disk& disk, const PodDirectories& pod) 
   return ensure_symlink(*data, "etc", kRunLink);
 }
 
-Result<std::string> prepare_bundle_directory(port::Disk& disk,
-                                             const PodDirectories& pod,
-                                             const std::string& id) {
-  const std::unique_ptr<port::Tree> data = TRY(link_run_directory(disk, pod));
+Result<std::string> prepare_container_directories(port::Disk& disk,
+                                                  const PodDirectories& pod,
+                                                  const std::string& id) {
+  TRY(link_run_directory(disk, pod));
   std::string bundle = join({pod.run, "/bundles/", id});
   const std::string written = join({pod.data, "/containers/", id});
   TRY(disk.remove_tree(bundle));
   TRY(disk.remove_tree(written));
-  TRY(disk.make_directories(bundle + "/rootfs", 0755));
+  TRY(disk.make_directories(bundle, 0755));
   TRY(disk.make_directories(written, 0755));
+  return bundle;
+}
+
+Result<std::string> prepare_bundle_directory(port::Disk& disk,
+                                             const PodDirectories& pod,
+                                             const std::string& id) {
+  std::string bundle = TRY(prepare_container_directories(disk, pod, id));
+  TRY(disk.make_directories(bundle + "/rootfs", 0755));
+  const std::unique_ptr<port::Tree> data = TRY(disk.tree(pod.data));
   TRY(data->make_symlink(join({"../../", kRunLink, "/bundles/", id, "/config.json"}),
                          join({"containers/", id, "/config.json"})));
   return bundle;

@@ -20,8 +20,12 @@ struct PodDirectories {
 // Creates an empty sandbox directory and the symlinks. No sandbox of the Pod may be running.
 Result<> prepare_sandbox_directory(port::Disk& disk, const PodDirectories& pod);
 
-// Creates the empty OCI bundle of a container, and containers/<id> in the data directory for what
-// the container writes. Returns the bundle.
+// Creates bundles/<id> in the run directory, which it returns, and containers/<id> in the data
+// directory for what the container writes. Both are empty.
+Result<std::string> prepare_container_directories(port::Disk& disk,
+                                                  const PodDirectories& pod,
+                                                  const std::string& id);
+// Also adds what an OCI bundle needs.
 Result<std::string> prepare_bundle_directory(port::Disk& disk,
                                              const PodDirectories& pod,
                                              const std::string& id);

@@ -55,7 +55,7 @@ NodeSample sample_node(const node::Surroundings& around, const node::PodActors& 
     const std::string path = around.cgroups.pod_path(uid);
     PodSample pod{&record, path, memory_of(containers), {}, std::move(containers)};
     pod.stats.cpu = kernel.cpu_time(path);  // with that of containers that have ended
-    if (const int64_t pid = record.ip ? actor->link().namespace_pid : 0; pid > 0)
+    if (const int64_t pid = record.ip ? actor->sandbox().network_pid() : 0; pid > 0)
       pod.interfaces = kernel.interfaces(std::to_string(pid));
     sample.pods.push_back(std::move(pod));
   }

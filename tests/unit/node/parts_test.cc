@@ -434,6 +434,7 @@ class ProbeTest : public ::testing::Test,
 
   Result<std::unique_ptr<port::Command>> run_in(size_t,
                                                 const std::vector<std::string>& words,
+                                                Duration,
                                                 port::CommandEvents& events) override {
     words_ = words;
     return commands_.run({}, events);

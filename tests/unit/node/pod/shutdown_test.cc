@@ -176,9 +176,9 @@ TEST_F(ShutdownTest, APodWithoutDaemonGetsItsHookAndItsOwnGracePeriod) {
   add_pod("web", "terminationGracePeriodSeconds: 8,",
           "lifecycle: {preStop: {sleep: {seconds: 3}}},");
   stop_agent();
-  DetachedPod pod(
-      {machine_.clock(), machine_.disk(), machine_.network(), machine_.random(), sandboxes_},
-      "/data/pods/web", "/run/pods/web");
+  CrunRuntime crun(machine_.disk(), sandboxes_);
+  DetachedPod pod({machine_.clock(), machine_.disk(), machine_.network(), machine_.random(), crun},
+                  "/data/pods/web", "/run/pods/web");
   pod.shut_down(world_.now() + seconds(30));
   run(seconds(2));
   EXPECT_FALSE(has_order("signal web-0 15"));
@@ -194,9 +194,9 @@ TEST_F(ShutdownTest, APodOfAnOlderReleaseGetsItsSignal) {
   add_pod("web");
   stop_agent();
   ASSERT_TRUE(machine_.disk().remove("/data/pods/web/shutdown.json"));
-  DetachedPod pod(
-      {machine_.clock(), machine_.disk(), machine_.network(), machine_.random(), sandboxes_},
-      "/data/pods/web", "/run/pods/web");
+  CrunRuntime crun(machine_.disk(), sandboxes_);
+  DetachedPod pod({machine_.clock(), machine_.disk(), machine_.network(), machine_.random(), crun},
+                  "/data/pods/web", "/run/pods/web");
   pod.shut_down(world_.now() + seconds(30));
   run(seconds(20));
   EXPECT_TRUE(has_order("signal web-0 15"));

@@ -62,7 +62,7 @@ class Ip6LinksTest : public HostTest {
     return pod;
   }
   port::PodLink both(pid_t pod, const char* name, const std::string& host) {
-    return {pod,
+    return {port::network_namespace_of(pod),
             name,
             "cni-test",
             {{*parse_cidr("10.42.0." + host + "/24"), *parse_ip("10.42.0.1")},

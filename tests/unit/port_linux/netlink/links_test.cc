@@ -10,7 +10,7 @@ class LinksTest : public FamilyTest {
  protected:
   Result<> ensure_bridge() { return links_.ensure_bridge("cni-test", {cidr("10.42.0.1/24")}); }
   port::PodLink pod_link(pid_t pod, const char* name, const char* address) {
-    return {pod, name, "cni-test", {{cidr(address), ip("10.42.0.1")}}};
+    return {port::network_namespace_of(pod), name, "cni-test", {{cidr(address), ip("10.42.0.1")}}};
   }
   RouteLinks links_;
 };

@@ -60,8 +60,10 @@ class PacketFilterTest : public FamilyTest {
   void add_pod(int i) {
     const pid_t pod = new_pod();
     const Cidr address = cidr(join({"10.42.0.", std::to_string(i + 2), "/24"}));
-    auto connected = links_.connect_pod(
-        {pod, "cor-" + std::to_string(i), "cni-test", {{address, ip("10.42.0.1")}}});
+    auto connected = links_.connect_pod({port::network_namespace_of(pod),
+                                         "cor-" + std::to_string(i),
+                                         "cni-test",
+                                         {{address, ip("10.42.0.1")}}});
     ASSERT_TRUE(connected) << connected.error().message;
     addresses_.push_back(address.address);
     servers_.push_back(listening(i, SOCK_STREAM));

@@ -18,8 +18,10 @@ class TwoNodesTest : public PacketFilterTest {
       auto visit = NetworkVisit::enter(other_);
       ASSERT_TRUE(visit);
       ASSERT_TRUE(links_.ensure_bridge("cni-test", {cidr("10.42.7.1/24")}));
-      ASSERT_TRUE(links_.connect_pod(
-          {pod, "cor-0", "cni-test", {{cidr("10.42.7.2/24"), ip("10.42.7.1")}}}));
+      ASSERT_TRUE(links_.connect_pod({port::network_namespace_of(pod),
+                                      "cor-0",
+                                      "cni-test",
+                                      {{cidr("10.42.7.2/24"), ip("10.42.7.1")}}}));
       ASSERT_TRUE(links_.ensure_route_via(cidr("10.42.0.0/24"), ip("172.30.0.1")));
       ASSERT_TRUE(other_filter_.apply(ruleset_));
     }

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// What the parts of a PodActor share: the Pod's object and record, which are the inputs of
+// decide(), its jobs and its Events. A part writes what has happened into the record, and asks for
+// a step.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "node/pod/downward.h"
+#include "node/pod/pod_jobs.h"
+#include "node/pod/record.h"
+#include "node/pod/record_writer.h"
+#include "node/pod/spec.h"
+#include "node/pod/step_timer.h"
+#include "node/runtime/run_directory.h"
+#include "node/surroundings.h"
+
+namespace coracle::node {
+
+struct PodContext {
+  PodContext(Surroundings& shared, PodRecord known, StepQueue::Member& member)
+      : node(shared),
+        record(std::move(known)),
+        steps(shared.ports.clock, shared.steps, member) {}
+
+  Mono now() const { return node.ports.clock.now(); }
+  std::shared_ptr<const PodTree> tree() const { return node.pod_trees.get(object); }
+  std::string directory() const { return node.pod_directory(record.uid); }
+  std::string run_directory() const { return node.pod_run_directory(record.uid); }
+  PodDirectories directories() const { return {directory(), run_directory()}; }
+  Place place() const;
+
+  void schedule() { steps.schedule(); }
+  void wake(Mono at) { steps.wake(at); }
+  void save();
+  void event(std::string_view reason,
+             const std::string& message,
+             std::string_view container = {}) const;
+  void warn(std::string_view reason,
+            const std::string& message,
+            std::string_view container = {}) const;
+  // The Pod gets no sandbox now, and tries again after a back-off.
+  void fail_sandbox(std::string_view reason, const std::string& message);
+
+  Surroundings& node;
+  PodRecord record;
+  api::ObjectRef object;  // null while the API's form of an adopted Pod is unknown
+  StepTimer steps;
+  PodJobs jobs{node.ports.queues, node.disk};
+  RecordWriter writer{node, jobs, record};
+
+ private:
+  std::string field_path(std::string_view container) const;
+};
+
+std::string shorten_message(std::string_view message);
+
+}  // namespace coracle::node

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Writes a Pod's status to the API, and deletes the object when the Pod has ended.
+#pragma once
+
+#include <string>
+
+#include "api/client.h"
+#include "node/pod/pod_context.h"
+
+namespace coracle::node {
+
+class PodReporter final : api::Caller {
+ public:
+  explicit PodReporter(PodContext& context) : context_(context) {}
+  ~PodReporter() { node_.client.forget(*this); }
+  PodReporter(const PodReporter&) = delete;
+  PodReporter& operator=(const PodReporter&) = delete;
+
+  void write_status(json::Node pod, Mono not_before);  // if it differs from the stored one
+  void delete_object();
+  bool is_writing() const { return status_pending_; }
+
+ private:
+  void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
+
+  PodContext& context_;
+  Surroundings& node_ = context_.node;
+  PodRecord& record_ = context_.record;
+  bool status_pending_ = false;
+  bool delete_pending_ = false;
+  bool delete_done_ = false;  // Finalizers may keep the object all the same.
+  Mono status_paused_until_;
+  Mono call_not_before_;  // after a refused call
+  Backoff call_backoff_{milliseconds(100), seconds(30)};
+  std::string sent_patch_;  // the last one
+  std::string done_patch_;  // the last one that was accepted, and the version that it made
+  uint64_t done_version_ = 0;
+};
+
+}  // namespace coracle::node
