@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/device/plugin_fields.h"
 
 namespace coracle::node {
 namespace {
@@ -53,8 +54,10 @@ Error invalid_response(std::initializer_list<std::string_view> why) {
 }
 
 Result<> add_device_spec(port::Disk& disk, grpc::Message spec, ContainerDevices& out) {
-  ContainerDevices::Node node{
-      std::string(spec.text(2)), std::string(spec.text(1)), std::string(spec.text(3)), {}};
+  ContainerDevices::Node node{std::string(spec.text(plugin_api::DeviceSpec::kHostPath)),
+                              std::string(spec.text(plugin_api::DeviceSpec::kContainerPath)),
+                              std::string(spec.text(plugin_api::DeviceSpec::kPermissions)),
+                              {}};
   if (node.container_path.empty()) node.container_path = node.host_path;
   if (node.permissions.empty()) node.permissions = "rwm";
   if (!node.host_path.starts_with('/') || !node.container_path.starts_with('/'))
@@ -99,17 +102,19 @@ void DevicePlugin::on_options(const grpc::Status& status, grpc::Message options)
   if (status.code == grpc::StatusCode::kUnavailable && clock_.now() < connect_until_)
     return retry_->arm(clock_.now() + kPluginConnectAgain);
   if (!status.ok()) return on_stream_end(status);
-  needs_pre_start_ = options.flag(1);
-  has_preferences_ = options.flag(2);
+  needs_pre_start_ = options.flag(plugin_api::DevicePluginOptions::kPreStartRequired);
+  has_preferences_ =
+      options.flag(plugin_api::DevicePluginOptions::kGetPreferredAllocationAvailable);
   call_ = channel_.stream("/v1beta1.DevicePlugin/ListAndWatch", {}, {}, *this);
 }
 
 void DevicePlugin::on_stream_message(grpc::Message message) {
   std::map<std::string, bool> listed;
   size_t skipped = 0;
-  for (const grpc::Message& device : message.messages(1)) {
-    if (is_printable_id(device.text(1))) {
-      listed[std::string(device.text(1))] = device.text(2) == "Healthy";
+  for (const grpc::Message& device : message.messages(plugin_api::ListAndWatchResponse::kDevices)) {
+    if (is_printable_id(device.text(plugin_api::Device::kId))) {
+      listed[std::string(device.text(plugin_api::Device::kId))] =
+          device.text(plugin_api::Device::kHealth) == "Healthy";
     } else {
       ++skipped;
     }
@@ -133,23 +138,30 @@ void DevicePlugin::on_stream_end(const grpc::Status& status) {
 }
 
 Result<> add_plugin_response(port::Disk& disk, grpc::Message response, ContainerDevices& out) {
-  bool uses_cdi = response.has(5);
-  for (const auto& [key, value] : response.entries(4)) {
+  bool uses_cdi = response.has(plugin_api::ContainerAllocateResponse::kCdiDevices);
+  for (const auto& [key, value] :
+       response.entries(plugin_api::ContainerAllocateResponse::kAnnotations)) {
     uses_cdi = uses_cdi || key.starts_with("cdi.k8s.io/");
     out.annotations.emplace_back(key, value);
   }
   if (uses_cdi) return invalid_response({"CDI devices are not supported by Coracle"});
-  for (const auto& [name, value] : response.entries(1)) {
+  for (const auto& [name, value] : response.entries(plugin_api::ContainerAllocateResponse::kEnvs)) {
     if (name.empty() || name.find('=') != name.npos)
       return invalid_response({"invalid name of an environment variable: \"", name, "\""});
     out.variables.emplace_back(name, value);
   }
-  for (const grpc::Message& mount : response.messages(2)) {
-    if (!mount.text(1).starts_with('/') || !mount.text(2).starts_with('/'))
-      return invalid_response({"the paths of mount \"", mount.text(2), "\" must be absolute"});
-    out.mounts.push_back({std::string(mount.text(2)), std::string(mount.text(1)), mount.flag(3)});
+  for (const grpc::Message& mount :
+       response.messages(plugin_api::ContainerAllocateResponse::kMounts)) {
+    if (!mount.text(plugin_api::Mount::kContainerPath).starts_with('/') ||
+        !mount.text(plugin_api::Mount::kHostPath).starts_with('/'))
+      return invalid_response({"the paths of mount \"", mount.text(plugin_api::Mount::kHostPath),
+                               "\" must be absolute"});
+    out.mounts.push_back({std::string(mount.text(plugin_api::Mount::kHostPath)),
+                          std::string(mount.text(plugin_api::Mount::kContainerPath)),
+                          mount.flag(plugin_api::Mount::kReadOnly)});
   }
-  for (const grpc::Message& spec : response.messages(3))
+  for (const grpc::Message& spec :
+       response.messages(plugin_api::ContainerAllocateResponse::kDevices))
     TRY(add_device_spec(disk, spec, out));
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "node/device/devices.h"
+#include "node/device/plugin_fields.h"
 
 namespace coracle::node {
 namespace {
@@ -83,9 +84,12 @@ Result<bool> Devices::choose_from(DevicePlugin& plugin, const Request& request) 
   const auto preferred = std::exchange(calls_[{request.uid, request.container}].preferred, {});
   if (!preferred && plugin.has_preferences() && chosen.size() < request.count) {
     grpc::Writer question;
-    put_ids(question, 1, {available.begin(), available.end()});
-    put_ids(question, 1, chosen);
-    put_ids(question, 2, chosen).number(3, static_cast<int64_t>(request.count));
+    put_ids(question, plugin_api::PreferredAllocationRequest::kAvailableDeviceIds,
+            {available.begin(), available.end()});
+    put_ids(question, plugin_api::PreferredAllocationRequest::kAvailableDeviceIds, chosen);
+    put_ids(question, plugin_api::PreferredAllocationRequest::kMustIncludeDeviceIds, chosen)
+        .number(plugin_api::PreferredAllocationRequest::kAllocationSize,
+                static_cast<int64_t>(request.count));
     ask_preference(plugin, request, question);
     return false;
   }
@@ -121,12 +125,14 @@ void Devices::ask_preference(DevicePlugin& plugin,
   const auto done = [this, request](const grpc::Status& status, grpc::Message reply) {
     PluginCall& last = end_call(request, "GetPreferredAllocation", status);
     if (!status.ok()) return;
-    const std::vector<std::string_view> ids = reply.message(1).texts(1);
+    const std::vector<std::string_view> ids = reply.message(plugin_api::ContainerList::kContainers)
+                                                  .texts(plugin_api::DeviceList::kDeviceIds);
     last.preferred.emplace(ids.begin(), ids.end());
   };
-  calls_[{request.uid, request.container}].call =
-      plugin.channel().call("/v1beta1.DevicePlugin/GetPreferredAllocation",
-                            grpc::Writer().message(1, question), kPluginCallTimeout, done);
+  calls_[{request.uid, request.container}].call = plugin.channel().call(
+      "/v1beta1.DevicePlugin/GetPreferredAllocation",
+      grpc::Writer().message(plugin_api::ContainerList::kContainers, question), kPluginCallTimeout,
+      done);
 }
 
 void Devices::ask_allocate(DevicePlugin& plugin, const Request& request) {
@@ -134,16 +140,19 @@ void Devices::ask_allocate(DevicePlugin& plugin, const Request& request) {
     end_call(request, "Allocate", status);
     DeviceAllocation* const allocation = find(request);
     if (!status.ok() || allocation == nullptr) return;
-    if (!reply.has(1)) return fail_call(request, "Allocate returned no container response");
-    allocation->response = reply.text(1);
+    if (!reply.has(plugin_api::ContainerList::kContainers))
+      return fail_call(request, "Allocate returned no container response");
+    allocation->response = reply.text(plugin_api::ContainerList::kContainers);
   };
   DeviceAllocation& allocation = *find(request);
   allocation.missing_since.reset();
   allocation.needs_pre_start = plugin.needs_pre_start();
   grpc::Writer ids;
-  put_ids(ids, 1, allocation.devices);
-  calls_[{request.uid, request.container}].call = plugin.channel().call(
-      "/v1beta1.DevicePlugin/Allocate", grpc::Writer().message(1, ids), kPluginCallTimeout, done);
+  put_ids(ids, plugin_api::DeviceList::kDeviceIds, allocation.devices);
+  calls_[{request.uid, request.container}].call =
+      plugin.channel().call("/v1beta1.DevicePlugin/Allocate",
+                            grpc::Writer().message(plugin_api::ContainerList::kContainers, ids),
+                            kPluginCallTimeout, done);
 }
 
 void Devices::ask_pre_start(DevicePlugin& plugin, const Request& request, const std::string& id) {
@@ -153,7 +162,7 @@ void Devices::ask_pre_start(DevicePlugin& plugin, const Request& request, const 
     if (allocation != nullptr && status.ok()) allocation->pre_started = id;
   };
   grpc::Writer ids;
-  put_ids(ids, 1, find(request)->devices);
+  put_ids(ids, plugin_api::DeviceList::kDeviceIds, find(request)->devices);
   calls_[{request.uid, request.container}].call =
       plugin.channel().call("/v1beta1.DevicePlugin/PreStartContainer", ids, kPreStartTimeout, done);
 }

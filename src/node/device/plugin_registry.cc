@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/device/pattern.h"
+#include "node/device/plugin_fields.h"
 
 namespace coracle::node {
 namespace {
@@ -54,10 +55,10 @@ grpc::Status PluginRegistry::check(grpc::Message request) const {
   const auto invalid = [](std::initializer_list<std::string_view> why) {
     return grpc::Status{grpc::StatusCode::kInvalidArgument, join(why)};
   };
-  const std::string_view endpoint = request.text(2);
-  const std::string_view resource = request.text(3);
-  if (request.text(1) != "v1beta1") {
-    return invalid({"requested API version \"", request.text(1),
+  const std::string_view endpoint = request.text(plugin_api::RegisterRequest::kEndpoint);
+  const std::string_view resource = request.text(plugin_api::RegisterRequest::kResourceName);
+  if (request.text(plugin_api::RegisterRequest::kVersion) != "v1beta1") {
+    return invalid({"requested API version \"", request.text(plugin_api::RegisterRequest::kVersion),
                     "\" is not supported by kubelet. Supported version is [\"v1beta1\"]"});
   }
   if (!is_extended_resource(resource))
@@ -86,8 +87,9 @@ grpc::Status PluginRegistry::on_call(std::string_view method,
     LOG(kWarn, "node: refused a device plugin", kv("error", status.message));
     return status;
   }
-  const std::string resource(request.text(3));
-  const std::string socket = join({directory_, "/", request.text(2)});
+  const std::string resource(request.text(plugin_api::RegisterRequest::kResourceName));
+  const std::string socket =
+      join({directory_, "/", request.text(plugin_api::RegisterRequest::kEndpoint)});
   LOG(kInfo, "node: device plugin registered", kv("resource", resource), kv("socket", socket));
   plugins_[resource] =
       std::make_unique<DevicePlugin>(ports_.clock, ports_.network, resource, socket, listener_);

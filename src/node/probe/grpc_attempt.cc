@@ -8,6 +8,9 @@ namespace coracle::node {
 
 namespace {
 
+constexpr uint32_t kHealthServiceField = 1;  // of HealthCheckRequest
+constexpr uint32_t kHealthStatusField = 1;   // of HealthCheckResponse
+
 constexpr size_t kHealthResponseBytesMax = 16 * 1024;
 constexpr std::string_view kStatusNames[] = {"UNKNOWN", "SERVING", "NOT_SERVING",
                                              "SERVICE_UNKNOWN"};
@@ -20,8 +23,9 @@ class GrpcAttempt final : public Attempt {
         channel_(place.clock,
                  place.network,
                  {deed.endpoint, "kube-probe/1.36", kHealthResponseBytesMax}) {
-    call_ = channel_.call("/grpc.health.v1.Health/Check", grpc::Writer().text(1, deed.service),
-                          timeout, [this, &done](const grpc::Status& status, grpc::Message reply) {
+    call_ = channel_.call("/grpc.health.v1.Health/Check",
+                          grpc::Writer().text(kHealthServiceField, deed.service), timeout,
+                          [this, &done](const grpc::Status& status, grpc::Message reply) {
                             const std::string why = failure(status, reply);
                             done.on_attempt(why.empty(), why);
                           });
@@ -38,7 +42,7 @@ class GrpcAttempt final : public Attempt {
       return join({"error: this server does not implement the grpc health protocol ",
                    "(grpc.health.v1.Health): ", status.message});
     if (!status.ok()) return join({"error: health rpc probe failed: ", status.text()});
-    const auto number = static_cast<uint64_t>(reply.number(1));
+    const auto number = static_cast<uint64_t>(reply.number(kHealthStatusField));
     const std::string_view name = kStatusNames[number < std::size(kStatusNames) ? number : 0];
     return name == "SERVING" ? "" : join({"service unhealthy (responded with \"", name, "\")"});
   }
