@@ -96,12 +96,13 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   agent_->use_static_pods(*static_pods_);
   if (cri_) {
     agent_->images().use_runtime(cri_->images);
-    cri_->runtime.serve_node(cri_->images, *agent_);
+    cri_->runtime.serve_node(cri_->images, agent_->networked_pods());
   }
   // The proxy only reads, and must know the host ports of static Pods that have no mirror.
   api::Client& peers =
       &clients.policy_peers == &clients.proxy ? *static_pods_ : clients.policy_peers;
-  TRY(network_->start(clients.node, *static_pods_, peers, clients.health, *agent_));
+  TRY(network_->start(clients.node, *static_pods_, peers, clients.health,
+                      agent_->networked_pods()));
   TRY(agent_->start().with("cannot start the node agent"));
   if (!cri_) runtime_check_ = std::make_unique<RuntimeCheck>(machine_, config_, *agent_);
   return {};

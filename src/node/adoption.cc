@@ -1,64 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the agent finds of the one before it: pods that go on, and what none of them owns.
+#include "node/adoption.h"
+
 #include <algorithm>
 
 #include "api/quarantine/quarantine.h"
-#include "base/log.h"
-#include "node/agent.h"
 #include "node/disk/record_file.h"
 #include "node/log_links.h"
+#include "node/pod/pod_actor.h"
 #include "node/runtime/links.h"
 #include "node/static_pod/static_manifests.h"
 
 namespace coracle::node {
 
-Result<> Agent::adopt_all() {
-  const std::vector<std::string> names = TRY(ports_.disk.list(options_.data_directory + "/pods"));
-  for (const std::string& uid : names)
-    adopt_directory(uid);
-  if (running_.open()) return {};
-  // Older releases kept only the records.
-  for (const auto& [uid, actor] : pods_) {
-    const PodRecord& record = actor->record();
-    if (record.phase < Phase::kStopping && !record.gone) running_.add(uid);
-  }
-  return {};
-}
-
-void Agent::adopt_directory(const std::string& uid) {
-  const Result<std::string> text =
-      read_pod_record(ports_.disk, around_.pod_directory(uid), around_.pod_run_directory(uid));
-  Result<PodRecord> record = text ? parse_record(*text) : Result<PodRecord>(text.error());
-  if (!record || record->uid != uid) record = torn_record(uid);
-  const api::State& state = client_.state();
-  const api::ObjectRef pod = state.get(api::kPod, record->ns, record->name);
-  const bool is_unreadable = !pod && !state.lacks(api::kPod, record->ns, record->name);
-  if (pod && is_static_uid(uid) && !text) {
-    // It has its directory, with its manifest, before it is admitted.
-    const Result<std::vector<std::string>> files = ports_.disk.list(around_.pod_directory(uid));
-    if (files && files->size() == 1) return;
-  }
-  auto actor = std::make_unique<PodActor>(around_, std::move(*record));
-  const api::ObjectWork work("kubelet", state,
-                             {&api::kPod, actor->record().ns, actor->record().name});
-  const bool is_same_pod = pod && pod->uid() == uid && is_ours(*pod);
-  if (is_same_pod && !work.is_quarantined())
-    actor->see(pod);
-  else if (is_same_pod || (!is_static_uid(uid) && (is_unreadable || !options_.is_confirmed)))
-    actor->spare();
-  else
-    actor->lose();
-  link_logs(around_, actor->record());
-  actor->adopt();
-  pods_.emplace(uid, std::move(actor));
-}
+namespace {
 
 // Whatever runs there is ended; a pod that is still to run starts anew.
-PodRecord Agent::torn_record(const std::string& uid) const {
+PodRecord torn_record(const Surroundings& node, const std::string& uid) {
   PodRecord record;
-  api::for_each(client_.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
+  api::for_each(node.client.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
     json::Tree tree;
-    if (pod->uid() == uid) record = new_record(pod->parse(tree), ports_.clock.wall());
+    if (pod->uid() == uid) record = new_record(pod->parse(tree), node.ports.clock.wall());
   });
   record.uid = uid;
   record.phase = Phase::kRunning;
@@ -66,22 +27,68 @@ PodRecord Agent::torn_record(const std::string& uid) const {
   return record;
 }
 
-void Agent::remove_orphans() {
-  remove_orphaned_logs(around_, ports_.volume_queue());
-  for (const std::string& uid : cgroups_.pods()) {
-    if (find(uid) == nullptr) cgroups_.remove_pod(uid);
+void adopt_directory(Surroundings& node, const std::string& uid) {
+  const Result<std::string> text =
+      read_pod_record(node.ports.disk, node.pod_directory(uid), node.pod_run_directory(uid));
+  Result<PodRecord> record = text ? parse_record(*text) : Result<PodRecord>(text.error());
+  if (!record || record->uid != uid) record = torn_record(node, uid);
+  const api::State& state = node.client.state();
+  const api::ObjectRef pod = state.get(api::kPod, record->ns, record->name);
+  const bool is_unreadable = !pod && !state.lacks(api::kPod, record->ns, record->name);
+  if (pod && is_static_uid(uid) && !text) {
+    // It has its directory, with its manifest, before it is admitted.
+    const Result<std::vector<std::string>> files = node.ports.disk.list(node.pod_directory(uid));
+    if (files && files->size() == 1) return;
   }
-  const std::string prefix = pod_link_prefix(options_.bridge);
-  const Result<std::vector<std::string>> links = ports_.links.links_with_prefix(prefix);
+  auto actor = std::make_unique<PodActor>(node, std::move(*record));
+  const api::ObjectWork work("kubelet", state,
+                             {&api::kPod, actor->record().ns, actor->record().name});
+  const bool is_same_pod = pod && pod->uid() == uid && node.pods.is_ours(*pod);
+  if (is_same_pod && !work.is_quarantined())
+    actor->see(pod);
+  else if (is_same_pod || (!is_static_uid(uid) && (is_unreadable || !node.gate.is_confirmed())))
+    actor->spare();
+  else
+    actor->lose();
+  link_logs(node, actor->record());
+  actor->adopt();
+  node.pods.add(uid, std::move(actor));
+}
+
+}  // namespace
+
+Result<> adopt_pods(Surroundings& node) {
+  const std::vector<std::string> names =
+      TRY(node.ports.disk.list(node.options.data_directory + "/pods"));
+  for (const std::string& uid : names)
+    adopt_directory(node, uid);
+  if (node.running.open()) return {};
+  // Older releases kept only the records.
+  for (const auto& [uid, actor] : node.pods.all()) {
+    const PodRecord& record = actor->record();
+    if (record.phase < Phase::kStopping && !record.gone) node.running.add(uid);
+  }
+  return {};
+}
+
+void remove_orphans(Surroundings& node) {
+  remove_orphaned_logs(node, node.ports.volume_queue());
+  for (const std::string& uid : node.cgroups.pods()) {
+    if (node.pods.find(uid) == nullptr) node.cgroups.remove_pod(uid);
+  }
+  const std::string prefix = pod_link_prefix(node.options.bridge);
+  const Result<std::vector<std::string>> links = node.ports.links.links_with_prefix(prefix);
   for (const std::string& link : links ? *links : std::vector<std::string>()) {
-    const bool known = std::ranges::any_of(
-        pods_, [&](const auto& pod) { return pod_link_name(options_.bridge, pod.first) == link; });
-    if (!known) static_cast<void>(ports_.links.remove_link(link));
+    const bool known = std::ranges::any_of(node.pods.all(), [&](const auto& pod) {
+      return pod_link_name(node.options.bridge, pod.first) == link;
+    });
+    if (!known) static_cast<void>(node.ports.links.remove_link(link));
   }
-  const Result<std::vector<std::string>> runs = ports_.disk.list(options_.run_directory + "/pods");
+  const Result<std::vector<std::string>> runs =
+      node.ports.disk.list(node.options.run_directory + "/pods");
   for (const std::string& uid : runs ? *runs : std::vector<std::string>()) {
-    if (find(uid) == nullptr)
-      remove_later(ports_.volume_queue(), ports_.disk, around_.pod_run_directory(uid));
+    if (node.pods.find(uid) == nullptr)
+      remove_later(node.ports.volume_queue(), node.ports.disk, node.pod_run_directory(uid));
   }
 }
 

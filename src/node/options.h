@@ -61,7 +61,7 @@ struct AgentOptions {
   Duration remote_heartbeat;
   // The control plane is an ordinary Kubernetes: it reads the Lease's time, and admits any Pod.
   bool has_foreign_server = false;
-  // The client's state comes from servers, not from the memory of an earlier run.
+  // At the start, the client's state comes from servers, not from the memory of an earlier run.
   bool is_confirmed = true;
 };
 

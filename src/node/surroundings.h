@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What all pods of one agent share. Owned by the Agent, which outlives its pods.
+// The Pods of one agent, and the services that they share. It has no logic of its own.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +11,20 @@
 #include "node/image/node_images.h"
 #include "node/machine.h"
 #include "node/node_files.h"
+#include "node/node_health.h"
 #include "node/options.h"
 #include "node/pod/pod_tree_cache.h"
+#include "node/pod_table.h"
+#include "node/pod_views.h"
+#include "node/registration.h"
 #include "node/remove_later.h"
 #include "node/running_pods.h"
 #include "node/runtime/addresses.h"
 #include "node/runtime/cgroups.h"
+#include "node/runtime/crun_runtime.h"
+#include "node/start_gate.h"
 #include "node/step_queue.h"
+#include "node/volume/local_storage.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/jobs.h"
@@ -27,6 +34,8 @@
 #include "port/sandbox.h"
 
 namespace coracle::node {
+
+ImageOptions image_options(port::Disk& disk, const AgentOptions& options);
 
 struct AgentPorts {
   port::Clock& clock;
@@ -41,45 +50,38 @@ struct AgentPorts {
   port::JobQueue& volume_queue() const { return queues.queue(port::QueueName::kVolumes); }
 };
 
-struct PodRecord;
-
-enum class StartPermit : uint8_t {
-  kWait,
-  kOffline,  // start, and wait for no answer from the API
-  kGranted,
-};
-
-class PodHost {
- public:
-  virtual void on_pod_over() = 0;  // a pod that is gone from the API came closer to removed()
-  virtual StartPermit start_permit(const PodRecord& record) const = 0;
-  virtual bool is_state_confirmed() const = 0;
-  virtual void on_claims_created() = 0;
-  virtual bool has_disk_problem() const = 0;     // no container can start
-  virtual bool disk_blocks_callers() const = 0;  // any change to a file would hang
-
- protected:
-  ~PodHost() = default;
-};
-
+// Each member knows only those before it.
 struct Surroundings : NodeFiles {
-  api::Client& client;
-  AgentPorts ports;
-  AgentOptions options;
-  Machine machine;
-  std::string node_ip;
-  Runtime& runtime;
-  NodeImages& images;
-  Cgroups& cgroups;
-  Addresses& addresses;
-  api::EventRecorder& events;
-  RunningPods& running;
-  PodHost& host;
-  StepQueue& steps;
-  PodTreeCache& pod_trees;
-  port::JobQueue& link_removals;  // The kernel waits for a grace period of RCU in each.
+  Surroundings(api::Client& api_client, const AgentPorts& agent_ports, AgentOptions agent_options);
+  ~Surroundings() { pods.close(); }
+  Surroundings(const Surroundings&) = delete;
+  Surroundings& operator=(const Surroundings&) = delete;
 
   NodeFiles files() const { return *this; }
+
+  api::Client& client;
+  const AgentPorts ports;
+  const AgentOptions options;
+  const Machine machine;
+  std::string node_ip;
+  api::EventRecorder events;
+  Registration registration;
+
+  PodTable pods;
+  StepQueue steps;
+  PodTreeCache pod_trees;
+  RunningPods running;
+  StartGate gate;
+  NodeHealth health;
+
+  CrunRuntime crun;
+  Runtime& runtime;  // `crun`, or the one of the options
+  PodImageView image_users;
+  NodeImages images;
+  Cgroups cgroups;
+  Addresses addresses;
+  LocalStorage storage;
+  std::unique_ptr<port::JobQueue> link_removals;  // The kernel waits for RCU in each.
 };
 
 }  // namespace coracle::node

@@ -5,13 +5,13 @@
 #include <memory>
 
 #include "node/device/device_host.h"
-#include "node/eviction/evictor.h"
 #include "node/registration.h"
+#include "node/start_gate.h"
 
 namespace coracle::node {
 
 std::unique_ptr<DeviceHost> make_device_host(const PodActors& pods,
-                                             const PodHost& agent,
+                                             const StartGate& gate,
                                              Registration& registration);
 
 }  // namespace coracle::node

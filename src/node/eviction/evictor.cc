@@ -152,12 +152,15 @@ void Evictor::look() {
     return;
   }
   const Shortage& first = short_of_.front();
-  if (std::exchange(told_, resource_name(first.signal)) != resource_name(first.signal))
-    host_.node_is_short(told_);
+  if (std::exchange(told_, resource_name(first.signal)) != resource_name(first.signal)) {
+    if (const auto node = around_.client.state().get(api::kNode, {}, around_.options.node_name))
+      events_.short_of(*node, told_);
+  }
   if (!is_storage(first.signal)) {
     evict(first, {});
     if (limited) walk();
-  } else if (!around_.host.has_disk_problem() && !host_.free_images()) {  // or nothing gets freed
+  } else if (!around_.health.has_disk_problem() &&
+             !around_.images.free_all()) {  // or nothing gets freed
     walk();
   }
   if (!first.is_of_pods && short_of_.back().is_of_pods) evict(short_of_.back(), {});

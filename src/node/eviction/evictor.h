@@ -17,23 +17,12 @@
 
 namespace coracle::node {
 
-using PodActors = std::map<std::string, std::unique_ptr<PodActor>, std::less<>>;  // by uid
-
-class EvictionHost {
- public:
-  virtual bool free_images() = 0;  // pulled ones that no Pod needs; true: some are going
-  virtual void node_is_short(std::string_view resource) = 0;  // for an event
-
- protected:
-  ~EvictionHost() = default;
-};
-
 class Evictor final : FootprintListener {
  public:
-  Evictor(Surroundings& around, const PodActors& pods, EvictionHost& host)
+  Evictor(Surroundings& around, NodeEvents& events)
       : around_(around),
-        pods_(pods),
-        host_(host) {}
+        pods_(around.pods.all()),
+        events_(events) {}
 
   void look();
   const Pressure& pressure() const { return pressure_; }
@@ -60,7 +49,7 @@ class Evictor final : FootprintListener {
 
   Surroundings& around_;
   const PodActors& pods_;
-  EvictionHost& host_;
+  NodeEvents& events_;
   Pressure pressure_;
   std::vector<Shortage> short_of_;
   std::string_view told_;  // what the node's event named last

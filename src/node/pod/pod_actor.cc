@@ -147,7 +147,7 @@ void PodActor::shut_down(Mono deadline) {
 }
 
 void PodActor::flush_record() {
-  if (record_.phase != Phase::kRemoved && !node_.host.disk_blocks_callers())
+  if (record_.phase != Phase::kRemoved && !node_.health.disk_blocks_callers())
     context_.writer.flush();
 }
 
@@ -169,7 +169,7 @@ StepQueue::Cost PodActor::step() {
   containers_.begin_step();
   starter_.begin_step();
 
-  const bool may_write = !node_.host.disk_blocks_callers();
+  const bool may_write = !node_.health.disk_blocks_callers();
   if (may_write) runs_.update_entry(pod);
   blocked_ = runs_.waits_for_sync();
   const bool may_decide =
@@ -187,7 +187,7 @@ StepQueue::Cost PodActor::step() {
   if (pod && !record_.gone && !blocked_) reporter_.write_status(pod, status_not_before());
   lifecycle_.end_step();
   containers_.end_step();
-  if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_) node_.host.on_pod_over();
+  if ((record_.gone || record_.reason == kPreemptedReason) && !blocked_) node_.pods.on_pod_over();
   return context_.steps.end_step();
 }
 
@@ -200,7 +200,7 @@ void PodActor::replace_former_address(json::Node pod) {
     record_.last_ip.reset();
     if (std::exchange(changes_address_, false)) record_.shutdown_by.reset();
   } else if (record_.phase == Phase::kRunning && pod && !record_.shutdown_by &&
-             node_.host.is_state_confirmed()) {
+             node_.gate.is_confirmed()) {
     context_.warn("SandboxChanged",
                   join({"The address ", record_.ip->text(),
                         " is no longer in this node's Pod range; restarting the Pod"}));
@@ -249,7 +249,8 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       return true;
     case ActionType::kStop:
       // A container that is to be restarted stays, as long as it could not start again.
-      if (record_.phase == Phase::kRunning && !record_.shutdown_by && node_.host.has_disk_problem())
+      if (record_.phase == Phase::kRunning && !record_.shutdown_by &&
+          node_.health.has_disk_problem())
         return false;
       lifecycle_.stop(action.container, pod);
       return true;
@@ -289,8 +290,8 @@ bool PodActor::perform_start(const Action& action, json::Node pod) {
 }
 
 bool PodActor::may_start() {
-  if (node_.host.has_disk_problem()) return false;
-  const StartPermit permit = node_.host.start_permit(record_);
+  if (node_.health.has_disk_problem()) return false;
+  const StartPermit permit = node_.gate.permit(record_);
   if (permit == StartPermit::kOffline) volumes_.tokens().allow_placeholders();
   starter_.set_offline(permit == StartPermit::kOffline);
   blocked_ = permit == StartPermit::kWait;
@@ -457,7 +458,7 @@ void PodActor::clean_up() {
   ASSERT(record_.phase == Phase::kRemoved);
   sandbox_.release_all();
   storage_.remove_all();
-  context_.jobs.then([this] { node_.host.on_pod_over(); });
+  context_.jobs.then([this] { node_.pods.on_pod_over(); });
 }
 
 }  // namespace coracle::node

@@ -21,7 +21,7 @@ Place PodContext::place() const {
 // finds what it did.
 void PodContext::save() {
   if (record.phase == Phase::kRemoved || record.foreign || record.name.empty()) return;
-  if (!node.host.disk_blocks_callers()) writer.save(object);
+  if (!node.health.disk_blocks_callers()) writer.save(object);
 }
 
 std::string PodContext::field_path(std::string_view container) const {

@@ -32,8 +32,8 @@ void PodSandbox::remove_link(Next next) {
                        name = pod_link_name(node_.options.bridge, record_.uid)] {
     return links.remove_link(name);
   };
-  node_.link_removals.submit(link_removal_, port::make_job(port::IfCancelled::kRun, remove,
-                                                           [next](const Result<>&) { next(); }));
+  node_.link_removals->submit(link_removal_, port::make_job(port::IfCancelled::kRun, remove,
+                                                            [next](const Result<>&) { next(); }));
 }
 
 // --- The life cycle
@@ -179,7 +179,7 @@ void PodSandbox::release_address() {
 void PodSandbox::release_all() {
   ASSERT(!exists());
   node_.cgroups.remove_pod(record_.uid);
-  remove_link([this] { node_.host.on_pod_over(); });
+  remove_link([this] { node_.pods.on_pod_over(); });
   release_address();
   context_.steps.mark_heavy();
 }
@@ -258,7 +258,7 @@ Result<std::unique_ptr<port::Command>> PodSandbox::run_in(size_t container,
                                                           port::CommandEvents& events) {
   if (sandbox_ == nullptr || container >= record_.containers.size())
     return fail(Code::kUnavailable, "the container is not running");
-  if (node_.host.disk_blocks_callers())  // crun would hang beyond the reach of SIGKILL
+  if (node_.health.disk_blocks_callers())  // crun would hang beyond the reach of SIGKILL
     return fail(Code::kUnavailable, "the data disk of the node does not respond");
   const ContainerState& state = record_.containers[container];
   return exec_in(

@@ -51,7 +51,7 @@ void PodVolumes::submit_job(json::Node pod) {
 
 void PodVolumes::on_volumes_prepared(PreparedVolumes volumes) {
   is_preparing_ = false;
-  if (volumes.has_new_claims) node_.host.on_claims_created();
+  if (volumes.has_new_claims) node_.storage.look_at_all();
   prepared_ = std::move(volumes);
   context_.schedule();
 }

@@ -35,7 +35,7 @@ void RunTracker::update_entry(json::Node pod) {
   if (record_.gone || record_.failed || record_.phase >= Phase::kStopping || is_deleting(pod) ||
       api::has_ended(pod))
     return node_.running.remove(record_.uid);
-  if (record_.phase != Phase::kNew && node_.host.is_state_confirmed() &&
+  if (record_.phase != Phase::kNew && node_.gate.is_confirmed() &&
       may_need_later_start(pod, record_))
     node_.running.add(record_.uid);
 }

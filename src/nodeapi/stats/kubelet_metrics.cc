@@ -69,13 +69,13 @@ void write_volume_metrics(const node::PodActors& pods,
 void write_data_disk_metrics(const node::Surroundings& around, metrics::Text& out) {
   const std::string& directory = around.options.data_directory;
   out.gauge("coracle_data_disk_failing", "1 if the data disk does not take writes.",
-            around.host.has_disk_problem());
+            around.health.has_disk_problem());
   out.family("coracle_data_disk_written_bytes_total", metrics::Type::kCounter,
              "Bytes that all programs have written to the data directory's device since boot.");
   KernelStats kernel(around.ports.disk, around.options.cgroup_mount);
   if (const std::optional<IoStats> io = kernel.disk_of(directory))
     out.sample(metrics::labels({{"device", io->device}}), io->written_bytes);
-  if (around.host.disk_blocks_callers()) return;
+  if (around.health.disk_blocks_callers()) return;
   const Result<port::Space> space = around.ports.disk.space(directory);
   if (!space) return;
   out.gauge("coracle_data_disk_size_bytes", "Size of the data disk.", space->total);

@@ -30,7 +30,7 @@ void write_eviction_thresholds(const node::Surroundings& around, json::Node into
                                                              "nodefs.inodesFree", "pid.available"};
   port::Disk& disk = around.ports.disk;
   port::Space space;
-  if (!around.host.disk_blocks_callers()) {
+  if (!around.health.disk_blocks_callers()) {
     if (const Result<port::Space> found = disk.space(around.options.data_directory)) space = *found;
   }
   const uint64_t totals[node::kSignals] = {static_cast<uint64_t>(around.machine.memory_bytes),

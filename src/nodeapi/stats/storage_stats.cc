@@ -38,7 +38,7 @@ const PodStorage* StorageStats::find(std::string_view uid) const {
 
 void StorageStats::refresh() {
   const node::AgentPorts& ports = around_.ports;
-  if (jobs_.is_pending() || around_.host.disk_blocks_callers()) return;
+  if (jobs_.is_pending() || around_.health.disk_blocks_callers()) return;
   const uint32_t sum = sum_of_containers(pods_);
   if (sum == containers_sum_ && ports.clock.now() < fresh_until_) return;
   const Result<port::Space> space = ports.disk.space(around_.options.data_directory);

@@ -142,7 +142,7 @@ void SummaryWriter::write_system_containers(const api::ProcessStats& process) {
 
 // Images and containers share the file system of the data directory.
 void SummaryWriter::write_node_storage() {
-  if (around_.host.disk_blocks_callers()) return;
+  if (around_.health.disk_blocks_callers()) return;
   const Result<port::Space> space = around_.ports.disk.space(around_.options.data_directory);
   if (!space) return;
   const FileSystemStats stats = file_system_stats(*space);

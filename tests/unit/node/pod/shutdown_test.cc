@@ -3,6 +3,7 @@
 #include "api/conditions.h"
 #include "base/bytes.h"
 #include "node/pod/detached_pod.h"
+#include "node/runtime/crun_runtime.h"
 #include "tests/unit/node/agent_fixture.h"
 
 namespace coracle::node {

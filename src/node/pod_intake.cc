@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/pod_intake.h"
+
+#include <algorithm>
+
+#include "api/pod/pod_phase.h"
+#include "api/quarantine/quarantine.h"
+#include "api/skim.h"
+#include "base/bytes.h"
+#include "base/tooth.h"
+#include "node/admission.h"
+
+namespace coracle::node {
+
+namespace {
+
+bool has_name_of(const PodRecord& record, std::string_view ns, std::string_view name) {
+  return record.name == name && record.ns == ns;
+}
+
+// As the scheduler counts: what is over or gone for the API has given its place away.
+bool uses_node(const PodActor& pod) {
+  const PodRecord& record = pod.record();
+  if (!pod.object() || record.gone || record.phase >= Phase::kEnded ||
+      record.reason == kPreemptedReason)
+    return false;
+  const std::string_view phase = api::skim(pod.object()->text(), {"status", "phase"});
+  return phase != "Succeeded" && phase != "Failed";
+}
+
+}  // namespace
+
+// New ones find the place that the others leave.
+void PodIntake::take_all() {
+  for (const bool known : {true, false}) {
+    api::for_each(node_.client.state(), api::kPod, {}, [&](const api::ObjectRef& pod) {
+      if ((node_.pods.find(pod->uid()) != nullptr) == known) take(pod);
+    });
+  }
+}
+
+void PodIntake::take(const api::ObjectRef& pod) {
+  PodActor* actor = node_.pods.find(pod->uid());
+  if (actor != nullptr && actor->object() && actor->object()->version() == pod->version()) return;
+  if (actor == nullptr) end_namesakes(*pod);
+  if (actor == nullptr && !node_.pods.is_ours(*pod)) return;
+  const api::ObjectWork work("kubelet", *pod);
+  if (work.is_quarantined()) return;
+  if (actor != nullptr) return actor->see(pod);
+  if (node_.gate.may_admit(*pod)) admit(pod);
+}
+
+// Admitting a Pod looks at all others, so many new ones are admitted in slices.
+void PodIntake::take_changed(const api::ObjectRef& pod) {
+  if (node_.pods.find(pod->uid()) != nullptr || !node_.pods.is_ours(*pod)) return take(pod);
+  end_namesakes(*pod);
+  PodName name(pod->ns(), pod->name());
+  if (std::ranges::count(arrivals_, name) == 0) arrivals_.push_back(std::move(name));
+  node_.steps.add(*this);
+}
+
+StepQueue::Cost PodIntake::step() {
+  ASSERT(!arrivals_.empty());
+  const PodName name = std::move(arrivals_.front());
+  arrivals_.pop_front();
+  if (!arrivals_.empty()) node_.steps.add(*this);
+  if (const api::ObjectRef pod = node_.client.state().get(api::kPod, name.first, name.second))
+    take(pod);
+  return StepQueue::Cost::kHeavy;
+}
+
+void PodIntake::admit(const api::ObjectRef& pod) {
+  json::Tree tree;
+  const json::Node node = pod->parse(tree);
+  const bool is_over = api::has_ended(node);
+  if (is_over && !pod->deleting()) return;  // ended in the life of an agent whose directory is gone
+  node_.storage.remember_used_claims(node, node_.ports.queues.queue(port::QueueName::kPodFiles));
+  PodRecord record = new_record(node, node_.ports.clock.wall());
+  if (const auto started = parse_rfc3339(node["status"]["startTime"].string()))
+    record.started = *started;
+  if (is_over) {
+    record.phase = Phase::kEnded;
+    record.foreign = true;
+  } else if (!node["status"]["startTime"]) {  // none is turned away later
+    reject_unfit(*pod, node, record);
+  }
+  auto actor = std::make_unique<PodActor>(node_, std::move(record));
+  actor->see(pod);
+  node_.pods.add(std::string(pod->uid()), std::move(actor));
+}
+
+void PodIntake::reject_unfit(const api::Object& pod, json::Node root, PodRecord& record) {
+  Refusal refused = node_.options.has_foreign_server ? unsupported_fields(pod) : Refusal();
+  if (refused.message.empty()) refused = {"Evicted", evictor_.refusal(root)};
+  if (refused.message.empty()) {
+    Neighbours neighbours{{}, node_.options.pods_max};
+    for (const auto& [uid, actor] : node_.pods.all()) {
+      if (uses_node(*actor)) neighbours.pods.push_back(actor->object());
+    }
+    const api::ObjectRef node = node_.client.state().get(api::kNode, {}, node_.options.node_name);
+    json::Tree tree;
+    refused = refusal(pod, node ? node->parse(tree) : json::Node(), neighbours);
+  }
+  for (const std::string& uid : refused.victims)
+    node_.pods.find(uid)->preempt();
+  record.preempted = std::move(refused.victims);
+  if (refused.message.empty()) return;
+  record.failed = true;
+  record.reason = refused.reason;
+  record.message = join({"Pod was rejected: ", refused.message});
+  node_.events.warning(pod, record.reason, refused.message);
+}
+
+// A name has one Pod at a time, on whichever node. An unconfirmed state may still be replaying the
+// predecessors of a Pod that runs here.
+void PodIntake::end_namesakes(const api::Object& pod) {
+  if (!node_.gate.is_confirmed() || bites(Tooth::kPodsKeyedByName)) return;
+  for (const auto& [uid, actor] : node_.pods.all()) {
+    if (uid != pod.uid() && has_name_of(actor->record(), pod.ns(), pod.name())) actor->lose();
+  }
+}
+
+void PodIntake::end_deleted(const api::Object& pod) {
+  if (bites(Tooth::kPodsKeyedByName) && node_.client.state().get(api::kPod, pod.ns(), pod.name()))
+    return;
+  PodActor* actor = node_.pods.find(pod.uid());
+  if (actor != nullptr) actor->lose();
+  // A Pod that could not be read is deleted without its UID.
+  if (node_.client.state().lacks(api::kPod, pod.ns(), pod.name())) end_namesakes(pod);
+}
+
+void PodIntake::on_state_confirmed() {
+  ASSERT(node_.gate.is_confirmed());
+  const api::State& state = node_.client.state();
+  for (const auto& [uid, actor] : node_.pods.all()) {
+    const PodRecord& record = actor->record();
+    const api::ObjectRef pod = state.get(api::kPod, record.ns, record.name);
+    if (pod ? pod->uid() != uid : state.lacks(api::kPod, record.ns, record.name)) actor->lose();
+    actor->state_confirmed();
+  }
+  take_all();
+  forget_absent_pods();
+}
+
+void PodIntake::forget_absent_pods() {
+  if (!node_.gate.is_confirmed()) return;
+  const std::vector<std::string> uids(node_.running.uids().begin(), node_.running.uids().end());
+  for (const std::string& uid : uids) {
+    if (node_.pods.find(uid) == nullptr) node_.running.remove(uid);
+  }
+}
+
+}  // namespace coracle::node

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Follows the Pods of the API: admits or rejects new ones, and passes changes and deletions on to
+// their actors.
+#pragma once
+
+#include <deque>
+
+#include "node/eviction/evictor.h"
+#include "node/static_pod/static_manifests.h"
+#include "node/surroundings.h"
+
+namespace coracle::node {
+
+class PodIntake final : StepQueue::Member {
+ public:
+  PodIntake(Surroundings& node, const Evictor& evictor) : node_(node), evictor_(evictor) {}
+
+  void take_all();
+  void take_changed(const api::ObjectRef& pod);
+  void end_deleted(const api::Object& pod);
+  void on_state_confirmed();
+  void forget_absent_pods();  // removes them from RunningPods
+
+ private:
+  StepQueue::Cost step() override;
+  void take(const api::ObjectRef& pod);
+  void admit(const api::ObjectRef& pod);
+  void reject_unfit(const api::Object& pod, json::Node root, PodRecord& record);
+  void end_namesakes(const api::Object& pod);
+
+  Surroundings& node_;
+  const Evictor& evictor_;
+  std::deque<PodName> arrivals_;  // Pods that wait for their admission
+};
+
+}  // namespace coracle::node

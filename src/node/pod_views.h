@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The node's Pods as the image store and the network components see them.
+#pragma once
+
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "api/event_recorder.h"
+#include "node/image/node_images.h"
+#include "node/network/pod_network.h"
+#include "node/pod_table.h"
+#include "node/registration.h"
+
+namespace coracle::node {
+
+class PodImageView final : public ImageHost {
+ public:
+  PodImageView(const PodActors& pods,
+               Registration& registration,
+               const api::Client& client,
+               api::EventRecorder& events,
+               std::string node_name)
+      : pods_(pods),
+        registration_(registration),
+        client_(client),
+        events_(events),
+        node_name_(std::move(node_name)) {}
+
+ private:
+  std::set<std::string> images_in_use() const override;
+  void on_images_changed() override;
+  void on_image_warning(std::string_view reason, const std::string& message) override;
+
+  const PodActors& pods_;
+  Registration& registration_;
+  const api::Client& client_;
+  api::EventRecorder& events_;
+  const std::string node_name_;
+};
+
+class PodNetworkView final : public NetworkedPods {
+ public:
+  PodNetworkView(const PodActors& pods, Registration& registration)
+      : pods_(pods),
+        registration_(registration) {}
+
+ private:
+  std::vector<NetworkedPod> networked_pods() const override;
+  void on_network_status() override { registration_.schedule(); }
+
+  const PodActors& pods_;
+  Registration& registration_;
+};
+
+}  // namespace coracle::node
