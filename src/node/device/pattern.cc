@@ -5,6 +5,7 @@
 
 #include "api/schema/processing.h"
 #include "base/bytes.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 namespace {
@@ -48,7 +49,7 @@ Result<DevicePattern> parse_device_pattern(std::string_view option) {
     return invalid("the name must be like serial or example.com/serial, with at most 64 bytes");
   if (!parsed.pattern.starts_with('/') || parsed.pattern.ends_with('/'))
     return invalid("the pattern must be an absolute path to device files");
-  if (has_word(parsed.pattern, '/', "..")) return invalid("the pattern must not contain ..");
+  if (has_parent_component(parsed.pattern)) return invalid("the pattern must not contain ..");
   if (parsed.pattern.find_first_of("{,") != parsed.pattern.npos)
     return invalid("repeat the option for each pattern; only *, ? and [...] are expanded");
   return parsed;

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "node/device/pattern.h"
 #include "node/device/plugin_fields.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 namespace {
@@ -64,7 +65,7 @@ grpc::Status PluginRegistry::check(grpc::Message request) const {
   if (!is_extended_resource(resource))
     return invalid({"the ResourceName \"", resource, "\" is invalid"});
   if (endpoint.empty() || endpoint == kRegistrationSocket || endpoint.starts_with('/') ||
-      has_word(endpoint, '/', "..") || endpoint.find('\0') != endpoint.npos)
+      has_parent_component(endpoint) || endpoint.find('\0') != endpoint.npos)
     return invalid({"the endpoint \"", endpoint, "\" must name a socket in ", directory_});
   if (reserved_.contains(resource) || resource.starts_with(kOwnResourcePrefix)) {
     return {grpc::StatusCode::kAlreadyExists,

@@ -8,22 +8,13 @@
 #include "node/image/decompress.h"
 #include "node/image/manifest.h"
 #include "node/image/tar.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 namespace {
 
 constexpr size_t kArchiveEntriesMax = 16'384;
 constexpr size_t kLinkDepthMax = 4;
-
-// Removes "." and ".." components.
-std::string plain_name(std::string_view name) {
-  std::string path;
-  for (const std::string_view part : split(name, '/')) {
-    if (part == "..") path.resize(path.find('/') == std::string::npos ? 0 : path.rfind('/'));
-    if (!part.empty() && part != "." && part != "..") path += join({path.empty() ? "" : "/", part});
-  }
-  return path;
-}
 
 Error lacks(const std::string& name) {
   return fail(Code::kCorrupt, join({"the archive lacks ", name}));
@@ -77,17 +68,17 @@ Result<> ArchiveFiles::index_parts() {
   while (TRY(tar.next(entry))) {
     if (parts_.size() >= kArchiveEntriesMax)
       return fail(Code::kTooLarge, "the archive has too many entries");
-    const std::string name = plain_name(entry.name);
+    const std::string name = clean_path(entry.name);
     if (entry.type == TarType::kFile) parts_[name] = {entry.offset, entry.size, {}};
     if (entry.type == TarType::kSymlink)
-      parts_[name] = {0, 0, plain_name(join({name, "/../", entry.link}))};
-    if (entry.type == TarType::kHardLink) parts_[name] = {0, 0, plain_name(entry.link)};
+      parts_[name] = {0, 0, clean_path(join({name, "/../", entry.link}))};
+    if (entry.type == TarType::kHardLink) parts_[name] = {0, 0, clean_path(entry.link)};
   }
   return {};
 }
 
 Result<ArchiveFiles::Member> ArchiveFiles::member(const std::string& name) const {
-  std::string path = plain_name(name);
+  std::string path = clean_path(name);
   if (directory_ != nullptr) {
     Result<std::unique_ptr<port::File>> file = directory_->open(path, port::OpenMode::kRead, 0);
     if (!file) return file.error().code == Code::kNotFound ? lacks(name) : std::move(file).error();

@@ -10,6 +10,7 @@
 #include "node/image/layer_cursor.h"
 #include "node/image/peer/tar_headers.h"
 #include "node/image/tar.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 
@@ -33,16 +34,11 @@ struct EntryPath {
 Result<EntryPath> split_path(std::string_view written) {
   if (written.find('\0') != std::string_view::npos)
     return fail(Code::kBadRequest, "the name of a layer entry contains a NUL byte");
-  std::vector<std::string_view> parts;
-  for (const std::string_view part : split(written, '/')) {
-    if (part == ".." && !parts.empty()) parts.pop_back();
-    if (!part.empty() && part != "." && part != "..") parts.push_back(part);
-  }
+  const std::string clean = clean_path(written);
+  const size_t slash = clean.rfind('/');
   EntryPath path;
-  for (const std::string_view part : parts) {
-    if (!path.name.empty()) path.directory = child_path(path.directory, path.name);
-    path.name = part;
-  }
+  if (slash != std::string::npos) path.directory = clean.substr(0, slash);
+  path.name = clean.substr(slash == std::string::npos ? 0 : slash + 1);
   return path;
 }
 

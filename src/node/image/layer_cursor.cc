@@ -2,6 +2,7 @@
 #include "node/image/layer_cursor.h"
 
 #include "base/bytes.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 
@@ -40,29 +41,23 @@ Result<bool> LayerCursor::enter_existing(const std::string& directory) {
   return walk(directory, Missing::kStop);
 }
 
-Result<bool> LayerCursor::walk(std::string rest, Missing missing) {
-  size_t depth = 0;
-  size_t links = 0;
-  for (size_t at = 0; at < rest.size();) {
-    const std::string name = rest.substr(at, rest.find('/', at) - at);
-    at = std::min(at + name.size() + 1, rest.size());
-    if (name == ".." && depth > 0) --depth;
-    if (name.empty() || name == "." || name == "..") continue;
-    if (depth + 1 == open_.size() || open_[depth + 1].path != child_path(open_[depth].path, name)) {
-      TRY(leave_below(depth));
-      const Step step = TRY(descend(name, missing));
-      if (step.stopped) return false;
-      if (step.symlink_target) {
-        if (++links > kSymlinksMax) return fail(Code::kBadRequest, "too many levels of symlinks");
-        if (step.symlink_target->starts_with('/')) depth = 0;
-        rest = join({*step.symlink_target, "/", std::string_view(rest).substr(at)});
-        at = 0;
-        continue;
-      }
-    }
-    ++depth;
-  }
-  TRY(leave_below(depth));
+Result<bool> LayerCursor::walk(std::string_view directory, Missing missing) {
+  bool is_stopped = false;
+  const auto look_up = [&](const PathEntry& entry) -> Result<SymlinkTarget> {
+    ASSERT(entry.depth < open_.size());
+    if (entry.depth + 1 < open_.size() && open_[entry.depth + 1].path == entry.path)
+      return SymlinkTarget();
+    TRY(leave_below(entry.depth));
+    Step step = TRY(descend(std::string(entry.name), missing));
+    is_stopped = step.stopped;
+    if (is_stopped) return fail(Code::kNotFound, entry.path);
+    return std::move(step.symlink_target);
+  };
+  const Result<std::string> found = resolve_below_root(directory, RootEscape::kStayInRoot, look_up);
+  if (is_stopped) return false;
+  if (!found) return found.error();
+  TRY(leave_below(found->empty() ? 0 : split(*found, '/').size()));
+  ASSERT(path() == *found);
   return true;
 }
 

@@ -57,7 +57,7 @@ class LayerCursor {
     bool stopped = false;
     std::optional<std::string> symlink_target = {};
   };
-  Result<bool> walk(std::string rest, Missing missing);
+  Result<bool> walk(std::string_view directory, Missing missing);
   Result<Step> descend(const std::string& name, Missing missing);
   Result<Step> descend_own(const std::string& path, const port::FileStat& own, Missing missing);
   Result<> create(const std::string& path, const std::optional<LayerStack::Entry>& model);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 
@@ -48,26 +49,15 @@ std::optional<LayerStack::Entry> LayerStack::find(const std::string& path) const
 }
 
 std::optional<LayerStack::Entry> LayerStack::resolve(std::string_view path) const {
-  std::string rest(path);
-  std::string resolved;
-  for (size_t links = 0; !rest.empty();) {
-    const std::string name = rest.substr(0, rest.find('/'));
-    rest.erase(0, name.size() + 1);
-    if (name == "..")
-      resolved.resize(resolved.find('/') == std::string::npos ? 0 : resolved.rfind('/'));
-    if (name.empty() || name == "." || name == "..") continue;
-    const std::optional<Entry> entry = find(child_path(resolved, name));
-    if (!entry) return std::nullopt;
-    if (entry->stat.type != port::FileType::kSymlink) {
-      resolved = entry->path;
-      continue;
-    }
-    const Result<std::string> target = entry->layer->read_link(entry->path);
-    if (!target || ++links > kSymlinksMax) return std::nullopt;
-    if (target->starts_with('/')) resolved.clear();
-    rest = join({*target, "/", rest});
-  }
-  return find(resolved.empty() ? "." : resolved);
+  const auto look_up = [this](const PathEntry& next) -> Result<SymlinkTarget> {
+    const std::optional<Entry> entry = find(next.path);
+    if (!entry) return fail(Code::kNotFound, next.path);
+    if (entry->stat.type != port::FileType::kSymlink) return SymlinkTarget();
+    return SymlinkTarget(TRY(entry->layer->read_link(entry->path)));
+  };
+  const Result<std::string> resolved = resolve_below_root(path, RootEscape::kStayInRoot, look_up);
+  if (!resolved) return std::nullopt;
+  return find(resolved->empty() ? "." : *resolved);
 }
 
 std::optional<std::string> LayerStack::read_file(std::string_view path, size_t bytes_max) const {

@@ -14,7 +14,6 @@
 namespace coracle::node {
 
 inline constexpr const char* kOpaqueAttribute = "trusted.overlay.opaque";
-inline constexpr size_t kSymlinksMax = 40;  // in one path, as on Linux
 
 bool is_whiteout(const port::FileStat& stat);
 bool is_opaque(port::Tree& layer, const std::string& directory);

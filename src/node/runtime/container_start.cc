@@ -11,6 +11,7 @@
 #include "node/log_buffers.h"
 #include "node/log_links.h"
 #include "node/pod/environment.h"
+#include "node/rooted_path.h"
 #include "node/runtime/app_armor.h"
 #include "node/runtime/bundle.h"
 #include "node/runtime/container_paths.h"
@@ -35,11 +36,8 @@ size_t depth_of(const std::string& path) {
 
 // "data/", "/./data" -> "/data"; the root is "".
 std::string clean_target(std::string_view path) {
-  std::string clean;
-  for (const std::string_view part : split(path, '/')) {
-    if (!part.empty() && part != ".") clean += join({"/", part});
-  }
-  return clean;
+  const std::string clean = clean_path(path);
+  return clean.empty() ? clean : "/" + clean;
 }
 
 // mount_setattr(2) came with Linux 5.12.

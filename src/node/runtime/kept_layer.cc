@@ -4,17 +4,18 @@
 #include <memory>
 
 #include "base/bytes.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 namespace {
 
 // Empty if the image has it.
 std::string missing_path(const LayerStack& image, std::string_view target) {
+  const std::string clean = clean_path(target);
+  if (clean.empty() || has_parent_component(target)) return {};
   std::string path;
   bool exists = true;
-  for (const std::string_view part : split(target, '/')) {
-    if (part == "..") return {};
-    if (part.empty() || part == ".") continue;
+  for (const std::string_view part : split(clean, '/')) {
     path = child_path(path, part);
     if (!exists) continue;
     const std::optional<LayerStack::Entry> found = image.resolve(path);

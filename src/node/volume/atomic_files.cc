@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/bytes.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 
@@ -16,10 +17,8 @@ constexpr size_t kDepthMax = 16;
 Result<> check_path(std::string_view path) {
   if (path.empty() || path.front() == '/' || path.size() > 4096)
     return fail(Code::kBadRequest, join({"invalid path \"", path, "\""}));
-  for (const std::string_view part : split(path, '/')) {
-    if (part.empty() || part == "." || part == "..")
-      return fail(Code::kBadRequest, join({"invalid path \"", path, "\": must not contain '..'"}));
-  }
+  if (clean_path(path) != path)
+    return fail(Code::kBadRequest, join({"invalid path \"", path, "\": must not contain '..'"}));
   if (path.starts_with(".."))
     return fail(Code::kBadRequest, join({"invalid path \"", path, "\": must not start with '..'"}));
   return {};

@@ -5,31 +5,22 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "node/rooted_path.h"
 
 namespace coracle::node {
 namespace {
 
 constexpr size_t kMountTableBytesMax = 4 * 1024 * 1024;
-constexpr int kPathLinksMax = 40;
 
 // As realpath(3), but the root is "", and what does not exist is kept.
 std::string without_links(port::Tree& root, std::string_view path) {
-  std::string done;
-  std::string rest(path);
-  for (int links = 0; !rest.empty();) {
-    const std::string part = rest.substr(0, rest.find('/'));
-    rest.erase(0, part.size() + 1);
-    if (part == ".." && !done.empty()) done.resize(done.rfind('/'));
-    if (part.empty() || part == "." || part == "..") continue;
-    const Result<std::string> target = root.read_link(join({done, "/", part}).substr(1));
-    if (!target || ++links > kPathLinksMax) {
-      done += join({"/", part});
-      continue;
-    }
-    if (target->starts_with('/')) done.clear();
-    rest = join({*target, "/", rest});
-  }
-  return done;
+  const auto look_up = [&root](const PathEntry& entry) -> Result<SymlinkTarget> {
+    Result<std::string> target = root.read_link(entry.path);
+    return target ? SymlinkTarget(std::move(*target)) : SymlinkTarget();
+  };
+  const Result<std::string> resolved = resolve_below_root(path, RootEscape::kStayInRoot, look_up);
+  const std::string below = resolved ? *resolved : clean_path(path);
+  return below.empty() ? below : "/" + below;
 }
 
 std::string escaped_as_in_mountinfo(std::string_view path) {

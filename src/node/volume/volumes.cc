@@ -9,6 +9,7 @@
 #include "api/quantity.h"
 #include "base/bytes.h"
 #include "node/pod/spec.h"
+#include "node/rooted_path.h"
 #include "node/runtime/cgroup_limits.h"
 #include "node/runtime/run_share.h"
 #include "node/runtime/users.h"
@@ -364,42 +365,34 @@ struct VolumePath {
 Result<VolumePath> safe_sub_path(const VolumeContext& context,
                                  const std::string& root,
                                  std::string_view sub_path) {
-  constexpr int kLinksMax = 40;
-  if (join({"/", sub_path, "/"}).find("/../") != std::string::npos)
+  if (has_parent_component(sub_path))
     return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must not contain '..'"}));
   const std::unique_ptr<port::Tree> tree = TRY(context.disk.tree(root));
   const uint32_t mode = TRY(tree->stat(".")).mode;
-  const auto refused = [sub_path](std::string_view why) {
-    return fail(Code::kForbidden, join({"subPath \"", sub_path, "\" leads through ", why}));
-  };
-  VolumePath at{root, {}, false};
-  std::string rest = join({sub_path, "/"});
-  for (int links = 0; !rest.empty();) {
-    const std::string part = rest.substr(0, rest.find('/'));
-    rest.erase(0, part.size() + 1);
-    if (part.empty() || part == ".") continue;
-    if (part == "..") {
-      if (at.sub_path.empty()) return refused("a symbolic link that leaves the volume");
-      const size_t slash = at.sub_path.rfind('/');
-      at.sub_path.resize(slash == std::string::npos ? 0 : slash);
-      continue;
-    }
-    const std::string next = at.sub_path.empty() ? part : join({at.sub_path, "/", part});
-    const Result<port::FileStat> found = tree->stat(next);
-    if (found && found->type == port::FileType::kSymlink) {
-      const std::string target = TRY(tree->read_link(next));
-      if (target.starts_with('/')) return refused("a symbolic link that leaves the volume");
-      if (++links > kLinksMax) return refused("too many symbolic links");
-      rest.insert(0, target + "/");
-      continue;
-    }
+  bool is_file = false;
+  bool has_disk_failed = false;
+  const auto find_or_create = [&](const std::string& path) -> Result<SymlinkTarget> {
+    const Result<port::FileStat> found = tree->stat(path);
+    if (found && found->type == port::FileType::kSymlink)
+      return SymlinkTarget(TRY(tree->read_link(path)));
     if (!found && found.error().code != Code::kNotFound) return found.error();
-    if (!found) TRY(tree->make_directory(next, mode));
-    if (!found) TRY(tree->set_mode(next, mode));  // whatever the umask is
-    at.sub_path = next;
-    at.is_file = found && found->type != port::FileType::kDirectory;
-  }
-  return at;
+    if (!found) TRY(tree->make_directory(path, mode));
+    if (!found) TRY(tree->set_mode(path, mode));  // whatever the umask is
+    is_file = found && found->type != port::FileType::kDirectory;
+    return SymlinkTarget();
+  };
+  Result<std::string> resolved =
+      resolve_below_root(sub_path, RootEscape::kRefuse, [&](const PathEntry& entry) {
+        Result<SymlinkTarget> target = find_or_create(entry.path);
+        has_disk_failed = !target;
+        return target;
+      });
+  if (resolved) return VolumePath{root, std::move(*resolved), is_file};
+  if (has_disk_failed) return resolved.error();
+  const bool leaves = resolved.error().code == Code::kForbidden;
+  return fail(Code::kForbidden, join({"subPath \"", sub_path, "\" leads through ",
+                                      leaves ? "a symbolic link that leaves the volume"
+                                             : "too many symbolic links"}));
 }
 
 Result<VolumePath> beneath(const VolumeContext& context,
@@ -495,7 +488,7 @@ Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,
     if (sub_path.starts_with('/'))
       return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must be relative"}));
     const std::optional<NfsVolume> nfs = nfs_volume(context, volume);
-    if (nfs && has_word(sub_path, '/', ".."))
+    if (nfs && has_parent_component(sub_path))
       return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must not contain '..'"}));
     Result<VolumePath> source =
         nfs ? Result<VolumePath>(VolumePath{nfs->mount.target, sub_path, false})
