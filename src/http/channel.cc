@@ -33,7 +33,7 @@ struct Asked {
   bool answered = false;  // its head has come
   bool complete = false;
   DuplexEvents* duplex = nullptr;  // its body has no end
-  bool has_written = false;        // since the last on_drained
+  bool has_written = false;        // since the last on_sent
 };
 
 nghttp2_nv field(std::string_view name, std::string_view value) {
@@ -242,7 +242,7 @@ void Channel::State::on_turn() {
   for (size_t i = 0; i < asked_.size(); ++i) {
     Asked& asked = *asked_[i];
     if (asked.events != nullptr && asked.body.empty() && std::exchange(asked.has_written, false))
-      asked.duplex->on_drained();
+      asked.duplex->on_sent();
   }
   const bool wanted = nghttp2_session_want_read(session_.get()) != 0 ||
                       nghttp2_session_want_write(session_.get()) != 0;

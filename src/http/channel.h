@@ -22,15 +22,6 @@ class ChannelEvents {
   ~ChannelEvents() = default;
 };
 
-// Of a stream that carries bytes both ways (duplex.h).
-class DuplexEvents : public ClientEvents {
- public:
-  virtual void on_drained() = 0;  // Channel::backlog() fell to 0
-
- protected:
-  ~DuplexEvents() = default;
-};
-
 class Channel final {
  public:
   Channel(port::Clock& clock,

@@ -25,11 +25,15 @@ constexpr size_t kTlsConnectionBytes = 40 * 1024;
 constexpr size_t kUsualHeadBytes = 16 * 1024;
 constexpr size_t kUsualBodyBytes = 64 * 1024;
 
+constexpr size_t kUpgradeHeadBytesMax = 32 * 1024;  // It is kept as long as the connection.
+
 struct Pending {
   std::string bytes;  // of the whole request
   ClientEvents* events = nullptr;
   bool head_only = false;
-  bool repeatable = false;  // may be sent again if a kept connection turns out dead
+  bool repeatable = false;         // may be sent again if a kept connection turns out dead
+  DuplexEvents* duplex = nullptr;  // of an upgrade
+  IfStalled if_stalled = IfStalled::kFail;
 };
 
 bool is_line_safe(std::string_view text) {
@@ -78,6 +82,8 @@ class Client::State final : public SecureEvents,
   ~State() { clock_.cancel_turn_end(*this); }
 
   void send(const Request& request, ClientEvents& events);
+  void upgrade(const Request& request, DuplexEvents& events, IfStalled if_stalled);
+  SecureStream* upgraded() const { return is_upgraded_ ? stream_.get() : nullptr; }
   void repeat_all() { repeats_all_ = true; }
   void charge(const ClientCharge& charge);
   void close();
@@ -89,7 +95,9 @@ class Client::State final : public SecureEvents,
   void on_open() override;
   void on_plain(std::string_view bytes) override;
   void on_turn() override {}
-  void on_sent() override {}
+  void on_sent() override {
+    if (is_upgraded_) waiting_.front().duplex->on_sent();
+  }
   void on_ended(std::string_view why) override;
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
@@ -125,15 +133,23 @@ class Client::State final : public SecureEvents,
   bool is_urgent_ = false;
   bool open_ = false;
   bool busy_ = false;
+  bool is_upgraded_ = false;
   bool reused_ = false;  // an answer came over this connection already
   bool repeats_all_ = false;
 };
 
 void Client::State::send(const Request& request, ClientEvents& events) {
+  ASSERT(waiting_.empty() || waiting_.back().duplex == nullptr);
   const bool head_only = request.method == "HEAD";
   const bool repeatable = repeats_all_ || head_only || request.method == "GET";
   waiting_.push_back({write_request(request, server_), &events, head_only, repeatable});
   clock_.at_turn_end(*this);
+}
+
+void Client::State::upgrade(const Request& request, DuplexEvents& events, IfStalled if_stalled) {
+  send(request, events);
+  waiting_.back().duplex = &events;
+  waiting_.back().if_stalled = if_stalled;
 }
 
 void Client::State::close() {
@@ -143,7 +159,7 @@ void Client::State::close() {
 
 void Client::State::disconnect() {
   timer_->disarm();
-  open_ = busy_ = reused_ = false;
+  open_ = busy_ = reused_ = is_upgraded_ = false;
   for (budget::Reservation* each : {&connection_memory_, &head_memory_, &body_memory_}) {
     each->cancel_request();
     each->force(0);
@@ -177,6 +193,10 @@ bool Client::State::reserve_connection() {
 }
 
 bool Client::State::hold_head() {
+  if (waiting_.front().duplex != nullptr && parser_.head_bytes() > kUpgradeHeadBytesMax) {
+    lose("the header of the response exceeds 32 KiB");
+    return false;
+  }
   if (parser_.head_bytes() <= kUsualHeadBytes || head_memory_.try_resize(parser_.head_bytes()))
     return true;
   lose(head_memory_.refusal().message);
@@ -210,6 +230,8 @@ void Client::State::begin_next() {
   busy_ = true;
   body_bytes_ = 0;
   parser_.restart(waiting_.front().head_only);
+  if (waiting_.front().duplex != nullptr) parser_.allow_upgrade();
+  if (waiting_.front().if_stalled == IfStalled::kWait) stream_->wait_for_slow_reader();
   stream_->write(waiting_.front().bytes);
   timer_->arm(clock_.now() + kAnswerTimeout);
 }
@@ -249,6 +271,7 @@ void Client::State::take_answer(std::string_view& input) {
         timer_->disarm();
         reserve_body(
             static_cast<size_t>(std::min<uint64_t>(parser_.length().value_or(0), SIZE_MAX)));
+        is_upgraded_ = parser_.status() == 101;
         events.on_head(parser_.status(), parser_.headers());
         break;
       case ResponseParser::Step::kData:
@@ -284,7 +307,8 @@ void Client::State::answered() {
 
 void Client::State::on_ended(std::string_view why) {
   if (stream_ == nullptr) return;
-  if (busy_ && parser_.end_of_input() == ResponseParser::Step::kEnd) return answered();
+  if (busy_ && !is_upgraded_ && parser_.end_of_input() == ResponseParser::Step::kEnd)
+    return answered();
   lose(why);
 }
 
@@ -326,6 +350,23 @@ Client::~Client() = default;
 void Client::send(const Request& request, ClientEvents& events) {
   state_->send(request, events);
 }
+void Client::upgrade(const Request& request, DuplexEvents& events, IfStalled if_stalled) {
+  state_->upgrade(request, events, if_stalled);
+}
+
+void Client::write(std::string_view bytes) {
+  if (SecureStream* stream = state_->upgraded()) stream->write(bytes);
+}
+
+void Client::flush() {
+  if (SecureStream* stream = state_->upgraded()) stream->send_now();
+}
+
+size_t Client::backlog() const {
+  const SecureStream* stream = state_->upgraded();
+  return stream == nullptr ? 0 : stream->unsent();
+}
+
 void Client::charge(const ClientCharge& charge) {
   state_->charge(charge);
 }

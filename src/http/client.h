@@ -26,6 +26,18 @@ class ClientEvents {
   ~ClientEvents() = default;
 };
 
+// Of an upgraded connection, or of an HTTP/2 stream that carries bytes both ways (duplex.h).
+class DuplexEvents : public ClientEvents {
+ public:
+  virtual void on_sent() = 0;  // backlog() fell to 0
+
+ protected:
+  ~DuplexEvents() = default;
+};
+
+// What happens to an upgraded connection whose server reads nothing for a minute.
+enum class IfStalled : uint8_t { kFail, kWait };
+
 // Who pays for a connection and for the answers that it reads. A request fails if that owner's
 // share stays used up.
 struct ClientCharge {
@@ -52,6 +64,13 @@ class Client final {
   void pause(bool paused);  // no on_body meanwhile, nor anything else; only while one is answered
   bool has_connected() const;  // in on_failed: whether the server had accepted the connection
   void close();                // drops the connection and all requests, without events
+
+  // Like send(), for a request with an Upgrade header; no other may follow it. After on_head(101),
+  // on_body() gets the bytes of the new protocol, and on_failed() says why the connection ended.
+  void upgrade(const Request& request, DuplexEvents& events, IfStalled if_stalled);
+  void write(std::string_view bytes);  // after the upgrade; it leaves at the end of the turn
+  void flush();                        // sends what was written now
+  size_t backlog() const;
 
  private:
   class State;

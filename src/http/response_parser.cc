@@ -55,6 +55,11 @@ bool ResponseParser::read_head() {
   if (parse_response_fields(head_.field_lines(), headers_)) return false;
   head_bytes_ = head_.size();
   head_.clear();
+  if (status_ == 101 && allows_upgrade_) {
+    phase_ = Phase::kUntilClose;
+    keeps_alive_ = false;
+    return true;
+  }
   if (status_ >= 100 && status_ < 200) return status_ != 101;
   for (const Header& each : headers_) {
     if (each.name == "connection" && lists(each.value, "close")) keeps_alive_ = false;

@@ -22,6 +22,8 @@ class ResponseParser {
     kBad,
   };
   void restart(bool head_only);  // before each answer; head_only: it answers a HEAD
+  // After restart(): a 101 is accepted, and all that follows it counts as its body.
+  void allow_upgrade() { allows_upgrade_ = true; }
   Step next(std::string_view& input, std::string_view& data);
   // The connection ended: kEnd if that is how this body is delimited, else kBad.
   Step end_of_input();
@@ -49,6 +51,7 @@ class ResponseParser {
   uint64_t left_ = 0;
   int status_ = 0;
   bool head_only_ = false;
+  bool allows_upgrade_ = false;
   bool keeps_alive_ = true;
   bool is_http10_ = false;
 };

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
-#include "http/tls/secure_stream.h"
+#include "http/client.h"
 #include "json/tree.h"
 
 namespace coracle::streams {
@@ -25,7 +25,7 @@ constexpr std::string_view kForwarded[] = {"connection",
                                            "sec-websocket-protocol",
                                            "x-stream-protocol-version"};
 
-Code code_of(uint64_t status) {
+Code code_of(int status) {
   switch (status) {
     case 400:
       return Code::kBadRequest;
@@ -40,20 +40,14 @@ Code code_of(uint64_t status) {
   }
 }
 
-std::unique_ptr<http::TlsSession> make_session(const RelayPlace& place, const Agent& agent) {
-  if (agent.tls == nullptr) return nullptr;
-  return std::make_unique<http::TlsSession>(agent.tls, place.clock.trusted(), http::TlsTicket());
-}
-
-class Relay final : public Session, http::Upgraded, http::SecureEvents, port::TurnEnd, port::Alarm {
+class Relay final : public Session, http::Upgraded, http::DuplexEvents, port::TurnEnd, port::Alarm {
  public:
-  Relay(const RelayPlace& place, const Agent& agent, std::string head)
+  Relay(const RelayPlace& place, const Agent& agent, const http::Request& request)
       : place_(place),
-        head_(std::move(head)),
         timer_(place.clock.timer(*this)),
-        agent_(place.clock, make_session(place, agent), *this) {
+        agent_(place.clock, place.network, agent.endpoint, agent.tls) {
     timer_->arm(place.clock.now() + kAnswerWithin);
-    agent_.connect(place.network, agent.endpoint);
+    agent_.upgrade(request, *this, http::IfStalled::kFail);
   }
   ~Relay() override { place_.clock.cancel_turn_end(*this); }
   void on_drained() override {
@@ -62,21 +56,20 @@ class Relay final : public Session, http::Upgraded, http::SecureEvents, port::Tu
   bool detach(SessionOwner& owner) override;
 
  private:
-  void on_open() override { agent_.write(head_); }
-  void on_plain(std::string_view bytes) override;
-  void on_turn() override {}
-  void on_sent() override {
-    if (!upgraded_ || over_) return;
-    if (keeper_ == nullptr) return place_.response.pause(false);
-    timer_->arm(place_.clock.now() + (agent_.unsent() > 0 ? kDeliverWithin : kLinger));
-  }
-  void on_ended(std::string_view why) override {
+  void on_head(int status, const std::vector<http::Header>& headers) override;
+  void on_body(std::string_view bytes) override;
+  void on_end() override;
+  void on_failed(std::string_view why) override {
     if (upgraded_) return end();
     give_up(fail(Code::kUnavailable, join({"cannot reach the node of this pod: ", why})));
   }
-  void on_alarm(port::Timer&) override { on_ended("request timed out"); }
+  void on_sent() override {
+    if (!upgraded_ || over_) return;
+    if (keeper_ == nullptr) return place_.response.pause(false);
+    timer_->arm(place_.clock.now() + (agent_.backlog() > 0 ? kDeliverWithin : kLinger));
+  }
+  void on_alarm(port::Timer&) override { on_failed("request timed out"); }
   void on_bytes(std::string_view bytes) override;  // of the client
-  void take_answer();
   void on_turn_end() override;
   void give_up(Error why) {
     if (over_) return;
@@ -90,18 +83,26 @@ class Relay final : public Session, http::Upgraded, http::SecureEvents, port::Tu
   }
 
   const RelayPlace place_;
-  const std::string head_;
   std::unique_ptr<port::Timer> timer_;
-  std::string answer_;
+  int status_ = 0;
+  std::string answer_;  // the body of a refusal
   std::optional<Error> failure_;
   Mono last_input_;
   SessionOwner* keeper_ = nullptr;  // once detached
   bool upgraded_ = false;
   bool over_ = false;
-  http::SecureStream agent_;
+  http::Client agent_;
 };
 
-void Relay::on_plain(std::string_view bytes) {
+void Relay::on_head(int status, const std::vector<http::Header>& headers) {
+  status_ = status;
+  if (status != 101 || over_) return;
+  timer_->disarm();
+  upgraded_ = place_.response.upgrade(headers, *this);
+  if (!upgraded_) give_up(fail(Code::kBadRequest, "unable to upgrade: HTTP/1.1 is required"));
+}
+
+void Relay::on_body(std::string_view bytes) {
   if (over_ || keeper_ != nullptr) return;
   if (upgraded_) {
     place_.response.write(bytes);
@@ -110,52 +111,27 @@ void Relay::on_plain(std::string_view bytes) {
   }
   answer_ += bytes;
   if (answer_.size() > kAnswerBytesMax)
-    return give_up(fail(Code::kUnavailable, "the node of this pod sent an invalid response"));
-  take_answer();
+    give_up(fail(Code::kUnavailable, "the node of this pod sent an invalid response"));
 }
 
-// "HTTP/1.1 101 Switching Protocols", fields, an empty line; or a Status in the body.
-void Relay::take_answer() {
-  const size_t end = answer_.find("\r\n\r\n");
-  if (end == std::string::npos) return;
-  const std::string_view head = std::string_view(answer_).substr(0, end);
-  const std::string_view rest = std::string_view(answer_).substr(end + 4);
-  const uint64_t status = head.size() > 12 ? parse_unsigned(head.substr(9, 3)).value_or(0) : 0;
-  std::vector<http::Header> headers;
-  uint64_t length = 0;
-  for (const std::string_view line : split(head, '\n')) {
-    const size_t colon = line.find(':');
-    if (colon == std::string_view::npos) continue;
-    headers.push_back(
-        {std::string(line.substr(0, colon)), std::string(trim(line.substr(colon + 1)))});
-    if (headers.back().name == "content-length")
-      length = parse_unsigned(headers.back().value).value_or(0);
-  }
-  if (status != 101) {
-    if (rest.size() < std::min<uint64_t>(length, kAnswerBytesMax)) return;
-    json::Tree tree;
-    const Result<json::Node> said = tree.parse(rest);
-    const std::string_view message = said ? (*said)["message"].string() : std::string_view();
-    return give_up(fail(code_of(status), message.empty()
-                                             ? "the node of this pod rejected the request"
-                                             : std::string(message)));
-  }
-  timer_->disarm();
-  if (!place_.response.upgrade(headers, *this))
-    return give_up(fail(Code::kBadRequest, "unable to upgrade: HTTP/1.1 is required"));
-  upgraded_ = true;
-  if (!rest.empty()) place_.response.write(rest);
+// The node has refused, with a Status in the body.
+void Relay::on_end() {
+  json::Tree tree;
+  const Result<json::Node> status = tree.parse(answer_);
+  const std::string_view message = status ? (*status)["message"].string() : std::string_view();
+  give_up(fail(code_of(status_), message.empty() ? "the node of this pod rejected the request"
+                                                 : std::string(message)));
 }
 
 void Relay::on_bytes(std::string_view bytes) {
   if (over_) return;
   agent_.write(bytes);
   last_input_ = place_.clock.now();
-  if (agent_.unsent() >= limits::kSendBufferBytesMax) place_.response.pause(true);
+  if (agent_.backlog() >= limits::kSendBufferBytesMax) place_.response.pause(true);
 }
 
 bool Relay::detach(SessionOwner& owner) {
-  const bool delivers = agent_.unsent() > 0 || place_.clock.now() - last_input_ < kLinger;
+  const bool delivers = agent_.backlog() > 0 || place_.clock.now() - last_input_ < kLinger;
   if (!upgraded_ || over_ || !delivers) return false;
   keeper_ = &owner;
   agent_.pause(false);
@@ -176,15 +152,16 @@ void Relay::on_turn_end() {
 std::unique_ptr<Session> open_relay(const RelayPlace& place,
                                     const Agent& agent,
                                     const std::string& target) {
-  std::string head =
-      join({place.request.method, " ", target, " HTTP/1.1\r\nhost: ", agent.endpoint.host, "\r\n"});
+  http::Request request;
+  request.method = place.request.method;
+  request.path = target;
+  request.headers.push_back({"host", agent.endpoint.host});
   const bool all = place.headers != nullptr;
   for (const http::Header& each : all ? *place.headers : place.request.headers) {
     if (all || std::ranges::find(kForwarded, each.name) != std::end(kForwarded))
-      head += join({each.name, ": ", each.value, "\r\n"});
+      request.headers.push_back(each);
   }
-  if (place.request.method == "POST") head += "content-length: 0\r\n";
-  return std::make_unique<Relay>(place, agent, head += "\r\n");
+  return std::make_unique<Relay>(place, agent, request);
 }
 
 }  // namespace coracle::streams

@@ -182,7 +182,7 @@ void SecureStream::flush() {
   }
   if (finishing_) return stream_->finish();
   if (stream_->queued() == 0) return on_drained();
-  watch_for_stall();
+  if (!waits_for_reader_) watch_for_stall();
 }
 
 // Armed while bytes wait for the peer; made on first use, because most peers keep up.

@@ -54,7 +54,8 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   // Makes finish() leave it to the peer to close. A closed socket answers the peer's next ping with
   // a reset, which destroys what the peer has not read yet.
   void let_peer_close() { peer_closes_ = true; }
-  bool has_connected() const { return has_connected_; }  // after connect(), TLS aside
+  void wait_for_slow_reader() { waits_for_reader_ = true; }  // instead of ending after a minute
+  bool has_connected() const { return has_connected_; }      // after connect(), TLS aside
   bool finishing() const { return finishing_; }
   const TlsSession& tls() const { return *tls_; }
 
@@ -88,6 +89,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   bool wrote_ = false;      // since the last on_sent
   bool finishing_ = false;
   bool peer_closes_ = false;
+  bool waits_for_reader_ = false;
   bool closed_ = false;  // the transport
   bool ended_ = false;
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/cri/cri_commands.h"
 
+#include "http/client.h"
 #include "http/url.h"
 #include "json/tree.h"
 #include "node/cri/spdy_client.h"
@@ -9,7 +10,6 @@ namespace coracle::node {
 
 namespace {
 
-constexpr size_t kUpgradeHeadBytesMax = size_t{16} << 10;
 constexpr size_t kStatusBytesMax = size_t{1} << 20;  // it quotes the command
 
 class SyncCommand final : public port::Command {
@@ -50,30 +50,33 @@ port::CommandEnd command_end(json::Node status) {
 }
 
 // It speaks SPDY because the WebSocket protocols of containerd 1.6 cannot close stdin.
-class StreamingCommand final : public port::Command, port::StreamEvents, SpdyClientEvents {
+class StreamingCommand final : public port::Command, http::DuplexEvents, SpdyClientEvents {
  public:
   StreamingCommand(CriClient& client,
-                   port::Network& network,
+                   const CriPorts& ports,
                    const CriCommand& command,
                    port::CommandEvents& events);
 
   void send(std::string bytes) override;
   void close_input() override;
-  size_t queued() const override { return unsent_.size() + (stream_ ? stream_->queued() : 0); }
+  size_t queued() const override { return unsent_.size() + (server_ ? server_->backlog() : 0); }
   void resize(uint16_t columns, uint16_t rows) override;
   void pause_output(bool paused) override;
 
  private:
   enum StreamId : uint32_t { kStatus = 1, kStdin = 3, kStdout = 5, kStderr = 7, kResize = 9 };
-  void connect(port::Network& network, std::string_view location);
-  void on_connected() override { stream_->send(std::exchange(upgrade_, {})); }
-  void on_bytes(std::string_view bytes) override;
-  void on_drained() override { events_.on_input_taken(); }
-  void on_closed(std::string_view why) override;
+  void connect(const CriPorts& ports, std::string_view location);
+  void on_head(int status, const std::vector<http::Header>&) override;
+  void on_body(std::string_view bytes) override;
+  void on_end() override {}  // on_head() has closed a connection that was not upgraded.
+  void on_failed(std::string_view why) override;
+  void on_sent() override {
+    if (queued() == 0) events_.on_input_taken();
+  }
   void open_streams();
   void on_stream_accepted() override;
   void on_stream_data(uint32_t stream, std::string_view bytes) override;
-  void on_frame_out(std::string frame) override { stream_->send(std::move(frame)); }
+  void on_frame_out(std::string frame) override { server_->write(frame); }
   void write(const std::string& frames);
   void finish(const port::CommandEnd& end);
 
@@ -81,10 +84,9 @@ class StreamingCommand final : public port::Command, port::StreamEvents, SpdyCli
   const bool has_input_;
   const bool has_terminal_;
   CriCall call_;
-  std::unique_ptr<port::Stream> stream_;
+  std::unique_ptr<http::Client> server_;
   SpdyClient spdy_{*this};
-  std::string upgrade_;  // the request, and then the head of the response
-  std::string unsent_;   // frames that wait until the server has accepted all streams
+  std::string unsent_;  // frames that wait until the server has accepted all streams
   std::string status_;
   size_t unaccepted_ = 0;
   bool is_upgraded_ = false;
@@ -93,7 +95,7 @@ class StreamingCommand final : public port::Command, port::StreamEvents, SpdyCli
 };
 
 StreamingCommand::StreamingCommand(CriClient& client,
-                                   port::Network& network,
+                                   const CriPorts& ports,
                                    const CriCommand& command,
                                    port::CommandEvents& events)
     : events_(events),
@@ -112,37 +114,38 @@ StreamingCommand::StreamingCommand(CriClient& client,
         .flag(cri::ExecRequest::kStdout, true)
         .flag(cri::ExecRequest::kStderr, !has_terminal_);
   call_ = client.runtime(is_attach ? "Attach" : "Exec", request,
-                         [this, &network](const grpc::Status& status, grpc::Message reply) {
+                         [this, &ports](const grpc::Status& status, grpc::Message reply) {
                            if (!status.ok()) return finish({false, 0, status.text()});
-                           connect(network, reply.text(cri::StreamingResponse::kUrl));
+                           connect(ports, reply.text(cri::StreamingResponse::kUrl));
                          });
 }
 
-void StreamingCommand::connect(port::Network& network, std::string_view location) {
+void StreamingCommand::connect(const CriPorts& ports, std::string_view location) {
   const Result<http::Url> url = http::parse_url(location);
   if (!url || url->tls)
     return finish({false, 0, "the runtime's streaming server must use plain HTTP, not TLS"});
-  upgrade_ = join({"POST ", url->target, " HTTP/1.1\r\nHost: ", url->authority(),
-                   "\r\nConnection: Upgrade\r\nUpgrade: SPDY/3.1\r\nContent-Length: 0\r\n",
-                   "X-Stream-Protocol-Version: v4.channel.k8s.io\r\n\r\n"});
-  stream_ = network.connect({url->host, url->port}, *this);
-  stream_->pause_reading(is_paused_);
+  http::Request request;
+  request.method = "POST";
+  request.path = url->target;
+  request.headers = {{"connection", "Upgrade"},
+                     {"upgrade", "SPDY/3.1"},
+                     {"x-stream-protocol-version", "v4.channel.k8s.io"}};
+  server_ = std::make_unique<http::Client>(ports.clock, ports.network,
+                                           port::Endpoint{url->host, url->port}, nullptr);
+  // A command may leave its input unread for any length of time.
+  server_->upgrade(request, *this, http::IfStalled::kWait);
 }
 
-void StreamingCommand::on_bytes(std::string_view bytes) {
-  std::string received;
-  if (!is_upgraded_) {
-    upgrade_ += bytes;
-    const size_t end = upgrade_.find("\r\n\r\n");
-    if (end == std::string::npos && upgrade_.size() < kUpgradeHeadBytesMax) return;
-    if (end == std::string::npos || !upgrade_.starts_with("HTTP/1.1 101"))
-      return finish(
-          {false, 0,
-           "the runtime's streaming server answered " + upgrade_.substr(0, upgrade_.find('\r'))});
-    received.swap(upgrade_);
-    bytes = std::string_view(received).substr(end + 4);
-    open_streams();
-  }
+void StreamingCommand::on_head(int status, const std::vector<http::Header>&) {
+  if (status != 101)
+    return finish(
+        {false, 0,
+         "the runtime's streaming server answered with HTTP status " + std::to_string(status)});
+  server_->pause(is_paused_);
+  open_streams();
+}
+
+void StreamingCommand::on_body(std::string_view bytes) {
   if (!spdy_.receive(bytes)) return finish({false, 0, "the runtime sent an invalid SPDY frame"});
   if (status_.empty()) return;
   json::Tree tree;
@@ -153,7 +156,7 @@ void StreamingCommand::open_streams() {
   is_upgraded_ = true;
   const auto open = [this](StreamId id, std::string_view type) {
     ++unaccepted_;
-    stream_->send(spdy_.open_stream(id, "streamtype", type));
+    server_->write(spdy_.open_stream(id, "streamtype", type));
   };
   open(kStatus, "error");
   if (has_input_) open(kStdin, "stdin");
@@ -166,8 +169,7 @@ void StreamingCommand::open_streams() {
 
 void StreamingCommand::on_stream_accepted() {
   if (unaccepted_ == 0 || --unaccepted_ > 0 || unsent_.empty()) return;
-  stream_->send(std::exchange(unsent_, {}));
-  if (queued() == 0) events_.on_input_taken();
+  server_->write(std::exchange(unsent_, {}));
 }
 
 void StreamingCommand::on_stream_data(uint32_t stream, std::string_view bytes) {
@@ -175,23 +177,25 @@ void StreamingCommand::on_stream_data(uint32_t stream, std::string_view bytes) {
   if (stream == kStatus && status_.size() < kStatusBytesMax) status_ += bytes;
 }
 
-void StreamingCommand::on_closed(std::string_view why) {
+void StreamingCommand::on_failed(std::string_view why) {
   finish({false, 0, join({"the connection to the runtime's streaming server ended: ", why})});
 }
 
 void StreamingCommand::finish(const port::CommandEnd& end) {
   is_over_ = true;
   unsent_.clear();
-  stream_.reset();
+  if (server_ != nullptr) server_->close();
   events_.on_command_over(end);
 }
 
 void StreamingCommand::write(const std::string& frames) {
   if (is_over_) return;
-  if (is_upgraded_ && unaccepted_ == 0)
-    stream_->send(frames);
-  else
+  if (!is_upgraded_ || unaccepted_ > 0) {
     unsent_ += frames;
+    return;
+  }
+  server_->write(frames);
+  server_->flush();  // The caller may destroy the command in this turn.
 }
 
 void StreamingCommand::send(std::string bytes) {
@@ -210,7 +214,7 @@ void StreamingCommand::resize(uint16_t columns, uint16_t rows) {
 
 void StreamingCommand::pause_output(bool paused) {
   is_paused_ = paused;
-  if (stream_ != nullptr) stream_->pause_reading(paused);
+  if (is_upgraded_) server_->pause(paused);
 }
 
 }  // namespace
@@ -235,10 +239,10 @@ std::unique_ptr<port::Command> cri_exec_sync(CriClient& client,
 }
 
 std::unique_ptr<port::Command> cri_stream(CriClient& client,
-                                          port::Network& network,
+                                          const CriPorts& ports,
                                           const CriCommand& command,
                                           port::CommandEvents& events) {
-  return std::make_unique<StreamingCommand>(client, network, command, events);
+  return std::make_unique<StreamingCommand>(client, ports, command, events);
 }
 
 }  // namespace coracle::node

@@ -25,7 +25,7 @@ std::unique_ptr<port::Command> cri_exec_sync(CriClient& client,
 
 // Through the runtime's streaming server.
 std::unique_ptr<port::Command> cri_stream(CriClient& client,
-                                          port::Network& network,
+                                          const CriPorts& ports,
                                           const CriCommand& command,
                                           port::CommandEvents& events);
 

@@ -261,14 +261,14 @@ Result<std::unique_ptr<port::Command>> CriSandbox::exec(const ExecRequest& reque
   const CriCommand command{found->runtime_id, request.words, request.input, request.terminal};
   // Of the two calls, only ExecSync kills its process when it is cancelled.
   if (request.timeout) return cri_exec_sync(runtime_.client(), command, *request.timeout, events);
-  return cri_stream(runtime_.client(), runtime_.ports().network, command, events);
+  return cri_stream(runtime_.client(), runtime_.ports(), command, events);
 }
 
 Result<std::unique_ptr<port::Command>> CriSandbox::attach(const std::string& id,
                                                           bool input,
                                                           port::CommandEvents& events) {
   const CriContainer* found = TRY(running(id));
-  return cri_stream(runtime_.client(), runtime_.ports().network,
+  return cri_stream(runtime_.client(), runtime_.ports(),
                     {found->runtime_id, {}, input, found->has_terminal}, events);
 }
 

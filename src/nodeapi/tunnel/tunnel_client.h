@@ -36,7 +36,7 @@ class TunnelClient final : http::DuplexEvents, streams::TunnelTransport {
   void on_body(std::string_view bytes) override;
   void on_end() override;
   void on_failed(std::string_view why) override { end(why); }
-  void on_drained() override { multiplexer_.on_drained(); }
+  void on_sent() override { multiplexer_.on_drained(); }
   void write(std::string_view bytes) override;
   size_t backlog() const override;
   void on_broken(std::string_view why) override { end(why); }
