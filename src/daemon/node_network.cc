@@ -96,7 +96,7 @@ Result<> NodeNetwork::start(api::Client& node_client,
   dns_->start();
   health_ = std::make_unique<proxy::HealthServer>(
       proxy::HealthServer::Context{proxy_client, *proxy_, clock, machine_.network(),
-                                   machine_.budget().memory},
+                                   machine_.budget()},
       proxy::HealthOptions{
           layout_.node_name,
           {config_.bind_address, static_cast<uint16_t>(config_.proxy_health_port)}});

@@ -18,6 +18,8 @@ constexpr size_t kFirstFlightBytesMax = 17 * 1024;
 constexpr size_t kAcceptedBytes = 1024;
 // The part of a TLS session and its record buffers that is resident.
 constexpr size_t kSessionBytes = 32 * 1024;
+constexpr size_t kPlainRequestBytesMax = 4 * 1024;
+constexpr Duration kPlainLifetime = seconds(5);
 
 // A slot is not given to who sends nothing, or not enough to go on with. What is no hello at all is
 // left to TLS to refuse.
@@ -72,6 +74,21 @@ void Connection::start(std::shared_ptr<const TlsServerContext> tls) {
   secure_->accept_stepwise(std::move(waiting_), hello);
 }
 
+void Connection::start_plain(uint16_t local_port) {
+  ASSERT(local_port != 0 && secure_ == nullptr);
+  plain_port_ = local_port;
+  SecureEvents& events = *this;
+  secure_ = std::make_unique<SecureStream>(clock(), nullptr, events);
+  protocol_ = speak_http1(*this);
+  secure_->accept(std::move(waiting_), {});
+  charge_buffers(0);
+}
+
+void Connection::on_plain(std::string_view bytes) {
+  if (is_plain() && (plain_bytes_ += bytes.size()) > kPlainRequestBytesMax) return drop();
+  protocol_->receive(bytes);
+}
+
 void Connection::stop() {
   if (protocol_ != nullptr) return protocol_->stop();
   drop();
@@ -100,11 +117,12 @@ void Connection::evict() {
 }
 
 void Connection::charge_buffers(size_t bytes) {
-  memory_.force(kSessionBytes + bytes);
+  memory_.force((is_plain() ? kPlainRequestBytesMax : kSessionBytes) + bytes);
 }
 
 void Connection::describe_peer(Request& request) const {
   request.peer = peer_;
+  request.plain_port = plain_port_;
   request.peer_address = peer_address_;
 }
 
@@ -118,7 +136,7 @@ Result<> Connection::adopt(const budget::Owner& owner) {
 }
 
 void Connection::expire_after(Duration wait) {
-  if (!retired_) timer_->arm(clock().now() + wait);
+  if (!retired_) timer_->arm(is_plain() ? started_ + kPlainLifetime : clock().now() + wait);
 }
 void Connection::expire_never() {
   timer_->disarm();
@@ -147,7 +165,7 @@ void Connection::on_ended(std::string_view) {
 }
 
 void Connection::on_alarm(port::Timer&) {
-  if (protocol_ == nullptr || secure_->finishing()) return evict();
+  if (protocol_ == nullptr || is_plain() || secure_->finishing()) return evict();
   protocol_->timed_out();
 }
 

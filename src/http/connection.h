@@ -61,6 +61,7 @@ class Connection final : public budget::Evictable,
   Connection& operator=(const Connection&) = delete;
 
   void start(std::shared_ptr<const TlsServerContext> tls);  // takes a handshake slot
+  void start_plain(uint16_t local_port);                    // instead, right after the constructor
   void step_handshake() { secure_->step_handshake(); }      // while has_handshake_input()
   void stop();
   // Retires it at once, without telling the peer. It is safe anywhere, also inside a call to the
@@ -76,6 +77,7 @@ class Connection final : public budget::Evictable,
   bool is_trusted_by(const TlsServerContext& tls) const {
     return secure_ == nullptr || secure_->tls().is_trusted_by(tls);
   }
+  bool is_plain() const { return plain_port_ != 0; }
   bool is_known() const { return known_; }
   bool is_retired() const { return retired_; }
   Mono started() const { return started_; }
@@ -99,7 +101,7 @@ class Connection final : public budget::Evictable,
   void on_closed(std::string_view) override { evict(); }  // until start()
   void on_handshake_input() override { around_.owner.on_handshake_input(); }
   void on_open() override;
-  void on_plain(std::string_view bytes) override { protocol_->receive(bytes); }
+  void on_plain(std::string_view bytes) override;
   void on_turn() override { protocol_->turn(); }
   void on_sent() override { protocol_->sent(); }
   void on_ended(std::string_view why) override;
@@ -116,8 +118,10 @@ class Connection final : public budget::Evictable,
   std::string peer_address_;
   PeerIdentity peer_;
   Mono started_;
-  bool greeted_ = false;  // hello_ is whole
-  bool known_ = false;    // it has an owner
+  uint16_t plain_port_ = 0;
+  size_t plain_bytes_ = 0;  // received
+  bool greeted_ = false;    // hello_ is whole
+  bool known_ = false;      // it has an owner
   bool released_ = false;
   bool retired_ = false;
 };

@@ -19,7 +19,11 @@ constexpr size_t kPausedBytes = 64 * 1024;
 
 class Http1 final : public Protocol, public Response, private RequestMemory::Listener {
  public:
-  explicit Http1(Connection& connection) : connection_(connection), memory_(connection, *this) {
+  explicit Http1(Connection& connection)
+      : connection_(connection),
+        parser_(connection.is_plain() ? HeadBuffer::LineEnds::kLenient
+                                      : HeadBuffer::LineEnds::kStrict),
+        memory_(connection, *this) {
     connection.expire_after(limits::kHeaderReadTimeout);
   }
 
@@ -157,7 +161,7 @@ void Http1::dispatch() {
   Request request = std::move(parser_.request());
   memory_.end_body(request.body.size());
   connection_.describe_peer(request);
-  keeps_alive_ = parser_.keeps_alive() && !stopping_;
+  keeps_alive_ = parser_.keeps_alive() && !stopping_ && !connection_.is_plain();
   head_only_ = request.method == "HEAD";
   delimiter_ = parser_.is_http10() ? Delimiter::kClose : Delimiter::kChunks;
   parser_.restart();

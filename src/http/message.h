@@ -31,6 +31,7 @@ struct Request {
   std::string body;  // whole, <= limits::kBodyBytesMax
   PeerIdentity peer;
   std::string peer_address;
+  uint16_t plain_port = 0;  // as given to Server::serve_plain()
 
   std::string_view header(std::string_view lower_name) const {  // first one; empty if absent
     for (const Header& h : headers) {

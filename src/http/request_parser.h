@@ -17,6 +17,10 @@ class RequestParser {
  public:
   enum class Phase : uint8_t { kHead, kBody, kDone, kRefused };
 
+  RequestParser() = default;
+  // Lenient line ends are safe only on a connection that carries a single request.
+  explicit RequestParser(HeadBuffer::LineEnds line_ends) : head_(line_ends) {}
+
   // Takes from the front of `input`; stops behind the end of a request. At kDone take the request
   // and call restart(); after kRefused the stream is of no more use.
   Phase feed(std::string_view& input);

@@ -23,6 +23,7 @@ constexpr Duration kHandshakeTimePerTurnMax = milliseconds(100);
 constexpr Duration kHandshakePauseMax = milliseconds(20);
 // After so long in the queue, a client may give up before its handshake ends.
 constexpr Duration kQueueTimeMax = seconds(1);
+constexpr size_t kPlainConnectionsMax = 32;
 
 }  // namespace
 
@@ -45,6 +46,7 @@ class Server::State final : public port::Acceptor,
   void on_alarm(port::Timer& timer) override;
   void stop_accepting();
   void drop_untrusted();
+  void serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port);
 
   std::shared_ptr<const TlsServerContext> tls;
   std::vector<std::unique_ptr<port::Listener>> listeners;
@@ -78,6 +80,16 @@ void Server::State::on_accept(std::unique_ptr<port::Stream> stream) {
   if (!make_room_for(stream->peer().host))
     return budget::count_refusal("connections", budget::Tier::kUnauthenticated, {});
   connections_.push_back(std::make_unique<Connection>(around_, std::move(stream)));
+}
+
+void Server::State::serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port) {
+  ASSERT(tls == nullptr);  // The limits of the two kinds of connection do not combine.
+  if (connections() >= kPlainConnectionsMax) {
+    budget::count_eviction("health_connections", budget::Tier::kUnauthenticated, {});
+    oldest_of_busiest([](const Connection&) { return true; })->drop();
+  }
+  connections_.push_back(std::make_unique<Connection>(around_, std::move(stream)));
+  connections_.back()->start_plain(local_port);
 }
 
 size_t Server::State::connections() const {
@@ -279,6 +291,10 @@ void Server::use_tls(std::shared_ptr<const TlsServerContext> tls) {
 Result<> Server::listen(port::Network& network, const port::Endpoint& at) {
   state_->listeners.push_back(TRY(network.listen(at, *state_).with("listen")));
   return {};
+}
+
+void Server::serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port) {
+  state_->serve_plain(std::move(stream), local_port);
 }
 
 port::Endpoint Server::local() const {

@@ -101,6 +101,10 @@ class Server final {
   void use_tls(std::shared_ptr<const TlsServerContext> tls);
   Result<> listen(port::Network& network, const port::Endpoint& at);
   port::Endpoint local() const;
+  // Serves a connection that the caller has accepted at `local_port`, without TLS. This is for
+  // health checks: it gets one request of at most 4 KiB, and 5 seconds. Of 32 such connections, the
+  // oldest of the busiest address gives way to a new one.
+  void serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port);
   // No new connections; idle ones close; answers in progress may finish.
   void stop_accepting();
   size_t connections() const;

@@ -7,102 +7,44 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/search.h"
-#include "budget/busiest.h"
-#include "budget/refusals.h"
 
 namespace coracle::proxy {
 namespace {
 
 constexpr Duration kHealthListenAgain = seconds(30);
-constexpr Duration kHealthRequestTimeout = seconds(5);
-constexpr size_t kHealthConnectionsMax = 32;  // beyond, the busiest address loses its oldest
-constexpr size_t kHealthRequestBytesMax = 4096;
+constexpr std::string_view kHealthContentType = "application/json";
 constexpr uint16_t kProxyStatusPort = 10249;  // at 127.0.0.1; tools ask it for the proxy's mode
 constexpr std::string_view kStatusPortName = "status";
 
-std::string http_answer(std::string_view status, std::string_view headers, std::string_view body) {
-  const std::string_view type = body.starts_with('{') ? "application/json" : "text/plain";
-  return join({"HTTP/1.1 ", status, "\r\nContent-Type: ", type, "\r\nConnection: close\r\n",
-               headers, "Content-Length: ", std::to_string(body.size()), "\r\n\r\n", body});
-}
-
-std::string_view health_status(bool is_healthy) {
-  return is_healthy ? "200 OK" : "503 Service Unavailable";
+int health_status(bool is_healthy) {
+  return is_healthy ? 200 : 503;
 }
 
 }  // namespace
 
 class HealthServer::Port final : public port::Acceptor {
  public:
-  Port(HealthServer& owner, ServiceName service, port::Endpoint endpoint)
-      : at(std::move(endpoint)),
-        owner_(owner),
-        service_(std::move(service)) {}
+  Port(http::Server& server, port::Endpoint endpoint) : at(std::move(endpoint)), server_(server) {}
   const port::Endpoint at;
   std::unique_ptr<port::Listener> listener;
   bool has_failed = false;
 
  private:
   void on_accept(std::unique_ptr<port::Stream> stream) override {
-    owner_.accept(service_, std::move(stream));
+    server_.serve_plain(std::move(stream), at.port);
   }
-  HealthServer& owner_;
-  const ServiceName service_;
-};
-
-class HealthServer::Connection final : port::StreamEvents, public budget::Evictable {
- public:
-  Connection(HealthServer& owner, ServiceName service, std::unique_ptr<port::Stream> stream)
-      : deadline(owner.context_.clock.now() + kHealthRequestTimeout),
-        address(stream->peer().host),
-        owner_(owner),
-        id_(owner.last_connection_),
-        service_(std::move(service)),
-        stream_(std::move(stream)) {
-    memory_.open(owner.context_.memory, budget::address_owner(address));
-    memory_.force(kHealthRequestBytesMax);
-    stream_->listen_to(*this);
-  }
-  void evict() override { on_closed({}); }
-  const Mono deadline;
-  const std::string address;
-
- private:
-  void on_bytes(std::string_view bytes) override {
-    if (is_answered_) return;
-    if (head_.size() + bytes.size() > kHealthRequestBytesMax) return on_closed({});
-    head_ += bytes;
-    if (head_.find("\n\r\n") == std::string::npos && head_.find("\n\n") == std::string::npos)
-      return;
-    const std::vector<std::string_view> words = split(head_, ' ');
-    if (words.size() < 3) return on_closed({});
-    std::string answer = owner_.answer(service_, words[1].substr(0, words[1].find('?')));
-    if (words[0] == "HEAD") answer.resize(answer.find("\r\n\r\n") + 4);
-    is_answered_ = true;
-    stream_->send(std::move(answer));
-    stream_->finish();
-  }
-  void on_closed(std::string_view) override { owner_.connections_.erase(uint64_t{id_}); }
-
-  HealthServer& owner_;
-  const uint64_t id_;
-  const ServiceName service_;
-  std::unique_ptr<port::Stream> stream_;
-  budget::Reservation memory_{budget::Purpose::kFixed, this};
-  std::string head_;
-  bool is_answered_ = false;
+  http::Server& server_;
 };
 
 HealthServer::HealthServer(const Context& context, HealthOptions options)
     : context_(context),
       options_(std::move(options)),
-      listen_again_(context.clock.timer(*this)),
-      expiry_(context.clock.timer(*this)) {
+      server_(context.clock, context.budget, *this),
+      listen_again_(context.clock.timer(*this)) {
   if (options_.at.port != 0) {
-    ports_[{}] = std::make_unique<Port>(*this, ServiceName(), options_.at);
+    ports_[{}] = std::make_unique<Port>(server_, options_.at);
     const ServiceName status{{}, std::string(kStatusPortName)};
-    ports_[status] =
-        std::make_unique<Port>(*this, status, port::Endpoint{"127.0.0.1", kProxyStatusPort});
+    ports_[status] = std::make_unique<Port>(server_, port::Endpoint{"127.0.0.1", kProxyStatusPort});
   }
   context_.client.subscribe(*this);
   api::for_each(context_.client.state(), api::kService, {},
@@ -131,7 +73,7 @@ void HealthServer::take_service(const api::Object& service, bool is_gone) {
   if (!is_gone && known != ports_.end() && known->second->at.port == number) return;
   ports_.erase(name);
   if (!is_gone && number != 0)
-    ports_[name] = std::make_unique<Port>(*this, name, port::Endpoint{"0.0.0.0", number});
+    ports_[name] = std::make_unique<Port>(server_, port::Endpoint{"0.0.0.0", number});
 }
 
 void HealthServer::listen() {
@@ -150,36 +92,26 @@ void HealthServer::listen() {
   }
 }
 
-void HealthServer::accept(const ServiceName& service, std::unique_ptr<port::Stream> stream) {
-  if (connections_.size() >= kHealthConnectionsMax) {
-    budget::BusiestAddress<Connection> busiest;
-    for (const auto& [id, each] : connections_)
-      busiest.add(each->address, *each);
-    budget::count_eviction("health_connections", budget::Tier::kUnauthenticated, {});
-    busiest.first()->evict();
-  }
-  const uint64_t id = ++last_connection_;
-  connections_[id] = std::make_unique<Connection>(*this, service, std::move(stream));
-  if (!expiry_->armed()) expiry_->arm(connections_[id]->deadline);
+void HealthServer::on_alarm(port::Timer&) {
+  listen();
 }
 
-void HealthServer::on_alarm(port::Timer& timer) {
-  if (&timer == listen_again_.get()) return listen();
-  const Mono now = context_.clock.now();
-  std::erase_if(connections_, [now](const auto& each) { return each.second->deadline <= now; });
-  if (!connections_.empty()) expiry_->arm(connections_.begin()->second->deadline);
-}
-
-std::string HealthServer::answer(const ServiceName& service, std::string_view path) const {
-  if (!service.ns.empty()) return service_answer(service);
-  if (service.name == kStatusPortName && path == "/proxyMode")
-    return http_answer("200 OK", "", "nftables");
-  return node_answer(path);
+void HealthServer::on_request(http::Request&& request, http::Response& response) {
+  const auto found = std::ranges::find_if(ports_, [&request](const auto& each) {
+    return each.second->listener != nullptr && each.second->at.port == request.plain_port;
+  });
+  // The Service may have lost its port since the client connected.
+  if (found == ports_.end()) return response.answer(503, kHealthContentType, "{}");
+  const ServiceName& service = found->first;
+  if (!service.ns.empty()) return answer_for_service(service, response);
+  if (service.name == kStatusPortName && request.path == "/proxyMode")
+    return response.answer(200, "text/plain", "nftables");
+  answer_for_node(request.path, response);
 }
 
 // /healthz also fails for a Node that is being deleted, so that load balancers drain it (KEP-3836).
-std::string HealthServer::node_answer(std::string_view path) const {
-  if (path != "/healthz" && path != "/livez") return http_answer("404 Not Found", "", "{}");
+void HealthServer::answer_for_node(std::string_view path, http::Response& response) const {
+  if (path != "/healthz" && path != "/livez") return response.answer(404, kHealthContentType, "{}");
   bool is_eligible = true;
   if (const api::ObjectRef node = context_.client.state().get(api::kNode, {}, options_.node_name)) {
     json::Tree tree;
@@ -194,11 +126,11 @@ std::string HealthServer::node_answer(std::string_view path) const {
   body.set("currentTime", rfc3339(context_.clock.wall()));
   body.set("healthy", is_healthy);
   if (path == "/healthz") body.set("nodeEligible", is_eligible);
-  return http_answer(health_status(is_healthy && (is_eligible || path == "/livez")), "",
-                     json::write(body));
+  response.answer(health_status(is_healthy && (is_eligible || path == "/livez")),
+                  kHealthContentType, json::write(body));
 }
 
-std::string HealthServer::service_answer(const ServiceName& service) const {
+void HealthServer::answer_for_service(const ServiceName& service, http::Response& response) const {
   std::set<std::string> endpoints;  // a Pod of two families is in two slices
   const std::set<std::string>* slices = context_.proxy.slices().slices_of(service);
   for (const std::string& name : slices != nullptr ? *slices : std::set<std::string>()) {
@@ -218,10 +150,10 @@ std::string HealthServer::service_answer(const ServiceName& service) const {
   body.object("service").set("name", std::string_view(service.name));
   body.set("localEndpoints", static_cast<int64_t>(endpoints.size()));
   body.set("serviceProxyHealthy", is_healthy);
-  return http_answer(
-      health_status(is_healthy && !endpoints.empty()),
-      join({"X-Load-Balancing-Endpoint-Weight: ", std::to_string(endpoints.size()), "\r\n"}),
-      json::write(body));
+  const http::Header weight[] = {
+      {"x-load-balancing-endpoint-weight", std::to_string(endpoints.size())}};
+  response.answer(health_status(is_healthy && !endpoints.empty()), kHealthContentType,
+                  json::write(body), weight);
 }
 
 }  // namespace coracle::proxy

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "budget/pool.h"
+#include "http/server.h"
 #include "port/net.h"
 #include "proxy/service_proxy.h"
 
@@ -19,14 +19,14 @@ struct HealthOptions {
   port::Endpoint at;  // of /healthz; port 0: it is not served, and neither is /proxyMode
 };
 
-class HealthServer final : api::Feed, port::Alarm {
+class HealthServer final : api::Feed, http::Site, port::Alarm {
  public:
   struct Context {
     api::Client& client;
     const ServiceProxy& proxy;
     port::Clock& clock;
     port::Network& network;
-    budget::Pool& memory;
+    budget::Budget& budget;
   };
 
   HealthServer(const Context& context, HealthOptions options);
@@ -36,24 +36,22 @@ class HealthServer final : api::Feed, port::Alarm {
 
  private:
   class Port;
-  class Connection;
 
   void on_change(const api::Change& change) override;
   void on_alarm(port::Timer& timer) override;
   void take_service(const api::Object& service, bool is_gone);
   void listen();
-  void accept(const ServiceName& service, std::unique_ptr<port::Stream> stream);
-  std::string answer(const ServiceName& service, std::string_view path) const;
-  std::string node_answer(std::string_view path) const;
-  std::string service_answer(const ServiceName& service) const;
+  void on_request(http::Request&& request, http::Response& response) override;
+  void on_drained(http::Response&) override {}
+  void on_gone(http::Response&) override {}
+  void answer_for_node(std::string_view path, http::Response& response) const;
+  void answer_for_service(const ServiceName& service, http::Response& response) const;
 
   Context context_;
   const HealthOptions options_;
+  http::Server server_;
   std::map<ServiceName, std::unique_ptr<Port>> ports_;  // without a namespace: the proxy's own
-  std::map<uint64_t, std::unique_ptr<Connection>> connections_;
-  uint64_t last_connection_ = 0;
   std::unique_ptr<port::Timer> listen_again_;
-  std::unique_ptr<port::Timer> expiry_;  // armed while there are connections
 };
 
 }  // namespace coracle::proxy

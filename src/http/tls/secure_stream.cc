@@ -28,6 +28,7 @@ SecureStream::~SecureStream() {
 void SecureStream::accept(std::unique_ptr<port::Stream> stream, std::string_view early) {
   stream_ = std::move(stream);
   stream_->listen_to(*this);
+  open_ = tls_ == nullptr;  // There is no handshake, and so no on_open().
   on_bytes(early);
   if (!ended_ && !paused_) stream_->pause_reading(false);
 }

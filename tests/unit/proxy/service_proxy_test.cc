@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "port/sim/world.h"
+#include "proxy/health_server.h"
 #include "tests/unit/proxy/fake_client.h"
 
 namespace coracle::proxy {
@@ -182,6 +183,77 @@ TEST_F(ServiceProxyTest, NoClusterIpTakesThePlaceOfTheHostsRouter) {
   proxy_->repair({*parse_ip("10.43.0.1")});
   world_.run_for(milliseconds(1));
   EXPECT_EQ(kernel_.taken(), Texts{"10.43.0.0/16: 10.43.0.10"});
+}
+
+class HealthServerTest : public ServiceProxyTest {
+ protected:
+  struct Check final : port::StreamEvents {
+    void on_connected() override { stream->send(request); }
+    void on_bytes(std::string_view bytes) override { answer += bytes; }
+    void on_closed(std::string_view) override { is_closed = true; }
+    std::string status() const { return answer.substr(0, 12); }
+
+    std::string request;
+    std::string answer;
+    bool is_closed = false;
+    std::unique_ptr<port::Stream> stream;
+  };
+
+  HealthServerTest() {
+    start(false);
+    port_sim::Machine& node = world_.machine();
+    server_ = std::make_unique<HealthServer>(
+        HealthServer::Context{client_, *proxy_, node.clock(), node.network(), node.budget()},
+        HealthOptions{"here", {"0.0.0.0", 10256}});
+  }
+  Check& check(uint16_t port, std::string request, const std::string& from = "balancer") {
+    Check& added = *checks_.emplace_back(std::make_unique<Check>());
+    added.request = std::move(request);
+    added.stream =
+        world_.machine(from).network().connect({world_.machine().address(), port}, added);
+    world_.run_for(milliseconds(50));
+    return added;
+  }
+
+  std::unique_ptr<HealthServer> server_;
+  std::vector<std::unique_ptr<Check>> checks_;
+};
+
+TEST_F(HealthServerTest, AnswersOneRequestAndCloses) {
+  for (const char* request : {"GET /healthz?x HTTP/1.1\r\nHost: n\r\n\r\n",
+                              "OPTIONS /healthz HTTP/1.0\r\n\r\n", "GET /livez HTTP/1.0\n\n"}) {
+    const Check& each = check(10256, request);
+    EXPECT_EQ(each.status(), "HTTP/1.1 200") << request;
+    EXPECT_TRUE(each.is_closed) << request;
+  }
+  EXPECT_EQ(check(10256, "GET /proxyMode HTTP/1.0\r\n\r\n").status(), "HTTP/1.1 404");
+}
+
+TEST_F(HealthServerTest, AServicesPortAnswersForThatService) {
+  client_.put(api::kService, R"({"metadata":{"name":"web","namespace":"shop"},
+    "spec":{"healthCheckNodePort":31000}})");
+  const Check& empty = check(31000, "GET /healthz HTTP/1.0\r\n\r\n");
+  EXPECT_EQ(empty.status(), "HTTP/1.1 503");
+  EXPECT_NE(empty.answer.find(R"("name":"web"},"localEndpoints":0)"), std::string::npos);
+  const Check& late = check(31000, "GET /healthz");
+  client_.remove(api::kService, "shop", "web");
+  late.stream->send(" HTTP/1.0\r\n\r\n");
+  world_.run_for(seconds(1));
+  EXPECT_EQ(late.status(), "HTTP/1.1 503");
+}
+
+TEST_F(HealthServerTest, LimitsTheSizeTheNumberAndTheTimeOfRequests) {
+  EXPECT_TRUE(check(10256, "GET /" + std::string(4096, 'x')).is_closed);
+  const Check& slow = check(10256, "GET");
+  const Check& oldest = check(10256, "GET", "busy");
+  for (int i = 0; i < 30; ++i)
+    check(10256, "GET", "busy");
+  EXPECT_FALSE(oldest.is_closed);
+  check(10256, "GET", "busy");
+  EXPECT_TRUE(oldest.is_closed);
+  EXPECT_FALSE(slow.is_closed);
+  world_.run_for(seconds(4));
+  EXPECT_TRUE(slow.is_closed);
 }
 
 }  // namespace
