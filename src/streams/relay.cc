@@ -155,12 +155,12 @@ std::unique_ptr<Session> open_relay(const RelayPlace& place,
   http::Request request;
   request.method = place.request.method;
   request.path = target;
-  request.headers.push_back({"host", agent.endpoint.host});
   const bool all = place.headers != nullptr;
   for (const http::Header& each : all ? *place.headers : place.request.headers) {
     if (all || std::ranges::find(kForwarded, each.name) != std::end(kForwarded))
       request.headers.push_back(each);
   }
+  if (request.header("host").empty()) request.headers.push_back({"host", agent.endpoint.host});
   return std::make_unique<Relay>(place, agent, request);
 }
 
