@@ -26,6 +26,8 @@ class HostNamespaces {
   virtual Result<std::unique_ptr<Stream>> connect_in(const std::string& network_namespace,
                                                      const Endpoint& to,
                                                      StreamEvents& events) = 0;
+  // False for the daemon's own network namespace, and for a path at which none is mounted.
+  virtual bool is_other_namespace(const std::string& network_namespace) const = 0;
   virtual int64_t own_pid() const = 0;
 
  protected:

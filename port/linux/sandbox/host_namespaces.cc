@@ -106,6 +106,14 @@ Result<std::unique_ptr<port::Stream>> RealHostNamespaces::connect_in(
   return network_.connect(to, events);
 }
 
+// All namespaces are files of one file system.
+bool RealHostNamespaces::is_other_namespace(const std::string& network_namespace) const {
+  struct stat own = {};
+  struct stat other = {};
+  return ::stat("/proc/self/ns/net", &own) == 0 && ::stat(network_namespace.c_str(), &other) == 0 &&
+         own.st_dev == other.st_dev && own.st_ino != other.st_ino;
+}
+
 int64_t RealHostNamespaces::own_pid() const {
   return ::getpid();
 }

@@ -17,6 +17,7 @@ class RealHostNamespaces final : public port::HostNamespaces {
   Result<std::unique_ptr<port::Stream>> connect_in(const std::string& network_namespace,
                                                    const port::Endpoint& to,
                                                    port::StreamEvents& events) override;
+  bool is_other_namespace(const std::string& network_namespace) const override;
   int64_t own_pid() const override;
 
  private:

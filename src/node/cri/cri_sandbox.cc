@@ -155,11 +155,10 @@ Result<> CriSandbox::take_status(grpc::Message reply) {
   if (is_announced_) return {};
   pid_ = pid_of_status(reply);
   const std::string_view wanted = status.lookup(cri::PodSandboxStatus::kLabels, kPodIpLabel);
-  constexpr const char* kOwnNamespace = "/proc/self/ns/net";
   port::Disk& disk = runtime_.ports().disk;
   // A Pod of an earlier release has a pause container, but no record of the CNI plugin.
   network_namespace_ = pid_ > 0         ? port::network_namespace_of(pid_)
-                       : wanted.empty() ? kOwnNamespace
+                       : wanted.empty() ? "/proc/self/ns/net"
                                         : cni_network_namespace(disk, directories_.run);
   if (wanted.empty()) return {};
   const grpc::Message network = status.message(cri::PodSandboxStatus::kNetwork);
@@ -176,9 +175,7 @@ Result<> CriSandbox::take_status(grpc::Message reply) {
   if (type.find("kata") != std::string_view::npos || type.find("runsc") != std::string_view::npos)
     return fail(Code::kBadRequest, join({"the runtime ", type, " is not supported"}));
   // With a wrong namespace, the agent would configure the node's own eth0.
-  const Result<port::FileStat> own = disk.stat(kOwnNamespace);
-  const Result<port::FileStat> its = disk.stat(network_namespace_);
-  if (own && its && own->inode != its->inode) return {};
+  if (runtime_.ports().host.is_other_namespace(network_namespace_)) return {};
   return fail(Code::kUnavailable,
               "cannot find the Pod's network namespace; the runtime must run in the same PID and "
               "mount namespaces as coracle");

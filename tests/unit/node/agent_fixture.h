@@ -58,6 +58,7 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
     options.pods_max = 4;
     options.registries.config_path = "/registries.yaml";
     options.is_confirmed = confirmed_;
+    options.cri = cri_;
     options.runtime = {std::shared_ptr<void>(), runtime_};  // The test outlives its jobs.
     return options;
   }
@@ -120,6 +121,7 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
   int uids_ = 0;
   bool confirmed_ = true;
   port::Runtime* runtime_ = nullptr;
+  Runtime* cri_ = nullptr;
   std::string log_;
   bool log_ended_ = false;
 };

@@ -191,6 +191,7 @@ class FakeLinks final : public port::Links {
     return {};
   }
   Result<> connect_pod(const port::PodLink& pod) override {
+    last_namespace = pod.network_namespace;
     std::string& link = links[pod.host_name];
     link.clear();
     for (const port::PodAddress& each : pod.addresses)
@@ -227,6 +228,7 @@ class FakeLinks final : public port::Links {
   Result<std::vector<port::HostAddress>> addresses() override { return of_host; }
   std::vector<port::HostAddress> of_host = {{"eth0", *parse_cidr("192.168.7.2/24")}};
   std::string bridge;
+  std::string last_namespace;
   std::string far_away;  // no neighbour
   std::map<std::string, std::string> links;
   std::map<std::string, std::string> routes;  // gateway by destination

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "port/linux/netlink/links.h"
 
+#include "port/linux/machine.h"
+#include "port/linux/sandbox/host_namespaces.h"
 #include "tests/unit/port_linux/host.h"
 
 namespace coracle::port_linux {
@@ -119,6 +121,14 @@ TEST_P(LinksTest, RoutesAndLinksOfTheHostAreLeftAlone) {
   EXPECT_TRUE(links_.remove_link("lan"));
   EXPECT_TRUE(
       run("test $(ip route show dev lan | grep -c -e 'via 192.0.2.9' -e '^192.0.2.0/24') = 3"));
+}
+
+TEST_P(LinksTest, OnlyAPodsNamespaceCountsAsAnother) {
+  Machine machine;
+  const RealHostNamespaces host(machine.network());
+  EXPECT_TRUE(host.is_other_namespace(port::network_namespace_of(new_pod())));
+  for (const char* path : {"/proc/self/ns/net", "/dev/null", ""})
+    EXPECT_FALSE(host.is_other_namespace(path)) << path;
 }
 
 }  // namespace
