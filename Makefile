@@ -39,6 +39,7 @@
 #   make fuzz              run every fuzz target (SECONDS_EACH=20)
 #   make sim               simulated power cuts and clusters (SEED=n replays one; WORLDS=n run for HOURS=n), then 1,000 real kills
 #   make sim-teeth         inject known bugs one by one, and check that the simulator finds each
+#   make mutation-test     change conditions and remove statements, and check that the unit tests catch 90 % (SEED=n, MUTANTS=300)
 #   make upgrade-test      build each release from git and upgrade a running cluster from it (RELEASE=one commit, RELEASED=its binary)
 #   make history-test      clients and faults against three servers, then a check of the history (SEED=n, HISTORY_SECONDS=60)
 #   make chaos-test        a whole cluster with workloads under faults; four minutes a seed (SEEDS="1 2 3", JOBS=2 at once)
@@ -128,6 +129,10 @@ sim: configure
 
 sim-teeth: configure
 	@BUILD=$(BUILD) tools/sim_teeth.sh
+
+.PHONY: mutation-test
+mutation-test: configure
+	@tools/mutation/mutate.py $(BUILD) --seed $(or $(SEED),1) --mutants $(or $(MUTANTS),300)
 
 upgrade-test: coracle
 	@tests/upgrade/run.sh $(BUILD)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Each path through the life cycle, with a power cut at the entry of each phase and at some of its
-// disk operations. CORACLE_DISK_CUTS=n tries that many, evenly spread; `make sim` tries all.
+// disk operations. CORACLE_DISK_CUTS=n tries that many, evenly spread; `make test-all` tries all.
 #include <cstdlib>
 
 #include <gtest/gtest.h>
