@@ -236,6 +236,7 @@ class Run:
         self.varied, self.refused, self.reachable, self.laxer = set(), set(), set(), set()
         with open(os.path.join(HERE, "zero_values_known.txt"), encoding="utf-8") as known:
             self.known = [re.compile(line.rstrip("\n")) for line in known if line.strip() and not line.startswith("#")]
+        self.excused = {pattern: set() for pattern in self.known if "only upstream refuses" in pattern.pattern}
 
     def encode(self, body):
         print(json.dumps(body), file=self.encoder.stdin, flush=True)
@@ -244,8 +245,11 @@ class Run:
     def report(self, title, lines):
         for line in (f"{title}: {each}" for each in lines):
             refused = "only upstream refuses" in line  # which a pattern must say, so that none covers it by chance
-            is_known = any(pattern.search(line) for pattern in self.known if not refused or "only upstream refuses" in pattern.pattern)
+            matching = {each for each in self.known if each.search(line) and (not refused or "only upstream refuses" in each.pattern)}
+            is_known = bool(matching)
             if refused:
+                for pattern in matching:
+                    self.excused[pattern].add(title.partition("=")[0])
                 self.laxer.add(title.partition("=")[0])
             self.counts["known" if is_known else "unexpected"] += 1
             if not is_known:
@@ -281,6 +285,10 @@ def main(encoder, kinds=""):
             run.try_example(example, examples["ephemeralContainers"])
     for name in sorted(run.reachable - run.varied - run.refused) if not kinds else []:
         run.report(name, ["no example has this type"])
+    for pattern, excused in run.excused.items():
+        if len(excused) > 1 or not (excused or kinds):
+            print(f"zero_values_known.txt: {pattern.pattern} must excuse exactly one field, not {len(excused)}")
+            run.counts["unexpected"] += 1
     fields, counts = sum(len(run.types.schemas[name]["properties"]) for name in run.varied), run.counts
     print(f"zero-values: {fields} fields of {len(run.varied)} types, {counts[JSON]} objects in JSON and {counts[PROTOBUF]} in protobuf; "
           f"{len(run.refused - run.varied)} types refused by name, {len(run.laxer)} fields that only upstream refuses, "

@@ -4,6 +4,7 @@ size. A case fails if a daemon dies, if a refusal names no limit, or if counted 
 import argparse
 import collections
 import itertools
+import hashlib
 import json
 import os
 import random
@@ -108,7 +109,7 @@ def parse_options():
     parser.add_argument("--shard", default="1/1", help="I/N: run every Nth case, starting at the Ith")
     parser.add_argument("--only", default="", help="run only the cases whose names match this regular expression")
     parser.add_argument("--bytes", type=int, default=OBJECT_BYTES, help="the size of the large objects")
-    parser.add_argument("--results", help="append the results to this file, and do not repeat the cases that have not failed there")
+    parser.add_argument("--results", help="append the results to this file, and do not repeat the cases that this program has passed there")
     parser.add_argument("--exhaustive", action="store_true", help="treat metadata and Pod specs in each kind as in a Pod")
     return parser.parse_args()
 
@@ -123,13 +124,19 @@ def main():
     shard, shards = map(int, options.shard.split("/"))
     names = names[:options.sample][shard - 1::shards]
     print(f"{len(names)} of {len(cases)} cases, SEED={options.seed}")
+    with open(os.environ["CORACLE"], "rb") as binary:
+        program = hashlib.file_digest(binary, "sha256").hexdigest()
     with open(options.results or os.devnull, "a+") as file:
         file.seek(0)
         earlier = {row["case"]: row for row in map(json.loads, file)}
+        earlier = {name: result for name, result in earlier.items() if result.get("program") == program}
         results = {name: earlier[name] for name in names if name in earlier and earlier[name]["result"] != "FAILED"}
         for name in [name for name in names if name not in results]:
             begin = time.monotonic()
             results[name] = run_case(cluster, cases[name])
+            if name in earlier and results[name]["result"] != "FAILED":
+                results[name] = {"result": "FAILED", "why": f"flaky: this program failed in an earlier run: {earlier[name]['why']}"}
+            results[name]["program"] = program
             print(json.dumps({"case": name, "seconds": round(time.monotonic() - begin, 2)} | results[name]), file=file, flush=True)
             if results[name]["result"] == "FAILED":
                 print(f"{name}: FAILED\n    {results[name]['why']}")
