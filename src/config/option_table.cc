@@ -240,7 +240,7 @@ constexpr Option kOptions[] = {
         .begins_group("Store and backups")
         .of(kServer)
         .default_value("flash")
-        .help("leader election timeout: flash is up to 1.75 s, for SD cards that stall, and fast "
+        .help("leader election timeout: flash is up to 1.5 s, for SD cards that stall, and fast "
               "is about 0.2 "
               "s; a cluster setting"),
     OptionRow("max-store-size", "SIZE", &Config::max_store_size)
