@@ -127,11 +127,9 @@ class ControlServer::Conversation final : public port::StreamEvents {
     if (asked_) return;
     line_ += bytes;
     const size_t end = line_.find('\n');
-    if (end == std::string::npos) {
-      if (line_.size() > kLineBytesMax) answer(fail(Code::kBadRequest, "the command is too long"));
-      return;
-    }
+    if (end == std::string::npos && line_.size() <= kLineBytesMax) return;
     asked_ = true;
+    if (end == std::string::npos) return answer(fail(Code::kBadRequest, "the command is too long"));
     json::Tree tree;
     const auto command = tree.parse(std::string_view(line_).substr(0, end));
     std::vector<std::string> words;
