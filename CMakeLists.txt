@@ -393,4 +393,7 @@ if(CORACLE_FUZZ)
     target_link_libraries(fuzz_${target} PRIVATE node proxy store api cel peer raft http pki json port_sim)
     target_link_options(fuzz_${target} PRIVATE -fsanitize=fuzzer)
   endforeach()
+  find_package(OpenSSL 3 REQUIRED)  # the judge of these two
+  target_link_libraries(fuzz_certificate_chain PRIVATE OpenSSL::Crypto)
+  target_link_libraries(fuzz_name_constraints PRIVATE OpenSSL::Crypto)
 endif()
