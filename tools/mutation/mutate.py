@@ -60,7 +60,7 @@ def count_caught(program: TestProgram, mutants: list[tuple[Site, str]], jobs: in
         for (site, change), catcher in zip(mutants, pool.map(lambda mutant: program.catcher(*mutant), mutants)):
             caught += catcher is not None
             if catcher is None:
-                verdict = "survived" if program.tests[site.number] else "not reached"
+                verdict = "survived" if program.affected_tests(site, "negated") else "not reached"
                 print(f"{site.path}:{site.line}: {verdict}, {change}: {site.text[:100]}", flush=True)
     return caught
 

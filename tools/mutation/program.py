@@ -17,6 +17,8 @@ from sites import Site
 CPU_FACTOR = 5
 CPU_SECONDS_LEAST = 10
 MEMORY_BYTES_MAX = 4 << 30
+RECENT_CATCHERS = 8
+BATCH_TESTS_MAX = 16
 
 
 def compile_unit(build: Path, command: list[str], source: Path, output: Path, overlay: Path) -> Path:
@@ -69,10 +71,11 @@ class TestProgram:
             sys.exit(f"{run.stdout.decode(errors='replace')}mutation: {path.name} fails without a mutant")
         self.seconds = {f"{suite['name']}.{test['name']}": float(test["time"].rstrip("s"))
                         for suite in json.loads(report.read_text())["testsuites"] for test in suite["testsuite"]}
-        self.tests: dict[int, set[str]] = collections.defaultdict(set)
+        self.tests: dict[tuple[int, bool], set[str]] = collections.defaultdict(set)  # by site and value
+        self.catchers: dict[str, list[str]] = collections.defaultdict(list)  # by file, the latest last
         for line in coverage.read_text().splitlines():
-            number, test = line.split()
-            self.tests[int(number)].add(test)
+            number, value, test = line.split()
+            self.tests[int(number), value == "1"].add(test)
 
     @staticmethod
     def environment(**variables: str) -> dict[str, str]:
@@ -94,12 +97,20 @@ class TestProgram:
         if self.first_failure([test]):
             sys.exit(f"mutation: {test} fails without a mutant when it runs alone")
 
+    def affected_tests(self, site: Site, change: str) -> set[str]:
+        """A test in which a condition is always true runs the same way if it is made always true."""
+        values = {"true": [False], "false": [True]}.get(change, [False, True])
+        return {test for value in values for test in self.tests[site.number, value]}
+
     def catcher(self, site: Site, change: str) -> str | None:
-        """The test that fails with this mutant. The fastest of those that reach it run first."""
-        tests = sorted(self.tests[site.number], key=lambda test: (self.seconds[test], test))
+        """The test that fails with this mutant. Those that caught its neighbours run first, and then the fastest."""
+        recent = self.catchers[site.path][-RECENT_CATCHERS:]
+        tests = sorted(self.affected_tests(site, change), key=lambda test: (test not in recent, self.seconds[test], test))
+        count = 1
         while tests:
-            batch, tests = tests[:(len(tests) + 1) // 2], tests[(len(tests) + 1) // 2:]
+            batch, tests, count = tests[:count], tests[count:], min(2 * count, BATCH_TESTS_MAX)
             if failed := self.first_failure(batch, MUTANT_SITE=str(site.number), MUTANT_CHANGE=change):
                 self.require_to_pass_alone(failed)
+                self.catchers[site.path].append(failed)
                 return failed
         return None
