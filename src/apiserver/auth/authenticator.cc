@@ -11,6 +11,7 @@ namespace coracle::apiserver {
 namespace {
 
 constexpr std::string_view kAuthenticated = "system:authenticated";
+constexpr std::string_view kUnauthenticated = "system:unauthenticated";
 constexpr size_t kAcceptedMax = 256;
 
 std::string_view bearer_of(std::string_view header) {
@@ -76,7 +77,7 @@ Result<User> Authenticator::user_of(const http::Request& request) {
   if (!credentials.empty()) return bearer_of_token(bearer_of(credentials), request.peer_address);
   if (!is_public_path(request.path)) return fail(Code::kUnauthorized, "Unauthorized");
   user.name = "system:anonymous";
-  user.groups = {"system:unauthenticated"};
+  user.groups = {std::string(kUnauthenticated)};
   return user;
 }
 
@@ -128,9 +129,9 @@ Result<> Authenticator::impersonate(Request& request) {
       user.groups.empty()) {
     user.groups = {"system:serviceaccounts", join({"system:serviceaccounts:", parts[2]})};
   }
-  if (!user.in(kAuthenticated) && user.name != "system:anonymous") {
-    user.groups.emplace_back(kAuthenticated);
-  }
+  const std::string_view implied =
+      user.name == "system:anonymous" ? kUnauthenticated : kAuthenticated;
+  if (!user.in(implied) && !user.in(kUnauthenticated)) user.groups.emplace_back(implied);
   request.user = std::move(user);
   return {};
 }
