@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/admission/limit_ranger.h"
 
+#include <algorithm>
+
 #include "api/pod/claims.h"
 #include "api/quantity.h"
 #include "api/quota.h"
@@ -77,17 +79,29 @@ void check_most(json::Node most,
   }
 }
 
-void check_ratio(json::Node ratios, json::Node resources, Problems& problems) {
+void check_ratio(json::Node ratios,
+                 json::Node resources,
+                 std::string_view type,
+                 Problems& problems) {
   for (const json::Node bound : ratios) {
     const std::string_view name = bound.key();
-    const auto request = api::quantity_millis(resources["requests"][name].string("0"));
-    const auto limit = api::quantity_millis(resources["limits"][name].string("0"));
+    const auto amount = [&](std::string_view kind) {
+      return resources[kind][name] ? text_of(resources[kind][name]) : "0";
+    };
+    const auto request = api::quantity_millis(amount("requests"));
+    const auto limit = api::quantity_millis(amount("limits"));
     const auto most = api::quantity_millis(text_of(bound));
-    if (!request || !limit || !most || *request == 0) continue;
+    if (!request || !limit || !most) continue;
+    const std::string begin =
+        join({name, " max limit to request ratio per ", type, " is ", text_of(bound)});
+    if (*request == 0 || *limit == 0) {
+      const std::string_view what = *request == 0 ? "request" : "limit";
+      problems.push_back(join({begin, ", but no ", what, " is specified or ", what, " is 0"}));
+      continue;
+    }
     const double ratio = static_cast<double>(*limit) / static_cast<double>(*request);
     if (ratio * 1000 > static_cast<double>(*most))
-      problems.push_back(join({name, " max limit to request ratio per Container is ",
-                               text_of(bound), ", but provided ratio is ", std::to_string(ratio)}));
+      problems.push_back(join({begin, ", but provided ratio is ", std::to_string(ratio)}));
   }
 }
 
@@ -95,15 +109,21 @@ void check_ratio(json::Node ratios, json::Node resources, Problems& problems) {
 json::Node total(json::Node spec, std::string_view kind, json::Node names, json::Tree& tree) {
   const json::Node sums = tree.detached_object();
   for (const json::Node name : names) {
-    int64_t sum = 0;
     bool any = false;
-    for (const json::Node container : spec["containers"]) {
-      const json::Node amount = container["resources"][kind][name.key()];
-      if (!amount) continue;
-      any = true;
-      sum = api::capped_sum(sum, api::quantity_millis(text_of(amount)).value_or(0));
+    int64_t sum = 0;
+    int64_t peak = 0;  // while an init container runs beside the sidecars before it
+    for (const std::string_view list : {"initContainers", "containers"}) {
+      for (const json::Node container : spec[list]) {
+        const json::Node amount = container["resources"][kind][name.key()];
+        if (!amount) continue;
+        any = true;
+        const int64_t with =
+            api::capped_sum(sum, api::quantity_millis(text_of(amount)).value_or(0));
+        peak = std::max(peak, with);
+        if (list == "containers" || container["restartPolicy"].string() == "Always") sum = with;
+      }
     }
-    if (any) sums.set(name.key(), api::quota_quantity(name.key(), sum));
+    if (any) sums.set(name.key(), api::quota_quantity(name.key(), peak));
     if (const json::Node of_pod = spec["resources"][kind][name.key()]) sums.set(name.key(), of_pod);
   }
   return sums;
@@ -125,26 +145,38 @@ Result<> admit_limits(Parts& parts, Request& request) {
   const bool resizes = request.subresource == api::Subresource::kResize;
   if (!(request.creating() || resizes) || !spec.is_object()) return {};
   Problems problems;
-  each_limit(parts, request, "Container", [&](json::Node limit) {
-    for (std::string_view list : {"initContainers", "containers"}) {
-      for (const json::Node container : spec[list]) {
-        if (!container.is_object()) continue;
-        if (!resizes) {
-          align(container);
-          fill(container, "limits", limit["default"]);
-          fill(container, "requests", limit["defaultRequest"]);
+  const auto each_container = [&](auto visit) {
+    each_limit(parts, request, "Container", [&](json::Node limit) {
+      for (std::string_view list : {"initContainers", "containers"}) {
+        for (const json::Node container : spec[list]) {
+          if (container.is_object()) visit(limit, container);
         }
-        const json::Node resources = container["resources"];
-        check_least(limit["min"], resources["requests"], "Container", problems);
-        check_most(limit["max"], resources["limits"], "Container", "limit", problems);
-        check_ratio(limit["maxLimitRequestRatio"], resources, problems);
       }
-    }
+    });
+  };
+  // The defaults of one LimitRange may satisfy the bounds of another.
+  if (!resizes) {
+    each_container([](json::Node limit, json::Node container) {
+      align(container);
+      fill(container, "limits", limit["default"]);
+      fill(container, "requests", limit["defaultRequest"]);
+    });
+  }
+  each_container([&](json::Node limit, json::Node container) {
+    const json::Node resources = container["resources"];
+    check_least(limit["min"], resources["requests"], "Container", problems);
+    check_most(limit["max"], resources["limits"], "Container", "limit", problems);
+    check_ratio(limit["maxLimitRequestRatio"], resources, "Container", problems);
   });
   each_limit(parts, request, "Pod", [&](json::Node limit) {
     json::Tree tree;
     check_least(limit["min"], total(spec, "requests", limit["min"], tree), "Pod", problems);
     check_most(limit["max"], total(spec, "limits", limit["max"], tree), "Pod", "limit", problems);
+    const json::Node ratios = limit["maxLimitRequestRatio"];
+    const json::Node resources = tree.detached_object();
+    for (const char* kind : {"requests", "limits"})
+      resources.set(kind, total(spec, kind, ratios, tree));
+    check_ratio(ratios, resources, "Pod", problems);
   });
   return outcome(request, problems);
 }
