@@ -10,6 +10,7 @@
 #include "api/kinds/admissionregistration/admission_policy.h"
 #include "api/kinds/checks.h"
 #include "api/quarantine/quarantine.h"
+#include "api/schema/processing.h"
 #include "api/selector.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/admission/admission_review.h"
@@ -248,6 +249,18 @@ class AdmissionPolicies::Judgement {
       fail(changed.error().message);
   }
 
+  // Removes the unknown fields from `applied`, and names the first.
+  Result<> check_declared(const api::FieldType& type, json::Node applied) const {
+    const std::vector<std::string> unknown =
+        TRY(carries_object(request_) ? api::check_fields(*inquiry_.as, applied)
+                                     : api::check_fields(*type.message, applied));
+    if (unknown.empty()) return {};
+    const std::string_view text = unknown.front();  // unknown field "spec.foo"
+    const size_t begin = text.find('"') + 1;
+    return coracle::fail(Code::kInvalid, join({".", text.substr(begin, text.size() - begin - 1),
+                                               ": field not declared in schema"}));
+  }
+
   Result<> change(json::Node shown, bool patch, std::string_view text) {
     json::Tree tree;
     json::Tree given;
@@ -260,6 +273,8 @@ class AdmissionPolicies::Judgement {
       TRY(std::move(done).with("JSON Patch"));
     } else {
       const api::FieldType type = reviewed_type(request_, *inquiry_.as);
+      TRY(check_declared(type, given.detached(changes))
+              .with("error applying patch: failed to convert patch object to typed object"));
       const std::string whole = api::list_atomics(type, changes);
       if (!whole.empty()) {
         return coracle::fail(Code::kInvalid,

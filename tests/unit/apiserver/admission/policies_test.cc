@@ -116,6 +116,10 @@ TEST(MutatingPolicies, ThatFailRefuseOrAreIgnored) {
   EXPECT_NE(refused->message().find("may not mutate atomic arrays, maps or structs"),
             std::string::npos)
       << refused->body;
+  EXPECT_TRUE(bench.create(kMaps, config_map("two"))
+                  ->message()
+                  .ends_with(".spec: field not declared in schema"));
+  bench.remove("/apis/admissionregistration.k8s.io/v1/mutatingadmissionpolicybindings/b");
   // A patch whose test fails changes nothing.
   put_into_force(bench, "c",
                  patch("[JSONPatch{op: 'add', path: '/data/y', value: 'z'}, JSONPatch{op: 'test', "
