@@ -12,7 +12,8 @@ namespace coracle::cluster {
 
 namespace {
 
-constexpr size_t kDependentsMax = 10'000;  // that are followed; more count as data
+constexpr size_t kDependentsMax =
+    10'000;  // that are followed; more count as data, and as protected
 
 bool is_storage(const api::Kind& kind) {
   return &kind == &api::kPersistentVolumeClaim || &kind == &api::kPersistentVolume;
@@ -58,31 +59,37 @@ std::string_view custom_kind_in(const store::Store& store,
 // Looks for an object that refuses pruning, among those that a deletion takes with it.
 class ProtectedSearch final : public api::Visitor {
  public:
+  // A clause that says why the deletion must not happen; empty if the whole search found nothing.
   std::string find(const store::Store& store, const api::Key& key) {
+    const uint64_t damaged_before = store.figures().damaged_rows;
     if (key.kind == &api::kNamespace) {
       for (const api::Kind* kind : api::all_kinds()) {
         if (kind->namespaced) store.list(*kind, key.name, *this);
       }
     }
     for (const api::CustomKind* kind : api::custom_kinds()) {
-      if (key.kind == &api::kNamespace && kind->namespaced) store.list(*kind, key.name, *this);
       if (key.kind == &api::kCustomResourceDefinition && api::group_resource(*kind) == key.name)
         store.list(*kind, {}, *this);
     }
     if (const api::ObjectRef owner = store.get(*key.kind, key.ns, key.name))
       owners_.emplace_back(owner->uid());
-    follows_owners_ = true;
-    for (std::set<std::string> seen; !owners_.empty() && seen.size() < kDependentsMax;) {
+    for (std::set<std::string> seen; !owners_.empty() && seen.size() <= kDependentsMax;) {
       const std::string uid = std::move(owners_.back());
       owners_.pop_back();
       if (found_.empty() && seen.insert(uid).second) store.list_owned_by(uid, *this);
     }
-    return found_;
+    if (!found_.empty())
+      return join(
+          {"it would take ", found_, " with it, which has ", kPruneAnnotation, ": \"false\""});
+    if (!owners_.empty()) return "it would take too many objects with it to check them all";
+    if (store.figures().damaged_rows != damaged_before)
+      return "it would take an unreadable object with it";
+    return {};
   }
 
  private:
   bool visit(const api::ObjectRef& object) override {
-    if (follows_owners_) owners_.emplace_back(object->uid());
+    owners_.emplace_back(object->uid());
     if (found_.empty() &&
         api::skim(object->text(), {"metadata", "annotations", kPruneAnnotation}) == "false")
       found_ = join({object->kind().name, " \"", object->name(), "\""});
@@ -91,7 +98,6 @@ class ProtectedSearch final : public api::Visitor {
 
   std::vector<std::string> owners_;
   std::string found_;
-  bool follows_owners_ = false;
 };
 
 // The claims of a Pod are its ephemeral volumes, which are meant to end with it.
@@ -147,9 +153,7 @@ std::string data_held_by(const store::Store& store,
 }
 
 std::string protected_object_of(const store::Store& store, const api::Key& key) {
-  const std::string found = ProtectedSearch().find(store, key);
-  if (found.empty()) return {};
-  return join({"it would take ", found, " with it, which has ", kPruneAnnotation, ": \"false\""});
+  return ProtectedSearch().find(store, key);
 }
 
 }  // namespace coracle::cluster

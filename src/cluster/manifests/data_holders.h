@@ -17,6 +17,7 @@ std::string data_held_by(const store::Store& store,
                          const api::Key& key,
                          const std::set<api::Key>& leaving);
 // Such a clause about an object that refuses pruning, and would be deleted with this one.
+// What cannot be read, or is beyond the limit of the search, counts as refusing.
 std::string protected_object_of(const store::Store& store, const api::Key& key);
 
 }  // namespace coracle::cluster

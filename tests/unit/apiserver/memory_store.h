@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A store for code that only reads one. Tests fill it directly, without validation.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "store/replication/transport.h"
+#include "store/store.h"
+
+namespace coracle::store {
+
+// An object, from the members of a YAML flow mapping: "spec: {nodeName: a}".
+inline json::Node parse_members(json::Tree& tree, std::string_view members) {
+  return tree.parse_yaml(join({"{", members, "}"})).value();
+}
+
+class MemoryStore final : public Store, public Membership {
+ public:
+  // `path` is NAME or NAMESPACE/NAME. The default UID is "uid-NAME".
+  api::ObjectRef put(const api::Kind& kind, std::string_view path, std::string_view members = {}) {
+    json::Tree tree;
+    return put(key_of(kind, path), parse_members(tree, members));
+  }
+  api::ObjectRef put(const api::Key& key, json::Node body) {
+    const json::Node metadata = body.object("metadata");
+    metadata.set("name", key.name);
+    if (!key.ns.empty()) metadata.set("namespace", key.ns);
+    if (!metadata["uid"]) metadata.set("uid", "uid-" + key.name);
+    api::ObjectRef object = api::seal(*key.kind, body, ++version_).value();
+    for (auto& [uid, keys] : owned_)
+      keys.erase(object->key());
+    for (const json::Node owner : metadata["ownerReferences"])
+      owned_[std::string(owner["uid"].string())].insert(object->key());
+    const api::ObjectRef before = std::exchange(objects_[object->key()], object);
+    publish(
+        {before ? api::ChangeType::kModified : api::ChangeType::kAdded, version_, before, object});
+    return object;
+  }
+  void erase(const api::Kind& kind, std::string_view path) { erase(key_of(kind, path)); }
+  void erase(const api::Key& key) {
+    const api::ObjectRef object = get(*key.kind, key.ns, key.name);
+    objects_.erase(object->key());
+    publish({api::ChangeType::kDeleted, ++version_, object, object});
+  }
+  void damage(const api::ObjectRef& object) { damaged_.insert(object->key()); }
+  static api::Key key_of(const api::Kind& kind, std::string_view path) {
+    const size_t name = path.find('/') + 1;
+    return {&kind, std::string(path.substr(0, name == 0 ? 0 : name - 1)),
+            std::string(path.substr(name))};
+  }
+
+  api::ObjectRef get(const api::Kind& kind,
+                     std::string_view ns,
+                     std::string_view name) const override {
+    return read_row(api::storage_key(kind, ns, name));
+  }
+  Result<api::ObjectRef> find(const api::Kind& kind,
+                              std::string_view ns,
+                              std::string_view name) const override {
+    return get(kind, ns, name);
+  }
+  void list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const override {
+    visit(keys_below(join({api::storage_prefix(kind), ns, ns.empty() ? "" : "/"})), visitor);
+  }
+  void list_owned_by(std::string_view uid, api::Visitor& visitor) const override {
+    if (const auto found = owned_.find(uid); found != owned_.end()) visit(found->second, visitor);
+  }
+  Result<uint64_t> count(const std::string& prefix, const std::string&) const override {
+    return uint64_t{keys_below(prefix).size()};
+  }
+  uint64_t version() const override { return version_; }
+  uint64_t delivered_version() const override { return version_; }
+  Figures figures() const override { return figures_; }
+  void subscribe(api::Feed& feed) override { feeds.push_back(&feed); }
+  void unsubscribe(api::Feed& feed) override { std::erase(feeds, &feed); }
+  bool confirm(ReadWaiter& waiter, const ReadOptions&) override {
+    ++confirmations;
+    if (!confirms_at_once) reader = &waiter;
+    return confirms_at_once;
+  }
+  void forget(ReadWaiter&) override { reader = nullptr; }
+  Membership& membership() override { return *this; }
+  uint64_t cluster() const override { return 7; }
+  const std::vector<Member>& members() const override { return servers; }
+  Standing standing() const override {
+    Standing result;
+    result.self = 1;
+    return result;
+  }
+  void listen(StandingListener& added) override { listener = &added; }
+  void unlisten(StandingListener&) override { listener = nullptr; }
+
+  std::vector<api::Feed*> feeds;
+  std::vector<Member> servers{{1, "a", {}, {}}, {2, "b", {}, {}}};
+  StandingListener* listener = nullptr;
+  ReadWaiter* reader = nullptr;
+  bool confirms_at_once = true;
+  int confirmations = 0;
+  mutable int reads = 0;
+
+ private:
+  api::ObjectRef read_row(const std::string& key) const {
+    ++reads;
+    figures_.damaged_rows += damaged_.count(key);
+    const auto found = objects_.find(key);
+    return found == objects_.end() || damaged_.contains(key) ? api::ObjectRef() : found->second;
+  }
+  std::set<std::string> keys_below(const std::string& prefix) const {
+    std::set<std::string> keys;
+    for (auto at = objects_.lower_bound(prefix);
+         at != objects_.end() && at->first.starts_with(prefix); ++at)
+      keys.insert(at->first);
+    return keys;
+  }
+  void visit(const std::set<std::string>& keys, api::Visitor& visitor) const {
+    for (const std::string& key : keys) {
+      if (const api::ObjectRef object = read_row(key); object && !visitor.visit(object)) return;
+    }
+  }
+  void publish(const api::Change& change) {
+    for (api::Feed* feed : feeds)
+      feed->on_change(change);
+  }
+
+  // Not supported.
+  void propose(Proposal, Waiter&) override {}
+  void forget(Waiter&) override {}
+  raft::Term leading_term() const override { return 0; }
+  bool may_serve_cached() const override { return true; }
+  uint64_t snapshots_installed() const override { return 0; }
+  bool vouch(std::string_view) override { return false; }
+  Result<std::unique_ptr<SnapshotSource>> backup() override { return Error(); }
+  Result<std::unique_ptr<Rows>> rows(const std::string&,
+                                     const std::string&,
+                                     uint64_t) const override {
+    return Error();
+  }
+  Result<Position> position_after(uint64_t, std::string) const override { return Error(); }
+  RingRead read(Position&, api::Change&) const override { return RingRead::kEnd; }
+  Result<> close() override { return {}; }
+  void put_member(Member, MembershipWaiter&) override {}
+  void promote(raft::NodeId, MembershipWaiter&) override {}
+  void remove(raft::NodeId, MembershipWaiter&) override {}
+  void transfer(raft::NodeId, MembershipWaiter&) override {}
+  void forget(MembershipWaiter&) override {}
+
+  std::map<std::string, api::ObjectRef> objects_;
+  std::map<std::string, std::set<std::string>, std::less<>> owned_;
+  std::set<std::string> damaged_;
+  mutable Figures figures_;
+  uint64_t version_ = 0;
+};
+
+}  // namespace coracle::store
