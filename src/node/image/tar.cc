@@ -24,6 +24,10 @@ std::string_view text_at(const char* at, size_t bytes) {
   return {at, static_cast<size_t>(std::find(at, at + bytes, '\0') - at)};
 }
 
+std::string before_nul(const std::string& text) {
+  return text.substr(0, text.find('\0'));
+}
+
 // Octal text, or base 256 when the first bit is set (GNU). Negative values are not accepted.
 std::optional<uint64_t> number_at(const char* at, size_t bytes) {
   uint64_t value = 0;
@@ -163,9 +167,9 @@ Result<bool> TarReader::next(TarEntry& entry) {
     } else if (flag == 'g' || flag == 'V') {
       continue;  // global headers carry comments only, and volume labels describe no file
     } else if (flag == 'L') {
-      extra.name = std::string(text_at(TRY(small_content(entry.size)).c_str(), kPathBytesMax));
+      extra.name = before_nul(TRY(small_content(entry.size)));
     } else if (flag == 'K') {
-      extra.link = std::string(text_at(TRY(small_content(entry.size)).c_str(), kPathBytesMax));
+      extra.link = before_nul(TRY(small_content(entry.size)));
     } else {
       const auto type = type_of(flag);
       if (!type) return fail(Code::kBadRequest, join({"tar entry of unknown type: ", entry.name}));
@@ -300,6 +304,7 @@ Result<bool> TarReader::header(TarEntry& entry, char& flag, Extra& extra) {
 }
 
 Result<std::string> TarReader::small_content(uint64_t size) {
+  ASSERT(size <= kHeaderContentMax);
   std::string content(static_cast<size_t>(size), '\0');
   content_left_ = size;
   padding_left_ = (kBlock - size % kBlock) % kBlock;
@@ -348,6 +353,7 @@ Result<> TarReader::skip_content() {
   TRY(from_.skip(content_left_));
   at_ += std::exchange(content_left_, 0);
   std::array<char, kBlock> padding;
+  ASSERT(padding_left_ < kBlock);
   while (padding_left_ > 0) {
     const size_t got = TRY(from_.read(padding.data(), static_cast<size_t>(padding_left_)));
     at_ += got;
