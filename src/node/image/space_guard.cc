@@ -43,8 +43,9 @@ Result<> SpaceGuard::require(uint64_t bytes) {
 
 Result<> SpaceGuard::charge(uint64_t bytes) {
   if (bytes > allowance_) {
-    allowance_ = std::max(bytes, kStepBytes);
-    TRY(require(allowance_));
+    const uint64_t step = std::max(bytes, kStepBytes);
+    TRY(require(step));
+    allowance_ = step;
   }
   allowance_ -= bytes;
   return {};
