@@ -86,6 +86,7 @@ Result<> LayerImport::unpack_verified(ByteSource& compressed,
 }
 
 Result<std::string> LayerImport::commit() {
+  ASSERT(!name_.empty());  // unpack() has verified the content
   port::Disk& disk = context_.disk;
   const std::string path = context_.paths.layer(name_);
   TRY(disk.make_directories(context_.paths.header_files(), 0700));
