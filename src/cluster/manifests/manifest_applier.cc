@@ -88,6 +88,7 @@ void ManifestApplier::on_alarm(port::Timer& timer) {
     is_scan_due_ = true;
     return wake();
   }
+  ASSERT(!is_busy_);  // one scan or pass at a time
   if (std::exchange(is_scan_due_, false)) return scan();
   is_pass_due_ = has_failed_ = false;
   if (scan_.files.empty() && read_manifest_records(context_.store).empty()) return;
@@ -157,6 +158,7 @@ void ManifestApplier::run_steps() {
 }
 
 void ManifestApplier::end_pass() {
+  ASSERT(is_busy_ && steps_.empty());
   is_busy_ = false;
   if (has_failed_)
     backoff_.next();
@@ -255,6 +257,7 @@ bool ManifestApplier::plan_objects() {
 bool ManifestApplier::apply_object(const Step& step) {
   const ManifestFile& file = scan_.files[step.file];
   if (read_manifest_record(context_.store, step.file).digest != file.digest) return false;
+  ASSERT(step.object < file.objects.size());
   Result<api::Call> call = apply_call(context_.store, step.file, file.objects[step.object]);
   if (!call) {
     fail_step(step, call.error());
@@ -324,6 +327,7 @@ bool ManifestApplier::write(const ManifestRecord& record) {
 }
 
 void ManifestApplier::on_answer(uint64_t, Result<api::ObjectRef> answer) {
+  ASSERT(is_busy_ && !steps_.empty());
   const Step step = std::move(steps_.front());
   steps_.pop_front();
   if (answer && step.action == Action::kApply) progress_[step.file].applied.insert(step.object);
