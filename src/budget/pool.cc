@@ -62,6 +62,7 @@ Pool::Share& Pool::share_of(const Owner& owner) {
 
 void Pool::drop_if_unused(Share& share) {
   auto& shares = shares_[index_of(share.tier)];
+  ASSERT(!share.members.empty() || (share.used == 0 && share.waiting == 0));
   if (share.members.empty()) shares.erase(shares.find(share.name));
 }
 
@@ -135,11 +136,13 @@ void Pool::charge(Reservation& reservation, size_t amount, bool as_overdraft) {
   const size_t before = reservation.is_overdraft_ ? 0 : reservation.amount_;
   const size_t after = as_overdraft ? 0 : amount;
   const bool ends_overdraft = reservation.is_overdraft_ && !as_overdraft;
+  ASSERT(!reservation.is_overdraft_ || overdraft_for(reservation)->holder == &reservation);
   if (reservation.is_overdraft_ != as_overdraft)
     *overdraft_for(reservation) = {as_overdraft ? &reservation : nullptr, clock_.now()};
   reservation.is_overdraft_ = as_overdraft;
   reservation.amount_ = amount;
   size_t& used = used_[index_of(share.tier)];
+  ASSERT(before <= share.used && share.used <= used);
   used = used - before + after;
   share.used = share.used - before + after;
   const bool may_serve = (after < before || ends_overdraft) && !waiting_.empty();

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/assert.h"
+
 namespace coracle::budget {
 
 Duration RateLimit::cost_of(uint64_t amount) const {
@@ -23,6 +25,7 @@ void RateLimit::spend(std::string_view owner, Mono now, uint64_t amount) {
       full_at_.erase(
           std::ranges::min_element(full_at_, {}, [](auto& each) { return each.second; }));
     found = full_at_.emplace(owner, now).first;
+    ASSERT(full_at_.size() <= kOwnersMax);
   }
   found->second = std::min(std::max(found->second, now) + cost_of(amount), now + rate_.refill_time);
 }

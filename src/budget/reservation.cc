@@ -65,6 +65,7 @@ void Reservation::force(size_t amount) {
 void Reservation::cancel_request() {
   if (std::exchange(waiter_, nullptr) == nullptr) return;
   unlink();
+  ASSERT(share_->waiting > 0);
   --share_->waiting;
 }
 
