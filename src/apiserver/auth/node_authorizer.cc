@@ -272,6 +272,7 @@ Decision authorize_node(const api::State& state,
                         NodePods& pods,
                         std::string_view node,
                         const Attributes& asked) {
+  ASSERT(!node.empty());  // An empty name would match every Pod that has no node.
   if (asked.is_network_view && asked.verb == "watch" && asked.subresource.empty())
     return {true, {}};
   for (const Row& row : kRows) {

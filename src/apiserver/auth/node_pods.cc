@@ -48,6 +48,7 @@ void NodePods::visit(std::string_view node, std::string_view ns, api::Visitor& v
 }
 
 void NodePods::cache_references(std::string_view node, json::Node pod) {
+  ASSERT(started_);  // or no change would invalidate the cache
   constexpr size_t kFew = 16;
   const std::vector<std::string_view> secrets = secrets_of(pod);
   const std::vector<std::string_view> config_maps = config_maps_of(pod);

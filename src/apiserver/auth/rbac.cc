@@ -190,6 +190,7 @@ Rbac::~Rbac() {
 }
 
 void Rbac::start() {
+  ASSERT(!started_);
   for (const api::Kind* kind :
        {&api::kClusterRole, &api::kRole, &api::kClusterRoleBinding, &api::kRoleBinding}) {
     api::for_each(store_, *kind, {}, [this](const api::ObjectRef& object) { take(object); });

@@ -170,6 +170,7 @@ Result<std::string> Tokens::claims_of(std::string_view token) {
   if (checked_.size() >= kCheckedMax)
     checked_.erase(next == checked_.end() ? checked_.begin() : next);
   checked_.insert(std::move(digest));
+  ASSERT(checked_.size() <= kCheckedMax);
   return claims;
 }
 
