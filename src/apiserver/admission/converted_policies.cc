@@ -29,6 +29,7 @@ class AdmissionPolicies::Round final : public Pending, public Conversion::Taker 
 
  private:
   void ask() {
+    ASSERT(!versions_.empty() && conversion_ == nullptr);
     const Request& request = exchange_.request;
     Texts texts;
     if (request.object) texts.push_back(api::normal_text(*request.kind, request.object));

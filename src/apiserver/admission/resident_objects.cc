@@ -69,6 +69,7 @@ void ResidentObjects::Totals::subtract(const api::Object& object) {
   const auto own = by_namespace.find(object.ns());
   if (own == by_namespace.end()) return;
   const size_t bytes = std::min(own->second, object.text().size());
+  ASSERT(own->second <= all);
   all -= bytes;
   own->second -= bytes;
   if (own->second == 0) by_namespace.erase(own);

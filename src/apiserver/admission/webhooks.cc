@@ -168,6 +168,7 @@ Result<bool> Webhooks::Round::ask() {
 }
 
 void Webhooks::Round::convert(Texts texts, const api::Kind& to) {
+  ASSERT(conversion_ == nullptr && question_ == nullptr);  // one call at a time
   conversion_ = std::make_unique<Conversion>(parts_, to, *this);
   conversion_->ask(std::move(texts));
 }
