@@ -34,6 +34,8 @@ class PeerTransport final : public store::Transport {
   // The machine of a dead member refuses a call.
   void refuse_call_to(raft::NodeId member) { events_->on_absent(member); }
 
+  store::TransportEvents& events() { return *events_; }
+
   store::Dialect spoken = store::Dialect::kNewest;
 
  private:
