@@ -42,7 +42,7 @@ for n in $SERVERS; do
 done
 eventually 40 grep -q 'daemon: certificate renewed' "$WORK/h9/log"
 equal "broken connections" "$(broken)" "$before_broken"
-[ -z "${TIMED:-}" ] || equal "term" "$(term 6)" "$before_term"  # a busy machine causes elections by itself
+equal "term" "$(term 6)" "$before_term"
 
 # Off for longer than the certificates live: a server that follows, and the agent.
 away=8
