@@ -5,44 +5,11 @@
 set -uo pipefail
 build=$1
 cd "$(dirname "$0")/.." || exit 1
-. tools/report.sh
-results=build/test-results
-rm -rf "$results"
-mkdir -p "$results"
+. tools/steps.sh
+begin_steps build/test-results
 
-run_suite() {  # run_suite NAME COMMAND...: keeps its output and exit status
-  "${@:2}" > "$results/$1.log" 2>&1 < /dev/null
-  echo $? > "$results/$1.status"
-}
-show_suite() {  # show_suite NAME PID: follows the output until the suite, or the process that runs it, has ended
-  local name=$1 waiter
-  echo "== $name"
-  while [ ! -s "$results/$name.status" ] && kill -0 "$2" 2> /dev/null; do sleep 0.2; done &
-  waiter=$!
-  touch "$results/$name.log"
-  tail -n +1 -f -s 0.2 --pid=$waiter "$results/$name.log"
-  count_suite "$name" "$(cat "$results/$name.status" 2> /dev/null || echo unknown)" "$results/$name.log" > "$results/verdict"
-  tee -a "$results/$name.log" < "$results/verdict"
-}
-step() {  # step NAME COMMAND...
-  run_suite "$@" &
-  show_suite "$1" $!
-}
-end_descendants() {  # end_descendants PID
-  local child
-  for child in $(pgrep -P "$1"); do
-    kill -STOP "$child"  # or it would start its next suite
-    end_descendants "$child"
-    kill -KILL "$child"
-  done 2> /dev/null
-}
-build_or_exit() {  # build_or_exit COMMAND...
-  "$@" && return
-  end_descendants $$
-  echo "FAILED: the build"
-  count_failed
-  close_report
-  exit 1
+half_of_cluster_suite() {  # half_of_cluster_suite 1|2
+  printf '%s\n' tests/cluster/*/case.sh | cut -d/ -f3 | sed -n "$1~2p" | WORK_NAME=cluster-$1 xargs tests/cluster/run.sh "$build"
 }
 
 step runners tests/runners/run.sh
@@ -58,11 +25,15 @@ wait
 } &
 first=$!
 {
-  run_suite cluster tests/cluster/run.sh "$build"
+  run_suite cluster-1 half_of_cluster_suite 1
   run_suite conformance tests/conformance/run.sh "$build"
-  run_suite history env SUITE=history AGENTS= tests/cluster/run.sh "$build"
 } &
 second=$!
+{
+  run_suite history env SUITE=history AGENTS= tests/cluster/run.sh "$build"
+  run_suite cluster-2 half_of_cluster_suite 2
+} &
+third=$!
 build_or_exit nice ninja -C "$build" all coracle_growth_build
 
 # The steps below use one core each, so the checks run beside them.
@@ -87,15 +58,7 @@ step cri tests/cri/run.sh "$build" a-runtime-that-dies-restarts-no-pod images-ar
 
 show_suite check $check
 for name in kubectl docs; do show_suite $name $first; done
-for name in cluster conformance history; do show_suite $name $second; done
+for name in cluster-1 conformance; do show_suite $name $second; done
+for name in history cluster-2; do show_suite $name $third; done
 
-if [ "$report_failed" != 0 ]; then  # Once more for those who see only the end: what failed, with its last lines.
-  echo
-  awk 'function flush(  i) { for (i = count > 8 ? count - 8 : 0; i < count; i++) print lines[i]; count = 0 }
-       /FAILED/ { flush(); print FILENAME ": " $0; failure = 1; next }
-       failure && /^    / { lines[count++] = substr($0, 1, 200); next }
-       { flush(); failure = 0 }
-       END { flush() }' "$results"/*.log
-fi
-echo
-close_report
+close_steps

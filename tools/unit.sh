@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # unit.sh BUILD [RUNNER...]: the unit tests of every module in tests/unit, or of one (ROOM=x), each binary by RUNNER if there
 # is one (an emulator). A binary fails if it is missing, has no test, ends early or badly, or prints a sanitizer report.
+# SLOW_SAMPLE="BUILD SEED PERCENT" runs only a sample of the slow tests (slow_tests.py), and counts the others as skipped.
 set -uo pipefail
 top=$(cd "$(dirname "$0")/.." && pwd)
 . "$top/tools/report.sh"
@@ -12,8 +13,15 @@ run_binary() {  # run_binary NAME [RUNNER...]
   local name=$1 log=$build/test-$1.log xml=$build/test-$1.xml status results result detail problem=
   local passed=$report_passed failed=$report_failed skipped=$report_skipped
   shift
+  local filter=${GTEST_FILTER:-*} slow
+  # shellcheck disable=SC2086
+  for slow in $([ -z "${SLOW_SAMPLE:-}" ] || "$top/tools/slow_tests.py" $SLOW_SAMPLE "$name"); do
+    [[ $filter == *-* ]] || filter+=-
+    filter+=:$slow
+    count_skipped "a slow test outside this run's sample"
+  done
   rm -f "$xml"
-  "$@" "$build/$name" --gtest_brief=1 --gtest_output="xml:$xml" > "$log" 2>&1
+  GTEST_FILTER=$filter "$@" "$build/$name" --gtest_brief=1 --gtest_output="xml:$xml" > "$log" 2>&1
   status=$?
   results=$("$top/tools/gtest_results.py" "$xml" 2> /dev/null) || problem="ended with status $status and no results"
   while read -r result detail; do
@@ -24,7 +32,7 @@ run_binary() {  # run_binary NAME [RUNNER...]
       skipped*) count_missing "$detail" ;;
     esac
   done <<< "$results"
-  [ -n "$problem$results" ] || [ -n "${ALLOW_NO_TESTS:-}" ] || problem="has no test"
+  [ -n "$problem$results${slow:-}" ] || [ -n "${ALLOW_NO_TESTS:-}" ] || problem="has no test"
   [ -n "$problem" ] || [ "$status" = 0 ] || grep -q ^failed <<< "$results" || problem="ended with status $status"
   if sanitizer_reports "$log"; then problem="has a sanitizer report"; fi
   if [ -n "$problem" ]; then

@@ -116,6 +116,16 @@ ROOM=json expect "0 1 0" "a missing binary" "$TOP/tools/unit.sh" "$scratch"
 SAYS="skipped 1: needs root" expect "1 0 1" "a skipped unit test" unit "$good$(skip 'needs root')" true
 CI=true expect "1 1 1" "skipped unit tests in CI" unit "$good$(skip 'needs root')$(skip 'no oracle')" true
 
+# sample SEED PERCENT: prints the filter that a binary gets, one of whose tests was slow
+sample() {
+  mkdir -p "$scratch/times"
+  echo "<testsuites>$good<testcase classname='A' name='Slow' time='9'/></testsuites>" > "$scratch/times/test-base_test.xml"
+  SLOW_SAMPLE="$scratch/times $1 $2" unit "$good" 'echo "filter $GTEST_FILTER;" >&3' 3>&1
+}
+SAYS=":A.Slow;" expect "1 0 1" "a slow test outside the sample" sample 1 0
+GTEST_FILTER=-A.B SAYS="filter -A.B:A.Slow;" expect "1 0 1" "a sample with a filter" sample 1 0
+GTEST_FILTER=-A.B SAYS="filter -A.B;" expect "1 0 0" "a slow test in the sample" sample 1 100
+
 # sum STATUS OUTPUT: what `make test` makes of a suite that prints this and ends so
 sum() {
   printf '%b\n' "$2" > "$scratch/suite.log"
