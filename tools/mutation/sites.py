@@ -27,11 +27,11 @@ class Site:
         return zlib.crc32(f"{self.path}:{self.start}".encode())
 
 
-def end_of(code: str, start: int) -> int:
-    """The next semicolon or closing bracket that is outside the brackets which open from `start` on."""
+def end_of(code: str, start: int, terminators: str = ";)]}") -> int:
+    """The next terminator that is outside the brackets which open from `start` on."""
     depth = 0
     for at in range(start, len(code)):
-        if depth == 0 and code[at] in ";)]}":
+        if depth == 0 and code[at] in terminators:
             return at
         depth += (code[at] in "([{") - (code[at] in ")]}")
     raise ValueError(f"unbalanced brackets after {code[start:start + 40]!r}")
@@ -66,7 +66,7 @@ def statements(code: str) -> Iterator[tuple[int, int]]:
 
 def find_sites(path: str, text: str) -> list[Site]:
     code = TEXT_OR_COMMENT.sub(lambda match: re.sub(r"[^\n]", " ", match[0]), text)
-    at_compile_time = [range(match.end(), end_of(code, match.end()))
+    at_compile_time = [range(match.end(), end_of(code, match.end(), "}"))
                        for match in re.finditer(r"\bconst(expr|eval) [^;{=(]+\([^;]*?\s\{", code)]
     return [Site(path, text.count("\n", 0, start) + 1, start, end, finder is conditions, " ".join(text[start:end].split()))
             for finder in (conditions, statements) for start, end in finder(code)
