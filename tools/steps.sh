@@ -39,7 +39,7 @@ build_or_exit() {  # build_or_exit COMMAND...
   end_descendants $$
   echo "FAILED: the build"
   count_failed
-  close_report
+  close_report ''
   exit 1
 }
 
@@ -53,5 +53,5 @@ close_steps() {
          END { flush() }' "$results"/*.log
   fi
   echo
-  close_report
+  close_report ''
 }
