@@ -42,6 +42,19 @@ void quote_set(std::string& out, std::string_view name, const WordSet& set) {
   out += "]";
 }
 
+void append_word(std::string& text, std::string_view word) {
+  const auto size = static_cast<uint32_t>(word.size());
+  text.append(reinterpret_cast<const char*>(&size), sizeof size).append(word);
+}
+
+std::string_view take_word(std::string_view& text) {
+  uint32_t size = 0;
+  text.remove_prefix(text.copy(reinterpret_cast<char*>(&size), sizeof size));
+  const std::string_view word = text.substr(0, size);
+  text.remove_prefix(size);
+  return word;
+}
+
 WordSet one(std::string_view word) {
   WordSet set;
   set.add(word);
@@ -106,27 +119,26 @@ constexpr size_t kMissingBytesMax = 8192;
 WordSet::WordSet(json::Node list) {
   std::set<std::string_view> seen;
   for (const json::Node word : list) {
-    if (seen.insert(word.string()).second) text_.append("\n").append(word.string());
+    if (seen.insert(word.string()).second) append_word(text_, word.string());
   }
 }
 
 void WordSet::add(std::string_view word) {
-  if (!has(word)) text_.append("\n").append(word);
+  if (!has(word)) append_word(text_, word);
 }
 
 bool WordSet::has(std::string_view word) const {
-  for (size_t at = 0; at < text_.size();) {
-    const size_t begin = at + 1;
-    const size_t end = std::min(text_.find('\n', begin), text_.size());
-    if (std::string_view(text_).substr(begin, end - begin) == word) return true;
-    at = end;
+  for (std::string_view rest = text_; !rest.empty();) {
+    if (take_word(rest) == word) return true;
   }
   return false;
 }
 
 std::vector<std::string_view> WordSet::words() const {
-  if (text_.empty()) return {};
-  return split(std::string_view(text_).substr(1), '\n');
+  std::vector<std::string_view> all;
+  for (std::string_view rest = text_; !rest.empty();)
+    all.push_back(take_word(rest));
+  return all;
 }
 
 bool PolicyRule::allows(const Attributes& asked) const {

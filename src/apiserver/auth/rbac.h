@@ -14,7 +14,7 @@
 
 namespace coracle::apiserver {
 
-// A set of words in one string, each led by '\n'; holds "" (the core group) as well as "*".
+// A set of words in one string, each led by its size; holds "" (the core group) as well as "*".
 class WordSet {
  public:
   WordSet() = default;
