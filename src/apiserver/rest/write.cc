@@ -88,7 +88,7 @@ void warn_if_nearly_full(Parts& parts, Request& request) {
   request.warnings.push_back(
       join({"the cluster's database uses ", std::to_string(figures.database_bytes >> 20), " of ",
             std::to_string(figures.database_capacity >> 20),
-            " MiB: delete objects, free disk space or raise --max-store-size"}));
+            " MiB: delete objects, free disk space or raise the cluster setting max-store-size"}));
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ Error full_error() {
 // Clients retry ten times before they show the message, so the interval is short.
 Error limit_error(uint64_t bytes_max) {
   return unavailable(join({"the database is at its limit of ", std::to_string(bytes_max >> 20),
-                           " MiB: delete objects, or raise --max-store-size on every server"}),
+                           " MiB: delete objects, or raise the cluster setting max-store-size"}),
                      1);
 }
 
