@@ -21,8 +21,8 @@ class Http1 final : public Protocol, public Response, private RequestMemory::Lis
  public:
   explicit Http1(Connection& connection)
       : connection_(connection),
-        parser_(connection.is_plain() ? HeadBuffer::LineEnds::kLenient
-                                      : HeadBuffer::LineEnds::kStrict),
+        parser_(connection.is_plain() ? RequestParser::Syntax::kLenient
+                                      : RequestParser::Syntax::kStrict),
         memory_(connection, *this) {
     connection.expire_after(limits::kHeaderReadTimeout);
   }

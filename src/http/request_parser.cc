@@ -110,7 +110,8 @@ Refusal RequestParser::read_connection_fields() {
       wants_continue_ = !http10_ && (framing_.chunked || framing_.length > 0);
     }
   }
-  if (hosts > 1 || (hosts == 0 && !http10_)) return {400, "one host header is required"};
+  if (hosts > 1 || (hosts == 0 && !http10_ && syntax_ == Syntax::kStrict))
+    return {400, "one host header is required"};
   return {};
 }
 

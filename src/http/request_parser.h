@@ -17,9 +17,15 @@ class RequestParser {
  public:
   enum class Phase : uint8_t { kHead, kBody, kDone, kRefused };
 
+  // kLenient accepts what hand-written health checks send: bare line feeds, and no Host. That is
+  // safe only on a connection that carries a single request.
+  enum class Syntax : uint8_t { kStrict, kLenient };
+
   RequestParser() = default;
-  // Lenient line ends are safe only on a connection that carries a single request.
-  explicit RequestParser(HeadBuffer::LineEnds line_ends) : head_(line_ends) {}
+  explicit RequestParser(Syntax syntax)
+      : syntax_(syntax),
+        head_(syntax == Syntax::kLenient ? HeadBuffer::LineEnds::kLenient
+                                         : HeadBuffer::LineEnds::kStrict) {}
 
   // Takes from the front of `input`; stops behind the end of a request. At kDone take the request
   // and call restart(); after kRefused the stream is of no more use.
@@ -45,6 +51,7 @@ class RequestParser {
   Phase feed_sized(std::string_view& input);
   Phase feed_chunked(std::string_view& input);
 
+  Syntax syntax_ = Syntax::kStrict;
   Phase phase_ = Phase::kHead;
   HeadBuffer head_;
   size_t head_bytes_ = 0;  // of the head that is in request_

@@ -220,8 +220,9 @@ class HealthServerTest : public ServiceProxyTest {
 };
 
 TEST_F(HealthServerTest, AnswersOneRequestAndCloses) {
-  for (const char* request : {"GET /healthz?x HTTP/1.1\r\nHost: n\r\n\r\n",
-                              "OPTIONS /healthz HTTP/1.0\r\n\r\n", "GET /livez HTTP/1.0\n\n"}) {
+  for (const char* request :
+       {"GET /healthz?x HTTP/1.1\r\nHost: n\r\n\r\n", "OPTIONS /healthz HTTP/1.0\r\n\r\n",
+        "GET /livez HTTP/1.0\n\n", "GET /healthz HTTP/1.1\r\n\r\n"}) {
     const Check& each = check(10256, request);
     EXPECT_EQ(each.status(), "HTTP/1.1 200") << request;
     EXPECT_TRUE(each.is_closed) << request;
