@@ -84,14 +84,19 @@ Result<> show(ApiSession& session, const std::string& path, bool with_namespace)
   return {};
 }
 
-Result<> show_node_problems(ApiSession& session) {
+void print_node_details(json::Node node) {
+  for (const json::Node address : node["virtualAddresses"])
+    print(join({cell_text(node["name"]), " holds the virtual address ", cell_text(address), "\n"}));
+  for (const json::Node problem : node["problems"])
+    print(join({problem.string(), "\n"}));
+}
+
+Result<> show_node_details(ApiSession& session) {
   json::Tree tree;
   const json::Node nodes = tree.detached_array();
   TRY(add_node_summaries(session, nodes));
-  for (const json::Node node : nodes) {
-    for (const json::Node problem : node["problems"])
-      print(join({problem.string(), "\n"}));
-  }
+  for (const json::Node node : nodes)
+    print_node_details(node);
   return {};
 }
 
@@ -112,7 +117,7 @@ Result<> show_objects(port_linux::Machine& machine, const Config& config) {
   TRY(session->get("/api/v1/nodes", "limit=1"));  // no heading above nothing
   print("Nodes\n");
   TRY(show(*session, "/api/v1/nodes", false));
-  TRY(show_node_problems(*session));
+  TRY(show_node_details(*session));
   print("\nPods\n");
   return show(*session, "/api/v1/pods", true);
 }
@@ -127,8 +132,7 @@ Result<int> show_agent(port_linux::Machine& machine, const Config& config) {
   print(join({"agent: ", agent["name"].string(), "\nserver: ",
               agent["connected"].boolean() ? agent["server"].string() : "none", "\n"}));
   if (is_current) print(join({"node: ", node["ready"].boolean() ? "Ready" : "NotReady", "\n"}));
-  for (const json::Node problem : node["problems"])
-    print(join({problem.string(), "\n"}));
+  print_node_details(node);
   print(is_current ? "\nPods\n" : "\nPods, as a server last reported them\n");
   Lines lines = {{"NAMESPACE", "NAME", "READY", "STATUS", "RESTARTS"}};
   for (const json::Node pod : report["pods"]) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "api/network/vip_annotations.h"
 #include "base/bytes.h"
 #include "cli/api_session.h"
 #include "cli/json_output.h"
@@ -39,6 +40,14 @@ void summarize_node(json::Node node, json::Node out) {
   }
   set_string_or_null(out, "version", node["status"]["nodeInfo"]["kubeletVersion"]);
   set_string_or_null(out, "created", node["metadata"]["creationTimestamp"]);
+  const json::Node addresses = out.array("virtualAddresses");
+  for (const std::string_view key : {api::kApiVipAnnotation, api::kPoolAddressesAnnotation}) {
+    // A node that has failed cannot remove its annotations.
+    for (const std::string_view address :
+         split(node["metadata"]["annotations"][key].string(), ',')) {
+      if (!address.empty() && is_ready(node)) addresses.append(address);
+    }
+  }
   const json::Node problems = out.array("problems");
   const std::string lines = node_problems(node);
   for (const std::string_view line : split(lines, '\n')) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "control/agent_status.h"
 
+#include "api/network/vip_annotations.h"
 #include "base/bytes.h"
 #include "cluster/agent_identity.h"
 #include "cluster/instance_book.h"
@@ -52,7 +53,12 @@ std::string agent_status(const AgentFacts& facts, const api::State& state) {
   set_text_or_null(agent, "remedy", agent_remedy(facts));
   if (const api::ObjectRef node = state.get(api::kNode, {}, facts.node_name)) {
     json::Tree parsed;
-    copy_for_status(node->parse(parsed), report.object("node"));
+    const json::Node whole = node->parse(parsed);
+    copy_for_status(whole, report.object("node"));
+    report["node"]["metadata"]
+        .object("annotations")
+        .set(api::kPoolAddressesAnnotation,
+             whole["metadata"]["annotations"][api::kPoolAddressesAnnotation]);
   }
   const json::Node pods = report.array("pods");
   api::for_each(state, api::kPod, {}, [&](const api::ObjectRef& pod) {

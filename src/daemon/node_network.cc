@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/node_network.h"
 
+#include "api/network/vip_annotations.h"
 #include "base/bytes.h"
 #include "node/runtime/links.h"
 
@@ -100,10 +101,12 @@ Result<> NodeNetwork::start(api::Client& node_client,
       proxy::HealthOptions{
           layout_.node_name,
           {config_.bind_address, static_cast<uint16_t>(config_.proxy_health_port)}});
+  pool_reporter_ = std::make_unique<proxy::VipReporter>(node_client, clock, layout_.node_name,
+                                                        api::kPoolAddressesAnnotation);
   pool_ = std::make_unique<proxy::PoolAnnouncer>(
       proxy_client, proxy_->slices(),
       proxy::VipAnnouncer::Context{clock, machine_.frames(), machine_.host_network(), health,
-                                   kPoolDoubt},
+                                   kPoolDoubt, nullptr, pool_reporter_.get()},
       layout_.node_name);
   routes_->start();
   on_reconciled();

@@ -55,6 +55,7 @@ class NodeNetwork final : public node::PodNetwork,
   std::unique_ptr<proxy::ServiceProxy> proxy_;
   std::unique_ptr<proxy::DnsServer> dns_;
   std::unique_ptr<proxy::HealthServer> health_;
+  std::unique_ptr<proxy::VipReporter> pool_reporter_;
   std::unique_ptr<proxy::PoolAnnouncer> pool_;
   node::PeerTunnel tunnel_;
   std::unique_ptr<node::PeerRoutes> routes_;

@@ -41,18 +41,22 @@ bool MemberHealth::is_healthy() {
 
 std::unique_ptr<ApiVip> ApiVip::start(Platform& machine,
                                       const Layout& layout,
-                                      store::Store& store) {
+                                      store::Store& store,
+                                      proxy::VipReporter& reporter) {
   // A server on loopback never had it, and may share the machine with one that does.
   if (!is_loopback(layout.bind_address)) static_cast<void>(machine.redirect().remove());
-  return layout.api_vip ? std::make_unique<ApiVip>(machine, layout, store) : nullptr;
+  return layout.api_vip ? std::make_unique<ApiVip>(machine, layout, store, reporter) : nullptr;
 }
 
-ApiVip::ApiVip(Platform& machine, const Layout& layout, store::Store& store)
+ApiVip::ApiVip(Platform& machine,
+               const Layout& layout,
+               store::Store& store,
+               proxy::VipReporter& reporter)
     : redirect_(machine.redirect()),
       layout_(layout),
       health_(store),
-      announcer_(
-          {machine.clock(), machine.frames(), machine.host_network(), health_, kApiDoubt, this}) {
+      announcer_({machine.clock(), machine.frames(), machine.host_network(), health_, kApiDoubt,
+                  this, &reporter}) {
   announcer_.set_addresses({*layout.api_vip});
 }
 

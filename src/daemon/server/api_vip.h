@@ -29,8 +29,12 @@ class ApiVip final : proxy::VipAnnouncer::Listener {
   // Null without the option; then it only removes what an earlier daemon may have left.
   static std::unique_ptr<ApiVip> start(Platform& machine,
                                        const Layout& layout,
-                                       store::Store& store);
-  ApiVip(Platform& machine, const Layout& layout, store::Store& store);
+                                       store::Store& store,
+                                       proxy::VipReporter& reporter);
+  ApiVip(Platform& machine,
+         const Layout& layout,
+         store::Store& store,
+         proxy::VipReporter& reporter);
   ~ApiVip();
   ApiVip(const ApiVip&) = delete;
   ApiVip& operator=(const ApiVip&) = delete;

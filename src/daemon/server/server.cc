@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/server/server.h"
 
+#include "api/network/vip_annotations.h"
 #include "base/blocking.h"
 #include "base/log.h"
 
@@ -63,7 +64,9 @@ Result<> Server::start_operations() {
                                                node_ ? &node_->node() : nullptr);
   TRY(certificates_->start());
   TRY(commands_->listen());
-  api_vip_ = ApiVip::start(platform, state_.layout(), *state_.store);
+  vip_reporter_ = std::make_unique<proxy::VipReporter>(client, platform.clock(), state_.node_name(),
+                                                       api::kApiVipAnnotation);
+  api_vip_ = ApiVip::start(platform, state_.layout(), *state_.store, *vip_reporter_);
   return {};
 }
 
@@ -77,6 +80,7 @@ void Server::close() {
   const BlockingScope blocking(BlockingReason::kShutdown);
   transfer_.reset();
   api_vip_.reset();
+  vip_reporter_.reset();
   if (node_) node_->stop();
   manifests_->stop();
   listener_->http().stop_accepting();

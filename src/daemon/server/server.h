@@ -36,6 +36,7 @@ class Server final : public Role {
   std::unique_ptr<ServerMonitors> monitors_;
   std::unique_ptr<cluster::ManifestApplier> manifests_;
   std::unique_ptr<ServerCommands> commands_;
+  std::unique_ptr<proxy::VipReporter> vip_reporter_;
   std::unique_ptr<ApiVip> api_vip_;
   std::unique_ptr<LeadershipTransfer> transfer_;
 };

@@ -87,6 +87,7 @@ class VipAnnouncer::OnLink final : port::FrameEvents {
     LOG(kInfo, holds ? "proxy: announcing an address" : "proxy: no longer announcing an address",
         kv("address", address.text()), kv("interface", name_));
     if (owner_.context_.listener != nullptr) owner_.context_.listener->on_holding(holds);
+    if (VipReporter* reporter = owner_.context_.reporter) reporter->set_holding(address, holds);
     if (const Result<> done = hear_queries(address, holds); !done && holds)
       LOG(kError, "proxy: cannot answer for an address", kv("address", address.text()),
           kv("error", done.error().message));

@@ -13,6 +13,7 @@
 #include "port/frames.h"
 #include "port/host_network.h"
 #include "proxy/vip/election.h"
+#include "proxy/vip/vip_reporter.h"
 
 namespace coracle::proxy {
 
@@ -40,6 +41,7 @@ class VipAnnouncer final : port::Alarm {
     ClusterHealth& health;
     Duration doubt;  // how long an unhealthy holder keeps its addresses against a healthy node
     Listener* listener = nullptr;
+    VipReporter* reporter = nullptr;
   };
 
   explicit VipAnnouncer(const Context& context);

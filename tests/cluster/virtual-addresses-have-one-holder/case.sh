@@ -71,6 +71,7 @@ eventually_equal 5 "" holders 172.30.0.102
 # With the policy Local the holder has the endpoint, and the Pod sees the client.
 eventually_equal 20 "[::ffff:172.30.0.254]" page 172.30.0.103/cgi-bin/client
 equal "the holder with Local" "$(the_holder 172.30.0.103)" 9
+eventually_equal 30 172.30.0.103 eval "on 9 status | grep -o 172.30.0.103"
 kv label pod web run-
 eventually_equal 5 "" holders 172.30.0.103
 kv delete service local
@@ -119,6 +120,9 @@ n=$(the_holder $four)
 fail_over "a daemon hangs" "nsenter -t $(cat "$WORK/h$n/init") -p kill -STOP $(daemon_pid "$n")"
 resume_daemon "$n"
 is_whole "$n"
+
+reported_holders() { on 6 status | sed -n "s/^h\(.\) holds the virtual address $1$/\1/p"; }
+for address in $vip $four $six; do eventually_equal 60 "$(the_holder "$address")" reported_holders "$address"; done
 
 # A server that has lost the others gives the API's address up, although its link works.
 n=$(the_holder $vip)
