@@ -22,7 +22,7 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "cel": "base json",
     "api": "base port json pki cel",
     "store": "base port raft pki api",
-    "grpc": "base port api/protobuf/wire.h",
+    "grpc": "base port budget http api/protobuf/wire.h",
     "client": "base port json http api",
     "streams": "base port budget json http pki api",
     "peer": "base port budget raft http pki store/replication/transport.h store/backup/fence.h",
@@ -46,7 +46,7 @@ LIBRARY_ROOMS = {
     r"sqlite3\.h": {"src/store", "port/sim"},
     r"uv\.h|libmnl/|libnftnl/|linux/": {"port/linux"},
     r"mbedtls/|psa/": {"src/http", "src/pki"},
-    r"nghttp2/": {"src/http", "src/grpc"},
+    r"nghttp2/": {"src/http"},
     r"zlib\.h": {"src/http", "src/node", "src/store"},
     r"zstd": {"src/node"},
 }

@@ -87,8 +87,8 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   devices.node_name = layout.node_name;
   port::FileWatcher* const files = devices.patterns.empty() ? nullptr : &machine_.files();
   devices_ = std::make_unique<node::Devices>(
-      node::DevicePorts{ports.clock, ports.disk, ports.network, ports.queues, files}, clients.node,
-      std::move(devices));
+      node::DevicePorts{ports.clock, ports.disk, ports.network, ports.queues, files, ports.budget},
+      clients.node, std::move(devices));
   chosen.devices = devices_.get();
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   start_static_pods(layout, clients.node);

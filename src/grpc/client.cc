@@ -6,11 +6,17 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "grpc/session.h"
+#include "base/ip.h"
+#include "grpc/response.h"
+#include "http/http2_client.h"
 
 namespace coracle::grpc {
 
 namespace {
+
+// No output is taken while so much is unsent. nghttp2 then ends the session of a server that keeps
+// sending pings.
+constexpr size_t kQueuedBytesMax = 16 * 1024;
 
 class StreamingCall final : public Call {
  public:
@@ -32,72 +38,69 @@ std::string timeout_text(Duration timeout) {
 
 std::string authority_of(const port::Endpoint& server) {
   if (server.port == 0) return "localhost";
-  const bool is_ip6 = server.host.find(':') != std::string::npos;
-  return join({is_ip6 ? "[" : "", server.host, is_ip6 ? "]:" : ":", std::to_string(server.port)});
-}
-
-Status final_status(const Rpc& rpc) {
-  if (rpc.failure) return *rpc.failure;
-  if (rpc.status) return {rpc.status->code, rpc.status_message};
-  if (rpc.http_status == "200" && rpc.is_grpc)
-    return {StatusCode::kInternal, "the server ended the stream without a status"};
-  return {rpc.http_status == "404" ? StatusCode::kUnimplemented : StatusCode::kUnknown,
-          join({"the response is not gRPC: HTTP status ", rpc.http_status})};
+  return host_and_port(server.host, std::to_string(server.port));
 }
 
 }  // namespace
 
-// Shared by its channel and its calls.
-class ClientSession final : public Session, public std::enable_shared_from_this<ClientSession> {
+// One connection, shared by its channel and its calls. The HTTP client's events only fill each
+// Response. Callbacks follow afterwards, so that they may start and destroy calls.
+class ClientSession final : public port::StreamEvents,
+                            public std::enable_shared_from_this<ClientSession> {
  public:
   explicit ClientSession(Channel& channel)
-      : Session(Role::kClient, channel.options_.message_bytes_max),
-        channel_(&channel) {
+      : channel_(&channel),
+        http2_("http", authority_of(channel.options_.server)) {
     const port::Endpoint& server = channel.options_.server;
     stream_ = server.port == 0 ? channel.network_.connect_local(server.host, *this)
                                : channel.network_.connect(server, *this);
   }
 
   void leave_channel() { channel_ = nullptr; }
-  bool takes_calls() const {
-    return stream_ != nullptr && nghttp2_session_check_request_allowed(http2_.get()) != 0;
-  }
-  void start(Call& call, std::span<const nghttp2_nv> headers, std::string_view request);
+  bool takes_calls() const;
+  void start(Call& call, http::Request request);
   void remove(Call& call);
   void finish(Call& call, const Status& status, std::string_view reply);
 
  private:
-  void on_connected() override {
-    if (channel_ != nullptr) channel_->has_connected_ = true;
-    Session::on_connected();
-  }
-  void on_progress() override;
-  void on_lost(const std::string& why) override;
+  struct Rpc {
+    Call& call;
+    Response response;
+  };
+  void on_connected() override;
+  void on_bytes(std::string_view bytes) override;
+  void on_drained() override { advance(); }
+  void on_closed(std::string_view cause) override;
+  void advance();
+  void flush();
+  void deliver_all();
   void deliver(int32_t id);
 
   Channel* channel_;
-  std::map<int32_t, Call*> calls_;
+  http::Http2Client http2_;
+  std::unique_ptr<port::Stream> stream_;  // null once it is lost
+  std::map<int32_t, Rpc> calls_;
+  int32_t last_id_ = 0;
+  bool is_connected_ = false;
 };
 
-void ClientSession::start(Call& call,
-                          std::span<const nghttp2_nv> headers,
-                          std::string_view request) {
-  const nghttp2_data_provider body = body_provider();
-  call.id_ =
-      nghttp2_submit_request(http2_.get(), nullptr, headers.data(), headers.size(), &body, nullptr);
-  ASSERT(call.id_ > 0);  // takes_calls() has checked that a stream ID is left
+// Cancelled calls would pile up on a connection that the server does not read.
+bool ClientSession::takes_calls() const {
+  return stream_ != nullptr && http2_.accepts_requests() && stream_->queued() <= kQueuedBytesMax;
+}
+
+void ClientSession::start(Call& call, http::Request request) {
+  call.id_ = ++last_id_;
   call.session_ = shared_from_this();
-  calls_[call.id_] = &call;
-  rpcs_[call.id_].unsent = frame_message(request);
+  Rpc& rpc = calls_.emplace(call.id_, Rpc{call, Response(channel_->options_.message_bytes_max)})
+                 .first->second;
+  http2_.send(std::move(request), rpc.response);
   flush();
 }
 
 // The caller holds a reference to the session.
 void ClientSession::remove(Call& call) {
-  if (!rpcs_[call.id_].closed)
-    nghttp2_submit_rst_stream(http2_.get(), NGHTTP2_FLAG_NONE, call.id_, NGHTTP2_CANCEL);
-  rpcs_.erase(call.id_);
-  calls_.erase(call.id_);
+  http2_.forget(calls_.extract(call.id_).mapped().response);
   call.deadline_.reset();
   call.session_.reset();
   flush();
@@ -109,49 +112,75 @@ void ClientSession::finish(Call& call, const Status& status, std::string_view re
 }
 
 void ClientSession::deliver(int32_t id) {
-  while (calls_.contains(id)) {
-    Call& call = *calls_[id];
-    Rpc& rpc = rpcs_[id];
-    // A unary reply waits in the buffer for the status.
-    std::optional<std::string> message;
-    if (!call.is_unary_ || rpc.ended) message = rpc.take_message();
+  for (auto found = calls_.find(id); found != calls_.end(); found = calls_.find(id)) {
+    auto& [call, response] = found->second;
+    if (call.is_unary_ && response.messages().has_second_message())
+      return finish(call, {StatusCode::kInternal, "a unary call got more than one response"}, {});
+    if (call.is_unary_ && !response.has_ended()) return;  // The reply waits for the status.
+    const std::optional<std::string> message = response.messages().take();
     if (message && !Message(*message).is_valid())
-      rpc.failure = {StatusCode::kInternal, "the response is not valid protobuf"};
-    if (message && !call.is_unary_ && !rpc.failure) {
+      return finish(call, {StatusCode::kInternal, "the response is not valid protobuf"}, {});
+    if (message && !call.is_unary_) {
       call.on_message(Message(*message));
       continue;
     }
-    if (call.is_unary_ && !rpc.ended && rpc.has_second_message())
-      rpc.failure = {StatusCode::kInternal, "a unary call got more than one response"};
-    if (!rpc.ended && !rpc.failure) return;
-    Status status = final_status(rpc);
-    if (status.ok() && (!rpc.received.empty() || (call.is_unary_ && !message)))
-      status = {StatusCode::kInternal, "the response is missing, truncated or repeated"};
+    if (!response.has_ended()) return;
+    Status status = response.status();
+    if (status.ok() && (!response.messages().empty() || (call.is_unary_ && !message)))
+      status = {StatusCode::kInternal, "the response is missing or truncated"};
     return finish(call, status, status.ok() && message ? std::string_view(*message) : "");
   }
 }
 
-void ClientSession::on_progress() {
+void ClientSession::deliver_all() {
   const std::shared_ptr<ClientSession> alive = shared_from_this();
   std::vector<int32_t> ids;
   ids.reserve(calls_.size());
-  for (const auto& [id, call] : calls_)
+  for (const auto& [id, rpc] : calls_)
     ids.push_back(id);
   for (const int32_t id : ids)
     deliver(id);
 }
 
-void ClientSession::on_lost(const std::string& why) {
+void ClientSession::flush() {
+  if (!is_connected_ || stream_ == nullptr || stream_->queued() > kQueuedBytesMax) return;
+  std::string out;
+  for (auto part = http2_.next_output(); part && !part->empty(); part = http2_.next_output())
+    out += *part;
+  if (!out.empty()) stream_->send(std::move(out));
+}
+
+void ClientSession::on_connected() {
+  if (channel_ != nullptr) channel_->has_connected_ = true;
+  is_connected_ = true;
+  flush();
+}
+
+void ClientSession::on_bytes(std::string_view bytes) {
+  if (const Result<> received = http2_.receive(bytes); !received)
+    return on_closed(received.error().message);
+  advance();
+}
+
+void ClientSession::advance() {
+  flush();
+  if (http2_.has_ended()) return on_closed("the peer ended the session or does not speak HTTP/2");
+  deliver_all();
+}
+
+void ClientSession::on_closed(std::string_view cause) {
   const std::shared_ptr<ClientSession> alive = shared_from_this();
+  const std::string why(cause);  // The stream may own the text.
+  stream_.reset();
   if (Channel* channel = std::exchange(channel_, nullptr)) {
     channel->session_.reset();
     if (channel->options_.listener != nullptr) channel->options_.listener->on_disconnected(why);
   }
-  on_progress();  // the last bytes may have completed a call
+  deliver_all();  // The last bytes may have completed a call.
   const Status lost{StatusCode::kUnavailable,
-                    join({connected_ ? "connection lost: " : "cannot connect: ", why})};
+                    join({is_connected_ ? "connection lost: " : "cannot connect: ", why})};
   while (!calls_.empty())
-    finish(*calls_.begin()->second, lost, {});
+    finish(calls_.begin()->second.call, lost, {});
 }
 
 Call::~Call() {
@@ -186,19 +215,16 @@ std::unique_ptr<Call> Channel::start(std::unique_ptr<Call> call,
   // After a GOAWAY, the calls in progress keep the old connection.
   if (session_ != nullptr && !session_->takes_calls()) std::exchange(session_, {})->leave_channel();
   if (session_ == nullptr) session_ = std::make_shared<ClientSession>(*this);
-  const std::string authority = authority_of(options_.server);
-  const std::string limit = timeout_text(timeout);
-  const nghttp2_nv headers[] = {header_field(":method", "POST"),
-                                header_field(":scheme", "http"),
-                                header_field(":path", method),
-                                header_field(":authority", authority),
-                                header_field("content-type", "application/grpc"),
-                                header_field("user-agent", options_.user_agent),
-                                header_field("te", "trailers"),
-                                header_field("grpc-timeout", limit)};
+  http::Request post;
+  post.method = "POST";
+  post.path = method;
+  post.headers = {{"content-type", std::string(kContentType)},
+                  {"user-agent", options_.user_agent},
+                  {"te", "trailers"}};
+  post.body = frame_message(request.bytes());
   const bool has_deadline = timeout.ns > 0;
-  session_->start(*call, std::span(headers, std::size(headers) - (has_deadline ? 0 : 1)),
-                  request.bytes());
+  if (has_deadline) post.headers.push_back({"grpc-timeout", timeout_text(timeout)});
+  session_->start(*call, std::move(post));
   if (has_deadline) {
     call->deadline_ = clock_.timer(*call);
     call->deadline_->arm(clock_.now() + timeout);

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// A gRPC server without TLS or authentication, for unary calls that are answered at once.
+// A gRPC server on a Unix socket, for unary calls that are answered at once.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/result.h"
 #include "grpc/proto.h"
 #include "grpc/status.h"
+#include "http/server.h"
 #include "port/net.h"
 
 namespace coracle::grpc {
@@ -24,27 +24,30 @@ class Handler {
   ~Handler() = default;
 };
 
-class Server final : port::Acceptor {
+class Server final : port::Acceptor, http::Site {
  public:
-  static constexpr size_t kConnectionsMax = 64;  // one more closes the oldest
   static constexpr size_t kRequestBytesMax = size_t{64} << 10;
 
-  explicit Server(Handler& handler);
-  ~Server();
-  Server(const Server&) = delete;
-  Server& operator=(const Server&) = delete;
+  // Connections and requests are charged to `owner`.
+  Server(port::Clock& clock, budget::Budget& budget, budget::Owner owner, Handler& handler)
+      : owner_(std::move(owner)),
+        handler_(handler),
+        http_(clock, budget, *this) {}
 
   // Takes the place of an earlier listener. The socket file has mode 0600.
   Result<> listen_local(port::Network& network, const std::string& path);
-  Result<port::Endpoint> listen(port::Network& network, const port::Endpoint& at);
 
  private:
-  class Connection;
   void on_accept(std::unique_ptr<port::Stream> stream) override;
+  void on_request(http::Request&& request, http::Response& response) override;
+  void on_drained(http::Response&) override {}
+  void on_gone(http::Response&) override {}
+  Status handle(const http::Request& request, Writer& reply);
 
+  const budget::Owner owner_;
   Handler& handler_;
+  http::Server http_;
   std::unique_ptr<port::Listener> listener_;
-  std::vector<std::unique_ptr<Connection>> connections_;
 };
 
 }  // namespace coracle::grpc

@@ -19,8 +19,11 @@ class ClientEvents {
  public:
   virtual void on_head(int status, const std::vector<Header>& headers) = 0;
   virtual void on_body(std::string_view bytes) = 0;
-  virtual void on_end() = 0;                         // the answer is complete
-  virtual void on_failed(std::string_view why) = 0;  // instead of on_end; also before on_head
+  virtual void on_trailers(const std::vector<Header>&) {}  // only with HTTP/2
+  virtual void on_end() = 0;                               // the answer is complete
+  virtual void on_failed(std::string_view why) = 0;        // instead of on_end; also before on_head
+  // The server has not begun to process the request (RFC 9113 8.7).
+  virtual void on_stream_refused() { on_failed("the server refused the stream"); }
 
  protected:
   ~ClientEvents() = default;

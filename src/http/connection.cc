@@ -75,11 +75,22 @@ void Connection::start(std::shared_ptr<const TlsServerContext> tls) {
 }
 
 void Connection::start_plain(uint16_t local_port) {
-  ASSERT(local_port != 0 && secure_ == nullptr);
+  ASSERT(local_port != 0);
   plain_port_ = local_port;
+  start_cleartext();
+}
+
+void Connection::start_local(const budget::Owner& owner) {
+  if (!adopt(owner)) return drop();
+  is_local_ = true;
+  start_cleartext();
+}
+
+void Connection::start_cleartext() {
+  ASSERT(secure_ == nullptr);
   SecureEvents& events = *this;
   secure_ = std::make_unique<SecureStream>(clock(), nullptr, events);
-  protocol_ = speak_http1(*this);
+  protocol_ = is_local_ ? speak_http2(*this) : speak_http1(*this);
   secure_->accept(std::move(waiting_), {});
   charge_buffers(0);
 }

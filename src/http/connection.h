@@ -62,6 +62,7 @@ class Connection final : public budget::Evictable,
 
   void start(std::shared_ptr<const TlsServerContext> tls);  // takes a handshake slot
   void start_plain(uint16_t local_port);                    // instead, right after the constructor
+  void start_local(const budget::Owner& owner);             // likewise
   void step_handshake() { secure_->step_handshake(); }      // while has_handshake_input()
   void stop();
   // Retires it at once, without telling the peer. It is safe anywhere, also inside a call to the
@@ -78,6 +79,7 @@ class Connection final : public budget::Evictable,
     return secure_ == nullptr || secure_->tls().is_trusted_by(tls);
   }
   bool is_plain() const { return plain_port_ != 0; }
+  bool is_local() const { return is_local_; }
   bool is_known() const { return known_; }
   bool is_retired() const { return retired_; }
   Mono started() const { return started_; }
@@ -97,6 +99,7 @@ class Connection final : public budget::Evictable,
   void finish();  // after everything written
 
  private:
+  void start_cleartext();
   void on_bytes(std::string_view bytes) override;         // until start()
   void on_closed(std::string_view) override { evict(); }  // until start()
   void on_handshake_input() override { around_.owner.on_handshake_input(); }
@@ -122,6 +125,7 @@ class Connection final : public budget::Evictable,
   size_t plain_bytes_ = 0;  // received
   bool greeted_ = false;    // hello_ is whole
   bool known_ = false;      // it has an owner
+  bool is_local_ = false;
   bool released_ = false;
   bool retired_ = false;
 };

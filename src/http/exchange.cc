@@ -5,21 +5,14 @@
 
 #include "base/bytes.h"
 #include "http/duplex.h"
+#include "http/http2_field.h"
 #include "http/syntax.h"
 
 namespace coracle::http {
 namespace {
 
-constexpr size_t kFieldOverheadBytes = 32;  // RFC 9113 6.5.2
 constexpr size_t kKeptBufferBytes = 1024;
 constexpr int32_t kOpenWindowBytes = 256 * 1024;
-
-nghttp2_nv field(std::string_view name, std::string_view value) {
-  // nghttp2 copies both; its struct only lacks the const.
-  return {reinterpret_cast<uint8_t*>(const_cast<char*>(name.data())),
-          reinterpret_cast<uint8_t*>(const_cast<char*>(value.data())), name.size(), value.size(),
-          NGHTTP2_NV_FLAG_NONE};
-}
 
 }  // namespace
 
@@ -86,7 +79,7 @@ void Exchange::end_head(bool no_body_follows) {
   if (no_body_follows) return;
   if (const Result<> reserved = reserve_body(0); !reserved) return refuse(reserved.error());
   if (!is_same_ignoring_case(request_.header("expect"), "100-continue")) return;
-  const nghttp2_nv status = field(":status", "100");
+  const nghttp2_nv status = http2_field(":status", "100");
   nghttp2_submit_headers(session_, NGHTTP2_FLAG_NONE, id_, nullptr, &status, 1, nullptr);
 }
 
@@ -173,12 +166,12 @@ void Exchange::start(int status, std::span<const Header> headers) {
   started_ = true;
   const std::string number = std::to_string(status);
   const std::string date = http_date(connection_.clock().wall());
-  std::vector<nghttp2_nv> fields = {field(":status", number), field("date", date),
-                                    field("x-content-type-options", "nosniff")};
+  std::vector<nghttp2_nv> fields = {http2_field(":status", number), http2_field("date", date),
+                                    http2_field("x-content-type-options", "nosniff")};
   for (const Header& each : headers) {
     const bool only_http1 =
         each.name == "connection" || each.name == "transfer-encoding" || each.name == "keep-alive";
-    if (!only_http1) fields.push_back(field(each.name, each.value));
+    if (!only_http1) fields.push_back(http2_field(each.name, each.value));
   }
   has_body_ = has_body(status) && !head_only_;
   nghttp2_data_provider provider;
@@ -216,6 +209,14 @@ void Exchange::finish() {
   if (has_body_) resume();
 }
 
+void Exchange::submit_trailers() {
+  std::vector<nghttp2_nv> fields;
+  fields.reserve(trailers_.size());
+  for (const Header& each : trailers_)
+    fields.push_back(http2_field(each.name, each.value));
+  nghttp2_submit_trailer(session_, id_, fields.data(), fields.size());
+}
+
 void Exchange::resume() {
   if (std::exchange(deferred_, false)) nghttp2_session_resume_data(session_, id_);
   connection_.stream().wake();
@@ -238,6 +239,10 @@ ssize_t Exchange::read_body(nghttp2_session*,
   }
   *flags |= NGHTTP2_DATA_FLAG_NO_COPY;
   if (last) *flags |= NGHTTP2_DATA_FLAG_EOF;
+  if (last && !self.trailers_.empty()) {
+    *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
+    self.submit_trailers();
+  }
   return static_cast<ssize_t>(bytes);
 }
 

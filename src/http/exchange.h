@@ -37,6 +37,7 @@ class Exchange final : public Response, private RequestMemory::Listener {
 
   void start(int status, std::span<const Header> headers) override;
   void write(std::string_view bytes) override;
+  void add_trailer(const Header& trailer) override { trailers_.push_back(trailer); }
   void finish() override;
   bool is_started() const override { return started_; }
   size_t backlog() const override { return body_.size() - moved_; }
@@ -64,6 +65,7 @@ class Exchange final : public Response, private RequestMemory::Listener {
   void on_memory_refused(const Error& why) override;
   Refusal check_head();
   void resume();
+  void submit_trailers();
 
   Connection& connection_;
   nghttp2_session* session_;
@@ -81,6 +83,7 @@ class Exchange final : public Response, private RequestMemory::Listener {
   size_t header_bytes_ = 0;
   std::string body_;  // of the answer
   size_t moved_ = 0;  // of body_
+  std::vector<Header> trailers_;
   Upgraded* upgraded_ = nullptr;
   bool is_duplex_ = false;
   bool awaits_memory_ = false;  // for the body

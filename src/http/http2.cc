@@ -103,6 +103,8 @@ Http2::Http2(Connection& connection)
   const Options options(option);
   nghttp2_option_set_no_closed_streams(option, 1);
   nghttp2_option_set_no_auto_window_update(option, 1);
+  // Older gRPC clients in Go send the socket's path as the authority, which nghttp2 would reject.
+  if (connection.is_local()) nghttp2_option_set_no_http_messaging(option, 1);
   nghttp2_session* session = nullptr;
   ASSERT(nghttp2_session_server_new3(&session, callbacks().get(), this, option,
                                      allocator_.functions()) == 0);

@@ -24,6 +24,7 @@ constexpr Duration kHandshakePauseMax = milliseconds(20);
 // After so long in the queue, a client may give up before its handshake ends.
 constexpr Duration kQueueTimeMax = seconds(1);
 constexpr size_t kPlainConnectionsMax = 32;
+constexpr size_t kLocalConnectionsMax = 64;
 
 }  // namespace
 
@@ -46,7 +47,9 @@ class Server::State final : public port::Acceptor,
   void on_alarm(port::Timer& timer) override;
   void stop_accepting();
   void drop_untrusted();
-  void serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port);
+  Connection& add_cleartext(std::unique_ptr<port::Stream> stream,
+                            size_t limit,
+                            std::string_view metric_label);
 
   std::shared_ptr<const TlsServerContext> tls;
   std::vector<std::unique_ptr<port::Listener>> listeners;
@@ -82,14 +85,16 @@ void Server::State::on_accept(std::unique_ptr<port::Stream> stream) {
   connections_.push_back(std::make_unique<Connection>(around_, std::move(stream)));
 }
 
-void Server::State::serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port) {
-  ASSERT(tls == nullptr);  // The limits of the two kinds of connection do not combine.
-  if (connections() >= kPlainConnectionsMax) {
-    budget::count_eviction("health_connections", budget::Tier::kUnauthenticated, {});
-    oldest_of_busiest([](const Connection&) { return true; })->drop();
+Connection& Server::State::add_cleartext(std::unique_ptr<port::Stream> stream,
+                                         size_t limit,
+                                         std::string_view metric_label) {
+  ASSERT(tls == nullptr);  // The limits of the kinds of connection do not combine.
+  if (connections() >= limit) {
+    Connection& oldest = *oldest_of_busiest([](const Connection&) { return true; });
+    budget::count_eviction(metric_label, oldest.memory().tier(), {});
+    oldest.drop();
   }
-  connections_.push_back(std::make_unique<Connection>(around_, std::move(stream)));
-  connections_.back()->start_plain(local_port);
+  return *connections_.emplace_back(std::make_unique<Connection>(around_, std::move(stream)));
 }
 
 size_t Server::State::connections() const {
@@ -294,7 +299,12 @@ Result<> Server::listen(port::Network& network, const port::Endpoint& at) {
 }
 
 void Server::serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port) {
-  state_->serve_plain(std::move(stream), local_port);
+  state_->add_cleartext(std::move(stream), kPlainConnectionsMax, "health_connections")
+      .start_plain(local_port);
+}
+
+void Server::serve_local(std::unique_ptr<port::Stream> stream, const budget::Owner& owner) {
+  state_->add_cleartext(std::move(stream), kLocalConnectionsMax, "connections").start_local(owner);
 }
 
 port::Endpoint Server::local() const {

@@ -41,8 +41,9 @@ class Response {
   // connection header are added.
   virtual void start(int status, std::span<const Header> headers) = 0;
   virtual void write(
-      std::string_view bytes) = 0;  // body; leaves with the end of the turn at the latest
-  virtual void finish() = 0;        // the Response is gone after this
+      std::string_view bytes) = 0;            // body; leaves with the end of the turn at the latest
+  virtual void add_trailer(const Header&) {}  // Only HTTP/2 sends it.
+  virtual void finish() = 0;                  // the Response is gone after this
   virtual bool is_started() const { return true; }  // by start() or upgrade(); finish() needs it
   virtual size_t backlog() const = 0;  // body bytes accepted and not yet sent; stay below
                                        // limits::kSendBufferBytesMax and wait for on_drained
@@ -105,6 +106,9 @@ class Server final {
   // health checks: it gets one request of at most 4 KiB, and 5 seconds. Of 32 such connections, the
   // oldest of the busiest address gives way to a new one.
   void serve_plain(std::unique_ptr<port::Stream> stream, uint16_t local_port);
+  // Serves HTTP/2 without TLS on an accepted connection of a Unix socket, whose permissions have
+  // authenticated the client as `owner`. Of 64 such connections, the oldest gives way to a new one.
+  void serve_local(std::unique_ptr<port::Stream> stream, const budget::Owner& owner);
   // No new connections; idle ones close; answers in progress may finish.
   void stop_accepting();
   size_t connections() const;

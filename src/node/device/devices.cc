@@ -148,8 +148,8 @@ void Devices::listen_for_plugins() {
     reserved.insert(pattern.resource);
   PluginListener& listener = *this;
   registry_ = std::make_unique<PluginRegistry>(
-      PluginRegistry::Ports{ports_.clock, ports_.disk, ports_.network}, options_.plugin_directory,
-      std::move(reserved), listener);
+      PluginRegistry::Ports{ports_.clock, ports_.disk, ports_.network, ports_.budget},
+      options_.plugin_directory, std::move(reserved), listener);
   const Result<> outcome = registry_->listen();
   if (outcome) return;
   registry_.reset();

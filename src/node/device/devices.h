@@ -31,6 +31,7 @@ struct DevicePorts {
   port::Network& network;
   port::JobQueues& queues;
   port::FileWatcher* files;  // may be null without patterns
+  budget::Budget& budget;
 };
 
 class Devices final : api::Feed,

@@ -20,6 +20,7 @@ class PluginRegistry final : grpc::Handler {
     port::Clock& clock;
     port::Disk& disk;
     port::Network& network;
+    budget::Budget& budget;
   };
   using Plugins = std::map<std::string, std::unique_ptr<DevicePlugin>, std::less<>>;  // by resource
 
@@ -43,7 +44,8 @@ class PluginRegistry final : grpc::Handler {
   const std::set<std::string, std::less<>> reserved_;
   PluginListener& listener_;
   Plugins plugins_;
-  grpc::Server server_{*this};
+  grpc::Server server_{ports_.clock, ports_.budget, budget::reserved_owner("device plugins"),
+                       *this};
 };
 
 }  // namespace coracle::node

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "budget/budget.h"
 #include "grpc/client.h"
 #include "grpc/server.h"
 #include "port/sim/world.h"
@@ -36,7 +37,8 @@ TEST(Proto, ReadsFieldsAndStopsAtDamage) {
 }
 
 std::string frame(char type, char flags, std::string_view payload) {
-  const char head[] = {0, 0, static_cast<char>(payload.size()), type, flags, 0, 0, 0, type != 4};
+  const char head[] = {
+      0, 0, static_cast<char>(payload.size()), type, flags, 0, 0, 0, type != 4 && type != 6};
   return join({{head, sizeof head}, payload});
 }
 
@@ -65,7 +67,7 @@ class Grpc : public testing::Test,
     peer_ = std::move(stream);
     peer_->listen_to(*this);
   }
-  void on_bytes(std::string_view) override {}
+  void on_bytes(std::string_view bytes) override { received_ += bytes; }
   void on_closed(std::string_view) override {}
 
   Status call(std::string_view method, const Writer& request) {
@@ -77,6 +79,12 @@ class Grpc : public testing::Test,
     });
     EXPECT_TRUE(world_.run_until([&] { return result.has_value(); }, seconds(6)));
     return result.value_or(Status{StatusCode::kUnknown});
+  }
+  std::unique_ptr<Server> serve() {
+    auto server =
+        std::make_unique<Server>(machine_.clock(), budget_, budget::reserved_owner("test"), *this);
+    EXPECT_TRUE(server->listen_local(machine_.network(), "/s"));
+    return server;
   }
   void open_stream() {
     listener_ = machine_.network().listen_local("/s", *this).value();
@@ -91,18 +99,19 @@ class Grpc : public testing::Test,
 
   port_sim::World world_{1};
   port_sim::Machine& machine_ = world_.machine();
+  budget::Budget budget_{machine_.clock()};
   Channel channel_{machine_.clock(), machine_.network(), {{"/s", 0}, "test", 1 << 20, this}};
   std::unique_ptr<Call> call_;
   std::unique_ptr<port::Listener> listener_;
   std::unique_ptr<port::Stream> peer_;
   std::string reply_;
   std::string log_;
+  std::string received_;
   int disconnections_ = 0;
 };
 
 TEST_F(Grpc, CarriesRepliesErrorsAndLimits) {
-  Server server(*this);
-  ASSERT_TRUE(server.listen_local(machine_.network(), "/s"));
+  const auto server = serve();
   EXPECT_TRUE(call("/t.T/Repeat", Writer().number(1, 300'000)).ok());
   EXPECT_EQ(reply_.size(), 300'000U) << "larger than the flow control window";
   EXPECT_EQ(call("/t.T/Other", {}).text(),
@@ -117,8 +126,7 @@ TEST_F(Grpc, CarriesRepliesErrorsAndLimits) {
 TEST_F(Grpc, ConnectsAgainAfterALoss) {
   EXPECT_EQ(call("/t.T/Repeat", {}).code, StatusCode::kUnavailable);
   for (int losses = 2; losses <= 3; ++losses) {
-    auto server = std::make_unique<Server>(*this);
-    ASSERT_TRUE(server->listen_local(machine_.network(), "/s"));
+    auto server = serve();
     EXPECT_TRUE(call("/t.T/Repeat", {}).ok());
     server.reset();
     world_.run_for(seconds(1));
@@ -145,6 +153,55 @@ TEST_F(Grpc, RejectsAMessageThatIsNotProtobuf) {
   open_stream();
   send(frame(0, 0, std::string("\0\0\0\0\2\x0a\7", 7)));
   EXPECT_EQ(log_, "rpc error: code = Internal desc = the response is not valid protobuf");
+}
+
+TEST_F(Grpc, AcceptsTheSocketsPathAsTheAuthority) {
+  const auto server = serve();
+  peer_ = machine_.network().connect_local("/s", *this);
+  world_.run_for(seconds(1));
+  const std::string head = "\x83\x86" + field(":path", "/t.T/Repeat") +
+                           field(":authority", "/var/kubelet.sock") +
+                           field("content-type", "application/grpc");
+  send("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, "") + frame(1, 4, head) +
+       frame(0, 1, std::string("\0\0\0\0\2\x08\5", 7)));
+  EXPECT_NE(received_.find("xxxxx"), std::string::npos);
+}
+
+TEST_F(Grpc, IdleConnectionsGiveWayToANewClient) {
+  const auto server = serve();
+  std::vector<std::unique_ptr<port::Stream>> idle(1000);
+  for (auto& each : idle) {
+    each = machine_.network().connect_local("/s", *this);
+    world_.run_for(milliseconds(10));
+  }
+  EXPECT_TRUE(call("/t.T/Repeat", {}).ok());
+}
+
+TEST_F(Grpc, EndsACallWhoseHeadersExpandBeyondTheLimit) {
+  open_stream();
+  std::string indexed = field("x", std::string(120, 'y'));
+  indexed[0] = 0x40;
+  const std::string references(250, '\xbe');
+  send(frame(1, 1, indexed) + frame(9, 0, references) + frame(9, 4, references));
+  EXPECT_EQ(log_, "rpc error: code = Internal desc = the header of the response exceeds 64 KiB");
+}
+
+TEST_F(Grpc, ARefusedStreamIsUnavailable) {
+  open_stream();
+  send(frame(3, 0, std::string("\0\0\0\7", 4)));
+  EXPECT_EQ(log_, "rpc error: code = Unavailable desc = the server refused the stream");
+}
+
+TEST_F(Grpc, DropsAServerThatPingsAndDoesNotRead) {
+  open_stream();
+  peer_->pause_reading(true);
+  std::string pings;
+  for (int i = 0; i < 500; ++i)
+    pings += frame(6, 0, "12345678");
+  for (size_t sent = 0; sent < (1 << 20) && disconnections_ == 0; sent += pings.size())
+    send(pings);
+  EXPECT_EQ(disconnections_, 1);
+  EXPECT_FALSE(call_->is_pending());
 }
 
 }  // namespace

@@ -29,7 +29,10 @@ spec:
 // It holds one sandbox with one container.
 class FakeCri final : grpc::Handler, public port::HostNamespaces {
  public:
-  explicit FakeCri(port_sim::Machine& machine) : disk_(machine.disk()) {
+  explicit FakeCri(port_sim::Machine& machine)
+      : disk_(machine.disk()),
+        budget_(machine.clock()),
+        server_(machine.clock(), budget_, budget::reserved_owner("kubelet"), *this) {
     EXPECT_TRUE(server_.listen_local(machine.network(), "/cri.sock"));
   }
   grpc::Message first(const std::string& method) { return grpc::Message(requests[method].at(0)); }
@@ -80,7 +83,8 @@ class FakeCri final : grpc::Handler, public port::HostNamespaces {
   int64_t own_pid() const override { return 1; }
 
   port::Disk& disk_;
-  grpc::Server server_{*this};
+  budget::Budget budget_;
+  grpc::Server server_;
   std::string ip_;
 };
 
