@@ -78,7 +78,8 @@ Result<> NodeNetwork::start(api::Client& node_client,
                               machine_.random(),
                               machine_.network(),
                               machine_.datagrams(),
-                              machine_.budget()};
+                              machine_.budget(),
+                              machine_.queues()};
   dns_ =
       std::make_unique<proxy::DnsServer>(proxy_client, proxy_->slices(), ports, std::move(names));
   routes_ = std::make_unique<node::PeerRoutes>(node_client, clock, machine_.links(),

@@ -18,6 +18,7 @@ constexpr Duration kAnswerTimeout = milliseconds(4800);
 constexpr uint64_t kProbes = uint64_t{1} << 63;  // tokens: this and the server's index
 constexpr Duration kLeftAlone = seconds(3);
 constexpr Duration kServersAge = seconds(5);  // then the file is read again, when somebody asks
+constexpr Duration kReadTimeout = milliseconds(500);  // then the servers of the last read are asked
 constexpr size_t kEntries = 256;
 constexpr size_t kEntryBytesMax = 512;
 constexpr uint32_t kSecondsMax = 300;
@@ -180,24 +181,43 @@ DnsForwarder::~DnsForwarder() = default;
 void DnsForwarder::read_servers() {
   const Mono now = ports_.clock.now();
   if (resolv_conf_.empty() || (servers_read_ && now < *servers_read_ + kServersAge)) return;
+  if (reading_.is_pending()) return;
   servers_read_ = now;
-  Result<std::string> text = ports_.disk.read_file(resolv_conf_);
-  if (text && text->starts_with("\xEF\xBB\xBF")) text->erase(0, 3);  // a byte order mark
-  search_domains_ = search_domains_in(text ? *text : std::string());
+  if (queue_ == nullptr) queue_ = ports_.queues.create("resolv-conf", port::Priority::kNormal);
+  queue_->submit(reading_,
+                 port::make_job(
+                     port::IfCancelled::kSkip,
+                     [&disk = ports_.disk, path = resolv_conf_] { return disk.read_file(path); },
+                     [this](const Result<std::string>& text) {
+                       use_servers(text ? *text : std::string_view());
+                     }));
+}
+
+void DnsForwarder::use_servers(std::string_view text) {
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
+  search_domains_ = search_domains_in(std::string(text));
   std::vector<Upstream> servers;
-  for (const std::string& host : name_servers_in(text ? *text : std::string())) {
+  for (const std::string& host : name_servers_in(text)) {
     if (std::ranges::find(own_, host) != own_.end()) continue;
     const auto known = std::ranges::find_if(
         servers_, [&host](const Upstream& old) { return old.at.host == host; });
     servers.push_back(known != servers_.end() ? *known : Upstream{{host, kPort}, false, {}});
   }
   servers_ = std::move(servers);
+  for (const auto& each : flights_) {
+    if (each->attempts.empty()) each->deadline = ports_.clock.now();
+  }
+  arm();
 }
 
 bool DnsForwarder::ask(uint64_t token, const DnsQuery& query, bool stream) {
   read_servers();
   auto flight = std::make_unique<Flight>(*this, token, query, stream);
-  if (!try_next(*flight)) return false;
+  const Mono read_deadline = servers_read_.value_or(Mono()) + kReadTimeout;
+  if (reading_.is_pending() && ports_.clock.now() < read_deadline)
+    flight->deadline = read_deadline;
+  else if (!try_next(*flight))
+    return false;
   flights_.push_back(std::move(flight));
   arm();
   return true;
@@ -237,14 +257,14 @@ void DnsForwarder::leave_alone(size_t server) {
   arm();
 }
 
-// The last try has failed or is late.
+// The last try has failed or is late, or the wait for the file has ended.
 void DnsForwarder::go_on(Flight& flight) {
   if (flight.token >= kProbes) {
     const size_t server = flight.server;
     finish(flight, {});
     return leave_alone(server);
   }
-  probe(flight.server);
+  if (flight.tries > 0) probe(flight.server);
   if (ports_.clock.now() >= flight.ends) return finish(flight, {});
   if (!try_next(flight)) flight.deadline = flight.ends;
   flight.attempts.empty() ? finish(flight, {}) : arm();

@@ -14,6 +14,7 @@
 #include "port/clock.h"
 #include "port/datagrams.h"
 #include "port/disk.h"
+#include "port/jobs.h"
 #include "port/net.h"
 #include "port/random.h"
 #include "proxy/dns_message.h"
@@ -27,6 +28,7 @@ struct DnsPorts {
   port::Network& network;
   port::DatagramNetwork& datagrams;
   budget::Budget& budget;
+  port::JobQueues& queues;
 };
 
 class DnsForwarderEvents {
@@ -78,6 +80,7 @@ class DnsForwarder final : port::Alarm {
 
   void on_alarm(port::Timer& timer) override;
   void read_servers();
+  void use_servers(std::string_view text);
   bool try_next(Flight& flight);
   void go_on(Flight& flight);
   void failed(Flight& flight, size_t server);
@@ -98,6 +101,8 @@ class DnsForwarder final : port::Alarm {
   std::vector<std::unique_ptr<Flight>> flights_;
   std::vector<Entry> entries_;  // a place for each hash of a key; made when first needed
   std::unique_ptr<port::Timer> timer_;
+  std::unique_ptr<port::JobQueue> queue_;  // The file may be on any disk.
+  port::JobHandle reading_;
 };
 
 // The servers of a resolv.conf, as libc reads it: three at most.

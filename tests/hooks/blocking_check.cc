@@ -60,7 +60,7 @@ bool is_in_memory(const RunningLoop& loop, const std::string& path) {
   return !is_below(real, loop.data_directory) && has_no_disk(real);
 }
 
-// The loop reads the system's resolv.conf, time zones and CA bundle. They lie on the root file
+// The loop reads the system's time zones and CA bundle. They lie on the root file
 // system, like the program's own pages, which it cannot avoid reading either.
 bool reads_system_file(std::string_view call, std::string_view path) {
   return call == "read_file" && (path.starts_with("/etc/") || path.starts_with("/usr/share/"));

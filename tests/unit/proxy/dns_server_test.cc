@@ -49,6 +49,22 @@ std::unique_ptr<port::Datagrams> taken(Result<std::unique_ptr<port::Datagrams>> 
   return std::move(*made);
 }
 
+struct ObservedQueues final : port::JobQueues {
+  explicit ObservedQueues(port::JobQueues& simulated) : inner(simulated) {}
+  port::JobQueue& queue(port::QueueName name) override { return inner.queue(name); }
+  std::unique_ptr<port::JobQueue> create(std::string_view name, port::Priority priority) override {
+    auto made = inner.create(name, priority);
+    created = static_cast<port_sim::SimQueue*>(made.get());
+    return made;
+  }
+  std::unique_ptr<port::InterruptibleQueue> create_interruptible(std::string_view name) override {
+    return inner.create_interruptible(name);
+  }
+
+  port::JobQueues& inner;
+  port_sim::SimQueue* created = nullptr;
+};
+
 class DnsServerTest : public ::testing::Test {
  protected:
   DnsServerTest() {
@@ -86,10 +102,11 @@ class DnsServerTest : public ::testing::Test {
   SliceIndex slices_;
   Outside outside_;
   Resolver asker_;
+  ObservedQueues queues_{node_.queues()};
   DnsServer server_{client_,
                     slices_,
                     {node_.clock(), node_.disk(), node_.random(), node_.network(),
-                     node_.datagrams(), node_.budget()},
+                     node_.datagrams(), node_.budget(), queues_},
                     {*parse_ip4(node_.address()),
                      {"cluster.local", *parse_ip4("10.43.0.10"), *parse_networks("10.43.0.0/16"),
                       *parse_networks("10.0.0.0/16"), *parse_dns_hosts({"PLC.example.=192.0.2.7"})},
@@ -222,6 +239,21 @@ TEST_F(DnsServerTest, ANameThatNobodyAnswersForCostsOthersNothing) {
   EXPECT_EQ(ask("dead.example.net"), "2");
   EXPECT_LT(took_.ms(), 5'000) << "resolvers wait no longer";
   EXPECT_EQ(ask("example.org"), "0 A 192.0.2.80");
+}
+
+TEST_F(DnsServerTest, AHangingResolvConfLeavesTheLastServersInUse) {
+  EXPECT_EQ(ask("example.net"), "0 A 192.0.2.80");
+  queues_.created->set_hanging(true);
+  use_servers("");
+  world_.run_for(seconds(61));
+  EXPECT_EQ(ask("example.net"), "0 A 192.0.2.80");
+  EXPECT_LT(took_.ms(), 600);
+  EXPECT_EQ(ask("example.org"), "0 A 192.0.2.80");
+  EXPECT_LT(took_.ms(), 100);
+  queues_.created->set_hanging(false);
+  world_.run_for(seconds(61));
+  EXPECT_EQ(ask("example.net"), "2");
+  EXPECT_LT(took_.ms(), 100);
 }
 
 TEST_F(DnsServerTest, ForgedAnswersAreNotBelieved) {
