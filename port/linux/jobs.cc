@@ -17,6 +17,9 @@
 #ifdef __GLIBC__
 #include <malloc.h>
 #endif
+#ifdef __SANITIZE_ADDRESS__
+#include <sanitizer/lsan_interface.h>
+#endif
 
 #include "base/blocking.h"
 #include "base/log.h"
@@ -141,6 +144,13 @@ bool QueueState::call(port::Job& job, void (*function)(void*), void* argument) {
 
 namespace {
 
+// A job's destructor may use what belongs to the loop, so it cannot run once that is gone.
+void leak([[maybe_unused]] const port::Job* job) {
+#ifdef __SANITIZE_ADDRESS__
+  __lsan_ignore_object(job);
+#endif
+}
+
 void run_jobs(QueueState& state) {
   const MutexLock lock(state.mutex);
   for (;;) {
@@ -153,8 +163,7 @@ void run_jobs(QueueState& state) {
     pthread_mutex_unlock(&state.mutex);
     job.run();
     pthread_mutex_lock(&state.mutex);
-    // The job's destructor may use what belongs to the loop.
-    if (state.is_abandoned) static_cast<void>(state.running.front().release());
+    if (state.is_abandoned) leak(state.running.front().release());
     state.finished.splice(state.finished.end(), state.running);
     state.changed.notify();
     pthread_mutex_unlock(&state.mutex);  // The loop wants the lock as soon as it wakes.

@@ -9,6 +9,10 @@
 
 #include "tests/unit/apiserver/bench.h"
 
+// g++ has the function, but not its header.
+extern "C" size_t
+__sanitizer_get_current_allocated_bytes();  // NOLINT(readability-identifier-naming)
+
 namespace coracle::apiserver {
 namespace {
 
@@ -154,6 +158,9 @@ class Pieces {
 };
 
 int64_t resident_kib() {
+#ifdef __SANITIZE_ADDRESS__  // It keeps freed blocks resident.
+  return static_cast<int64_t>(__sanitizer_get_current_allocated_bytes() / 1024);
+#endif
   std::FILE* file = std::fopen("/proc/self/statm", "r");
   long pages = 0;
   EXPECT_EQ(std::fscanf(file, "%*d %ld", &pages), 1);

@@ -11,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "node/image/source.h"
+#include "node/machine.h"
 
 namespace coracle::node {
 
@@ -58,7 +59,8 @@ inline std::string gzip(std::string_view bytes) {
 }
 
 inline std::string image_config(const std::string& diff_id) {
-  return R"({"architecture":"amd64","config":{"Cmd":["/bin/sh"],"Env":["FOO=image"]},)"
+  return R"({"architecture":")" + std::string(architecture()) +
+         R"(","config":{"Cmd":["/bin/sh"],"Env":["FOO=image"]},)"
          R"("rootfs":{"type":"layers","diff_ids":[")" +
          diff_id + R"("]}})";
 }

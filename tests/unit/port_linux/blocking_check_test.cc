@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "tests/hooks/blocking_check.cc"  // NOLINT(bugprone-suspicious-include): it replaces a weak function
 
+#include <csignal>
+
 #include <gtest/gtest.h>
 
 #include "port/save.h"
@@ -12,11 +14,15 @@ namespace {
 class BlockingCheckDeathTest : public ::testing::Test {
  protected:
   void SetUp() override {
+    const struct sigaction by_default {};  // A sanitizer would report the expected aborts.
+    ::sigaction(SIGABRT, &by_default, &abort_action_);
     ::unsetenv("CORACLE_BLOCKING_LOG");
     for (const std::string& directory : {data_, run_})
       ASSERT_TRUE(disk_.make_directories(directory));
   }
+  void TearDown() override { ::sigaction(SIGABRT, &abort_action_, nullptr); }
 
+  struct sigaction abort_action_ {};
   LinuxPort port_;
   port::Disk& disk_ = port_.disk();
   const std::string data_ = port_.scratch() + "/data";

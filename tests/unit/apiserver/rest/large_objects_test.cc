@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/limits.h"
+#include "json/item_layout.h"
 #include "port/clock.h"
 #include "tests/unit/apiserver/bench.h"
 
@@ -89,7 +90,8 @@ TEST(LargeObjects, OneOfTheLargestSizeCanBeFinalized) {
 
 TEST(LargeObjects, OneThatIsTooLargeToChangeCanBeFinalized) {
   Bench bench;
-  bench.budget.request_bytes_max = budget::request_bytes_max(64 << 20);
+  // A parsed value has 40 bytes, and fewer on 32 bits.
+  bench.budget.request_bytes_max = budget::request_bytes_max(64 << 20) / 40 * sizeof(json::Item);
   constexpr std::string_view kRevisions = "/apis/apps/v1/namespaces/default/controllerrevisions";
   const std::string path = join({kRevisions, "/many"});
   std::string values = "0";
