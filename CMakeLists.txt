@@ -80,6 +80,9 @@ if(CORACLE_SANITIZE)
   # With g++'s two shared runtimes UBSan ignores log_path, and ASan refuses to start behind an LD_PRELOAD library.
   add_link_options(-fsanitize=address,undefined "$<$<CXX_COMPILER_ID:GNU>:-static-libasan;-static-libubsan>")
 endif()
+if((CORACLE_SANITIZE OR CORACLE_FUZZ) AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  add_compile_definitions(__SANITIZE_ADDRESS__)  # as g++ defines it
+endif()
 # The scheduler alone, with a store that costs nothing.
 if(CORACLE_TESTS)
   file(GLOB sched_bench_sources CONFIGURE_DEPENDS tests/bench/scheduler/*.cc)
@@ -305,7 +308,6 @@ if(CORACLE_TESTS)
 endif()
 
 if(CORACLE_TESTS)
-  include(tests/asan/targets.cmake)
   include(tests/hooks/targets.cmake)
   include(tests/growth/targets.cmake)
   include(tests/mbedtls3/targets.cmake)

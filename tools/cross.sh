@@ -3,6 +3,7 @@
 # cross.sh ARCH [TARGET...]      builds for boards in build/ARCH, with Debian's compiler and libraries for them; ARCH is
 #                                armhf (32 bits), arm64 or amd64
 # cross.sh ARCH --test           builds the unit tests, of one module with ROOM=x, and runs them in Debian's emulator
+# cross.sh ARCH --test --sample  the same for what unit_sample.sh selects
 # cross.sh ARCH --run PROGRAM... runs a program of that architecture in the emulator
 # The libraries are Debian 12's. ARCH-trixie takes Debian 13's instead: they have mbedTLS 3.6, and a time_t of 64 bits on armhf.
 # They are unpacked below build/: of another architecture nothing is installed on this machine.
@@ -18,10 +19,10 @@ case $arch in
   *) echo "cross: unknown architecture '$name'; use armhf, arm64 or amd64" >&2; exit 1 ;;
 esac
 shift
-sysroot=$build.sysroot
+sysroot=$build.sysroot gtest=$PWD/build/debian/gtest-$arch
 export PKG_CONFIG_SYSROOT_DIR=$sysroot PKG_CONFIG_LIBDIR=$sysroot/usr/lib/$triplet/pkgconfig:$sysroot/usr/share/pkgconfig
 packages=(libc6-dev libstdc++-12-dev libuv1-dev libmbedtls-dev libyaml-dev libsqlite3-dev libmnl-dev libnftnl-dev
-  libnghttp2-dev zlib1g-dev libzstd-dev libgtest-dev)
+  libnghttp2-dev zlib1g-dev libzstd-dev)
 
 install_package() {  # install_package PROGRAM PACKAGE, unless the program is there
   command -v "$1" > /dev/null || { apt-get update -q && DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends "$2"; }
@@ -30,6 +31,8 @@ install_package() {  # install_package PROGRAM PACKAGE, unless the program is th
 prepare() {
   install_package $triplet-g++ "g++-${triplet/_/-}"
   tools/debian_unpack.sh $suite "$arch" "$sysroot" "${packages[@]}"
+  # Debian 13's archive of GoogleTest needs a newer C++ runtime than the compiler has.
+  [ "${TESTS:-}" != ON ] || tools/debian_unpack.sh bookworm "$arch" "$gtest" 'libgtest-dev!' 'libgmock-dev!'
   local launcher="" link_flags=""
   command -v ccache > /dev/null && launcher=ccache
   # The compiler links its own, older C library, which lacks some symbols that Debian 13's libraries find at run time.
@@ -37,7 +40,8 @@ prepare() {
   cmake -S . -B "$build" -G Ninja -DCORACLE_TESTS="${TESTS:-OFF}" -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=$processor \
     -DCMAKE_C_COMPILER=$triplet-gcc -DCMAKE_CXX_COMPILER=$triplet-g++ -DCMAKE_CXX_COMPILER_LAUNCHER=$launcher \
     -DCMAKE_SYSROOT="$sysroot" -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER -DCMAKE_FIND_ROOT_PATH_MODE_LIBRARY=ONLY \
-    -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_PACKAGE=ONLY -DCMAKE_EXE_LINKER_FLAGS=$link_flags
+    -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_PACKAGE=ONLY -DCMAKE_EXE_LINKER_FLAGS=$link_flags \
+    -DGTest_DIR="$gtest/usr/lib/$triplet/cmake/GTest"
 }
 
 # A library that is linked statically does not get the device's security updates. glibc's libdl.a and the like are empty.
@@ -50,13 +54,13 @@ refuse_static_libraries() {
 
 run_tests() {
   install_package $emulator qemu-user-static > "$build.log"
-  local module targets=()
+  local module targets=() runner=tools/unit.sh
   for module in tests/unit/${ROOM:-*}; do targets+=("${module##*/}_test"); done
-  ninja -C "$build" "${targets[@]}"
-  # The emulator knows neither openat2 nor netfilter's netlink, and what crun starts would have to run without it.
-  export GTEST_FILTER='-SandboxTest.*:CommandTest.*:PacketFilterTest.*:Linux/TreeContract/*:KernelCheck.FindsWhatThisMachineNeeds'
-  GTEST_FILTER+=':KernelCheck.NamesTheSymbolOfAnUnknownExpression'
-  exec tools/unit.sh "$build" $emulator -L "$sysroot"
+  if [ "$1" = --sample ]; then runner=tools/unit_sample.sh; else ninja -C "$build" "${targets[@]}"; fi
+  # The emulator knows neither seccomp nor netfilter's netlink, and what crun starts would have to run without it.
+  export NOT_EMULATED='SandboxTest.*:CommandTest.*:TreeWithoutOpenat2.*:LinkWatchTest.*:Of/PacketFilterTest.*:Of/LoopbackTest.*'
+  NOT_EMULATED+=':Of/TwoNodesTest.*:KernelCheck.FindsWhatThisMachineNeeds:KernelCheck.NamesTheSymbolOfAnUnknownExpression'
+  exec $runner "$build" $emulator -L "$sysroot"
 }
 
 mkdir -p build
@@ -68,5 +72,5 @@ fi
 # Not `prepare || ...`: bash would ignore `set -e` in it.
 (trap '[ $? = 0 ] || tail -n 20 "$build.log" >&3' EXIT; prepare) 3>&2 > "$build.log" 2>&1
 refuse_static_libraries
-if [ "${1:-}" = --test ]; then run_tests; fi
+if [ "${1:-}" = --test ]; then run_tests "${2:-}"; fi
 exec ninja -C "$build" "$@"

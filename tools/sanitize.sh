@@ -3,6 +3,7 @@
 # `make sanitize`: the unit tests and the kubectl cases under AddressSanitizer, LeakSanitizer and UndefinedBehaviorSanitizer.
 # Every process writes its reports to build/sanitize/reports, and each report is a failure: no test has to notice that a daemon
 # died or leaked. ROOM=x runs only that module's unit tests, CASES="a b" only those kubectl cases.
+# With --sample it runs only unit_sample.sh.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 build=build/sanitize
@@ -10,9 +11,11 @@ reports=$PWD/$build/reports
 read -ra cases <<< "${CASES:-}"
 . tools/report.sh
 
-# Debug is -O0, which compiles fastest. Instrumentation causes false warnings, and the release build judges those.
+# clang at -O0 instruments twice as fast as g++. The release build judges warnings.
 configure() {
-  cmake -S . -B $build -G Ninja -DCORACLE_SANITIZE=ON -DCMAKE_BUILD_TYPE=Debug -DCORACLE_WERROR=OFF \
+  grep -qs '^CMAKE_CXX_COMPILER:.*clang' $build/CMakeCache.txt || rm -rf $build  # A change of the compiler would discard the options.
+  cmake -S . -B $build -G Ninja -DCORACLE_SANITIZE=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS=-w \
+    -DCMAKE_C_COMPILER=clang-14 -DCMAKE_CXX_COMPILER=clang++-14 \
     -DCMAKE_CXX_COMPILER_LAUNCHER="$(command -v ccache)" > $build.configure.log 2>&1 || { cat $build.configure.log; return 1; }
 }
 
@@ -28,6 +31,8 @@ if [ -n "${ROOM:-}" ] || [ ${#cases[@]} = 0 ]; then
 fi
 unit_tests=${#targets[@]}
 if [ -z "${ROOM:-}" ] || [ ${#cases[@]} != 0 ]; then targets+=(coracle); fi
+runner=tools/unit.sh
+[ "${1:-}" != --sample ] || runner=tools/unit_sample.sh targets=(daemon_test cli_test)  # which link every module
 mkdir -p build
 configure && ninja -C $build "${targets[@]}" || exit 1
 
@@ -39,7 +44,7 @@ export ASAN_OPTIONS=$options:detect_leaks=1:detect_stack_use_after_return=1:chec
 export UBSAN_OPTIONS=$options:print_stacktrace=1
 export SANITIZED=1  # a case that cannot make an assertion prints "skipped assertion: REASON" instead
 
-[ "$unit_tests" = 0 ] || suite unit tools/unit.sh $build
+[ "$unit_tests" = 0 ] || suite unit $runner $build
 if [ "${targets[-1]}" = coracle ]; then
   WORK_NAME=sanitize suite kubectl tests/kubectl/run.sh $build "${cases[@]}"
   while read -r line; do count_skipped "$line"; done < <(sed -n 's/^skipped assertion: /an assertion on /p' build/test-sanitize/*.log)

@@ -7,7 +7,7 @@ import random
 import sys
 from xml.etree import ElementTree
 
-SLOW_SECONDS = 0.3
+SLOW_SECONDS = 0.1
 
 
 def main(build: str, seed: str, percent: str, program: str) -> None:

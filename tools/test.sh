@@ -27,6 +27,7 @@ first=$!
 {
   run_suite cluster-1 half_of_cluster_suite 1
   run_suite conformance tests/conformance/run.sh "$build"
+  run_suite images tests/images/run.sh "$build"
 } &
 second=$!
 {
@@ -47,18 +48,15 @@ step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds
 step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
 step mbedtls3 tests/mbedtls3/run.sh "$build"
 step growth tests/growth/run.sh "$build" --seed "${SEED:-1}" --sample "${GROWTH_SAMPLE:-80}" --bytes 300000
-build_or_exit nice ninja -C "$build" http_test_asan
-step asan env ROOM=http tools/unit.sh "$build/asan"
 step access tests/access/run.sh "$build"
 step budget tools/budget.sh "$build" --untimed
 step package tests/package/run.sh "$build"
 step boot tests/boot/run.sh "$build" an-x86-64-board-runs-pods-and-shuts-down
-step images tests/images/run.sh "$build"
 step cri tests/cri/run.sh "$build" a-runtime-that-dies-restarts-no-pod images-are-pulled-with-credentials
 
 show_suite check $check
 for name in kubectl docs; do show_suite $name $first; done
-for name in cluster-1 conformance; do show_suite $name $second; done
+for name in cluster-1 conformance images; do show_suite $name $second; done
 for name in history cluster-2; do show_suite $name $third; done
 
 close_steps

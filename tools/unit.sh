@@ -3,22 +3,34 @@
 # unit.sh BUILD [RUNNER...]: the unit tests of every module in tests/unit, or of one (ROOM=x), each binary by RUNNER if there
 # is one (an emulator). A binary fails if it is missing, has no test, ends early or badly, or prints a sanitizer report.
 # SLOW_SAMPLE="BUILD SEED PERCENT" runs only a sample of the slow tests (slow_tests.py), and counts the others as skipped.
+# So are those that match the filter NOT_EMULATED.
 set -uo pipefail
 top=$(cd "$(dirname "$0")/.." && pwd)
 . "$top/tools/report.sh"
 build=$1
 shift
 
+list_tests() {  # list_tests FILTER COMMAND...
+  GTEST_FILTER=$1 "${@:2}" --gtest_list_tests | awk '/^[^ ]/ { suite = $1 } /^  / { print suite $1 }'
+}
+leave_out() {  # leave_out TEST REASON: extends the caller's $filter
+  [[ $filter: != *:"$1":* ]] || return 0
+  [[ $filter == *-* ]] || filter+=-
+  filter+=:$1
+  count_skipped "$2"
+}
+
 run_binary() {  # run_binary NAME [RUNNER...]
   local name=$1 log=$build/test-$1.log xml=$build/test-$1.xml status results result detail problem=
   local passed=$report_passed failed=$report_failed skipped=$report_skipped
   shift
-  local filter=${GTEST_FILTER:-*} slow
+  local filter=${GTEST_FILTER:-*} test
+  for test in $([ -z "${NOT_EMULATED:-}" ] || list_tests "$NOT_EMULATED" "$@" "$build/$name"); do
+    leave_out "$test" "the emulator lacks a system call"
+  done
   # shellcheck disable=SC2086
-  for slow in $([ -z "${SLOW_SAMPLE:-}" ] || "$top/tools/slow_tests.py" $SLOW_SAMPLE "$name"); do
-    [[ $filter == *-* ]] || filter+=-
-    filter+=:$slow
-    count_skipped "a slow test outside this run's sample"
+  for test in $([ -z "${SLOW_SAMPLE:-}" ] || "$top/tools/slow_tests.py" $SLOW_SAMPLE "$name"); do
+    leave_out "$test" "a slow test outside this run's sample"
   done
   rm -f "$xml"
   GTEST_FILTER=$filter "$@" "$build/$name" --gtest_brief=1 --gtest_output="xml:$xml" > "$log" 2>&1
@@ -32,7 +44,7 @@ run_binary() {  # run_binary NAME [RUNNER...]
       skipped*) count_missing "$detail" ;;
     esac
   done <<< "$results"
-  [ -n "$problem$results${slow:-}" ] || [ -n "${ALLOW_NO_TESTS:-}" ] || problem="has no test"
+  [ -n "$problem$results${test:-}" ] || [ -n "${ALLOW_NO_TESTS:-}" ] || problem="has no test"
   [ -n "$problem" ] || [ "$status" = 0 ] || grep -q ^failed <<< "$results" || problem="ended with status $status"
   if sanitizer_reports "$log"; then problem="has a sanitizer report"; fi
   if [ -n "$problem" ]; then

@@ -126,6 +126,26 @@ SAYS=":A.Slow;" expect "1 0 1" "a slow test outside the sample" sample 1 0
 GTEST_FILTER=-A.B SAYS="filter -A.B:A.Slow;" expect "1 0 1" "a sample with a filter" sample 1 0
 GTEST_FILTER=-A.B SAYS="filter -A.B;" expect "1 0 0" "a slow test in the sample" sample 1 100
 
+listing='[ "$1" != --gtest_list_tests ] || printf "A.\n  Nft\n"; echo "filter $GTEST_FILTER;" >&3'
+emulated() { NOT_EMULATED=A.Nft unit "$good" "$listing" 3>&1; }
+SAYS=":A.Nft;" expect "1 0 1" "a test that the emulator cannot run" emulated
+
+# modules SECONDS SCRIPT: runs a sample of modules with so much time left. Each has the same binary.
+modules() {
+  local folder
+  unit "$good" "$2" > /dev/null
+  mkdir -p "$scratch/modules"
+  : > "$scratch/modules/build.ninja"
+  for folder in "${all_modules[@]}"; do
+    cp "$scratch/base_test" "$scratch/modules/${folder##*/}_test"
+    echo "build ${folder##*/}_test: phony" >> "$scratch/modules/build.ninja"
+  done
+  SEED=1 DEADLINE=$(($(date +%s) + $1)) "$TOP/tools/unit_sample.sh" "$scratch/modules"
+}
+all_modules=("$TOP"/tests/unit/*)
+expect "${#all_modules[@]} 0 0" "all modules in time" modules 9999 true
+expect "4 4 $((${#all_modules[@]} - 4))" "failing modules after the deadline" modules 0 false
+
 # sum STATUS OUTPUT: what `make test` makes of a suite that prints this and ends so
 sum() {
   printf '%b\n' "$2" > "$scratch/suite.log"

@@ -1,0 +1,33 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# test_platforms.sh BUILD [SECONDS]: the part of CI after `make test`: armhf, the sanitizers, an upgrade from the last release, and
+# one seed of the fault test. The unit tests are a sample, which the commit or SEED selects: modules until SECONDS have passed
+# (unit_sample.sh), and in each a tenth of the tests that were slow in `make test` (slow_tests.py).
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit 1
+. tools/steps.sh
+build=$1 seed=${SEED:-$(git rev-parse --short=8 HEAD)} deadline=$(($(date +%s) + ${2:-3600}))
+unset SEED
+sample=(env SEED="$seed" DEADLINE="$deadline" SLOW_SAMPLE="$build $seed 10")
+arm=armhf-trixie  # as in the board's image
+
+begin_steps build/platform-results
+echo "The sample of unit tests has SEED=$seed"
+# Only one apt-get can run at a time.
+build_or_exit tools/deps.sh --only g++-arm-linux-gnueabihf qemu-user-static libcjson-dev
+build_or_exit tools/boot/deps.sh qemu-system-arm
+{
+  run_suite chaos tests/chaos/run.sh "$build" 1
+  run_suite upgrade env RELEASE=eb61e35f QUICK_BUILD=1 tests/upgrade/run.sh "$build" a-live-cluster-is-upgraded
+} &
+first=$!
+{
+  TESTS=ON nice tools/cross.sh $arm coracle coracle-shim > /dev/null 2>&1  # The next line reports a failure.
+  run_suite armhf-pod env TESTS=ON tests/boot/run.sh "$build" an-armv7-board-runs-pods-and-shuts-down
+  run_suite armhf-unit "${sample[@]}" nice tools/cross.sh $arm --test --sample
+} &
+second=$!
+step sanitize "${sample[@]}" nice tools/sanitize.sh --sample
+for name in armhf-pod armhf-unit; do show_suite $name $second; done
+for name in chaos upgrade; do show_suite $name $first; done
+close_steps
