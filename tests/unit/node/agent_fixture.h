@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "node/agent.h"
+#include "node/machine.h"
 #include "port/sim/world.h"
 #include "tests/unit/node/fakes.h"
 #include "tests/unit/node/image/awaited_task.h"
@@ -42,7 +43,7 @@ class AgentTest : public ::testing::Test, protected api::LogSink {
     run(seconds(1));
     ASSERT_TRUE(awaited.task.result() && *awaited.task.result()) << awaited.text();
   }
-  void load_busybox() { load(busybox_archive()); }
+  void load_busybox() { load(busybox_archive(architecture())); }
   std::string remove_image(const std::string& name) {
     AwaitedTask awaited;
     agent_->images().remove(name, awaited.task);

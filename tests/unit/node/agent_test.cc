@@ -208,7 +208,7 @@ TEST_F(AgentTest, SaysWhatAMissingImageMeansAndStartsWhenItIsLoaded) {
   EXPECT_EQ(remove_image("busybox"), "image \"busybox\" is used by a Pod");
   const std::string layer =
       tar_end(tar_entry("bin/", "", '5', {}, 0755) + tar_entry("bin/sh", "#!", '0', {}, 0755));
-  load(docker_archive("other", layer));
+  load(docker_archive("other", layer, architecture()));
   const std::string id(status()["containerStatuses"].at(0)["imageID"].string());
   EXPECT_EQ(remove_image(id), join({"image \"", id, "\" is used by a Pod"}))
       << "its names go with it";

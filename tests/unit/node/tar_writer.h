@@ -11,7 +11,6 @@
 
 #include "base/bytes.h"
 #include "node/image/source.h"
-#include "node/machine.h"
 
 namespace coracle::node {
 
@@ -58,23 +57,27 @@ inline std::string gzip(std::string_view bytes) {
   return out;
 }
 
-inline std::string image_config(const std::string& diff_id) {
-  return R"({"architecture":")" + std::string(architecture()) +
+inline std::string image_config(const std::string& diff_id, std::string_view cpu = "amd64") {
+  return R"({"architecture":")" + std::string(cpu) +
          R"(","config":{"Cmd":["/bin/sh"],"Env":["FOO=image"]},)"
          R"("rootfs":{"type":"layers","diff_ids":[")" +
          diff_id + R"("]}})";
 }
 
-inline std::string docker_archive(const std::string& name, const std::string& layer) {
-  const std::string config = image_config(digest_of(layer));
+inline std::string docker_archive(const std::string& name,
+                                  const std::string& layer,
+                                  std::string_view cpu = "amd64") {
+  const std::string config = image_config(digest_of(layer), cpu);
   return tar_end(tar_entry("config.json", config) + tar_entry("l/layer.tar", layer) +
                  tar_entry("manifest.json", R"([{"Config":"config.json","RepoTags":[")" + name +
                                                 R"("],"Layers":["l/layer.tar"]}])"));
 }
 
-inline std::string busybox_archive() {
-  return docker_archive("busybox:latest", tar_end(tar_entry("bin/", "", '5', {}, 0755) +
-                                                  tar_entry("bin/sh", "#!", '0', {}, 0755)));
+inline std::string busybox_archive(std::string_view cpu = "amd64") {
+  return docker_archive(
+      "busybox:latest",
+      tar_end(tar_entry("bin/", "", '5', {}, 0755) + tar_entry("bin/sh", "#!", '0', {}, 0755)),
+      cpu);
 }
 
 }  // namespace coracle::node

@@ -159,7 +159,7 @@ TEST_F(EvictionTest, APodGoesWhenMemoryRunsShortAndNoOtherComesUntilItIsBack) {
 TEST_F(EvictionTest, ImagesThatWillBeWantedAgainStayWhenStorageRunsShort) {
   run_web();
   for (const char* name : {"app:1", "busybox:2", "app:2", "tool:1"})
-    load(docker_archive(name, tar_end(tar_entry(name, ""))));
+    load(docker_archive(name, tar_end(tar_entry(name, "")), architecture()));
   for (int look = 0; look < 2; ++look) {
     machine_.disk().faults().capacity = machine_.disk().platter().bytes_used() + 100;
     run(minutes(1));
