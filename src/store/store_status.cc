@@ -60,7 +60,8 @@ void StoreStatus::on_superseded(uint64_t later_cluster) {
 Error StoreStatus::removal() const {
   return fail(Code::kUnavailable,
               join({"this server (member ", std::to_string(parts_.identity.member),
-                    ") was removed from the cluster; to rejoin, empty its data directory and start "
+                    ") was removed from the cluster; to rejoin, save its claims' data, empty its "
+                    "data directory and start "
                     "it with --join and --token"}));
 }
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/server/server_startup.h"
 
+#include "api/ports.h"
 #include "base/log.h"
 #include "cluster/network_files.h"
 #include "cluster/recovery/cluster_reset.h"
 #include "cluster/recovery/former_servers.h"
+#include "cluster/startup/daemon_status.h"
 #include "cluster/startup/node_name.h"
 
 namespace coracle::daemon {
@@ -12,6 +14,7 @@ namespace coracle::daemon {
 namespace {
 
 constexpr Duration kStatePollInterval = milliseconds(20);
+constexpr Duration kWaitReportDelay = seconds(10);
 
 }  // namespace
 
@@ -46,6 +49,7 @@ Result<Input> ServerStartup::perform(Effect effect) {
     default:
       ASSERT(effect == Effect::kAwaitState);
       LOG(kInfo, "daemon: waiting for the cluster state from the leader");
+      report_wait_at_ = platform_.clock().now() + kWaitReportDelay;
       return await_state();
   }
 }
@@ -232,15 +236,31 @@ Result<Input> ServerStartup::await_state() {
   store::Store& store = *state_.store;
   if (store.membership().standing().failed)
     return fail(Code::kIo, "cannot store the cluster state in " + state_.store_options.directory);
+  if (store.membership().standing().removed)
+    return fail(Code::kUnavailable,
+                join({"this server was removed from the cluster before it had received the state: "
+                      "copy any data of claims out of ",
+                      config_.data_dir, ", empty that directory, and join again"}));
   const bool has_state = config_.disable_agent ? store.get(api::kNamespace, {}, "kube-system") &&
                                                      store.may_serve_cached()
                                                : state_.config.find_pod_range(store);
   if (!has_state) {
+    if (report_wait_at_ && platform_.clock().now() >= *report_wait_at_) report_wait();
     poll_->arm(platform_.clock().now() + kStatePollInterval);
     return Input::kNone;
   }
   if (TRY(state_.config.adopt_settings(store))) TRY(load_identity());
   return finish();
+}
+
+void ServerStartup::report_wait() {
+  report_wait_at_.reset();
+  const std::string message =
+      join({"the cluster state has not arrived from the leader yet; a large store takes time, and "
+            "otherwise check that the other servers have a quorum and that TCP port ",
+            std::to_string(api::kMemberPort), " is open in both directions"});
+  LOG(kInfo, "daemon: still waiting", kv("reason", message));
+  cluster::write_daemon_status(platform_.disk(), config_.run_dir, {false, message});
 }
 
 Input ServerStartup::finish() {

@@ -40,6 +40,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   Result<Input> prepare_replacement();
   Result<Input> await_state();
   void on_alarm(port::Timer&) override { state_.inputs.post(await_state()); }
+  void report_wait();
   Input finish();
 
   ServerState& state_;
@@ -53,6 +54,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   cluster::TokenJoin join_;
   cluster::QuorumProbe probe_;
   cluster::ServerRejoin rejoin_;
+  std::optional<Mono> report_wait_at_;
   std::unique_ptr<port::Timer> poll_;
 };
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/search.h"
+#include "cluster/startup/daemon_status.h"
 #include "store/disk/damage.h"
 #include "tests/unit/daemon/simulated_cluster.h"
 
@@ -98,6 +99,22 @@ TEST_F(DaemonTest, AServerWhoseDiskFailsWhileItWaitsForTheStateExits) {
   disk.faults() = {.io_error_at = disk.platter().operations() + 1, .io_errors_last = true};
   ASSERT_TRUE(reaches(server, Phase::kStopped));
   EXPECT_TRUE(contains(server.failure(), "cannot store the cluster state")) << server.failure();
+}
+
+TEST_F(DaemonTest, AServerThatWaitsForTheStateSaysWhyAndExitsIfItIsRemoved) {
+  ASSERT_NO_FATAL_FAILURE(cluster.form(1));
+  SimulatedDevice& server = cluster.add("server");
+  server.start();
+  ASSERT_TRUE(reaches(server, Phase::kWaitingForStore));
+  cluster.world.net().cut(2, 3, true);  // The laptop is the first machine.
+  cluster.world.run_for(seconds(11));
+  const auto status = cluster::read_daemon_status(server.machine().disk(), server.config.run_dir);
+  ASSERT_TRUE(status);
+  EXPECT_TRUE(contains(status->message, "TCP port 6444"));
+  ASSERT_TRUE(cluster[0].command({"member", "remove", server.config.node_name}));
+  cluster.world.net().cut(2, 3, false);
+  ASSERT_TRUE(reaches(server, Phase::kStopped));
+  EXPECT_TRUE(contains(server.failure(), "was removed")) << server.failure();
 }
 
 TEST_F(DaemonTest, AJoiningServerRestartsWithTheSettingsOfTheCluster) {
