@@ -5,6 +5,8 @@
 #include <map>
 
 #include "base/bytes.h"
+#include "base/ip.h"
+#include "base/log.h"
 
 namespace coracle::proxy {
 namespace {
@@ -64,7 +66,8 @@ std::vector<std::string> name_servers_in(std::string_view text) {
     if (rest.empty() || (rest[0] != ' ' && rest[0] != '\t')) continue;
     rest = trim(rest);
     rest = rest.substr(0, rest.find_first_of(" \t#;"));
-    if (!rest.empty() && servers.size() < kServersMax) servers.emplace_back(rest);
+    const bool is_address = parse_ip(rest.substr(0, rest.find('%'))).has_value();
+    if (is_address && servers.size() < kServersMax) servers.emplace_back(rest);
   }
   return servers;
 }
@@ -181,7 +184,7 @@ DnsForwarder::~DnsForwarder() = default;
 void DnsForwarder::read_servers() {
   const Mono now = ports_.clock.now();
   if (resolv_conf_.empty() || (servers_read_ && now < *servers_read_ + kServersAge)) return;
-  if (reading_.is_pending()) return;
+  if (reading_.is_pending()) return report_file_problem("reading it hangs");
   servers_read_ = now;
   if (queue_ == nullptr) queue_ = ports_.queues.create("resolv-conf", port::Priority::kNormal);
   queue_->submit(reading_,
@@ -190,7 +193,17 @@ void DnsForwarder::read_servers() {
                      [&disk = ports_.disk, path = resolv_conf_] { return disk.read_file(path); },
                      [this](const Result<std::string>& text) {
                        use_servers(text ? *text : std::string_view());
+                       report_file_problem(!text              ? text.error().message
+                                           : servers_.empty() ? "it names no usable server"
+                                                              : "");
                      }));
+}
+
+// It is no warning, because a site without an uplink has no name server.
+void DnsForwarder::report_file_problem(const std::string& problem) {
+  if (std::exchange(file_problem_, problem) != problem && !problem.empty())
+    LOG(kInfo, "proxy: cannot get name servers from resolv-conf", kv("path", resolv_conf_),
+        kv("error", problem));
 }
 
 void DnsForwarder::use_servers(std::string_view text) {

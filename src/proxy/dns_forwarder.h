@@ -81,6 +81,7 @@ class DnsForwarder final : port::Alarm {
   void on_alarm(port::Timer& timer) override;
   void read_servers();
   void use_servers(std::string_view text);
+  void report_file_problem(const std::string& problem);
   bool try_next(Flight& flight);
   void go_on(Flight& flight);
   void failed(Flight& flight, size_t server);
@@ -92,7 +93,8 @@ class DnsForwarder final : port::Alarm {
   void arm();
 
   DnsPorts ports_;
-  std::string resolv_conf_;  // empty: the servers are fixed
+  std::string resolv_conf_;   // empty: the servers are fixed
+  std::string file_problem_;  // as last logged
   std::vector<std::string> own_;
   std::vector<std::string> search_domains_;
   DnsForwarderEvents& events_;

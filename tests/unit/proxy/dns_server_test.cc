@@ -256,6 +256,12 @@ TEST_F(DnsServerTest, AHangingResolvConfLeavesTheLastServersInUse) {
   EXPECT_LT(took_.ms(), 100);
 }
 
+TEST(ResolvConf, InvalidServersDoNotCount) {
+  EXPECT_EQ(name_servers_in("nameserver a\nnameserver 1.2.3.400\nnameserver :\nnameserver "
+                            "192.0.2.1\nnameserver fe80::1%eth0\n"),
+            (std::vector<std::string>{"192.0.2.1", "fe80::1%eth0"}));
+}
+
 TEST_F(DnsServerTest, ForgedAnswersAreNotBelieved) {
   outside_.forges = true;
   EXPECT_EQ(ask("example.net"), "2");
