@@ -7,7 +7,7 @@
 #   make package           a .deb for this machine in build/packages (CROSS=arm64 or armhf: for that architecture)
 #   make image BOARD=x     a bootable disk image in build/boot/x, for qemu-aarch64, qemu-armv7 or qemu-x86_64
 #   make test              what CI runs first: `make check`, the budgets, and the unit, simulator and end-to-end tests
-#   make test-all          every suite, for many hours; a second run continues (SUITES="a b": those of tests/suites.txt)
+#   make test-all          every suite, for many hours; a second run continues (SUITES="a b" selects from tests/suites.txt)
 #   make check             layering, banned constructs, formatting, clang-tidy and the linters for scripts
 #   make bench             benchmarks beside upstream's programs: build/bench/report.md (ROWS="a b": those rows)
 #   make clean             remove build/

@@ -6,7 +6,8 @@
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . tools/report.sh
-export BUILD=$1
+[ $# != 0 ] || { echo "usage: test_all.sh BUILD [SUITE...]" >&2; exit 2; }
+export BUILD=${1%/}
 results=$PWD/build/test-all fresh=${FRESH:-}
 # A selection from the caller's environment would record a part of a suite as the whole.
 unset MAKEFLAGS FRESH CASES ROOM ONLY SAMPLE SEED SEEDS TEETH KINDS RELEASE SUITE CASE_RECORDS
@@ -18,9 +19,9 @@ while read -r name its_flags command; do
   names+=("$name") flags[$name]=$its_flags commands[$name]=$command
 done < <(grep '^[^#]' tests/suites.txt)
 for name in "${@:2}"; do
-  [ -n "${commands[$name]:-}" ] || { echo "test-all: there is no suite $name; choose from: ${names[*]}" >&2; exit 2; }
+  [[ -n $name && -n ${commands[$name]:-} ]] || { echo "test-all: there is no suite $name; choose from: ${names[*]}" >&2; exit 2; }
 done
-[ $# = 1 ] || names=("${@:2}")
+[ $# = 1 ] || mapfile -t names < <(printf '%s\n' "${@:2}" | awk '!seen[$0]++')
 git ls-files > /dev/null || exit 2
 
 has_flag() { [[ ,${flags[$1]}, == *,$2,* ]]; }  # has_flag SUITE FLAG
