@@ -76,8 +76,9 @@ TEST(Ring, CopiesWhatRemainsOfABurstAndKeepsObjectsShared) {
 
 TEST(Ring, OlderChangesOfOtherResourcesGoBeforeRecentOnes) {
   History history;
-  history.write(api::kNode, 240, 4000);
-  history.write(api::kPersistentVolume, 240, 4000);
+  history.write(api::kNode, 260, 4000);
+  history.write(api::kPersistentVolume, 260, 4000);
+  ASSERT_TRUE(history.reaches(0, api::kNode));
   history.now = history.now + minutes(2);
   history.write(api::kNamespace, 1400, 4000);
   EXPECT_TRUE(history.reaches(0, api::kNamespace));
