@@ -137,7 +137,7 @@ constexpr Option kOptions[] = {
         .help("addresses or DNS names of servers of the cluster to join, tried in turn"),
     OptionRow("server", "URL", &Config::server)
         .of(kDaemons | kKubeconfig)
-        .computed_default("for a kubeconfig, https://<node-ip>:<port>")
+        .computed_default("for a kubeconfig, the api-vip or https://<node-ip>:<port>")
         .help("URL of a server: the one to join if `join` is not set, and the one to put into a "
               "kubeconfig"),
     OptionRow("token", "TOKEN", &Config::token)
