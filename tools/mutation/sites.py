@@ -67,7 +67,7 @@ def statements(code: str) -> Iterator[tuple[int, int]]:
 def find_sites(path: str, text: str) -> list[Site]:
     code = TEXT_OR_COMMENT.sub(lambda match: re.sub(r"[^\n]", " ", match[0]), text)
     at_compile_time = [range(match.end(), end_of(code, match.end(), "}"))
-                       for match in re.finditer(r"\bconst(expr|eval) [^;{=(]+\([^;]*?\s\{", code)]
+                       for match in re.finditer(r"\bconst(expr|eval) [^;{=(]+(\(|= \[)[^;]*?\s\{", code)]
     return [Site(path, text.count("\n", 0, start) + 1, start, end, finder is conditions, " ".join(text[start:end].split()))
             for finder in (conditions, statements) for start, end in finder(code)
             if not UNOBSERVABLE.match(code[start:end]) and not any(start in body for body in at_compile_time)]
