@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The target mbedtls3: the daemon and some unit tests linked with the mbedTLS 3.6 that run.sh unpacks, in BUILD/mbedtls3. Only
-# the units that include mbedTLS are compiled again. The linker takes them instead of the libraries' own.
+# the two modules that use mbedTLS are compiled again. The linker takes them instead of the libraries' own.
 set(mbedtls3_usr ${PROJECT_SOURCE_DIR}/build/mbedtls3-dev/usr)
 set(mbedtls3_libraries libmbedtls.a libmbedx509.a libmbedcrypto.a)
 list(TRANSFORM mbedtls3_libraries PREPEND ${mbedtls3_usr}/lib/${CMAKE_LIBRARY_ARCHITECTURE}/)
@@ -8,17 +8,7 @@ list(TRANSFORM mbedtls3_libraries PREPEND ${mbedtls3_usr}/lib/${CMAKE_LIBRARY_AR
 set(mbedtls3_units "")
 foreach(name http pki)
   get_target_property(units ${name} SOURCES)
-  foreach(unit ${units})
-    file(STRINGS ${unit} included REGEX "^#include \"src/.*[.]cc\"")
-    list(TRANSFORM included REPLACE "#include \"(.*)\"" "\\1")
-    foreach(source ${unit} ${included})
-      file(STRINGS ${source} uses_mbedtls REGEX "^#include .*mbed" LIMIT_COUNT 1)
-      if(uses_mbedtls)
-        list(APPEND mbedtls3_units ${unit})
-        break()
-      endif()
-    endforeach()
-  endforeach()
+  list(APPEND mbedtls3_units ${units})
 endforeach()
 add_library(mbedtls3_objects OBJECT EXCLUDE_FROM_ALL ${mbedtls3_units})
 target_include_directories(mbedtls3_objects SYSTEM BEFORE PRIVATE ${mbedtls3_usr}/include)
