@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/kinds/admissionregistration/admission_policy.h"
 #include "api/kinds/admissionregistration/webhook_configuration.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/exchange.h"
