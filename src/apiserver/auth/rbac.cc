@@ -43,15 +43,13 @@ void quote_set(std::string& out, std::string_view name, const WordSet& set) {
 }
 
 void append_word(std::string& text, std::string_view word) {
-  const auto size = static_cast<uint32_t>(word.size());
-  text.append(reinterpret_cast<const char*>(&size), sizeof size).append(word);
+  put_u32(text, static_cast<uint32_t>(word.size()));
+  text += word;
 }
 
 std::string_view take_word(std::string_view& text) {
-  uint32_t size = 0;
-  text.remove_prefix(text.copy(reinterpret_cast<char*>(&size), sizeof size));
-  const std::string_view word = text.substr(0, size);
-  text.remove_prefix(size);
+  const std::string_view word = text.substr(sizeof(uint32_t), get_u32(text.data()));
+  text.remove_prefix(sizeof(uint32_t) + word.size());
   return word;
 }
 
