@@ -10,6 +10,7 @@
 #include "http/connection.h"
 #include "http/counting_allocator.h"
 #include "http/exchange.h"
+#include "http/http2_field.h"
 #include "http/syntax.h"
 
 namespace coracle::http {
@@ -142,7 +143,7 @@ void Http2::turn() {
     const ssize_t count = nghttp2_session_mem_send(session_.get(), &bytes);
     if (count < 0) return connection_.finish();
     if (count == 0) break;
-    connection_.stream().write({reinterpret_cast<const char*>(bytes), static_cast<size_t>(count)});
+    connection_.stream().write(http2_text(bytes, static_cast<size_t>(count)));
   }
   tell_drained();
   charge_buffers();
@@ -219,8 +220,7 @@ int Http2::on_header(nghttp2_session*,
   Exchange* exchange = of(self).find(frame->hd.stream_id);
   if (exchange == nullptr || frame->headers.cat != NGHTTP2_HCAT_REQUEST)
     return 0;  // trailers are dropped
-  exchange->add_header({reinterpret_cast<const char*>(name), name_bytes},
-                       {reinterpret_cast<const char*>(value), value_bytes});
+  exchange->add_header(http2_text(name, name_bytes), http2_text(value, value_bytes));
   return 0;
 }
 
@@ -235,7 +235,7 @@ int Http2::on_data(
   nghttp2_session_consume_connection(session, bytes);  // The windows of the streams bound memory.
   if (of(self).connection_.is_retired()) return 0;
   if (Exchange* exchange = of(self).find(id)) {
-    exchange->add_body({reinterpret_cast<const char*>(data), bytes});
+    exchange->add_body(http2_text(data, bytes));
   }
   return 0;
 }
@@ -286,7 +286,7 @@ int Http2::send_data(nghttp2_session*,
   constexpr size_t kFrameHeadBytes = 9;
   SecureStream& stream = of(self).connection_.stream();
   if (stream.unsent() >= limits::kSendBufferBytesMax) return NGHTTP2_ERR_WOULDBLOCK;
-  stream.write({reinterpret_cast<const char*>(head), kFrameHeadBytes});
+  stream.write(http2_text(head, kFrameHeadBytes));
   static_cast<Exchange*>(source->ptr)->move_body_to(stream, bytes);
   return 0;
 }
