@@ -234,9 +234,10 @@ Result<Input> ServerStartup::prepare_replacement() {
 // A new member serves nobody before it has received the cluster's state.
 Result<Input> ServerStartup::await_state() {
   store::Store& store = *state_.store;
-  if (store.membership().standing().failed)
+  const store::Standing standing = store.membership().standing();
+  if (standing.failed)
     return fail(Code::kIo, "cannot store the cluster state in " + state_.store_options.directory);
-  if (store.membership().standing().removed)
+  if (standing.removed)
     return fail(Code::kUnavailable,
                 join({"this server was removed from the cluster before it had received the state: "
                       "copy any data of claims out of ",
