@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Prints the path of a release's binary. $RELEASED names a ready one, with its coracle-shim beside it; otherwise
-# the commit $RELEASE is built from git, below build/. QUICK_BUILD=1 compiles without optimization, in a third of the time.
+# the commit $RELEASE is built from git, below build/. QUICK_BUILD=1 compiles faster, without optimization.
 set -euo pipefail
 top=$(cd "$(dirname "$0")/.." && pwd)
 commit=${RELEASE:-50f4532}
