@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 namespace coracle {
@@ -34,6 +35,10 @@ std::optional<int64_t> parse_signed(std::string_view text);
 
 // "a,b,,c" -> {"a","b","","c"}; views into `text`.
 std::vector<std::string_view> split(std::string_view text, char separator);
+// The views would outlive a temporary string, such as the value of `found ? *found : ""`.
+template <class Temporary>
+requires std::is_same_v<const Temporary, const std::string>
+void split(Temporary&& text, char separator) = delete;
 std::string_view trim(std::string_view text);
 std::string lower_case(std::string_view text);  // ASCII letters; all else stays
 // Whether a list such as "a,b,c" has this word, without taking it apart.

@@ -124,7 +124,8 @@ void RunCommand::kill_children_of(int64_t process) {
   const std::string pid = std::to_string(process);
   const Result<std::string> children =
       RealDisk().read_file(join({"/proc/", pid, "/task/", pid, "/children"}), 256);
-  for (const std::string_view child : split(children ? *children : "", ' ')) {
+  if (!children) return;
+  for (const std::string_view child : split(*children, ' ')) {
     if (const auto number = parse_unsigned(child)) kill(static_cast<int64_t>(*number));
   }
 }
