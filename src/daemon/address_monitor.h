@@ -5,6 +5,7 @@
 
 #include "api/client.h"
 #include "cluster/host.h"
+#include "config/address_check.h"
 #include "config/layout.h"
 #include "daemon/role.h"
 
@@ -22,7 +23,8 @@ class AddressMonitor final : api::Feed, AddressWatch::Listener {
         watch_({config, host.clock(), host.disk(), host.queue(port::QueueName::kNodeState),
                 host.links(), client.state(), *this},
                layout.node_name,
-               layout.chosen_address) {
+               layout.chosen_address),
+        check_(host.clock(), host.links(), config, layout) {
     client_.subscribe(*this);
   }
   ~AddressMonitor() { client_.unsubscribe(*this); }
@@ -38,6 +40,7 @@ class AddressMonitor final : api::Feed, AddressWatch::Listener {
   api::Client& client_;
   LifecycleInputs& inputs_;
   AddressWatch watch_;
+  AddressCheck check_;
 };
 
 }  // namespace coracle::daemon
