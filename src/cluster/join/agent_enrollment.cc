@@ -87,11 +87,11 @@ Result<> AgentEnrollment::join_cluster(Completion<Result<>> done) {
   // Invalid options are refused before a token is used up.
   if (saved_ca_bundle_.empty()) TRY(make_layout(config_, host_.disk(), host_.links()));
   if (config_.join.empty() || config_.token.empty())
-    return fail(Code::kBadRequest,
-                join({agent_identity_path(config_.data_dir),
-                      " is missing, so this device has not joined a cluster yet; start it once "
-                      "with --join SERVER and --token TOKEN (`coracle token create` on a server "
-                      "prints one)"}));
+    return fail(
+        Code::kBadRequest,
+        join({"this device has not joined a cluster yet; start it once with --join SERVER "
+              "and --token TOKEN (`coracle token create` on a server prints one), which creates ",
+              agent_identity_path(config_.data_dir)}));
   TRY(pki::parse_join_token(config_.token));
   Application application;
   application.role = "agent";

@@ -78,6 +78,11 @@ void TokenJoin::request_ca() {
 
 void TokenJoin::on_ca(const ApiResponse& response) {
   if (!response.is_final()) return retry_later(response.body.error());
+  if (response.status == 401 || response.status == 404)  // A server gives its CA to anyone.
+    return drop_server(
+        fail(Code::kUnauthorized,
+             join({endpoint_text(servers_[current_]), " is not the API of a Coracle server (",
+                   response.body.error().message, "); check --join, whose port is usually 6443"})));
   Result<std::string> ca =
       response.body ? authenticate_ca(*response.body, token_, servers_[current_]) : response.body;
   if (!ca) return drop_server(ca.error());

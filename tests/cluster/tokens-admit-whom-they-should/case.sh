@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 last=${AGENTS##* }
-# join VERB TOKEN: as a stranger on the last agent's host; a device that is admitted would not come back
+# join VERB TOKEN [:PORT]: as a stranger on the last agent's host; a device that is admitted would not come back
 join() {
-  host "$last" timeout 10 "$CORACLE" "$1" --join "$(address 1)" --token "$2" --node-name stranger --data-dir "$WORK/stranger" \
+  host "$last" timeout 10 "$CORACLE" "$1" --join "$(address 1)${3:-}" --token "$2" --node-name stranger --data-dir "$WORK/stranger" \
     --run-dir /run/stranger --pid-file /run/stranger.pid --shim "$BUILD_DIR/coracle-shim" --cgroup-parent stranger
 }
 token() { host 1 "$CORACLE" token "$@" --data-dir "$WORK/h1/data" --kubeconfig "$WORK/h1/kubeconfig"; }
@@ -10,6 +10,7 @@ rm -rf "$WORK/stranger"
 
 refuses "not a join token" join agent nonsense
 refuses "does not know the token" join agent aaaaaa.0123456789abcdef
+refuses "is not the API of a Coracle server" join agent aaaaaa.0123456789abcdef :10250
 good=$(token create --ttl 1h)
 id=$(echo "$good" | cut -d. -f3)
 refuses "does not know the token" join agent "${good%?????}zzzzz"
