@@ -138,7 +138,7 @@ void Registration::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   node_not_before_ = clock_.now() + node_backoff_.next();
   if (has_reason(answer.error(), api::kRangeTaken)) is_range_taken_ = true;
   if (answer.error().code != Code::kConflict && answer.error().code != Code::kAlreadyExists)
-    log_api_error("node: cannot register the Node", answer.error());
+    log_api_error("node: cannot create or update the Node", answer.error());
 }
 
 // --- The Node

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "base/log.h"
+#include "base/log_problems.h"
 #include "json/tree.h"
 #include "node/cri/cni_plugin.h"
 #include "node/cri/cri_images.h"
@@ -281,7 +281,7 @@ void CriRuntime::set_problem(std::string problem) {
   if (problem_.empty())
     LOG(kInfo, "node: container runtime is ready", kv("version", version_));
   else
-    LOG(kWarn, "node: container runtime is not ready", kv("error", problem_));
+    log_unreported("node: container runtime is not ready", {kv("error", problem_)});
   node_->on_network_status();
 }
 
