@@ -4,7 +4,7 @@
 
 tidy.py BUILD             every check but clang-analyzer. Many files are read as one, so that what costs most, the headers
                           of the library, is walked a few times instead of once a file: the tree takes less than a minute
-tidy.py BUILD --analyze   clang-analyzer too, file by file, seconds each. A file is not looked at again until its text,
+tidy.py BUILD --analyze   clang-analyzer, file by file, seconds each. A file is not looked at again until its text,
                           its own headers or the checks change
 """
 import concurrent.futures
@@ -19,6 +19,9 @@ from cpp_names import declared_names, private_names
 
 FOLDER = "build/tidy"
 UNITS = 2  # one a core of the smallest machine that builds this
+# The build's own options are for g++, and clang rejects some of them.
+FLAGS = ["-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Wconversion", "-fno-exceptions", "-fno-rtti", "-D_FILE_OFFSET_BITS=64", "-D_GNU_SOURCE",
+         '-DCORACLE_VERSION="-"', '-DCORACLE_COMMIT="-"', '-DCORACLE_COMMIT_DATE="-"', "-Isrc", "-I."]
 
 
 def headers_of(path, seen):
@@ -45,12 +48,20 @@ def run_tidy(*words):
     return "\n".join(findings) or (f"clang-tidy ended with status {run.returncode}\n{run.stderr}" if run.returncode else "")
 
 
-def analyze(build, path):
+def precompile_library_headers(flags: list[str]) -> str:
+    header = os.path.join(FOLDER, "library.h")
+    with open(header, "w", encoding="utf-8") as out:
+        out.writelines(f"#include <{name}>\n" for name in "algorithm deque functional map memory optional set span string vector".split())
+    subprocess.run(["clang++-14", "-x", "c++-header", *flags, header, "-o", header + ".pch"], check=True)
+    return header + ".pch"
+
+
+def analyze(path, flags):
     stamp = os.path.join(FOLDER, path.replace("/", "_"))
     key = key_of(path)
     if os.path.exists(stamp) and open(stamp).read() == key:
         return ""
-    findings = run_tidy("-p", build, path)
+    findings = run_tidy("--checks=-*,clang-analyzer-*,-clang-analyzer-optin.performance.Padding", path, "--", *flags)
     if not findings:
         with open(stamp, "w") as out:
             out.write(key)
@@ -95,9 +106,7 @@ def include_flags(build):
 def tidy(number, files, flags):
     path = os.path.join(FOLDER, f"unit{number}.cc")
     write_unit(path, files)
-    findings = run_tidy("--checks=-clang-analyzer-*,-bugprone-suspicious-include,-misc-unused-using-decls", path, "--", "-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Wconversion",
-                        "-fno-exceptions", "-fno-rtti", "-D_FILE_OFFSET_BITS=64", "-D_GNU_SOURCE", '-DCORACLE_VERSION="-"', '-DCORACLE_COMMIT="-"', '-DCORACLE_COMMIT_DATE="-"',
-                        "-Isrc", "-I.", *flags)
+    findings = run_tidy("--checks=-clang-analyzer-*,-bugprone-suspicious-include,-misc-unused-using-decls", path, "--", *flags)
     return findings.replace(os.path.abspath(FOLDER) + "/", "")
 
 
@@ -107,11 +116,12 @@ def main():
     files = [f for f in subprocess.check_output(["git", "ls-files", "-co", "--exclude-standard", "src/*.cc", "port/*.cc"], text=True).split()
              if "/shim/" not in f]
     files.sort(key=os.path.getsize)  # so that units take equally long
+    flags = FLAGS + [word for flag in include_flags(build) for word in flag.split()]
     with concurrent.futures.ThreadPoolExecutor(max_workers=2) as pool:
         if sys.argv[2:] == ["--analyze"]:
-            results = list(pool.map(lambda f: analyze(build, f), files))
+            flags += ["-include-pch", precompile_library_headers(flags)]
+            results = list(pool.map(lambda f: analyze(f, flags), files))
         else:
-            flags = [word for flag in include_flags(build) for word in flag.split()]
             results = list(pool.map(lambda i: tidy(i, files[i::UNITS], flags), range(UNITS)))
     bad = [findings for findings in results if findings]
     print("\n".join(bad + [f"tidy: {len(files)} files in {len(results)} units, {len(bad)} with findings"]))
