@@ -25,7 +25,10 @@ look() {
   sed 's/^/limit /' /proc/$$/limits
   tr '\0' '\n' < /proc/$$/environ | sed 's/^/env /'
   echo "hostname $(hostname), domain $(cat /proc/sys/kernel/domainname)"
-  show /etc/hostname /etc/hosts /etc/resolv.conf
+  show /etc/hostname
+  # The kubelet truncates and rewrites this file whenever it creates a container of the Pod.
+  for _ in 1 2 3 4 5; do show /etc/hosts | grep . && break; sleep 1; done
+  show /etc/resolv.conf
   # The target, its flags and its kind of propagation, and the size of a tmpfs below /dev or in /ram.
   awk '{ peers = ""; for (i = 7; $i != "-"; i++) { sub(/:.*/, "", $i); peers = peers " " $i }
          size = $5 ~ /^\/(dev|dev\/shm|ram.*)$/ && match($NF, /size=[0-9]+k/) ? " " substr($NF, RSTART, RLENGTH) : ""

@@ -163,6 +163,8 @@ def record_all():
         for name, pod in latest.items():
             if re.search(SPECS[name].get("until", "Ready"), state_of(pod)):
                 reached.setdefault(name, pod)
+        if "crashing" not in reached:  # The kubelet reports the back-off only when something makes it sync the Pod.
+            call("PATCH", f"{PODS}/crashing", {"metadata": {"annotations": {"poll": str(time.monotonic())}}})
     for name, pod in latest.items():
         if name not in reached:
             record(name, pod, [f"stays {state_of(pod)}"])
