@@ -92,7 +92,7 @@ std::string Interaction::run(const Command& command) {
   output_.text.clear();
   Result<> handled = handle(command);
   bool changes = command.name == "propose-conf-change";
-  for (std::string_view line : split(changes ? "" : command.input, '\n')) {
+  for (std::string_view line : split(changes ? std::string_view() : command.input, '\n')) {
     if (!handled || trim(line).empty()) continue;
     handled = handle(parse_command(line));
   }
