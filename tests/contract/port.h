@@ -27,7 +27,7 @@
 
 namespace coracle::contract {
 
-inline constexpr Duration kSoon = seconds(5);
+inline constexpr Duration kSoon = seconds(60);  // also in an emulator on a busy machine
 
 struct Bell : port::Alarm {
   void on_alarm(port::Timer&) override { rings++; }

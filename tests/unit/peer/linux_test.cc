@@ -8,7 +8,8 @@
 namespace coracle::peer {
 namespace {
 
-constexpr Duration kSoon = seconds(10);
+// Only a hang may reach it: these tests also run in an emulator on a busy machine.
+constexpr Duration kSoon = minutes(5);
 
 struct Loopback : ::testing::Test {
   struct End {
@@ -66,7 +67,7 @@ TEST_F(Loopback, CarriesASnapshot) {
   raft::Message message{.type = raft::MessageType::kSnapshot, .to = 2, .from = 1, .term = 1};
   message.snapshot = {.index = 9, .term = 1};
   one.peers->send_snapshot(message, std::make_unique<Rows>());
-  ASSERT_TRUE(port.run_until([&] { return one.heard.sent == 1; }, kSoon * 6));
+  ASSERT_TRUE(port.run_until([&] { return one.heard.sent == 1; }, kSoon));
   EXPECT_EQ(two.heard.rows.size(), 500 * store::kSnapshotChunkBytesMax);
 }
 

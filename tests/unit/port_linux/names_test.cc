@@ -17,7 +17,7 @@ TEST(Names, LeadToHostsAndKeepWhatIsSentMeanwhile) {
   ASSERT_TRUE(listening);
   client.stream = port.network().connect({"localhost", (*listening)->local().port}, client);
   client.stream->send("early");
-  EXPECT_TRUE(port.run_until([&] { return door.ear.heard == "early"; }, seconds(10)));
+  EXPECT_TRUE(port.run_until([&] { return door.ear.heard == "early"; }, seconds(60)));
 }
 
 TEST(Names, EveryAddressIsTried) {
