@@ -116,7 +116,7 @@ void Exchange::on_memory_refused(const Error& why) {
     connection_.site().on_gone(*this);
   if (started_) {
     phase_ = Phase::kAnswering;
-    return finish();
+    return abort();
   }
   refuse(why);
   receiving_refused_ = is_receiving;
@@ -207,6 +207,12 @@ void Exchange::finish() {
   receiving_refused_ = receiving_refused_ || is_duplex_;
   memory_.end_request();
   if (has_body_) resume();
+}
+
+void Exchange::abort() {
+  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id_, NGHTTP2_INTERNAL_ERROR);
+  finish();
+  connection_.stream().wake();
 }
 
 void Exchange::submit_trailers() {

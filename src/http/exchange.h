@@ -39,6 +39,7 @@ class Exchange final : public Response, private RequestMemory::Listener {
   void write(std::string_view bytes) override;
   void add_trailer(const Header& trailer) override { trailers_.push_back(trailer); }
   void finish() override;
+  void abort() override;
   bool is_started() const override { return started_; }
   size_t backlog() const override { return body_.size() - moved_; }
   Result<> vouch(const budget::Owner& owner) override { return memory_.vouch(owner); }

@@ -37,6 +37,7 @@ class Http1 final : public Protocol, public Response, private RequestMemory::Lis
   void start(int status, std::span<const Header> headers) override;
   void write(std::string_view bytes) override;
   void finish() override;
+  void abort() override;
   bool is_started() const override { return started_; }
   size_t backlog() const override { return connection_.stream().unsent(); }
   Result<> vouch(const budget::Owner& owner) override { return memory_.vouch(owner); }
@@ -291,6 +292,12 @@ void Http1::write(std::string_view bytes) {
   }
   above_ = above_ || backlog() >= kDrainBytes;
   charge_backlog();
+}
+
+void Http1::abort() {
+  delimiter_ = Delimiter::kClose;  // without the last chunk
+  keeps_alive_ = false;
+  finish();
 }
 
 void Http1::finish() {

@@ -44,6 +44,8 @@ class Response {
       std::string_view bytes) = 0;            // body; leaves with the end of the turn at the latest
   virtual void add_trailer(const Header&) {}  // Only HTTP/2 sends it.
   virtual void finish() = 0;                  // the Response is gone after this
+  // Instead of finish(), for a body that is incomplete: the client sees a transport error.
+  virtual void abort() { finish(); }
   virtual bool is_started() const { return true; }  // by start() or upgrade(); finish() needs it
   virtual size_t backlog() const = 0;  // body bytes accepted and not yet sent; stay below
                                        // limits::kSendBufferBytesMax and wait for on_drained

@@ -56,8 +56,11 @@ class Forward final : public Stream, http::ClientEvents {
     exchange_.close();
   }
   void on_failed(std::string_view why) override {
-    if (begun_) return on_end();  // cut off
-    exchange_.fail(fail(Code::kUnavailable, join({"error trying to reach service: ", why})));
+    if (!begun_)
+      return exchange_.fail(
+          fail(Code::kUnavailable, join({"error trying to reach service: ", why})));
+    exchange_.response()->abort();
+    exchange_.close();
   }
 
   Parts& parts_;

@@ -247,9 +247,8 @@ void ListStream::give_up(const Error& error) {
         plan_.continued ? newest_from(*exchange_.request.kind, plan_.after) : "";
     return exchange_.fail(error, token);
   }
-  // The status line has left: what the client gets is visibly no complete document.
   LOG(kDebug, "apiserver: list response aborted", kv("error", error.message));
-  exchange_.response()->finish();
+  exchange_.response()->abort();
   exchange_.close();
 }
 

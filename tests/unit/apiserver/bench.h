@@ -34,6 +34,7 @@ class Answer final : public http::Response {
     most_unsent = std::max(most_unsent, unsent);
   }
   void finish() override { finished = true; }
+  void abort() override { finished = aborted = true; }
   bool is_started() const override { return status != 0; }
   bool reserve(size_t) override { return has_memory; }
   bool upgrade(std::span<const http::Header>, http::Upgraded&) override {
@@ -64,6 +65,7 @@ class Answer final : public http::Response {
   bool stuck = false;  // the client does not read
   bool has_memory = true;
   bool finished = false;
+  bool aborted = false;
   std::list<json::Tree> trees;
 };
 

@@ -61,7 +61,7 @@ TEST_F(ChargesTest, AListThatIsNotReadEnds) {
   bench.world.run_for(seconds(59));
   EXPECT_FALSE(stuck.finished);
   bench.world.run_for(seconds(62));
-  EXPECT_TRUE(stuck.finished);
+  EXPECT_TRUE(stuck.aborted);
   EXPECT_EQ(bench.budget.reads.used(), 0u);
 }
 

@@ -87,6 +87,20 @@ TEST(Client, StreamsAWatch) {
   EXPECT_EQ(watch.ended, 1);
 }
 
+TEST(Client, FailsIfTheServerAbortsAChunkedBody) {
+  ClientWorld world;
+  Recorder watch;
+  world.client.send(get("/watch"), watch);
+  world.network.run();
+  world.site.open[0]->start(200, {});
+  world.site.open[0]->write("one\n");
+  world.site.open[0]->abort();
+  world.network.run();
+  EXPECT_EQ(watch.body, "one\n");
+  EXPECT_EQ(watch.ended, 0);
+  EXPECT_NE(watch.failed, "");
+}
+
 TEST(Client, TellsWhyAConnectionFails) {
   ClientWorld world;
   Recorder refused;

@@ -152,6 +152,26 @@ TEST(Http2, TheSiteHearsOfCancelledStreams) {
   EXPECT_EQ(world.site.open.size(), 1u);
 }
 
+TEST(Http2, AnAbortedResponseResetsOnlyItsStream) {
+  for (const bool is_head_sent : {false, true}) {
+    World world(kHttp2);
+    Http2Peer peer(world);
+    world.network.run();
+    const int32_t aborted = peer.send("GET", "/watch");
+    const int32_t other = peer.send("GET", "/watch");
+    world.network.run();
+    world.site.open[0]->start(200, {});
+    if (is_head_sent) world.network.run();
+    world.site.open[0]->write("half");
+    world.site.open[0]->abort();
+    world.network.run();
+    EXPECT_EQ(peer.answers[aborted].error, uint32_t{NGHTTP2_INTERNAL_ERROR});
+    EXPECT_FALSE(peer.answers[other].closed);
+    EXPECT_FALSE(peer.ended);
+    EXPECT_EQ(world.site.gone, 0);
+  }
+}
+
 TEST(Http2, RapidResetsEndTheConnection) {
   World world(kHttp2);
   Http2Peer peer(world);
