@@ -1,11 +1,12 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # unit_sample.sh BUILD [RUNNER...]: builds and runs the unit tests of one module after another, in an order that SEED decides.
-# Beyond the first four it starts no module after DEADLINE, in seconds since 1970, and counts those as skipped.
+# Beyond the first four it starts no module after DEADLINE, in seconds since 1970, and counts those as skipped. So is one that
+# still runs GRACE seconds later, unless it has had so long that it must be hanging.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . tools/report.sh
-build=$1 started=0
+build=$1 started=0 grace=${GRACE:-180} hang_seconds=900
 
 shuffled_modules() {
   local folder
@@ -13,13 +14,20 @@ shuffled_modules() {
 }
 
 for module in $(shuffled_modules); do
-  if [ $((++started)) -gt 4 ] && [ "$(date +%s)" -ge "$DEADLINE" ]; then
+  left=$((DEADLINE - $(date +%s)))
+  if [ $((++started)) -gt 4 ] && [ $left -le 0 ]; then
     count_skipped "the unit tests of a module outside this run's sample"
     continue
   fi
-  log=$build/sample-$module.log
-  { ninja -C "$build" "${module}_test" && ROOM=$module tools/unit.sh "$@"; } > "$log" 2>&1
-  count_suite "${module}_test" $? "$log"
+  log=$build/sample-$module.log limit=$((started > 4 ? left + grace : 0))
+  # shellcheck disable=SC2016
+  ROOM=$module timeout $limit sh -c 'ninja -C "$1" "${ROOM}_test" && tools/unit.sh "$@"' - "$@" > "$log" 2>&1
+  status=$?
+  if [ $status = 124 ] && [ $limit -lt $hang_seconds ]; then
+    count_skipped "the unit tests of $module, which were stopped at the deadline"
+    continue
+  fi
+  count_suite "${module}_test" $status "$log"
   grep -av '^\[[0-9]*/\|^ninja: \|^skipped \|^unit: ' "$log"
 done
 close_report unit

@@ -116,15 +116,16 @@ ROOM=json expect "0 1 0" "a missing binary" "$TOP/tools/unit.sh" "$scratch"
 SAYS="skipped 1: needs root" expect "1 0 1" "a skipped unit test" unit "$good$(skip 'needs root')" true
 CI=true expect "1 1 1" "skipped unit tests in CI" unit "$good$(skip 'needs root')$(skip 'no oracle')" true
 
-# sample SEED PERCENT: prints the filter that a binary gets, one of whose tests was slow
+# sample SEED PERCENT [SECONDS]: prints the filter that a binary gets, one of whose tests was slow
 sample() {
   mkdir -p "$scratch/times"
-  echo "<testsuites>$good<testcase classname='A' name='Slow' time='9'/></testsuites>" > "$scratch/times/test-base_test.xml"
+  echo "<testsuites>$good<testcase classname='A' name='Slow' time='${3:-1}'/></testsuites>" > "$scratch/times/test-base_test.xml"
   SLOW_SAMPLE="$scratch/times $1 $2" unit "$good" 'echo "filter $GTEST_FILTER;" >&3' 3>&1
 }
 SAYS=":A.Slow;" expect "1 0 1" "a slow test outside the sample" sample 1 0
 GTEST_FILTER=-A.B SAYS="filter -A.B:A.Slow;" expect "1 0 1" "a sample with a filter" sample 1 0
 GTEST_FILTER=-A.B SAYS="filter -A.B;" expect "1 0 0" "a slow test in the sample" sample 1 100
+SAYS=":A.Slow;" expect "1 0 1" "a test too long for any sample" sample 1 100 9
 
 listing='[ "$1" != --gtest_list_tests ] || printf "A.\n  Nft\n"; echo "filter $GTEST_FILTER;" >&3'
 emulated() { NOT_EMULATED=A.Nft unit "$good" "$listing" 3>&1; }
@@ -145,6 +146,15 @@ modules() {
 all_modules=("$TOP"/tests/unit/*)
 expect "${#all_modules[@]} 0 0" "all modules in time" modules 9999 true
 expect "4 4 $((${#all_modules[@]} - 4))" "failing modules after the deadline" modules 0 false
+# The clock shows the number of binaries that have run, with the one that `modules` tries first.
+late_module() {
+  : > "$scratch/runs"
+  # shellcheck disable=SC2317
+  date() { wc -l < "$WORK/runs"; }
+  export -f date
+  GRACE=0 modules 5 'echo >> "$WORK/runs"; [ "$(wc -l < "$WORK/runs")" -le 5 ] || sleep 30'
+}
+SAYS="stopped at the deadline" expect "4 0 $((${#all_modules[@]} - 4))" "a module that outlasts the deadline" late_module
 
 # sum STATUS OUTPUT: what `make test` makes of a suite that prints this and ends so
 sum() {
