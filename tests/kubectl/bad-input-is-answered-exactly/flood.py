@@ -54,7 +54,8 @@ class Bystander(threading.Thread):
         if results := os.environ.get("RESULTS"):  # make bench
             with open(results, "a", encoding="utf-8") as file:
                 file.write(f'{{"name":"flood.p99","value":{high * 1e3:.1f},"unit":"ms"}}\n')
-        check.that(what + ": memory while it lasts", self.peak <= before + GROWTH_KIB, f"{before} -> {self.peak} KiB")
+        if not os.environ.get("SANITIZED"):
+            check.that(what + ": memory while it lasts", self.peak <= before + GROWTH_KIB, f"{before} -> {self.peak} KiB")
 
 
 def is_cut_off(connection):
@@ -208,7 +209,7 @@ for what, flood in (("slow heads", lambda: slow_heads(STRANGER)), ("no handshake
         flood()
     bystander.judge(what, before)
 if os.environ.get("SANITIZED"):  # tools/sanitize.sh counts this line
-    print("skipped assertion: resident memory after a flood (AddressSanitizer holds freed memory back)")
+    print("skipped assertion: resident memory during and after a flood (AddressSanitizer holds freed memory back)")
 else:
     until(5, lambda: resident_kib(PID) <= before + GROWTH_KIB)
     check.that("memory afterwards", resident_kib(PID) <= before + GROWTH_KIB, f"{before} -> {resident_kib(PID)} KiB")
