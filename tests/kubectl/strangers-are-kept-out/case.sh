@@ -3,7 +3,7 @@
 # TLS, certificates, tokens, and what a node, a service account and nobody may do.
 equal "mode of the kubeconfig" "$(stat -c %a "$KUBECONFIG")" 600
 equal "mode of the data directory" "$(stat -c %a "$WORK/data")" 700
-equal "others can read" "$(find "$WORK/data" -type f -perm /077 -path '*pki*' | wc -l)" 0
+equal "others can read" "$(find "$WORK"/data/pki* -type f -perm /077 | wc -l)" 0
 
 # A certificate of another authority with our administrator's names, and nodes of ours.
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj "/O=system:masters/CN=admin" \
