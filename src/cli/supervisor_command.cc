@@ -39,9 +39,10 @@ Result<std::vector<std::string>> daemon_command(port::Disk& disk, const Argument
   if (role != "start" && role != "server" && role != "agent")
     return fail(Code::kBadRequest, join({"invalid role \"", role, "\": expected server or agent"}));
   const auto self = TRY(disk.tree("/proc/self"));
+  const std::string pid_file = TRY(absolute_path(disk, config.pid_file));
   std::vector<std::string> command{TRY(self->read_link("exe")), role,
                                    "--data-dir=" + config.data_dir, "--run-dir=" + config.run_dir,
-                                   "--pid-file=" + TRY(absolute_path(disk, config.pid_file))};
+                                   "--pid-file=" + pid_file};
   if (config.config != Config().config)
     command.push_back("--config=" + TRY(absolute_path(disk, config.config)));
   return command;
@@ -57,10 +58,12 @@ Result<int> start_supervised(const Arguments& arguments) {
   port_linux::RealDisk disk;
   const std::string log =
       config.log_file.empty() ? config.run_dir + "/coracle.log" : config.log_file;
+  const std::string log_path = TRY(absolute_path(disk, log));
+  const Duration timeout = TRY(watchdog_timeout());
   const port_linux::SupervisorOptions options{.command = TRY(daemon_command(disk, arguments)),
                                               .run_directory = config.run_dir,
-                                              .log_path = TRY(absolute_path(disk, log)),
-                                              .watchdog_timeout = TRY(watchdog_timeout()),
+                                              .log_path = log_path,
+                                              .watchdog_timeout = timeout,
                                               .ready_timeout = kReadyTimeout};
   TRY(disk.make_directories(config.run_dir, 0755));
   if (!TRY(port_linux::start_supervisor(options))) print(join({"not ready yet; see ", log, "\n"}));

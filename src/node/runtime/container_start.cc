@@ -330,27 +330,30 @@ Result<> Starter::write_bundle(const std::string& directory, const ProcessUser& 
   add_default("HOSTNAME", c_.hostname);
   add_default("HOME", user.home);
   if (container["tty"].boolean()) add_default("TERM", "xterm");
-  const Bundle bundle{
-      .pod = c_.pod,
-      .container = container,
-      .image = c_.image,
-      .user = user,
-      .arguments = std::move(arguments),
-      .environment = std::move(environment),
-      .binds = TRY(binds()),
-      .devices = device_files(devices_, files_.disk, container, user),
-      .sandbox_pid = shim_.pid,
-      .target_pid = TRY(target_pid()),
-      .cgroup_path = c_.facts.cgroup_path,
-      .oom_score_adjust = c_.oom_score_adjust,
-      .capabilities = c_.facts.machine.capabilities,
-      .selinux = c_.facts.machine.selinux,
-      .cgroup_features = c_.facts.cgroup_features,
-      .seccomp = c_.seccomp,
-      .app_armor = TRY(prepare_app_armor(files_.disk, c_.pod, container, directory, pins_)),
-      .root =
-          first_host_id_ > 0 ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied) : "rootfs",
-      .first_host_id = first_host_id_};
+  std::vector<BindMount> mounts = TRY(binds());
+  const int64_t target = TRY(target_pid());
+  std::string app_armor = TRY(prepare_app_armor(files_.disk, c_.pod, container, directory, pins_));
+  const Bundle bundle{.pod = c_.pod,
+                      .container = container,
+                      .image = c_.image,
+                      .user = user,
+                      .arguments = std::move(arguments),
+                      .environment = std::move(environment),
+                      .binds = std::move(mounts),
+                      .devices = device_files(devices_, files_.disk, container, user),
+                      .sandbox_pid = shim_.pid,
+                      .target_pid = target,
+                      .cgroup_path = c_.facts.cgroup_path,
+                      .oom_score_adjust = c_.oom_score_adjust,
+                      .capabilities = c_.facts.machine.capabilities,
+                      .selinux = c_.facts.machine.selinux,
+                      .cgroup_features = c_.facts.cgroup_features,
+                      .seccomp = c_.seccomp,
+                      .app_armor = std::move(app_armor),
+                      .root = first_host_id_ > 0
+                                  ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied)
+                                  : "rootfs",
+                      .first_host_id = first_host_id_};
   const std::string config = oci_config(bundle);
   TRY(charge_container_config(files_.disk, directories().run, c_.record.ns, c_.container.name(),
                               config.size()));

@@ -53,8 +53,11 @@ Result<std::string> registry_key(std::string_view written) {
 }
 
 Result<Credential> read_auth(json::Node auth) {
-  Credential credential{TRY(text_of(auth["username"])), TRY(text_of(auth["password"])),
-                        TRY(text_of(auth["identity_token"])), TRY(text_of(auth["token"]))};
+  Credential credential;
+  credential.username = TRY(text_of(auth["username"]));
+  credential.password = TRY(text_of(auth["password"]));
+  credential.identity_token = TRY(text_of(auth["identity_token"]));
+  credential.registry_token = TRY(text_of(auth["token"]));
   const std::string encoded = TRY(text_of(auth["auth"]));
   if (credential.username.empty() && !encoded.empty()) TRY(credential.set_encoded(encoded));
   return credential;
