@@ -145,7 +145,7 @@ modules() {
 }
 all_modules=("$TOP"/tests/unit/*)
 expect "${#all_modules[@]} 0 0" "all modules in time" modules 9999 true
-expect "4 4 $((${#all_modules[@]} - 4))" "failing modules after the deadline" modules 0 false
+SAYS="FAILED: store_test" expect "4 4 $((${#all_modules[@]} - 4))" "failing modules after the deadline" modules 0 false
 # The clock shows the number of binaries that have run, with the one that `modules` tries first.
 late_module() {
   : > "$scratch/runs"
