@@ -169,8 +169,10 @@ class TestNetwork final : public port::Network {
   bool turn() {
     bool busy = false;
     const std::vector<End*> now = ends_;
-    for (End* each : now) {
-      if (std::find(ends_.begin(), ends_.end(), each) != ends_.end()) busy = each->step() || busy;
+    for (size_t at = 0; at < now.size(); ++at) {
+      const bool is_in_place = at < ends_.size() && ends_[at] == now[at];
+      if (is_in_place || std::find(ends_.begin(), ends_.end(), now[at]) != ends_.end())
+        busy = now[at]->step() || busy;
     }
     return clock_.end_turn() || busy;
   }
