@@ -23,6 +23,12 @@ Duration status_pause(const PodRecord& record) {
   return milliseconds(50 * static_cast<int64_t>(record.containers.size() - kFewContainers));
 }
 
+// Its tree is freed before the write, which a server processes within the same call.
+std::string wanted_patch(const StatusContext& context) {
+  json::Tree tree;
+  return status_patch(context.pod["status"], make_status(tree, context));
+}
+
 }  // namespace
 
 void PodReporter::write_status(json::Node pod, Mono not_before) {
@@ -33,10 +39,7 @@ void PodReporter::write_status(json::Node pod, Mono not_before) {
   if (status_pending_) return;
   if (context_.now() < status_paused_until_ && record_.phase < Phase::kStopping)
     return context_.wake(status_paused_until_);
-  json::Tree tree;
-  const json::Node wanted =
-      make_status(tree, {pod, record_, node_.ports.clock.wall(), node_.node_ip});
-  std::string patch = status_patch(pod["status"], wanted);
+  std::string patch = wanted_patch({pod, record_, node_.ports.clock.wall(), node_.node_ip});
   // A server that does not keep a field as it was sent must not be asked again and again.
   const bool stored =
       patch.empty() || (patch == done_patch_ && context_.object->version() == done_version_);

@@ -68,10 +68,24 @@ std::string pod_phase(json::Node pod, const PodRecord& record) {
 
 namespace {
 
+// The status repeats each mount, which must not double a Pod that is large already.
+bool mounts_fit_in_status(json::Node pod) {
+  constexpr size_t kBytesMax = 256 * 1024;
+  constexpr size_t kSyntaxBytes = 32;
+  size_t bytes = 0;
+  for (const ContainerSpec& spec : containers_of(pod)) {
+    for (const json::Node mount : spec.node["volumeMounts"])
+      bytes += kSyntaxBytes + mount["name"].string().size() + mount["mountPath"].string().size();
+  }
+  return bytes <= kBytesMax;
+}
+
 // What the status of each container needs to know of the whole Pod. It is found once for all.
 class PodFacts {
  public:
-  PodFacts(json::Node pod, const PodRecord& record) : is_initialized_(is_initialized(pod, record)) {
+  PodFacts(json::Node pod, const PodRecord& record)
+      : is_initialized_(is_initialized(pod, record)),
+        lists_mounts_(mounts_fit_in_status(pod)) {
     for (const std::string_view list : {"initContainerStatuses", "containerStatuses"}) {
       for (const json::Node known : pod["status"][list])
         reported_restarts_[known["name"].string()] = known["restartCount"].integer();
@@ -79,6 +93,7 @@ class PodFacts {
   }
 
   bool has_initialized() const { return is_initialized_; }
+  bool lists_mounts() const { return lists_mounts_; }
 
   Waiting waiting_of(const ContainerState& state) const {
     if (!state.waiting_reason.empty()) return {state.waiting_reason, state.waiting_message};
@@ -94,6 +109,7 @@ class PodFacts {
 
  private:
   const bool is_initialized_;
+  bool lists_mounts_;
   std::map<std::string_view, int64_t> reported_restarts_;
 };
 
@@ -206,7 +222,7 @@ void put_container(json::Node list,
     row.set("containerID", container_url(context.record, at, *at.before));
   row.set("started", at.run == RunState::kRunning && at.start_probed);
   put_resources(row, spec, at);
-  put_mounts(row, spec.node, at);
+  if (facts.lists_mounts()) put_mounts(row, spec.node, at);
   if (!was_made || at.user.empty()) return;
   json::Tree tree;
   if (const Result<json::Node> user = tree.parse(at.user)) row.object("user").set("linux", *user);

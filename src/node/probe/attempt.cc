@@ -39,6 +39,7 @@ void read_http(json::Node http, Deed& deed) {
   deed.url = join({is_secure ? "https://" : "http://", authority, deed.path});
   const std::pair<std::string_view, std::string_view> defaults[] = {
       {"Host", authority}, {"User-Agent", "kube-probe/1.36"}, {"Accept", "*/*"}};
+  deed.headers.reserve(http["httpHeaders"].size() + std::size(defaults));
   for (const json::Node header : http["httpHeaders"])
     deed.headers.emplace_back(header["name"].string(), trim(header["value"].string()));
   // A header of the Pod replaces the default. An empty one removes it, except for Host.
@@ -60,8 +61,7 @@ Deed read_deed(json::Node action, json::Node container, std::string_view ip) {
   Deed deed;
   if (const json::Node exec = action["exec"]) {
     deed.way = Way::kCommand;
-    for (const json::Node word : exec["command"])
-      deed.words.emplace_back(word.string());
+    deed.command = exec["command"] ? json::write(exec["command"]) : "[]";
     return deed;
   }
   const json::Node http = action["httpGet"];

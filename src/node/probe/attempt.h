@@ -30,7 +30,7 @@ struct Deed {
   std::string path;
   std::vector<std::pair<std::string, std::string>> headers;  // names as they were given
   std::string service;                                       // of gRPC
-  std::vector<std::string> words;                            // of a command
+  std::string command;  // a JSON list: a vector of short strings would take eight times its size
   bool any_status = false;  // of HTTP: an answer is enough, as upstream has it for hooks
 };
 

@@ -12,14 +12,31 @@ namespace {
 
 constexpr size_t kOutputBytesMax = 10 * 1024;  // upstream pkg/probe/exec maxReadLength
 
+Result<std::vector<std::string>> parse_command(std::string_view text) {
+  constexpr size_t kArgumentsMax = 32'768;  // as for the container itself
+  json::Tree tree;
+  const json::Node list = TRY(tree.parse(text));
+  if (list.size() > kArgumentsMax)
+    return fail(Code::kTooLarge, "the command exceeds the limit of 32768 arguments");
+  std::vector<std::string> words;
+  for (const json::Node word : list)
+    words.emplace_back(word.string());
+  return words;
+}
+
 class CommandAttempt final : public LateAttempt, port::CommandEvents {
  public:
   CommandAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done& done)
       : LateAttempt(place.clock, timeout, done) {
-    for (const std::string& word : deed.words)
+    const Result<std::vector<std::string>> words = parse_command(deed.command);
+    if (!words) {
+      finish(false, words.error().message);
+      return;
+    }
+    for (const std::string& word : *words)
       text_ += (text_.empty() ? "" : " ") + word;
     port::CommandEvents& events = *this;
-    auto command = place.runner.run_in(place.container, deed.words, timeout, events);
+    auto command = place.runner.run_in(place.container, *words, timeout, events);
     if (command)
       command_ = std::move(*command);
     else

@@ -557,6 +557,22 @@ TEST_F(ProbeTest, RunsACommandAndKeepsToItsTime) {
   EXPECT_EQ(why_, "command \"cat /ok\" timed out");
 }
 
+TEST_F(ProbeTest, ACommandHasTheLimitOfAContainersArguments) {
+  json::Tree tree;
+  const json::Node container = tree.make_object();
+  const json::Node command = container.object("readinessProbe").object("exec").array("command");
+  ProbeListener& listener = *this;
+  for (const size_t count : {32'768u, 32'769u}) {
+    while (command.size() < count)
+      command.append(std::string_view("\"<a>\n"));
+    const Probe probe(container, {place(), ProbeType::kReadiness, "10.0.0.1"}, listener);
+    world_.run_for(milliseconds(500));
+    ASSERT_EQ(words_.size(), 32'768u);
+  }
+  EXPECT_EQ(words_.back(), "\"<a>\n");
+  EXPECT_EQ(why_, "the command exceeds the limit of 32768 arguments");
+}
+
 // Upstream's runHTTPHandler looks at no status.
 TEST_F(ProbeTest, AnyAnswerSatisfiesAHook) {
   struct Heard final : HookListener {

@@ -42,5 +42,20 @@ TEST_F(StatusWritesTest, AContainerBeyondTheShimsLimitSaysWhyItWaits) {
             "the Pod has reached the limit of 64 running containers");
 }
 
+TEST_F(StatusWritesTest, AStatusDoesNotRepeatMountsThatWouldMakeThePodTooLargeToStore) {
+  start();
+  load_busybox();
+  std::string mounts;
+  for (size_t at = 0; at < 1000; ++at)
+    mounts += join({"{name: v, mountPath: /", std::string(1100, 'a'), std::to_string(at), "},"});
+  cluster_.put(api::kPod, join({"metadata: {name: web, namespace: default}\n"
+                                "spec: {nodeName: gw-1, containers: [{name: c, image: absent, "
+                                "volumeMounts: [",
+                                mounts, "]}]}"}));
+  run(seconds(1));
+  ASSERT_EQ(status()["containerStatuses"].size(), 1u);
+  EXPECT_LT(json::write(status()).size(), 4096u);
+}
+
 }  // namespace
 }  // namespace coracle::node
