@@ -147,19 +147,20 @@ namespace {
 // releases stored nothing larger, so the text of no existing object changes.
 constexpr size_t kHtmlEscapedBytesMax = 1536 * 1024;
 
-std::string without_html_escapes(std::string_view text) {
-  std::string out;
+// In place, because defaults can have made the text several times as large as any that is stored.
+void remove_html_escapes(std::string& text) {
+  size_t size = 0;
   for (size_t at = 0; at < text.size(); ++at) {
-    const std::string_view escape = text[at] == '\\' ? text.substr(at, 6) : std::string_view();
+    const std::string_view escape = std::string_view(text).substr(at, text[at] == '\\' ? 6 : 0);
     if (escape == "\\u003c" || escape == "\\u003e" || escape == "\\u0026") {
-      out += escape[5] == 'c' ? '<' : escape[5] == 'e' ? '>' : '&';
+      text[size++] = escape[5] == 'c' ? '<' : escape[5] == 'e' ? '>' : '&';
       at += 5;
       continue;
     }
-    out += text[at];
-    if (!escape.empty()) out += text[++at];  // the escaped character may be a backslash
+    text[size++] = text[at];
+    if (!escape.empty()) text[size++] = text[++at];  // the escaped character may be a backslash
   }
-  return out;
+  text.resize(size);
 }
 
 }  // namespace
@@ -177,7 +178,9 @@ std::string normal_text(const Kind& kind, json::Node object) {
   writer.end_object();
   write_members(writer, out, object, {"kind", "apiVersion", "metadata"});
   writer.end_object();
-  if (out.size() > kHtmlEscapedBytesMax) return without_html_escapes(out);
+  if (out.size() <= kHtmlEscapedBytesMax) return out;
+  remove_html_escapes(out);
+  if (out.size() < out.capacity() / 2) out.shrink_to_fit();
   return out;
 }
 

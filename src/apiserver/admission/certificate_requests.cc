@@ -8,6 +8,7 @@
 #include "apiserver/admission/admission.h"
 #include "apiserver/auth/authorizer.h"
 #include "base/bytes.h"
+#include "base/limits.h"
 
 namespace coracle::apiserver {
 namespace {
@@ -92,12 +93,22 @@ Result<> keep_decisions(const Request& request) {
   return errors.to_error(api::group_kind(*request.kind), request.name);
 }
 
+// Two timestamps can triple a condition, so what would not fit with them is refused before.
+Result<> check_room_for_dates(json::Node object) {
+  constexpr size_t kDatesBytes = 80;
+  if (object["status"]["conditions"].size() <= limits::kObjectBytesMax / kDatesBytes) return {};
+  return fail(Code::kTooLarge,
+              join({"Request entity too large: limit is ", std::to_string(limits::kObjectBytesMax),
+                    " bytes for a stored object"}));
+}
+
 void date_conditions(json::Node object, json::Node old, const std::string& now) {
   std::map<std::string_view, json::Node> earlier;
   for (const json::Node each : old["status"]["conditions"])
     earlier.emplace(each["type"].string(), each);
   for (const json::Node each : object["status"]["conditions"]) {
-    const json::Node before = earlier[each["type"].string()];
+    const auto found = earlier.find(each["type"].string());
+    const json::Node before = found == earlier.end() ? json::Node() : found->second;
     if (!each["lastUpdateTime"]) each.set("lastUpdateTime", std::string_view(now));
     if (each["lastTransitionTime"]) continue;
     const bool same = before["status"].string() == each["status"].string();
@@ -122,6 +133,7 @@ Result<> admit_certificate_request(Parts& parts, Request& request) {
                                       " requests with signerName \"", signer, "\""}));
     if (!approves) TRY(keep_decisions(request));
   }
+  TRY(check_room_for_dates(request.object));
   date_conditions(request.object, request.old, rfc3339(parts.clock.wall()));
   return {};
 }

@@ -88,7 +88,8 @@ void warn_if_nearly_full(Parts& parts, Request& request) {
   request.warnings.push_back(
       join({"the cluster's database uses ", std::to_string(figures.database_bytes >> 20), " of ",
             std::to_string(figures.database_capacity >> 20),
-            " MiB: delete objects, free disk space or raise the cluster setting max-store-size"}));
+            " MiB: delete objects, or free disk space on the server that answered; if its disk has "
+            "room, raise the cluster setting max-store-size"}));
 }
 
 }  // namespace
@@ -143,6 +144,7 @@ Result<Next> plan_write(Parts& parts, Exchange& exchange) {
   if (request.object["metadata"]["managedFields"] &&
       !fits_with_managed_fields(request.effect.text, request.object)) {
     request.object["metadata"].remove("managedFields");
+    std::string().swap(request.effect.text);  // or both texts would be in memory
     request.effect.text = api::normal_text(*request.kind, request.object);
   }
   TRY(check_object_limits(request));

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Rules for whole Pods: almost nothing of a spec may change (kubernetes ValidatePodUpdate).
+#include <optional>
 #include <set>
 
 #include "api/conditions.h"
@@ -73,45 +74,62 @@ bool is_binding(json::Node pod, json::Node old) {
   return is_scheduled(pod) && !is_scheduled(old);
 }
 
-// Puts back what may change, so that the rest can be compared as a whole.
-void restore(json::Node spec, json::Node old) {
-  for (std::string_view list : {"containers", "initContainers"}) {
-    json::Node before = old[list].first();
-    for (json::Node container : spec[list]) {
-      container.set("image", before["image"]);
+// Go omits "" and [], so spelling them out does not change anything.
+bool is_omitted_member(json::Node member) {
+  return !member || ((member.is_string() || member.is_array()) && !says_something(member));
+}
+
+// It copies nothing: the request's memory limit leaves no room for two more specs.
+// `ignored` names a member of the outermost objects.
+bool is_equivalent(json::Node now, json::Node old, std::optional<std::string_view> ignored = {}) {
+  if (now.is_array() && old.is_array() && now.size() == old.size()) {
+    json::Node before = old.first();
+    for (const json::Node each : now) {
+      if (!is_equivalent(each, before, ignored)) return false;
       before = before.next();
     }
+    return true;
   }
-  for (std::string_view name : {"activeDeadlineSeconds", "tolerations", "schedulingGates"})
-    spec.set(name, old[name]);
-  if (old["terminationGracePeriodSeconds"].integer() < 0 &&
-      spec["terminationGracePeriodSeconds"].integer() == 1)
-    spec.set("terminationGracePeriodSeconds", old["terminationGracePeriodSeconds"]);
-}
-
-// Drops "" and [], which Go omits, so that spelling them out does not seem to change anything.
-void drop_omitted(json::Node node) {
-  for (json::Node child : node) {
-    const bool omitted = (child.is_string() || child.is_array()) && !says_something(child);
-    if (omitted && node.is_object()) {
-      node.remove_child(child);
-    } else {
-      drop_omitted(child);
-    }
-  }
-}
-
-std::string changed_fields(json::Node spec, json::Node old) {
-  std::string names;
-  const auto note = [&names](std::string_view name) {
-    names.append(names.empty() ? "\n  changed: spec." : ", spec.").append(name);
+  if (!now.is_object() || !old.is_object()) return json::equal(now, old);
+  const auto counts = [ignored](json::Node member) {
+    return member.key() != ignored && !is_omitted_member(member);
   };
-  for (json::Node value : spec) {
-    if (!old[value.key()]) note(value.key());
+  size_t members_now = 0;
+  size_t members_before = 0;
+  for (const json::Node member : now) {
+    if (!counts(member)) continue;
+    if (!is_equivalent(member, old[member.key()])) return false;
+    ++members_now;
   }
-  for (json::Node before : old) {
-    if (!json::equal(spec[before.key()], before)) note(before.key());
+  for (const json::Node member : old)
+    members_before += counts(member) ? 1 : 0;
+  return members_now == members_before;
+}
+
+bool is_allowed_change(std::string_view name, json::Node pod, json::Node old) {
+  const json::Node now = pod["spec"][name];
+  const json::Node before = old["spec"][name];
+  if (json::equal(now, before)) return true;
+  if (name == "activeDeadlineSeconds" || name == "tolerations" || name == "schedulingGates")
+    return true;  // They have checks of their own.
+  if (name == "containers" || name == "initContainers") return is_equivalent(now, before, "image");
+  if (name == "nodeName" && is_binding(pod, old)) return true;
+  if (name == "terminationGracePeriodSeconds" && before.integer() < 0 && now.integer() == 1)
+    return true;
+  return is_equivalent(now, before);
+}
+
+std::string changed_fields(json::Node pod, json::Node old) {
+  std::string names;
+  const auto check = [&](json::Node member) {
+    if (is_omitted_member(member) || is_allowed_change(member.key(), pod, old)) return;
+    names.append(names.empty() ? "\n  changed: spec." : ", spec.").append(member.key());
+  };
+  for (const json::Node member : pod["spec"]) {
+    if (is_omitted_member(old["spec"][member.key()])) check(member);
   }
+  for (const json::Node member : old["spec"])
+    check(member);
   return names;
 }
 
@@ -132,14 +150,7 @@ void validate_pod_update(json::Node pod, json::Node old, Errors& errors) {
   check_deadline(spec["activeDeadlineSeconds"], before["activeDeadlineSeconds"], errors);
   check_tolerations(spec["tolerations"], before["tolerations"], errors);
   check_gates(spec["schedulingGates"], before["schedulingGates"], errors);
-  json::Tree scratch;
-  const json::Node now = scratch.detached(spec);
-  const json::Node then = scratch.detached(before);
-  restore(now, then);
-  if (is_binding(pod, old)) now.remove("nodeName");
-  drop_omitted(now);
-  drop_omitted(then);
-  const std::string changed = changed_fields(now, then);
+  const std::string changed = changed_fields(pod, old);
   if (!changed.empty()) errors.forbidden("spec", std::string(kMayChange) + changed);
 }
 
