@@ -2,6 +2,7 @@
 #include "api/network/address_pool.h"
 
 #include <algorithm>
+#include <set>
 
 #include "api/conditions.h"
 #include "api/load_balancer.h"
@@ -36,10 +37,15 @@ std::vector<Ip> pool_addresses(json::Node service) {
   std::vector<Ip> addresses;
   const json::Node condition = find_condition(service["status"], kPoolCondition);
   if (!may_use_pool(service) || condition["status"].string() != "True") return addresses;
+  std::set<Ip> named;
+  for (std::string_view rest = condition["message"].string(); !rest.empty();) {
+    const std::string_view word = rest.substr(0, rest.find(' '));
+    if (const std::optional<Ip> address = parse_ip(word)) named.insert(*address);
+    rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+  }
   for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
     const std::optional<Ip> address = parse_ip(ingress["ip"].string());
-    if (address && has_word(condition["message"].string(), ' ', ingress["ip"].string()))
-      addresses.push_back(*address);
+    if (address && named.contains(*address)) addresses.push_back(*address);
   }
   return addresses;
 }

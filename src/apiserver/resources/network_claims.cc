@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/resources/network_claims.h"
 
-#include <algorithm>
+#include <set>
 
 #include "api/network/address_pool.h"
 #include "api/network/node_addresses.h"
@@ -52,14 +52,17 @@ Result<> claim_pod_networks(Parts& parts, Request& request) {
 // An address is exclusive if it lies in the pool, or if a Service got it from an earlier pool.
 // Other addresses, such as those of nodes, may be shared.
 Result<> claim_pool_addresses(Parts& parts, Request& request) {
-  const std::vector<Ip> pooled = api::pool_addresses(request.object);
-  const std::vector<Ip> pooled_before = api::pool_addresses(request.old);
-  const std::vector<Ip> before = ingress_ips(request.old);
+  const auto as_set = [](const std::vector<Ip>& list) {
+    return std::set(list.begin(), list.end());
+  };
+  const std::set<Ip> pooled = as_set(api::pool_addresses(request.object));
+  const std::set<Ip> pooled_before = as_set(api::pool_addresses(request.old));
+  const std::set<Ip> before = as_set(ingress_ips(request.old));
   std::set<Ip> gained;
   std::set<Ip> exclusive;
   for (const Ip& address : ingress_ips(request.object)) {
-    const bool is_pooled = std::ranges::count(pooled, address) > 0;
-    if (std::ranges::count(is_pooled ? pooled_before : before, address) > 0) continue;
+    const bool is_pooled = pooled.contains(address);
+    if ((is_pooled ? pooled_before : before).contains(address)) continue;
     gained.insert(address);
     if (parts.options.pool.contains(address) && !api::is_node_address(parts.store, address))
       exclusive.insert(address);
