@@ -187,7 +187,7 @@ const std::vector<BoardNode*>& Board::nodes() const {
   return order_;
 }
 
-Shape& Board::shape_of(json::Node pod) {
+Shape& Board::shape_of(json::Node pod, const Shape* former) {
   const json::Node owner = controller_of(pod);
   const std::string controller =
       owner ? join({owner["kind"].string(), "/", owner["name"].string()}) : std::string();
@@ -197,7 +197,7 @@ Shape& Board::shape_of(json::Node pod) {
   auto shape = std::make_unique<Shape>();
   shape->ns = std::string(pod["metadata"]["namespace"].string());
   json::Node labels = pod["metadata"]["labels"];
-  if (fits_pool(shape->ns, pooled_bytes(key))) {
+  if (fits_pool(shape->ns, pooled_bytes(key), former)) {
     shape->needs = read_needs(pod);
   } else {
     shape->needs = read_requests_only(pod,
@@ -231,11 +231,12 @@ Shape& Board::shape_of(json::Node pod) {
   return made;
 }
 
-bool Board::fits_pool(std::string_view ns, size_t bytes) const {
+bool Board::fits_pool(std::string_view ns, size_t bytes, const Shape* former) const {
   if (bytes == 0) return true;
   size_t of_namespace = bytes;
   size_t of_all = bytes;
   for (const auto& [key, shape] : shapes_) {
+    if (shape.get() == former && shape->pods + shape->held == 1) continue;
     of_all += pooled_bytes(key);
     if (shape->ns == ns) of_namespace += pooled_bytes(key);
   }

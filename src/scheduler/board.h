@@ -93,7 +93,8 @@ class Board {
   void set_node(NodeOffer offer);  // what is in use is kept
   void remove_node(const std::string& name);
   void clear();
-  Shape& shape_of(json::Node pod);
+  // `former` is the one that this Pod gives up, so that it does not count against the limits twice.
+  Shape& shape_of(json::Node pod, const Shape* former = nullptr);
   void place(Placed pod);  // again: moves it
   // False: it was not placed.
   bool release(const PodName& pod);
@@ -145,7 +146,7 @@ class Board {
   void count(const Placed& pod, int by);
   void forget_areas();
   void forget_images(const NodeOffer& offer);
-  bool fits_pool(std::string_view ns, size_t bytes) const;
+  bool fits_pool(std::string_view ns, size_t bytes, const Shape* former) const;
   void sweep();
 
   const api::State* state_;

@@ -283,8 +283,9 @@ void Scheduler::see_placed(const PodName& name, const api::Object& object, json:
   settle(name);
   const std::string node(pod["spec"]["nodeName"].string());
   json::Tree tree;
-  Shape& shape = board_.shape_of(api::as_allocated(pod, api::Deferred::kCounts, tree));
   const Placed* known = board_.placed(name);
+  Shape& shape = board_.shape_of(api::as_allocated(pod, api::Deferred::kCounts, tree),
+                                 known == nullptr ? nullptr : known->shape);
   const bool is_alike = known != nullptr && known->node == node && known->shape == &shape;
   if (is_alike && known->deleting == object.deleting()) return;
   uint32_t by = known == nullptr ? kPodPlaced : kPodPlaced | kPodRelabelled | kPodGone;
@@ -336,8 +337,10 @@ bool Scheduler::is_helped(const Stuck& stuck) const {
 
 Scheduler::Candidate Scheduler::read(const api::Object& object, json::Node pod) {
   const auto created = parse_rfc3339(pod["metadata"]["creationTimestamp"].string());
+  const auto stuck = stuck_.find(name_of(object));
+  const Shape* former = stuck == stuck_.end() ? nullptr : stuck->second.what.shape.get();
   return {object.version(), created.value_or(Wall()), std::string(object.uid()), profile_of(pod),
-          hold(board_.shape_of(pod))};
+          hold(board_.shape_of(pod, former))};
 }
 
 void Scheduler::enqueue(const PodName& name, Candidate what) {

@@ -42,6 +42,24 @@ const char* kSmall = R"({"metadata":{"name":"small","labels":{"disk":"ssd"}},
 const char* kLarge =
     R"({"metadata":{"name":"large"},"status":{"allocatable":{"cpu":"4","memory":"4Gi","pods":"10"}}})";
 
+TEST_F(Choose, ALargePodThatIsRelabelledCountsOnceAgainstTheLimit) {
+  const auto labelled = [](const std::string& value) {
+    return R"({"metadata":{"namespace":"d","labels":{"a":")" + value +
+           R"("}},"spec":{"nodeSelector":{"b":")" + std::string(300'000, 'c') + "\"}}}";
+  };
+  const auto fits = [&](const std::string& value, const Shape* former) {
+    json::Tree tree;
+    return board_.shape_of(tree.parse(labelled(value)).value(), former).needs.problem.empty();
+  };
+  node(kLarge);
+  place("first", "large", labelled("1"));
+  const Shape* former = board_.placed({"d", "first"})->shape;
+  EXPECT_FALSE(fits("2", nullptr));
+  EXPECT_TRUE(fits("3", former));
+  place("second", "large", labelled("1"));
+  EXPECT_FALSE(fits("4", former)) << "another Pod keeps that shape";
+}
+
 TEST_F(Choose, PrefersTheLeastAllocatedNode) {
   node(kSmall);
   node(kLarge);
