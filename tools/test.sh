@@ -48,6 +48,7 @@ step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds
 step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
 step mbedtls3 tests/mbedtls3/run.sh "$build"
 step growth tests/growth/run.sh "$build" --seed "${SEED:-1}" --sample "${GROWTH_SAMPLE:-80}" --bytes 300000
+step growth-full-size tests/growth/run.sh "$build" --only "^($(grep -v '^#' tests/growth/always.txt | paste -sd '|'))\$"
 step access tests/access/run.sh "$build"
 step budget tools/budget.sh "$build" --untimed
 step package tests/package/run.sh "$build"

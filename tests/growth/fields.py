@@ -3,6 +3,7 @@
 in which some of them are large."""
 import copy
 import dataclasses
+import functools
 import json
 import re
 
@@ -118,6 +119,18 @@ def numbered(text, index):
             .replace("%address", f"10.{100 + (number >> 16)}.{number >> 8 & 255}.{number & 255}"))
 
 
+@functools.lru_cache(maxsize=64)
+def numbered_copies(item):
+    """A list that repeated() extends. Most fields have the same few items, and a case needs each many times."""
+    return []
+
+
+def repeated(item, count):
+    copies = numbered_copies(item)
+    copies.extend(numbered(item, index) for index in range(len(copies) + 1, count + 1))
+    return ",".join(copies[:count])
+
+
 class Builder:
     """Builds the JSON text of one object. What is repeated stays a marker until the end, so that large objects are cheap."""
 
@@ -221,7 +234,7 @@ class Builder:
 
     def repeat(self, container, item, count):
         if count > 0:
-            marker = self.marker(lambda: ",".join([numbered(item, index) for index in range(1, count + 1)]))
+            marker = self.marker(lambda: repeated(item, count))
             container.append(marker) if isinstance(container, list) else container.update({marker: "@"})
         return len(numbered(item, 1)) + 1
 

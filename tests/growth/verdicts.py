@@ -9,8 +9,8 @@ GROWTH_MAX = 15
 WORK_MIN = 1_000_000
 MEMORY_MIN = 512 << 10
 
-LIMIT = re.compile(r"(?:limit|more than|at most|maximum|max\b|exceed|longer than|larger than|up to|less than|fewer than|in the range)"
-                   r"\D{0,60}?(\d[\d,]*|\bone\b|\btwo\b)|(\d+) \w+ or (?:less|fewer)", re.I)
+LIMIT = re.compile(r"(?:limit|more than|at most|maximum|max\b|exceed|longer than|larger than|up to|less than|fewer than|in the range"
+                   r"|must be under)\D{0,60}?(\d[\d,]*|\bone\b|\btwo\b)|(\d+) \w+ or (?:less|fewer)", re.I)
 
 
 class Failed(Exception):
