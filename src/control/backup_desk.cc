@@ -153,6 +153,9 @@ void BackupDesk::open(Parts parts) {
     return schedule.newest(disk, cluster);
   };
   const auto remember = [this](std::optional<Written> newest) {
+    // A file that is damaged, or from before a recovery, is no reason to wait.
+    if (!newest && !last_scheduled_ && queue_.empty() && parts_ && schedule_)
+      timer_->arm(parts_->clock.now() + schedule_->least_delay());
     if (!newest || last_scheduled_) return;
     last_backup.set({}, Duration{newest->time.ns});
     last_scheduled_.emplace(std::move(*newest));

@@ -71,9 +71,13 @@ std::optional<BackupSchedule::Written> BackupSchedule::newest(port::Disk& disk,
   return Written{path, stat->size, stat->modified};
 }
 
+Duration BackupSchedule::least_delay() const {
+  return std::min(interval_, kDelayMin);
+}
+
 // A newest backup from the future says that a clock is or was wrong, so its age is unknown.
 Duration BackupSchedule::first_delay(port::Disk& disk, Wall now) const {
-  const Duration least = std::min(interval_, kDelayMin);
+  const Duration least = least_delay();
   const Result<std::vector<Entry>> backups = list(disk, kSuffix);
   if (!backups || backups->empty()) return least;
   const Result<port::FileStat> newest = disk.stat(backups->back().path);

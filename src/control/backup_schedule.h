@@ -37,6 +37,7 @@ class BackupSchedule {
   Duration interval() const { return interval_; }
   // The last backup, if it is readable and of `cluster`.
   std::optional<Written> newest(port::Disk& disk, uint64_t cluster) const;
+  Duration least_delay() const;  // of the first backup
   // From the start of the server to its first backup.
   Duration first_delay(port::Disk& disk, Wall now) const;
   // The path for the next backup. An error if a file of that size would nearly fill the disk.

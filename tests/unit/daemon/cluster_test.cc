@@ -165,5 +165,28 @@ TEST_F(DaemonTest, AResetIsIgnoredWhileTheOthersHaveAQuorum) {
   EXPECT_EQ(cluster.await_voters(3), "");
 }
 
+TEST_F(DaemonTest, AResetClusterGetsItsFirstBackupWithinMinutes) {
+  SimulatedDevice& server = cluster.add("server");
+  server.config.backup_interval = "6h";
+  const auto backup_after_start = [&] {
+    server.start();
+    EXPECT_EQ(cluster.await_health(server), "");
+    const Wall started = server.machine().clock().wall();
+    cluster.world.run_for(minutes(2));
+    const Result<std::string> line = server.command({"backup"});
+    port::Disk& disk = server.machine().disk();  // which gives files no time by itself
+    const std::string directory = server.config.data_dir + "/backups";
+    const std::vector<std::string> names = disk.list(directory).value();
+    for (const std::string& name : names)
+      EXPECT_TRUE(disk.tree(directory).value()->set_modified(name, started));
+    server.cut_power();
+    return line ? *line : line.error().message;
+  };
+  EXPECT_PRED2(contains, backup_after_start(), "-000001-");
+  EXPECT_PRED2(contains, backup_after_start(), "-000001-");
+  server.config.cluster_reset = true;
+  EXPECT_PRED2(contains, backup_after_start(), "-000002-");
+}
+
 }  // namespace
 }  // namespace coracle::daemon
