@@ -57,7 +57,8 @@ Result<std::unique_ptr<PidFile>> PidFile::take(const std::string& path) {
     fd = Fd(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
     if (!fd.valid()) return os_error(errno, path);
     if (::flock(fd.get(), LOCK_EX | LOCK_NB) != 0)
-      return fail(Code::kAlreadyExists, join({path, ": locked by a running process"}));
+      return fail(Code::kAlreadyExists,
+                  join({path, ": locked by a running process; stop that first"}));
   } while (!is_at(path, fd.get()));  // who held it has removed it meanwhile
   await_exit_of_previous_holder(fd.get());
   const std::string pid = join({std::to_string(::getpid()), "\n"});

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/daemon_start.h"
 #include "cli/json_output.h"
 #include "cli/network_findings.h"
 #include "cli/trial_container.h"
@@ -202,6 +203,7 @@ Result<int> run_check(const Arguments& arguments) {
                 " features tried: ", std::to_string(lacks(true)), " missing, ",
                 std::to_string(lacks(false)), " limited\n"}));
   }
+  warn_about_invalid_values(arguments.config);
   return lacks(true) > 0 ? 1 : 0;
 }
 

@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/daemon_start.h"
 
+#include "api/network/address_pool.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "cli/hardware_id.h"
+#include "cluster/join/join_addresses.h"
 #include "cluster/startup/daemon_status.h"
 #include "cluster/startup/node_name.h"
 #include "cluster/startup/startup_options.h"
+#include "config/layout.h"
+#include "config/node_taints.h"
+#include "control/backup_schedule.h"
 #include "port/linux/machine.h"
 #include "port/linux/service/pid_file_owner.h"
 
@@ -25,7 +30,26 @@ Result<> prepare_daemon(std::string_view command, Config& config) {
   return {};
 }
 
+// The part of a start's checks that changes nothing on the device.
+Result<> check_option_values(Config config) {
+  TRY(resolve_node_name(config));
+  port_linux::Machine machine;
+  TRY(make_layout(config, machine.disk(), machine.links()));
+  TRY(node_taints_json(config.node_taint));
+  if (!config.join.empty()) TRY(cluster::parse_join_addresses(config.join));
+  if (config.role == "agent") return {};
+  TRY(api::AddressPool::parse(config.load_balancer_pool).with("load-balancer-pool"));
+  return control::check_backup_options(config);
+}
+
 }  // namespace
+
+void warn_about_invalid_values(const Config& config) {
+  const Result<> valid = check_option_values(config);
+  if (!valid && valid.error().code == Code::kBadRequest)
+    print_error(join(
+        {"warning: the daemon will refuse this configuration: ", valid.error().message, "\n"}));
+}
 
 Result<> resolve_node_name(Config& config) {
   port_linux::Machine machine;

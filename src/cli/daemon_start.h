@@ -17,4 +17,7 @@ Result<int> start_daemon(std::string_view command, Config config, RunDaemon run_
 // For all other commands: prints what was wrong with the configuration. `check` fails instead.
 Result<> report_configuration(std::string_view command, const Config& config);
 
+// For `coracle check`: the first value of a common option that a start would refuse.
+void warn_about_invalid_values(const Config& config);
+
 }  // namespace coracle::cli

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/status_device.h"
 #include "cluster/agent_identity.h"
 #include "cluster/join/bootstrap_token.h"
 #include "cluster/key_set.h"
@@ -104,6 +105,8 @@ Result<int> run_kubeconfig(const Arguments& arguments) {
   options.not_before = Wall{0};
   const Wall now = cluster_time(machine, config);
   options.not_after = now + std::min(life, kLongestLife);
+  if (!machine.disk().stat(config.data_dir + "/pki/ca.key"))
+    TRY(refuse_on_agent(machine.disk(), config));
   const cluster::SharedKeys keys =
       TRY(cluster::load_shared_keys(config.data_dir + "/pki", cluster::Creation::kNothing,
                                     machine.disk(), machine.random(), now)

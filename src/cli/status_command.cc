@@ -14,6 +14,7 @@
 #include "cli/status_json.h"
 #include "cluster/recovery/cluster_reset.h"
 #include "control/control.h"
+#include "http/url.h"
 #include "json/tree.h"
 
 namespace coracle::cli {
@@ -91,12 +92,32 @@ void print_node_details(json::Node node) {
     print(join({problem.string(), "\n"}));
 }
 
-Result<> show_node_details(ApiSession& session) {
+// Empty if there is none, or no server runs here.
+std::string configured_api_vip(port_linux::Machine& machine, const Config& config) {
+  const Result<std::string> text =
+      control::ask_daemon(machine, control::control_path(config.run_dir), {"api-vip"});
+  const auto url = http::parse_url(text ? *text : std::string());
+  return url ? url->host : std::string();
+}
+
+bool has_holder(json::Node nodes, std::string_view wanted) {
+  for (const json::Node node : nodes) {
+    for (const json::Node address : node["virtualAddresses"]) {
+      if (address.string() == wanted) return true;
+    }
+  }
+  return false;
+}
+
+Result<> show_node_details(ApiSession& session, std::string_view api_vip) {
   json::Tree tree;
   const json::Node nodes = tree.detached_array();
   TRY(add_node_summaries(session, nodes));
   for (const json::Node node : nodes)
     print_node_details(node);
+  if (!api_vip.empty() && !has_holder(nodes, api_vip))
+    print(join({"no Ready node holds the api-vip ", api_vip,
+                "; if it does not answer, check that it is in the servers' network\n"}));
   return {};
 }
 
@@ -117,7 +138,7 @@ Result<> show_objects(port_linux::Machine& machine, const Config& config) {
   TRY(session->get("/api/v1/nodes", "limit=1"));  // no heading above nothing
   print("Nodes\n");
   TRY(show(*session, "/api/v1/nodes", false));
-  TRY(show_node_details(*session));
+  TRY(show_node_details(*session, configured_api_vip(machine, config)));
   print("\nPods\n");
   return show(*session, "/api/v1/pods", true);
 }
@@ -175,7 +196,7 @@ Result<int> run_status(const Arguments& arguments) {
     return writable.error();
   }
   if (is_agent && !has_admin_kubeconfig(machine.disk(), config)) return show_agent(machine, config);
-  if (const std::string warning = daemon_warning(machine.disk(), config); !warning.empty())
+  if (const std::string warning = daemon_warning(machine, config); !warning.empty())
     print(join({"warning: ", warning, "\n\n"}));
   if (standing) {
     const Result<std::string> backup = control::ask_daemon(machine, control, {"backup"});

@@ -6,11 +6,22 @@
 #include "cli/printable.h"
 #include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/startup/daemon_status.h"
+#include "cluster/startup/node_name.h"
+#include "control/control.h"
+#include "control/health.h"
 #include "port/linux/service/pid_file_owner.h"
 #include "port/linux/service/supervisor.h"
 #include "store/backup/fence.h"
 
 namespace coracle::cli {
+namespace {
+
+std::string saved_warning(port::Disk& disk, const Config& config) {
+  const auto status = cluster::read_daemon_status(disk, config.run_dir);
+  return status && !status->has_failed ? status->message : std::string();
+}
+
+}  // namespace
 
 Result<> AbsentDaemon::explain(const Config& config, const Result<>& asked) const {
   const std::string message =
@@ -22,6 +33,13 @@ Result<> AbsentDaemon::explain(const Config& config, const Result<>& asked) cons
 
 bool has_admin_kubeconfig(port::Disk& disk, const Config& config) {
   return disk.stat(config.kubeconfig) && !cluster::has_kubelet_credentials(disk, config.data_dir);
+}
+
+Result<> refuse_on_agent(port::Disk& disk, const Config& config) {
+  if (!cluster::has_agent_state(disk, config.data_dir) ||
+      cluster::has_server_state(disk, config.data_dir))
+    return {};
+  return fail(Code::kNotFound, "this device is an agent; run this command on a server");
 }
 
 AbsentDaemon find_why_absent(port_linux::Machine& machine, const Config& config) {
@@ -43,13 +61,17 @@ AbsentDaemon find_why_absent(port_linux::Machine& machine, const Config& config)
           "this as root"};
 }
 
-std::string daemon_warning(port::Disk& disk, const Config& config) {
-  const auto status = cluster::read_daemon_status(disk, config.run_dir);
-  return status && !status->has_failed ? status->message : std::string();
+// A server with a full disk cannot update its Node, so nothing in the API names that cause.
+std::string daemon_warning(port_linux::Machine& machine, const Config& config) {
+  if (std::string saved = saved_warning(machine.disk(), config); !saved.empty()) return saved;
+  const Result<std::string> health = control::ask_daemon(
+      machine, control::control_path(config.run_dir), {std::string(control::kHealthCommand)});
+  const bool is_full = !health && health.error().message == control::kStoreDiskIsFull;
+  return is_full ? health.error().message : std::string();
 }
 
 Result<> check_store_is_writable(port::Disk& disk, const Config& config) {
-  const std::string warning = daemon_warning(disk, config);
+  const std::string warning = saved_warning(disk, config);
   if (!warning.starts_with(cluster::kStoreIsUnwritable)) return {};
   return fail(Code::kUnavailable, warning);
 }

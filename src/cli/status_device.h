@@ -27,9 +27,12 @@ AbsentDaemon find_why_absent(port_linux::Machine& machine, const Config& config)
 // Whether the kubeconfig exists and is not the one that this agent joins with.
 bool has_admin_kubeconfig(port::Disk& disk, const Config& config);
 
+// For commands that need the files of a server.
+Result<> refuse_on_agent(port::Disk& disk, const Config& config);
+
 // What a daemon that runs wants its operator to know. May be empty.
-std::string daemon_warning(port::Disk& disk, const Config& config);
-// That warning as an error, if it is of a server that cannot write its store.
+std::string daemon_warning(port_linux::Machine& machine, const Config& config);
+// That warning as an error, if it is of a server whose disk has failed.
 Result<> check_store_is_writable(port::Disk& disk, const Config& config);
 
 // One line for each condition of a Node that is not as it should be.

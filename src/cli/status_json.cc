@@ -172,7 +172,7 @@ Result<int> print_status_json(port_linux::Machine& machine, const Config& config
   const json::Node daemon = report.object("daemon");
   daemon.set("state", "running");
   daemon.set_null("problem");
-  if (const std::string warning = daemon_warning(machine.disk(), config); !warning.empty())
+  if (const std::string warning = daemon_warning(machine, config); !warning.empty())
     daemon.set("problem", std::string_view(warning));
   add_clock(machine, config, report);
   const Result<> local = add_local_server(machine, config, report);

@@ -4,6 +4,7 @@
 #include "cli/api_session.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
+#include "cli/status_device.h"
 #include "cluster/join/bootstrap_token.h"
 #include "pki/join_token.h"
 #include "port/linux/machine.h"
@@ -121,9 +122,12 @@ Result<> revoke(ApiSession& session, std::string_view id) {
 Result<int> run_token(const Arguments& arguments) {
   const std::string& what = arguments.positional[0];
   port_linux::Machine machine;
-  const auto session = TRY(ApiSession::open(machine, arguments.config.kubeconfig));
-  if (what == "create") TRY(create(arguments.config, machine, *session));
-  if (what == "list") TRY(list(arguments.config, machine, *session));
+  const Config& config = arguments.config;
+  if (config.kubeconfig == config.write_kubeconfig && !machine.disk().stat(config.kubeconfig))
+    TRY(refuse_on_agent(machine.disk(), config));
+  const auto session = TRY(ApiSession::open(machine, config.kubeconfig));
+  if (what == "create") TRY(create(config, machine, *session));
+  if (what == "list") TRY(list(config, machine, *session));
   if (what == "revoke") TRY(revoke(*session, arguments.positional[1]));
   return 0;
 }

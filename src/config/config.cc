@@ -172,7 +172,10 @@ std::string suggestion(std::string_view unknown, std::span<const std::string_vie
   if (unknown.size() > kLengthMax) return {};
   for (const std::string_view candidate : known) {
     const size_t distance = edit_distance(unknown, candidate);
-    if (distance < best_distance) {
+    // Swapped letters count as two edits, but are the likelier mistake.
+    const bool wins_tie = distance == best_distance && !best.empty() &&
+                          std::ranges::is_permutation(unknown, candidate);
+    if (distance < best_distance || wins_tie) {
       best = candidate;
       best_distance = distance;
     }

@@ -26,6 +26,8 @@ std::string scalar_value(const Option& option, std::string_view text) {
 
 Result<> set_from_yaml(OptionSource& source, const Option& option, json::Node value) {
   if (value.is_string()) return source.set(option, scalar_value(option, value.string()));
+  if (value.is_null() && !is_repeatable(option))
+    return fail(Code::kBadRequest, join({option.name, ": the value is empty"}));
   // A `join` without a value must not pass for the wish to create a cluster.
   const bool is_list = value.is_array() || (value.is_null() && !option.accumulates);
   if (!is_repeatable(option) || !is_list) {
@@ -95,7 +97,8 @@ Result<> ConfigFiles::read_yaml(const std::string& path) {
   const json::Node root = TRY(tree.parse_yaml_as_text(text, &notes));
   if (root.is_null()) return {};
   if (!root.is_object())
-    return fail(Code::kBadRequest, "expected a YAML mapping of option names to values");
+    return fail(Code::kBadRequest,
+                "expected a YAML mapping of option names to values, with a space after the colon");
   for (const std::string& key : notes.duplicates)
     config_.warnings.push_back(join({path, ": \"", key, "\" is given twice; the last one counts"}));
   OptionSource source(config_);

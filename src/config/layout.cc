@@ -113,7 +113,9 @@ Result<> check_networks(const Layout& layout) {
     return fail(Code::kBadRequest, "node-cidr: the network must be /29 or larger");
   TRY(check_family(layout.cluster_cidr.four, layout.node_cidr.four, layout.service_cidr.four));
   if (!layout.service_cidr.four.contains(layout.cluster_dns))
-    return fail(Code::kBadRequest, "cluster-dns must be within service-cidr");
+    return fail(Code::kBadRequest, join({"cluster-dns must be within service-cidr: change it from ",
+                                         layout.cluster_dns.text(), " to an address in ",
+                                         layout.service_cidr.four.text()}));
   return check_ip6(layout);
 }
 

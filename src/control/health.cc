@@ -16,8 +16,9 @@ std::string read_boot_id(port::Disk& disk) {
 Result<> check_member_health(store::Store& store) {
   const store::Standing standing = store.membership().standing();
   if (standing.removed) return fail(Code::kUnavailable, "this server was removed from the cluster");
-  if (standing.failed || standing.stalled || store.figures().read_only)
+  if (standing.failed || standing.stalled)
     return fail(Code::kUnavailable, "this server cannot write to its store");
+  if (store.figures().read_only) return fail(Code::kUnavailable, std::string(kStoreDiskIsFull));
   if (standing.leader == raft::kNobody)
     return fail(Code::kUnavailable, "this server has no quorum");
   if (!store.may_serve_cached())

@@ -10,6 +10,7 @@
 #include "config/node_taints.h"
 #include "config/option_source.h"
 #include "config/text_file.h"
+#include "pki/join_token.h"
 
 namespace coracle::cluster {
 
@@ -90,6 +91,15 @@ void warn_about_unused_keys(Config& config, port::Disk& disk) {
   }
 }
 
+// Only a running cluster issues tokens that name its CA.
+void warn_about_token_without_join(Config& config) {
+  const Result<pki::JoinToken> token = pki::parse_join_token(config.token);
+  if (config.role != "server" || !config.join.empty() || !token || token->pin.empty()) return;
+  config.warnings.emplace_back(
+      "the token is of an existing cluster, but `join` is not set; if that cluster is not found, "
+      "this server creates a new one");
+}
+
 }  // namespace
 
 Result<> resolve_startup_options(std::string_view command, Config& config, port::Disk& disk) {
@@ -110,6 +120,7 @@ Result<> resolve_startup_options(std::string_view command, Config& config, port:
   if (config.join.empty() && !config.server.empty())
     skip_on_error(join_by_server_option(config, disk));
   warn_about_unused_keys(config, disk);
+  if (is_first_start) warn_about_token_without_join(config);
   return is_first_start ? refuse_skipped_keys(config) : Result<>();
 }
 

@@ -27,6 +27,8 @@ first=$(leader)
 fill "$first"
 eventually 15 full "$first"
 eventually 10 prints_other_than "$first" leader
+contains "the status" "$(on "$first" status)" "warning: this server cannot write to its store: its data disk is full"
+contains "the JSON" "$(on "$first" status -o json)" "its data disk is full"
 more_acknowledged 50 10
 for n in $SERVERS; do ks "$n" -n "$NS" get configmap old-1 > /dev/null; done
 

@@ -46,6 +46,14 @@ start_server 8 --api-vip "$(address 9)"
 eventually_equal 40 True node_condition 8 OptionsIgnored
 for n in 6 8; do contains "the status of h$n" "$(on $n status)" "settings: api-vip=172.30.0.91 "; done
 
+# An address that no server can hold shows in the status.
+reports_no_holder() { on 6 status | grep -F "no Ready node holds the api-vip"; }
+names_holder() { on 6 status | grep -F "holds the virtual address 172.30.0.91" && ! reports_no_holder; }
+eventually 30 names_holder
+stop_daemon 8
+start_server 8 --api-vip 192.0.2.10
+eventually 40 reports_no_holder
+
 # A follower tells a member that is down from one that is not.
 eventually_equal 30 3 voters_by 6
 eventually 20 on 7 leader transfer h6

@@ -19,7 +19,8 @@ refuses "valid for agents only" join server "$good"
 contains "list" "$(token list)" "$id"
 token revoke "$id" > /dev/null
 refuses "ask on one of the servers" on "$last" member list
-refuses "run this command on a server" host "$last" "$CORACLE" kubeconfig --data-dir "$WORK/h$last/data"
+refuses "is an agent; run this command on a server" host "$last" "$CORACLE" kubeconfig --data-dir "$WORK/h$last/data"
+refuses "is an agent; run this command on a server" host "$last" "$CORACLE" token create --data-dir "$WORK/h$last/data"
 refuses "does not know the token" join agent "$good"
 lacks "list" "$(token list)" "$id"
 refuses "no such token" token revoke "$id"

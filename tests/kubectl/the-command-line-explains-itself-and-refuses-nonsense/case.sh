@@ -36,6 +36,15 @@ equal "URL" "$(grep server: "$WORK/admin3.kubeconfig")" "$(grep server: "$KUBECO
 contains "URL for others" "$("$CORACLE" kubeconfig --data-dir "$WORK/data")" 'server: "https://172.30.0.1:6443"'
 equal "kubeconfig is private" "$(stat -c %a "$KUBECONFIG")" 600
 "$CORACLE" check --data-dir "$WORK/data" > "$WORK/check.out" || fail "check: $(grep MISSING "$WORK/check.out")"
+check_with() { echo "$1" > "$WORK/conf/d.yaml"; "$CORACLE" check --disable-agent --data-dir "$WORK/data" --config "$WORK/conf/d.yaml" 2>&1; }
+lacks "valid options" "$(check_with 'backup-interval: 6h')" "will refuse"
+for line in 'backup-interval: 6' 'api-vip: 192.0.2.10/24' 'load-balancer-pool: [192.0.2.200-220]' 'node-name: gw_1' 'join: http://gw1' \
+  'service-cidr: 172.21.0.0/16'; do
+  contains "$line" "$(check_with "$line" | grep 'the daemon will refuse')" "${line%%:*}"
+done
+refuses "token: the value is empty" check_with 'token:'
+refuses "a space after the colon" check_with 'join:192.0.2.10'
+refuses 'did you mean "status"?' "$CORACLE" stauts
 refuses "permission denied" setpriv --reuid 65534 --clear-groups "$CORACLE" member list --run-dir "$WORK/run"
 # A daemon that is starting is waited for: what is loaded beside it would stay unknown to it.
 mkdir "$WORK/r5"; echo $$ > "$WORK/r5/coracle.pid"

@@ -63,6 +63,18 @@ TEST_F(StartupTest, AGenericHostNameGetsASuffixFromTheHardware) {
     EXPECT_EQ(name_on(unset, "a"), "node-ca978112");
 }
 
+TEST_F(StartupTest, ATokenOfAnExistingClusterWithoutJoinCausesAWarning) {
+  const std::string token = "token: C1." + std::string(26, 'a') + ".abcdef.0123456789abcdef\n";
+  ASSERT_EQ(start(token), "server");
+  ASSERT_EQ(config.warnings.size(), 1u);
+  EXPECT_TRUE(config.warnings[0].starts_with("the token is of an existing cluster"));
+  for (const std::string& yaml :
+       {token + "join: gw1", std::string("token: abcdef.0123456789abcdef")}) {
+    ASSERT_EQ(start(yaml), "server");
+    EXPECT_TRUE(config.warnings.empty()) << yaml;
+  }
+}
+
 TEST_F(StartupTest, ARandomSuffixIsKeptWhileTheDeviceJoins) {
   const std::string first = name_on("buildroot", "");
   EXPECT_NE(name_on("buildroot", ""), first);
