@@ -74,14 +74,14 @@ inline void link_last(Item* parent, Item* child) {
   last = child;
 }
 
-inline bool has_name(const Item* member, std::string_view name) {  // `name` has data
-  return member->key_size == name.size() && *member->name == *name.data() &&
-         std::memcmp(member->name, name.data(), name.size()) == 0;
+inline bool has_name(const Item* member, std::string_view name) {
+  if (member->key_size != name.size()) return false;
+  return name.empty() || (*member->name == name.front() &&
+                          std::memcmp(member->name, name.data(), name.size()) == 0);
 }
 
 // Walks the members. A loop that searches one object again and again needs member_index.h.
 inline Item* find_child(const Item* object, std::string_view name) {
-  if (name.data() == nullptr) name = "";  // memcmp takes none
   for (Item* child = object->first(); child != nullptr; child = child->following()) {
     if (has_name(child, name)) return child;
   }

@@ -20,7 +20,6 @@ void index_inserted_member(Item* object, Item* member);
 void unindex_member(Item* object, Item* member);  // while it is still linked
 
 inline Item* find_member(Arena& arena, Item* object, std::string_view name) {
-  if (name.data() == nullptr) name = "";  // memcmp takes no null pointer
   size_t left = kUnindexedMembersMax;
   for (Item* child = object->first(); child != nullptr; child = child->following()) {
     if (left-- == 0) return find_in_large_object(arena, object, child, name);

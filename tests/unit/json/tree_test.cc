@@ -26,6 +26,13 @@ std::string refusal(std::string_view text) {
   return root.error().message;
 }
 
+TEST(Tree, AnEmptyNameIsFoundWhateverFollowsIt) {
+  Tree tree;
+  const Node root = tree.parse(R"({"":"a"})").value();
+  root.set(std::string_view("x").substr(0, 0), "b");
+  EXPECT_EQ(write(root), R"({"":"b"})");
+}
+
 TEST(LargeObject, FindsItsMembersAfterAnyChange) {
   Tree tree;
   Node object = tree.make_object().object("map");
