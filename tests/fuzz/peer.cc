@@ -13,7 +13,9 @@ namespace {
 
 struct Store final : store::TransportEvents {
   void on_message(raft::NodeId from, raft::Message message) override {
-    ASSERT(from == 1 && message.from == 1 && message.to == 2);
+    ASSERT(from == 1 && message.to == 2);
+    // As in etcd, `from` of a leadership transfer names the next leader.
+    ASSERT(message.from == 1 || message.type == raft::MessageType::kTransferLeader);
     ASSERT(message.type != raft::MessageType::kSnapshot);
   }
   void on_unreachable(raft::NodeId) override { ASSERT(false); }
