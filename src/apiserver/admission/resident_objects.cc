@@ -18,6 +18,16 @@ uint64_t percent_of_smallest(const budget::Budget& budget) {
   return 100 * std::clamp<uint64_t>(budget.request_bytes_max, smallest, 1024 * smallest) / smallest;
 }
 
+// The proxy, the Endpoints and the EndpointSlices each hold all of them again.
+Result<> check_service_ports(const Parts& parts, const Request& request) {
+  constexpr uint64_t kPortsMax = 12'288;  // of the smallest server
+  const uint64_t limit = kPortsMax * percent_of_smallest(parts.budget) / 100;
+  const size_t count = request.object["spec"]["ports"].size();
+  if (count <= limit || count <= request.old["spec"]["ports"].size()) return {};
+  return forbidden(request, join({"a Service may have at most ", std::to_string(limit),
+                                  " ports with this server's memory"}));
+}
+
 }  // namespace
 
 struct ResidentObjects::Group {
@@ -95,6 +105,7 @@ void ResidentObjects::on_change(const api::Change& change) {
 
 Result<> ResidentObjects::admit(const Parts& parts, const Request& request) {
   constexpr uint64_t kGuaranteedBytes = 64 * 1024;  // of each namespace, whatever others have
+  if (request.kind == &api::kService) TRY(check_service_ports(parts, request));
   const Group* group = group_of(*request.kind);
   const size_t before = request.stored ? request.stored->text().size() : 0;
   if (group == nullptr || request.effect.text.size() <= before) return {};

@@ -97,6 +97,22 @@ TEST_F(RequestMemoryTest, TheLargePodsOfANamespaceShareALimit) {
   EXPECT_EQ(create(12, 1'100'000)->status, 201);
 }
 
+TEST_F(RequestMemoryTest, ThePortsOfAServiceAreLimitedByTheServersMemory) {
+  const std::string services = "/api/v1/namespaces/default/services";
+  std::string list;
+  for (int port = 1; port <= 12'289; ++port)
+    list += join({port == 1 ? "" : ",", R"({"name":"p)", std::to_string(port), R"(","port":)",
+                  std::to_string(port), "}"});
+  const std::string body = join({R"({"metadata":{"name":"a"},"spec":{"ports":[)", list, "]}}"});
+  const auto refused = bench_.create(services, body);
+  ASSERT_EQ(refused->status, 403);
+  EXPECT_NE(refused->message().find("at most 12288 ports"), std::string_view::npos);
+  bench_.budget.request_bytes_max = budget::request_bytes_max(128 << 20);
+  EXPECT_EQ(bench_.create(services, body)->status, 201);
+  bench_.budget.request_bytes_max = budget::request_bytes_max(64 << 20);
+  EXPECT_EQ(bench_.merge(services + "/a", R"({"metadata":{"labels":{"a":"b"}}})")->status, 200);
+}
+
 TEST_F(RequestMemoryTest, EphemeralContainersHaveALimit) {
   bench_.create("/api/v1/namespaces/default/serviceaccounts", R"({"metadata":{"name":"default"}})");
   bench_.create(kPods,
