@@ -36,7 +36,9 @@ void read_http(json::Node http, Deed& deed) {
   deed.path = probe_target(http["path"].string());
   const std::string authority =
       host_and_port(deed.endpoint.host, std::to_string(deed.endpoint.port));
-  deed.url = join({is_secure ? "https://" : "http://", authority, deed.path});
+  constexpr size_t kQuotedBytesMax = 1024;  // No Event has room for more.
+  deed.url =
+      join({is_secure ? "https://" : "http://", authority, deed.path.substr(0, kQuotedBytesMax)});
   const std::pair<std::string_view, std::string_view> defaults[] = {
       {"Host", authority}, {"User-Agent", "kube-probe/1.36"}, {"Accept", "*/*"}};
   deed.headers.reserve(http["httpHeaders"].size() + std::size(defaults));
