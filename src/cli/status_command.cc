@@ -12,9 +12,9 @@
 #include "cli/printable.h"
 #include "cli/status_device.h"
 #include "cli/status_json.h"
+#include "cluster/agent_identity.h"
 #include "cluster/recovery/cluster_reset.h"
 #include "control/control.h"
-#include "http/url.h"
 #include "json/tree.h"
 
 namespace coracle::cli {
@@ -96,7 +96,8 @@ void print_node_details(json::Node node) {
 std::string configured_api_vip(port_linux::Machine& machine, const Config& config) {
   const Result<std::string> text =
       control::ask_daemon(machine, control::control_path(config.run_dir), {"api-vip"});
-  const auto url = http::parse_url(text ? *text : std::string());
+  if (!text || text->empty()) return {};
+  const Result<port::Endpoint> url = cluster::parse_server(*text);
   return url ? url->host : std::string();
 }
 
