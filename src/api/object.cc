@@ -180,7 +180,7 @@ std::string normal_text(const Kind& kind, json::Node object) {
   writer.end_object();
   if (out.size() <= kHtmlEscapedBytesMax) return out;
   remove_html_escapes(out);
-  if (out.size() < out.capacity() / 2) out.shrink_to_fit();
+  if (out.size() < out.capacity() / 2) std::string(out).swap(out);
   return out;
 }
 
