@@ -130,6 +130,27 @@ void QuorumLife::check_end() {
   for (auto& onlooker : onlookers_)
     onlooker->compare(*group_.leader());
   check_histories();
+  if (findings_.none()) check_configuration_is_durable();
+}
+
+// A member that forgot a configuration could win an election by votes that no longer count. That
+// takes more coincidences than a run has, so the power is cut at the moment that it uses a new one.
+void QuorumLife::check_configuration_is_durable() {
+  store::Membership& leader = group_.leader()->store->membership();
+  Peer* peer = group_.find(leader.members()[dice().below(leader.members().size())].id);
+  if (peer == nullptr || !peer->up()) return;
+  store::Member added;
+  added.name = "last";
+  added.addresses = {"192.0.2.99:6444"};
+  leader.put_member(added, *asked_.emplace_back(std::make_unique<StoreGroup::Change>()));
+  const auto knows_it = [&] {
+    return std::ranges::count(peer->store->membership().members(), added.name,
+                              &store::Member::name) > 0;
+  };
+  if (!world_.run_until(knows_it, seconds(10))) return fail("a new member is not added");
+  close(*peer, true);
+  open(*peer);
+  if (peer->up() && !knows_it()) fail("a member has forgotten a configuration that it used");
 }
 
 void QuorumLife::check_histories() {

@@ -88,6 +88,7 @@ class QuorumLife {
   void check_end();
   bool check_recovery();
   void check_histories();
+  void check_configuration_is_durable();
   void told(raft::NodeId by, const api::Change& change);
   std::map<std::string, std::pair<uint64_t, std::string>> state_of(Peer& peer);
 
