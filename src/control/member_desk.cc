@@ -155,7 +155,10 @@ Result<> MemberDesk::begin(uint64_t token, const std::vector<std::string>& words
 
 void MemberDesk::ended(Order& order, Result<> outcome) {
   const bool done = outcome || (order.removes_self && membership_.standing().removed);
-  control_.answer(order.token, done ? Result<std::string>(std::string("done\n")) : outcome.error());
+  Result<std::string> answer = done ? Result<std::string>(std::string("done\n")) : outcome.error();
+  if (!done && membership_.standing().leader == raft::kNobody)
+    answer.error().message += "; this needs a quorum, and `coracle status` says how to regain it";
+  control_.answer(order.token, answer);
   std::erase_if(orders_, [&](const auto& each) { return each.get() == &order; });
 }
 

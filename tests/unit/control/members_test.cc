@@ -70,6 +70,7 @@ TEST_F(MemberCommandsTest, HealthAndStatusFollowTheQuorum) {
   lose(3);
   EXPECT_EQ(check_member_health(group.store(1)).error().message, "this server has no quorum");
   EXPECT_PRED2(contains, ask(R"("standing")"), "quorum: no");
+  EXPECT_PRED2(contains, ask(R"("member","remove","m3")"), "`coracle status`");
 }
 
 }  // namespace
