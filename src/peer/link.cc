@@ -82,7 +82,11 @@ void Link::on_open() {
   if (around_.memory != nullptr)
     member_memory_.open(*around_.memory, budget::reserved_owner(stream_->tls().peer().common_name));
   // Older releases, too, stop serving when they are told that they were removed.
-  if (store::supersedes(around_.own.cluster, name->cluster)) return refuse(removal(member_));
+  if (store::supersedes(around_.own.cluster, name->cluster)) {
+    refused_ = true;
+    say(FrameType::kRefusal, removal(member_));
+    return depart("the cluster was reset or restored without that server");
+  }
   if (store::supersedes(name->cluster, around_.own.cluster)) {
     leave("the cluster of this member was replaced");
     if (around_.delivery.events != nullptr) around_.delivery.events->on_superseded(name->cluster);

@@ -38,6 +38,7 @@ std::string copied(raft::NodeId member) {
                "that device again"});
 }
 
+// Part of the peer protocol: the receiver compares this text.
 std::string removal(raft::NodeId member) {
   return join({"member ", std::to_string(member),
                " was removed from this cluster: to come back, empty its data directory and join it "

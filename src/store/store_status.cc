@@ -58,11 +58,13 @@ void StoreStatus::on_superseded(uint64_t later_cluster) {
 }
 
 Error StoreStatus::removal() const {
+  const std::string remedy = superseded_by_ != 0
+                                 ? join({"move ", parts_.options.directory, " away"})
+                                 : "save its claims' data, empty its data directory";
   return fail(Code::kUnavailable,
               join({"this server (member ", std::to_string(parts_.identity.member),
-                    ") was removed from the cluster; to rejoin, save its claims' data, empty its "
-                    "data directory and start "
-                    "it with --join and --token"}));
+                    ") was removed from the cluster; to rejoin, ", remedy,
+                    " and start it with --join and --token"}));
 }
 
 }  // namespace coracle::store

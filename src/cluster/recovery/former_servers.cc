@@ -44,22 +44,20 @@ Result<std::vector<port::Endpoint>> api_endpoints(port::Disk& disk,
 
 }  // namespace
 
-Result<std::string> record_former_servers(port::Disk& disk,
-                                          const std::string& directory,
-                                          const store::Vault& vault) {
-  const std::vector<port::Endpoint> servers = TRY(api_endpoints(disk, directory, vault));
+Result<std::vector<port::Endpoint>> record_former_servers(port::Disk& disk,
+                                                          const std::string& directory,
+                                                          const store::Vault& vault) {
+  std::vector<port::Endpoint> servers = TRY(api_endpoints(disk, directory, vault));
   std::string lines;
-  std::string listed;
   std::vector<std::string> peer_addresses;
   for (const port::Endpoint& server : servers) {
     lines += endpoint_text(server) + "\n";
-    listed += join({listed.empty() ? "" : ", ", endpoint_text(server)});
     peer_addresses.push_back(endpoint_text({server.host, api::kMemberPort}));
   }
-  if (servers.empty()) return listed;
+  if (servers.empty()) return servers;
   TRY(store::add_former_addresses(directory, std::move(peer_addresses), disk));
   TRY(disk.replace_file(directory + kUnconfirmedFile, lines, 0600));
-  return listed;
+  return servers;
 }
 
 Result<> confirm_restore(port::Disk& disk, const std::string& directory) {

@@ -17,11 +17,11 @@
 
 namespace coracle::cluster {
 
-// For the freshly restored store in `directory`. Returns the addresses, separated by commas; empty
+// For the freshly restored store in `directory`. Returns their API addresses; none
 // if the backup is of a server on loopback.
-Result<std::string> record_former_servers(port::Disk& disk,
-                                          const std::string& directory,
-                                          const store::Vault& vault);
+Result<std::vector<port::Endpoint>> record_former_servers(port::Disk& disk,
+                                                          const std::string& directory,
+                                                          const store::Vault& vault);
 Result<> confirm_restore(port::Disk& disk, const std::string& directory);
 
 // Before the store is opened. Unset: no restore waits for confirmation. Empty with --force.

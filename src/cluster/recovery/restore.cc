@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "cluster/agent_identity.h"
 #include "cluster/cluster_files.h"
 #include "cluster/join/server_join.h"
 #include "cluster/key_set.h"
@@ -35,8 +36,8 @@ Result<store::Vault> load_keys(Host host, const Config& config) {
 }
 
 Error wrong_key(const store::Vault& vault) {
-  return fail(Code::kCorrupt,
-              join({vault.missing().message, ", or give the path of a copy with --secrets-key"}));
+  return fail(Code::kCorrupt, join({"cannot decrypt the backup: ", vault.missing().message,
+                                    ", or give the path of a copy with --secrets-key"}));
 }
 
 Result<std::optional<ClusterFiles>> cluster_files_of(const store::BackupFile& backup,
@@ -70,7 +71,15 @@ std::string what_is_missing(port::Disk& disk, const std::string& data_dir) {
   return text;
 }
 
-std::string effect_on(const std::string& former_servers, bool force) {
+std::string effect_on(std::vector<port::Endpoint> servers, port::Links& links, bool force) {
+  if (const auto addresses = links.addresses()) {
+    for (const port::HostAddress& own : *addresses)
+      std::erase_if(servers,
+                    [&](const auto& each) { return parse_ip(each.host) == own.address.address; });
+  }
+  std::string former_servers;
+  for (const port::Endpoint& server : servers)
+    former_servers += join({former_servers.empty() ? "" : ", ", endpoint_text(server)});
   if (former_servers.empty()) return {};
   return join({"once started, this server stops the former servers (", former_servers, ")",
                force ? "" : "; while they have a quorum, it starts only with --force", "\n"});
@@ -114,7 +123,7 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   options.self = self;
   const auto report = backup.restore(options, vault, disk, recovery_options(host, config.data_dir));
   if (!report) return backup.lacked_key() ? wrong_key(given) : report.error();
-  const std::string former = TRY(record_former_servers(disk, options.directory, vault));
+  const auto former = TRY(record_former_servers(disk, options.directory, vault));
   if (config.force) TRY(confirm_restore(disk, options.directory));
   const std::string keys = TRY(install_keys(disk, config.data_dir, files, vault.text()));
   TRY(record_recovery(disk, config.data_dir, *report));
@@ -126,7 +135,7 @@ Result<std::string> restore_by_way_of(const std::string& staging,
   TRY(disk.sync_directory(config.data_dir));
   return join({"restored into ", directory, ": ",
                summary(report->objects, backup.last_version(), backup.created()), "\n", keys,
-               effect_on(former, config.force),
+               effect_on(former, host.links(), config.force),
                "start the server; other servers must move their store away and join "
                "again\ncredentials that were revoked after the backup are valid again; if a lost "
                "server may be compromised, run `coracle certificate rotate-ca`\n"});

@@ -10,6 +10,8 @@ ks 6 create secret generic kept --from-literal=a=kept
 host 6 "$CORACLE" backup "$WORK/h7/state.backup" --run-dir /run/coracle
 contains restore "$(host 7 "$CORACLE" restore "$WORK/h7/state.backup" --secrets-key "$WORK/h6/data/pki/secrets.key" \
   --data-dir "$WORK/h7/data")" "stops the former servers ($(address 6):6443)"
+on_the_same_host=$(host 6 "$CORACLE" restore "$WORK/h7/state.backup" --secrets-key "$WORK/h6/data/pki/secrets.key" --data-dir "$WORK/h6/second")
+equal "warnings about its own address" "$(grep -c "stops the former servers" <<< "$on_the_same_host" || true)" 0
 # shellcheck disable=SC2046
 run_restored() { host 7 timeout 60 "$CORACLE" server $(common_options 7) "$@"; }
 refuses "the server at $(address 6):6443 has a quorum" run_restored
@@ -30,3 +32,4 @@ refuses "networks.json (cluster.json on a server that joined) is missing" run_re
 start_server 7 --force --service-cidr 10.77.0.0/16 --cluster-dns 10.77.0.10
 eventually 20 grep -q "this server is a former member" "$WORK/h6/log"
 eventually 20 daemon_gone 6
+equal "advice that would delete the claims" "$(grep "empty its data directory" "$WORK"/h[67]/log || true)" ""

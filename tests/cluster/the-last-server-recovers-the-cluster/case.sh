@@ -96,7 +96,7 @@ if grep -qa -e 'PRIVATE KEY' -e "$(sed -n 2p "$WORK/h7/data/pki/ca.key")" "$WORK
 on10() { host 10 "$CORACLE" "$@" --data-dir "$WORK/h10/data"; }
 contains verify "$(on10 backup verify "$WORK/h10/state.backup")" "decryption was not tried"
 contains verify "$(on10 backup verify "$WORK/h10/state.backup" --secrets-key "$WORK/h10/secrets.key")" "decrypts it"
-refuses "is not in" on10 backup verify "$WORK/h10/state.backup" --secrets-key "$WORK/h1/data/pki/secrets.key"
+refuses "cannot decrypt the backup: the Secrets encryption key is not in" on10 backup verify "$WORK/h10/state.backup" --secrets-key "$WORK/h1/data/pki/secrets.key"
 refuses --secrets-key on10 restore "$WORK/h10/state.backup"
 contains restore "$(on10 restore "$WORK/h10/state.backup" --secrets-key "$WORK/h10/secrets.key")" "restored the CAs"
 

@@ -184,6 +184,7 @@ TEST_F(Requests, AMemberOfAReplacedClusterRefusesEverythingAndStaysFenced) {
   group.peer(2).transport->events().on_superseded(99);
   for (const Answer* answer : waiting)
     EXPECT_PRED2(contains, await(*answer, milliseconds(1)), "was removed from the cluster");
+  EXPECT_PRED2(contains, await(read(2)), "move " + group.peer(2).options.directory + " away");
   EXPECT_TRUE(standing(2).removed);
   EXPECT_FALSE(group.store(2).may_serve_cached());
   group.kill(group.peer(2));
