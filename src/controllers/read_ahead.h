@@ -15,6 +15,8 @@
 
 namespace coracle::controllers {
 
+class Census;
+
 class ReadAhead {
  public:
   // A plan with no more Pods than this reads them itself.
