@@ -13,6 +13,7 @@ import os
 import re
 import subprocess
 import sys
+from fnmatch import fnmatch
 
 sys.dont_write_bytecode = True
 from cpp_names import declared_names, private_names
@@ -22,6 +23,12 @@ UNITS = 2  # one a core of the smallest machine that builds this
 # The build's own options are for g++, and clang rejects some of them.
 FLAGS = ["-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Wconversion", "-fno-exceptions", "-fno-rtti", "-D_FILE_OFFSET_BITS=64", "-D_GNU_SOURCE",
          '-DCORACLE_VERSION="-"', '-DCORACLE_COMMIT="-"', '-DCORACLE_COMMIT_DATE="-"', "-Isrc", "-I."]
+# False reports of the analyzer's NewDelete checks, as patterns of the analyzed file and of the file that the report names.
+FALSE_MEMORY_REPORTS = [
+    ("*", "src/api/object.*"),  # It does not model reference counts, and destroys the value of a std::optional twice.
+    ("src/apiserver/local_client.cc", "src/base/list.h"),  # A list member unlinks itself when it is deleted.
+    ("src/controllers/summary.cc", "src/controllers/summary.cc"),  # It loses track of a unique_ptr in an aggregate.
+]
 
 
 def headers_of(path, seen):
@@ -56,12 +63,18 @@ def precompile_library_headers(flags: list[str]) -> str:
     return header + ".pch"
 
 
+def is_false_report(path: str, line: str) -> bool:
+    return "[clang-analyzer-cplusplus.NewDelete" in line and any(
+        fnmatch(path, analyzed) and fnmatch(os.path.relpath(line.split(":")[0]), named) for analyzed, named in FALSE_MEMORY_REPORTS)
+
+
 def analyze(path, flags):
     stamp = os.path.join(FOLDER, path.replace("/", "_"))
     key = key_of(path)
     if os.path.exists(stamp) and open(stamp).read() == key:
         return ""
     findings = run_tidy("--checks=-*,clang-analyzer-*,-clang-analyzer-optin.performance.Padding", path, "--", *flags)
+    findings = "\n".join(line for line in findings.splitlines() if not is_false_report(path, line))
     if not findings:
         with open(stamp, "w") as out:
             out.write(key)

@@ -371,6 +371,7 @@ Term* Parser::macro(Term* from, Term* given, const Token& name) {
     return each.name == name.text && each.least <= count && count <= each.most;
   });
   if (found == std::end(kMacros)) return nullptr;
+  ASSERT(given != nullptr && given->next != nullptr);  // Every macro has at least two arguments.
   Term* body = given->next;
   Term* term = make(found->op, name.at);
   term->text = given->text;
