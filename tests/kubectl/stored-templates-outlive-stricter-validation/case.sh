@@ -26,11 +26,12 @@ eventually 30 kn get pod/db-0 pvc/data-db-0 pvc/db-0-scratch
 eventually_equal 30 Running kn get pods -l app=tick -o 'jsonpath={.items[0].status.phase}'
 
 # A client can go on changing them, and what the controllers have made of them.
+kn label pods --all a=b  # before the rollouts, which delete Pods that kubectl has listed
 kn set env deployment/web A=b
 kn rollout status deployment/web --timeout=120s
 kn rollout undo deployment/web
 kn scale statefulset/db --replicas=2
-kn label pods,pvc,jobs,cronjobs,replicasets --all a=b
+kn label pvc,jobs,cronjobs,replicasets --all a=b
 k apply -f "$WORK/data/manifests/lax.yaml"
 refuses 'spec.template.spec.priorityClassName: Invalid value' kn patch deployment web -p '{"spec":{"template":{"spec":{"priorityClassName":"Not_Valid"}}}}'
 rm "$WORK/data/manifests/lax.yaml"
