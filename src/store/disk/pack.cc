@@ -258,6 +258,7 @@ class Writer {
   void put_number(const Alphabet::Codes& codes, uint32_t first, size_t number) {
     const uint32_t value = static_cast<uint32_t>(number);
     const uint32_t rest = static_cast<uint32_t>(std::bit_width(value | 2)) - 2;
+    ASSERT(rest <= 30);
     const Alphabet::Code code = codes[first + 2 * rest + (value >> rest)];
     put(uint32_t{code.code} << rest | (value & ((1u << rest) - 1)), code.bits + rest);
   }

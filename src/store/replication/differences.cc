@@ -47,6 +47,7 @@ const ViewRow* RowCursor::row() {
 
 // An object that was replaced under its name is deleted and added, as it was in the log.
 Result<> StateMachine::tell(const ViewRow* was, const ViewRow* is) {
+  ASSERT(was != nullptr || is != nullptr);
   const api::StoredName name = api::parse_storage_key(is != nullptr ? is->key : was->key);
   if (name.kind == nullptr) return {};
   if ((was != nullptr && !was->intact) || (is != nullptr && !is->intact)) return {};
