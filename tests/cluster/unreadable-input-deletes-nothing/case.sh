@@ -45,19 +45,7 @@ equal "the keys" "$(sums | head -n 2)" "$(head -n 2 <<< "$before")"
 start_server 6
 eventually 20 is_ready 6
 stop_daemon 6
-python3 - "$data/store" "/persistentvolumeclaims/$NS/data" "/serviceaccounts/$NS/robot" << 'END'
-import pathlib, re, sys
-flipped = 0
-for file in pathlib.Path(sys.argv[1]).glob("state*"):
-    data = bytearray(file.read_bytes())
-    for key in sys.argv[2:]:
-        for found in re.finditer(key.encode(), bytes(data)):
-            if b"/registry/" not in data[found.end():found.end() + 40]:  # else it is the index
-                data[found.end() + 24] ^= 0x10
-                flipped += 1
-    file.write_bytes(data)
-sys.exit(flipped < 2)
-END
+"$TOP/tests/lib/damage_rows.py" "$data" "/registry/persistentvolumeclaims/$NS/data" "/registry/serviceaccounts/$NS/robot"
 rm "$data/manifests/namespace.yaml"
 start_server 6
 eventually 20 is_ready 6

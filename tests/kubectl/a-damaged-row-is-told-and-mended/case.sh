@@ -15,22 +15,7 @@ kn run steady --image=coracle.local/demo:1 -- sleep 4711
 kn wait --for=condition=Ready pod/steady --timeout=120s
 runs=$(pgrep -f '^sleep 4711')
 stop_server
-python3 - "$WORK/data/store" "/configmaps/$NS/precious" "/pods/$NS/steady" << 'END'
-import pathlib, sys
-flipped = 0
-for file in pathlib.Path(sys.argv[1]).glob("state*"):
-    data = bytearray(file.read_bytes())
-    for key in map(str.encode, sys.argv[2:]):
-        at = data.find(key)
-        while at >= 0:
-            row = at + len(key)
-            if b"/registry/" not in data[row:row + 40]:  # else it is the index
-                data[row + 24] ^= 0x10
-                flipped += 1
-            at = data.find(key, at + 1)
-    file.write_bytes(data)
-sys.exit(flipped != 2)
-END
+"$TOP/tests/lib/damage_rows.py" "$WORK/data" "/registry/configmaps/$NS/precious" "/registry/pods/$NS/steady"
 start_server
 refuses 'is damaged: its checksum does not match' kn get configmap precious
 eventually_equal 25 True condition status
