@@ -13,6 +13,10 @@ echo "clients: ${KUBECTLS[*]##*/}"
 start_server
 "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/data" --run-dir "$WORK/run" > "$WORK/image.log"
 
+recover_from_failure() {
+  check_server_survived
+  server_alive || start_server
+}
 run_cases
 check_server_survived
 stop_server

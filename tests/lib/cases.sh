@@ -43,6 +43,7 @@ machine_is_busy() {
 }
 
 case_summary() { :; }  # A runner may print more on the line of a case.
+recover_from_failure() { :; }  # A runner may repair what a failed case left, so that the next cases can pass.
 
 run_or_skip_case() {
   local file=$CASES_FOLDER/$CASE/case.sh log=$WORK/$CASE.log reason begin status result=ok
@@ -87,6 +88,7 @@ run_or_skip_case() {
   if [ "$result" = ok ]; then count_passed; else count_failed; fi
   printf '%-60s %s (%d ms)%s\n' "$CASE" "$result" $((($(date +%s%N) - begin) / 1000000)) "$(case_summary)"
   [ $status = 0 ] || after_failure 2>&1 | sed 's/^/    /' || true
+  [ $status = 0 ] || recover_from_failure
 }
 
 run_cases() {
