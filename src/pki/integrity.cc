@@ -32,11 +32,14 @@ std::string_view signature_of(const mbedtls_x509_crt& crt) {
 }  // namespace
 
 Result<> check_key(std::string_view key_pem, port::Random& random) {
-  constexpr std::string_view kMessage = "integrity check";
   Key key;
   TRY(parse_private_key(key, key_pem, random));
-  const std::string signature = TRY(sign(key, kMessage, random));
-  if (verifies(key.pk, kMessage, signature)) return {};
+#if MBEDTLS_VERSION_NUMBER >= 0x03000000
+  const int code = mbedtls_pk_check_pair(&key.pk, &key.pk, fill_random, &random);
+#else
+  const int code = mbedtls_pk_check_pair(&key.pk, &key.pk);
+#endif
+  if (code == 0) return {};
   return fail(Code::kCorrupt, "the private key does not match its public key");
 }
 
