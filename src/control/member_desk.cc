@@ -154,9 +154,10 @@ Result<> MemberDesk::begin(uint64_t token, const std::vector<std::string>& words
 }
 
 void MemberDesk::ended(Order& order, Result<> outcome) {
-  const bool done = outcome || (order.removes_self && membership_.standing().removed);
+  const store::Standing now = membership_.standing();
+  const bool done = outcome || (order.removes_self && now.removed);
   Result<std::string> answer = done ? Result<std::string>(std::string("done\n")) : outcome.error();
-  if (!done && membership_.standing().leader == raft::kNobody)
+  if (!done && now.leader == raft::kNobody && !now.removed && !now.failed)
     answer.error().message += "; this needs a quorum, and `coracle status` says how to regain it";
   control_.answer(order.token, answer);
   std::erase_if(orders_, [&](const auto& each) { return each.get() == &order; });

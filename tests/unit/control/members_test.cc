@@ -53,6 +53,9 @@ TEST_F(MemberCommandsTest, LeadershipGoesToAVoterThatAnswers) {
 TEST_F(MemberCommandsTest, TheLeaderRemovesItself) {
   EXPECT_PRED2(contains, ask(R"("member","remove","m1")"), "done");
   EXPECT_EQ(group.store(2).membership().members().size(), 2u);
+  const std::string refusal = ask(R"("member","remove","m3")");
+  EXPECT_PRED2(contains, refusal, "was removed");
+  EXPECT_FALSE(contains(refusal, "quorum")) << refusal;
 }
 
 TEST_F(MemberCommandsTest, MistakesChangeNoMember) {
