@@ -83,9 +83,9 @@ void Link::on_open() {
     member_memory_.open(*around_.memory, budget::reserved_owner(stream_->tls().peer().common_name));
   // Older releases, too, stop serving when they are told that they were removed.
   if (store::supersedes(around_.own.cluster, name->cluster)) {
-    refused_ = true;
-    say(FrameType::kRefusal, removal(member_));
-    return depart("the cluster was reset or restored without that server");
+    refuse(removal(member_));
+    why_ = "the cluster was reset or restored without that server";  // for our own log
+    return;
   }
   if (store::supersedes(name->cluster, around_.own.cluster)) {
     leave("the cluster of this member was replaced");
