@@ -71,9 +71,12 @@ def is_false_report(path: str, line: str) -> bool:
 def analyze(path, flags):
     stamp = os.path.join(FOLDER, path.replace("/", "_"))
     key = key_of(path)
-    if os.path.exists(stamp) and open(stamp).read() == key:
+    filtered_key = key + repr(FALSE_MEMORY_REPORTS)  # for a file that passes only because of that list
+    if os.path.exists(stamp) and open(stamp).read() in (key, filtered_key):
         return ""
     findings = run_tidy("--checks=-*,clang-analyzer-*,-clang-analyzer-optin.performance.Padding", path, "--", *flags)
+    if findings:
+        key = filtered_key
     findings = "\n".join(line for line in findings.splitlines() if not is_false_report(path, line))
     if not findings:
         with open(stamp, "w") as out:
