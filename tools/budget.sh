@@ -31,13 +31,19 @@ settled_rss() {  # settled_rss PID
   for _ in $(seq 25); do rss "$1"; sleep 0.2; done | sort -n | sed -n 1p
 }
 
+median_boot_ms() {
+  for _ in 1 2 3 4 5; do boot_ms; stop_server; done > "$WORK/boot-times"
+  sort -n "$WORK/boot-times" | sed -n 3p
+}
+
 strip -o "$WORK/stripped" "$BUILD_DIR/coracle"
 report node.size $(($(stat -c %s "$WORK/stripped") / 1024))
 report shim.size $((($(stat -c %s "$BUILD_DIR/coracle-shim") + 1023) / 1024))
 
 [ ! $timed ] || own_disk "$WORK/data" 512
 start_server; stop_server  # the second start is the warm one
-if [ $timed ]; then report node.boot "$(boot_ms)"; else start_server; fi
+[ ! $timed ] || report node.boot "$(median_boot_ms)"
+start_server
 server=$(cat "$WORK/server.pid")
 if [ $timed ]; then
   sleep 12  # for the work that follows a start
