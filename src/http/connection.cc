@@ -20,6 +20,9 @@ constexpr size_t kAcceptedBytes = 1024;
 constexpr size_t kSessionBytes = 32 * 1024;
 constexpr size_t kPlainRequestBytesMax = 4 * 1024;
 constexpr Duration kPlainLifetime = seconds(5);
+// A timer that is this late follows a long turn of the loop, during which no input was read.
+constexpr Duration kLateTimer = milliseconds(100);
+constexpr Duration kDeadlineExtension = seconds(1);
 
 // A slot is not given to who sends nothing, or not enough to go on with. What is no hello at all is
 // left to TLS to refuse.
@@ -72,6 +75,22 @@ void Connection::start(std::shared_ptr<const TlsServerContext> tls) {
   secure_ = std::make_unique<SecureStream>(clock(), std::move(session), events);
   const std::string hello = std::exchange(hello_, {});
   secure_->accept_stepwise(std::move(waiting_), hello);
+}
+
+void Connection::step_handshake() {
+  secure_->step_handshake();
+  if (!has_handshake_input()) awaiting_client_since_ = clock().now();
+}
+
+void Connection::on_handshake_input() {
+  earlier_client_time_ = handshake_client_time();
+  awaiting_client_since_.reset();
+  around_.owner.on_handshake_input();
+}
+
+Duration Connection::handshake_client_time() const {
+  const Mono now = around_.clock.now();
+  return earlier_client_time_ + (now - awaiting_client_since_.value_or(now));
 }
 
 void Connection::start_plain(uint16_t local_port) {
@@ -147,7 +166,12 @@ Result<> Connection::adopt(const budget::Owner& owner) {
 }
 
 void Connection::expire_after(Duration wait) {
-  if (!retired_) timer_->arm(is_plain() ? started_ + kPlainLifetime : clock().now() + wait);
+  if (retired_) return;
+  if (is_plain()) return timer_->arm(started_ + kPlainLifetime);
+  const Mono deadline = clock().now() + wait;
+  // HTTP/2 sets a deadline again with each frame, also one that has passed.
+  deadline_ = wait.ns > 0 ? std::optional(deadline) : std::nullopt;
+  timer_->arm(deadline);
 }
 void Connection::expire_never() {
   timer_->disarm();
@@ -176,7 +200,11 @@ void Connection::on_ended(std::string_view) {
 }
 
 void Connection::on_alarm(port::Timer&) {
-  if (protocol_ == nullptr || is_plain() || secure_->finishing()) return evict();
+  if (is_plain() || (secure_ != nullptr && secure_->finishing())) return evict();
+  const Mono now = clock().now();
+  const Duration late = now - std::exchange(deadline_, std::nullopt).value_or(now);
+  if (late >= kLateTimer) return timer_->arm(now + kDeadlineExtension);
+  if (protocol_ == nullptr) return evict();
   protocol_->timed_out();
 }
 

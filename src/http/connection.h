@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/limits.h"
@@ -63,7 +64,7 @@ class Connection final : public budget::Evictable,
   void start(std::shared_ptr<const TlsServerContext> tls);  // takes a handshake slot
   void start_plain(uint16_t local_port);                    // instead, right after the constructor
   void start_local(const budget::Owner& owner);             // likewise
-  void step_handshake() { secure_->step_handshake(); }      // while has_handshake_input()
+  void step_handshake();                                    // while has_handshake_input()
   void stop();
   // Retires it at once, without telling the peer. It is safe anywhere, also inside a call to the
   // Site, which hears of it only in release().
@@ -83,6 +84,7 @@ class Connection final : public budget::Evictable,
   bool is_known() const { return known_; }
   bool is_retired() const { return retired_; }
   Mono started() const { return started_; }
+  Duration handshake_client_time() const;  // spent waiting for the client, not for this server
   const std::string& peer_address() const { return peer_address_; }
 
   // For the protocols.
@@ -102,7 +104,7 @@ class Connection final : public budget::Evictable,
   void start_cleartext();
   void on_bytes(std::string_view bytes) override;         // until start()
   void on_closed(std::string_view) override { evict(); }  // until start()
-  void on_handshake_input() override { around_.owner.on_handshake_input(); }
+  void on_handshake_input() override;
   void on_open() override;
   void on_plain(std::string_view bytes) override;
   void on_turn() override { protocol_->turn(); }
@@ -121,6 +123,9 @@ class Connection final : public budget::Evictable,
   std::string peer_address_;
   PeerIdentity peer_;
   Mono started_;
+  std::optional<Mono> deadline_;               // of timer_, while it may be extended
+  std::optional<Mono> awaiting_client_since_;  // in the handshake
+  Duration earlier_client_time_;
   uint16_t plain_port_ = 0;
   size_t plain_bytes_ = 0;  // received
   bool greeted_ = false;    // hello_ is whole

@@ -259,10 +259,9 @@ void Server::State::on_turn_end() {
 
 void Server::State::on_alarm(port::Timer& timer) {
   if (&timer == next_turn_.get()) return around_.clock.at_turn_end(*this);
-  const Mono patience_began = around_.clock.now() + kHandshakePatience * -1;
   for (const auto& each : connections_) {
     const bool waits_for_client = each->is_shaking_hands() && !each->has_handshake_input();
-    if (waits_for_client && each->started() <= patience_began) each->drop();
+    if (waits_for_client && each->handshake_client_time() >= kHandshakePatience) each->drop();
   }
   around_.clock.at_turn_end(*this);
 }

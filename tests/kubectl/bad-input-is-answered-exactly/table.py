@@ -128,7 +128,7 @@ def framing():
     connection.close()
 
     def send_largest_body(_):
-        own = Connection(ADMIN)
+        own = Connection(ADMIN, timeout=120)  # With sanitizers, each of these bodies takes seconds to parse.
         own.send(begin + b"content-length: 3145728\r\n\r\n" + b" " * (3 * MIB))
         answer = own.answer()
         own.close()

@@ -55,6 +55,43 @@ TEST(HandshakePacing, AHandshakeThatWaitsForTheServerKeepsItsSlot) {
   EXPECT_EQ(slow.open(), slow.peers.size());
 }
 
+TEST(HandshakePacing, TheServersOwnDelayDoesNotCountAgainstAClient) {
+  World world;
+  world.network.holds_for_clients = true;
+  std::vector<std::unique_ptr<Peer>> peers;
+  for (size_t i = 0; i <= limits::kHandshakesMax; i++)
+    peers.push_back(std::make_unique<Peer>(world, alice()));
+  world.network.run();
+  // The clients answer at once, record by record, and the server takes 2.9 s to come back to them.
+  world.clock.time_per_reading = milliseconds(2);
+  world.network.holds_for_clients = false;
+  world.network.piece_bytes = 16;
+  world.network.run();
+  world.network.stuck = true;
+  world.clock.time_per_reading = {};
+  world.clock.pass(milliseconds(2900));
+  world.network.run();
+  world.clock.pass(milliseconds(100));
+  world.network.stuck = false;
+  world.network.run();
+  for (const auto& each : peers)
+    EXPECT_TRUE(each->open && !each->ended) << each->why;
+}
+
+TEST(SlowServer, ARequestThatArrivedDuringALongTurnIsAnswered) {
+  World world;
+  Peer prompt(world);
+  Peer silent(world);
+  world.network.run();
+  prompt.stream.write(kHello);
+  world.clock.pass(limits::kHeaderReadTimeout + seconds(2));
+  world.network.run();
+  EXPECT_TRUE(prompt.got.ends_with("hello"));
+  world.clock.pass(seconds(2));  // late again, but there is only one extension
+  world.network.run();
+  EXPECT_TRUE(silent.ended);
+}
+
 TEST(HandshakePacing, LongTurnsOfOtherWorkDoNotStarveHandshakes) {
   SlowHandshakes slow(40, milliseconds(2));
   for (int turn = 0; turn < 40; turn++)

@@ -220,7 +220,8 @@ TEST(Http2, IdleConnectionsAndUnfinishedRequestsEnd) {
     world.network.turn();
   world.network.stuck = true;
   world.network.run();
-  world.clock.pass(limits::kIdleTimeout);
+  world.clock.pass(limits::kRequestTimeout);
+  world.clock.pass(limits::kIdleTimeout - limits::kRequestTimeout);
   world.network.stuck = false;
   world.network.run();
   EXPECT_TRUE(idle.ended);

@@ -427,6 +427,25 @@ TEST(Server, HandshakesAreBoundedAndTheStuckGiveWay) {
     EXPECT_TRUE(each->closed);
 }
 
+TEST(Server, SendingSingleBytesDoesNotKeepAHandshakeSlot) {
+  World world;
+  const std::string hello = client_hello(world);
+  std::vector<std::unique_ptr<Silent>> slow;
+  for (size_t i = 0; i < limits::kHandshakesMax; i++)
+    slow.push_back(std::make_unique<Silent>(world, hello));
+  Peer peer(world);
+  world.network.run();
+  for (const char* byte : {"\x16", "\x03", "\x03"}) {
+    for (const auto& each : slow)
+      each->stream->send(byte);
+    world.network.run();
+    EXPECT_FALSE(peer.open);
+    world.clock.pass(seconds(1));
+  }
+  world.network.run();
+  EXPECT_TRUE(peer.open);
+}
+
 TEST(Server, ConnectionsPerAddressAreBounded) {
   World world;
   const auto tls = world.client_tls();
