@@ -38,7 +38,7 @@ complaint() {
     pki/ca.* | pki/peer-ca.* | pki/service-account.key | pki/secrets.key) echo "^coracle server: .*$1.* copy" ;;
     store/log/*) echo "^coracle server: .*${1%/*}.*coracle restore" ;;
     store/state.db*) echo "^coracle server: .*${1%%.db*}.db.*coracle restore\|^E .*coracle restore.*${1%%.db*}.db" ;;
-    agent.json) echo "^coracle agent: .*$1.*--join" ;;
+    agent.json) echo "^coracle agent: .*\($1.*--join\|--join.*$1\)" ;;
     images/config/*) echo "^[EW] .*load or pull.*$1\|^[EW] .*$1.*load or pull" ;;
   esac
 }
@@ -69,7 +69,7 @@ trial() {  # trial FILE HOW
   pattern=$(complaint "$1")
   is_named() { [ -n "$pattern" ] && grep -q "$pattern" "$WORK/${1%%/*}/log"; }
   until is_named "$1"; do
-    if whole > "$WORK/$CASE.last" 2>&1; then
+    if whole > "$WORK/$CASE.last" 2>&1 && ! is_named "$1"; then  # The daemon may have started meanwhile.
       # Parts of the store's files are unused, and the log makes up for the database's latest writes.
       [ -z "$pattern" ] || [[ $1 = */store/* ]] || fail "the damage was not noticed"
       echo rebuilt
