@@ -7,6 +7,17 @@ FIXTURE=$TOP/tests/upgrade/release-${FIXTURE_NAME:-0.1.0}.tar.gz  # "0.1.0" is o
 # released COMMAND...: runs a function of lib.sh with the binary $RELEASED and the shim beside it
 released() { CORACLE=$RELEASED BUILD_DIR=$(dirname "$RELEASED") "$@"; }
 
+# 50f4532 tries to store its --token once at each start, and on a slow machine before the namespace exists.
+start_released_with_token() {  # start_released_with_token N TOKEN OPTIONS...
+  released start_server "$1" --token "${@:2}"
+  eventually 20 ks "$1" get namespace kube-system
+  if grep -q 'the token was not kept' "$WORK/h$1/log"; then
+    stop_daemon "$1"
+    released start_server "$1" --token "${@:2}"
+  fi
+  eventually 20 ks "$1" -n kube-system get secret "bootstrap-token-${2%%.*}"
+}
+
 # Volumes and Pod records name their data directory, so the fixture's is at the same path wherever the tests run.
 use_fixed_data_path() {  # use_fixed_data_path N...
   local n

@@ -4,8 +4,8 @@
 # deleted. Once upgraded, it keeps the labels and loses the right to set more. A token alone does not give that right.
 own_hosts 6 7 8
 token=labels.0123456789abcdef
-released start_server 6 --token $token
 export KUBECONFIG=$WORK/h6/kubeconfig
+start_released_with_token 6 $token
 eventually 20 is_ready 6
 labels=(--node-label node-role.kubernetes.io/worker=true --node-label kubernetes.io/role=edge)
 released start_agent 7 --join "$(address 6)" --token $token "${labels[@]}"

@@ -6,7 +6,7 @@ own_hosts 6 7 8 9
 export KUBECONFIG=$WORK/h6/kubeconfig
 token=adopts.0123456789abcdef
 options=(--api-vip 172.30.0.90 --load-balancer-pool 172.30.0.200-172.30.0.210)
-released start_server 6 --token $token "${options[@]}"
+start_released_with_token 6 $token "${options[@]}"
 eventually 20 is_ready 6
 for n in 7 8; do released start_server $n --join "$(address 6)" --token $token "${options[@]}"; done
 eventually_equal 30 3 voters_by 6
