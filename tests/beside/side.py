@@ -44,15 +44,15 @@ class Side:
         self.agents = self.connect()
         for prefix, plurals in WATCHED.items():
             for plural in plurals.split():
-                threading.Thread(target=self.watch, args=(f"{prefix}/{plural}",), daemon=True).start()
+                connection = self.connect()  # Not in the thread, where a failure would show only as missing objects.
+                connection.request("GET", f"{prefix}/{plural}?watch=1&resourceVersion=0&timeoutSeconds=3600")
+                threading.Thread(target=self.watch, args=(connection,), daemon=True).start()
         threading.Thread(target=self.serve, daemon=True).start()
 
     def connect(self):
         return http.client.HTTPSConnection("127.0.0.1", self.port, context=_context)
 
-    def watch(self, path):
-        connection = self.connect()
-        connection.request("GET", path + "?watch=1&resourceVersion=0&timeoutSeconds=3600")
+    def watch(self, connection):
         for line in connection.getresponse():
             event = json.loads(line)
             uid = event["object"]["metadata"]["uid"]

@@ -14,6 +14,7 @@ configure_containerd() {
   chmod +x "$WORK/marked-runc"
   cat > "$WORK/containerd.toml" << TOML
 version = 2
+timeouts = {"io.containerd.timeout.task.state" = "60s"}  # With the default of 2 s, containers fail to start on a busy machine.
 root = "$WORK/containerd"
 disabled_plugins = ["io.containerd.internal.v1.opt"]
 [plugins."io.containerd.grpc.v1.cri"]

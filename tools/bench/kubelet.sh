@@ -29,6 +29,7 @@ start_containerd() {  # start_containerd N
     "ipam": {"type": "host-local", "subnet": "10.42.4.0/24"}}]}' > "$WORK/cni/pods.conflist"
   cat > "$WORK/containerd.toml" << END
 version = 2
+timeouts = {"io.containerd.timeout.task.state" = "60s"}  # With the default of 2 s, containers fail to start on a busy machine.
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "coracle.local/pause:1"
 restrict_oom_score_adj = true

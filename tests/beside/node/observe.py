@@ -153,6 +153,14 @@ def create_all():
         call("POST", PODS, complete_pod(name, spec))
 
 
+def provoke_back_off_report(pod):
+    """The kubelet reports a back-off only when something makes it sync the Pod, and a busy one may miss the first."""
+    if any(each["restartCount"] > 1 for each in statuses(pod)):
+        call("DELETE", f"{PODS}/crashing?gracePeriodSeconds=0")
+        call("POST", PODS, complete_pod("crashing", SPECS["crashing"]))
+    call("PATCH", f"{PODS}/crashing", {"metadata": {"annotations": {"poll": str(time.monotonic())}}})
+
+
 def record_all():
     """Takes each Pod in the state that it waits for, as some leave that state again."""
     reached, latest = {}, {}
@@ -163,15 +171,15 @@ def record_all():
         for name, pod in latest.items():
             if re.search(SPECS[name].get("until", "Ready"), state_of(pod)):
                 reached.setdefault(name, pod)
-        if "crashing" not in reached:  # The kubelet reports the back-off only when something makes it sync the Pod.
-            call("PATCH", f"{PODS}/crashing", {"metadata": {"annotations": {"poll": str(time.monotonic())}}})
+        if "crashing" not in reached:
+            provoke_back_off_report(latest["crashing"])
     for name, pod in latest.items():
         if name not in reached:
             record(name, pod, [f"stays {state_of(pod)}"])
         record_pod(name, reached[name] if name == "crashing" and name in reached else pod)
     for event in call("GET", "/api/v1/namespaces/default/events")["items"]:
-        if pod := latest.get(event["involvedObject"]["name"]):
-            about = event["involvedObject"]
+        about = event["involvedObject"]
+        if (pod := latest.get(about["name"])) and about["uid"] == pod["metadata"]["uid"]:
             record(about["name"], pod, [f"event {event['type']} {event['reason']} {about.get('fieldPath', '')}"])
     FACTS["node"] = [f"{group} {line}" for group in (".", "burstable", "besteffort") for line in cgroup_values(group)]
 
