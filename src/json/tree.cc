@@ -263,11 +263,10 @@ Result<Node> Tree::parse(std::string_view text, ParseNotes* notes) {
   root_ = nullptr;
   arena_ = Arena();
   Result<Item*> read = Scanner(arena_, text, notes).document();
-  if (!read && text.size() <= limits::kJsonBytesMax && text.find('\0') == std::string_view::npos) {
-    // Go reads bytes that are not UTF-8 as U+FFFD, which is too long to be decoded in place.
-    const std::string repaired = repair_utf8(text);
-    if (repaired.size() != text.size()) return parse(repaired, notes);
-  }
+  // Go reads bytes that are not UTF-8 as U+FFFD, which is too long to be decoded in place.
+  if (!read && text.size() <= limits::kJsonBytesMax && text.find('\0') == std::string_view::npos &&
+      !is_utf8(text))
+    return parse(repair_utf8(text), notes);
   root_ = TRY(std::move(read));
   return root();
 }
