@@ -18,6 +18,8 @@ WORKLOADS = {"Pod", "Deployment", "ReplicaSet", "DaemonSet", "StatefulSet", "Job
 # Each item of these lists is started or created by itself, and that reads its Pod. The work is their number, which has a limit, times the
 # size of the Pod. In pairs they therefore keep one length while the rest grows, and a last run has everything at its full size.
 ACTED_ON_SINGLY = {"containers", "initContainers", "ephemeralContainers", "resourceClaims", "volumeClaimTemplates"}
+# The scheduler tries again after this warning. Without a wait, only the slower of the two measurements would include the Pod's start.
+AWAITS_OWN_CLAIM = "waiting for ephemeral volume controller"
 DEVICE_USERS = {"ResourceClaim": "resourceClaimName", "ResourceClaimTemplate": "resourceClaimTemplateName"}
 STRINGS = {"type": "array", "maxItems": 1000000, "items": {"type": "string"}}
 CUSTOM_SCHEMA = {"type": "object", "properties": {"spec": {"type": "object", "properties": {
@@ -177,7 +179,7 @@ class Subject:
 
     def warnings(self, uid):
         events = self.cluster.get(f"{CORE}/events?fieldSelector=involvedObject.uid={uid},type=Warning")["items"]
-        return next((f"{event['reason']}: {event['message'][:200]}" for event in events), None)
+        return next((f"{event['reason']}: {event['message'][:200]}" for event in events if AWAITS_OWN_CLAIM not in event["message"]), None)
 
     def progress(self, url):
         """How far the object's Pod has come, or None while that is open."""
@@ -218,7 +220,12 @@ class Subject:
             request("POST", CORE + "/pods", pod_on(self.node, "user", resourceClaims=[claim]))
         elif self.kind.kind not in WORKLOADS:
             return "running"
-        return self.cluster.wait_for("a Pod to run, or a warning", lambda: self.progress(url), 3, "the daemons became idle before")
+
+        def final_progress():
+            progress = self.progress(url)
+            return None if AWAITS_OWN_CLAIM in (progress or "") else progress
+
+        return self.cluster.wait_for("a Pod to run, or a warning", final_progress, 3, "the daemons became idle before")
 
     def remove(self, url):
         request = self.cluster.request

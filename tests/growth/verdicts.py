@@ -41,7 +41,7 @@ def named_limit(answer):
 
 def check_growth(cluster, action, size):
     """Runs `action` with a tenth of `size` and with `size`. Returns its last result and the largest growth."""
-    for tries_left in (3, 2, 1, 0):  # Timers add work to some measurements, and to more of them on a busy machine.
+    for tries_left in (1, 0):  # Timers add work to some measurements, and to more of them on a busy machine.
         _, small = cluster.measure(lambda: action(-(-size // FACTOR)))
         result, large = cluster.measure(lambda: action(size))
         worst, text = 0, ""
