@@ -3,6 +3,7 @@
 
 A pod runs and is ready at once, unless its image says `unready` or `exit-N`; the annotation `does` says the same later on.
 One with the annotation `lingers` does not end when it is deleted. A node with the annotation `silent` has no agent."""
+import concurrent.futures
 import http.client
 import json
 import os
@@ -42,15 +43,19 @@ class Side:
         self.work = queue.Queue()
         self.addresses = 0
         self.agents = self.connect()
-        for prefix, plurals in WATCHED.items():
-            for plural in plurals.split():
-                connection = self.connect()  # Not in the thread, where a failure would show only as missing objects.
-                connection.request("GET", f"{prefix}/{plural}?watch=1&resourceVersion=0&timeoutSeconds=3600")
+        paths = [f"{prefix}/{plural}" for prefix, plurals in WATCHED.items() for plural in plurals.split()]
+        with concurrent.futures.ThreadPoolExecutor(len(paths)) as pool:  # All connect at once, and a failure is raised here.
+            for connection in pool.map(self.open_watch, paths):
                 threading.Thread(target=self.watch, args=(connection,), daemon=True).start()
         threading.Thread(target=self.serve, daemon=True).start()
 
     def connect(self):
         return http.client.HTTPSConnection("127.0.0.1", self.port, context=_context)
+
+    def open_watch(self, path):
+        connection = self.connect()
+        connection.request("GET", path + "?watch=1&resourceVersion=0&timeoutSeconds=3600")
+        return connection
 
     def watch(self, connection):
         for line in connection.getresponse():

@@ -171,7 +171,7 @@ def record_all():
         for name, pod in latest.items():
             if re.search(SPECS[name].get("until", "Ready"), state_of(pod)):
                 reached.setdefault(name, pod)
-        if "crashing" not in reached:
+        if "crashing" not in reached and pathlib.Path(OUTPUT).stem == "kubelet":
             provoke_back_off_report(latest["crashing"])
     for name, pod in latest.items():
         if name not in reached:
