@@ -77,23 +77,23 @@ void Census::see_owners(const api::Change& change) {
 void Census::index_dependent(const api::Object& object, bool is_added) {
   api::Skimmer skimmer(object.text());
   if (!skimmer.enter("metadata") || !skimmer.enter("ownerReferences") || !skimmer.take('[')) return;
+  std::vector<uint64_t> hashes;
   do {
     const std::string_view owner = skimmer.take_value();
     if (&object.kind() == &api::kPod && contains(owner, "\"controller\":true")) continue;
-    const size_t hash = std::hash<std::string_view>{}(api::skim(owner, {"uid"}));
-    if (is_added)
-      other_dependents_.emplace(hash, object.key());
-    else
-      other_dependents_.erase({hash, object.key()});
+    hashes.push_back(std::hash<std::string_view>{}(api::skim(owner, {"uid"})));
   } while (skimmer.take(','));
+  if (is_added)
+    other_dependents_.add(hashes, object.key());
+  else
+    other_dependents_.remove(hashes, object.key());
 }
 
 std::vector<api::Key> Census::other_dependents(std::string_view uid) const {
   std::vector<api::Key> keys;
   const size_t hash = std::hash<std::string_view>{}(uid);
-  for (auto at = other_dependents_.lower_bound({hash, {}});
-       at != other_dependents_.end() && at->first == hash; ++at) {
-    const api::StoredName name = api::parse_storage_key(at->second);
+  for (const std::string_view key : other_dependents_.find(hash)) {
+    const api::StoredName name = api::parse_storage_key(key);
     if (name.kind != nullptr)
       keys.push_back({name.kind, std::string(name.ns), std::string(name.name)});
   }

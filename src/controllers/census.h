@@ -16,6 +16,7 @@
 #include "api/pod/pod_names.h"
 #include "api/selector.h"
 #include "base/ip.h"
+#include "base/key_index.h"
 #include "controllers/news.h"
 #include "controllers/owners.h"
 
@@ -107,7 +108,7 @@ class Census {
   std::map<std::string, api::PodNames, std::less<>> alike_;
   std::map<std::string, api::PodNames, std::less<>> controlled_;  // by the controller's uid
   // Storage keys behind the hash of an owner's uid.
-  std::set<std::pair<size_t, std::string>> other_dependents_;
+  KeyIndex other_dependents_;
   std::set<std::string, std::less<>> orphans_;  // storage keys
   // Names of Services behind the hash of their namespace and one label that they select.
   std::set<std::pair<size_t, std::string>> selecting_;

@@ -32,24 +32,24 @@ uint64_t Owners::hash(std::string_view uid) {
   return value;
 }
 
-void Owners::add(const api::Object& object, const std::string& key) {
+std::vector<uint64_t> Owners::hashes(const api::Object& object) {
+  std::vector<uint64_t> all;
   for (const std::string& uid : owner_uids(object))
-    pairs_.emplace(hash(uid), key);
+    all.push_back(hash(uid));
+  return all;
+}
+
+void Owners::add(const api::Object& object, const std::string& key) {
+  index_.add(hashes(object), key);
 }
 
 void Owners::remove(const api::Object& object, const std::string& key) {
-  for (const std::string& uid : owner_uids(object))
-    pairs_.erase({hash(uid), key});
+  index_.remove(hashes(object), key);
 }
 
 std::vector<std::string> Owners::keys_of(std::string_view uid) const {
-  const uint64_t wanted = hash(uid);
-  std::vector<std::string> keys;
-  for (auto pair = pairs_.lower_bound({wanted, ""}); pair != pairs_.end() && pair->first == wanted;
-       ++pair) {
-    keys.push_back(pair->second);
-  }
-  return keys;
+  const std::vector<std::string_view> keys = index_.find(hash(uid));
+  return {keys.begin(), keys.end()};
 }
 
 }  // namespace coracle::store

@@ -4,13 +4,12 @@
 #pragma once
 
 #include <cstdint>
-#include <set>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "api/object.h"
+#include "base/key_index.h"
 
 namespace coracle::store {
 
@@ -25,7 +24,8 @@ class Owners {
 
  private:
   static uint64_t hash(std::string_view uid);
-  std::set<std::pair<uint64_t, std::string>> pairs_;
+  static std::vector<uint64_t> hashes(const api::Object& object);
+  KeyIndex index_;
 };
 
 }  // namespace coracle::store
