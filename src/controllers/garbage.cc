@@ -23,6 +23,7 @@ constexpr std::string_view kForeground = "foregroundDeletion";
 constexpr std::string_view kOrphan = "orphan";
 constexpr size_t kCallsPerPlan = 256;
 constexpr size_t kSearchesPerPlan = 4;  // Each reads all namespaces, only to explain a deletion.
+constexpr size_t kEventsPerPlan = 4;    // Each holds the name, which may be very long.
 constexpr Duration kJustMade = seconds(10);
 
 // Whether `is_wanted` is true for a dependent. It sees them one at a time, as they may be large,
@@ -157,7 +158,8 @@ void plan_as_dependent(const Now& now, const Parsed& object, api::Plan& plan) {
         waiting.push_back(reference["uid"].string());
         break;
       case OwnerState::kMisplaced:
-        plan.notes.push_back(misplaced_owner(object, reference));
+        if (plan.notes.size() < kEventsPerPlan)
+          plan.notes.push_back(misplaced_owner(object, reference));
         ++solid;
         break;
       case OwnerState::kThere:
