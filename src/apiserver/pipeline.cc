@@ -40,6 +40,7 @@
 #include "apiserver/rest/managed_fields.h"
 #include "apiserver/rest/managed_versions.h"
 #include "apiserver/rest/metadata.h"
+#include "apiserver/rest/object_limits.h"
 #include "apiserver/rest/watch.h"
 #include "apiserver/rest/write.h"
 #include "apiserver/route.h"
@@ -237,6 +238,7 @@ Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (writes_object(request)) {
     settle_zero_values(request, request.object);
+    TRY(check_defaulted_size(request));
     // A new object and its managed fields always fit. A change adds to what the old one had.
     const bool adds = !request.applied && request.old["metadata"]["managedFields"];
     const Result<> fits = adds ? check_memory(parts, request, {.object = 1, .old = 1}) : Result<>();

@@ -104,8 +104,9 @@ class DefaultsWalk {
     if (at) replace(value, write_timestamp(*at, micro ? 6 : 0));
   }
 
-  void replace(json::Node value, std::string_view text) {
-    value.replace_with(scratch_.make_object().set("text", text));
+  static void replace(json::Node value, std::string_view text) {
+    json::Tree tree;  // A shared one would keep every text until the end of the walk.
+    value.replace_with(tree.make_object().set("text", text));
   }
 
   json::Tree scratch_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/rest/object_limits.h"
 
+#include "apiserver/request_memory.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/extent.h"
@@ -24,7 +25,24 @@ const ObjectLimits& limits_of(const Request& request) {
   return grows && !request.http.path.empty() ? kClientLimits : kServerLimits;
 }
 
+Result<> too_many_values(const ObjectLimits& most) {
+  return fail(Code::kTooLarge,
+              join({"Request entity too large: the limit is 131072 keys in a map, and ",
+                    std::to_string(most.values), " values"}));
+}
+
 }  // namespace
+
+Result<> check_defaulted_size(const Request& request) {
+  if (held_bytes(request) < limits::kObjectBytesMax) return {};
+  if (request.stored && request.stored->deleting()) return {};  // The write may remove it.
+  const json::Node object = request.object;
+  size_t values =
+      json::extent_of(object).nodes - json::extent_of(object["metadata"]["managedFields"]).nodes;
+  if (!request.writes_status()) values -= json::extent_of(object["status"]).nodes;
+  if (values <= kServerLimits.values) return {};
+  return too_many_values(kClientLimits);
+}
 
 bool fits_with_managed_fields(std::string_view text, json::Node object) {
   constexpr size_t kDepthMax =
@@ -47,9 +65,7 @@ Result<> check_object_limits(const Request& request) {
   // Patches and protobuf can make what the JSON parser would refuse, and stored text must parse.
   const json::Extent extent = json::extent_of(request.object);
   if (extent.keys <= limits::kJsonKeysMax && extent.nodes <= most.values) return {};
-  return fail(Code::kTooLarge,
-              join({"Request entity too large: the limit is 131072 keys in a map, and ",
-                    std::to_string(most.values), " values"}));
+  return too_many_values(most);
 }
 
 }  // namespace coracle::apiserver

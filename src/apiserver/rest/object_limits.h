@@ -8,6 +8,10 @@
 
 namespace coracle::apiserver {
 
+// Defaults can multiply the values of a body. This refuses what can no longer be stored, before its
+// managed fields and its validation take memory too. Parts that may yet be dropped do not count.
+Result<> check_defaulted_size(const Request& request);
+
 // Whether an object with its managedFields is small enough. They have as many values again as the
 // object, and lie deeper.
 bool fits_with_managed_fields(std::string_view text, json::Node object);

@@ -58,6 +58,15 @@ TEST_F(RequestMemoryTest, OneThatWouldExceedTheMemoryIsRefusedAndTheObjectStaysR
   EXPECT_EQ(bench_.get(path)->status, 404);
 }
 
+TEST_F(RequestMemoryTest, AnObjectThatItsDefaultsMakeTooLargeIsRefusedBeforeValidation) {
+  std::string service = R"({"metadata":{"name":"a"},"spec":{"ports":[)";
+  for (int count = 0; count < 200'000; ++count)
+    service += "{},";
+  const auto refused = bench_.create("/api/v1/namespaces/default/services", service + "{}]}}");
+  EXPECT_EQ(refused->status, 413);
+  EXPECT_TRUE(refused->message().ends_with("258048 values"));
+}
+
 TEST_F(RequestMemoryTest, APolicyThatCannotBeEvaluatedForLackOfMemoryLetsNothingPass) {
   const std::string root = "/apis/admissionregistration.k8s.io/v1/";
   ASSERT_EQ(bench_

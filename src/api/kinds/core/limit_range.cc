@@ -6,6 +6,7 @@
 #include "api/kinds/checks.h"
 #include "api/meta.h"
 #include "api/quantity.h"
+#include "api/schema/default_budget.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -41,19 +42,23 @@ constexpr Column kColumns[] = {
     {.name = "Created At", .cell = text_at<"metadata.creationTimestamp">, .type = "date"},
 };
 
-void copy_missing(json::Node into, json::Node from) {
+void copy_missing(json::Node into, json::Node from, DefaultBudget& budget) {
+  constexpr std::string_view kMemberSyntax = R"("":"")";
   for (const json::Node amount : from) {
-    if (!into[amount.key()]) into.set(amount.key(), amount);
+    if (budget.is_spent() || into[amount.key()]) continue;
+    into.set(amount.key(), amount);
+    budget.add(amount.key().size() + amount.string().size() + kMemberSyntax.size(), 1);
   }
 }
 
 // core/v1 SetDefaults_LimitRangeItem
 void fill_defaults(json::Node range) {
+  DefaultBudget budget;
   for (const json::Node limit : range["spec"]["limits"]) {
     if (limit["type"].string() != "Container") continue;
-    if (limit["max"]) copy_missing(limit.object("default"), limit["max"]);
-    if (limit["default"]) copy_missing(limit.object("defaultRequest"), limit["default"]);
-    if (limit["min"]) copy_missing(limit.object("defaultRequest"), limit["min"]);
+    if (limit["max"]) copy_missing(limit.object("default"), limit["max"], budget);
+    if (limit["default"]) copy_missing(limit.object("defaultRequest"), limit["default"], budget);
+    if (limit["min"]) copy_missing(limit.object("defaultRequest"), limit["min"], budget);
   }
 }
 
