@@ -23,7 +23,8 @@ struct Pending {
   Mono arrived;
   bool lazy = false;
 
-  size_t bytes() const { return foreign.size() + proposal.text.size(); }
+  // Of its entry, apart from a bounded rest. The name is in the key as well as in the text.
+  size_t bytes() const { return foreign.size() + proposal.name.size() + proposal.text.size(); }
 };
 
 class ProposalQueue {

@@ -14,7 +14,7 @@ namespace {
 // u32 crc of the rest, u32 key bytes (0: the end), u32 value bytes, u64 create_rev, u64 mod_rev,
 // u64 revisions, u32 flags, key, value. The end: rows as create_rev, sum of all crcs as flags.
 constexpr size_t kHeadBytes = 40;
-constexpr size_t kKeyBytesMax = 4096;
+constexpr size_t kKeyBytesMax = limits::kSegmentBytes;  // whatever the log can have held
 
 uint32_t put_row(std::string& out, const RowFields& row) {
   std::string bytes;

@@ -16,8 +16,8 @@ namespace coracle::store {
 namespace {
 
 constexpr size_t kFormBytes = 256 * 1024;  // of entries at a time; a larger one goes alone
-constexpr size_t kKeyRoom = 1024;
-constexpr size_t kLogReserve = 512;  // for what raft itself must write
+constexpr size_t kEntryOverhead = 1024;    // what an entry has beyond Pending::bytes(), at most
+constexpr size_t kLogReserve = 512;        // for what raft itself must write
 constexpr uint32_t kFullRetryAfter = 10;
 constexpr Duration kLeaderWait = seconds(2);  // for a leader to be found
 // For a proposal to be applied: while there is no leader, and behind several slow syncs.
@@ -33,6 +33,11 @@ Error limit_error(uint64_t bytes_max) {
   return unavailable(join({"the database is at its limit of ", std::to_string(bytes_max >> 20),
                            " MiB: delete objects, or raise the cluster setting max-store-size"}),
                      1);
+}
+
+Error too_large(std::string_view subject, size_t bytes_max) {
+  return fail(Code::kTooLarge,
+              join({subject, " larger than ", std::to_string(bytes_max), " bytes"}));
 }
 
 Error not_leader_error() {
@@ -125,9 +130,11 @@ std::optional<Mono> Proposer::due(Stance stance) const {
 bool Proposer::has_room(const Pending& pending, Stance stance) const {
   if (sent_.size() >= limits::kProposalsMax) return false;
   if (stance != Stance::kLeading) return true;
+  if (pending.bytes() > entry_bytes_max())
+    return true;  // It is refused, and must not block others.
   const uint64_t waiting = parts_.appender->waiting_bytes();
   if (waiting > kFormBytes || (parts_.flusher.must_wait() && !parts_.flusher.full())) return false;
-  const uint64_t needed = waiting + record_bytes(pending.bytes() + kKeyRoom) + kLogReserve;
+  const uint64_t needed = waiting + record_bytes(pending.bytes() + kEntryOverhead) + kLogReserve;
   return needed <= parts_.log.room() || parts_.flusher.full();
 }
 
@@ -142,8 +149,8 @@ std::vector<raft::Payload> Proposer::form(Stance stance,
   if (stance == Stance::kLeading) ledger_.continue_at(term, first_index);
   while (stance != Stance::kWaiting && !queue_.empty() && bytes < kFormBytes) {
     if (!has_room(queue_.front(), stance)) break;
-    if (bytes > 0 && bytes + queue_.front().bytes() + kKeyRoom > parts_.log.room()) break;
-    const uint64_t most = bytes + queue_.front().bytes() + kKeyRoom * (batch.size() + 1);
+    if (bytes > 0 && bytes + queue_.front().bytes() + kEntryOverhead > parts_.log.room()) break;
+    const uint64_t most = bytes + queue_.front().bytes() + kEntryOverhead * (batch.size() + 1);
     if (stance == Stance::kLeading && most > bytes_max) break;
     Pending pending = queue_.pop();
     if (waits_for_turn(pending)) continue;
@@ -195,15 +202,16 @@ void Proposer::release_deferred(raft::Index applied) {
     refuse(deferred_.front().waiter, std::move(deferred_.front().error));
 }
 
-Result<> Proposer::check_room(const Mutation& mutation, size_t text_bytes) const {
-  const size_t most = parts_.log.batch_bytes_max() - 2 * kRecordHeaderBytes - kKeyRoom;
-  if (text_bytes > kStoredBytesMax || text_bytes > most) {
-    return fail(Code::kTooLarge, join({"the object is larger than ",
-                                       std::to_string(std::min(kStoredBytesMax, most)), " bytes"}));
-  }
+size_t Proposer::entry_bytes_max() const {
+  return parts_.log.batch_bytes_max() - 2 * kRecordHeaderBytes - kEntryOverhead;
+}
+
+Result<> Proposer::check_room(const Mutation& mutation, size_t bytes) const {
+  if (mutation.text.size() > kStoredBytesMax) return too_large("the object is", kStoredBytesMax);
+  if (bytes > entry_bytes_max()) return too_large("the object and its key are", entry_bytes_max());
   if (parts_.flusher.stuck()) return full_error();
   const uint64_t needed =
-      parts_.appender->waiting_bytes() + record_bytes(text_bytes + kKeyRoom) + kLogReserve;
+      parts_.appender->waiting_bytes() + record_bytes(bytes + kEntryOverhead) + kLogReserve;
   if (parts_.flusher.full() && needed > parts_.log.room()) return full_error();
   if (!parts_.flusher.full() && !parts_.flusher.over_limit()) return {};
   const WriteEffect effect = effect_of(mutation, parts_.state);
@@ -265,7 +273,7 @@ Result<Proposer::Admitted> Proposer::admit(Proposal& proposal, Stance stance, ra
     return stale_error();
   const std::string key = api::storage_key(*proposal.kind, proposal.ns, proposal.name);
   TRY(check_room({proposal.operation, proposal.expected, key, proposal.text},
-                 proposal.text.size()));
+                 proposal.name.size() + proposal.text.size()));
   std::string stored = parts_.state.vault().seal(key, proposal.text);
   if (stored.empty() && may_pack_) stored = pack(proposal.text);
   const Mutation mutation{proposal.operation, proposal.expected, key,
@@ -296,7 +304,7 @@ raft::Payload Proposer::admit_foreign(const Pending& pending, raft::Index index)
   const raft::Payload& payload = pending.foreign;
   std::optional<Mutation> mutation = Mutation::decode(payload.view());
   ASSERT(mutation);
-  Result<> allowed = check_room(*mutation, mutation->text.size());
+  Result<> allowed = check_room(*mutation, pending.bytes());
   if (allowed) allowed = order(*mutation, pending.proposal, index);
   if (!allowed)
     return raft::Payload(Refusal{mutation->origin, std::move(allowed).error()}.encode());

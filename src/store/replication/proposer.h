@@ -109,7 +109,8 @@ class Proposer {
   void refuse_in_time(const Pending& pending, Error error);
   bool waits_for_turn(Pending& pending);
   bool has_room(const Pending& pending, Stance stance) const;
-  Result<> check_room(const Mutation& mutation, size_t text_bytes) const;
+  size_t entry_bytes_max() const;  // An entry must fit into one segment of the log.
+  Result<> check_room(const Mutation& mutation, size_t bytes) const;  // as Pending::bytes()
   Result<> order(const Mutation& mutation, const Proposal& proposal, raft::Index index);
   Result<> check_expectation(const Mutation& mutation, raft::Index index);
   Result<Admitted> admit(Proposal& proposal, Stance stance, raft::EntryId entry);

@@ -480,6 +480,45 @@ TEST_F(GroupTest, ABackupBecomesANewClusterWhoseVersionsGoOn) {
   EXPECT_TRUE((*store)->membership().standing().leading);
 }
 
+TEST_F(GroupTest, AnEntryIsStoredOrRefusedWhateverTheLengthOfItsKey) {
+  group.segment_bytes = 256 * 1024;  // so that the texts are too long to be packed
+  grow(3);
+  for (raft::NodeId at = 1; at <= 3; ++at) {
+    // The entry has the name three times: as the key, the name and the UID.
+    const std::string fits(85'000 + at, 'n');
+    EXPECT_NE(put(at, fits, "1"), 0u) << at;
+    for (const size_t bytes : {87'400u, 120'000u, 600'000u}) {
+      const auto outcome = propose(at, std::string(bytes, 'n'), "1");
+      settle(*outcome);
+      ASSERT_TRUE(outcome->error) << bytes << " at " << at;
+      ASSERT_EQ(outcome->error->code, Code::kTooLarge) << bytes << " at " << at;
+    }
+  }
+  EXPECT_NE(put(1, "afterwards", "1"), 0u);
+}
+
+TEST_F(GroupTest, ALongKeyIsCopiedBySnapshotsAndBackups) {
+  grow(1);
+  const std::string name(10'000, 'n');
+  ASSERT_NE(put(1, name, "1"), 0u);
+  std::string bytes;
+  auto source = group.store(1).backup().value();
+  for (std::string chunk; source->next(chunk).value();)
+    bytes += chunk;
+  source.reset();
+  port_sim::SimDisk& disk = world.machine("spare").disk();
+  ASSERT_TRUE(disk.write_file("/backup", bytes, 0600));
+  StoreOptions options;
+  options.directory = "/restored";
+  EXPECT_TRUE(restore_store(options, disk, "/backup"));
+
+  const Result<raft::NodeId> added = group.add(false);
+  ASSERT_TRUE(added) << added.error().message;
+  ASSERT_TRUE(group.settle_all());
+  EXPECT_GT(group.net().snapshots(), 0u);
+  EXPECT_EQ(value(*added, name), "1");
+}
+
 TEST_F(GroupTest, TheRosterKnowsWhoWasRemoved) {
   Roster roster = Roster::founded(7, {1, "a", {}, {}});
   roster.granted({1, 1, MemberVerb::kPut, {2, "b", {}, {}}});
