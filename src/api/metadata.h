@@ -9,6 +9,8 @@ namespace coracle::api {
 
 void validate_metadata(const Kind& kind, json::Node metadata, Errors& errors);
 bool has_owner(std::string_view finalizer);  // a domain or Kubernetes
+// Of new objects only, so that a stored object with a longer name can still be changed.
+void validate_name_length(const Kind& kind, json::Node metadata, Errors& errors);
 // Of new objects only: upstream lets many kinds have any finalizer later.
 void validate_first_finalizers(const Kind& kind, json::Node metadata, Errors& errors);
 

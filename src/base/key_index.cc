@@ -8,12 +8,14 @@ bool KeyIndex::Entry::operator<(const Entry& other) const {
 }
 
 void KeyIndex::add(std::span<const uint64_t> hashes, std::string key) {
+  if (hashes.empty()) return;
   const auto shared = std::make_shared<const std::string>(std::move(key));
   for (const uint64_t hash : hashes)
     entries_.insert({hash, shared});
 }
 
 void KeyIndex::remove(std::span<const uint64_t> hashes, std::string key) {
+  if (hashes.empty()) return;
   const auto shared = std::make_shared<const std::string>(std::move(key));
   for (const uint64_t hash : hashes)
     entries_.erase(Entry{hash, shared});

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A multimap from hashes to keys. A key is held once, however many hashes lead to it: an object may
-// have hundreds of owners and a name of a megabyte.
+// have hundreds of owners and a name of several KiB.
 #pragma once
 
 #include <cstdint>

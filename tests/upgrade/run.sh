@@ -14,7 +14,7 @@ if [ $# = 1 ] && [ -z "${RELEASE:-}${RELEASED:-}" ]; then
 fi
 [ "$(id -u)" != 0 ] || RELEASED=$("$TOP/tools/released.sh")
 export RELEASED
-names=(a-live-cluster-is-upgraded running-pods-pass-between-releases)
+names=(a-live-cluster-is-upgraded running-pods-pass-between-releases a-long-name-of-the-release-stays-usable)
 if [ "${RELEASE:-50f4532}" = 50f4532 ]; then
   names+=(an-agent-of-the-release-keeps-its-labels former-members-of-the-release-are-fenced one-server-is-rolled-back
     one-of-three-is-rolled-back tunnels-pass-servers-of-the-release running-pods-of-the-release-are-adopted

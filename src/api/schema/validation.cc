@@ -135,12 +135,14 @@ class SchemaRules {
   // Sorted, so that long lists are not compared pair by pair.
   void distinct(const Field& field, json::Node list, const Place& place) {
     if (!list.first() || !list.first().next()) return;
+    if (!errors_.is_complete()) return;  // No further error would be reported.
     struct Keyed {
       std::string key;
       size_t index;
       json::Node item;
     };
     std::vector<Keyed> items;
+    items.reserve(list.size());
     const std::vector<std::string_view> names = split(field.keys(), ',');
     for (json::Node item : list) {
       std::string key = field.type == Type::kObject ? std::string() : json::write(item);
@@ -237,6 +239,7 @@ void judge(const Kind& kind, json::Node object, json::Node old, Errors& errors) 
 Result<> validate_create(const Kind& kind, json::Node object) {
   Errors errors;
   if (&kind == &kPod) TRY(check_list_limits(object));
+  validate_name_length(kind, object["metadata"], errors);
   validate_first_finalizers(kind, object["metadata"], errors);
   judge(kind, object, {}, errors);
   return outcome(kind, object, errors);
