@@ -45,6 +45,7 @@
 #include "apiserver/rest/write.h"
 #include "apiserver/route.h"
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "base/metrics.h"
 
 namespace coracle::apiserver {
@@ -219,11 +220,14 @@ bool has_client_rules(const Request& request) {
 }
 
 // What a write through /status carries along had its defaults when it was written.
-Result<Next> default_stage(Parts&, Exchange& exchange) {
+Result<Next> default_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (!writes_object(request)) return Next::kGoOn;
   const api::Kind& kind = *request.kind;
   if (has_client_rules(request)) TRY(api::check_empty_choices(kind, request.object, request.old));
+  // Defaults that are newer than an object must not keep its finalizers from being removed.
+  const bool finalizes =
+      request.stored && request.stored->deleting() && changes_only_metadata(request);
   const api::Field* status = kind.is_custom ? nullptr : kind.message->find("status");
   if (status == nullptr || !request.writes_status()) {
     api::apply_defaults(kind, request.object);
@@ -231,14 +235,16 @@ Result<Next> default_stage(Parts&, Exchange& exchange) {
     api::apply_defaults(*status->message, request.object["status"]);
     if (kind.fill_defaults != nullptr) kind.fill_defaults(request.object);
   }
+  settle_zero_values(request, request.object);
+  if (finalizes || held_bytes(request) < limits::kObjectBytesMax) return Next::kGoOn;
+  TRY(check_defaulted_size(request, request.object));
+  TRY(check_memory(parts, request, {}));
   return Next::kGoOn;
 }
 
 Result<Next> track_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   if (writes_object(request)) {
-    settle_zero_values(request, request.object);
-    TRY(check_defaulted_size(request));
     // A new object and its managed fields always fit. A change adds to what the old one had.
     const bool adds = !request.applied && request.old["metadata"]["managedFields"];
     const Result<> fits = adds ? check_memory(parts, request, {.object = 1, .old = 1}) : Result<>();

@@ -15,6 +15,7 @@
 #include "apiserver/rest/decode.h"
 #include "apiserver/rest/managed_fields.h"
 #include "apiserver/rest/metadata.h"
+#include "apiserver/rest/object_limits.h"
 #include "base/bytes.h"
 #include "json/merge.h"
 
@@ -300,6 +301,7 @@ Result<bool> take_patched(Request& request, const PatchedObject& patched) {
   set_type(*request.kind, object);
   api::apply_defaults(*request.kind, object);
   if (json::equal(object, shown)) return false;
+  TRY(check_defaulted_size(request, object));
   TRY(replace_object(request, object, shown));
   return true;
 }

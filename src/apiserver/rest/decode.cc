@@ -321,7 +321,7 @@ Result<> apply_patch(const Parts& parts,
     }
     return strict_error(request, problems);
   }
-  TRY(check_memory(parts, request, {.body = 1}));
+  TRY(check_memory(parts, request, {.body = 2}));  // its copy in the object, and its defaults
   if (request.patch_type == PatchType::kJson) return apply_json_patch(request, target);
   if (!request.body.is_object()) {
     return fail(Code::kBadRequest, "json: cannot unmarshal the patch into an object");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/rest/object_limits.h"
 
-#include "apiserver/request_memory.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/extent.h"
@@ -28,15 +27,19 @@ const ObjectLimits& limits_of(const Request& request) {
 Result<> too_many_values(const ObjectLimits& most) {
   return fail(Code::kTooLarge,
               join({"Request entity too large: the limit is 131072 keys in a map, and ",
-                    std::to_string(most.values), " values"}));
+                    std::to_string(most.values), " values, defaults included"}));
 }
 
 }  // namespace
 
-Result<> check_defaulted_size(const Request& request) {
-  if (held_bytes(request) < limits::kObjectBytesMax) return {};
-  if (request.stored && request.stored->deleting()) return {};  // The write may remove it.
-  const json::Node object = request.object;
+bool changes_only_metadata(const Request& request) {
+  for (const json::Node member : request.object) {
+    if (member.key() != "metadata" && !json::equal(member, request.old[member.key()])) return false;
+  }
+  return true;
+}
+
+Result<> check_defaulted_size(const Request& request, json::Node object) {
   size_t values =
       json::extent_of(object).nodes - json::extent_of(object["metadata"]["managedFields"]).nodes;
   if (!request.writes_status()) values -= json::extent_of(object["status"]).nodes;

@@ -10,7 +10,8 @@ namespace coracle::apiserver {
 
 // Defaults can multiply the values of a body. This refuses what can no longer be stored, before its
 // managed fields and its validation take memory too. Parts that may yet be dropped do not count.
-Result<> check_defaulted_size(const Request& request);
+Result<> check_defaulted_size(const Request& request, json::Node object);
+bool changes_only_metadata(const Request& request);  // of an update; call it before the defaults
 
 // Whether an object with its managedFields is small enough. They have as many values again as the
 // object, and lie deeper.

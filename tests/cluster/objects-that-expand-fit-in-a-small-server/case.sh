@@ -14,6 +14,11 @@ start
 eventually 20 ks 6 get serviceaccount default
 
 too_large services "{\"ports\":[$(repeat 250000 '{}')]}"
+post /api/v1/namespaces/default/services '{"metadata":{"name":"a","finalizers":["example.com/a"]},"spec":{"ports":[{"port":80}]}}'
+ks 6 delete service a --wait=false
+echo "{\"metadata\":{\"name\":\"a\"},\"spec\":{\"ports\":[$(repeat 250000 '{}')]}}" > "$WORK/empty-ports.json"
+contains "a Service that is being deleted" \
+  "$("$KUBECTL" replace --raw /api/v1/namespaces/default/services/a -f "$WORK/empty-ports.json" 2>&1 || true)" "258048 values"
 limit="{\"type\":\"Container\",\"max\":{$(repeat 120000 '"a&":1')}}"
 too_large limitranges "{\"limits\":[$limit,$limit]}"
 
@@ -21,7 +26,11 @@ roles=/apis/rbac.authorization.k8s.io/v1/clusterroles
 owners=$(repeat 256 '{"apiVersion":"v1","kind":"Pod","name":"n","uid":"u&"}')
 post $roles "{\"metadata\":{\"name\":\"misplaced\",\"ownerReferences\":[$owners]}}"
 eventually_equal 20 4 event_count
-name=$(head -c 300000 /dev/zero | tr '\0' a)
+letters() { head -c "$1" /dev/zero | tr '\0' a; }
+for bytes in 3969 1500000; do
+  contains "a name of $bytes bytes" "$(post $roles "{\"metadata\":{\"name\":\"$(letters $bytes)\"}}" 2>&1 | tail -c 200 || true)" "3968 bytes"
+done
+name=$(letters 3968)
 post $roles "{\"metadata\":{\"name\":\"$name\",\"labels\":{\"name\":\"long\"},\"ownerReferences\":[$owners]}}"
 ks 6 create configmap afterwards
 daemon_alive 6

@@ -58,13 +58,63 @@ TEST_F(RequestMemoryTest, OneThatWouldExceedTheMemoryIsRefusedAndTheObjectStaysR
   EXPECT_EQ(bench_.get(path)->status, 404);
 }
 
+std::string empty_items(size_t count) {
+  std::string items = "[{}";
+  while (--count > 0)
+    items += ",{}";
+  return items + "]";
+}
+
 TEST_F(RequestMemoryTest, AnObjectThatItsDefaultsMakeTooLargeIsRefusedBeforeValidation) {
-  std::string service = R"({"metadata":{"name":"a"},"spec":{"ports":[)";
-  for (int count = 0; count < 200'000; ++count)
-    service += "{},";
-  const auto refused = bench_.create("/api/v1/namespaces/default/services", service + "{}]}}");
+  const std::string services = "/api/v1/namespaces/default/services";
+  const auto with_ports = [](std::string_view ports) {
+    return join({R"({"metadata":{"name":"a","finalizers":["example.com/a"]},"spec":{"ports":)",
+                 ports, "}}"});
+  };
+  const std::string large = with_ports(empty_items(200'000));
+  const auto refused = bench_.create(services, large);
   EXPECT_EQ(refused->status, 413);
-  EXPECT_TRUE(refused->message().ends_with("258048 values"));
+  EXPECT_TRUE(refused->message().ends_with("258048 values, defaults included"));
+
+  ASSERT_EQ(bench_.create(services, with_ports(R"([{"port":80}])"))->status, 201);
+  ASSERT_EQ(bench_.remove(services + "/a")->status, 200);
+  EXPECT_EQ(bench_.merge(services + "/a", large)->status, 413);
+}
+
+TEST_F(RequestMemoryTest, TheDefaultsOfAPatchCountAsMemoryOfItsRequest) {
+  ASSERT_EQ(bench_.create(kTemplates, with_variables(115'000))->status, 201);
+  for (const size_t count : {85'000u, 160'000u}) {  // refused after and before they are added
+    const auto refused =
+        bench_.merge(join({kTemplates, "/a"}),
+                     join({R"({"template":{"spec":{"containers":[{"ports":)", empty_items(count),
+                           R"(}],"initContainers":)", empty_items(20'000), "}}}"}));
+    EXPECT_NE(refused->message().find("the limit for one request"), std::string_view::npos)
+        << refused->message().substr(0, 200);
+  }
+}
+
+TEST_F(RequestMemoryTest, ADefaultThatIsNewerThanAnObjectDoesNotKeepItFromBeingDeleted) {
+  const std::string definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
+  const auto with_property = [](std::string_view schema) {
+    return join({R"({"metadata":{"name":"things.example.com"},"spec":{"group":"example.com",
+        "scope":"Cluster","names":{"kind":"Thing","plural":"things"},"versions":[{"name":"v1",
+        "served":true,"storage":true,"schema":{"openAPIV3Schema":{"type":"object","properties":{
+        "list":{"type":"array","items":{"type":"object","properties":{"a":)",
+                 schema, "}}}}}}}]}}"});
+  };
+  ASSERT_EQ(bench_.create(definitions, with_property(R"({"type":"integer"})"))->status, 201);
+  bench_.settle();
+  const std::string things = "/apis/example.com/v1/things";
+  const std::string thing = join({R"({"apiVersion":"example.com/v1","kind":"Thing",
+      "metadata":{"name":"a","finalizers":["example.com/a"]},"list":)",
+                                  empty_items(140'000), "}"});
+  ASSERT_EQ(bench_.create(things, thing)->status, 201);
+  const std::string with_default = with_property(R"({"type":"integer","default":1})");
+  ASSERT_EQ(bench_.merge(definitions + "/things.example.com", with_default)->status, 200);
+  bench_.settle();
+  EXPECT_EQ(bench_.remove(things + "/a")->status, 200);
+  EXPECT_EQ(bench_.merge(things + "/a", R"({"metadata":{"finalizers":null}})")->status, 200);
+  EXPECT_EQ(bench_.get(things + "/a")->status, 404);
 }
 
 TEST_F(RequestMemoryTest, APolicyThatCannotBeEvaluatedForLackOfMemoryLetsNothingPass) {

@@ -8,6 +8,7 @@
 #include "api/kinds/core/claim.h"
 #include "api/kinds/core/pod_template.h"
 #include "api/meta.h"
+#include "api/schema/default_budget.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -138,7 +139,12 @@ void fill_defaults(json::Node set) {
   if (strategy["type"].string() == "RollingUpdate" && rolling && !rolling["partition"])
     rolling.set("partition", 0);
   default_pod_template(spec["template"]);
+  constexpr std::string_view kInEachClaim =
+      R"("apiVersion":"v1","kind":"PersistentVolumeClaim","status":{"phase":""})";
+  DefaultBudget budget;
   for (const json::Node claim : spec["volumeClaimTemplates"]) {
+    if (budget.is_spent()) break;
+    budget.add(kInEachClaim.size(), 4);
     claim.set("apiVersion", "v1");
     claim.set("kind", "PersistentVolumeClaim");
     default_claim(claim);
