@@ -13,6 +13,7 @@ import sys
 import time
 import zlib
 
+import empty_items
 import objects
 import request_parts
 from cluster import WORK, Broken, Cluster
@@ -33,6 +34,8 @@ def blocks_of(fields):
 
 def is_shared(kind, field):
     """Metadata and Pod specs go through the same code in all kinds. They grow singly in a Pod, and elsewhere only in blocks."""
+    if field.path == ("metadata", "name"):  # Each kind has its own rule for names.
+        return False
     return kind.name != "Pod" and not field.variant and bool({"ObjectMeta", "PodSpec"} & set(field.definitions))
 
 
@@ -45,6 +48,8 @@ def object_cases(cluster, kind, options):
     for field in fields:
         if options.exhaustive or not is_shared(kind, field):
             yield case(f"{kind.name} {field.shape} {field}", objects.Subject.check_single, field)
+            if empty_items.has_object_items(objects.Subject(cluster, kind, None), field):
+                yield case(f"{kind.name} empty {field}", empty_items.check, field)
     in_template = [field for field in fields if kind.name != "Pod" and "PodSpec" in field.definitions and not options.exhaustive]
     own = list(blocks_of([field for field in fields if field not in in_template]))
     pairs = list(itertools.combinations(own, 2)) or [(block, []) for block in own]
