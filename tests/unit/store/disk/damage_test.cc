@@ -74,14 +74,15 @@ TEST_F(DamageTest, AFullDiskRefusesWritesServesDeletesAndRecoversByItself) {
   EXPECT_NE(bench.put("after", "1"), 0u);
 }
 
-// They are one message of raft, applied only when all of it is in the log.
+// They are one message of raft, applied only when all of it is in the log. Long names would count
+// against the room in the ring, and divide them into several messages.
 TEST_F(DamageTest, DeletionsThatOutgrowTheRingGoOnWhenThereIsRoomAgain) {
-  std::vector<Outcome> outcomes(100);
+  std::vector<Outcome> outcomes(340);
   Bench small;
   small.options.segment_bytes = 8 * 1024;
   small.options.segments = 2;
   ASSERT_TRUE(small.open());
-  const auto name = [](size_t i) { return std::string(240, 'n') + std::to_string(i); };
+  const auto name = [](size_t i) { return std::to_string(i); };
   std::vector<uint64_t> versions;
   for (size_t i = 0; i < outcomes.size(); ++i)
     versions.push_back(small.put(name(i), "1"));
