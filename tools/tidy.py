@@ -23,6 +23,9 @@ UNITS = 2  # one a core of the smallest machine that builds this
 # The build's own options are for g++, and clang rejects some of them.
 FLAGS = ["-std=c++20", "-Wall", "-Wextra", "-Wpedantic", "-Wconversion", "-fno-exceptions", "-fno-rtti", "-D_FILE_OFFSET_BITS=64", "-D_GNU_SOURCE",
          '-DCORACLE_VERSION="-"', '-DCORACLE_COMMIT="-"', '-DCORACLE_COMMIT_DATE="-"', "-Isrc", "-I."]
+# Apart from the advice on padding, these are for platforms and libraries that Coracle does not use. They take a quarter of the time.
+UNUSED_CHECKERS = ["optin.performance.Padding", "osx.*", "optin.osx.*", "optin.mpi.*", "fuchsia.*", "webkit.*", "nullability.*",
+                   "apiModeling.llvm.*", "apiModeling.google.*"]
 # False reports of the analyzer's NewDelete checks, as patterns of the analyzed file and of the file that the report names.
 FALSE_MEMORY_REPORTS = [
     ("*", "src/api/object.*"),  # It does not model reference counts, and destroys the value of a std::optional twice.
@@ -74,7 +77,8 @@ def analyze(path, flags):
     filtered_key = key + repr(FALSE_MEMORY_REPORTS)  # for a file that passes only because of that list
     if os.path.exists(stamp) and open(stamp).read() in (key, filtered_key):
         return ""
-    findings = run_tidy("--checks=-*,clang-analyzer-*,-clang-analyzer-optin.performance.Padding", path, "--", *flags)
+    checks = ",".join(["-*", "clang-analyzer-*"] + [f"-clang-analyzer-{name}" for name in UNUSED_CHECKERS])
+    findings = run_tidy(f"--checks={checks}", path, "--", *flags)
     if findings:
         key = filtered_key
     findings = "\n".join(line for line in findings.splitlines() if not is_false_report(path, line))
