@@ -53,7 +53,8 @@ size_t Stdio::queued() const {
 }
 
 void Stdio::pause_output(bool paused) {
-  paused_ = paused;
+  // Output may have arrived during the pause, and a timer may expire before it is read.
+  if (std::exchange(paused_, paused)) heard_ = true;
   for (StdioEnd* end : {&out_, &err_}) {
     if (end->is_open()) end->stream()->pause_reading(paused);
   }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Commands run in containers, and containers one is attached to, with the real shim and crun.
 #include <algorithm>
+#include <chrono>
+#include <thread>
 
 #include "tests/unit/port_linux/sandbox/sandbox_fixture.h"
 
@@ -53,6 +55,13 @@ class CommandTest : public SandboxTest {
     EXPECT_TRUE(port_.disk().write_file(start.bundle + "/config.json", config, 0600));
     start.terminal = start.input = true;
     return start;
+  }
+  // Lets the timers of an ended process expire during the pause, and once more before the next
+  // read.
+  void resume_in_a_long_turn(port::Command& command) {
+    port_.run_until([] { return false; }, seconds(1));
+    command.pause_output(false);
+    std::this_thread::sleep_for(std::chrono::milliseconds(300));
   }
   static void replace(std::string& text, std::string_view from, std::string_view to) {
     text.replace(text.find(from), from.size(), to);
@@ -130,6 +139,35 @@ TEST_F(CommandTest, SlowListenersHoldUpTheCommandAndMissNothing) {
   command->pause_output(false);
   ASSERT_TRUE(wait([&] { return said.over > 0; }));
   EXPECT_EQ(said.out.size(), 512u * 1024);
+}
+
+TEST_F(CommandTest, TheLastOutputOfACommandOutlastsAPause) {
+  start(container("a-0", "busybox sleep 100"));
+  Said said;
+  const auto command = run(shell("echo out; echo err >&2"), said);
+  command->pause_output(true);
+  Said other;
+  const auto waits = run(shell("busybox sleep 1"), other);
+  ASSERT_TRUE(wait([&] { return other.over > 0; }));
+  resume_in_a_long_turn(*command);
+  ASSERT_TRUE(wait([&] { return said.over > 0; }));
+  EXPECT_EQ(said.out, "out\n");
+  EXPECT_EQ(said.err, "err\n");
+}
+
+TEST_F(CommandTest, TheLastOutputOfAnAttachedContainerOutlastsAPause) {
+  port::ContainerStart starts = container("a-0", "read line; echo end");
+  starts.input = true;
+  start(starts);
+  Said said;
+  auto attached = sandbox_->attach("a-0", true, said);
+  ASSERT_TRUE(attached);
+  (*attached)->pause_output(true);
+  (*attached)->send("go\n");
+  ASSERT_TRUE(wait([&] { return notes_.is("a-0", kExited); }));
+  resume_in_a_long_turn(**attached);
+  ASSERT_TRUE(wait([&] { return said.over > 0; }));
+  EXPECT_EQ(said.out, "end\n");
 }
 
 TEST_F(CommandTest, ATerminalIsOneStreamWithASize) {
