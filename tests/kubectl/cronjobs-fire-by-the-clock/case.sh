@@ -17,9 +17,9 @@ Y
 eventually 20 sh -c "[ -n \"\$('$KUBECTL' -n $NS get cronjob tick -o 'jsonpath={.status.lastSuccessfulTime}')\" ]"
 contains events "$(kn describe cronjob tick)" 'Created job tick-'
 eventually 5 sh -c "'$KUBECTL' -n $NS describe cronjob tick | grep -q 'Saw completed job: tick-'"
-job=$(kn get jobs -o 'jsonpath={.items[0].metadata.name}')
-equal owner "$(kn get job "$job" -o 'jsonpath={.metadata.ownerReferences[0].name}')" tick
-contains 'the time as its zone tells it' "$(kn get job "$job" -o 'jsonpath={.metadata.annotations}')" '+05:30"'
+# The history limit deletes a Job every two seconds, so none is read by its name.
+equal owner "$(kn get jobs -o 'jsonpath={.items[0].metadata.ownerReferences[0].name}')" tick
+contains 'the time as its zone tells it' "$(kn get jobs -o 'jsonpath={.items[0].metadata.annotations}')" '+05:30"'
 kn patch cronjob tick -p '{"spec":{"suspend":true}}'
 contains suspended "$(kn get cronjob tick --no-headers)" True
 kn create job by-hand --from=cronjob/tick
