@@ -108,6 +108,7 @@ class Cluster:
         self.daemons = []
         self.connection = None
         self.step = ""  # the last request, for reports
+        self.separates_steps = False
 
     def start(self):
         with open(WORK + "/start.log", "w") as log:
@@ -163,6 +164,10 @@ class Cluster:
                 raise Broken("the daemons do not become idle: " + "; ".join(cost.busiest() for cost in self.costs()))
         self.check_alive()
 
+    def end_step(self):
+        if self.separates_steps:
+            self.wait_until_idle()
+
     @contextlib.contextmanager
     def not_counted(self):
         """For polls, whose number depends on time."""
@@ -189,11 +194,15 @@ class Cluster:
     def costs(self):
         return [daemon.cost(self.symbols) for daemon in self.daemons]
 
-    def measure(self, action):
-        """Returns the action's result, and each daemon's Cost."""
+    def measure(self, action, separates_steps):
+        """Returns the action's result, and each daemon's Cost. With `separates_steps`, end_step() waits until the daemons are idle."""
+        self.separates_steps = separates_steps
         self.wait_until_idle()
         for daemon in self.daemons:
             daemon.begin()
-        result = action()
+        try:
+            result = action()
+        finally:
+            self.separates_steps = False
         self.wait_until_idle()
         return result, self.costs()

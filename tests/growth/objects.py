@@ -89,6 +89,7 @@ class Subject:
             url = f"{self.kind.url}/{json.loads(answer.text)['metadata']['name']}"
             for subresource in subresources:
                 if answer.status < 300:
+                    self.cluster.end_step()  # A status may stop the object's Pod, which must have come equally far at both sizes.
                     whole = json.loads(text)
                     if "hostIP" in whole.get("status", {}):  # It must agree with the list, which the node may have written by now.
                         whole["status"].setdefault("hostIPs", None)
@@ -261,8 +262,10 @@ class Subject:
         if "uid" not in metadata or self.kind.kind.endswith("Review"):
             return "running"
         url = f"{self.kind.url}/{metadata['name']}"
+        self.cluster.end_step()
         progress = self.use(url)
         self.cluster.request("PATCH", url, {"metadata": {"labels": {"changed": "yes"}}}, MERGE)
+        self.cluster.end_step()
         if self.cluster.request("GET", url, headers=TABLE).status == 200:
             self.cluster.request("PATCH", url + "?fieldManager=applier&force=true", self.text(sizes, repairs),
                                  {"Content-Type": "application/apply-patch+yaml"})

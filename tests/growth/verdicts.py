@@ -41,9 +41,11 @@ def named_limit(answer):
 
 def check_growth(cluster, action, size):
     """Runs `action` with a tenth of `size` and with `size`. Returns its last result and the largest growth."""
-    for tries_left in (1, 0):  # Timers add work to some measurements, and to more of them on a busy machine.
-        _, small = cluster.measure(lambda: action(-(-size // FACTOR)))
-        result, large = cluster.measure(lambda: action(size))
+    # Timers add work to some measurements, and to more of them on a busy machine. A request may also meet a controller's write or a
+    # flush at one size only. The daemons must survive that, but it is no growth, so the second try keeps them apart.
+    for tries_left in (1, 0):
+        _, small = cluster.measure(lambda: action(-(-size // FACTOR)), separates_steps=tries_left == 0)
+        result, large = cluster.measure(lambda: action(size), separates_steps=tries_left == 0)
         worst, text = 0, ""
         for daemon, before, after in zip(cluster.daemons, small, large):
             for what, least in (("work", WORK_MIN), ("memory", MEMORY_MIN)):
