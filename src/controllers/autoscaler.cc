@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "controllers/census.h"
+#include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/summary.h"
 
@@ -26,6 +27,18 @@ std::optional<api::LabelSelector> read_selector(json::Node selector) {
   const bool structured = selector["matchLabels"] || selector["matchExpressions"];
   return structured ? api::LabelSelector::from_object(selector)
                     : api::LabelSelector::from_map(selector);
+}
+
+std::optional<api::LabelSelector> selector_of_target(const api::State& state,
+                                                     const api::Object& scaler) {
+  json::Tree tree;
+  const json::Node reference = scaler.parse(tree)["spec"]["scaleTargetRef"];
+  const api::Kind* kind = kind_of(reference);
+  if (kind == nullptr || kind->scale.selector.empty()) return std::nullopt;
+  const api::ObjectRef target = state.get(*kind, scaler.ns(), reference["name"].string());
+  if (!target) return std::nullopt;
+  json::Tree target_tree;
+  return read_selector(at_path(target->parse(target_tree), kind->scale.selector));
 }
 
 bool selects_any(const api::LabelSelector& selector, const std::vector<Parsed>& pods) {
@@ -125,7 +138,7 @@ bool Autoscaling::find_target() {
 std::vector<Parsed> Autoscaling::pods() const {
   const auto matches = read_selector(target_.selector);
   if (!matches) return {};
-  return selected_pods(now_, scaler_.ref->ns(), *matches);
+  return take_selected_pods(now_, scaler_.ref->ns(), *matches);
 }
 
 // " d/a d/b": who else would scale by these pods. They would undo what the others do.
@@ -134,15 +147,7 @@ std::string Autoscaling::rivals(const std::vector<Parsed>& pods) const {
   const std::string_view ns = scaler_.ref->ns();
   api::for_each(now_.state, api::kHorizontalPodAutoscaler, ns, [&](const api::ObjectRef& other) {
     if (other->deleting() || other->uid() == scaler_.ref->uid()) return;
-    json::Tree tree;
-    const json::Node reference = other->parse(tree)["spec"]["scaleTargetRef"];
-    const api::Kind* kind = kind_of(reference);
-    if (kind == nullptr || kind->scale.selector.empty()) return;
-    const api::ObjectRef target = now_.state.get(*kind, ns, reference["name"].string());
-    json::Tree target_tree;
-    const auto selector =
-        target ? read_selector(at_path(target->parse(target_tree), kind->scale.selector))
-               : std::nullopt;
+    const auto selector = selector_of_target(now_.state, *other);
     if (selector && selects_any(*selector, pods)) names += join({" ", ns, "/", other->name()});
   });
   return names;
@@ -264,6 +269,13 @@ Result<api::Plan> plan_autoscaler(const Now& now, const api::Key& key) {
   return Autoscaling(now, object, now.memories->of(key)).plan();
 }
 
+void read_target_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
+  const api::ObjectRef scaler = now.state.get(api::kHorizontalPodAutoscaler, key.ns, key.name);
+  if (!scaler || scaler->deleting()) return;
+  if (const auto selector = selector_of_target(now.state, *scaler))
+    read_selected_pods(now, key.ns, *selector, pods);
+}
+
 // Its own status does not wake it.
 void wake_autoscaler(const News& change, const api::State& state, Keys& keys) {
   if (change.before && change.type == api::ChangeType::kModified) {
@@ -280,6 +292,6 @@ constexpr Watch kWatches[] = {{&api::kHorizontalPodAutoscaler, wake_autoscaler}}
 }  // namespace
 
 const Controller kAutoscalerController{"horizontal-pod-autoscaler", kWatches, plan_autoscaler,
-                                       nullptr};
+                                       nullptr, read_target_pods};
 
 }  // namespace coracle::controllers

@@ -11,6 +11,7 @@
 #include "controllers/controller.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
+#include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 #include "controllers/skim.h"
 #include "controllers/summary.h"
@@ -71,8 +72,8 @@ class Disruption {
 };
 
 void Disruption::find_pods() {
-  pods_ =
-      selected_pods(now_, budget_.ref->ns(), api::LabelSelector::from_object(spec()["selector"]));
+  pods_ = take_selected_pods(now_, budget_.ref->ns(),
+                             api::LabelSelector::from_object(spec()["selector"]));
 }
 
 // Pods whose eviction was allowed a moment ago count as gone already.
@@ -229,6 +230,15 @@ Result<api::Plan> plan_disruption(const Now& now, const api::Key& key) {
   return Disruption(now, parse(object)).plan();
 }
 
+void read_budget_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
+  if (key.kind != &api::kPodDisruptionBudget) return;
+  const api::ObjectRef budget = now.state.get(*key.kind, key.ns, key.name);
+  if (!budget || budget->deleting()) return;
+  json::Tree tree;
+  const auto selector = api::LabelSelector::from_object(budget->parse(tree)["spec"]["selector"]);
+  read_selected_pods(now, key.ns, selector, pods);
+}
+
 void wake_budgets_of(const api::Object& object, const api::State& state, Keys& keys) {
   json::Tree tree;
   json::Node pod;
@@ -274,6 +284,7 @@ constexpr Watch kWatches[] = {
 
 }  // namespace
 
-const Controller kDisruptionController{"disruption-controller", kWatches, plan_disruption, nullptr};
+const Controller kDisruptionController{"disruption-controller", kWatches, plan_disruption, nullptr,
+                                       read_budget_pods};
 
 }  // namespace coracle::controllers

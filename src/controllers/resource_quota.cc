@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // ResourceQuota: counts what a namespace uses (upstream pkg/controller/resourcequota).
 #include <algorithm>
+#include <memory>
 #include <optional>
 
+#include "api/quantity.h"
 #include "api/quota.h"
 #include "api/skim.h"
 #include "base/bytes.h"
@@ -10,6 +12,7 @@
 #include "controllers/census.h"
 #include "controllers/controller.h"
 #include "controllers/owners.h"
+#include "controllers/read_ahead.h"
 #include "controllers/rows.h"
 
 namespace coracle::controllers {
@@ -21,15 +24,59 @@ bool is_measured(const api::Kind& kind) {
   return &kind == &api::kPod || &kind == &api::kService || &kind == &api::kPersistentVolumeClaim;
 }
 
-// One that should long be gone is as good as ended. Looks again when others should be.
-void let_go(const Now& now, json::Node pod, api::Plan& plan) {
-  const std::optional<Wall> end = api::quota_lets_go(pod);
-  if (!end) return;
-  const Duration left = *end - now.wall;
-  if (left.ns <= 0)
-    pod.object("status").set("phase", "Failed");
-  else
-    look_again(plan, left);
+// What Pods use of a quota. If its scopes change while they are read, that wakes its key again.
+class PodQuotaUsage final : public PodAccumulator {
+ public:
+  PodQuotaUsage(const api::ObjectRef& quota, Wall now) : quota_(parse(quota)), now_(now) {}
+
+  // A Pod that should long be gone counts as ended.
+  void add(const api::Object& object) override {
+    json::Tree tree;
+    const json::Node pod = object.parse(tree);
+    if (const std::optional<Wall> end = api::quota_lets_go(pod)) {
+      if (*end <= now_)
+        pod.object("status").set("phase", "Failed");
+      else if (!next_end_ || *end < *next_end_)
+        next_end_ = end;
+    }
+    if (api::quota_covers(quota_.node, api::kPod, pod))
+      api::add_quota_usage(api::kPod, pod, usage_);
+  }
+
+  void report(Wall now, api::QuotaUsage& usage, api::Plan& plan) const {
+    for (const auto& [name, amount] : usage_)
+      usage[name] = api::capped_sum(usage[name], amount);
+    if (next_end_) look_again(plan, std::max(*next_end_ - now, Duration{}));
+  }
+
+ private:
+  Parsed quota_;
+  Wall now_;
+  api::QuotaUsage usage_;
+  std::optional<Wall> next_end_;
+};
+
+void read_quota_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
+  const api::ObjectRef quota = now.state.get(api::kResourceQuota, key.ns, key.name);
+  if (!quota || quota->deleting()) return;
+  json::Tree tree;
+  if (!api::quota_counts(quota->parse(tree)["spec"]["hard"], api::kPod)) return;
+  pods.accumulate(quota->uid(), key.ns, now.census.names_with(key.ns, {}),
+                  std::make_unique<PodQuotaUsage>(quota, now.wall));
+}
+
+void count_pods(const Now& now,
+                const api::ObjectRef& quota,
+                api::QuotaUsage& usage,
+                api::Plan& plan) {
+  std::unique_ptr<PodAccumulator> pods;
+  if (now.read_ahead != nullptr) pods = now.read_ahead->take_accumulator(quota->uid());
+  if (!pods) {
+    pods = std::make_unique<PodQuotaUsage>(quota, now.wall);
+    api::for_each(now.state, api::kPod, quota->ns(),
+                  [&](const api::ObjectRef& pod) { pods->add(*pod); });
+  }
+  static_cast<const PodQuotaUsage&>(*pods).report(now.wall, usage, plan);
 }
 
 Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {
@@ -42,6 +89,10 @@ Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {
   api::QuotaUsage usage;
   for (const api::Kind* kind : api::all_kinds()) {
     if (!kind->namespaced || !api::quota_counts(hard, *kind)) continue;
+    if (kind == &api::kPod) {
+      count_pods(now, object, usage, plan);
+      continue;
+    }
     if (Census::counts(*kind)) {
       if (!api::quota_covers(quota.node, *kind, {})) continue;
       api::QuotaUsage one;
@@ -53,7 +104,6 @@ Result<api::Plan> plan_quota(const Now& now, const api::Key& key) {
     api::for_each(now.state, *kind, key.ns, [&](const api::ObjectRef& each) {
       json::Tree tree;
       const json::Node node = is_measured(*kind) ? each->parse(tree) : json::Node();
-      if (kind == &api::kPod) let_go(now, node, plan);
       if (api::quota_covers(quota.node, *kind, node)) api::add_quota_usage(*kind, node, usage);
     });
   }
@@ -113,6 +163,6 @@ constexpr Watch kWatches[] = {{nullptr, wake_quotas}};
 }  // namespace
 
 const Controller kResourceQuotaController{"resourcequota-controller", kWatches, plan_quota,
-                                          first_keys};
+                                          first_keys, read_quota_pods};
 
 }  // namespace coracle::controllers

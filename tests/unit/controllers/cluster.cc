@@ -45,6 +45,7 @@ api::ObjectRef Cluster::get(const api::Kind& kind,
 void Cluster::list(const api::Kind& kind, std::string_view ns, api::Visitor& visitor) const {
   for (const auto& [place, object] : objects_) {
     if (std::get<0>(place) != kind.plural || (!ns.empty() && std::get<1>(place) != ns)) continue;
+    if (&kind == &api::kPod) ++pods_read;
     if (!visitor.visit(object)) return;
   }
 }

@@ -37,7 +37,7 @@ class Cluster final : public api::State {
   std::vector<api::Change> take_changes() { return std::exchange(changes_, {}); }
 
   Wall now;
-  mutable size_t pods_read = 0;  // by name or by owner
+  mutable size_t pods_read = 0;
   // Creates of this kind are refused with this error.
   const api::Kind* refused_kind = nullptr;
   std::string refused_with;

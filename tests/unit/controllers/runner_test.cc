@@ -70,7 +70,9 @@ class RunnerRuns : public ::testing::Test {
   }
   size_t count(const api::Kind& kind) const {
     size_t found = 0;
+    const size_t pods_read = cluster_.pods_read;  // The test's own reads do not count.
     api::for_each(cluster_, kind, {}, [&](const api::ObjectRef&) { ++found; });
+    cluster_.pods_read = pods_read;
     return found;
   }
   size_t creates(const api::Kind& kind) const {
@@ -439,6 +441,57 @@ TEST_F(RunnerRuns, ReadsThePodsOfALargeServiceInSlices) {
     endpoints += slice->parse(tree)["endpoints"].size();
   });
   EXPECT_EQ(endpoints, 700u);
+}
+
+class RunnerWithLargeNamespace : public RunnerRuns {
+ protected:
+  void SetUp() override {
+    put("replicaset d/web replicas=700");
+    runner_.start();
+    settle();
+    ASSERT_EQ(count(api::kPod), 700u);
+    cluster_.pods_read = 0;
+  }
+  json::Node status_of(const api::Kind& kind) {
+    objects_.push_back(parse(cluster_.get(kind, "d", "all")));
+    return objects_.back().node["status"];
+  }
+  std::vector<Parsed> objects_;
+};
+
+TEST_F(RunnerWithLargeNamespace, AQuotaCountsItsPodsInSlices) {
+  put("pod d/ended labels=app:other phase=Succeeded");
+  put("pod other/a");
+  put("configmap d/a");
+  put(R"(resourcequota d/all spec={"hard":{"pods":"999","count/pods":"999","configmaps":"9"}})");
+  EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+  EXPECT_EQ(json::write(status_of(api::kResourceQuota)["used"]),
+            R"({"pods":"700","count/pods":"701","configmaps":"1"})");
+
+  put("pod d/b labels=app:other");
+  ASSERT_TRUE(world_.run_until([&] { return cluster_.pods_read >= 128; }, seconds(1)));
+  put("pod d/a labels=app:other");  // Its place in the order has been passed.
+  EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+  EXPECT_EQ(status_of(api::kResourceQuota)["used"]["pods"].string(), "702");
+}
+
+TEST_F(RunnerWithLargeNamespace, ADisruptionBudgetReadsItsPodsInSlices) {
+  put("pod d/ready labels=app:other phase=Running ready");
+  put(R"(poddisruptionbudget d/all spec={"selector":{},"minAvailable":1})");
+  EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+  EXPECT_EQ(status_of(api::kPodDisruptionBudget)["expectedPods"].integer(), 701);
+  EXPECT_EQ(status_of(api::kPodDisruptionBudget)["currentHealthy"].integer(), 1);
+}
+
+TEST_F(RunnerWithLargeNamespace, AnAutoscalerReadsItsPodsInSlices) {
+  const std::string spec = R"( spec={"maxReplicas":999,"scaleTargetRef":)"
+                           R"({"kind":"ReplicaSet","name":"web","apiVersion":"apps/v1"}})";
+  put("horizontalpodautoscaler d/all" + spec);
+  put("horizontalpodautoscaler d/second" + spec);
+  EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+  // Only the Pods show that both select the same.
+  const json::Node status = status_of(api::kHorizontalPodAutoscaler);
+  EXPECT_EQ(find_condition(status, "ScalingActive")["reason"].string(), "AmbiguousSelector");
 }
 
 TEST_F(RunnerRuns, CollectsTheOtherDependentsOfALargeOwner) {
