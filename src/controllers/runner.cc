@@ -23,7 +23,8 @@ constexpr size_t kKeysPerTurn = 64;  // other inputs get their share of the loop
 constexpr size_t kCallsMax = 64;
 // Likewise for the bodies of its plans, and of one round.
 constexpr size_t kBodyBytesMax = size_t{1024} * 1024;
-constexpr Backoff kRetryBackoff(milliseconds(10), seconds(60));
+constexpr Duration kRetryDelayMax = seconds(60);
+constexpr Backoff kRetryBackoff(milliseconds(10), kRetryDelayMax);
 
 constexpr uint32_t kPlanBounds[] = {1, 10, 100, 1000};
 constinit metrics::Family queue_depths({metrics::Endpoint::kServer, metrics::Type::kGauge,
@@ -398,6 +399,9 @@ void Runner::note_failure(Run& run, size_t call, const Error& error) {
   // What was to be deleted is gone: done.
   if (verb == api::CallVerb::kDelete && error.code == Code::kNotFound) return;
   run.failed = true;
+  // The same status would be too large again, and its plan is among the most expensive.
+  const bool is_status = run.plan.calls[call].subresource == api::Subresource::kStatus;
+  if (!is_status || error.code != Code::kTooLarge) run.may_succeed_soon = true;
   // Somebody else was quicker, or the namespace ends: the next plan sees it.
   if (error.code == Code::kConflict || error.code == Code::kNotFound ||
       error.code == Code::kAlreadyExists || is_ending_namespace(error))
@@ -414,7 +418,7 @@ void Runner::note_failure(Run& run, size_t call, const Error& error) {
 
 void Runner::finish(Run run) {
   if (run.failed) {
-    retry(run.task, std::move(run.refusal));
+    retry(run.task, std::move(run.refusal), run.may_succeed_soon || run.woken);
     return;
   }
   failures_.erase(run.task);
@@ -424,11 +428,12 @@ void Runner::finish(Run run) {
   if (run.woken) enqueue(std::move(run.task));
 }
 
-void Runner::retry(const Task& task, std::optional<Refusal> refusal) {
+void Runner::retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon) {
   queue_retries.add({task.controller->name});
   Failure& failure = failures_[task];
   failure.refusal = std::move(refusal);
-  delay(task, kRetryBackoff.after(++failure.times));
+  ++failure.times;
+  delay(task, may_succeed_soon ? kRetryBackoff.after(failure.times) : kRetryDelayMax);
 }
 
 // The earliest of several delays of a task counts.

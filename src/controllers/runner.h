@@ -69,7 +69,8 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
     size_t bytes = 0;  // of the bodies of its calls
     std::optional<Refusal> refusal;
     bool failed = false;
-    bool woken = false;  // changed meanwhile: look again
+    bool may_succeed_soon = false;  // one of the failed calls, without a change
+    bool woken = false;             // changed meanwhile: look again
   };
   struct Reading {  // a task whose Pods are read before it is planned
     Task task;
@@ -112,7 +113,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void note_success(Run& run, size_t call);
   void note_failure(Run& run, size_t call, const Error& error);
   void finish(Run run);
-  void retry(const Task& task, std::optional<Refusal> refusal);
+  void retry(const Task& task, std::optional<Refusal> refusal, bool may_succeed_soon = true);
   void delay(const Task& task, Duration by);
   void forget_delay(const Task& task);
   void set_timer();

@@ -109,6 +109,7 @@ Result<api::ObjectRef> Cluster::apply(const api::Call& call) {
   }
   if (call.verb == api::CallVerb::kStrategicMergePatch && unpatchable == call.key.kind)
     return fail(Code::kUnavailable, refusal_of(call) + ": the disk is full");
+  if (call.body.size() > body_bytes_max) return fail(Code::kTooLarge, "Request entity too large");
   return call.verb == api::CallVerb::kDelete ? end(call, stored) : change(call, stored);
 }
 

@@ -42,6 +42,7 @@ class Cluster final : public api::State {
   const api::Kind* refused_kind = nullptr;
   std::string refused_with;
   const api::Kind* unpatchable = nullptr;  // strategic merge patches of it fail
+  size_t body_bytes_max = SIZE_MAX;        // of a change
 
  private:
   using Place = std::tuple<std::string_view, std::string, std::string>;  // plural, ns, name

@@ -233,6 +233,26 @@ TEST_F(RunnerRuns, BacksOffWhenRefusedAndTellsWhy) {
   EXPECT_FALSE(cluster_.get(api::kReplicaSet, "d", "web")->parse(after)["status"]["conditions"]);
 }
 
+TEST_F(RunnerRuns, DoesNotHurryToRepeatAStatusThatIsTooLarge) {
+  const auto status_writes = [&] {
+    return std::ranges::count(client_.submitted, api::Subresource::kStatus,
+                              &api::Call::subresource);
+  };
+  runner_.start();
+  cluster_.body_bytes_max = 10;
+  put(R"(resourcequota d/q spec={"hard":{"pods":"1"}})");
+  settle(seconds(50));
+  EXPECT_EQ(status_writes(), 1);
+  settle(seconds(20));
+  EXPECT_EQ(status_writes(), 2);
+  cluster_.body_bytes_max = SIZE_MAX;
+  put(R"(resourcequota d/q spec={"hard":{"pods":"2"}})");
+  settle();
+  json::Tree tree;
+  const json::Node quota = cluster_.get(api::kResourceQuota, "d", "q")->parse(tree);
+  EXPECT_EQ(quota["status"]["hard"]["pods"].string(), "2");
+}
+
 TEST_F(RunnerRuns, PlansAgainAfterAConflict) {
   runner_.start();
   client_.hold = true;
