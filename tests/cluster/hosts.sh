@@ -18,11 +18,11 @@ make_switch() {
   ip addr add fd30::254/64 dev br0 nodad
 }
 
-# boot N: power on. The data directory is what it was.
+# boot N: power on. The data directory is what it was. Its PID 1 reaps orphans only with REAP_ORPHANS=1.
 boot() {
   local n=$1 keeper
   mkdir -p "$WORK/h$n/data"
-  unshare -n -m -p -u -f --kill-child --mount-proc sleep infinity < /dev/null > /dev/null 2>&1 &
+  unshare -n -m -p -u -f --kill-child --mount-proc env ${REAP_ORPHANS:+--ignore-signal=CHLD} sleep infinity < /dev/null > /dev/null 2>&1 &
   keeper=$!
   disown $keeper
   echo $keeper > "$WORK/h$n/keeper"

@@ -11,7 +11,8 @@ capped() { CORACLE_COUNTERS=$WORK/h$2/counters with_memory_cap $((64 << 20)) "$@
 for n in 1 2; do
   [ ! -d "$WORK/h$n" ] || crash $n
   rm -rf "$WORK/h$n"
-  boot $n
+  # Like an init system. Without it, a Pod whose exec probe could not start is never removed (docs/troubleshooting.md).
+  REAP_ORPHANS=1 boot $n
 done
 export KUBECONFIG=$WORK/h1/kubeconfig
 devices=(--device test=/dev/zero --device test=/dev/full)
