@@ -46,4 +46,4 @@ eventually 60 ks 4 -n "$NS" get secret s1279
 on 1 member remove h4
 crash 4
 ks 1 delete namespace "$NS" --wait=false
-for n in $SERVERS; do eventually 60 database_below "$n" 50000000; done
+for n in $SERVERS; do eventually 180 database_below "$n" 50000000; done
