@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "base/bytes.h"
+#include "controllers/pods.h"
 #include "port/sim/world.h"
 #include "tests/unit/controllers/cluster.h"
 #include "tests/unit/controllers/manifest.h"
