@@ -87,8 +87,9 @@ void read_controlled_pods(const Now& now, const api::Key& key, ReadAhead& pods) 
 void read_selected_pods(const Now& now,
                         std::string_view ns,
                         const api::LabelSelector& selector,
-                        ReadAhead& pods) {
-  pods.add(id_of(selector), ns, now.census.names_with(ns, selector));
+                        ReadAhead& pods,
+                        ReadAhead::Omission omission) {
+  pods.add(id_of(selector), ns, now.census.names_with(ns, selector), std::move(omission));
 }
 
 std::vector<Parsed> take_selected_pods(const Now& now,

@@ -74,7 +74,8 @@ void read_controlled_pods(const Now& now, const api::Key& key, ReadAhead& pods);
 void read_selected_pods(const Now& now,
                         std::string_view ns,
                         const api::LabelSelector& selector,
-                        ReadAhead& pods);
+                        ReadAhead& pods,
+                        ReadAhead::Omission omission = {});
 std::vector<Parsed> take_selected_pods(const Now& now,
                                        std::string_view ns,
                                        const api::LabelSelector& selector);

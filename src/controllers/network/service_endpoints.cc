@@ -86,7 +86,7 @@ void read_service_pods(const Now& now, const api::Key& key, ReadAhead& pods) {
   const auto lacks_address = [](const api::Object& pod) {
     return api::skim(pod.text(), {"status", "podIP"}).empty();
   };
-  pods.add(selector.text(), key.ns, now.census.names_with(key.ns, selector), {lacks_address, {}});
+  read_selected_pods(now, key.ns, selector, pods, {lacks_address, {}});
 }
 
 std::vector<ServicePod> service_pods(const Now& now,
@@ -99,10 +99,7 @@ std::vector<ServicePod> service_pods(const Now& now,
   const size_t limit = kPodsTimesPortsMax / std::max<size_t>(per_pod, 1);
   std::vector<ServicePod> pods;
   const auto selector = api::LabelSelector::from_map(service.node["spec"]["selector"]);
-  // What was read for another selector is of no use.
-  std::optional<std::vector<Parsed>> selected = take_read_ahead(now, selector.text());
-  if (!selected) selected = selected_pods(now, service.ref->ns(), selector);
-  for (Parsed& pod : *selected) {
+  for (Parsed& pod : take_selected_pods(now, service.ref->ns(), selector)) {
     if (has_ended(pod.node) || pod.node["status"]["podIP"].string().empty()) continue;
     if (pods.size() == limit) {
       if (notes != nullptr) {
