@@ -19,8 +19,7 @@ grep -q "the store is damaged; rebuilding it from the other servers" "$WORK/h$ro
 told() { ks 1 get events -A --field-selector reason=StoreReplaced --no-headers | grep -q "h$rotten"; }
 eventually 20 told
 # The Event, the condition and the removal are separate operations.
-has_condition() { [ "$(node_condition "$rotten" StoreDamaged reason)" = StoreReplaced ]; }
-eventually 20 has_condition
+eventually_equal 20 StoreReplaced node_condition "$rotten" StoreDamaged reason
 eventually 20 test ! -e "$WORK/h$rotten/data/store.damaged"
 [ "$(on 1 member list | grep -c voter)" = 3 ] || { on 1 member list; fail "it has no vote again"; }
 more_acknowledged 30 10
