@@ -123,7 +123,8 @@ std::string Word::encode() const {
 std::optional<Word> Word::decode(std::string_view payload) {
   if (payload.empty()) return std::nullopt;
   const About about{payload[0]};
-  if (about != About::kNodeAlive && about != About::kRowDamaged && about != About::kNewKey)
+  if (about != About::kNodeAlive && about != About::kRowDamaged && about != About::kNewKey &&
+      about != About::kDiskFull)
     return std::nullopt;
   return Word{about, payload.substr(1)};
 }

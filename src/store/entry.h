@@ -53,7 +53,7 @@ struct Refusal {
 // A word to the leader: goes there as a proposal does, and never into the log.
 struct Word {
   // Numbers as of entries.
-  enum class About : char { kNodeAlive = 4, kRowDamaged = 5, kNewKey = 7 } about;
+  enum class About : char { kNodeAlive = 4, kRowDamaged = 5, kNewKey = 7, kDiskFull = 9 } about;
   std::string_view name;  // of the node; the row's key
 
   std::string encode() const;

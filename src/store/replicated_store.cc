@@ -44,9 +44,9 @@ ReplicatedStore::ReplicatedStore(StoreParts parts)
       followers_(replica()),
       report_(replica(), followers_),
       members_(replica(), followers_, report_),
-      leader_health_(replica()),
+      leader_health_(replica(), followers_),
       keys_(replica()),
-      notices_(replica(), keys_),
+      notices_(replica(), followers_, keys_),
       requests_(replica(), report_, first_number(parts_.options.entropy + 1)),
       applier_(replica(), followers_, members_, keys_),
       snapshots_(replica(), members_, applier_),
@@ -302,6 +302,7 @@ void ReplicatedStore::handle_message(raft::Message message) {
 void ReplicatedStore::on_time_passed(Mono now) {
   storage_.note_progress(applier_.has_backlog());
   requests_.expire_requests(now);
+  notices_.report_full_disk();
 }
 
 void ReplicatedStore::on_leader_tick() {

@@ -33,6 +33,16 @@ bool FollowerTracker::keeps_up(const Member& member) const {
          progress->match() + kCaughtUp >= machine.log().committed();
 }
 
+// True if it has answered for some heartbeats without reporting a full disk. The time since its
+// last answer does not count, because a stalled member reports nothing.
+bool FollowerTracker::has_disk_space(raft::NodeId member) const {
+  const Timing& timing = parts_.options.timing;
+  const auto heard = heard_.find(member);
+  const auto full = reported_full_.find(member);
+  const Mono since = full == reported_full_.end() ? led_since_ : std::max(led_since_, full->second);
+  return heard != heard_.end() && heard->second - since >= timing.tick * timing.election_ticks;
+}
+
 // A learner that waits for its vote and has what it needs for it; null: none.
 const Member* FollowerTracker::caught_up() const {
   for (const Member& member : raft_.roster().members()) {
@@ -53,8 +63,9 @@ bool FollowerTracker::can_bear_another_voter() const {
 }
 
 void FollowerTracker::forget_removed() {
-  std::erase_if(heard_,
-                [&](const auto& each) { return raft_.roster().find(each.first) == nullptr; });
+  const auto removed = [&](const auto& each) { return raft_.roster().find(each.first) == nullptr; };
+  std::erase_if(heard_, removed);
+  std::erase_if(reported_full_, removed);
 }
 
 }  // namespace coracle::store

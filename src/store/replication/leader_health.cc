@@ -2,7 +2,6 @@
 #include "store/replication/leader_health.h"
 
 #include "base/log.h"
-#include "store/replication/follower_tracker.h"
 
 namespace coracle::store {
 
@@ -13,17 +12,18 @@ constexpr Duration kHandOverAgain = seconds(20);  // once each was tried
 
 }  // namespace
 
-LeaderHealth::LeaderHealth(const Replica& replica)
+LeaderHealth::LeaderHealth(const Replica& replica, const FollowerTracker& followers)
     : parts_(replica.parts),
       raft_(replica.raft),
-      storage_(replica.storage) {}
+      storage_(replica.storage),
+      followers_(followers) {}
 
 // A leader without room must refuse what others could store, and one with damaged rows cannot judge
-// writes to them. Whether the next one can is not known: each is tried in turn, then not too often.
+// writes to them. Followers report only a full disk, so each is tried in turn, then not too often.
 void LeaderHealth::hand_over_if_unfit() {
   const bool hangs = storage_.stalled();
-  const bool unfit =
-      hangs || storage_.flusher().full() || storage_.state().damaged_rows() > damage_known_;
+  const bool damaged = storage_.state().damaged_rows() > damage_known_;
+  const bool unfit = hangs || damaged || storage_.flusher().full();
   if (!unfit) handed_to_ = raft::kNobody;
   if (!unfit || raft_.sole_voter() || parts_.clock.now() < next_hand_over_) return;
   const raft::Machine& machine = raft_.machine();
@@ -31,6 +31,7 @@ void LeaderHealth::hand_over_if_unfit() {
     const raft::Progress* progress = machine.tracker().find(member.id);
     return member.id != parts_.identity.member && member.role == MemberRole::kVoter &&
            progress != nullptr && progress->recently_active &&
+           (hangs || damaged || followers_.has_disk_space(member.id)) &&
            (!hangs || progress->match() > raft_.applied().index) &&
            progress->match() + kCaughtUp >= machine.log().committed();
   };

@@ -3,12 +3,13 @@
 #pragma once
 
 #include "store/replica.h"
+#include "store/replication/follower_tracker.h"
 
 namespace coracle::store {
 
 class LeaderHealth {
  public:
-  explicit LeaderHealth(const Replica& replica);
+  LeaderHealth(const Replica& replica, const FollowerTracker& followers);
 
   void hand_over_if_unfit();
 
@@ -16,6 +17,7 @@ class LeaderHealth {
   StoreParts& parts_;
   RaftNode& raft_;
   LocalStorage& storage_;
+  const FollowerTracker& followers_;
 
   Mono next_hand_over_;
   raft::NodeId handed_to_ = raft::kNobody;

@@ -12,19 +12,22 @@ constexpr size_t kScrubRows = 16;
 
 }  // namespace
 
-LeaderNotices::LeaderNotices(const Replica& replica, SecretsEncryption& keys)
+LeaderNotices::LeaderNotices(const Replica& replica,
+                             FollowerTracker& followers,
+                             SecretsEncryption& keys)
     : parts_(replica.parts),
       status_(replica.status),
       raft_(replica.raft),
       storage_(replica.storage),
       proposer_(replica.proposer),
       desk_(replica.desk),
+      followers_(followers),
       keys_(keys) {}
 
 // What gets lost on the way is said again before long.
 bool LeaderNotices::tell_leader(const Word& word) {
   if (raft_.stance() == Stance::kLeading) {
-    hear(word);
+    hear(parts_.identity.member, word);
     return true;
   }
   Transport* transport = parts_.options.transport;
@@ -40,7 +43,8 @@ bool LeaderNotices::tell_leader(const Word& word) {
 
 // On the leader. A row that is damaged somewhere is written again as it is: every member replaces
 // its own by it.
-void LeaderNotices::hear(const Word& word) {
+void LeaderNotices::hear(raft::NodeId from, const Word& word) {
+  if (word.about == Word::About::kDiskFull) return followers_.on_disk_full(from);
   if (word.about == Word::About::kNodeAlive) return desk_.tell_alive(word.name);
   if (word.about == Word::About::kNewKey) return keys_.make_key();
   const api::StoredName name = api::parse_storage_key(word.name);
@@ -50,6 +54,11 @@ void LeaderNotices::hear(const Word& word) {
   const Mutation same{Operation::kPut, (*object)->version(), word.name, (*object)->text(), {}};
   proposer_.take_foreign(raft::Payload(same.encode()));
   status_.schedule_turn();
+}
+
+// A leader of an earlier release drops this like any proposal that it cannot decode.
+void LeaderNotices::report_full_disk() {
+  if (storage_.flusher().full()) static_cast<void>(tell_leader({Word::About::kDiskFull, {}}));
 }
 
 // The machine is awake anyway: time to look at some rows that perhaps nobody has read for years.

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What a member reports to the leader outside the log: heartbeats of nodes, damaged rows, and the
-// request for a new Secrets key.
+// What a member reports to the leader outside the log: heartbeats of nodes, damaged rows, a full
+// disk, and the request for a new Secrets key.
 #pragma once
 
 #include "store/replica.h"
+#include "store/replication/follower_tracker.h"
 #include "store/secrets_encryption.h"
 
 namespace coracle::store {
 
 class LeaderNotices final : public Vault::Owner {
  public:
-  LeaderNotices(const Replica& replica, SecretsEncryption& keys);
+  LeaderNotices(const Replica& replica, FollowerTracker& followers, SecretsEncryption& keys);
 
-  void hear(const Word& word);
+  void hear(raft::NodeId from, const Word& word);
+  void report_full_disk();  // at least once for each heartbeat of the leader
   bool vouch(std::string_view node);
 
  private:
@@ -25,6 +27,7 @@ class LeaderNotices final : public Vault::Owner {
   LocalStorage& storage_;
   Proposer& proposer_;
   MemberDesk& desk_;
+  FollowerTracker& followers_;
   SecretsEncryption& keys_;
 
   Mono next_scrub_;

@@ -86,7 +86,7 @@ void PeerInbox::take_proposal(raft::Message message) {
   for (raft::Entry& entry : message.entries) {
     if (entry.type == raft::EntryType::kNormal) {
       if (const auto word = Word::decode(entry.data.view())) {
-        notices_.hear(*word);
+        notices_.hear(message.from, *word);
         continue;
       }
       proposer_.take_foreign(std::move(entry.data));

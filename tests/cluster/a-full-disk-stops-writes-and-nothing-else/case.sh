@@ -36,6 +36,7 @@ for n in $SERVERS; do ks "$n" -n "$NS" get configmap old-1 > /dev/null; done
 "$KUBECTL" --server "https://$(address 7):6443" -n "$NS" get configmaps --watch-only --output-watch-events > "$WORK/$CASE.watch" &
 watch=$!
 for n in $SERVERS; do fill "$n"; done
+for n in $SERVERS; do eventually 15 full "$n"; done  # Until then, the leadership moves to those that still accept writes.
 create_on() {
   PYTHONPATH=$TOP/tests/cluster python3 - "$(address "$1")" << 'ASK'
 import http.client, json, os, sys

@@ -156,6 +156,36 @@ TEST_F(RotTest, ALeaderWithoutRoomHandsOverToOneThatHasSome) {
   EXPECT_FALSE(old.store->figures().read_only);
 }
 
+// Each transfer leaves the outcome of the deletions in flight unknown.
+TEST_F(RotTest, TheLeaderStaysWhileAllDisksAreFull) {
+  for (const auto& peer : group.peers())
+    peer->machine->disk().faults().capacity = peer->machine->disk().platter().bytes_used();
+  const auto has_leader = [&] { return group.leader() != nullptr; };
+  const auto is_full = [](const auto& peer) { return peer->store->figures().read_only; };
+  for (int i = 0; !std::ranges::all_of(group.peers(), is_full); ++i) {
+    ASSERT_LT(i, 2000);
+    ASSERT_TRUE(world.run_until(has_leader, seconds(5)));
+    if (write(Operation::kPut, "fill" + std::to_string(i), sim::filler(2000), 0) == 0)
+      world.run_for(seconds(1));
+  }
+  world.run_for(seconds(1));
+  const auto term = [&] { return group.store(1).membership().standing().term; };
+  const raft::Term before = term();
+  world.run_for(minutes(2));
+  ASSERT_EQ(term(), before);
+
+  sim::StoreGroup::Change requested;
+  group.leader()->store->membership().transfer(follower().id, requested);
+  world.run_for(minutes(1));
+  ASSERT_EQ(term(), before + 1) << "a new leader waits for the followers' reports";
+
+  sim::StoreGroup::Peer& freed = follower();
+  freed.machine->disk().faults().capacity = UINT64_MAX;
+  ASSERT_TRUE(world.run_until([&] { return group.leader() == &freed; }, seconds(7)));
+  EXPECT_EQ(term(), before + 2);
+  EXPECT_NE(write(Operation::kPut, "more", "1", 0), 0u);
+}
+
 TEST_F(RotTest, ALeaderWithADamagedRowLetsAnotherJudge) {
   const uint64_t version = write(Operation::kPut, "a", "rottenrow", 0);
   ASSERT_TRUE(group.settle_all());
