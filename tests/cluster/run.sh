@@ -32,7 +32,7 @@ case_summary() { sed -n 's/^\([0-9]* \(acknowledged\|kills\).*\)/ \1/p' "$WORK/$
 after_failure() {
   for n in $SERVERS; do echo "-- h$n"; tail -n 12 "$WORK/h$n/log"; done
   echo "-- the case"
-  grep -a 'FAILED' "$WORK/$CASE.log" | head -n 3 || true  # the logs of a case's own hosts follow it
+  grep -a -m 3 -B 1 --no-group-separator FAILED "$WORK/$CASE.log" | sed '/FAILED/!s/^/FAILED after: /' || true  # the logs of a case's own hosts follow it
   tail -n 25 "$WORK/$CASE.log"
   for n in $SERVERS $AGENTS; do mend "$n"; resume_daemon "$n" 2> /dev/null || true; done
 }

@@ -24,6 +24,7 @@ watch_substitutions() {  # watch_substitutions FILE
   trap 'record_substitution $? "${BASH_SOURCE[0]##*/}:$LINENO" "$BASH_COMMAND"' ERR
 }
 record_substitution() {  # record_substitution STATUS LOCATION COMMAND
+  [[ $- != *e* || $BASHPID != "$WATCHING_SHELL" ]] || echo "FAILED: $2: status $1 at: $3" >&2  # `set -e` ends the case silently.
   [[ $- == *e* || $BASHPID = "$WATCHING_SHELL" || $1 = 141 ]] || echo "$2: status $1 in \$(...) at: $3" >> "$FAILED_SUBSTITUTIONS"
 }
 substitutions_succeeded() { [ ! -s "${FAILED_SUBSTITUTIONS:-}" ] || fail "$1: $(cat "$FAILED_SUBSTITUTIONS")"; }  # ... WHAT

@@ -50,7 +50,7 @@ passes 'equal x "$(grep -c a /dev/null || true)" 0; if out=$(false); then exit 1
 passes 'equal x "$(yes | head -n 1)" y; (false; true) & wait $! || true'
 passes 'refuses No ls /no/such; eventually 0 true; eventually_equal 0 "" processes "no such proces[s]"; timed x 2 1'
 passes 'prints_other_than a echo b'
-fails 'false; true'
+SAYS='FAILED: case.sh:1: status 1 at: false' fails 'false; true'
 fails 'false | true'
 fails 'equal x a b'
 fails 'lacks x abc b'
