@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # `make test-all`: runs the suites of tests/suites.txt, or the named ones, and ends with one table. Usage: test_all.sh BUILD [SUITE...]
-# Results are kept in build/test-all until the code changes, and a suite that has passed is not run again. One that fails and then
-# passes with the same code is flaky, which is a failure. FRESH=1 discards the results of the selected suites first.
+# Results are kept in build/test-all until a file that the suite reads changes (tests/suite_inputs.txt), and a suite that has passed is
+# not run again. One that fails and then passes with the same code is flaky, which is a failure.
+# FRESH=1 discards the results of the selected suites first.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . tools/report.sh
@@ -27,7 +28,10 @@ git ls-files > /dev/null || exit 2
 has_flag() { [[ ,${flags[$1]}, == *,$2,* ]]; }  # has_flag SUITE FLAG
 
 code_digest() {  # code_digest SUITE
-  local paths=(. ':!tests/suites.txt')
+  local paths=(. ':!tests/suites.txt' ':!tests/suite_inputs.txt') path readers
+  while read -r path readers; do
+    has_flag "$1" tree || [[ " $readers " == *" $1 "* ]] || paths+=(":!$path")
+  done < <(grep '^[^#]' tests/suite_inputs.txt)
   has_flag "$1" docs || paths+=(':!*.md' ':!docs')
   { echo "$BUILD ${commands[$1]}"; git ls-files -zco --exclude-standard "${paths[@]}" | sort -z | xargs -0 cksum 2>&1; } | sha256sum
 }

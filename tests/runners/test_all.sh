@@ -6,7 +6,8 @@ mkdir -p "$tree"/{tools,tests,build}
 cp "$TOP"/tools/{test_all,report}.sh "$tree/tools"
 git init -q "$tree"
 echo build > "$tree/.gitignore"
-printf '%s\n' 'a cases . build/a' 'b docs . build/b' 'c status . build/c' > "$tree/tests/suites.txt"
+printf '%s\n' 'a cases . build/a' 'b docs . build/b' 'c status,tree . build/c' > "$tree/tests/suites.txt"
+echo "of-a a" > "$tree/tests/suite_inputs.txt"
 fake() { echo "$2" > "$tree/build/$1"; }
 all() { "$tree/tools/test_all.sh" build "$@"; }
 
@@ -36,6 +37,13 @@ fake a '[ -e "$CASE_RECORDS/one" ] && [ -z "$CASES" ] && echo "2 passed, 0 faile
 CASES=some expect "2 0 0" "an interrupted suite continues" all a
 echo 3 > "$tree/code"
 expect "0 1 0" "the records of cases go with the code" all a
+
+fake a 'echo "2 passed, 0 failed"'
+fake c true
+FRESH=1 all > /dev/null
+for name in a b c; do fake $name false; done
+touch "$tree/of-a"
+expect "5 2 0" "a suite's own file concerns only that suite and those that read the whole tree" all
 
 for runner in "$TOP"/tests/*/{run,setup}.sh; do
   name=$(basename "${runner%/*}")
