@@ -7,6 +7,7 @@ import http.client
 import json
 import mmap
 import os
+import re
 import ssl
 import struct
 import subprocess
@@ -109,6 +110,7 @@ class Cluster:
         self.connection = None
         self.step = ""  # the last request, for reports
         self.separates_steps = False
+        self.resident_watches = 0  # what the agent watches between cases
 
     def start(self):
         with open(WORK + "/start.log", "w") as log:
@@ -142,6 +144,9 @@ class Cluster:
     def get(self, path):
         answer = self.request("GET", path)
         return json.loads(answer.text) if answer.status == 200 else None
+
+    def open_watches(self):
+        return int(re.search(r'^apiserver_longrunning_requests\{verb="WATCH"\} (\d+)', self.request("GET", "/metrics").text, re.M)[1])
 
     def check_alive(self):
         for daemon in self.daemons:
@@ -197,6 +202,8 @@ class Cluster:
     def measure(self, action, separates_steps):
         """Returns the action's result, and each daemon's Cost. With `separates_steps`, end_step() waits until the daemons are idle."""
         self.separates_steps = separates_steps
+        # A watch that falls behind large objects ends. During its back-off the agent is idle, and would miss the action.
+        self.wait_for("the agent to resume its watches", lambda: self.open_watches() >= self.resident_watches)
         self.wait_until_idle()
         for daemon in self.daemons:
             daemon.begin()

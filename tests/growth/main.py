@@ -69,6 +69,7 @@ def all_cases(cluster, options):
 def start(cluster):
     cluster.start()
     objects.create_fixtures(cluster)
+    cluster.resident_watches = cluster.wait_for("the agent's watches", cluster.open_watches)
 
 
 def run_case(cluster, case):
