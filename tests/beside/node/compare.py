@@ -13,10 +13,15 @@ MACROS = subprocess.run(["gcc", "-dM", "-E", "-"], input="#include <sys/syscall.
 CALLS = {number: name for name, number in re.findall(r"#define __NR_(\w+) (\d+)", MACROS)}
 
 
+def normalized(line):
+    # The kubelet merges the DNS options in a Go map, whose order is random.
+    line = re.sub(r"(?<=^file /etc/resolv.conf: options ).*", lambda options: " ".join(sorted(options[0].split())), line)
+    return re.sub(r"(?<=^refused call )\d+", lambda number: CALLS.get(number[0], number[0]), line)
+
+
 def facts_of(side):
     facts = json.loads((RESULTS / f"{side}.json").read_text())
-    return {(subject, re.sub(r"(?<=^refused call )\d+", lambda number: CALLS.get(number[0], number[0]), line))
-            for subject, lines in facts.items() for line in lines}
+    return {(subject, normalized(line)) for subject, lines in facts.items() for line in lines}
 
 
 def users_seen(facts):

@@ -8,6 +8,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import threading
 import time
 
 import yaml
@@ -23,6 +24,7 @@ CONTEXT = tls_context(credentials(KUBECONFIG, os.path.dirname(KUBECONFIG)))
 CONTEXT.check_hostname = False  # upstream's API server has the certificate of another host
 SPECS = yaml.safe_load((HERE / "pods.yaml").read_text())
 FACTS = {}
+FIRST_BACK_OFF = []  # the Pod `crashing` in that state
 
 
 def request(method, path, body=None):
@@ -139,6 +141,18 @@ def record_pod(title, pod):
         record(f"{title}/{status['name']}", pod, log_of(pod, status))
 
 
+def watch_for_first_back_off():
+    """That state lasts 10 s. On a busy machine, creating the other Pods or one poll can take longer."""
+    connection = http.client.HTTPSConnection(ADDRESS, 6443, context=CONTEXT)
+    connection.request("GET", PODS + "?watch=1&resourceVersion=0&fieldSelector=metadata.name=crashing")
+    events = connection.getresponse()
+
+    def read():
+        pods = (json.loads(line)["object"] for line in events)
+        FIRST_BACK_OFF.append(next(pod for pod in pods if re.search(SPECS["crashing"]["until"], state_of(pod))))
+    threading.Thread(target=read, daemon=True).start()
+
+
 def create_all():
     base = "/api/v1/namespaces/default/"
     wait_for("the ServiceAccount", lambda: request("GET", base + "serviceaccounts/default")[0] == 200)
@@ -149,6 +163,7 @@ def create_all():
     overhead = {"podFixed": {"cpu": "50m", "memory": "8Mi"}}
     call("POST", "/apis/node.k8s.io/v1/runtimeclasses", {"metadata": {"name": "heavy"}, "handler": "runc", "overhead": overhead})
     time.sleep(2)  # for the caches of upstream's admission and of its kubelet
+    watch_for_first_back_off()
     for name, spec in SPECS.items():
         call("POST", PODS, complete_pod(name, spec))
 
@@ -169,9 +184,11 @@ def record_all():
         time.sleep(1)
         latest = {pod["metadata"]["name"]: pod for pod in call("GET", PODS)["items"]}
         for name, pod in latest.items():
-            if re.search(SPECS[name].get("until", "Ready"), state_of(pod)):
+            if name != "crashing" and re.search(SPECS[name].get("until", "Ready"), state_of(pod)):
                 reached.setdefault(name, pod)
-        if "crashing" not in reached and pathlib.Path(OUTPUT).stem == "kubelet":
+        if FIRST_BACK_OFF:
+            reached["crashing"] = FIRST_BACK_OFF[0]
+        elif pathlib.Path(OUTPUT).stem == "kubelet":
             provoke_back_off_report(latest["crashing"])
     for name, pod in latest.items():
         if name not in reached:

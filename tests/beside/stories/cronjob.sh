@@ -1,4 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
+# Both sides must create their CronJobs in the same minute.
+second=$(date +%-S)
+[ "$second" -lt 10 ] || sleep $((60 - second))
+
 for policy in Allow Forbid Replace; do
   object batch/v1 CronJob "${policy,}" "spec: {schedule: '* * * * *', concurrencyPolicy: $policy, successfulJobsHistoryLimit: 1, timeZone: Etc/UTC,
     jobTemplate: {metadata: {labels: {a: b}}, spec: {$(template "${policy,}" 'restartPolicy: Never')}}}"
