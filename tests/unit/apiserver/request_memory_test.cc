@@ -82,6 +82,8 @@ TEST_F(RequestMemoryTest, AnObjectThatItsDefaultsMakeTooLargeIsRefusedBeforeVali
 }
 
 TEST_F(RequestMemoryTest, TheDefaultsOfAPatchCountAsMemoryOfItsRequest) {
+  // A value takes 32 bytes instead of 40 on 32 bits. This limit holds the same number of them.
+  if (sizeof(void*) == 4) bench_.budget.request_bytes_max = 32 << 20;
   ASSERT_EQ(bench_.create(kTemplates, with_variables(115'000))->status, 201);
   for (const size_t count : {85'000u, 160'000u}) {  // refused after and before they are added
     const auto refused =
