@@ -145,10 +145,17 @@ int fill_polls(int signals) {
   return count;
 }
 
-void pump() {
+void pump_outputs() {
   int at = 3;
   for (Container* c = containers; c != nullptr; c = c->next, at += 3) {
     if (polls[at].revents != 0 || polls[at + 1].revents != 0) pump_output(*c);
+  }
+}
+
+// `polled` is the head of the list as fill_polls() saw it: a start adds a container in front.
+void pump_inputs(Container* polled) {
+  int at = 3;
+  for (Container* c = polled; c != nullptr; c = c->next, at += 3) {
     if (polls[at + 2].revents != 0) c->input.pump();
   }
 }
@@ -167,7 +174,8 @@ void turn(int signals) {
   PollWait limit{age_logs(), 0};
   PollWait* const wait = limit.seconds > 0 ? &limit : nullptr;
   if (sys(__NR_ppoll, polls, fill_polls(signals), wait, 0L, sizeof(uint64_t)) < 0) return;
-  pump();
+  Container* const polled = containers;
+  pump_outputs();
   if (polls[0].revents != 0) {
     char discarded[512];
     while (sys_read(signals, discarded, sizeof discarded) > 0) {
@@ -175,6 +183,7 @@ void turn(int signals) {
     reap();
   }
   if (polls[2].revents != 0) connection.receive(obey);
+  pump_inputs(polled);  // after the requests, so that input does not overtake a resize
   if (polls[1].revents != 0 && connection.accept()) {
     for (Container* c = containers; c != nullptr; c = c->next)
       c->changed = true;

@@ -2,6 +2,7 @@
 // Commands run in containers, and containers one is attached to, with the real shim and crun.
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <thread>
 
 #include "tests/unit/port_linux/sandbox/sandbox_fixture.h"
@@ -259,6 +260,30 @@ TEST_F(CommandTest, ATerminalOfItsOwnIsReachedByAttaching) {
   EXPECT_TRUE(wait([&] { return notes_.is("a-0", kExited); }));
   EXPECT_EQ(lines("a-0"), (std::vector<std::string>{"stdout F ready\r", "stdout F 33 101\r",
                                                     "stdout F bye you\r"}));
+}
+
+TEST_F(CommandTest, InputDoesNotOvertakeAnEarlierResize) {
+  start(terminal("busybox stty -echo; echo ready; while read line; do busybox stty size; done"));
+  ASSERT_TRUE(wait([&] { return log("a-0").find("ready") != std::string::npos; }));
+  Said said;
+  auto attached = sandbox_->attach("a-0", true, said);
+  ASSERT_TRUE(attached) << attached.error().message;
+  (*attached)->send("\n");
+  ASSERT_TRUE(wait([&] { return said.out.ends_with('\n'); }));
+
+  // The shim finds both at once. Another container's start delays the resize.
+  const auto shim = static_cast<pid_t>(sandbox_->pid());
+  for (uint16_t rows = 31; rows <= 40; ++rows) {
+    said.out.clear();
+    ::kill(shim, SIGSTOP);
+    sandbox_->start(container("b-" + std::to_string(rows), "exit"));
+    (*attached)->resize(80, rows);
+    (*attached)->send("\n");
+    port_.run_until([] { return false; }, milliseconds(20));
+    ::kill(shim, SIGCONT);
+    ASSERT_TRUE(wait([&] { return said.out.ends_with('\n'); }));
+    EXPECT_EQ(said.out, std::to_string(rows) + " 80\r\n");
+  }
 }
 
 TEST_F(CommandTest, AnAttachedOneThatDoesNotReadHoldsUpTheContainer) {
