@@ -2,7 +2,7 @@
 # Rooms are found by glob: a new file needs no line here. A room links only the floors below it, so an
 # include that goes up a floor fails at link time in `make check` as well as in tools/floors.py.
 cmake_minimum_required(VERSION 3.18...3.25)
-project(coracle LANGUAGES C CXX)
+project(coracle VERSION 0.2.0 LANGUAGES C CXX)
 
 option(CORACLE_TESTS "build the tests" ON)
 option(CORACLE_FUZZ "libFuzzer targets, fuzz_<name> from tests/fuzz/<name>.cc; needs clang++" OFF)
@@ -10,7 +10,7 @@ option(CORACLE_SANITIZE "address and undefined-behaviour sanitizers" OFF)
 option(CORACLE_UNITY "compile several files as one, in half the time; needs python3" ON)
 option(CORACLE_STATIC_CXX_RUNTIME "link the used parts of libstdc++ and libgcc into coracle, if the toolchain has their archives" ON)
 option(CORACLE_WERROR "warnings are errors; off for compilers that nobody here has tried" ON)
-set(CORACLE_VERSION "0.1.0" CACHE STRING "version printed by `coracle version`")
+include(tools/cmake/release.cmake)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -41,7 +41,7 @@ add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fno-sized-deallocation>)
 add_compile_options(-fno-asynchronous-unwind-tables -fno-unwind-tables)
 # Debugging information and assertions name files relative to the tree, so that no binary holds a build path.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=. -ffile-prefix-map=${PROJECT_BINARY_DIR}=build)
-add_compile_definitions(_FILE_OFFSET_BITS=64 CORACLE_VERSION="${CORACLE_VERSION}")
+add_compile_definitions(_FILE_OFFSET_BITS=64)
 # Boards of 32 bits live beyond 2038, too. Debian's libraries for them were built without; of what they share with us only
 # mbedTLS's saved session differs: ours is longer, and only the library looks into it.
 if(CMAKE_SIZEOF_VOID_P EQUAL 4)
@@ -105,9 +105,7 @@ pkg_check_modules(NFTNL REQUIRED IMPORTED_TARGET libnftnl)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(ZLIB REQUIRED IMPORTED_TARGET zlib)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
-find_library(MBEDTLS mbedtls REQUIRED)
-find_library(MBEDX509 mbedx509 REQUIRED)
-find_library(MBEDCRYPTO mbedcrypto REQUIRED)
+include(tools/cmake/mbedtls.cmake)
 
 # What every request passes through many times: 4 KiB buy a twentieth of its steps. Measure before adding to this list.
 set(hot_sources
@@ -170,8 +168,11 @@ room(base src/base)
 room(json src/json base PkgConfig::YAML)
 room(raft src/raft base)
 room(budget src/budget base)
-room(http src/http budget base PkgConfig::NGHTTP2 PkgConfig::ZLIB ${MBEDTLS} ${MBEDX509} ${MBEDCRYPTO})
-room(pki src/pki base ${MBEDX509} ${MBEDCRYPTO})
+room(pki src/pki base)
+room(http src/http pki budget base PkgConfig::NGHTTP2 PkgConfig::ZLIB)
+target_link_libraries(pki PRIVATE ${mbedtls_target})
+target_link_libraries(http PRIVATE ${mbedtls_target})
+target_link_options(http INTERFACE $<TARGET_PROPERTY:${mbedtls_target},INTERFACE_HANDSHAKE_OPTIONS>)
 room(cel src/cel json base)
 room(api src/api cel pki json base)
 # At -Os g++ calls a constructor for most literals that become a string_view: a tenth of the code where rules name one field after
@@ -233,13 +234,8 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
     endif()
   endif()
   target_precompile_headers(daemon_objects REUSE_FROM base)
-  execute_process(COMMAND ${CMAKE_COMMAND} -E env TZ=UTC git --git-dir=.git log -1 --date=format-local:%Y-%m-%dT%H:%M:%SZ --format=%H|%cd
-    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE source ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
-  if(NOT source MATCHES "^([0-9a-f]+)[|](.+)$")  # not built from a checkout
-    string(REGEX MATCH "^(.+)[|](.+)$" source "unknown|1970-01-01T00:00:00Z")
-  endif()
   set_source_files_properties(src/config/release.cc PROPERTIES COMPILE_DEFINITIONS
-    "CORACLE_COMMIT=\"${CMAKE_MATCH_1}\";CORACLE_COMMIT_DATE=\"${CMAKE_MATCH_2}\"")
+    "CORACLE_VERSION=\"${release_version}\";CORACLE_COMMIT=\"${release_commit}\";CORACLE_COMMIT_DATE=\"${release_date}\"")
 endif()
 
 # The shim is freestanding: no libc, no start files, one static binary of a few KiB.
@@ -310,7 +306,7 @@ endif()
 if(CORACLE_TESTS)
   include(tests/hooks/targets.cmake)
   include(tests/growth/targets.cmake)
-  include(tests/mbedtls3/targets.cmake)
+  include(tests/mbedtls/targets.cmake)
 endif()
 
 # Simulated power cuts and clusters (make sim), and kill -9 of a real writer on a real disk.
@@ -397,5 +393,5 @@ if(CORACLE_FUZZ)
   endforeach()
   find_package(OpenSSL 3 REQUIRED)  # the judge of these two
   target_link_libraries(fuzz_certificate_chain PRIVATE OpenSSL::Crypto)
-  target_link_libraries(fuzz_name_constraints PRIVATE OpenSSL::Crypto)
+  target_link_libraries(fuzz_name_constraints PRIVATE mbedtls_default OpenSSL::Crypto)
 endif()

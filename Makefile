@@ -25,7 +25,7 @@
 # Parts of `make test`
 #   make unit              only the unit tests
 #   make kubectl-tests     only the kubectl cases
-#   make mbedtls3-tests    only the TLS tests with mbedTLS 3.6, which Buildroot and Yocto ship
+#   make mbedtls2-tests    only the TLS tests with Debian 12's mbedTLS 2.28
 #   make image-tests       only the tests that pull images
 #   make cri-test          the Pod cases against Debian's containerd (CASES="a b": those cases)
 #   make budget            only sizes and memory, against tools/budgets.txt
@@ -35,6 +35,8 @@
 #   make sanitize          unit tests and kubectl cases under ASan and UBSan (ROOM=x: one module; CASES="a b": those cases)
 #   make package-test      the package tests, lintian, any cross packages in an emulator, and `make run` in a fresh clone
 #   make musl-test         build with musl and libc++, and run some kubectl cases with that (CASES="a b"; ZIG=path of zig)
+#   make mbedtls3-tests    the TLS tests with mbedTLS 3.6, whichever version the build uses
+#   make mbedtls4-tests    the same with mbedTLS 4.1, which needs micromamba
 #   make analyze           clang-analyzer; later runs read only the files that changed
 #   make fuzz              run every fuzz target (SECONDS_EACH=20)
 #   make sim               simulated power cuts and clusters (SEED=n replays one; WORLDS=n run for HOURS=n), then 1,000 real kills
@@ -174,9 +176,9 @@ client-go-test: coracle
 	@tests/client-go/run.sh $(BUILD)
 .PHONY: client-go-test
 
-mbedtls3-tests: configure
-	@tests/mbedtls3/run.sh $(BUILD)
-.PHONY: mbedtls3-tests
+mbedtls2-tests mbedtls3-tests mbedtls4-tests: configure
+	@tests/mbedtls/run.sh $(BUILD) $(patsubst mbedtls%-tests,%,$@) $(CASES)
+.PHONY: mbedtls2-tests mbedtls3-tests mbedtls4-tests
 
 musl-test: deps
 	@tests/musl/run.sh $(CASES)

@@ -66,8 +66,7 @@ def check_buildroot():
 
 
 def check_yocto():
-    version = re.search(r'CORACLE_VERSION "(.+?)"', read("CMakeLists.txt"))[1]
-    recipe = f"{YOCTO}/recipes-coracle/coracle/coracle_{version}.bb"
+    recipe = f"{YOCTO}/recipes-coracle/coracle/coracle_git.bb"
     text = read(recipe)
     expect(recipe, "DEPENDS", re.search(r'^DEPENDS = "(.*)"', text, re.M)[1].split(), libraries(YOCTO_NAMES))
     sources = re.search(r"d\.getVar\('FILE'\)\), '(.+?)'", text)[1]

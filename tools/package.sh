@@ -19,7 +19,7 @@ last_commit() { git --git-dir=.git log -1 --format="$1" 2> /dev/null; }
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(last_commit %ct || stat -c %Y CMakeLists.txt)}
 maintainer=${PACKAGE_MAINTAINER:-$(last_commit '%an <%ae>' || echo 'Coracle maintainers <root@localhost>')}
 # The date makes the package of a later commit an upgrade.
-version=$(sed -n 's/^CORACLE_VERSION:[A-Z]*=//p' "$build/CMakeCache.txt")+git$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M%S)
+version=$("${runner[@]}" "$build/coracle" version | cut -d' ' -f2)+git$(date -u -d "@$SOURCE_DATE_EPOCH" +%Y%m%d.%H%M%S)
 version=${PACKAGE_VERSION:-$version}
 dpkg --validate-version "$version"
 

@@ -46,7 +46,7 @@ step sim "$build/coracle_sim" --cuts "${CUTS:-5000}"
 step members "$build/coracle_quorum" --worlds "${MEMBERS_WORLDS:-150}" --seconds 20
 step servers "$build/coracle_servers" --worlds "${SERVERS_WORLDS:-10}" --seconds 20
 step kill9 "$build/coracle_kill9" --rounds "${KILLS:-100}"
-step mbedtls3 tests/mbedtls3/run.sh "$build"
+step mbedtls2 tests/mbedtls/run.sh "$build" 2
 step growth tests/growth/run.sh "$build" --seed "${SEED:-1}" --sample "${GROWTH_SAMPLE:-80}" --bytes 300000
 step growth-full-size tests/growth/run.sh "$build" --only "^($(grep -v '^#' tests/growth/always.txt | paste -sd '|'))\$"
 step access tests/access/run.sh "$build"

@@ -27,7 +27,8 @@ namespace coracle::apiserver {
 struct ServedVersion {
   std::string major = "1";
   std::string minor = "36";
-  std::string git = "v1.36.2+coracle." CORACLE_VERSION;
+  std::string git = "v1.36.2+coracle";
+  std::string release;             // of Coracle
   std::string commit = "unknown";  // 40 hexadecimal digits
   std::string build_date = "1970-01-01T00:00:00Z";
   std::string compiler = "gcc";

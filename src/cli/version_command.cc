@@ -12,7 +12,8 @@ Result<int> run_version(const Arguments& arguments) {
   constexpr std::string_view kApiVersion = "v1.36";
   const std::string_view version = &kRelease.version[0];
   if (!wants_json(arguments.config)) {
-    print(join({"coracle ", version, " (Kubernetes API ", kApiVersion, ")\n"}));
+    print(join({"coracle ", version, " (Kubernetes API ", kApiVersion, "), commit ",
+                short_commit(kSource.commit), "\n"}));
     return 0;
   }
   json::Tree tree;

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "config/release.h"
 
 namespace coracle {
 namespace {
@@ -61,7 +62,8 @@ Result<> apply_image_settings(const Config& config, node::AgentOptions& options)
                               static_cast<uint64_t>(config.image_gc_low_threshold)};
   options.registries = {config.private_registry,
                         {variable("HTTPS_PROXY"), variable("HTTP_PROXY"), variable("NO_PROXY")},
-                        system_ca_bundles()};
+                        system_ca_bundles(),
+                        join({"coracle/", kRelease.version})};
   return {};
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "config/release.h"
 
+#include <algorithm>
 #include <string>
 
 #include "base/bytes.h"
@@ -26,6 +27,18 @@ Version read_version(std::string_view text) {
 const Release kRelease = {"coracle-release", CORACLE_VERSION,
                           static_cast<uint8_t>(store::Dialect::kNewest)};
 const Source kSource = {CORACLE_COMMIT, CORACLE_COMMIT_DATE};
+
+std::string kubernetes_version(std::string_view release, std::string_view commit) {
+  std::string metadata(release);
+  std::ranges::replace_if(
+      metadata, [](char c) { return c == '+' || c == '~' || c == '_'; }, '-');
+  if (commit != "unknown") metadata += join({".g", short_commit(commit)});
+  return "v1.36.2+coracle." + metadata;
+}
+
+std::string_view short_commit(std::string_view commit) {
+  return commit.substr(0, 8);
+}
 
 Result<> check_release(bool server, std::string_view version, bool returns) {
   const uint64_t newer_max = server ? 1 : 0;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "base/result.h"
@@ -25,6 +26,12 @@ struct Source {
   std::string_view date;  // RFC 3339
 };
 extern const Source kSource;
+
+// The version in /version and on the Node: "v1.36.2+coracle.0.2.0.g1a2b3c4d". What follows the plus
+// sign is SemVer's build metadata, which kubectl and Helm ignore when they compare versions.
+std::string kubernetes_version(std::string_view release, std::string_view commit);
+
+std::string_view short_commit(std::string_view commit);
 
 // Servers are upgraded one by one, so one that joins may be a minor release newer. It may be one
 // older only if it returns to its place, as after a firmware roll-back. Agents may be up to three

@@ -10,6 +10,7 @@
 #include "config/image_settings.h"
 #include "config/node_taints.h"
 #include "config/pod_settings.h"
+#include "config/release.h"
 #include "daemon/cri_components.h"
 #include "node/cri/runtime_choice.h"
 #include "node/device/devices.h"
@@ -136,6 +137,7 @@ void NodeSide::on_links_changed() {
 
 Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role) const {
   node::AgentOptions options;
+  options.kubelet_version = kubernetes_version(kRelease.version, kSource.commit);
   options.node_name = layout.node_name;
   TRY(apply_image_settings(config_, options));
   TRY(apply_pod_settings(config_, machine_.disk(), options));

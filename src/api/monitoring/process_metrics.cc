@@ -65,14 +65,18 @@ void write_process_metrics(port::Disk& disk, metrics::Text& out) {
                 keyed_number(io, "write_bytes:"));
 }
 
-void write_build_info(std::string_view git_version, std::string_view platform, metrics::Text& out) {
+void write_build_info(const BuildInfo& build, metrics::Text& out) {
+  out.family("coracle_build_info", metrics::Type::kGauge, "The release of Coracle, in labels.");
+  out.sample(metrics::labels({{"revision", build.commit}, {"version", build.release}}), 1);
+  const std::string_view git_version = build.git_version;
   std::vector<std::string_view> parts = split(git_version.substr(!git_version.empty()), '.');
   parts.resize(2);
   out.family("kubernetes_build_info", metrics::Type::kGauge, "The version, in labels.");
-  out.sample(metrics::labels({{"git_version", git_version},
+  out.sample(metrics::labels({{"git_commit", build.commit},
+                              {"git_version", git_version},
                               {"major", parts[0]},
                               {"minor", parts[1]},
-                              {"platform", platform}}),
+                              {"platform", build.platform}}),
              1);
 }
 

@@ -32,7 +32,14 @@ struct ProcessStats {
 ProcessStats read_own_process(port::Disk& disk);
 
 void write_process_metrics(port::Disk& disk, metrics::Text& out);
-void write_build_info(std::string_view git_version, std::string_view platform, metrics::Text& out);
+
+struct BuildInfo {
+  std::string_view git_version;  // as in /version
+  std::string_view release;
+  std::string_view commit;
+  std::string_view platform;
+};
+void write_build_info(const BuildInfo& build, metrics::Text& out);
 
 struct HealthCheck {
   std::string_view name;

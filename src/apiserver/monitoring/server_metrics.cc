@@ -81,7 +81,8 @@ void write_raft_metrics(const store::Membership& membership, metrics::Text& out)
 
 std::string server_metrics(Parts& parts) {
   metrics::Text out;
-  api::write_build_info(parts.options.version.git, parts.options.version.platform, out);
+  const ServedVersion& version = parts.options.version;
+  api::write_build_info({version.git, version.release, version.commit, version.platform}, out);
   if (parts.disk != nullptr) api::write_process_metrics(*parts.disk, out);
   api::write_certificate_metrics(out);
   write_store_metrics(parts.store, out);

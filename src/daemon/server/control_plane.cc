@@ -20,6 +20,8 @@ apiserver::ServerOptions api_options(const ServerState& state) {
   options.server_address = layout.advertised;
   options.pool = state.config.pool();
   options.version.platform = join({"linux/", node::architecture()});
+  options.version.git = kubernetes_version(kRelease.version, kSource.commit);
+  options.version.release = kRelease.version;
   options.version.commit = kSource.commit;
   options.version.build_date = kSource.date;
   return options;

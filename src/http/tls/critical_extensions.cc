@@ -44,12 +44,20 @@ TolerantHandshake::~TolerantHandshake() {
 
 }  // namespace coracle::http
 
-// A handshake takes no callback for extensions. It calls this function of libmbedx509, and the
-// dynamic linker prefers the program's definition. In a static link the library's own one wins.
-extern "C" [[gnu::weak, gnu::used, gnu::visibility("default")]] int mbedtls_x509_crt_parse_der(
-    mbedtls_x509_crt* chain, const unsigned char* buf, size_t buflen) {
+// A handshake takes no callback for extensions, so the function that it calls is replaced. In a
+// static link the linker's option --wrap does that.
+// NOLINTNEXTLINE(bugprone-reserved-identifier,readability-identifier-naming)
+extern "C" int __wrap_mbedtls_x509_crt_parse_der(mbedtls_x509_crt* chain,
+                                                 const unsigned char* buf,
+                                                 size_t buflen) {
   namespace http = coracle::http;
   return mbedtls_x509_crt_parse_der_with_ext_cb(
       chain, buf, buflen, 1, http::is_handshake_tolerant ? http::accept_extension : nullptr,
       nullptr);
+}
+
+// The dynamic linker prefers this definition to that of libmbedx509.
+extern "C" [[gnu::weak, gnu::used, gnu::visibility("default")]] int mbedtls_x509_crt_parse_der(
+    mbedtls_x509_crt* chain, const unsigned char* buf, size_t buflen) {
+  return __wrap_mbedtls_x509_crt_parse_der(chain, buf, buflen);
 }

@@ -12,8 +12,7 @@ namespace coracle::http {
 
 int parse_tolerantly(std::string_view der, mbedtls_x509_crt& chain);
 
-// While it exists, a handshake on this thread parses the peer's chain like that. It has no effect
-// if mbedTLS is linked statically.
+// While it exists, a handshake on this thread parses the peer's chain like that.
 class TolerantHandshake {
  public:
   explicit TolerantHandshake(bool is_client);

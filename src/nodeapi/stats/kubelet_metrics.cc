@@ -5,6 +5,7 @@
 #include "api/monitoring/process_metrics.h"
 #include "base/bytes.h"
 #include "base/metrics.h"
+#include "config/release.h"
 #include "nodeapi/stats/kernel_stats.h"
 
 namespace coracle::nodeapi {
@@ -88,7 +89,8 @@ std::string kubelet_metrics(const node::Surroundings& around,
                             const node::PodActors& pods,
                             const StorageStats& claims) {
   metrics::Text out;
-  api::write_build_info(around.options.kubelet_version, join({"linux/", node::architecture()}),
+  api::write_build_info({around.options.kubelet_version, kRelease.version, kSource.commit,
+                         join({"linux/", node::architecture()})},
                         out);
   api::write_process_metrics(around.ports.disk, out);
   api::write_certificate_metrics(out);

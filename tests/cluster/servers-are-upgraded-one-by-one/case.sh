@@ -3,8 +3,8 @@
 # other only what both understand: signs of life are new, so Leases are written until every server knows them.
 SERVERS="6 7 8"
 previous=$WORK/previous
-make_release "$previous" 0.0.9 1
-contains "version" "$("$previous" version)" "coracle 0.0.9 "
+make_release "$previous" 0.1.9 1
+contains "version" "$("$previous" version)" "coracle 0.1.9 "
 # shellcheck disable=SC2086
 own_hosts $SERVERS 9
 CORACLE=$previous start_server 6
@@ -44,9 +44,9 @@ join() {  # join PROGRAM: a further server, as a stranger on the agent's host
   host 9 timeout 10 "$1" server --join "$(address 6)" --token "$(token_on 6 create --role server)" --node-name stranger \
     --data-dir "$WORK/h9/stranger" --run-dir /run/stranger --pid-file /run/stranger.pid --shim "$BUILD_DIR/coracle-shim"
 }
-refuses 'a server of Coracle 0.0.9 cannot join a cluster of Coracle 0.1.0; upgrade the device first' join "$previous"
-make_release "$WORK/later" 0.3.0 9
-refuses 'a server of Coracle 0.3.0 cannot join a cluster of Coracle 0.1.0; upgrade the servers first' join "$WORK/later"
+refuses 'a server of Coracle 0.1.9 cannot join a cluster of Coracle 0.2.0; upgrade the device first' join "$previous"
+make_release "$WORK/later" 0.4.0 9
+refuses 'a server of Coracle 0.4.0 cannot join a cluster of Coracle 0.2.0; upgrade the servers first' join "$WORK/later"
 equal "members" "$(on 6 member list | grep -c voter)" 3
 
 # A member that fell back to the release before returns from the others.

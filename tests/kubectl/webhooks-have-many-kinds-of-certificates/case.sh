@@ -125,17 +125,13 @@ ca unrelated P-256 -
 refuses "signed by an unknown authority" call "$by_name" unrelated
 
 constrained root "critical,permitted;DNS:svc"
-if grep -q libmbedx509 "/proc/$(cat "$WORK/server.pid")/maps"; then
-  admits "critical constraints of an intermediate CA" "$by_name" root
-  constrained root "critical,permitted;DNS:example.com"
-  refuses "name constraints of the CA do not permit" call "$by_name" root
-  ca policy P-256 root certificatePolicies=critical,1.2.3.4 policyConstraints=critical,inhibitPolicyMapping:0
-  leaf below-policy P-256 policy
-  serve below-policy -cert_chain "$pki/policy.crt"
-  admits "critical policies of an intermediate CA" "$by_name" root
-else  # mbedTLS is linked statically
-  refuses "a critical extension that mbedTLS does not support" call "$by_name" root
-fi
+admits "critical constraints of an intermediate CA" "$by_name" root
+constrained root "critical,permitted;DNS:example.com"
+refuses "name constraints of the CA do not permit" call "$by_name" root
+ca policy P-256 root certificatePolicies=critical,1.2.3.4 policyConstraints=critical,inhibitPolicyMapping:0
+leaf below-policy P-256 policy
+serve below-policy -cert_chain "$pki/policy.crt"
+admits "critical policies of an intermediate CA" "$by_name" root
 ca strange P-256 root 1.2.3.4=critical,ASN1:NULL
 leaf below-strange P-256 strange
 serve below-strange -cert_chain "$pki/strange.crt"

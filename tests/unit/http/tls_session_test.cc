@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Clients that resume sessions. tests/mbedtls3 also runs these with TLS 1.3.
+// Clients that resume sessions. tests/mbedtls runs these with and without TLS 1.3.
 #include "http/tls/tls_session.h"
 
 #include <string>

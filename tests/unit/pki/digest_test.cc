@@ -2,27 +2,28 @@
 #include "pki/digest.h"
 
 #include <gtest/gtest.h>
-#include <mbedtls/md.h>
+
+#include "base/bytes.h"
 
 namespace coracle::pki {
 namespace {
 
-// On a processor with the SHA extensions this compares two implementations.
-TEST(Sha256, AgreesWithMbedTlsForEveryLengthAndSplit) {
+TEST(Sha256, IsRightForEveryLengthAndSplit) {
+  Sha256 all;
   std::string text;
   for (size_t length = 0; length < 300; ++length) {
-    unsigned char expected[32];
-    ASSERT_EQ(mbedtls_md(mbedtls_md_info_from_string("SHA256"),
-                         reinterpret_cast<const unsigned char*>(text.data()), length, expected),
-              0);
+    const std::string expected = sha256(text);
+    all.add(expected);
     for (size_t split = 0; split <= length; split += 7) {
       Sha256 digest;
       digest.add(std::string_view(text).substr(0, split));
       digest.add(std::string_view(text).substr(split));
-      ASSERT_EQ(digest.finish(), std::string(expected, expected + 32)) << length << " " << split;
+      ASSERT_EQ(digest.finish(), expected) << length << " " << split;
     }
     text += static_cast<char>(length * 131 + 7);
   }
+  // Computed with Python's hashlib.
+  EXPECT_EQ(hex(all.finish()), "84100941cbee301ab11f242dc54c2d521cecc54294528c65a98b75b07e28996a");
 }
 
 }  // namespace

@@ -217,7 +217,7 @@ Result<RegistrySession::Response> RegistrySession::send_authorized(http::ClientR
 
 Result<http::ResponseHead> RegistrySession::send(const http::ClientRequest& request) {
   http::ClientRequest sent = request;
-  sent.headers.push_back({"User-Agent", "coracle/" CORACLE_VERSION});
+  sent.headers.push_back({"User-Agent", context_.access.user_agent});
   Result<http::ResponseHead> head = client().send(sent);
   has_response_ = has_response_ || head;
   // Whatever prevents a connection, such as a missing ca_file, says nothing about the image.

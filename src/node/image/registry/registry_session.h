@@ -24,6 +24,7 @@ struct RegistryAccess {
   std::string config_path;  // of registries.yaml
   http::ProxySettings proxies = {};
   std::vector<std::string> ca_bundles = {};  // the first one that exists is the system's
+  std::string user_agent = "coracle";
 };
 
 struct RegistryContext {

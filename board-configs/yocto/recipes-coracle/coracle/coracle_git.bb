@@ -21,7 +21,7 @@ COMPATIBLE_HOST:armv6 = "null"
 # The sources are those that this layer lies in.
 EXTERNALSRC = "${@os.path.abspath(os.path.join(os.path.dirname(d.getVar('FILE')), '../../../..'))}"
 EXTERNALSRC_SYMLINKS = ""
-EXTRA_OECMAKE = "-DCORACLE_TESTS=OFF -DCORACLE_WERROR=OFF -DCORACLE_VERSION=${PV}"
+EXTRA_OECMAKE = "-DCORACLE_TESTS=OFF -DCORACLE_WERROR=OFF"
 
 SYSTEMD_SERVICE:${PN} = "coracle.service"
 INITSCRIPT_NAME = "coracle"

@@ -1,0 +1,75 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Sets release_version, release_commit and release_date, which is that of the commit.
+
+# Build directories of release 0.1.0 have its default in their cache. An option on the command line replaces the help text.
+get_property(version_help CACHE CORACLE_VERSION PROPERTY HELPSTRING)
+if(CORACLE_VERSION STREQUAL "0.1.0" AND version_help STREQUAL "version printed by `coracle version`")
+  unset(CORACLE_VERSION CACHE)
+endif()
+set(CORACLE_VERSION "" CACHE STRING "replaces the project's version")
+set(CORACLE_COMMIT "" CACHE STRING "the commit of sources that are neither a checkout nor a git archive")
+set(CORACLE_COMMIT_DATE "" CACHE STRING "the date of that commit, in RFC 3339")
+
+# --git-dir: sources that were unpacked inside another repository must not take its commit.
+function(read_git variable)
+  execute_process(COMMAND git --git-dir=.git ${ARGN} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+    OUTPUT_VARIABLE output ERROR_QUIET OUTPUT_STRIP_TRAILING_WHITESPACE)
+  set(${variable} "${output}" PARENT_SCOPE)
+endfunction()
+
+function(reconfigure_when_head_moves)
+  read_git(branch symbolic-ref HEAD)
+  foreach(name HEAD logs/HEAD reftable/tables.list ${branch})
+    read_git(path rev-parse --git-path ${name})
+    get_filename_component(path "${path}" ABSOLUTE BASE_DIR ${PROJECT_SOURCE_DIR})
+    if(EXISTS "${path}")
+      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${path}")
+    endif()
+  endforeach()
+endfunction()
+
+function(format_date variable seconds)
+  set(saved "$ENV{SOURCE_DATE_EPOCH}")
+  set(ENV{SOURCE_DATE_EPOCH} ${seconds})
+  string(TIMESTAMP date UTC)
+  set(ENV{SOURCE_DATE_EPOCH} "${saved}")
+  set(${variable} ${date} PARENT_SCOPE)
+endfunction()
+
+function(find_commit)
+  set(archive_file ${PROJECT_SOURCE_DIR}/.git-archive-commit)
+  read_git(line log -1 --no-show-signature "--format=%H %ct")
+  if(line)
+    reconfigure_when_head_moves()
+  elseif(EXISTS ${archive_file})
+    file(STRINGS ${archive_file} line)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${archive_file})
+  endif()
+  if(line MATCHES "^([0-9a-f]+) ([0-9]+)$")
+    set(release_commit ${CMAKE_MATCH_1} PARENT_SCOPE)
+    format_date(date ${CMAKE_MATCH_2})
+    set(release_date ${date} PARENT_SCOPE)
+  endif()
+endfunction()
+
+function(apply_override variable option pattern expected)
+  if("${${option}}" MATCHES "^(${pattern})$")
+    set(${variable} "${${option}}" PARENT_SCOPE)
+  elseif(NOT "${${option}}" STREQUAL "")
+    message(FATAL_ERROR "${option} must be ${expected}, not '${${option}}'")
+  endif()
+endfunction()
+
+set(release_version ${PROJECT_VERSION})
+set(release_commit unknown)
+set(release_date 1970-01-01T00:00:00Z)
+find_commit()
+# Nodes compare the first two numbers when they join.
+apply_override(release_version CORACLE_VERSION "[0-9]+[.][0-9]+([.+~_-][0-9A-Za-z]+)*" "a version such as 1.2.3 or 1.2.3-rc1")
+apply_override(release_commit CORACLE_COMMIT "[0-9a-f]+|unknown" "a hexadecimal hash")
+apply_override(release_date CORACLE_COMMIT_DATE "[0-9]+-[0-9]+-[0-9]+T[0-9:]+(Z|[+-][0-9:]+)" "a time such as 2026-01-02T03:04:05Z")
+string(LENGTH ${release_version} version_length)
+if(version_length GREATER 14)  # src/config/release.h
+  message(FATAL_ERROR "CORACLE_VERSION must have at most 14 characters, not '${release_version}'")
+endif()
+message(STATUS "Coracle ${release_version}, commit ${release_commit} of ${release_date}")
