@@ -51,6 +51,7 @@
 #   make foreign-test      run two agents under upstream's control plane (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
 #   make image-test        boot the images of all boards in QEMU: alone, as a cluster, and through an A/B update (CASES="a b")
+#                          IMAGE=dir: test that image instead, such as the output/images of Buildroot
 #   make power-cut-test    cut the power of an emulated board while it writes and pulls (POWER_CUTS=200, SEED=n)
 #   make beside            send the same requests to Coracle and to upstream's control plane, and compare the results
 #   make client-go-test    a program built with Debian's client-go, in JSON and protobuf
@@ -247,8 +248,9 @@ boot: deps
 	@test -e $(BOOT_IMAGE)/disk.img || $(MAKE) --no-print-directory image
 	@tools/boot/boot.sh $(BOOT_IMAGE)
 
-image-test: coracle
-	@tests/boot/run.sh $(BUILD) $(CASES)
+image-test: $(if $(IMAGE),deps,coracle)
+	@mkdir -p $(BUILD)
+	@$(if $(IMAGE),SUITE=firmware) tests/boot/run.sh $(BUILD) $(CASES)
 
 power-cut-test: coracle
 	@SUITE=power-cuts tests/boot/run.sh $(BUILD)

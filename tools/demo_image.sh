@@ -3,6 +3,7 @@
 # Makes a docker-archive of one layer with Debian's static busybox: $1 = tar to write, $2 = image name.
 # For another architecture, BUSYBOX names its static busybox and ARCHITECTURE its name in an image, such as arm64.
 # IMAGE_PROGRAM names a program of this machine, which is added with its libraries and becomes the entry point.
+# IMAGE_FILES names a directory whose files are added.
 set -eu
 out=$1
 name=${2:-coracle.local/demo:1}
@@ -24,6 +25,7 @@ if [ -n "${IMAGE_PROGRAM:-}" ]; then
   { ldd "$IMAGE_PROGRAM"; readelf -l "$IMAGE_PROGRAM"; } 2> /dev/null | grep -o '/[^] ]*' | sort -u | xargs -r cp -L --parents -t "$work/root"
   start="\"Entrypoint\":[\"/bin/${IMAGE_PROGRAM##*/}\"]"
 fi
+[ -z "${IMAGE_FILES:-}" ] || cp -a -n "$IMAGE_FILES/." "$work/root"
 tar --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner -C "$work/root" -cf "$work/image/layer.tar" .
 diff=$(sha256sum "$work/image/layer.tar" | cut -d' ' -f1)
 case "$(uname -m)" in x86_64) arch=amd64 ;; aarch64) arch=arm64 ;; armv7*) arch=arm ;; *) arch=$(uname -m) ;; esac

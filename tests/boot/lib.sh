@@ -51,9 +51,12 @@ await() {  # await COMMAND...
 }
 prints() { [ "$("${@:2}" || echo failed)" = "$1" ]; }  # prints TEXT COMMAND...
 
-data_partition() {  # data_partition N: as e2fsprogs name it
-  echo "device-$1/disk.img?offset=$((512 * $(sfdisk --dump "device-$1/disk.img" | sed -n 's/.*img3 : start= *\([0-9]*\),.*/\1/p')))"
+data_partition() {  # data_partition N: the last one on the disk, as e2fsprogs name it
+  echo "device-$1/disk.img?offset=$((512 * $(sfdisk --dump "device-$1/disk.img" | sed -n 's/.*start= *\([0-9]*\),.*/\1/p' | sort -n | tail -n 1)))"
 }
+
+put_boot_file() { mcopy -o -i "$(board boot-partition "$1")" - "::$2"; }  # put_boot_file N NAME: from standard input
+started_slots() { tr -d '\r' < device-1/console.log | sed -n 's/^Starting slot //p' | xargs; }
 
 deploy_demo() {
   k apply -f "$TOP/tools/demo.yaml"

@@ -24,6 +24,7 @@ prepare_suite() {
   [ -c /dev/net/tun ] || skip_suite "$SUITE" "needs /dev/net/tun" ${#CASES[@]}
   [ "${PARTS:-}" = ready ] || obtain_parts
 }
+[ "$SUITE" != firmware ] || . "$TOP/tests/firmware/lib.sh"
 begin_suite "$SUITE"
 start_dhcp_server
 

@@ -60,11 +60,11 @@ measure_start() {
   wait_until_healthy 1 >&2
 }
 
-check_shutdown() {
+check_shutdown() {  # $VAR_LIB is the directory of the data partition that is mounted at /var/lib
   board off 1
   lacks "the data partition's features" "$(dumpe2fs -h "$(data_partition 1)" | grep 'Filesystem features')" needs_recovery
   e2fsck -f -n "$(data_partition 1)"
-  equal "what the Pod saw" "$(debugfs -R 'cat /record/events' "$(data_partition 1)" | xargs)" "preStop TERM"
+  equal "what the Pod saw" "$(debugfs -R "cat ${VAR_LIB:-}/record/events" "$(data_partition 1)" | xargs)" "preStop TERM"
 }
 
 run_single_board() {  # run_single_board BOARD ARCHITECTURE

@@ -43,6 +43,7 @@ machine_is_busy() {
 }
 
 case_summary() { :; }  # A runner may print more on the line of a case.
+reason_to_skip() { false; }  # A runner may print why the case in the file $1 does not apply.
 recover_from_failure() { :; }  # A runner may repair what a failed case left, so that the next cases can pass.
 
 run_or_skip_case() {
@@ -59,6 +60,10 @@ run_or_skip_case() {
   elif reason=$(missing_tool "$file"); then
     printf '%-60s not run: needs %s\n' "$CASE" "$reason"
     count_missing "needs $reason"
+    return
+  elif reason=$(reason_to_skip "$file"); then
+    printf '%-60s not run: %s\n' "$CASE" "$reason"
+    count_skipped "$reason"
     return
   elif grep -q '^# needs: spare time' "$file" && machine_is_busy; then
     printf '%-60s not run: the machine is busy\n' "$CASE"

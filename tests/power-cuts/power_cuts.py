@@ -11,7 +11,8 @@ import threading
 import time
 
 import api
-from board import PATIENCE, Device, DeviceError
+from device import PATIENCE, DeviceError
+from firmware_device import open_device
 from registry import Image, Registry
 
 ADDRESS = "172.30.0.11"
@@ -105,11 +106,11 @@ class Trial:
         self.device.power_on(clock="1970-01-01T00:00:10", tap="tap1", mac="52:54:00:00:00:01", qemu="-icount shift=0")
 
     def cut_first_boot(self):
-        """While the partition is created, then while the server creates its keys and its store."""
+        """While the partition is created or grows, then while the server creates its keys and its store."""
         console = self.device.directory / "console.log"
         for _ in range(3):
             self.power_on()
-            wait_for("the first boot", lambda: any(text in console.read_text() for text in ("Creating the data", "Starting coracle")))
+            wait_for("the first boot", lambda: any(text in console.read_text() for text in ("the data partition", "Starting coracle")))
             self.cut_within(2)
         for _ in range(3):
             self.power_on()
@@ -189,7 +190,7 @@ def is_ready(server):
 
 
 def main():
-    device, cuts, seed = Device(pathlib.Path(sys.argv[1])), int(sys.argv[2]), int(sys.argv[3])
+    device, cuts, seed = open_device(pathlib.Path(sys.argv[1])), int(sys.argv[2]), int(sys.argv[3])
     print(f"SEED={seed}")
     trial = Trial(device, seed)
     trial.cut_first_boot()

@@ -5,12 +5,14 @@ import hashlib
 import http.server
 import io
 import json
+import os
 import random
 import tarfile
 import threading
 
 OCI = "application/vnd.oci.image."
 ADDRESS = ("172.30.0.1", 5000)
+ARCHITECTURE = os.environ.get("ARCHITECTURE", "arm64")
 
 
 def digest(content):
@@ -25,7 +27,7 @@ class Image:
         self.blobs, self.layers = {}, {}  # content by digest; checksums by file by diff ID
         chance = random.Random(tag)
         layers = [self.add_layer(chance, number) for number in range(2)]
-        config = {"architecture": "arm64", "os": "linux", "config": {}, "rootfs": {"type": "layers", "diff_ids": list(self.layers)}}
+        config = {"architecture": ARCHITECTURE, "os": "linux", "config": {}, "rootfs": {"type": "layers", "diff_ids": list(self.layers)}}
         self.manifest = json.dumps({"schemaVersion": 2, "mediaType": OCI + "manifest.v1+json", "layers": layers,
                                     "config": self.add_blob("config.v1+json", json.dumps(config).encode())}).encode()
 

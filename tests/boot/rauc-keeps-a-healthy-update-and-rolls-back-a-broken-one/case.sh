@@ -9,7 +9,6 @@ build_version() {  # build_version VERSION TRIAL_TIMEOUT
   VERSION=$1 OVERLAY=$PWD/overlay-$1 build_image qemu-armv7-rauc "version-$1"
 }
 
-started_slots() { tr -d '\r' < device-1/console.log | sed -n 's/^Starting slot //p' | xargs; }
 running_version() { on 1 "sed -n 's/^VERSION_ID=//p' /etc/os-release"; }
 boot_status() { on 1 'rauc status --output-format=shell' | sed -n "s/^RAUC_SLOT_BOOT_STATUS_$(slot_number "$1")='\(.*\)'/\1/p"; }
 slot_number() { on 1 'rauc status --output-format=shell' | sed -n "s/^RAUC_SLOT_BOOTNAME_\([0-9]*\)='$1'/\1/p"; }
