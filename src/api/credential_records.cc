@@ -87,13 +87,16 @@ std::string NodeRecord::text() const {
   to.set("token", token);
   to.set("revocations", revocations);
   to.set("refusedTokens", refused_tokens);
+  if (!hardware.empty()) to.set("hardware", hardware);
+  if (!device.empty()) to.set("device", device);
   return json::write(to);
 }
 
 NodeRecord read_node_record(json::Node record) {
-  return {std::string(record["name"].string()), std::string(record["identity"].string()),
-          std::string(record["token"].string()), record["revocations"].integer(),
-          std::string(record["refusedTokens"].string())};
+  return {std::string(record["name"].string()),          std::string(record["identity"].string()),
+          std::string(record["token"].string()),         record["revocations"].integer(),
+          std::string(record["refusedTokens"].string()), std::string(record["hardware"].string()),
+          std::string(record["device"].string())};
 }
 
 Result<NodeRecord> find_node_record(const State& state, std::string_view node) {

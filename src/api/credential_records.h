@@ -35,6 +35,9 @@ struct NodeRecord {
   int64_t revocations = 0;  // how often the name was revoked
   // UIDs of the join tokens that existed at the last revocation, separated by spaces.
   std::string refused_tokens;
+  // Of the device that claimed the name last: digests of its hardware and of its joining key.
+  std::string hardware = {};
+  std::string device = {};
 
   bool is_revoked() const { return revocations > 0 && identity.empty(); }
   std::string text() const;
@@ -42,6 +45,7 @@ struct NodeRecord {
 inline constexpr std::string_view kServerIdentity = "server";  // no agent certificate has it
 
 inline constexpr std::string_view kIdentityAnnotation = "coracle.io/identity";
+inline constexpr std::string_view kHardwareAnnotation = "coracle.io/hardware";
 inline constexpr std::string_view kIdentityGroup = "coracle:identity:";
 inline constexpr std::string_view kNodeUser = "system:node:";
 

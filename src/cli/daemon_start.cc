@@ -53,9 +53,8 @@ void warn_about_invalid_values(const Config& config) {
 
 Result<> resolve_node_name(Config& config) {
   port_linux::Machine machine;
-  config.node_name = TRY(cluster::choose_node_name(config, hardware_id(machine.disk()),
-                                                   machine.disk(), machine.random()));
-  return {};
+  return cluster::choose_node_name(config, hardware_id(machine.disk()), machine.disk(),
+                                   machine.random());
 }
 
 Result<int> start_daemon(std::string_view command, Config config, RunDaemon run_daemon) {

@@ -28,7 +28,8 @@ LinkKind kind_of_link(port::Disk& disk, std::string_view name, const std::string
   const std::string directory = join({"/sys/class/net/", name});
   std::string listed = read_attribute(disk, directory + "/address");
   std::erase(listed, ':');
-  if (listed != mac) return LinkKind::kWired;  // no sysfs, or that of another network namespace
+  // No sysfs, or that of another network namespace: only the name excludes the links of Pods.
+  if (listed != mac) return name.starts_with("e") ? LinkKind::kWired : LinkKind::kOther;
   const bool is_random = read_attribute(disk, directory + "/addr_assign_type") == "1";
   if (is_random || !disk.stat(directory + "/device")) return LinkKind::kOther;
   return disk.stat(directory + "/phy80211") ? LinkKind::kWireless : LinkKind::kWired;

@@ -17,8 +17,12 @@ Error status_error(int code, std::string_view body) {
   json::Tree tree;
   const auto status = tree.parse(body);
   const std::string_view message = status ? (*status)["message"].string() : std::string_view();
-  return fail(Code::kUnavailable,
-              join({"the server returned HTTP status ", std::to_string(code), ": ", message}));
+  Error error =
+      fail(Code::kUnavailable,
+           join({"the server returned HTTP status ", std::to_string(code), ": ", message}));
+  for (const json::Node cause : status ? (*status)["details"]["causes"] : json::Node())
+    error.causes.push_back({std::string(cause["reason"].string()), {}, {}});
+  return error;
 }
 
 }  // namespace

@@ -94,11 +94,18 @@ std::string new_node_body(std::string_view name,
   return json::write(node);
 }
 
-std::string agent_node_patch(std::string_view identity) {
+std::string takeover_patch(std::string_view identity, std::string_view hardware) {
   json::Tree tree;
   const json::Node metadata = tree.make_object().object("metadata");
-  metadata.object("annotations").set(api::kIdentityAnnotation, identity);
-  metadata.object("labels").set_null(kServerLabel);
+  const json::Node annotations = metadata.object("annotations");
+  if (hardware.empty())
+    annotations.set_null(api::kHardwareAnnotation);
+  else
+    annotations.set(api::kHardwareAnnotation, hardware);
+  if (!identity.empty()) {
+    annotations.set(api::kIdentityAnnotation, identity);
+    metadata.object("labels").set_null(kServerLabel);
+  }
   return json::write(tree.root());
 }
 

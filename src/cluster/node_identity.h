@@ -35,8 +35,9 @@ std::string new_node_body(std::string_view name,
                           std::string_view identity,
                           std::string_view taints_json);
 
-// The merge patch with which an agent takes over a Node, which may be that of a removed server.
-std::string agent_node_patch(std::string_view identity);
+// The merge patch with which a device takes over a Node. Only an agent has an `identity`; its Node
+// may be that of a removed server. `hardware` may be empty.
+std::string takeover_patch(std::string_view identity, std::string_view hardware);
 
 // Whether a server of this name is a member, or has left its Node behind.
 bool is_known_server(const api::State& state,

@@ -38,6 +38,8 @@ void answer_status(http::Response& response, const Error& error) {
   status.set("message", std::string_view(error.message));
   status.set("reason", row.reason);
   status.set("code", row.http);
+  for (const Cause& cause : error.causes)
+    status.object("details").array("causes").append_object().set("reason", cause.reason);
   std::vector<http::Header> more;
   if (row.http == 429 || row.http == 503 || error.retry_after_s > 0)
     more.push_back({"retry-after", "5"});

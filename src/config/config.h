@@ -106,6 +106,10 @@ struct Config : ClusterNetworks {
   std::vector<std::string> warnings;    // never errors
   std::vector<std::string_view> given;  // the options that any source has set
   std::vector<std::pair<std::string_view, std::string>> key_sources;  // key and file
+
+  // Not options either; see cluster/startup/node_name.h. Both may be empty.
+  std::string hardware_digest;
+  std::string fallback_node_name;
 };
 
 enum class OptionType : uint8_t { kText, kNumber, kList, kSwitch };

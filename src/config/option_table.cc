@@ -168,7 +168,8 @@ constexpr Option kOptions[] = {
     OptionRow("node-name", "NAME", &Config::node_name)
         .begins_group("Node")
         .of(kDaemons)
-        .computed_default("the host name at the first start, with a unique suffix if it is generic")
+        .computed_default(
+            "the host name at the first start, with a unique suffix if it is generic or taken")
         .help("name of this node"),
     OptionRow("node-ip", "IPV4[,IPV6]", &Config::node_ip)
         .of(kDaemons | kKubeconfig)

@@ -130,6 +130,8 @@ Result<std::string> CredentialHandler::Command::revoke_node(api::NodeRecord node
                 " is revoked; a device can join under this name only with a new token\n"});
   node.name = subject_;
   node.identity.clear();
+  node.hardware.clear();
+  node.device.clear();
   ++node.revocations;
   node.refused_tokens.clear();
   size_t left = 0;

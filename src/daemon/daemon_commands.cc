@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "budget/budget.h"
+#include "cluster/startup/node_name.h"
 #include "config/image_settings.h"
 #include "config/memory_budget.h"
 #include "control/health.h"
@@ -46,15 +47,17 @@ Result<Level> log_level(const std::string& text) {
 }  // namespace
 
 // Each run has a new machine, so that nothing of the one before, such as a hung job, delays it.
-Result<int> run_daemon(const Config& config) {
+Result<int> run_daemon(const Config& given) {
+  Config config = given;
   set_log_level(TRY(log_level(config.log_level)));
   port_linux::collect_problems();
   TRY(control::parse_shutdown_grace_period(config.shutdown_grace_period));
   std::unique_ptr<port_linux::PidFile> pid_file;
   Lifecycle lifecycle;
+  bool is_restart = false;
   while (lifecycle.phase() != Phase::kStopped && !port_linux::was_asked_to_stop()) {
     port_linux::Machine machine({config.shim, config.crun});
-    LinuxPlatform platform(machine, config, pid_file != nullptr);
+    LinuxPlatform platform(machine, config, is_restart);
     machine.set_memory_budget(TRY(memory_budget_bytes(config, machine.disk())));
     machine.budget().request_bytes_max =
         budget::request_bytes_max(node::daemon_memory_limit(machine.disk()));
@@ -66,6 +69,9 @@ Result<int> run_daemon(const Config& config) {
     }
     const DaemonRun run(lifecycle, platform, config);
     platform.run();
+    is_restart = lifecycle.outcome().has_value();
+    if (!is_restart && cluster::use_fallback_node_name(config, lifecycle.outcome().error()))
+      lifecycle = {};
   }
   TRY(lifecycle.outcome());
   return 0;

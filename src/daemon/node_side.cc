@@ -139,6 +139,7 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   node::AgentOptions options;
   options.kubelet_version = kubernetes_version(kRelease.version, kSource.commit);
   options.node_name = layout.node_name;
+  options.hardware_digest = config_.hardware_digest;
   TRY(apply_image_settings(config_, options));
   TRY(apply_pod_settings(config_, machine_.disk(), options));
   options.run_directory = config_.run_dir;

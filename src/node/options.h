@@ -25,6 +25,7 @@ inline constexpr Duration kKubeletHeartbeat = seconds(10);
 
 struct AgentOptions {
   std::string node_name;
+  std::string hardware_digest;     // empty: unknown
   std::string data_directory;      // "/var/lib/coracle": pods/ and images/ are made in it
   std::string run_directory;       // "/run/coracle": in memory on a device
   std::string log_link_directory;  // "/var/log": see log_links.h; empty: no links

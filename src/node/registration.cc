@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/credential_records.h"
 #include "api/network/agent_link.h"
 #include "api/pod/claims.h"
 #include "api/pod_cidrs.h"
@@ -163,6 +164,8 @@ void Registration::create_node() {
     meta.object("labels").set(name, std::string_view(value));
   meta.object("annotations").set(api::kStorageDirectory, options_.storage_directory());
   meta.object("annotations").set(api::kReportsDirectories, "true");
+  if (!options_.hardware_digest.empty())
+    meta.object("annotations").set(api::kHardwareAnnotation, options_.hardware_digest);
   if (!is_range_taken_) api::put_pod_cidrs(node.object("spec"), options_.pod_cidr);
   json::Tree taints;
   if (const Result<json::Node> parsed = taints.parse(options_.taints))
@@ -181,19 +184,18 @@ bool Registration::patch_metadata(json::Node node) {
     if (node["metadata"]["labels"][name].string() != value || !node["metadata"]["labels"][name])
       patch.object("metadata").object("labels").set(name, std::string_view(value));
   }
-  const std::string storage = options_.storage_directory();
-  if (node["metadata"]["annotations"][api::kStorageDirectory].string() != storage)
-    patch.object("metadata").object("annotations").set(api::kStorageDirectory, storage);
-  if (!node["metadata"]["annotations"][api::kReportsDirectories])
-    patch.object("metadata").object("annotations").set(api::kReportsDirectories, "true");
-  const std::string interval = heartbeat_seconds(options_);
-  if (node["metadata"]["annotations"][api::kHeartbeatAnnotation].string() != interval) {
+  const auto annotate = [&](std::string_view key, std::string_view value) {
+    if (node["metadata"]["annotations"][key].string() == value) return;
     const json::Node annotations = patch.object("metadata").object("annotations");
-    if (interval.empty())
-      annotations.set_null(api::kHeartbeatAnnotation);
+    if (value.empty())
+      annotations.set_null(key);
     else
-      annotations.set(api::kHeartbeatAnnotation, interval);
-  }
+      annotations.set(key, value);
+  };
+  annotate(api::kStorageDirectory, options_.storage_directory());
+  annotate(api::kReportsDirectories, "true");
+  annotate(api::kHeartbeatAnnotation, heartbeat_seconds(options_));
+  annotate(api::kHardwareAnnotation, options_.hardware_digest);
   if (node["spec"]["podCIDR"].string().empty() && !is_range_taken_)
     api::put_pod_cidrs(patch.object("spec"), options_.pod_cidr);
   if (patch.size() == 0) return false;

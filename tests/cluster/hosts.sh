@@ -18,7 +18,7 @@ make_switch() {
   ip addr add fd30::254/64 dev br0 nodad
 }
 
-# boot N: power on. The data directory is what it was. Its PID 1 reaps orphans only with REAP_ORPHANS=1.
+# boot N: power on. The data directory is what it was. Its PID 1 reaps orphans only with REAP_ORPHANS=1. With BOARD=2 it is other hardware.
 boot() {
   local n=$1 keeper
   mkdir -p "$WORK/h$n/data"
@@ -30,7 +30,7 @@ boot() {
   init=${init% }
   echo "$init" > "$WORK/h$n/init"
   until [ "$(host "$n" readlink /proc/self/ns/net)" != "$(readlink /proc/self/ns/net)" ]; do sleep 0.01; done
-  ip link add "p$n" type veth peer name eth0 netns "$init"
+  ip link add "p$n" type veth peer name eth0 address "$(printf '02:00:00:00:%02x:%02x' "${BOARD:-1}" "$n")" netns "$init"
   ip link set "p$n" master br0 up
   ip neigh flush to "$(address "$n")" dev br0  # of another device with this address
   host "$n" sh -ec "hostname h$n; mount --make-rprivate /; mount -t tmpfs tmpfs /run; ip link set lo up

@@ -24,6 +24,8 @@ Result<std::string> request_body(const Application& application) {
   body.set("nodeName", std::string_view(application.node_name));
   body.set("publicKey", std::string_view(application.public_key));
   body.set("restrictedLabels", true);
+  if (!application.hardware.empty()) body.set("hardware", application.hardware);
+  if (!application.fallback_name.empty()) body.set("fallbackName", application.fallback_name);
   json::Tree taints;
   if (const Result<json::Node> parsed = taints.parse(application.taints))
     body.set("taints", *parsed);

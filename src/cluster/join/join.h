@@ -19,8 +19,10 @@ struct Application {
   std::string role;  // agent, server
   std::string node_name;
   std::string public_key;
-  std::string more;         // JSON object whose members are added
-  std::string taints = {};  // JSON array
+  std::string more;           // JSON object whose members are added
+  std::string taints = {};    // JSON array
+  std::string hardware = {};  // this and the next: see name_claim.h
+  std::string fallback_name = {};
 };
 
 // A JWT that binds a request to join to the key of the cluster's CA, which only servers hold.

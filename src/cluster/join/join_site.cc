@@ -8,11 +8,13 @@
 #include "api/node_labels.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "base/log_problems.h"
 #include "cluster/certificate_renewal.h"
 #include "cluster/join/join.h"
 #include "cluster/join/key_handler.h"
+#include "cluster/join/name_claim.h"
 #include "cluster/join/serving_address.h"
 #include "cluster/node_identity.h"
 #include "cluster/recovery/key_repair.h"
@@ -39,6 +41,8 @@ struct Wish {
   std::string node;
   std::string public_key;
   std::string taints = {};  // JSON; a node may not change them later
+  std::string hardware = {};
+  std::string fallback_name = {};
 };
 
 Result<Wish> read_wish(json::Node body) {
@@ -51,6 +55,12 @@ Result<Wish> read_wish(json::Node body) {
   if (!problem.empty()) return fail(Code::kBadRequest, join({"nodeName: ", problem}));
   if (wish.role == "agent" && wish.public_key.empty())
     return fail(Code::kBadRequest, "publicKey: required");
+  wish.hardware = body["hardware"].string();
+  wish.fallback_name = body["fallbackName"].string();
+  for (const char* key : {"hardware", "fallbackName"}) {
+    if (const std::string why = api::label_value_problem(body[key].string()); !why.empty())
+      return fail(Code::kBadRequest, join({key, ": ", why}));
+  }
   return wish;
 }
 
@@ -98,12 +108,14 @@ class JoinSite::Joining final : public api::Caller,
   void start();
 
  private:
-  enum class Step : uint8_t { kCount, kAdmit, kNode, kGiveBack };
+  enum class Step : uint8_t { kCount, kClaim, kAdmit, kNode, kGiveBack };
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   void on_admitted(Result<std::string> answer_json) override;
   Result<std::string> revise(json::Node record) override;
   void on_updated(Result<> outcome) override;
   Result<> check_name_is_free() const;
+  Result<> check_claim() const;
+  void claim_name();
   bool count(int64_t uses);
   void give_back(Error why);
   void admit();
@@ -143,7 +155,7 @@ void JoinSite::Joining::start() {
     if (const Result<> usable = pki::check_public_key(wish_.public_key); !usable)
       return fail_with(fail(Code::kBadRequest, "publicKey: " + usable.error().message));
   }
-  if (!token->uses) return admit();
+  if (!token->uses) return claim_name();
   token_ = token->id;
   if (!count(-1)) fail_with(unknown_token());
 }
@@ -151,13 +163,31 @@ void JoinSite::Joining::start() {
 Result<> JoinSite::Joining::check_name_is_free() const {
   const api::State& state = site_.client_.state();
   const bool agent = wish_.role == "agent";
+  Result<> claim = check_claim();
+  if (!claim && !wish_.fallback_name.empty()) return claim;
   if (agent) TRY(site_.check_agent_name(wish_.node));
   const api::NodeRecord record = TRY(api::find_node_record(state, wish_.node));
   TRY(check_token_is_new(record, given_));
   // The Node of a revoked device stays Ready for a while.
   const api::ObjectRef node = state.get(api::kNode, {}, wish_.node);
-  if (!node || record.is_revoked() || (!device_.empty() && record.identity == device_)) return {};
-  return check_name(*node, request_.peer_address, agent);
+  if (!node || record.is_revoked() || (!device_.empty() && record.identity == device_))
+    return claim;
+  TRY(check_name(*node, request_.peer_address, agent));
+  return claim;
+}
+
+Result<> JoinSite::Joining::check_claim() const {
+  return check_name_claim(
+      site_.context_.store, site_.context_.store.membership().members(),
+      {wish_.node, wish_.fallback_name, wish_.hardware, device_, request_.peer_address});
+}
+
+// The record orders devices that want one name at the same time. A server writes it twice, because
+// its admission would remove the member of that name.
+void JoinSite::Joining::claim_name() {
+  if (wish_.role != "server") return admit();
+  step_ = Step::kClaim;
+  put_record();
 }
 
 // False: there is nothing to count.
@@ -199,7 +229,11 @@ Result<std::string> JoinSite::Joining::revise(json::Node record) {
   TRY(check_token_is_new(node, given_));
   // The state is confirmed now; before, this server may not have seen the token's deletion.
   if (site_.gate_.find(given_.id).uid != given_.uid) return unknown_token();
+  if (step_ == Step::kClaim || wish_.role == "agent") TRY(check_claim());
   node.name = wish_.node;
+  node.hardware = wish_.hardware;
+  node.device = device_;
+  if (step_ == Step::kClaim) return node.text();
   node.identity = wish_.role == "agent" ? std::string_view(device_) : api::kServerIdentity;
   node.token = given_.id;
   return node.text();
@@ -207,25 +241,26 @@ Result<std::string> JoinSite::Joining::revise(json::Node record) {
 
 void JoinSite::Joining::on_updated(Result<> outcome) {
   if (!outcome) return fail_with(outcome.error());
-  put_node();
+  step_ == Step::kClaim ? admit() : put_node();
 }
 
 void JoinSite::Joining::put_node() {
   step_ = Step::kNode;
   const bool agent = wish_.role == "agent";
   const api::ObjectRef stored = site_.client_.state().get(api::kNode, {}, wish_.node);
-  if (stored && !agent) return finish();
+  if (stored && given_.id.empty()) return finish();
+  const std::string identity = agent ? device_ : "";
   api::Call call;
   call.key = {&api::kNode, {}, wish_.node};
   call.verb = stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate;
-  call.body = stored ? agent_node_patch(device_)
-                     : new_node_body(wish_.node, agent ? device_ : "", wish_.taints);
+  call.body = stored ? takeover_patch(identity, wish_.hardware)
+                     : new_node_body(wish_.node, identity, wish_.taints);
   site_.client_.submit(std::move(call), *this, 0);
 }
 
 void JoinSite::Joining::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   if (answer && step_ == Step::kGiveBack) return refuse(refusal_);
-  if (answer) return step_ == Step::kCount ? admit() : finish();
+  if (answer) return step_ == Step::kCount ? claim_name() : finish();
   const Code code = answer.error().code;
   const bool raced =
       code == Code::kConflict || code == Code::kAlreadyExists || code == Code::kNotFound;
@@ -256,15 +291,16 @@ void JoinSite::Joining::finish() {
 }
 
 void JoinSite::Joining::fail_with(const Error& error) {
-  const bool counted = !token_.empty() && (step_ == Step::kAdmit || step_ == Step::kNode);
+  const bool counted = !token_.empty() && step_ != Step::kCount && step_ != Step::kGiveBack;
   if (counted) return give_back(error);
   refuse(step_ == Step::kGiveBack ? refusal_ : error);
 }
 
 void JoinSite::Joining::refuse(const Error& error) {
-  log_unreported("daemon: join request rejected",
-                 {kv("node", wish_.node), kv("role", wish_.role), kv("from", request_.peer_address),
-                  kv("error", error.message)});
+  if (!has_reason(error, kUseFallbackName))
+    log_unreported("daemon: join request rejected",
+                   {kv("node", wish_.node), kv("role", wish_.role),
+                    kv("from", request_.peer_address), kv("error", error.message)});
   answer_status(*response_, error);
   site_.ended(*this);
 }

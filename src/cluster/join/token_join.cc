@@ -49,6 +49,8 @@ Result<> TokenJoin::start(Application application, Completion<Result<JoinAnswer>
   servers_ = TRY(parse_join_addresses(config_.join));
   application_ = std::move(application);
   application_.taints = TRY(node_taints_json(config_.node_taint));
+  application_.hardware = config_.hardware_digest;
+  application_.fallback_name = config_.fallback_node_name;
   save_node_name(host_.disk(), config_);
   done_ = std::move(done);
   try_next_server();

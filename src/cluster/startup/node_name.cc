@@ -2,11 +2,15 @@
 #include "cluster/startup/node_name.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "api/schema/processing.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "cluster/agent_identity.h"
 #include "cluster/foreign/kubelet_credentials.h"
+#include "cluster/join/name_claim.h"
 #include "cluster/network_files.h"
 #include "config/layout.h"
 #include "json/checksum.h"
@@ -19,7 +23,9 @@ namespace coracle::cluster {
 namespace {
 
 constexpr const char* kNodeNameFile = "/node.json";
-constexpr size_t kSuffixBytes = 4;
+constexpr size_t kDigestBytes = 8;
+constexpr size_t kSuffixDigits = 8;
+constexpr size_t kStemBytesMax = 63 - 1 - kSuffixDigits;  // the name is also a label's value
 constexpr std::string_view kUnsetHostNames = "(none) localhost localhost.localdomain unknown";
 // The defaults of build systems and distributions. Yocto uses the name of the MACHINE.
 constexpr std::string_view kGenericHostNames =
@@ -82,22 +88,43 @@ bool was_read_as_number(const std::string& configured, const std::string& former
   return value && value->is_integer() && json::write(*value) == former;
 }
 
-std::string new_node_name(const std::string& data_dir,
-                          std::string_view hardware_id,
-                          port::Disk& disk,
-                          port::Random& random) {
-  std::string stem = host_name(disk);
-  if (stem.empty() || has_word(kUnsetHostNames, ' ', stem))
-    stem = "node";
-  else if (!has_word(kGenericHostNames, ' ', stem))
-    return stem;
-  if (!hardware_id.empty())
-    return join({stem, "-", hex(pki::sha256(hardware_id).substr(0, kSuffixBytes))});
-  if (std::string saved = saved_node_name(disk, data_dir); saved.starts_with(stem + "-"))
-    return saved;
-  char suffix[kSuffixBytes];
-  random.fill(suffix, sizeof suffix);
-  return join({stem, "-", hex({suffix, sizeof suffix})});
+bool is_valid_name(std::string_view name) {
+  return api::dns1123_subdomain_problem(name).empty() && api::label_value_problem(name).empty();
+}
+
+// The host name, as far as it is valid before a suffix.
+std::string stem_of(std::string host) {
+  if (has_word(kUnsetHostNames, ' ', host)) host.clear();
+  host.resize(std::min(host.size(), kStemBytesMax));
+  if (is_valid_name(host)) return host;
+  std::ranges::replace_if(
+      host,
+      [](const char& c) {
+        return !is_valid_name({&c, 1});
+      },
+      '-');
+  host.erase(0, host.find_first_not_of('-'));
+  return host.empty() ? "node" : host;
+}
+
+void name_new_device(Config& config, port::Disk& disk, port::Random& random) {
+  const std::string host = host_name(disk);
+  const std::string saved = saved_node_name(disk, config.data_dir);
+  std::string unique = stem_of(host) + "-";
+  if (!config.hardware_digest.empty()) {
+    unique += config.hardware_digest.substr(0, kSuffixDigits);
+  } else if (saved.starts_with(unique) && saved.size() == unique.size() + kSuffixDigits) {
+    unique = saved;
+  } else {
+    char suffix[kSuffixDigits / 2];
+    random.fill(suffix, sizeof suffix);
+    unique += hex({suffix, sizeof suffix});
+  }
+  const bool tries_host = saved != unique && is_valid_name(host) &&
+                          !has_word(kUnsetHostNames, ' ', host) &&
+                          !has_word(kGenericHostNames, ' ', host);
+  config.node_name = tries_host ? host : unique;
+  if (tries_host) config.fallback_node_name = unique;
 }
 
 }  // namespace
@@ -114,17 +141,26 @@ bool has_agent_state(port::Disk& disk, const std::string& data_dir) {
          has_kubelet_credentials(disk, data_dir);
 }
 
-Result<std::string> choose_node_name(const Config& config,
-                                     std::string_view hardware_id,
-                                     port::Disk& disk,
-                                     port::Random& random) {
-  Config chosen;
-  chosen.node_name = former_node_name(disk, config.data_dir);
-  if (!config.node_name.empty() && !was_read_as_number(config.node_name, chosen.node_name))
-    chosen.node_name = config.node_name;
-  if (chosen.node_name.empty())
-    chosen.node_name = new_node_name(config.data_dir, hardware_id, disk, random);
-  return find_node_name(chosen, disk);
+Result<> choose_node_name(Config& config,
+                          std::string_view hardware_id,
+                          port::Disk& disk,
+                          port::Random& random) {
+  if (!hardware_id.empty())
+    config.hardware_digest = hex(pki::sha256(hardware_id).substr(0, kDigestBytes));
+  const std::string former = former_node_name(disk, config.data_dir);
+  if (config.node_name.empty() || was_read_as_number(config.node_name, former))
+    config.node_name = former;
+  if (config.node_name.empty()) name_new_device(config, disk, random);
+  config.node_name = TRY(find_node_name(config, disk));
+  return {};
+}
+
+bool use_fallback_node_name(Config& config, const Error& error) {
+  if (config.fallback_node_name.empty() || !has_reason(error, kUseFallbackName)) return false;
+  LOG(kInfo, "cluster: other devices have this host name; joining under a unique name",
+      kv("host", config.node_name), kv("node", config.fallback_node_name));
+  config.node_name = std::exchange(config.fallback_node_name, {});
+  return true;
 }
 
 void save_node_name(port::Disk& disk, const Config& config) {

@@ -17,13 +17,17 @@ namespace coracle::cluster {
 bool has_server_state(port::Disk& disk, const std::string& data_dir);
 bool has_agent_state(port::Disk& disk, const std::string& data_dir);
 
-// The option node-name; else the name that this device has run under; else the host name. A host
-// name that many devices share gets a suffix from `hardware_id`, so that a reflashed device has its
-// former name again, or a random one if that is empty.
-Result<std::string> choose_node_name(const Config& config,
-                                     std::string_view hardware_id,
-                                     port::Disk& disk,
-                                     port::Random& random);
+// Sets node_name, fallback_node_name and hardware_digest. The name is the option node-name; else
+// the name that this device has run under; else the host name. A generic host name gets a suffix
+// from `hardware_id`, so that a reflashed device has its former name again, or a random one if that
+// is empty. For any other host name, the name with the suffix is the fallback.
+Result<> choose_node_name(Config& config,
+                          std::string_view hardware_id,
+                          port::Disk& disk,
+                          port::Random& random);
+
+// Switches to the fallback if `error` is a server's request for that.
+bool use_fallback_node_name(Config& config, const Error& error);
 
 // Stores config.node_name unless it is stored. A failure, as on a full disk, is only logged.
 void save_node_name(port::Disk& disk, const Config& config);

@@ -36,8 +36,9 @@ struct StartupTest : ::testing::Test {
   }
   std::string name_on(std::string_view host, std::string_view hardware_id) {
     write("/proc/sys/kernel/hostname", join({host, "\n"}));
-    const Result<std::string> name = choose_node_name(config, hardware_id, disk, random);
-    return name ? *name : name.error().message;
+    chosen = config;
+    const Result<> named = choose_node_name(chosen, hardware_id, disk, random);
+    return named ? chosen.node_name : named.error().message;
   }
   void save_name(const std::string& name) {
     Config named = config;
@@ -53,6 +54,7 @@ struct StartupTest : ::testing::Test {
   port::Disk& disk = world.machine().disk();
   port::Random& random = world.machine().random();
   Config config;
+  Config chosen;
 };
 
 TEST_F(StartupTest, AGenericHostNameGetsASuffixFromTheHardware) {
@@ -61,6 +63,22 @@ TEST_F(StartupTest, AGenericHostNameGetsASuffixFromTheHardware) {
   EXPECT_EQ(name_on("raspberrypi", "b"), "raspberrypi-3e23e816");
   for (const char* unset : {"(none)", "localhost", ""})
     EXPECT_EQ(name_on(unset, "a"), "node-ca978112");
+}
+
+TEST_F(StartupTest, OnlyTheHostNameOfANewDeviceHasAFallback) {
+  EXPECT_EQ(name_on("kiosk", "a"), "kiosk");
+  EXPECT_EQ(chosen.fallback_node_name, "kiosk-ca978112");
+  save_name("kiosk-ca978112");
+  EXPECT_EQ(name_on("kiosk", "a"), "kiosk-ca978112");
+  config.node_name = "kiosk";
+  EXPECT_EQ(name_on("kiosk", "b"), "kiosk");
+  EXPECT_EQ(chosen.fallback_node_name, "");
+}
+
+TEST_F(StartupTest, AnyHostNameGivesAValidName) {
+  EXPECT_EQ(name_on("_My_Board", "a"), "my-board-ca978112");
+  EXPECT_EQ(name_on("__", "a"), "node-ca978112");
+  EXPECT_EQ(name_on(std::string(64, 'x'), "a"), std::string(54, 'x') + "-ca978112");
 }
 
 TEST_F(StartupTest, ATokenOfAnExistingClusterWithoutJoinCausesAWarning) {
