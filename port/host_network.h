@@ -18,7 +18,7 @@ struct LinkState {
   bool is_loopback = false;
   bool has_hairpin = false;
   uint32_t mtu = 0;
-  std::vector<Cidr> addresses;  // none for the link of port::Tunnel, which repeats the bridge's
+  std::vector<Cidr> addresses;  // without those of the bridge that port::Tunnel repeats
   bool has_carrier = false;
   bool has_neighbours = false;  // Ethernet with ARP, unlike WireGuard, TUN or PPP
 };

@@ -48,8 +48,9 @@ struct PolicyRuleset {
 
 // A Pod may send only from its own addresses, and only to its gateway.
 struct PodSources {
-  std::string link_prefix;  // of all Pods' links; one that is not listed may send nothing
-  Ip gateway;               // IPv4
+  // Of all Pods' links; one that is not listed may send nothing.
+  std::vector<std::string> link_prefixes;
+  Ip gateway;                                        // IPv4
   std::map<std::string, std::vector<Ip>> addresses;  // by link, IPv4 first
 };
 

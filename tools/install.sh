@@ -24,6 +24,9 @@ each_file() {
   "$1" 755 bin/coracle-shim cat "$build/coracle-shim"
   "$1" 644 "$unit" sed "s|^ExecStart=/usr/|ExecStart=$prefix/|" "rootfs-overlay/usr/$unit"
   "$1" 644 "$pods_unit" sed "s|^ExecStop=/usr/|ExecStop=$prefix/|" "rootfs-overlay/usr/$pods_unit"
+  for file in lib/systemd/network/05-coracle.network lib/NetworkManager/conf.d/50-coracle.conf share/coracle/network/{connman,dhcpcd}.conf; do
+    "$1" 644 "$file" cat "rootfs-overlay/usr/$file"
+  done
   "$1" 644 share/man/man1/coracle.1 coracle help --format man
   "$1" 644 share/man/man1/coracle-shim.1 cat tools/packaging/coracle-shim.1
   "$1" 644 share/bash-completion/completions/coracle coracle completion bash
@@ -67,7 +70,7 @@ remove_file() { rm -fv "$destdir$prefix/$2"; }
 if [ "${1:?usage: install.sh BUILD [RUNNER...] | --uninstall}" = --uninstall ]; then
   build=
   each_file remove_file
-  for folder in "$destdir$prefix"/share/{coracle/monitoring,coracle,doc/coracle}; do
+  for folder in "$destdir$prefix"/share/{coracle/monitoring,coracle/network,coracle,doc/coracle}; do
     [ ! -d "$folder" ] || rmdir --ignore-fail-on-non-empty "$folder"
   done
   echo "The configuration (/etc/coracle, /etc/default/coracle) and the cluster data (/var/lib/coracle) were not removed."

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "cluster/network_files.h"
 #include "json/tree.h"
+#include "node/network/foreign_configuration.h"
 #include "node/network/network_reconciler.h"
 #include "node/network/overlap.h"
 #include "port/linux/disk.h"
@@ -53,6 +54,11 @@ void check_host_network(const Config& config, std::vector<port_linux::Finding>& 
         "renumber that network, or create the cluster with another cluster-cidr and service-cidr";
   }
   findings.push_back(std::move(apart));
+  ranges.emplace_back(node::kProvisionalPodRange);
+  const std::string foreign =
+      state ? node::find_foreign_configuration(*state, config.bridge, ranges) : "";
+  findings.push_back({"network manager", "", false, foreign.empty(), foreign,
+                      std::string(foreign.empty() ? "" : node::kForeignConfigurationRemedy)});
 }
 
 }  // namespace coracle::cli

@@ -158,8 +158,7 @@ Result<> clean_kernel(port_linux::Machine& machine, const Config& config) {
   for (const Cidr& route : TRY(machine.links().routes_via_gateways()))
     TRY(machine.links().remove_route(route));
   // Namespaces go a moment after their last process; their links need not wait for that.
-  for (const std::string& link :
-       TRY(machine.links().links_with_prefix(node::pod_link_prefix(config.bridge)))) {
+  for (const std::string& link : TRY(node::list_pod_links(machine.links(), config.bridge))) {
     TRY(machine.links().remove_link(link));
   }
   TRY(machine.links().remove_link(config.bridge));

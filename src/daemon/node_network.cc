@@ -88,7 +88,7 @@ Result<> NodeNetwork::start(api::Client& node_client,
       proxy::PolicyEnforcer::Context{proxy_client, policy_peers, *this, clock,
                                      machine_.policy_filter(), events_.get()},
       proxy::EnforcerOptions{layout_.node_name,
-                             node::pod_link_prefix(config_.bridge),
+                             node::pod_link_prefixes(config_.bridge),
                              {layout_.cluster_dns, {layout_.gateway(), proxy::kDnsListenPort}},
                              layout_.node_cidr.six.has_value()});
   pods_ = &pods;

@@ -14,6 +14,8 @@
 #include "daemon/cri_components.h"
 #include "node/cri/runtime_choice.h"
 #include "node/device/devices.h"
+#include "node/network/connman.h"
+#include "port/linux/sandbox/sandbox.h"
 
 namespace coracle::daemon {
 
@@ -146,6 +148,8 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   options.log_link_directory = "/var/log";
   options.pod_cidr = layout.node_cidr;
   options.bridge = config_.bridge;
+  options.has_connman_link_names =
+      port_linux::find_program("connmand") && node::connman_takes_veth_links(machine_.disk());
   options.cgroup_parent = config_.cgroup_parent;
   options.pods_max = config_.max_pods;
   options.cluster_dns = layout.cluster_dns.text();

@@ -76,13 +76,12 @@ void remove_orphans(Surroundings& node) {
   for (const std::string& uid : node.cgroups.pods()) {
     if (node.pods.find(uid) == nullptr) node.cgroups.remove_pod(uid);
   }
-  const std::string prefix = pod_link_prefix(node.options.bridge);
-  const Result<std::vector<std::string>> links = node.ports.links.links_with_prefix(prefix);
-  for (const std::string& link : links ? *links : std::vector<std::string>()) {
-    const bool known = std::ranges::any_of(node.pods.all(), [&](const auto& pod) {
-      return pod_link_name(node.options.bridge, pod.first) == link;
-    });
-    if (!known) static_cast<void>(node.ports.links.remove_link(link));
+  if (Result<std::vector<std::string>> links =
+          list_pod_links(node.ports.links, node.options.bridge)) {
+    for (const auto& [uid, actor] : node.pods.all())
+      std::erase(*links, node.link_names.name_of(uid));
+    for (const std::string& link : *links)
+      static_cast<void>(node.ports.links.remove_link(link));
   }
   const Result<std::vector<std::string>> runs =
       node.ports.disk.list(node.options.run_directory + "/pods");

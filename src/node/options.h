@@ -31,6 +31,7 @@ struct AgentOptions {
   std::string log_link_directory;  // "/var/log": see log_links.h; empty: no links
   Networks pod_cidr;               // of this node; the first address is the bridge's
   std::string bridge = "coracle0";
+  bool has_connman_link_names = false;  // for new Pods; see runtime/links.h
   std::string cgroup_parent = "coracle";
   std::string cgroup_mount = "/sys/fs/cgroup";
   int64_t pods_max = limits::kPodsPerNodeMax;

@@ -22,6 +22,7 @@
 #include "node/runtime/addresses.h"
 #include "node/runtime/cgroups.h"
 #include "node/runtime/crun_runtime.h"
+#include "node/runtime/links.h"
 #include "node/start_gate.h"
 #include "node/step_queue.h"
 #include "node/volume/local_storage.h"
@@ -80,6 +81,7 @@ struct Surroundings : NodeFiles {
   NodeImages images;
   Cgroups cgroups;
   Addresses addresses;
+  PodLinkNames link_names;
   LocalStorage storage;
   std::unique_ptr<port::JobQueue> link_removals;  // The kernel waits for RCU in each.
 };

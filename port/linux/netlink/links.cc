@@ -276,9 +276,11 @@ Result<port::NetworkState> RouteLinks::read_state() {
                            {},
                            (link.flags & IFF_RUNNING) != 0,
                            link.is_ethernet && (link.flags & IFF_NOARP) == 0});
-    if (is_our_tunnel(link)) continue;
     for (const AddressRow& row : all_addresses) {
-      if (row.link == link.index) state.links.back().addresses.push_back(row.address);
+      if (row.link != link.index) continue;
+      const bool repeats_bridge =
+          is_our_tunnel(link) && row.address.prefix == row.address.address.bits();
+      if (!repeats_bridge) state.links.back().addresses.push_back(row.address);
     }
   }
   for (const RouteRow& route : TRY(list_routes(netlink))) {

@@ -77,7 +77,10 @@ void add_frame_source_rules(NftBatch& batch, const PolicyContent& content) {
     usual.payload(kNetwork, family.source_offset, family.address_bytes);
     add(usual.in_set(six ? "senders6" : "senders").accept());
   }
-  add(rule({}).input_link().differs(content.link_prefix).accept());
+  NftRuleText not_of_pod = rule({});
+  for (const std::string& prefix : content.link_prefixes)
+    not_of_pod.input_link().differs(prefix);
+  add(not_of_pod.accept());
   add(rule({})
           .payload(kLink, 6, 2)
           .equals(kMacPrefix)
@@ -209,7 +212,7 @@ Result<> NftPolicyFilter::apply(const port::PodSources& sources) {
   PolicyContent content;
   content.hooks = {kSourceHook};
   content.add_fixed_rules = add_frame_source_rules;
-  content.link_prefix = sources.link_prefix;
+  content.link_prefixes = sources.link_prefixes;
   content.gateway = sources.gateway;
   content.sets["macs"] = {{nullptr, {Part::kLinkName, Part::kMac}}};
   content.sets["sources"] = {{nullptr, {Part::kLinkName, Part::kAddress}}};
@@ -230,7 +233,7 @@ Result<> NftPolicyFilter::apply(const port::PodSources& sources) {
           join({sender, address.bytes()}), "");
     }
   }
-  const bool has_same_rules = content.link_prefix == bridge_content_.link_prefix &&
+  const bool has_same_rules = content.link_prefixes == bridge_content_.link_prefixes &&
                               content.gateway == bridge_content_.gateway;
   if (!has_same_rules || !bridge_.change(bridge_content_, content)) TRY(bridge_.replace(content));
   bridge_content_ = std::move(content);

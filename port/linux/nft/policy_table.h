@@ -24,7 +24,7 @@ struct PolicyContent {
   // The chains with a hook, and the rules that never change.
   std::vector<NftChain> hooks;
   void (*add_fixed_rules)(NftBatch& batch, const PolicyContent& content) = nullptr;
-  std::string link_prefix;  // for add_fixed_rules
+  std::vector<std::string> link_prefixes;  // for add_fixed_rules
   Ip gateway;
 };
 

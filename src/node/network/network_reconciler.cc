@@ -6,6 +6,7 @@
 #include "api/network/service_ranges.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/network/foreign_configuration.h"
 #include "node/network/overlap.h"
 #include "node/network/peer_tunnel.h"
 #include "node/runtime/addresses.h"
@@ -29,6 +30,20 @@ bool has_route(const port::NetworkState& state, const Cidr& to, std::string_view
   return std::ranges::any_of(state.routes, [&](const port::RouteState& route) {
     return route.destination == to && route.link == link && !route.gateway;
   });
+}
+
+void report_foreign(const port::NetworkState& state,
+                    const NetworkOptions& options,
+                    NetworkStatus& status) {
+  std::vector<Cidr> own;
+  for (const Networks* networks :
+       {&options.node_cidr, &options.cluster_cidr, &options.service_cidr}) {
+    for (const Cidr& range : ranges_of(*networks))
+      own.push_back(range);
+  }
+  const std::string found = find_foreign_configuration(state, options.bridge, own);
+  if (!found.empty())
+    add_warning(status, "ForeignConfiguration", join({found, "; ", kForeignConfigurationRemedy}));
 }
 
 }  // namespace
@@ -115,6 +130,7 @@ Result<> NetworkReconciler::repair(NetworkStatus& status) {
   TRY(repair_bridge(before).with("cannot set up the bridge"));
   const port::NetworkState state = TRY(ports_.host.read_state());
   repair_pods(state, status);
+  report_foreign(state, options_, status);
   TRY(repair_routes(state, status));
   return client_ == nullptr ? Result<>() : repair_added_routes(state, status);
 }

@@ -28,8 +28,7 @@ PodSandbox::PodSandbox(PodContext& context, SandboxListener& listener)
 
 template <class Next>
 void PodSandbox::remove_link(Next next) {
-  const auto remove = [&links = node_.ports.links,
-                       name = pod_link_name(node_.options.bridge, record_.uid)] {
+  const auto remove = [&links = node_.ports.links, name = node_.link_names.release(record_.uid)] {
     return links.remove_link(name);
   };
   node_.link_removals->submit(link_removal_, port::make_job(port::IfCancelled::kRun, remove,
@@ -187,7 +186,7 @@ void PodSandbox::release_all() {
 port::PodLink PodSandbox::link() const {
   ASSERT(record_.ip);
   return {has_namespaces() ? sandbox_->network_namespace() : "",
-          pod_link_name(node_.options.bridge, record_.uid), node_.options.bridge,
+          node_.link_names.name_of(record_.uid), node_.options.bridge,
           node_.addresses.of_pod(*record_.ip, record_.ip6)};
 }
 

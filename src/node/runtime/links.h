@@ -1,14 +1,33 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Names of the host ends of pod links: told from those of other software, and of other agents on
-// the machine, by a prefix made from the bridge's name.
+// Names of the host ends of Pod links. They begin with "veth", which network managers usually
+// ignore, or with "vb-", which ConnMan ignores. A digest of the bridge's name follows, to tell them
+// from the links of other software and other agents. Up to commit eb61e35f they began with "v".
 #pragma once
 
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "port/links.h"
 
 namespace coracle::node {
 
-std::string pod_link_prefix(std::string_view bridge);
-std::string pod_link_name(std::string_view bridge, std::string_view uid);  // <= 15 characters
+std::vector<std::string> pod_link_prefixes(std::string_view bridge);  // of all three forms
+bool has_any_prefix(std::string_view link, const std::vector<std::string>& prefixes);
+Result<std::vector<std::string>> list_pod_links(port::Links& links, std::string_view bridge);
+
+// A link that exists keeps its name, in whichever form, since renaming would interrupt its traffic.
+class PodLinkNames {
+ public:
+  PodLinkNames(port::Links& links, std::string_view bridge, bool is_for_connman);
+
+  std::string name_of(std::string_view uid) const;  // at most 15 characters
+  std::string release(std::string_view uid);        // returns the name that the link had
+
+ private:
+  const std::vector<std::string> prefixes_;
+  const size_t form_;                   // of new links; an index of prefixes_
+  std::vector<std::string> inherited_;  // existing links of the other forms
+};
 
 }  // namespace coracle::node

@@ -37,9 +37,9 @@ CgroupStats memory_of(const std::vector<ContainerSample>& containers) {
 NodeSample sample_node(const node::Surroundings& around, const node::PodActors& pods) {
   KernelStats kernel(around.ports.disk, around.options.cgroup_mount);
   NodeSample sample{around.ports.clock.wall(), kernel.machine(), kernel.interfaces("self")};
-  const std::string pod_links = node::pod_link_prefix(around.options.bridge);
+  const std::vector<std::string> pod_links = node::pod_link_prefixes(around.options.bridge);
   std::erase_if(sample.interfaces, [&](const InterfaceStats& each) {
-    return each.name.starts_with(pod_links) || each.name.starts_with("veth");
+    return node::has_any_prefix(each.name, pod_links) || each.name.starts_with("veth");
   });
   for (const auto& [uid, actor] : pods) {
     const node::PodRecord& record = actor->record();

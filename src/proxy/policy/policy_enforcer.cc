@@ -111,7 +111,7 @@ Result<> PolicyEnforcer::apply(std::string& warning) {
   }
   load_peers();
   std::vector<PolicyPod> pods;
-  port::PodSources sources{options_.link_prefix, options_.dns.real.address, {}};
+  port::PodSources sources{options_.link_prefixes, options_.dns.real.address, {}};
   for (LocalPod& each : context_.local.local_pods()) {
     pods.push_back(each.object ? parse_policy_pod(*each.object) : PolicyPod{each.ns, std::nullopt});
     pods.back().addresses = each.addresses;

@@ -19,7 +19,7 @@ namespace coracle::proxy {
 
 struct EnforcerOptions {
   std::string node_name;
-  std::string link_prefix;
+  std::vector<std::string> link_prefixes;
   ClusterDns dns;  // its real address is the Pods' gateway
   bool has_ip6 = false;
 };

@@ -60,7 +60,7 @@ class PolicyTest : public ::testing::Test, LocalPods, port::PolicyFilter {
   std::vector<LocalPod> pods_ = {{"shop", {}, "v1", {*parse_ip("10.42.0.2")}}};
   api::EventRecorder events_{client_, world_.machine().clock(), world_.machine().random(), {}};
   PolicyEnforcer enforcer_{{client_, client_, *this, world_.machine().clock(), *this, &events_},
-                           {"here", "v", {}}};
+                           {"here", {"v"}, {}}};
 
  private:
   // The API's form of these Pods is not known.
