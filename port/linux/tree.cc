@@ -194,9 +194,11 @@ Result<> RealTree::set_attribute(const std::string& path,
                                  const std::string& name,
                                  std::string_view value) {
   Fd fd = TRY(handle(path));
-  if (::setxattr(proc_path(fd).c_str(), name.c_str(), value.data(), value.size(), 0) != 0)
-    return os_error(errno, path);
-  return {};
+  if (::setxattr(proc_path(fd).c_str(), name.c_str(), value.data(), value.size(), 0) == 0)
+    return {};
+  if (errno != ENOTSUP) return os_error(errno, path);
+  return fail(Code::kIo, join({"the file system cannot store the extended attribute ", name,
+                               "; `coracle check` names the kernel option"}));
 }
 
 Result<port::Attributes> RealTree::attributes(const std::string& path) {

@@ -49,7 +49,9 @@ std::vector<Finding> check_kernel_and_disk(const std::string& directory) {
     if (!findings.empty() || !port_linux::check_writable(other).present) continue;
     findings = port_linux::check_kernel(other);
     std::erase_if(findings, [](const Finding& finding) {
-      return finding.feature == port_linux::kOverlayOnDataDir;
+      return finding.feature == port_linux::kOverlayOnDataDir ||
+             finding.feature == port_linux::kAttributesOnDataDir ||
+             finding.feature == port_linux::kCapabilitiesOnDataDir;
     });
   }
   findings.push_back(writable);

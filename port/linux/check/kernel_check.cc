@@ -24,6 +24,16 @@ constexpr size_t kAnswerBytesMax = 4096;
 constexpr bool kNeeded = true;
 constexpr bool kWanted = false;  // "limited" without it
 
+constexpr std::string_view kNoPods = "no Pod starts";
+constexpr std::string_view kNoPodNetwork = "no Pod network";
+constexpr std::string_view kNoServices = "no Services, cluster DNS or outbound traffic of Pods";
+
+constexpr std::string_view kAttributesRemedy =
+    "put data-dir on ext4, or build the kernel with its file system's option: "
+    "CONFIG_F2FS_FS_XATTR, CONFIG_UBIFS_FS_XATTR or CONFIG_TMPFS_XATTR";
+constexpr std::string_view kCapabilitiesRemedy =
+    "build the kernel with the option of data-dir's file system: CONFIG_EXT4_FS_SECURITY, "
+    "CONFIG_F2FS_FS_SECURITY or CONFIG_UBIFS_FS_SECURITY";
 constexpr std::string_view kMemoryRemedy =
     "build the kernel with CONFIG_MEMCG; if it is (Raspberry Pi), add cgroup_enable=memory to the "
     "kernel's command line";
@@ -41,48 +51,61 @@ constexpr const char* kEndedEarlyRemedy =
 constexpr const char* kScratchRemedy = "make that directory writable, and run the check again";
 
 constexpr Probe kProbes[] = {
-    {"network namespace", "NET_NS", kNeeded, probe_namespace, "net"},
-    {"process namespace", "PID_NS", kNeeded, probe_namespace, "pid"},
-    {"host name namespace", "UTS_NS", kNeeded, probe_namespace, "uts"},
-    {"ipc namespace", "IPC_NS", kNeeded, probe_namespace, "ipc"},
+    {"network namespace", "NET_NS", kNeeded, probe_namespace, "net", kNoPods},
+    {"process namespace", "PID_NS", kNeeded, probe_namespace, "pid", kNoPods},
+    {"host name namespace", "UTS_NS", kNeeded, probe_namespace, "uts", kNoPods},
+    {"ipc namespace", "IPC_NS", kNeeded, probe_namespace, "ipc", kNoPods},
     {"user namespace", "USER_NS", kWanted, probe_namespace, "user",
      "no pods with hostUsers: false"},
-    {"process file system", "PROC_FS", kNeeded, probe_mount, "proc"},
-    {"tmpfs", "TMPFS", kNeeded, probe_mount, "tmpfs"},
-    {"message queues", "POSIX_MQUEUE", kNeeded, probe_mount, "mqueue"},
-    {"terminals", "UNIX98_PTYS", kNeeded, probe_mount, "devpts"},
-    {"overlay", "OVERLAY_FS", kNeeded, probe_overlay, "tmpfs"},
-    {kOverlayOnDataDir, "", kNeeded, probe_overlay, "", "", kUpperRemedy},
-    {"root file system", "", kNeeded, probe_pivot_root, "", "", "run Coracle outside of a chroot"},
-    {"paths kept beneath", "", kNeeded, probe_openat2, "", "", "use Linux 5.6 or later"},
-    {"bridge", "BRIDGE", kNeeded, probe_bridge},
-    {"veth pair", "VETH", kNeeded, probe_veth},
-    {"nftables", "NF_TABLES NF_TABLES_IPV4", kNeeded, probe_nft_chain, "filter"},
-    {"nftables nat", "NFT_NAT", kNeeded, probe_nft_chain, "nat"},
-    {"nftables ct", "NFT_CT NF_CONNTRACK", kNeeded, probe_nft_expression, "ct"},
-    {"nftables masquerade", "NFT_MASQ", kNeeded, probe_nft_expression, "masq"},
-    {"nftables numgen", "NFT_NUMGEN", kNeeded, probe_nft_expression, "numgen"},
-    {"nftables reject", "NFT_REJECT", kNeeded, probe_nft_expression, "reject"},
+    {"process file system", "PROC_FS", kNeeded, probe_mount, "proc", kNoPods},
+    {"tmpfs", "TMPFS", kNeeded, probe_mount, "tmpfs", kNoPods},
+    {"message queues", "POSIX_MQUEUE", kNeeded, probe_mount, "mqueue", kNoPods},
+    {"terminals", "UNIX98_PTYS", kNeeded, probe_mount, "devpts", kNoPods},
+    {"overlay", "OVERLAY_FS", kNeeded, probe_overlay, "tmpfs", kNoPods},
+    {kOverlayOnDataDir, "", kNeeded, probe_overlay, "", kNoPods, kUpperRemedy},
+    {kAttributesOnDataDir, "", kWanted, probe_opaque_attribute, "",
+     "no images whose layers replace a directory", kAttributesRemedy},
+    {kCapabilitiesOnDataDir, "EXT4_FS_SECURITY", kWanted, probe_file_capability, "",
+     "no images with file capabilities", kCapabilitiesRemedy},
+    {"list of child processes", "PROC_CHILDREN", kWanted, probe_proc_children, "",
+     "an exec or probe that is cancelled as it starts keeps running"},
+    {"root file system", "", kNeeded, probe_pivot_root, "", kNoPods,
+     "run Coracle outside of a chroot"},
+    {"paths kept beneath", "", kNeeded, probe_openat2, "", "no images or volumes",
+     "use Linux 5.6 or later"},
+    {"bridge", "BRIDGE", kNeeded, probe_bridge, "", kNoPodNetwork},
+    {"veth pair", "VETH", kNeeded, probe_veth, "", kNoPodNetwork},
+    {"nftables", "NF_TABLES NF_TABLES_IPV4", kNeeded, probe_nft_chain, "filter", kNoServices},
+    {"nftables nat", "NFT_NAT", kNeeded, probe_nft_chain, "nat", kNoServices},
+    {"nftables ct", "NFT_CT NF_CONNTRACK", kNeeded, probe_nft_expression, "ct", kNoServices},
+    {"nftables masquerade", "NFT_MASQ", kNeeded, probe_nft_expression, "masq", kNoServices},
+    {"nftables numgen", "NFT_NUMGEN", kNeeded, probe_nft_expression, "numgen",
+     "no Services with several endpoints"},
+    {"nftables reject", "NFT_REJECT", kNeeded, probe_nft_expression, "reject", kNoServices},
     {"nftables fib", "NFT_FIB_IPV4", kWanted, probe_nft_expression, "fib",
      "no Services of type NodePort or LoadBalancer"},
-    {"packet filter", "NF_TABLES NFT_NAT", kNeeded, probe_packet_filter},
+    {"packet filter", "NF_TABLES NFT_NAT", kNeeded, probe_packet_filter, "", kNoServices},
     {"IPv6 for pods", "IPV6 NF_TABLES_IPV6 NFT_FIB_IPV6", kWanted, probe_ip6, "",
      "no IPv6 for pods and Services, or none for node ports", kIp6Remedy},
     {"tracked flows", "NF_CT_NETLINK", kWanted, probe_conntrack_netlink, "",
      "UDP clients stay with a backend that is gone"},
     {"VXLAN", "VXLAN", kWanted, probe_vxlan, "", "no Pod traffic to nodes in other subnets"},
+    {"TUN devices", "TUN", kWanted, probe_tun, "", "no VPN in a Pod through /dev/net/tun",
+     "build the kernel with CONFIG_TUN; if it is a module, load it at boot"},
+    {"nftables bridge", "NF_TABLES_BRIDGE", kWanted, probe_source_filter, "",
+     "a Pod can evade NetworkPolicies with a forged address"},
     {"packet sockets", "PACKET", kWanted, probe_packet_socket, "",
      "no api-vip and no addresses from load-balancer-pool"},
-    {"control groups", "CGROUPS", kNeeded, probe_cgroups, "", "",
+    {"control groups", "CGROUPS", kNeeded, probe_cgroups, "", kNoPods,
      "mount cgroup2 on /sys/fs/cgroup at boot"},
-    {"limit of processes", "CGROUP_PIDS", kNeeded, probe_cgroup, "pids"},
-    {"share of cpu", "CGROUP_SCHED FAIR_GROUP_SCHED", kNeeded, probe_cgroup, "cpu"},
+    {"limit of processes", "CGROUP_PIDS", kNeeded, probe_cgroup, "pids", kNoPods},
+    {"share of cpu", "CGROUP_SCHED FAIR_GROUP_SCHED", kNeeded, probe_cgroup, "cpu", kNoPods},
     {"limit of cpu", "CFS_BANDWIDTH", kWanted, probe_cpu_quota, "",
      "containers with a cpu limit do not start"},
     {"limit of memory", "MEMCG", kWanted, probe_cgroup, "memory",
      "containers with a memory limit do not start", kMemoryRemedy},
-    {"freezer", "CGROUP_FREEZER", kNeeded, probe_freezer},
-    {"device access", "CGROUP_DEVICE CGROUP_BPF BPF_SYSCALL", kNeeded, probe_devices},
+    {"freezer", "CGROUP_FREEZER", kNeeded, probe_freezer, "", kNoPods},
+    {"device access", "CGROUP_DEVICE CGROUP_BPF BPF_SYSCALL", kNeeded, probe_devices, "", kNoPods},
     {kSystemCallFilter, "SECCOMP SECCOMP_FILTER", kWanted, probe_seccomp, "",
      "pods with a seccompProfile do not start"},
     {"session keyrings", "KEYS", kWanted, probe_keys, "", "containers share the daemon's keyring"},

@@ -20,6 +20,8 @@ struct Finding {
 };
 
 inline constexpr std::string_view kOverlayOnDataDir = "overlay on data-dir";
+inline constexpr std::string_view kAttributesOnDataDir = "extended attributes";
+inline constexpr std::string_view kCapabilitiesOnDataDir = "file capabilities";
 inline constexpr std::string_view kSystemCallFilter = "system call filter";
 
 // `scratch_directory` exists and lies where the data directory does or will: overlays are tried in

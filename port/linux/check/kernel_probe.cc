@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -71,6 +72,14 @@ Outcome use_overlay(const std::string& root) {
   return works();
 }
 
+Outcome store_attribute(const std::string& path, const char* name, std::string_view value) {
+  if (::setxattr(path.c_str(), name, value.data(), value.size(), 0) != 0)
+    return refused(join({"set ", name, " in data-dir"}), errno);
+  if (::getxattr(path.c_str(), name, nullptr, 0) <= 0)
+    return refused(join({"read ", name, " in data-dir"}), errno);
+  return works();
+}
+
 }  // namespace
 
 Outcome probe_namespace(const std::string&, const char* kind) {
@@ -105,6 +114,22 @@ Outcome probe_overlay(const std::string& scratch, const char* upper) {
   if (::mount("overlay", root.c_str(), "overlay", 0, options.c_str()) != 0)
     return refused("mount overlay", errno);
   return use_overlay(root);
+}
+
+Outcome probe_opaque_attribute(const std::string& scratch, const char*) {
+  return store_attribute(scratch, "trusted.overlay.opaque", "y");
+}
+
+Outcome probe_file_capability(const std::string& scratch, const char*) {
+  constexpr char kBindService[20] = {0, 0, 0, 2, 0, 4};  // struct vfs_cap_data of revision 2
+  const std::string file = scratch + "/program";
+  if (!write_text(file, "")) return refused("write", errno);
+  return store_attribute(file, "security.capability", {kBindService, sizeof kBindService});
+}
+
+Outcome probe_proc_children(const std::string&, const char*) {
+  constexpr const char* kPath = "/proc/thread-self/children";
+  return ::access(kPath, R_OK) == 0 ? works() : refused(kPath, errno);
 }
 
 // The kernel refuses it while the root is the initramfs, or the directory of a chroot.

@@ -41,6 +41,9 @@ Finding try_probe(const Probe& probe, const std::string& scratch_directory);
 Outcome probe_namespace(const std::string& scratch, const char* kind);  // "net", "pid", ...
 Outcome probe_mount(const std::string& scratch, const char* type);      // with no options
 Outcome probe_overlay(const std::string& scratch, const char* upper);   // "tmpfs", "" for scratch
+Outcome probe_opaque_attribute(const std::string& scratch, const char*);
+Outcome probe_file_capability(const std::string& scratch, const char*);
+Outcome probe_proc_children(const std::string& scratch, const char*);
 Outcome probe_pivot_root(const std::string& scratch, const char*);
 Outcome probe_seccomp(const std::string& scratch, const char*);
 Outcome probe_keys(const std::string& scratch, const char*);
@@ -50,6 +53,8 @@ Outcome probe_openat2(const std::string& scratch, const char*);
 Outcome probe_bridge(const std::string& scratch, const char*);
 Outcome probe_veth(const std::string& scratch, const char*);
 Outcome probe_vxlan(const std::string& scratch, const char*);
+Outcome probe_tun(const std::string& scratch, const char*);
+Outcome probe_source_filter(const std::string& scratch, const char*);
 Outcome probe_packet_socket(const std::string& scratch, const char*);
 Outcome probe_nft_chain(const std::string& scratch, const char* type);       // "filter", "nat"
 Outcome probe_nft_expression(const std::string& scratch, const char* name);  // as nf_tables has it

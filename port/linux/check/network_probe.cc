@@ -2,6 +2,7 @@
 #include <cerrno>
 
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <linux/netfilter.h>
 #include <sched.h>
 #include <unistd.h>
@@ -13,6 +14,7 @@
 #include "port/linux/netlink/tunnel.h"
 #include "port/linux/nft/conntrack.h"
 #include "port/linux/nft/packet_filter.h"
+#include "port/linux/nft/policy_filter.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -131,6 +133,12 @@ Result<> try_ip6() {
   return try_packet_filter(kNetwork6);
 }
 
+Result<> try_source_filter() {
+  TRY(own_network());
+  NftSession session;
+  return NftPolicyFilter(session).apply(port::PodSources{{"probe"}, kGateway, {}});
+}
+
 Result<> try_conntrack_netlink() {
   TRY(own_network());
   port::Ruleset rules;
@@ -151,6 +159,15 @@ Outcome probe_veth(const std::string&, const char*) {
 
 Outcome probe_vxlan(const std::string&, const char*) {
   return told(try_vxlan());
+}
+
+Outcome probe_tun(const std::string&, const char*) {
+  const Fd device(::open("/dev/net/tun", O_RDWR | O_CLOEXEC));
+  return device.valid() ? works() : refused("open /dev/net/tun", errno);
+}
+
+Outcome probe_source_filter(const std::string&, const char*) {
+  return told(try_source_filter());
 }
 
 Outcome probe_packet_socket(const std::string&, const char*) {

@@ -23,6 +23,13 @@ expect_lines "$(check --data-dir "$card/data")" 'persistent data-dir +limited .*
 equal "files that are left" "$(host 6 ls -A "$card")" ""
 host 6 mount -o remount,ro "$card"
 expect_lines "$(check --data-dir "$card/data")" 'writable data-dir +MISSING .*read-only' ' 1 missing' status=1
+# ramfs has no extended attributes.
+host 6 mount -t ramfs card "$card"
+expect_lines "$(check --data-dir "$card/data")" '^extended attributes +limited .*replace a directory' \
+  '^file capabilities +limited +EXT4_FS_SECURITY .*no images with file capabilities'
+expect_lines "$(check --data-dir "$WORK/h6/data")" '^extended attributes +ok' '^file capabilities +ok' '^list of child processes +ok'
+if [ -d /dev/net ]; then host 6 mount -t tmpfs none /dev/net; fi
+expect_lines "$(check --data-dir "$WORK/h6/data")" '^TUN devices +limited +TUN .*no VPN' status=0
 wrap_crun '' 'echo no such luck >&2; false'
 expect_lines "$(check --data-dir "$WORK/h6/data" --crun "$crun")" '^container +MISSING +no such luck' ' 1 missing' status=1
 wrap_crun 's/ +CAP//'

@@ -117,9 +117,9 @@ TEST(KernelFragment, HoldsTheSymbolsOfTheTable) {
   std::set<std::string, std::less<>> untried{"NAMESPACES", "UNIX",         "EPOLL",
                                              "INET",       "INOTIFY_USER", "NETFILTER"};
   untried.insert({"NET", "NETDEVICES", "NET_CORE"});
-  untried.emplace("NF_TABLES_BRIDGE");  // a condition of the Node reports its absence
   std::set<std::string, std::less<>> tried;
   for (const Probe& probe : kernel_probes()) {
+    EXPECT_FALSE(probe.without.empty()) << probe.feature << " does not say what is lost";
     for (const std::string_view symbol : split(probe.symbol, ' ')) {
       if (symbol.empty()) continue;
       tried.emplace(symbol);
