@@ -2,7 +2,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # post-build.sh TARGET_DIR BOARD: Buildroot runs this before it packs the root file system.
 set -eu
-board=$(dirname "$0")/../$2
+common=$(dirname "$0")
+board=$common/../$2
+. "$common/updates/build.sh"
 
 install -d "$1/boot"
 install -D -m 0644 "$board/config.yaml" "$1/etc/coracle/config.yaml"
+# The random seed is saved on the data partition, which S05partitions mounts.
+[ ! -e "$1/etc/init.d/S01seedrng" ] || mv "$1/etc/init.d/S01seedrng" "$1/etc/init.d/S06seedrng"
+# Logins on further consoles.
+if [ -e "$board/inittab" ] && logins=$(grep -v '^#' "$board/inittab" | grep -vxFf "$1/etc/inittab"); then
+	echo "$logins" >> "$1/etc/inittab"
+fi
+if has_ab_updates; then
+	configure_rauc "$1"
+fi

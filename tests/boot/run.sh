@@ -12,6 +12,7 @@ select_cases "$SUITE" "$TOP/tests/$SUITE" "${@:2}"
 
 obtain_parts() {  # while there is a network
   local name image packages
+  "$TOP/tools/boot/deps.sh"
   for image in $(for name in "${CASES[@]}"; do sed -n 's/^# boards: //p' "$TOP/tests/$SUITE/$name/case.sh"; done | xargs -n 1 | sort -u); do
     "$TOP/tools/boot/deps.sh" "$([ "$image" = qemu-x86_64 ] && echo qemu-system-x86 || echo qemu-system-arm)"
     PARTS=${PARTS:-only} run_builder "$image"

@@ -9,13 +9,27 @@
 # The sources are those that this file lies in.
 CORACLE_SITE = $(abspath $(BR2_EXTERNAL_CORACLE_PATH)/../..)
 CORACLE_SITE_METHOD = local
-CORACLE_OVERRIDE_SRCDIR_RSYNC_EXCLUSIONS = --exclude=/build
+CORACLE_VERSION = $(shell sed -n 's/^project.coracle VERSION \([0-9.]*\).*/\1/p' $(CORACLE_SITE)/CMakeLists.txt)
+# Anything else in the checkout, such as build, may be large and may hold keys.
+CORACLE_TOP_LEVEL = \
+	.git-archive-commit CMakeLists.txt LICENSE Makefile README.md board-configs docs port rootfs-overlay src tests tools
+CORACLE_OVERRIDE_SRCDIR_RSYNC_EXCLUSIONS = $(addprefix --include=/,$(CORACLE_TOP_LEVEL)) --exclude='/*'
 CORACLE_LICENSE = GPL-2.0-or-later
 CORACLE_LICENSE_FILES = LICENSE
+CORACLE_CPE_ID_VALID = YES
 CORACLE_SUPPORTS_IN_SOURCE_BUILD = NO
 CORACLE_DEPENDENCIES = \
 	host-pkgconf libmnl libnftnl libuv libyaml mbedtls nghttp2 sqlite zlib zstd
 CORACLE_CONF_OPTS = -DCORACLE_TESTS=OFF -DCORACLE_WERROR=OFF
+
+# The archive of legal-info would ignore the package's exclusions.
+coracle-legal-info: private RSYNC_VCS_EXCLUSIONS += $(CORACLE_OVERRIDE_SRCDIR_RSYNC_EXCLUSIONS)
+
+# Buildroot copies the sources without .git. An archive names its commit itself.
+ifneq ($(wildcard $(CORACLE_SITE)/.git),)
+CORACLE_CONF_OPTS += $(shell TZ=UTC git --git-dir=$(CORACLE_SITE)/.git log -1 \
+	--date=format-local:%Y-%m-%dT%H:%M:%SZ --format='-DCORACLE_COMMIT=%H -DCORACLE_COMMIT_DATE=%cd')
+endif
 
 # A Python script groups the sources, which halves the time of the build.
 ifeq ($(call suitable-host-package,python3,3.9 python3),)
@@ -43,6 +57,7 @@ endef
 
 define CORACLE_PERMISSIONS
 	/var/lib/coracle d 0700 0 0 - - - - -
+	/var/lib/kubelet d 0755 0 0 - - - - -
 endef
 
 $(eval $(cmake-package))
