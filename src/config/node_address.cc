@@ -7,6 +7,8 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "config/modem.h"
+#include "node/runtime/links.h"
 #include "port/save.h"
 
 namespace coracle {
@@ -16,7 +18,6 @@ namespace {
 // How long an address may be gone before one of another link replaces it.
 constexpr Duration kAddressGrace = seconds(10);
 constexpr uint8_t kRoutePrefixMin = 8;  // a VPN replaces the default route by two of length 1
-constexpr std::string_view kModemLinks[] = {"ww", "ppp", "rmnet", "qmimux"};
 constexpr std::string_view kContainerLinks[] = {"docker", "podman", "virbr",  "lxcbr",
                                                 "lxdbr",  "cni",    "flannel"};
 
@@ -32,9 +33,9 @@ bool is_container_link(std::string_view name) {
 }
 
 // A carrier's network is wide, and says nothing about who is a neighbour.
-Reach reach_of(const port::HostAddress& own, const Ip& peer) {
+Reach reach_of(const port::HostAddress& own, bool is_modem, const Ip& peer) {
   if (peer == own.address.address || is_container_link(own.link)) return Reach::kNone;
-  if (own.address.contains(peer) && !has_prefix(own.link, kModemLinks)) return Reach::kOnLink;
+  if (own.address.contains(peer) && !is_modem) return Reach::kOnLink;
   const bool is_routed = std::ranges::any_of(own.routes, [&](const Cidr& route) {
     return route.prefix >= kRoutePrefixMin && route.contains(peer);
   });
@@ -45,7 +46,8 @@ Reach reach_of(const port::HostAddress& own, const Ip& peer) {
 bool is_candidate(const Config& config, const port::HostAddress& each) {
   if (each.address.is_ip6() || is_loopback(each.address.address)) return false;
   if (!config.node_interface.empty()) return each.link == config.node_interface;
-  return each.link != config.bridge && each.link != "lo";
+  return each.link != config.bridge && each.link != "lo" &&
+         !node::has_any_prefix(each.link, node::pod_link_prefixes(config.bridge));
 }
 
 std::string address_path(const Config& config) {
@@ -62,28 +64,29 @@ std::string remembered_line(const Config& config, port::Disk& disk) {
 }
 
 // The best way to a server of --join. Names are not looked up.
-Reach reach_of_join(const Config& config, const port::HostAddress& own) {
+Reach reach_of_join(const Config& config, const port::HostAddress& own, bool is_modem) {
   Reach best = Reach::kNone;
   for (std::string_view server : split(config.join, ',')) {
     server = trim(server);
     if (server.starts_with("https://")) server.remove_prefix(8);
     const std::optional<Ip4> peer = parse_ip4(server.substr(0, server.find_first_of(":/")));
-    if (peer) best = std::max(best, reach_of(own, *peer));
+    if (peer) best = std::max(best, reach_of(own, is_modem, *peer));
   }
   return best;
 }
 
 AddressRank rank_of(const Config& config,
                     std::string_view remembered,
-                    const port::HostAddress& own) {
-  const Reach reach = reach_of_join(config, own);
+                    const port::HostAddress& own,
+                    bool is_modem) {
+  const Reach reach = reach_of_join(config, own, is_modem);
   if (remembered == address_line(own)) return AddressRank::kRemembered;
   if (reach == Reach::kOnLink) return AddressRank::kBesideJoin;
   if (is_link_local(own.address.address)) return AddressRank::kPrivate;
   if (remembered.starts_with(own.link + " ")) return AddressRank::kRememberedLink;
   if (reach == Reach::kByRoute) return AddressRank::kRoutedToJoin;
   if (reach == Reach::kByDefaultRoute) return AddressRank::kDefaultRoute;
-  if (has_prefix(own.link, kModemLinks)) return AddressRank::kModem;
+  if (is_modem) return AddressRank::kModem;
   if (own.has_default_route) return AddressRank::kDefaultRoute;
   return is_container_link(own.link) ? AddressRank::kPrivate : AddressRank::kOrdinary;
 }
@@ -113,12 +116,13 @@ std::vector<Peer> peers_of(const api::State& state, std::string_view own_name) {
 }
 
 NodeAddress best_address(const Config& config,
+                         port::Disk& disk,
                          std::string_view remembered,
                          const std::vector<port::HostAddress>& addresses) {
   NodeAddress best;
   for (const port::HostAddress& each : addresses) {
     if (!is_candidate(config, each)) continue;
-    const AddressRank rank = rank_of(config, remembered, each);
+    const AddressRank rank = rank_of(config, remembered, each, is_modem_link(disk, each.link));
     if (rank > best.rank) best = {*each.address.address.ip4(), each.link, rank};
   }
   return best;
@@ -129,7 +133,7 @@ NodeAddress best_address(const Config& config,
 NodeAddress choose_node_address(const Config& config,
                                 port::Disk& disk,
                                 const std::vector<port::HostAddress>& addresses) {
-  return best_address(config, remembered_line(config, disk), addresses);
+  return best_address(config, disk, remembered_line(config, disk), addresses);
 }
 
 AddressWatch::AddressWatch(const Context& context, std::string node_name, NodeAddress current)
@@ -153,10 +157,10 @@ void AddressWatch::check() {
   if (!all) return timer_->arm(now + seconds(1));
   const bool is_overdue = deadline_ && now >= *deadline_;
   bool waits = !follow_peers(*all, is_overdue);
-  const NodeAddress best = best_address(config, remembered_, *all);
+  const NodeAddress best = best_address(config, context_.disk, remembered_, *all);
   std::vector<port::HostAddress> own = *all;
   std::erase_if(own, [&](const auto& each) { return each.address.address != current_.address; });
-  AddressRank held = best_address(config, remembered_, own).rank;
+  AddressRank held = best_address(config, context_.disk, remembered_, own).rank;
   const bool is_lost = held == AddressRank::kNone && current_.rank != AddressRank::kNone;
   // A default route that fails over to another uplink does not move the node.
   if (current_.rank == AddressRank::kDefaultRoute) held = std::max(held, current_.rank);
@@ -182,8 +186,10 @@ bool AddressWatch::follow_peers(const std::vector<port::HostAddress>& addresses,
   const port::HostAddress* best = nullptr;
   std::tuple<Reach, bool, bool> best_score{};  // how, whether it is ours now, of an earlier peer
   for (const port::HostAddress& each : addresses) {
+    if (!is_candidate(config, each)) continue;
+    const bool is_modem = is_modem_link(context_.disk, each.link);
     for (const Peer& peer : peers) {
-      const Reach reach = is_candidate(config, each) ? reach_of(each, peer.address) : Reach::kNone;
+      const Reach reach = reach_of(each, is_modem, peer.address);
       // The default route is also what remains while the peers' link is down.
       if (reach == Reach::kNone || (reach == Reach::kByDefaultRoute && !remembered_.empty()))
         continue;

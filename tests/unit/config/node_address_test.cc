@@ -46,10 +46,15 @@ class NodeAddressTest : public ::testing::Test, AddressWatch::Listener, api::Fee
                                    address, R"("}]}})"}));
   }
 
+  void describe(const std::string& link, const char* file, const char* text) {
+    EXPECT_TRUE(machine_.disk().make_directories("/sys/class/net/" + link + "/device", 0755));
+    EXPECT_TRUE(machine_.disk().write_file("/sys/class/net/" + link + file, text, 0644));
+  }
+
   port_sim::SimQueue& save_queue() { return machine_.queues().queue(port::QueueName::kNodeState); }
 
   const port::HostAddress lan_ = held("eth0", "192.0.2.5/24");
-  const port::HostAddress router_ = held("usb0", "198.51.100.9/24", true);
+  const port::HostAddress router_ = held("eth1", "198.51.100.9/24", true);
   const port::HostAddress modem_ = held("wwan0", "10.7.7.7/8", true);
   Config config_;
 
@@ -76,6 +81,23 @@ class NodeAddressTest : public ::testing::Test, AddressWatch::Listener, api::Fee
   bool has_changed_ = false;
 };
 
+TEST_F(NodeAddressTest, AModemIsKnownByItsNameTypeOrDriver) {
+  describe("lte", "/uevent", "DEVTYPE=wwan\nINTERFACE=lte\n");
+  describe("enx1", "/device/uevent", "DEVTYPE=usb_interface\nDRIVER=rndis_host\n");
+  describe("enx2", "/device/uevent", "DRIVER=cdc_ether\n");
+  describe("enx2", "/address", "02:00:5e:00:53:01\n");
+  for (const char* modem : {"usb0", "lte", "enx1", "enx2"})
+    EXPECT_EQ(boot({held(modem, "198.51.100.9/24", true), lan_}), "192.0.2.5") << modem;
+  describe("enx2", "/address", "00:00:5e:00:53:01\n");
+  describe("usb0", "/uevent", "DEVTYPE=gadget\n");
+  for (const char* other : {"usb0", "enx2"})
+    EXPECT_EQ(boot({held(other, "198.51.100.9/24", true), lan_}), "198.51.100.9") << other;
+}
+
+TEST_F(NodeAddressTest, AnAddressOnTheLinkOfAPodIsNeverChosen) {
+  EXPECT_EQ(boot({held("v9eb7-ca978112", "169.254.7.7/16", true)}), "127.0.0.1");
+}
+
 TEST_F(NodeAddressTest, FollowsALeaseThatComesLateChangesAndEnds) {
   EXPECT_EQ(boot({held("coracle0", "10.42.0.1/24"), held("lo", "127.0.0.1/8")}), "127.0.0.1");
   EXPECT_EQ(change({held("docker0", "172.17.0.1/16")}), "172.17.0.1");
@@ -88,7 +110,7 @@ TEST_F(NodeAddressTest, FollowsALeaseThatComesLateChangesAndEnds) {
 TEST_F(NodeAddressTest, AloneItPrefersTheDefaultRouteButNoModem) {
   EXPECT_EQ(boot({modem_, lan_}), "192.0.2.5");
   EXPECT_EQ(boot({router_, lan_}), "198.51.100.9");
-  EXPECT_EQ(change({held("eth0", "192.0.2.5/24", true), held("usb0", "198.51.100.9/24")}),
+  EXPECT_EQ(change({held("eth0", "192.0.2.5/24", true), held("eth1", "198.51.100.9/24")}),
             "198.51.100.9")
       << "the default route fails over";
 }
@@ -137,7 +159,7 @@ TEST_F(NodeAddressTest, JoinsWithTheAddressThatReachesTheServer) {
 }
 
 TEST_F(NodeAddressTest, NodeInterfaceAdmitsNoOther) {
-  config_.node_interface = "usb0";
+  config_.node_interface = "eth1";
   add_node("gw1", "192.0.2.1");
   EXPECT_EQ(boot({lan_}), "127.0.0.1");
   EXPECT_EQ(change({router_, lan_}, seconds(30)), "198.51.100.9");
