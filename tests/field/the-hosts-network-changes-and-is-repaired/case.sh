@@ -63,6 +63,14 @@ eventually_equal 5 ForwardingBlocked condition 7 NetworkDegraded reason
 contains "coracle check" "$(host 7 "$CORACLE" check --data-dir "$WORK/h7/data" || true)" '"ip filter FORWARD" drops the traffic of Pods'
 host 7 nft 'add rule ip filter FORWARD iifname coracle0 accept; add rule ip filter FORWARD oifname coracle0 accept'
 eventually_equal 5 "" condition 7 NetworkDegraded reason
+for foreign in "addr @ 169.254.7.7/16 dev $link" "route @ default dev $link metric 9" 'addr @ 192.0.2.7/24 dev coracle0' \
+  'route @ 192.0.2.0/24 dev coracle0'; do
+  host 7 sh -c "ip ${foreign/@/add}"
+  eventually_equal 5 ForeignConfiguration condition 7 NetworkDegraded reason
+  contains "coracle check" "$(host 7 "$CORACLE" check --data-dir "$WORK/h7/data" || true)" 'another program added'
+  host 7 sh -c "ip ${foreign/@/del}"
+  eventually_equal 5 "" condition 7 NetworkDegraded reason
+done
 
 # A network of the host that appears inside the node's Pod range wins.
 host 7 ip addr add "${pod7%.*}.57/24" dev usb0

@@ -13,6 +13,7 @@ restarts() { ks 6 get pod "$1" -o 'jsonpath={.status.containerStatuses[0].restar
 check_pod() {  # check_pod NAME RESTARTS
   eventually_equal 60 "$2" restarts "$1"
   eventually_equal 30 "$1" ks 6 exec "$1" -- cat /etc/hostname
+  eventually 20 ks 6 exec "$1" -- nc -w 1 10.43.0.1 443 -e true
 }
 restart_pod() {  # restart_pod NAME RESTARTS_BEFORE
   check_pod "$1" "$2"
@@ -22,9 +23,19 @@ restart_pod() {  # restart_pod NAME RESTARTS_BEFORE
 
 released start_server 6
 run_pod old
+links() { host 6 ip -o link show master coracle0 | cut -d@ -f1; }
+link=$(links)
 stop_daemon 6
 start_server 6
 restart_pod old 0
+equal "the Pod's link" "$(links)" "$link"
+equal "the network" "$(node_condition 6 NetworkDegraded message)" ""
+# The filter of source addresses knows the link under its former name.
+echo '{"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "open"}, "spec": {"ingress": [{}]}}' | ks 6 create -f -
+eventually 20 host 6 nft list table bridge coracle_policy
+contains "the filter" "$(host 6 nft list table bridge coracle_policy)" '!= "v9eb7-*"'
+check_pod old 1
+ks 6 delete networkpolicy open
 run_pod new
 equal "sandbox" "$(host 6 realpath "$WORK/h6/data/pods/$(ks 6 get pod new -o 'jsonpath={.metadata.uid}')/sandbox" | cut -d/ -f2)" run
 # Its fourth container runs in the writable layer of the third, and its record is not on the data disk yet.
