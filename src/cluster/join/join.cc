@@ -39,7 +39,7 @@ Result<std::string> request_body(const Application& application) {
 }
 
 std::string joining_key_path(const Config& config) {
-  return config.data_dir + "/joining.key";
+  return config.data_dir + kJoiningKeyFile;
 }
 
 }  // namespace

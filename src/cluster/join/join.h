@@ -34,6 +34,7 @@ std::string server_proof_claims(std::string_view request_body);
 // may be copied meanwhile: a device of another name makes a key of its own.
 Result<std::string> joining_key(Host machine, const Config& config, const std::string& node_name);
 Result<> forget_joining_key(port::Disk& disk, const Config& config);
+inline constexpr const char* kJoiningKeyFile = "/joining.key";
 
 inline constexpr Duration kJoinRetryAfter = seconds(3);
 inline constexpr size_t kJoinAttemptsPerWarning = 20;

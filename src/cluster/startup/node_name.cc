@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "cluster/agent_identity.h"
 #include "cluster/foreign/kubelet_credentials.h"
+#include "cluster/join/join.h"
 #include "cluster/join/name_claim.h"
 #include "cluster/network_files.h"
 #include "config/layout.h"
@@ -66,7 +67,8 @@ std::string certified_node_name(port::Disk& disk, const std::string& data_dir) {
 bool has_run_in_a_cluster(port::Disk& disk, const std::string& data_dir) {
   const Result<std::vector<std::string>> uids = disk.list(data_dir + "/pods");
   const auto is_of_api = [](const std::string& uid) { return uid.find('-') != std::string::npos; };
-  return uids && (uids->empty() || std::ranges::any_of(*uids, is_of_api) ||
+  const bool is_joining = disk.stat(data_dir + kJoiningKeyFile).has_value();
+  return uids && ((uids->empty() && !is_joining) || std::ranges::any_of(*uids, is_of_api) ||
                   disk.stat(data_dir + "/memory"));
 }
 

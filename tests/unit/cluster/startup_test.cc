@@ -75,6 +75,14 @@ TEST_F(StartupTest, OnlyTheHostNameOfANewDeviceHasAFallback) {
   EXPECT_EQ(chosen.fallback_node_name, "");
 }
 
+TEST_F(StartupTest, ADeviceThatRestartsDuringItsFirstJoinKeepsItsFallback) {
+  save_name("kiosk");
+  write(config.data_dir + "/joining.key", "kiosk\n");
+  ASSERT_TRUE(disk.make_directories(config.data_dir + "/pods"));  // for static Pods
+  EXPECT_EQ(name_on("kiosk", "a"), "kiosk");
+  EXPECT_EQ(chosen.fallback_node_name, "kiosk-ca978112");
+}
+
 TEST_F(StartupTest, AnyHostNameGivesAValidName) {
   EXPECT_EQ(name_on("_My_Board", "a"), "my-board-ca978112");
   EXPECT_EQ(name_on("__", "a"), "node-ca978112");
