@@ -17,8 +17,8 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "port/sim": "base port budget",
     "json": "base",
     "raft": "base",
-    "http": "base port budget",
     "pki": "base port",
+    "http": "base port budget pki",
     "cel": "base json",
     "api": "base port json pki cel",
     "store": "base port raft pki api",
@@ -51,7 +51,10 @@ LIBRARY_ROOMS = {
     r"zstd": {"src/node"},
 }
 OS_HEADERS = re.compile(r"sys/|unistd\.h|fcntl\.h|sched\.h|signal\.h|pthread\.h|netinet/|arpa/|net/if|dirent\.h|poll\.h|thread$|mutex$|atomic$|condition_variable$|filesystem$")
-OS_HEADER_EXCEPTIONS = {("src/api/quarantine/quarantine.cc", "atomic")}  # Jobs note their Pod too.
+OS_HEADER_EXCEPTIONS = {
+    ("src/api/quarantine/quarantine.cc", "atomic"),  # Jobs note their Pod too.
+    ("src/pki/library.cc", "mutex"),  # Jobs use TLS too.
+}
 
 # word -> (where it is banned, what to use instead)
 BANNED = {
@@ -71,7 +74,7 @@ BANNED = {
     r"\bFIXME\b|\bXXX\b|\bHACK\b": "a fix",
     r"\bTODO\b": "nothing: finish it or leave it out",
     # Names of the compiler's own; clang-tidy's check of this took a tenth of its time.
-    r"\b(?!__(\w+__|(NR|builtin|kernel|has|get)_\w+|lsan_ignore_object|riscv)\b)(_[A-Z]|\w*__)\w*": "a name that is not reserved",
+    r"\b(?!__(\w+__|(NR|builtin|kernel|has|get|wrap)_\w+|lsan_ignore_object|riscv)\b)(_[A-Z]|\w*__)\w*": "a name that is not reserved",
 }
 BANNED_EVERYWHERE_BUT = {"port/linux": {r"std::thread\b", r"\b(time\(nullptr\)|gettimeofday|clock_gettime|system_clock|steady_clock)\b",
                                         r"\b(usleep|nanosleep|sleep_for)\b|\bsleep\("}}

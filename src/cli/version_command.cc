@@ -5,6 +5,7 @@
 #include "cli/json_output.h"
 #include "config/release.h"
 #include "json/tree.h"
+#include "pki/library.h"
 
 namespace coracle::cli {
 
@@ -22,6 +23,7 @@ Result<int> run_version(const Arguments& arguments) {
   report.set("kubernetesVersion", kApiVersion);
   report.set("gitCommit", kSource.commit);
   report.set("commitDate", kSource.date);
+  report.set("mbedtlsVersion", pki::library_version());
   print_json(report);
   return 0;
 }

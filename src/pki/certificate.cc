@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "pki/der.h"
 #include "pki/digest.h"
-#include "pki/mbedtls.h"
+#include "pki/primitives.h"
 #include "pki/signing_request.h"
 
 namespace coracle::pki {
@@ -203,9 +203,7 @@ void read_names(const mbedtls_x509_crt& crt, std::vector<std::string>& names) {
 
 Result<std::string> make_key(port::Random& random) {
   Key key;
-  int code = mbedtls_pk_setup(&key.pk, mbedtls_pk_info_from_type(MBEDTLS_PK_ECKEY));
-  if (code != 0) return mbedtls_error("cannot generate a key", code);
-  code = mbedtls_ecp_gen_key(MBEDTLS_ECP_DP_SECP256R1, mbedtls_pk_ec(key.pk), fill_random, &random);
+  int code = generate_p256_key(key.pk, random);
   if (code != 0) return mbedtls_error("cannot generate a key", code);
   unsigned char text[512];
   code = mbedtls_pk_write_key_pem(&key.pk, text, sizeof text);

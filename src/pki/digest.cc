@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "pki/digest.h"
 
+#include <mbedtls/md.h>
+
 #include "pki/mbedtls.h"
 
 namespace coracle::pki {
@@ -8,42 +10,27 @@ namespace coracle::pki {
 class Sha256::State {
  public:
   State() {
-    mbedtls_sha256_init(&context_);
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000
-    const int code = mbedtls_sha256_starts(&context_, 0);
-#else
-    const int code = mbedtls_sha256_starts_ret(&context_, 0);
-#endif
-    ASSERT(code == 0);
+    initialize_library();
+    mbedtls_md_init(&context_);
+    ASSERT(mbedtls_md_setup(&context_, mbedtls_md_info_from_type(MBEDTLS_MD_SHA256), 0) == 0);
+    ASSERT(mbedtls_md_starts(&context_) == 0);
   }
-  ~State() {
-    mbedtls_sha256_free(&context_);
-  }
+  ~State() { mbedtls_md_free(&context_); }
   State(const State&) = delete;
   State& operator=(const State&) = delete;
 
   void add(std::string_view bytes) {
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000
-    const int code = mbedtls_sha256_update(&context_, raw(bytes), bytes.size());
-#else
-    const int code = mbedtls_sha256_update_ret(&context_, raw(bytes), bytes.size());
-#endif
-    ASSERT(code == 0);
+    ASSERT(mbedtls_md_update(&context_, raw(bytes), bytes.size()) == 0);
   }
 
   std::string finish() {
     unsigned char out[32];
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000
-    const int code = mbedtls_sha256_finish(&context_, out);
-#else
-    const int code = mbedtls_sha256_finish_ret(&context_, out);
-#endif
-    ASSERT(code == 0);
+    ASSERT(mbedtls_md_finish(&context_, out) == 0);
     return {reinterpret_cast<const char*>(out), sizeof out};
   }
 
  private:
-  mbedtls_sha256_context context_;
+  mbedtls_md_context_t context_;
 };
 
 Sha256::Sha256() : state_(std::make_unique<State>()) {}

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "pki/envelope.h"
 
-#include <mbedtls/ecdh.h>
-
 #include "base/bytes.h"
 #include "pki/certificate.h"
 #include "pki/digest.h"
-#include "pki/mbedtls.h"
+#include "pki/primitives.h"
 #include "pki/seal.h"
 
 namespace coracle::pki {
@@ -21,18 +19,10 @@ Result<std::string> shared_key(std::string_view key_pem,
   Key other;
   TRY(parse_private_key(own, key_pem, random));
   TRY(parse_public_key(other, public_key));
-  mbedtls_ecdh_context context;
-  mbedtls_ecdh_init(&context);
   unsigned char secret[32];
-  size_t length = 0;
-  int code = mbedtls_ecdh_get_params(&context, mbedtls_pk_ec(own.pk), MBEDTLS_ECDH_OURS);
-  if (code == 0)
-    code = mbedtls_ecdh_get_params(&context, mbedtls_pk_ec(other.pk), MBEDTLS_ECDH_THEIRS);
-  if (code == 0)
-    code = mbedtls_ecdh_calc_secret(&context, &length, secret, sizeof secret, fill_random, &random);
-  mbedtls_ecdh_free(&context);
+  const int code = agree_on_secret(own.pk, other.pk, secret, random);
   if (code != 0) return mbedtls_error("ECDH key agreement failed", code);
-  return sha256(join({kLabel, {reinterpret_cast<const char*>(secret), length}}));
+  return sha256(join({kLabel, {reinterpret_cast<const char*>(secret), sizeof secret}}));
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "pki/digest.h"
-#include "pki/mbedtls.h"
+#include "pki/primitives.h"
 
 namespace coracle::pki {
 namespace {
@@ -34,12 +34,7 @@ std::string_view signature_of(const mbedtls_x509_crt& crt) {
 Result<> check_key(std::string_view key_pem, port::Random& random) {
   Key key;
   TRY(parse_private_key(key, key_pem, random));
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000
-  const int code = mbedtls_pk_check_pair(&key.pk, &key.pk, fill_random, &random);
-#else
-  const int code = mbedtls_pk_check_pair(&key.pk, &key.pk);
-#endif
-  if (code == 0) return {};
+  if (check_key_pair(key.pk, key.pk, random) == 0) return {};
   return fail(Code::kCorrupt, "the private key does not match its public key");
 }
 

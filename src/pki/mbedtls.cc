@@ -7,12 +7,17 @@
 
 #include "base/bytes.h"
 #include "pki/digest.h"
+#include "pki/primitives.h"
 
 namespace coracle::pki {
 
-Error mbedtls_error(std::string_view what, int code) {
-  if (code == MBEDTLS_ERR_X509_INVALID_FORMAT || code == MBEDTLS_ERR_PK_KEY_INVALID_FORMAT)
-    return fail(Code::kInternal, join({what, ": the data is not valid PEM or DER"}));
+std::string error_text(int code) {
+#if MBEDTLS_VERSION_MAJOR >= 4  // mbedtls_strerror() does not know PSA's codes
+  if (code == PSA_ERROR_INVALID_ARGUMENT) return "invalid input data";
+  if (code == PSA_ERROR_INVALID_SIGNATURE) return "invalid signature";
+  if (code == PSA_ERROR_NOT_SUPPORTED) return "the algorithm or key size is not supported";
+  if (code == PSA_ERROR_BUFFER_TOO_SMALL) return "the data is too large";
+#endif
   char text[200];
 #ifdef MBEDTLS_ERROR_C
   mbedtls_strerror(code, text, sizeof text);
@@ -21,7 +26,13 @@ Error mbedtls_error(std::string_view what, int code) {
                                   "mbedTLS, built without error texts, returned -0x%04X",
                                   static_cast<unsigned>(-code)));
 #endif
-  return fail(Code::kInternal, join({what, ": ", &text[0]}));
+  return text;
+}
+
+Error mbedtls_error(std::string_view what, int code) {
+  if (code == MBEDTLS_ERR_X509_INVALID_FORMAT || code == MBEDTLS_ERR_PK_KEY_INVALID_FORMAT)
+    return fail(Code::kInternal, join({what, ": the data is not valid PEM or DER"}));
+  return fail(Code::kInternal, join({what, ": ", error_text(code)}));
 }
 
 int fill_random(void* random, unsigned char* out, size_t bytes) {
@@ -30,16 +41,9 @@ int fill_random(void* random, unsigned char* out, size_t bytes) {
 }
 
 Result<> parse_private_key(Key& key, std::string_view pem, port::Random& random) {
-  const std::string text(pem);  // mbedTLS wants the terminating NUL counted
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000
-  const int code =
-      mbedtls_pk_parse_key(&key.pk, raw(text), text.size() + 1, nullptr, 0, fill_random, &random);
-#else
-  static_cast<void>(random);
-  const int code = mbedtls_pk_parse_key(&key.pk, raw(text), text.size() + 1, nullptr, 0);
-#endif
+  const int code = decode_private_key(key.pk, std::string(pem), random);
   if (code != 0) return mbedtls_error("cannot parse the private key", code);
-  if (!mbedtls_pk_can_do(&key.pk, MBEDTLS_PK_ECDSA) || mbedtls_pk_get_bitlen(&key.pk) != 256) {
+  if (!is_ecdsa_key(key.pk) || mbedtls_pk_get_bitlen(&key.pk) != 256) {
     return fail(Code::kInternal, "cannot parse the private key: not an EC P-256 key");
   }
   return {};
@@ -49,7 +53,7 @@ Result<> parse_public_key(Key& key, std::string_view pem) {
   const std::string text(pem);
   const int code = mbedtls_pk_parse_public_key(&key.pk, raw(text), text.size() + 1);
   if (code != 0) return fail(Code::kBadRequest, "not a public key in PEM form");
-  if (!mbedtls_pk_can_do(&key.pk, MBEDTLS_PK_ECDSA) || mbedtls_pk_get_bitlen(&key.pk) != 256)
+  if (!is_ecdsa_key(key.pk) || mbedtls_pk_get_bitlen(&key.pk) != 256)
     return fail(Code::kBadRequest, "not an EC P-256 key");
   return {};
 }
@@ -67,13 +71,7 @@ Result<std::string> sign(Key& key, std::string_view message, port::Random& rando
   const std::string digest = sha256(message);
   unsigned char out[MBEDTLS_PK_SIGNATURE_MAX_SIZE];
   size_t length = 0;
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000
-  const int code = mbedtls_pk_sign(&key.pk, MBEDTLS_MD_SHA256, raw(digest), digest.size(), out,
-                                   sizeof out, &length, fill_random, &random);
-#else
-  const int code = mbedtls_pk_sign(&key.pk, MBEDTLS_MD_SHA256, raw(digest), digest.size(), out,
-                                   &length, fill_random, &random);
-#endif
+  const int code = sign_sha256(key.pk, digest, out, length, random);
   if (code != 0) return mbedtls_error("sign", code);
   return std::string(reinterpret_cast<const char*>(out), length);
 }

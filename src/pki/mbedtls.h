@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The differences between mbedTLS 2.28 and 3.6, and owners for its structs. Private to this room.
+// Owners for mbedTLS's structs, and their common operations. Private to pki and http/tls.
 #pragma once
 
 #include <string>
 #include <string_view>
 
-#include <mbedtls/ecp.h>
 #include <mbedtls/pk.h>
-#include <mbedtls/sha256.h>
 #include <mbedtls/version.h>
 #include <mbedtls/x509_crt.h>
 
 #include "base/result.h"
+#include "pki/library.h"
 #include "port/random.h"
 
 namespace coracle::pki {
@@ -21,6 +20,7 @@ struct Key {
   ~Key() { mbedtls_pk_free(&pk); }
   Key(const Key&) = delete;
   Key& operator=(const Key&) = delete;
+  LibraryLock lock;
   mbedtls_pk_context pk;
 };
 
@@ -29,6 +29,7 @@ struct Chain {
   ~Chain() { mbedtls_x509_crt_free(&crt); }
   Chain(const Chain&) = delete;
   Chain& operator=(const Chain&) = delete;
+  LibraryLock lock;
   mbedtls_x509_crt crt;
 };
 
@@ -39,6 +40,7 @@ inline std::string_view view(const mbedtls_asn1_buf& buffer) {
   return {reinterpret_cast<const char*>(buffer.p), buffer.len};
 }
 
+std::string error_text(int code);
 Error mbedtls_error(std::string_view what, int code);
 int fill_random(void* random, unsigned char* out, size_t bytes);  // the f_rng of mbedTLS
 

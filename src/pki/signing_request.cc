@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "pki/der.h"
-#include "pki/mbedtls.h"
+#include "pki/primitives.h"
 
 namespace coracle::pki {
 namespace {
@@ -65,7 +65,7 @@ Result<> check_signature(std::string_view message,
   Key key;
   if (mbedtls_pk_parse_public_key(&key.pk, raw(public_key), public_key.size()) != 0)
     return malformed("unsupported public key type");
-  if (mbedtls_pk_can_do(&key.pk, MBEDTLS_PK_RSA) && mbedtls_pk_get_bitlen(&key.pk) < kRsaBitsMin)
+  if (is_rsa_key(key.pk) && mbedtls_pk_get_bitlen(&key.pk) < kRsaBitsMin)
     return malformed("RSA keys must have at least 2048 bits");
   unsigned char hash[MBEDTLS_MD_MAX_SIZE];
   const mbedtls_md_info_t* info = mbedtls_md_info_from_type(*digest);

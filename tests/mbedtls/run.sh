@@ -28,6 +28,9 @@ elif ! ninja -C "$build" "$variant" > "$programs.log"; then
   cat "$programs.log"
   echo "FAILED: the build with mbedTLS $major"
   count_failed
+elif [[ $("$programs/coracle" version -o json) != *"\"mbedtlsVersion\": \"$major."* ]]; then
+  echo "FAILED: the program does not run with mbedTLS $major"
+  count_failed
 else
   for module in "${modules[@]}"; do run_part "$programs/$module.log" env ROOM="$module" tools/unit.sh "$programs"; done
   run_part "$programs/kubectl.log" env WORK_NAME="$variant" tests/kubectl/run.sh "$programs" "${cases[@]}"

@@ -24,7 +24,7 @@ int accept_extension(void* /*context*/,
                      const unsigned char* /*end*/) {
   return is_name_constraints(*oid) || std::ranges::count(kPolicyOids, view(*oid)) > 0
              ? 0
-             : MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG;
+             : MBEDTLS_ERR_X509_FEATURE_UNAVAILABLE;
 }
 
 }  // namespace

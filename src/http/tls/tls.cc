@@ -8,6 +8,7 @@
 #include "http/tls/ca_bundle.h"
 #include "http/tls/tls_errors.h"
 #include "http/tls/tls_mbed.h"
+#include "pki/primitives.h"
 
 namespace coracle::http {
 namespace {
@@ -46,11 +47,6 @@ constexpr mbedtls_ecp_group_id kGroups[] = {MBEDTLS_ECP_DP_SECP256R1, MBEDTLS_EC
 const char* alpn_of_both[] = {"h2", "http/1.1", nullptr};
 const char* alpn_of_http1[] = {"http/1.1", nullptr};
 
-int fill_random(void* random, unsigned char* out, size_t bytes) {
-  static_cast<port::Random*>(random)->fill(reinterpret_cast<char*>(out), bytes);
-  return 0;
-}
-
 }  // namespace
 
 TlsSettings::TlsSettings() {
@@ -61,6 +57,7 @@ TlsSettings::TlsSettings() {
 }
 
 TlsSettings::~TlsSettings() {
+  const pki::LibraryLock lock;
   mbedtls_ssl_config_free(&config);
   mbedtls_x509_crt_free(&own);
   mbedtls_x509_crt_free(&anchors);
@@ -68,7 +65,7 @@ TlsSettings::~TlsSettings() {
 }
 
 Result<> TlsSettings::set_up(int endpoint, port::Random& source) {
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000
+#if MBEDTLS_VERSION_MAJOR == 3
   if (psa_crypto_init() != PSA_SUCCESS)
     return fail(Code::kInternal, "cannot initialize the mbedTLS crypto library");
 #endif
@@ -76,7 +73,9 @@ Result<> TlsSettings::set_up(int endpoint, port::Random& source) {
   const int code = mbedtls_ssl_config_defaults(&config, endpoint, MBEDTLS_SSL_TRANSPORT_STREAM,
                                                MBEDTLS_SSL_PRESET_DEFAULT);
   if (code != 0) return tls_error("cannot initialize TLS", code);
-  mbedtls_ssl_conf_rng(&config, fill_random, random);
+#if MBEDTLS_VERSION_MAJOR < 4
+  mbedtls_ssl_conf_rng(&config, pki::fill_random, random);
+#endif
   mbedtls_ssl_conf_ciphersuites(&config, kCipherSuites);
 #if MBEDTLS_VERSION_NUMBER >= 0x03000000
   mbedtls_ssl_conf_min_tls_version(&config, MBEDTLS_SSL_VERSION_TLS1_2);
@@ -98,17 +97,10 @@ Result<> TlsSettings::set_up(int endpoint, port::Random& source) {
 
 Result<> TlsSettings::use_certificate(std::string_view certificate_pem, std::string_view key_pem) {
   const std::string chain_text(certificate_pem);  // mbedTLS wants the terminating NUL counted
-  const std::string key_text(key_pem);
   int code = mbedtls_x509_crt_parse(&own, raw(chain_text), chain_text.size() + 1);
   if (code != 0) return tls_error("cannot load the TLS certificate", code);
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000
-  code = mbedtls_pk_parse_key(&key, raw(key_text), key_text.size() + 1, nullptr, 0, fill_random,
-                              random);
-  if (code == 0) code = mbedtls_pk_check_pair(&own.pk, &key, fill_random, random);
-#else
-  code = mbedtls_pk_parse_key(&key, raw(key_text), key_text.size() + 1, nullptr, 0);
-  if (code == 0) code = mbedtls_pk_check_pair(&own.pk, &key);
-#endif
+  code = pki::decode_private_key(key, std::string(key_pem), *random);
+  if (code == 0) code = pki::check_key_pair(own.pk, key, *random);
   if (code == 0) code = mbedtls_ssl_conf_own_cert(&config, &own, &key);
   if (code != 0) return tls_error("cannot load the TLS private key", code);
   return {};
@@ -121,6 +113,7 @@ Result<> TlsSettings::trust_bundle(std::string_view bundle_pem) {
 }
 
 void TlsSettings::release_anchors() const {
+  const pki::LibraryLock lock;
   mbedtls_x509_crt_free(&anchors);
   mbedtls_x509_crt_init(&anchors);
 }
@@ -135,6 +128,7 @@ Result<> TlsSettings::trust(std::string_view ca_pem) {
 
 Result<std::shared_ptr<const TlsServerContext>> make_tls_server(const TlsServerOptions& options,
                                                                 port::Random& random) {
+  const pki::LibraryLock lock;
   auto context = std::make_shared<TlsServerContext>();
   TlsSettings& settings = context->settings;
   TRY(settings.set_up(MBEDTLS_SSL_IS_SERVER, random));
@@ -170,6 +164,7 @@ Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientO
   if (options.server_name.empty() && !options.any_server) {
     return fail(Code::kInternal, "cannot verify the TLS server: no server name is configured");
   }
+  const pki::LibraryLock lock;
   auto context = std::make_shared<TlsClientContext>();
   context->server_name = options.server_name;
   context->server_subject = options.server_subject;
@@ -189,7 +184,7 @@ Result<std::shared_ptr<const TlsClientContext>> make_tls_client(const TlsClientO
       &settings.config, MBEDTLS_SSL_TLS1_3_SIGNAL_NEW_SESSION_TICKETS_ENABLED);
 #endif
   // PSA, which TLS 1.3 always uses, has global key slots that only MBEDTLS_THREADING_C protects.
-#if MBEDTLS_VERSION_NUMBER >= 0x03000000 && !defined(MBEDTLS_THREADING_C)
+#if MBEDTLS_VERSION_MAJOR == 3 && !defined(MBEDTLS_THREADING_C)
 #if defined(MBEDTLS_USE_PSA_CRYPTO)
 #error "mbedTLS with MBEDTLS_USE_PSA_CRYPTO must also be built with MBEDTLS_THREADING_C"
 #endif

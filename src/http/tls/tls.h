@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// TLS >= 1.2 by mbedTLS 2.28 or 3.6 over memory: bytes in, bytes out (ARCHITECTURE D6). ECDHE +
+// TLS >= 1.2 by mbedTLS over memory: bytes in, bytes out (ARCHITECTURE D6). ECDHE +
 // AEAD only, no renegotiation, session tickets, ALPN. Nothing outside http/tls*.cc and pki/
 // includes an mbedTLS header.
 #pragma once

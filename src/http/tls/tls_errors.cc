@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "http/tls/tls_errors.h"
 
-#include <cstdio>
-
-#include <mbedtls/error.h>
 #include <mbedtls/oid.h>
 
 #include "base/bytes.h"
@@ -23,6 +20,15 @@ constexpr std::string_view kNoTls13 =
     "that)";
 #endif
 
+#if MBEDTLS_VERSION_MAJOR < 4
+constexpr int kUnknownSignature = MBEDTLS_ERR_X509_UNKNOWN_SIG_ALG + MBEDTLS_ERR_OID_NOT_FOUND;
+constexpr int kUnknownExtension =
+    MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG;
+#else  // It no longer adds codes.
+constexpr int kUnknownSignature = MBEDTLS_ERR_X509_UNKNOWN_OID;
+constexpr int kUnknownExtension = MBEDTLS_ERR_X509_INVALID_EXTENSIONS;
+#endif
+
 std::string describe(int code) {
   if (code == MBEDTLS_ERR_X509_CERT_VERIFY_FAILED) return "certificate verification failed";
   if (code == MBEDTLS_ERR_SSL_NO_CLIENT_CERTIFICATE) return "the client sent no certificate";
@@ -33,25 +39,15 @@ std::string describe(int code) {
   if (code == MBEDTLS_ERR_SSL_CONN_EOF) return "the peer closed the connection";
   if (code == MBEDTLS_ERR_X509_INVALID_FORMAT) return "malformed certificate";
   if (code == MBEDTLS_ERR_PK_KEY_INVALID_FORMAT) return "malformed key";
-  if (code == MBEDTLS_ERR_X509_UNKNOWN_SIG_ALG + MBEDTLS_ERR_OID_NOT_FOUND ||
-      code == MBEDTLS_ERR_PK_UNKNOWN_PK_ALG)
+  if (code == kUnknownSignature || code == MBEDTLS_ERR_PK_UNKNOWN_PK_ALG)
     return "the algorithm is not supported: mbedTLS has RSA and ECDSA, but not Ed25519 or Ed448";
-  if (code == MBEDTLS_ERR_X509_INVALID_EXTENSIONS + MBEDTLS_ERR_ASN1_UNEXPECTED_TAG ||
-      code == MBEDTLS_ERR_X509_FEATURE_UNAVAILABLE)
+  if (code == kUnknownExtension || code == MBEDTLS_ERR_X509_FEATURE_UNAVAILABLE)
     return "a certificate has a critical extension that mbedTLS does not support";
 #if MBEDTLS_VERSION_NUMBER < 0x03000000
   if (code == MBEDTLS_ERR_SSL_NO_CIPHER_CHOSEN || code == MBEDTLS_ERR_SSL_NO_USABLE_CIPHERSUITE)
     return join({"the client offers no ECDHE cipher suite with AEAD for TLS 1.2, and ", kNoTls13});
 #endif
-  char text[200];
-#ifdef MBEDTLS_ERROR_C
-  mbedtls_strerror(code, text, sizeof text);
-#else
-  static_cast<void>(std::snprintf(text, sizeof text,
-                                  "mbedTLS, built without error texts, returned -0x%04X",
-                                  static_cast<unsigned>(-code)));
-#endif
-  return text;
+  return pki::error_text(code);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "http/tls/tls.h"
 #include "http/tls/tls_session.h"
 #include "http/tls/tls_tickets.h"
+#include "pki/mbedtls.h"
 #include "port/random.h"
 
 namespace coracle::http {
@@ -57,12 +58,8 @@ class TlsClientContext {
   mutable TlsTicket last;  // TlsSession::remember()
 };
 
-inline const unsigned char* raw(std::string_view bytes) {
-  return reinterpret_cast<const unsigned char*>(bytes.data());
-}
-inline std::string_view view(const mbedtls_asn1_buf& buffer) {
-  return {reinterpret_cast<const char*>(buffer.p), buffer.len};
-}
+using pki::raw;
+using pki::view;
 
 inline bool uses_tls13(const mbedtls_ssl_context& ssl) {
   return std::string_view(mbedtls_ssl_get_version(&ssl)) == "TLSv1.3";

@@ -99,6 +99,7 @@ TlsSession::TlsSession(std::shared_ptr<const TlsClientContext> context,
   // A refused session only means a full handshake.
   const TlsTicket& used = ticket.saved_ != nullptr ? ticket : core_->client->last;
   if (used.saved_ == nullptr || used.saved_->failed) return;
+  const pki::LibraryLock lock;
   mbedtls_ssl_set_session(&core_->ssl, &used.saved_->session);
   core_->offered_session = used.saved_;
 }
@@ -125,13 +126,15 @@ TlsSession::State TlsSession::handshake() {
   if (core.state != State::kHandshaking) return core.state;
   if (core.alert < 0) core.alert = leading_alert(core.fresh);
   if (core.server != nullptr) core.server->tickets.identity = &core.identity;
+  const pki::LibraryLock lock;
   const TolerantHandshake tolerance(core.client != nullptr);
   const int code = mbedtls_ssl_handshake(&core.ssl);
   if (core.server != nullptr) core.server->tickets.identity = nullptr;
   if (code == MBEDTLS_ERR_SSL_WANT_READ || code == MBEDTLS_ERR_SSL_WANT_WRITE) return core.state;
   if (code != 0) {
     core.fail_with("TLS handshake failed", code);
-    // These are the codes of mbedTLS 2.28 and 3.6 for a message that exceeds its buffer.
+    // These are the codes of mbedTLS 2.28 and of later versions for a message that exceeds its
+    // buffer.
     if (code == MBEDTLS_ERR_SSL_FEATURE_UNAVAILABLE || code == MBEDTLS_ERR_SSL_BAD_INPUT_DATA)
       core.why += " (the peer's certificate chain must be smaller than 16 KiB)";
     if (core.offered_session != nullptr) core.offered_session->failed = true;
@@ -159,6 +162,7 @@ bool TlsSession::has_handshake_input() const {
 
 size_t TlsSession::read(char* out, size_t bytes) {
   Core& core = *core_;
+  const pki::LibraryLock lock;
   auto* to = reinterpret_cast<unsigned char*>(out);
   while (core.state == State::kOpen) {
     int code = mbedtls_ssl_read(&core.ssl, to, bytes);
@@ -184,6 +188,7 @@ size_t TlsSession::read(char* out, size_t bytes) {
 
 void TlsSession::write(std::string_view plain) {
   Core& core = *core_;
+  const pki::LibraryLock lock;
   while (!plain.empty() && core.state == State::kOpen) {
     const int code = mbedtls_ssl_write(&core.ssl, raw(plain), plain.size());
     if (code > 0) {
@@ -196,6 +201,7 @@ void TlsSession::write(std::string_view plain) {
 }
 
 void TlsSession::close() {
+  const pki::LibraryLock lock;
   if (core_->state == State::kOpen) mbedtls_ssl_close_notify(&core_->ssl);
   if (core_->state != State::kFailed) core_->state = State::kClosed;
 }
@@ -234,7 +240,9 @@ PeerIdentity TlsSession::peer() const {
   PeerIdentity identity;
   const mbedtls_x509_crt* peer = core_->peer_certificate();
   if (core_->state != State::kOpen || peer == nullptr) return identity;
-  if (mbedtls_ssl_get_verify_result(&core_->ssl) != 0) return identity;
+  const bool is_from_ticket =
+      core_->resumed_certificate != nullptr;  // verified when that was issued
+  if (!is_from_ticket && mbedtls_ssl_get_verify_result(&core_->ssl) != 0) return identity;
   bool printable = true;
   for (const auto* each = &peer->subject; each != nullptr; each = each->next) {
     const std::string_view value = view(each->val);
@@ -256,6 +264,7 @@ bool TlsSession::is_trusted_by(const TlsServerContext& context) const {
   if (core_->state != State::kOpen) return false;
   const mbedtls_x509_crt* peer = core_->peer_certificate();
   if (peer == nullptr) return true;
+  const pki::LibraryLock lock;
   uint32_t problems = 0;
   // The library does not change the certificate, although it is not declared const.
   mbedtls_x509_crt_verify(const_cast<mbedtls_x509_crt*>(peer), &anchors, nullptr, nullptr,
@@ -272,6 +281,7 @@ bool TlsSession::failed_to_resume() const {
 }
 
 void TlsSession::save(TlsTicket& ticket) const {
+  const pki::LibraryLock lock;
   auto saved = std::make_shared<TlsTicket::Saved>();
   if (mbedtls_ssl_get_session(&core_->ssl, &saved->session) == 0) ticket.saved_ = std::move(saved);
 }

@@ -27,6 +27,7 @@ struct ResumedCertificate {
 
 struct TlsSession::Core {
   Core(const TlsSettings& settings, Wall at) : now(settings.ignore_dates ? "" : rfc3339(at)) {
+    const pki::LibraryLock lock;
     mbedtls_ssl_init(&ssl);
     identity.ssl = &ssl;
     const int code = mbedtls_ssl_setup(&ssl, &settings.config);
@@ -34,7 +35,10 @@ struct TlsSession::Core {
     mbedtls_ssl_set_bio(&ssl, this, put, take, nullptr);
     mbedtls_ssl_set_verify(&ssl, verify, this);
   }
-  ~Core() { mbedtls_ssl_free(&ssl); }
+  ~Core() {
+    const pki::LibraryLock lock;
+    mbedtls_ssl_free(&ssl);
+  }
   Core(const Core&) = delete;
   Core& operator=(const Core&) = delete;
 

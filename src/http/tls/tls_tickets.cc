@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "http/tls/tls_tickets.h"
 
-#include <mbedtls/gcm.h>
-
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "http/tls/tls_mbed.h"
+#include "pki/primitives.h"
 
 namespace coracle::http {
 namespace {
@@ -17,30 +15,30 @@ constexpr size_t kKeyBytes = 32;
 // byte), the length (u32) and DER of the client's certificate, the session as mbedTLS saves it.
 constexpr size_t kDayBytes = 4;
 constexpr size_t kNonceBytes = 12;
-constexpr size_t kTagBytes = 16;
+constexpr size_t kTagBytes = pki::kGcmTagBytes;
 constexpr size_t kHeadBytes = kDayBytes + kNonceBytes;
 constexpr size_t kBodyPrefixBytes = 5;
+
+// In mbedTLS 4 a server that asks for no certificate has this result too, but its tickets name
+// none.
+constexpr uint32_t kResultOfResumption =
+    MBEDTLS_VERSION_MAJOR >= 4 ? MBEDTLS_X509_BADCERT_SKIP_VERIFY : 0;
 
 uint32_t day_of(Wall at) {
   return static_cast<uint32_t>(at.seconds() / kDaySeconds);
 }
 
-struct Cipher {
-  explicit Cipher(const unsigned char (&key)[kKeyBytes]) {
-    mbedtls_gcm_init(&gcm);
-    ASSERT(mbedtls_gcm_setkey(&gcm, MBEDTLS_CIPHER_ID_AES, key, 8 * kKeyBytes) == 0);
-  }
-  ~Cipher() { mbedtls_gcm_free(&gcm); }
-  Cipher(const Cipher&) = delete;
-  Cipher& operator=(const Cipher&) = delete;
-  mbedtls_gcm_context gcm;
-};
+pki::GcmParameters parameters_of(const unsigned char* ticket, const char (&key)[kKeyBytes]) {
+  const std::string_view head(reinterpret_cast<const char*>(ticket), kHeadBytes);
+  return {{key, kKeyBytes}, head.substr(kDayBytes), head.substr(0, kDayBytes)};
+}
 
 // A ticket is written before TlsSession rejects a certificate that failed verification.
 std::string_view certificate_for_ticket(const TicketIdentity& identity) {
-  if (!uses_tls13(*identity.ssl) || mbedtls_ssl_get_verify_result(identity.ssl) != 0) return {};
+  if (!uses_tls13(*identity.ssl)) return {};
   const mbedtls_x509_crt* peer = mbedtls_ssl_get_peer_cert(identity.ssl);
-  return peer != nullptr ? view(peer->raw) : identity.resumed_certificate();
+  if (peer == nullptr) return identity.resumed_certificate();
+  return mbedtls_ssl_get_verify_result(identity.ssl) == 0 ? view(peer->raw) : std::string_view();
 }
 
 }  // namespace
@@ -48,14 +46,15 @@ std::string_view certificate_for_ticket(const TicketIdentity& identity) {
 // Anybody can offer a ticket seen on the network. mbedTLS may decline one that we could decrypt and
 // go on with a full handshake, which ends with a certificate or with the result "missing".
 std::string_view TicketIdentity::resumed_certificate() const {
-  const bool resumed = uses_tls13(*ssl) && mbedtls_ssl_get_verify_result(ssl) == 0 &&
+  const bool resumed = uses_tls13(*ssl) &&
+                       mbedtls_ssl_get_verify_result(ssl) == kResultOfResumption &&
                        mbedtls_ssl_get_peer_cert(ssl) == nullptr;
   return resumed && offered ? std::string_view(*offered) : std::string_view();
 }
 
 void TlsTickets::set_up(mbedtls_ssl_config& config, port::Random& random) {
   random_ = &random;
-  random.fill(reinterpret_cast<char*>(today_.bytes), kKeyBytes);  // it may be day 0
+  random.fill(today_.bytes, kKeyBytes);  // it may be day 0
   mbedtls_ssl_conf_session_tickets_cb(&config, write, parse, this);
 }
 
@@ -65,7 +64,7 @@ const TlsTickets::Key* TlsTickets::key_of(uint32_t day) {
   if (today_.day != today) {
     yesterday_ = today_.day + 1 == today ? today_ : Key{};
     today_.day = today;
-    random_->fill(reinterpret_cast<char*>(today_.bytes), kKeyBytes);
+    random_->fill(today_.bytes, kKeyBytes);
   }
   if (day == today) return &today_;
   return day != 0 && day == yesterday_.day ? &yesterday_ : nullptr;
@@ -96,12 +95,11 @@ int TlsTickets::write(void* self,
   if (saved != 0) return saved;
   unsigned char* body = start + kHeadBytes;
   bytes += head.size() - kHeadBytes;
-  Cipher cipher(tickets.key_of(day_of(tickets.now))->bytes);
+  const Key* key = tickets.key_of(day_of(tickets.now));
   *lifetime = kDaySeconds;
   *length = kHeadBytes + bytes + kTagBytes;
-  return mbedtls_gcm_crypt_and_tag(&cipher.gcm, MBEDTLS_GCM_ENCRYPT, bytes, start + kDayBytes,
-                                   kNonceBytes, start, kDayBytes, body, body, kTagBytes,
-                                   body + bytes);
+  return pki::gcm_encrypt(parameters_of(start, key->bytes),
+                          {reinterpret_cast<const char*>(body), bytes}, body);
 }
 
 // Whatever is wrong with a ticket: the handshake goes on without it.
@@ -115,10 +113,9 @@ int TlsTickets::parse(void* self,
   if (key == nullptr) return MBEDTLS_ERR_SSL_SESSION_TICKET_EXPIRED;
   unsigned char* body = ticket + kHeadBytes;
   const size_t bytes = length - kHeadBytes - kTagBytes;
-  Cipher cipher(key->bytes);
   const int opened =
-      mbedtls_gcm_auth_decrypt(&cipher.gcm, bytes, ticket + kDayBytes, kNonceBytes, ticket,
-                               kDayBytes, body + bytes, kTagBytes, body, body);
+      pki::gcm_decrypt(parameters_of(ticket, key->bytes),
+                       {reinterpret_cast<const char*>(body), bytes + kTagBytes}, body);
   TicketIdentity& identity = *tickets.identity;
   if (opened != 0 || (body[0] != 0) != uses_tls13(*identity.ssl))
     return MBEDTLS_ERR_SSL_INVALID_MAC;

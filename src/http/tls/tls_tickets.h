@@ -44,7 +44,7 @@ class TlsTickets {
 
   struct Key {
     uint32_t day = 0;
-    unsigned char bytes[32] = {};
+    char bytes[32] = {};
   };
   const Key* key_of(uint32_t day);
 
