@@ -75,6 +75,7 @@ class Webhooks::Round final : public Pending, public Conversion::Taker, Listener
   bool next();
   bool is_due() const;
   std::string name() const;
+  std::string_view metric_type() const { return mutating_ ? "admit" : "validating"; }
   void note_asked();
   Result<bool> ask();
   Result<bool> send();
@@ -148,6 +149,7 @@ Result<bool> Webhooks::Round::ask() {
     const Result<bool> hold = variables.hold(conditions, expressions);
     const bool matters = hook_["failurePolicy"].string() != "Ignore";
     if (!hold && matters) return forbidden(request, hold.error().message);
+    if (!hold) webhook_fail_open.add({hook_["name"].string(), metric_type()});
     if (!hold || !*hold) return false;
   }
   inquiry_.uid = make_uuid(parts_.random);
@@ -232,12 +234,11 @@ void Webhooks::Round::go_on(Result<bool> waits) {
 Result<> Webhooks::Round::broken(const Error& why) {
   const std::string text =
       join({"failed calling webhook \"", hook_["name"].string(), "\": ", why.message});
-  const std::string_view type = mutating_ ? "admit" : "validating";
   if (hook_["failurePolicy"].string() != "Ignore") {
-    webhook_failures.add({"calling_webhook_error", hook_["name"].string(), type});
+    webhook_failures.add({"calling_webhook_error", hook_["name"].string(), metric_type()});
     return internal_error(text);
   }
-  webhook_fail_open.add({hook_["name"].string(), type});
+  webhook_fail_open.add({hook_["name"].string(), metric_type()});
   note_asked();
   LOG(kWarn, "apiserver: webhook call failed; ignored by failurePolicy", kv("error", text));
   return {};

@@ -148,6 +148,7 @@ TEST_F(WebhookCallsTest, ABrokenWebhookBlocksAllButItsOwnRepair) {
   const std::string broken = "matchConditions: [{name: c, expression: object.absent == 1}]";
   hook("c", maps, broken + ", failurePolicy: Ignore");
   EXPECT_EQ(create_map()->status, 201);
+  EXPECT_NE(get("/metrics")->body.find(R"(fail_open_count{name="c.calls.io")"), std::string::npos);
   hook("b", rules("v1", "'*'"), "clientConfig: {service: {namespace: default, name: absent}}");
   EXPECT_EQ(create_map()->status, 500);
   hook("a", maps, broken);
