@@ -57,4 +57,9 @@ Result<> check_release(bool server, std::string_view version, bool returns) {
   return {};
 }
 
+std::string_view version_for_old_servers() {
+  const Version ours = read_version(kRelease.version);
+  return ours.major == 0 && ours.minor == 2 ? "0.1.0" : &kRelease.version[0];
+}
+
 }  // namespace coracle

@@ -38,4 +38,8 @@ std::string_view short_commit(std::string_view commit);
 // older, as kubelets may.
 Result<> check_release(bool server, std::string_view version, bool returns = false);
 
+// Servers of release 0.1.0 refuse an agent with a newer number, but work with those of 0.2. They
+// read only the "version" of a join request, which is this. Later servers read its "release".
+std::string_view version_for_old_servers();
+
 }  // namespace coracle

@@ -494,7 +494,7 @@ void JoinSite::begin_join(const http::Request& request, http::Response& response
   Result<Wish> wish = read_wish(*body);
   if (!wish) return answer_status(response, wish.error());
   const Result<> fits = check_release(
-      wish->role == "server", (*body)["version"].string(),
+      wish->role == "server", (*body)["release"].string((*body)["version"].string()),
       is_known_server(context_.store, context_.store.membership().members(), wish->node));
   if (!fits) return answer_status(response, fits.error());
   if (wish->role == "server" && servers_ == nullptr)

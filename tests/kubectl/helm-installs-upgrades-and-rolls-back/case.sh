@@ -6,6 +6,7 @@ chart=$WORK/chart
 "$HELM" create "$chart" > /dev/null
 sed -i 's|imagePullPolicy:.*|&\n          command: [sh, -c, "echo ahoy > /www/index.html; exec httpd -f -p 80 -h /www"]|' "$chart/templates/deployment.yaml"
 sed -i 's|image: busybox|image: coracle.local/demo:1|' "$chart/templates/tests/test-connection.yaml"
+echo 'kubeVersion: ">= 1.36.0 < 1.37.0"' >> "$chart/Chart.yaml"  # no pre-release would satisfy this
 printf 'image: {repository: coracle.local/demo, tag: "1"}\nfullnameOverride: web\ningress: {enabled: true}\n' > "$WORK/values.yaml"
 
 replicas() { kn get deployment web -o 'jsonpath={.spec.replicas}/{.status.readyReplicas}'; }

@@ -50,6 +50,9 @@ stop_daemon 9
 start_agent 9
 eventually 20 ks 6 -n shop logs db-0
 everything_works
+upgraded_nodes() { ks 6 get nodes | grep -cF "+coracle.$("$CORACLE" version | cut -d' ' -f2)"; }
+eventually_equal 30 4 upgraded_nodes
+equal "containers after the upgrade" "$(containers)" "$containers_before"
 
 # And back, in the opposite order.
 stop_daemon 9
