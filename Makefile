@@ -19,7 +19,7 @@
 #   make boot BOARD=x      start that image in QEMU, and print how to reach it with kubectl
 #   make coracle           build only the daemon and its shim; `make all` also builds the tests
 #   make product           the same, for CROSS if it is set
-#   make configure         only run CMake
+#   make configure         only run CMake (with every target, MBEDTLS=system links the system's mbedTLS instead of a static 3.6)
 #   make deps              only install what building and testing need
 #
 # Parts of `make test`
@@ -99,7 +99,8 @@ deps:
 	@tools/deps.sh $(if $(filter deps,$(MAKECMDGOALS)),--tests)
 
 configure: deps
-	@cmake -S . -B $(BUILD) -G Ninja $(shell command -v ccache >/dev/null && echo -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache) > $(BUILD).configure.log 2>&1 \
+	@mbedtls=$$(tools/mbedtls.sh) || exit; cmake -S . -B $(BUILD) -G Ninja -DCORACLE_MBEDTLS_PREFIX="$$mbedtls" \
+	  $(shell command -v ccache >/dev/null && echo -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DCMAKE_C_COMPILER_LAUNCHER=ccache) > $(BUILD).configure.log 2>&1 \
 	  || { cat $(BUILD).configure.log; exit 1; }
 
 all: configure
@@ -262,6 +263,8 @@ install: product
 uninstall:
 	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" tools/install.sh --uninstall
 
+# A package never loses TLS 1.3 because a download failed.
+package: export MBEDTLS ?= static
 package: product
 	@tools/package.sh $(PRODUCT) $(FOREIGN)
 	@$(if $(CROSS),,echo "For other architectures: make package CROSS=arm64, make package CROSS=armhf, or make packages for all.")

@@ -5,7 +5,7 @@
 # cross.sh ARCH --test           builds the unit tests, of one module with ROOM=x, and runs them in Debian's emulator
 # cross.sh ARCH --test --sample  the same for what unit_sample.sh selects
 # cross.sh ARCH --run PROGRAM... runs a program of that architecture in the emulator
-# The libraries are Debian 12's. ARCH-trixie takes Debian 13's instead: they have mbedTLS 3.6, and a time_t of 64 bits on armhf.
+# The libraries are Debian 12's, but see mbedtls.sh. ARCH-trixie takes Debian 13's instead, with a time_t of 64 bits on armhf.
 # They are unpacked below build/: of another architecture nothing is installed on this machine.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -33,7 +33,8 @@ prepare() {
   tools/debian_unpack.sh $suite "$arch" "$sysroot" "${packages[@]}"
   # Debian 13's archive of GoogleTest needs a newer C++ runtime than the compiler has.
   [ "${TESTS:-}" != ON ] || tools/debian_unpack.sh bookworm "$arch" "$gtest" 'libgtest-dev!' 'libgmock-dev!'
-  local launcher="" link_flags=""
+  local launcher="" link_flags="" mbedtls=""
+  [ $suite = trixie ] || mbedtls=$(MBEDTLS=${MBEDTLS:-static} tools/mbedtls.sh "$arch")
   command -v ccache > /dev/null && launcher=ccache
   # The compiler links its own, older C library, which lacks some symbols that Debian 13's libraries find at run time.
   [ $suite = bookworm ] || link_flags=-Wl,--allow-shlib-undefined
@@ -41,10 +42,10 @@ prepare() {
     -DCMAKE_C_COMPILER=$triplet-gcc -DCMAKE_CXX_COMPILER=$triplet-g++ -DCMAKE_CXX_COMPILER_LAUNCHER=$launcher \
     -DCMAKE_SYSROOT="$sysroot" -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER -DCMAKE_FIND_ROOT_PATH_MODE_LIBRARY=ONLY \
     -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_PACKAGE=ONLY -DCMAKE_EXE_LINKER_FLAGS=$link_flags \
-    -DGTest_DIR="$gtest/usr/lib/$triplet/cmake/GTest"
+    -DCORACLE_MBEDTLS_PREFIX="$mbedtls" -DGTest_DIR="$gtest/usr/lib/$triplet/cmake/GTest"
 }
 
-# A library that is linked statically does not get the device's security updates. glibc's libdl.a and the like are empty.
+# A library that is linked statically by accident misses the device's security updates. glibc's libdl.a and the like are empty.
 refuse_static_libraries() {
   local static
   static=$(grep -E "^(pkgcfg_lib_|MBED)[^=]*=.*\.a$" "$build/CMakeCache.txt" | cut -d= -f2 | grep -vE "/lib(dl|pthread|rt)\.a$") || return 0

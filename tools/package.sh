@@ -44,6 +44,13 @@ library_dependencies() {
   (cd "$work" && DEB_HOST_ARCH=$arch dpkg-shlibdeps -O --warnings=1 "${search[@]}" "$root/usr/bin/coracle") | sed -n 's/^shlibs:Depends=//p'
 }
 
+# Prints the field by which Debian's tools find the packages that a security update of mbedTLS makes obsolete.
+static_libraries() {
+  local prefix
+  prefix=$(sed -n 's/^CORACLE_MBEDTLS_PREFIX:[A-Z]*=//p' "$build/CMakeCache.txt")
+  [ ! -e "$prefix/../DEBIAN/packages" ] || echo "Built-Using: mbedtls (= $(cut -f2 "$prefix/../DEBIAN/packages"))"
+}
+
 write_control_files() {
   local size libraries control
   size=$(du -sk --apparent-size "$root" | cut -f1)
@@ -52,7 +59,7 @@ write_control_files() {
   control=$(grep -v '^#' tools/packaging/debian/control)
   control=${control/@VERSION@/"$version"} control=${control/@ARCH@/"$arch"} control=${control/@MAINTAINER@/"$maintainer"}
   control=${control/@SIZE@/"$size"} control=${control/@LIBRARIES@/"$libraries"}
-  echo "$control" > "$root/DEBIAN/control"
+  { echo "$control"; static_libraries; } > "$root/DEBIAN/control"
   for script in postinst prerm postrm; do install -m 755 "tools/packaging/debian/$script.sh" "$root/DEBIAN/$script"; done
   (cd "$root" && find etc -type f -printf '/%p\n' | sort > DEBIAN/conffiles && find usr -type f | sort | xargs md5sum > DEBIAN/md5sums)
 }

@@ -15,7 +15,7 @@ read -ra cases <<< "${CASES:-}"
 configure() {
   grep -qs '^CMAKE_CXX_COMPILER:.*clang' $build/CMakeCache.txt || rm -rf $build  # A change of the compiler would discard the options.
   cmake -S . -B $build -G Ninja -DCORACLE_SANITIZE=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS=-w \
-    -DCMAKE_C_COMPILER=clang-14 -DCMAKE_CXX_COMPILER=clang++-14 \
+    -DCORACLE_MBEDTLS_PREFIX="$(tools/mbedtls.sh)" -DCMAKE_C_COMPILER=clang-14 -DCMAKE_CXX_COMPILER=clang++-14 \
     -DCMAKE_CXX_COMPILER_LAUNCHER="$(command -v ccache)" > $build.configure.log 2>&1 || { cat $build.configure.log; return 1; }
 }
 

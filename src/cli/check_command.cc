@@ -15,6 +15,7 @@
 #include "control/runtime_version.h"
 #include "json/tree.h"
 #include "node/cri/runtime_choice.h"
+#include "pki/library.h"
 #include "port/linux/check/data_disk_check.h"
 #include "port/linux/check/kernel_check.h"
 #include "port/linux/check/time_width.h"
@@ -133,6 +134,17 @@ std::vector<Finding> check_machine(const Config& config) {
   return findings;
 }
 
+Finding check_tls13() {
+  const std::string library = "mbedTLS " + pki::library_version();
+  if (pki::library_has_tls13()) return {"TLS 1.3", "", false, true, library, {}};
+  return {"TLS 1.3",
+          "",
+          false,
+          false,
+          library + " lacks it; webhooks that require it, such as Gatekeeper, cannot be called",
+          "build Coracle with mbedTLS 3.6 or later, or let the webhooks accept TLS 1.2"};
+}
+
 std::string_view state(const Finding& finding) {
   if (finding.present) return "ok";
   return finding.needed ? "MISSING" : "limited";
@@ -186,7 +198,8 @@ Result<int> run_check(const Arguments& arguments) {
     TRY(run_trial_container(arguments.config, arguments.config.run_dir, false));
     return 0;
   }
-  const std::vector<Finding> findings = check_machine(arguments.config);
+  std::vector<Finding> findings = check_machine(arguments.config);
+  findings.push_back(check_tls13());
   const auto lacks = [&](bool needed) -> int64_t {
     return std::count_if(findings.begin(), findings.end(), [needed](const Finding& finding) {
       return !finding.present && finding.needed == needed;

@@ -68,9 +68,12 @@ admits "P-521 with TLS 1.2" "$by_address" root
 refuses "signed by an unknown authority" call "$by_address" other
 
 serve P-256 -tls1_3
+finding=$("$CORACLE" check --disable-agent --data-dir "$pki" | grep "^TLS 1.3" || true)
 if [ -n "${EXPECT_TLS13:-}" ] || openssl s_client -tls1_3 -connect 127.0.0.1:6443 < /dev/null > /dev/null 2>&1; then
+  contains "coracle check" "$finding" " ok "
   admits "only TLS 1.3" "$by_address" root
 else
+  contains "coracle check" "$finding" " limited "
   refuses "this build has no TLS 1.3 (it uses mbedTLS 2.28" call "$by_address" root
 fi
 

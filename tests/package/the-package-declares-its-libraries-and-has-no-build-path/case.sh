@@ -12,6 +12,11 @@ for library in $libraries; do
   contains "Depends, for $library" "$depends" " ${owner%%:*} "
 done
 contains "Depends" "$depends" " crun "
+if [ "${MBEDTLS:-}" != system ]; then
+  finding=$("$WORK/root/usr/bin/coracle" check --disable-agent --data-dir "$WORK" | grep "^TLS 1.3" || true)
+  contains "TLS 1.3" "$finding" " ok "
+fi
+[[ $libraries = *libmbedtls* ]] || contains Built-Using "$(dpkg-deb -f "$PACKAGE" Built-Using)" "mbedtls (= 3.6."
 
 for binary in "$WORK"/root/usr/bin/coracle{,-shim}; do
   sections=$(readelf -S "$binary")
