@@ -17,7 +17,7 @@ contains "what was collected" "$(cat "$WORK/h1/home/device.txt")" "quorum: yes"
 debug_output() { ssh laptop 'kubectl get pods -o name | grep node-debugger | xargs kubectl logs' | grep "agent: gw4"; }
 eventually 20 debug_output
 crash 3
-power_on 3
+BOARD=2 power_on 3
 install_on 3
 eventually 30 ssh laptop kubectl --request-timeout=5s get deployment web
 run_page docs/recovery.md
