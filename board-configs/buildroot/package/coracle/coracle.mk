@@ -55,6 +55,25 @@ define CORACLE_INSTALL_INIT_SYSV
 		$(TARGET_DIR)/etc/init.d/S31cgroup2-mount
 endef
 
+# These network managers have no directory for the settings of other packages.
+ifeq ($(BR2_PACKAGE_DHCPCD),y)
+define CORACLE_CONFIGURE_DHCPCD
+	grep -q '^denyinterfaces coracle0' $(TARGET_DIR)/etc/dhcpcd.conf || \
+		$(SED) "1i $$(grep '^denyinterfaces' $(TARGET_DIR)/usr/share/coracle/network/dhcpcd.conf)" \
+			$(TARGET_DIR)/etc/dhcpcd.conf
+endef
+CORACLE_TARGET_FINALIZE_HOOKS += CORACLE_CONFIGURE_DHCPCD
+endif
+
+ifeq ($(BR2_PACKAGE_CONNMAN),y)
+define CORACLE_CONFIGURE_CONNMAN
+	test -e $(TARGET_DIR)/etc/connman/main.conf || \
+		$(INSTALL) -D -m 0644 $(TARGET_DIR)/usr/share/coracle/network/connman.conf \
+			$(TARGET_DIR)/etc/connman/main.conf
+endef
+CORACLE_TARGET_FINALIZE_HOOKS += CORACLE_CONFIGURE_CONNMAN
+endif
+
 define CORACLE_PERMISSIONS
 	/var/lib/coracle d 0700 0 0 - - - - -
 	/var/lib/kubelet d 0755 0 0 - - - - -
