@@ -8,7 +8,7 @@ function(add_mbedtls target headers)
   target_include_directories(${target} SYSTEM INTERFACE ${headers})
   target_link_libraries(${target} INTERFACE ${ARGN})
   if(ARGV2 MATCHES "[.]a$")  # src/http/tls/critical_extensions.cc
-    set_property(TARGET ${target} PROPERTY INTERFACE_HANDSHAKE_OPTIONS -Wl,--wrap=mbedtls_x509_crt_parse_der)
+    set_property(TARGET ${target} PROPERTY INTERFACE_HANDSHAKE_OPTIONS -Wl,-wrap,mbedtls_x509_crt_parse_der)  # zig rejects --wrap
   endif()
 endfunction()
 
