@@ -14,6 +14,10 @@ BUILDROOT, YOCTO = "board-configs/buildroot", "board-configs/yocto"
 # pkg-config's name -> Buildroot's and Yocto's, where they differ
 BUILDROOT_NAMES = {"sqlite3": "sqlite", "yaml-0.1": "libyaml", "libnghttp2": "nghttp2", "libzstd": "zstd"}
 YOCTO_NAMES = BUILDROOT_NAMES | {"sqlite3": "sqlite3"}
+# The modules of the kernel options that can be one. Those of other NFT_ options are named after them.
+KERNEL_MODULES = {"BRIDGE": "bridge", "IPV6": "ipv6", "NF_CONNTRACK": "nf-conntrack", "NF_CT_NETLINK": "nf-conntrack-netlink",
+                  "NF_TABLES": "nf-tables", "NFT_NAT": "nf-nat nft-nat nft-chain-nat", "OVERLAY_FS": "overlay", "PACKET": "af-packet",
+                  "NFT_REJECT": "nft-reject nft-reject-ipv4 nft-reject-ipv6", "TUN": "tun", "VETH": "veth", "VXLAN": "vxlan"}
 
 findings = []
 
@@ -65,17 +69,43 @@ def check_buildroot():
         need(f"{BUILDROOT}/Config.in", source, os.path.exists(f"{BUILDROOT}/{source}"))
 
 
+def layer_path(path: str) -> str:
+    """The directory that a file of the layer names by ${THISDIR}."""
+    [relative] = re.findall(r"\$\{THISDIR\}/([\w./]+)", read(path))
+    return os.path.abspath(f"{os.path.dirname(path)}/{relative}")
+
+
+def check_yocto_kernel(recipe: str) -> None:
+    kernel = f"{YOCTO}/recipes-kernel/linux/linux-coracle.inc"
+    expect(kernel, "what is appended last", re.findall(r"d\.appendVar\('(\w+)', ' (.+)'\)", read(kernel)),
+           [("SRC_URI", "file://coracle.cfg"), ("KERNEL_FEATURES", "coracle.cfg")])
+    recommended = re.findall(r"kernel-module-([\w-]+)", read(recipe))
+    for symbol in re.findall(r"^CONFIG_(\w+)=y", read(f"{layer_path(kernel)}/coracle.cfg"), re.M):
+        default = symbol.lower().replace("_", "-") if symbol.startswith("NFT_") else ""
+        for module in KERNEL_MODULES.get(symbol, default).split():
+            need(recipe, f"recommendation of kernel-module-{module}", module in recommended)
+
+
+def check_yocto_files(recipe: str) -> None:
+    """A file that is installed but not packaged fails the build."""
+    [files] = re.findall(r'^FILES:\S+ \+= "(.*)"', read(recipe), re.M)
+    packaged = ("/etc/", "/usr/bin/", "/usr/share/coracle/", *files.replace("${nonarch_libdir}", "/usr/lib").split())
+    for path in filter(os.path.isfile, glob.glob("rootfs-overlay/**", recursive=True)):
+        need(recipe, f"entry in FILES for {path}", path.removeprefix("rootfs-overlay").startswith(packaged))
+
+
 def check_yocto():
     recipe = f"{YOCTO}/recipes-coracle/coracle/coracle_git.bb"
     text = read(recipe)
     expect(recipe, "DEPENDS", re.search(r'^DEPENDS = "(.*)"', text, re.M)[1].split(), libraries(YOCTO_NAMES))
-    sources = re.search(r"d\.getVar\('FILE'\)\), '(.+?)'", text)[1]
-    expect(recipe, "EXTERNALSRC", os.path.abspath(f"{os.path.dirname(recipe)}/{sources}"), os.getcwd())
-    kernel = f"{YOCTO}/recipes-kernel/linux/linux-yocto_%.bbappend"
-    folder = re.search(r"\$\{THISDIR\}/(.+?):", read(kernel))[1]
-    for fragment in re.findall(r"file://(\S+?)\"", read(kernel)):
-        need(kernel, fragment, os.path.exists(f"{os.path.dirname(kernel)}/{folder}/{fragment}"))
-        expect(kernel, "the suffix, which tells what the file is,", os.path.splitext(fragment)[1], ".cfg")
+    source = f"{os.path.dirname(recipe)}/coracle-source.inc"
+    expect(source, "CORACLE_CHECKOUT", layer_path(source), os.getcwd())
+    need("CMakeLists.txt", "version for the recipes", re.search(r"^project\(coracle VERSION [\d.]+ ", read("CMakeLists.txt"), re.M))
+    for append in glob.glob(f"{YOCTO}/**/*.bbappend", recursive=True):
+        gate = re.fullmatch(r"#.*\nrequire \$\{@'(.+?)' if d.getVar\('CORACLE_ENABLED'\) == '1' else ''}\n", read(append))
+        need(append, "single require that depends on CORACLE_ENABLED", gate and os.path.exists(f"{os.path.dirname(append)}/{gate[1]}"))
+    check_yocto_kernel(recipe)
+    check_yocto_files(recipe)
     for service in re.findall(r'^SYSTEMD_SERVICE.* = "(.+)"', text, re.M):
         need(recipe, service, os.path.exists(f"rootfs-overlay/usr/lib/systemd/system/{service}"))
     for script in re.findall(r"init\.d/(S\w+)", text):
@@ -87,8 +117,7 @@ def check_license() -> None:
     hashes = f"{BUILDROOT}/package/coracle/coracle.hash"
     expect(hashes, "the checksum of LICENSE", re.findall(r"^sha256  (\w+)  LICENSE$", read(hashes), re.M),
            [hashlib.sha256(text).hexdigest()])
-    for name in os.listdir(f"{YOCTO}/recipes-coracle/coracle"):
-        recipe = f"{YOCTO}/recipes-coracle/coracle/{name}"
+    for recipe in glob.glob(f"{YOCTO}/recipes-coracle/coracle/*.bb"):
         expect(recipe, "the checksum of LICENSE", re.findall(r"file://LICENSE;md5=(\w+)", read(recipe)), [hashlib.md5(text).hexdigest()])
 
 

@@ -1,5 +1,2 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Scarthgap's recipe requires systemd, which crun needs only for a cgroup manager that Coracle does not use.
-REQUIRED_DISTRO_FEATURES:remove = "systemd"
-DEPENDS:remove = "${@bb.utils.contains('DISTRO_FEATURES', 'systemd', '', 'systemd', d)}"
-EXTRA_OECONF:append = "${@bb.utils.contains('DISTRO_FEATURES', 'systemd', '', ' --disable-systemd', d)}"
+require ${@'crun-coracle.inc' if d.getVar('CORACLE_ENABLED') == '1' else ''}

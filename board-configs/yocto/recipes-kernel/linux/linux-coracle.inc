@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+FILESEXTRAPATHS:prepend := "${THISDIR}/../../../kernel:"
+
+# KERNEL_FEATURES are merged after the fragments of SRC_URI, and netfilter.scc among them turns NAT into modules. So the fragment
+# is also the last feature. An anonymous function runs after the :append lines of all layers.
+python () {
+    if bb.data.inherits_class('kernel-yocto', d):
+        d.appendVar('SRC_URI', ' file://coracle.cfg')
+        d.appendVar('KERNEL_FEATURES', ' coracle.cfg')
+}
