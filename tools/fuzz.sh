@@ -4,8 +4,7 @@
 set -euo pipefail
 seconds=${1:-20}
 cd "$(dirname "$0")/.."
-cmake -S . -B build/fuzz -G Ninja -DCORACLE_FUZZ=ON -DCORACLE_TESTS=OFF -DCORACLE_MBEDTLS_PREFIX="$(tools/mbedtls.sh)" \
-  -DCMAKE_CXX_COMPILER=clang++-14 -DCMAKE_C_COMPILER=clang-14 > build/fuzz.configure.log 2>&1 \
+cmake -S . -B build/fuzz -G Ninja -DCORACLE_FUZZ=ON -DCORACLE_TESTS=OFF -DCMAKE_CXX_COMPILER=clang++-14 -DCMAKE_C_COMPILER=clang-14 > build/fuzz.configure.log 2>&1 \
   || { cat build/fuzz.configure.log; exit 1; }
 targets=$(cd tests/fuzz && ls ./*.cc | xargs -n1 basename | sed 's/\.cc$//; s/^/fuzz_/')
 # shellcheck disable=SC2086
