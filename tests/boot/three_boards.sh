@@ -10,7 +10,11 @@ provision() {  # provision N
 
 members() { on "$1" 'coracle member list'; }  # members N
 voters() { members "$1" | grep -cw voter; }   # voters N
-leader() { members "$1" | sed -n 's/^coracle-52540000000\([1-3]\) .* leader$/\1/p' | grep .; }  # leader N: as that device sees it
+leader() {  # leader N: the number of the device that device N takes for it
+  local name n
+  name=$(members "$1" | awk '$NF == "leader" {print $1}')
+  for n in 1 2 3; do [ "$(node_name $n)" != "$name" ] || echo $n; done | grep .
+}
 
 # One Pod on each node, which serves the node's name.
 deploy_service() {
@@ -45,7 +49,7 @@ END
 backends() {  # backends N
   for _ in {1..20}; do curl -fsS --noproxy '*' --max-time 10 "http://$(address_of "$1"):30080/" || return; done | sort -u | xargs
 }
-names() { for n; do node_name "$n"; done | xargs; }  # names N...
+names() { for n; do node_name "$n"; done | sort -u | xargs; }  # names N...
 pod_on() { k get pods --field-selector "spec.nodeName=$(node_name "$1")" -o name; }
 containers() { k get pods -o 'jsonpath={.items[*].status.containerStatuses[0].containerID}' --field-selector "spec.nodeName!=$(node_name "$1")"; }
 

@@ -42,6 +42,11 @@ reason_to_skip() {
   return 1
 }
 
+node_name() {  # node_name N: it depends on the image's host name
+  [ -s "device-$1/name" ] || k get nodes -o wide | grep -wF "$(address_of "$1")" | cut -d' ' -f1 > "device-$1/name"
+  grep . "device-$1/name"
+}
+
 flash() {  # flash N [DIRECTORY]: on a card of 4 GiB
   board flash "$1" "${2:-$IMAGE}" --size 4096
   address_of "$1" > "device-$1/address"

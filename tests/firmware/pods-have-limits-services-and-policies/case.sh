@@ -7,7 +7,6 @@ size=$(cd "$IMAGE" && cat "${SYSTEM_FILES[@]}" | wc -c)
 flash 1
 start_board
 on 1 'coracle check'
-equal "the Node" "$(k get nodes -o name)" "node/$(node_name 1)"
 lacks "the version" "$(on 1 'coracle version -o json')" '"gitCommit": "unknown"'
 
 start_client

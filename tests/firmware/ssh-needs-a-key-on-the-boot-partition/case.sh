@@ -15,7 +15,7 @@ sed 's/$/\r/' device-1/key.pub | iconv -t UTF-16 | put_boot_file 1 authorized_ke
 power_on 1
 wait_until_healthy 1
 on 1 'coracle kubeconfig' > "$KUBECONFIG"
-equal "the Node" "$(k get nodes -o name)" "node/$(node_name 1)"
+contains "the Node" "$(k get nodes)" " Ready"
 contains "a login without the key" "$(ssh -F none -o BatchMode=yes -o PubkeyAuthentication=no -o StrictHostKeyChecking=no \
   -o UserKnownHostsFile=/dev/null "root@$(address_of 1)" true 2>&1 || true)" "Permission denied (publickey)."
 

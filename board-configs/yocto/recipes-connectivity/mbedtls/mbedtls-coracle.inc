@@ -12,3 +12,8 @@ do_configure:prepend:class-target() {
         grep -qx "#define $option" $header || bbfatal "$header has no option $option"
     done
 }
+
+# The pragma must add to the features of -mcpu, or gcc cannot inline the functions of _FORTIFY_SOURCE.
+do_configure:prepend:class-target:aarch64() {
+    sed -i 's/"arch=armv8-a+crypto"/"+crypto"/' ${S}/library/sha256.c
+}
