@@ -36,9 +36,8 @@ bool has_admin_kubeconfig(port::Disk& disk, const Config& config) {
 }
 
 Result<> refuse_on_agent(port::Disk& disk, const Config& config) {
-  if (!cluster::has_agent_state(disk, config.data_dir) ||
-      cluster::has_server_state(disk, config.data_dir))
-    return {};
+  const bool is_agent = config.role == "agent" || cluster::has_agent_state(disk, config.data_dir);
+  if (!is_agent || cluster::has_server_state(disk, config.data_dir)) return {};
   return fail(Code::kNotFound, "this device is an agent; run this command on a server");
 }
 

@@ -8,6 +8,7 @@
 #include "cli/api_session.h"
 #include "cli/cli.h"
 #include "cli/pause.h"
+#include "cli/status_device.h"
 #include "cluster/agent_identity.h"
 #include "cluster/join/bootstrap_token.h"
 #include "control/control.h"
@@ -22,6 +23,15 @@ constexpr Duration kGatePoll = milliseconds(500);
 constexpr std::string_view kDefaultTimeout = "5m";
 
 using Gate = Result<std::string> (*)(port_linux::Machine& machine, const std::string& socket);
+
+// A daemon that has failed or waits to join has left its reason in the run directory.
+Error explain_failure(port_linux::Machine& machine, const Config& config, const Error& error) {
+  const AbsentDaemon daemon = find_why_absent(machine, config);
+  if (!daemon.is_explained() || error.message.find(daemon.cause) != std::string::npos)
+    return fail(Code::kUnavailable, error.message);
+  return fail(Code::kUnavailable,
+              join({error.message, "\nThe daemon last reported: ", daemon.cause}));
+}
 
 // With --wait, tries until the gate passes or the time is over. The error is the last one.
 Result<int> pass_gate(const Config& config, Gate gate) {
@@ -39,7 +49,7 @@ Result<int> pass_gate(const Config& config, Gate gate) {
       return 0;
     }
     if (!config.wait || (timeout && machine.clock().now() - start >= *timeout))
-      return fail(Code::kUnavailable, passed.error().message);
+      return explain_failure(machine, config, passed.error());
     pause(machine, kGatePoll);
   }
 }

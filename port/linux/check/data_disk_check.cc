@@ -32,6 +32,7 @@ Outcome write_failure(const std::string& directory, int error) {
     return {false, directory + " is on a file system without a free block or inode",
             join({"remove files; `du -x ", directory, " | sort -n` shows the largest"})};
   Outcome outcome = refused("write in " + directory, error);
+  if (error == ENOTDIR || error == ENOENT) outcome.remedy = "set data-dir to a directory on a disk";
   if (outcome.remedy.empty()) outcome.remedy = kFailingDiskRemedy;
   return outcome;
 }

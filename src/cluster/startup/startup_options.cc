@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cluster/startup/startup_options.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 #include "cluster/foreign/kubelet_credentials.h"
 #include "cluster/join/join_addresses.h"
@@ -82,9 +84,14 @@ void warn_about_unused_keys(Config& config, port::Disk& disk) {
          config.data_dir, "/agent.json"}));
   // The supervisor that starts this daemon reads the same files.
   const uint16_t running = (config.role == "server" ? kServer : kAgent) | kSupervisorCommand;
+  // An image whose devices get their role from another file has the keys of both roles.
+  const bool serves_both_roles = std::ranges::any_of(config.key_sources, [&](const auto& source) {
+    return source.first == "role" && source.second != config.config;
+  });
   for (const auto& [key, path] : config.key_sources) {
     const uint16_t commands = find_option(key)->commands;
     if ((commands & running) != 0) continue;
+    if (serves_both_roles && path == config.config && (commands & kServer) != 0) continue;
     config.warnings.push_back(
         join({path, ": \"", key, "\" has no effect on `coracle ", config.role, "`; it is for ",
               (commands & kServer) != 0 ? "servers" : "other commands"}));

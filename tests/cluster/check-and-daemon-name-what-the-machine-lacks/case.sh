@@ -23,6 +23,7 @@ expect_lines "$(check --data-dir "$card/data")" 'persistent data-dir +limited .*
 equal "files that are left" "$(host 6 ls -A "$card")" ""
 host 6 mount -o remount,ro "$card"
 expect_lines "$(check --data-dir "$card/data")" 'writable data-dir +MISSING .*read-only' ' 1 missing' status=1
+expect_lines "$(check --data-dir /etc/passwd)" 'set data-dir to a directory' status=1
 # ramfs has no extended attributes.
 host 6 mount -t ramfs card "$card"
 expect_lines "$(check --data-dir "$card/data")" '^extended attributes +limited .*replace a directory' \
