@@ -36,6 +36,8 @@ class DeviceError(Exception):
 
 
 class Device:
+    accelerator = "tcg"
+
     def __init__(self, directory: Path) -> None:
         self.directory = directory.resolve()
         self.disk = self.directory / "disk.img"
@@ -97,7 +99,7 @@ class Device:
         if port and not tap:
             network += f",hostfwd=tcp:127.0.0.1:{port}-:6443"
         command = [
-            *machine.emulator.split(), "-accel", "tcg", "-m", str(memory_mib), "-nodefaults", "-display", "none", "-daemonize",
+            *machine.emulator.split(), "-accel", self.accelerator, "-m", str(memory_mib), "-nodefaults", "-display", "none", "-daemonize",
             "-pidfile", str(self.directory / "qemu.pid"), "-rtc", f"base={clock}", *self.boot_options(machine, append),
             "-drive", "file=disk.img,if=none,id=disk,format=raw,discard=unmap", "-device", f"virtio-blk-{machine.bus},drive=disk",
             "-netdev", f"{network},id=net", "-device", f"virtio-net-{machine.bus},netdev=net,mac={mac or self.own_mac()}",

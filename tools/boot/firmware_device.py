@@ -23,6 +23,10 @@ def find_kernel(image: Path) -> str:
 
 
 class FirmwareDevice(Device):
+    # QEMU 7.2 translates a library again for each process, and takes quadratic time to discard those copies when the guest reuses
+    # the page. With the default cache of 1 GiB, that stalls the guest until its watchdog expires.
+    accelerator = "tcg,tb-size=64"
+
     def flash(self, image: Path, size_mib: int = 1024) -> None:
         self.require_off()
         find_kernel(image)

@@ -8,7 +8,7 @@ echo '{apiVersion: v1, kind: ConfigMap, metadata: {name: on-the-card, namespace:
 ln -s "$IMAGE/${SYSTEM_FILES[0]}" old
 truncate -s 1288M old/disk.img
 printf '%s\n' '4MiB,4MiB,c,*' 8MiB,256MiB,83 264MiB,1024MiB,83 | sfdisk --quiet old/disk.img
-mkfs.vfat -n BOOT --offset 8192 old/disk.img 4096
+mkfs.vfat -F 12 -s 4 -n BOOT --offset 8192 old/disk.img 4096
 dd if="$IMAGE/rootfs.squashfs" of=old/disk.img bs=1M seek=8 conv=notrunc
 mke2fs -q -F -t ext4 -L coracle-data -d data -E offset=$((264 << 20)) old/disk.img 1G
 
