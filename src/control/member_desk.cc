@@ -236,7 +236,10 @@ std::string MemberDesk::member_lines() const {
   std::string out = now.removed ? standing() : std::string();
   std::string_view joining;
   std::string_view silent;  // a voter
-  out += "NAME           ID     ROLE       ADDRESS                 STATE\n";
+  size_t name_width = 15;
+  for (const store::Member& member : membership_.members())
+    name_width = std::max(name_width, member.name.size() + 2);
+  out += cell("NAME", name_width) + "ID     ROLE       ADDRESS                 STATE\n";
   for (const store::Member& member : membership_.members()) {
     const bool is_silent = !is_reachable(now, member.id);
     std::string state = is_silent ? "silent" : member.id == now.leader ? "leader" : "reachable";
@@ -246,7 +249,8 @@ std::string MemberDesk::member_lines() const {
     }
     if (is_silent && member.role == store::MemberRole::kVoter) silent = member.name;
     if (member.wants_vote) joining = member.name;
-    out += cell(member.name, 15) + cell(std::to_string(member.id), 7) + cell(role_of(member), 11) +
+    out += cell(member.name, name_width) + cell(std::to_string(member.id), 7) +
+           cell(role_of(member), 11) +
            cell(member.addresses.empty() ? "-" : member.addresses.front(), 24) + state + "\n";
   }
   if (!joining.empty() && !silent.empty()) {

@@ -64,6 +64,7 @@ form_cluster() {
   wait_until_healthy 2
   wait_until_healthy 3
   await prints 3 voters 1
+  equal "positions of the column ROLE" "$(members 1 | awk 'match($0, /ROLE|voter/) {print RSTART}' | sort -u | wc -l)" 1
   use_server 1
 }
 
