@@ -10,21 +10,31 @@ setenv start_slot '
 
 ${devtype} dev ${devnum}
 ${devtype} read ${kernel_addr_r} 0x1000 1 && env import -t ${kernel_addr_r} 0x200 good fallback
-${devtype} read ${kernel_addr_r} 0x1800 1 && env import -t ${kernel_addr_r} 0x200 trial
+${devtype} read ${kernel_addr_r} 0x1800 1 && env import -t ${kernel_addr_r} 0x200 trial attempts
 if test "x${good}" != xA && test "x${good}" != xB; then
   setenv good A
   setenv fallback B
 fi
 
+setenv order ${good} ${fallback}
+setenv attempts x${attempts}
+if test "${attempts}" = xxxxxx; then
+  setenv order ${fallback} ${good}
+  setenv attempts x
+fi
+
+# A trial that cannot be cleared would be repeated for ever.
+mw.b ${kernel_addr_r} 0 0x200
+env export -t ${kernel_addr_r} attempts
+${devtype} write ${kernel_addr_r} 0x1800 1 || setenv trial
 if test "x${trial}" = xA || test "x${trial}" = xB; then
   setenv slot ${trial}
   setenv mode slot.trial
-  mw.b ${kernel_addr_r} 0 0x200
-  ${devtype} write ${kernel_addr_r} 0x1800 1 && run start_slot
+  run start_slot
 fi
 
 setenv mode
-for candidate in ${good} ${fallback}; do
+for candidate in ${order}; do
   setenv slot ${candidate}
   run start_slot
 done

@@ -39,7 +39,7 @@ check_slots() {  # check_slots ROOT_OF_B
   expect_boot A
   echo rauc.slot=B > cmdline
   slot_state set-state B good
-  expect_boot B
+  for slot in B B B A; do expect_boot $slot; done  # no boot here reaches the scripts, and the sixth falls back
   dd if=/dev/zero of=images/disk.img seek="$(start_sector 3)" count=1 conv=notrunc
   expect_boot A
   dd if=/dev/urandom of=images/disk.img seek=4096 count=1 conv=notrunc

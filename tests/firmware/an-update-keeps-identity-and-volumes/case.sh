@@ -17,6 +17,7 @@ install_update
 reboot_through "B slot.trial"
 check_state
 await prints B primary_slot
+await on 1 'grep Kept /var/lib/rauc/last-update.log'
 reboot_through B
 check_state
 
@@ -25,9 +26,15 @@ on 1 'rauc status mark-active other'
 reboot_through "A slot.trial"
 await prints A primary_slot
 
-# The boot loader passes over a good slot that has become unreadable.
+# The boot loader leaves a good slot whose programs are damaged, and one that it cannot read.
 board off 1
-dd if=/dev/zero of=device-1/disk.img seek="$(partx -g -o START --nr 2 device-1/disk.img | xargs)" count=1 conv=notrunc
+slot_a=$(partx -g -o START --nr 2 device-1/disk.img | xargs)
+mksquashfs root/boot kernel-only.img -keep-as-directory -quiet -no-progress -Xcompression-level 1
+dd if=kernel-only.img of=device-1/disk.img seek="$slot_a" conv=notrunc
 power_on 1
 check_state
-equal "the slots" "$(started_slots)" "A B"
+equal "the slots" "$(started_slots)" "A A A A A B"
+board cut 1
+dd if=/dev/zero of=device-1/disk.img seek="$slot_a" count=1 conv=notrunc
+power_on 1
+await prints "A B" started_slots

@@ -16,7 +16,9 @@ flash 1
 start_board
 create_state
 check_rollback 'echo "max-pods: many" > etc/coracle/config.yaml' "Coracle is not healthy after the update"
-contains "the recorded reason" "$(on 1 'cat /var/lib/rauc/last-rollback.log')" max-pods
-check_rollback 'rm boot/*Image' "Starting slot B"
+contains "the recorded reason" "$(on 1 'cat /var/lib/rauc/last-update.log')" max-pods
+check_rollback 'rm boot/*Image' "/boot/"
+contains "the recorded outcome" "$(on 1 'cat /var/lib/rauc/last-update.log')" "Not confirmed"
 check_rollback 'rm bin/busybox' "Kernel panic"
 check_rollback 'echo "echo This script hangs; sleep 9999" > etc/init.d/S40network' "This script hangs"
+check_rollback 'sed -i "/^auto eth0/d" etc/network/interfaces; echo TRIAL_TIMEOUT=2m > etc/default/rauc' "had a network address"
