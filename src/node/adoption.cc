@@ -58,6 +58,7 @@ void adopt_directory(Surroundings& node, const std::string& uid) {
 }  // namespace
 
 Result<> adopt_pods(Surroundings& node) {
+  node.link_names.adopt(TRY(list_pod_links(node.ports.links, node.options.bridge)));
   const std::vector<std::string> names =
       TRY(node.ports.disk.list(node.options.data_directory + "/pods"));
   for (const std::string& uid : names)

@@ -63,8 +63,7 @@ int decode_private_key(mbedtls_pk_context& key, const std::string& pem, port::Ra
   return mbedtls_pk_parse_key(&key, raw(pem), pem.size() + 1, nullptr, 0);
 }
 
-// The public key is computed anew, since the one that is stored beside a private key proves
-// nothing.
+// The public key is recomputed, since the one that is stored beside a private key proves nothing.
 int check_key_pair(const mbedtls_pk_context& public_key,
                    const mbedtls_pk_context& private_key,
                    port::Random& /*random*/) {

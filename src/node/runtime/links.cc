@@ -44,14 +44,13 @@ Result<std::vector<std::string>> list_pod_links(port::Links& links, std::string_
   return names;
 }
 
-PodLinkNames::PodLinkNames(port::Links& links, std::string_view bridge, bool is_for_connman)
+PodLinkNames::PodLinkNames(std::string_view bridge, bool is_for_connman)
     : prefixes_(pod_link_prefixes(bridge)),
-      form_(is_for_connman ? kConnmanForm : kVethForm) {
-  const Result<std::vector<std::string>> existing = list_pod_links(links, bridge);
-  if (!existing) return;
-  for (const std::string& name : *existing) {
-    if (!name.starts_with(prefixes_[form_])) inherited_.push_back(name);
-  }
+      form_(is_for_connman ? kConnmanForm : kVethForm) {}
+
+void PodLinkNames::adopt(std::vector<std::string> existing) {
+  inherited_ = std::move(existing);
+  std::erase_if(inherited_, [&](const auto& name) { return name.starts_with(prefixes_[form_]); });
 }
 
 std::string PodLinkNames::name_of(std::string_view uid) const {

@@ -19,8 +19,9 @@ Result<std::vector<std::string>> list_pod_links(port::Links& links, std::string_
 // A link that exists keeps its name, in whichever form, since renaming would interrupt its traffic.
 class PodLinkNames {
  public:
-  PodLinkNames(port::Links& links, std::string_view bridge, bool is_for_connman);
+  PodLinkNames(std::string_view bridge, bool is_for_connman);
 
+  void adopt(std::vector<std::string> existing);    // the result of list_pod_links()
   std::string name_of(std::string_view uid) const;  // at most 15 characters
   std::string release(std::string_view uid);        // returns the name that the link had
 

@@ -25,8 +25,15 @@ released start_server 6
 run_pod old
 links() { host 6 ip -o link show master coracle0 | cut -d@ -f1; }
 link=$(links)
+# shellcheck disable=SC2016
+host 6 sh -c 'until [ -e "$2" ]; do busybox ping -q -c 1 -W 20 "$1" > /dev/null || exit; sleep 0.02; done' - \
+  "$(ks 6 get pod old -o 'jsonpath={.status.podIP}')" "$WORK/h6/upgraded" &
+pings=$!
 stop_daemon 6
 start_server 6
+check_pod old 0
+touch "$WORK/h6/upgraded"
+wait $pings || fail "a packet to the Pod was lost during the upgrade"
 restart_pod old 0
 equal "the Pod's link" "$(links)" "$link"
 equal "the network" "$(node_condition 6 NetworkDegraded message)" ""
