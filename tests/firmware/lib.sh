@@ -21,13 +21,13 @@ case $kind in
   *) echo "$IMAGE has none of the kernels Image, zImage and bzImage" >&2; exit 2 ;;
 esac
 export IMAGE UPDATE_KEY_DIR ARCHITECTURE
-POD_FILES=$TOP/build/debian/firmware-tests-$DEBIAN_ARCH HOST_RAUC=$TOP/build/debian/rauc-host
+POD_FILES=$TOP/build/debian/firmware-tests-$DEBIAN_ARCH
 FILES_URL=http://172.30.0.1:8000
 
 obtain_parts() {
   "$TOP/tools/boot/deps.sh" $EMULATOR openssh-client curl
   "$TOP/tools/debian_unpack.sh" bookworm $DEBIAN_ARCH "$POD_FILES" busybox-static python3-grpcio python3-protobuf
-  "$TOP/tools/debian_unpack.sh" bookworm "$(dpkg --print-architecture)" "$HOST_RAUC" rauc
+  "$TOP/tools/boot/host_rauc.sh" --obtain
 }
 
 reason_to_skip() {

@@ -3,8 +3,6 @@
 # Sourced by the cases about A/B updates.
 . "$TOP/tests/firmware/state.sh"
 
-host_rauc() { LD_LIBRARY_PATH=$(printf '%s:' "$HOST_RAUC"/usr/lib/*-linux-gnu*)/usr/lib "$HOST_RAUC/usr/bin/rauc" "$@"; }
-
 # make_bundle SCRIPT: writes update.raucb with the image's root file system, in which the script has run
 make_bundle() {
   rm -rf root bundle update.raucb
@@ -15,7 +13,7 @@ make_bundle() {
   mksquashfs root bundle/root.img -quiet -no-progress -Xcompression-level 1
   printf '%s\n' '[update]' "$(grep ^compatible= root/etc/rauc/system.conf)" '[bundle]' format=verity '[image.root]' filename=root.img \
     > bundle/manifest.raucm
-  host_rauc bundle --cert "$UPDATE_KEY_DIR/cert.pem" --key "$UPDATE_KEY_DIR/key.pem" --mksquashfs-args=-noD bundle update.raucb
+  "$TOP/tools/boot/host_rauc.sh" bundle --cert "$UPDATE_KEY_DIR/cert.pem" --key "$UPDATE_KEY_DIR/key.pem" --mksquashfs-args=-noD bundle update.raucb
 }
 
 install_update() { download 1 update.raucb /var/lib/update.raucb && on 1 'rauc install /var/lib/update.raucb'; }

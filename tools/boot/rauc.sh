@@ -4,12 +4,11 @@
 
 ROOT_MODULES+=(dm_verity sha256_generic)
 SLOT_ROOT_SIZE=63
-host_rauc=build/debian/rauc-host
 certificate=${RAUC_CERT:-build/boot/development.crt} key=${RAUC_KEY:-build/boot/development.key}
 
 obtain_rauc() {
   tools/debian_unpack.sh trixie "$arch" "$userland-rauc" rauc libubootenv-tool 'u-boot-qemu!'
-  tools/debian_unpack.sh bookworm "$(dpkg --print-architecture)" $host_rauc rauc
+  tools/boot/host_rauc.sh --obtain
   [ -z "${RAUC_CERT:-}${RAUC_KEY:-}" ] || [[ -r ${RAUC_CERT:-} && -r ${RAUC_KEY:-} ]] || die "RAUC_CERT and RAUC_KEY must both name files"
   mkdir -p build/boot
   [ -e "$key" ] || openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 7300 -subj "/CN=Coracle development" \
@@ -39,8 +38,8 @@ filename=kernel.img
 filename=root.img
 END
   rm -f "$out/update.raucb"
-  LD_LIBRARY_PATH=$(printf '%s:' "$PWD/$host_rauc"/usr/lib/*-linux-gnu*)/usr/lib "$host_rauc/usr/bin/rauc" bundle --cert "$certificate" \
-    --key "$key" --mksquashfs-args='-comp lz4' "$content" "$out/update.raucb" > "$work/rauc.log" 2>&1 || die "rauc: $(cat "$work/rauc.log")"
+  tools/boot/host_rauc.sh bundle --cert "$certificate" --key "$key" --mksquashfs-args='-comp lz4' \
+    "$content" "$out/update.raucb" > "$work/rauc.log" 2>&1 || die "rauc: $(cat "$work/rauc.log")"
 }
 
 # Partition 2 is an extended one. It holds kernel and root of slot A as 5 and 6, and those of slot B as 7 and 8.

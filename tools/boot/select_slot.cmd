@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # U-Boot's script for A/B updates. It shares three variables with RAUC, in one sector that is written atomically.
+# No update replaces this script, so it keeps the format that disks of release 0.1.0 have, unlike the Buildroot boards'.
 # BOOT_x_LEFT is 9 for a slot that is marked good, 1 for one that is newly installed, and 0 for one that must not be started.
 # A new slot is set to 0 before it starts, so it is left again unless the system marks it good.
 setenv state 0x42000000
