@@ -221,7 +221,7 @@ Error unknown_command(std::string_view name) {
 Error usage_error(const Verb& verb, std::span<const std::string> operands) {
   std::string usage = "usage: " + synopsis(verb, verb.forms.front());
   for (const Form& form : verb.forms.subspan(1))
-    usage += " | " + synopsis(form);
+    usage += " | " + (synopsis(verb.forms.front()).empty() ? synopsis(verb, form) : synopsis(form));
   const bool is_unknown =
       !operands.empty() && !verb.forms.front().subcommand.empty() &&
       std::ranges::find(verb.forms, operands[0], &Form::subcommand) == verb.forms.end();

@@ -36,4 +36,21 @@ std::string find_foreign_configuration(const port::NetworkState& state,
   return {};
 }
 
+std::string find_pod_range_conflict(const port::NetworkState& state,
+                                    std::string_view bridge,
+                                    const Cidr& gateway) {
+  for (const port::LinkState& link : state.links) {
+    for (const Cidr& each : link.addresses) {
+      if (link.name == bridge && each.address != gateway.address && gateway.contains(each.address))
+        return join({"the address ", each.text(), " of ", bridge});
+    }
+  }
+  for (const port::RouteState& route : state.routes) {
+    const Cidr& to = route.destination;
+    if (route.link != bridge && to.prefix > gateway.prefix && gateway.contains(to.address))
+      return join({"the route to ", to.text(), " on ", route.link});
+  }
+  return {};
+}
+
 }  // namespace coracle::node

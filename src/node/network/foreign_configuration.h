@@ -16,6 +16,12 @@ std::string find_foreign_configuration(const port::NetworkState& state,
                                        std::string_view bridge,
                                        const std::vector<Cidr>& own_ranges);
 
+// Describes a route on another link, or an address of the bridge other than `gateway`, that takes
+// a part of the node's Pod range away from its Pods. Empty: there is none.
+std::string find_pod_range_conflict(const port::NetworkState& state,
+                                    std::string_view bridge,
+                                    const Cidr& gateway);
+
 inline constexpr std::string_view kForeignConfigurationRemedy =
     "make the host's network manager ignore Coracle's interfaces (dhcpcd: denyinterfaces; ConnMan: "
     "NetworkInterfaceBlacklist)";

@@ -44,6 +44,11 @@ void report_foreign(const port::NetworkState& state,
   const std::string found = find_foreign_configuration(state, options.bridge, own);
   if (!found.empty())
     add_warning(status, "ForeignConfiguration", join({found, "; ", kForeignConfigurationRemedy}));
+  for (const Cidr& gateway : bridge_addresses(options.node_cidr)) {
+    const std::string conflict = find_pod_range_conflict(state, options.bridge, gateway);
+    if (!conflict.empty())
+      add_warning(status, "RangeOverlap", join({conflict, " lies in this node's Pod range"}));
+  }
 }
 
 }  // namespace

@@ -71,6 +71,13 @@ for foreign in "addr @ 169.254.7.7/16 dev $link" "route @ default dev $link metr
   host 7 sh -c "ip ${foreign/@/del}"
   eventually_equal 5 "" condition 7 NetworkDegraded reason
 done
+for foreign in "addr @ ${pod7%.*}.77/24 dev coracle0" "route @ ${pod7%.*}.128/25 dev usb0"; do
+  host 7 sh -c "ip ${foreign/@/add}"
+  eventually_equal 5 RangeOverlap condition 7 NetworkDegraded reason
+  contains "coracle status" "$(on 6 status)" "lies in this node's Pod range"
+  host 7 sh -c "ip ${foreign/@/del}"
+  eventually_equal 5 "" condition 7 NetworkDegraded reason
+done
 
 # A network of the host that appears inside the node's Pod range wins.
 host 7 ip addr add "${pod7%.*}.57/24" dev usb0
