@@ -13,7 +13,8 @@ namespace coracle::cli {
 namespace {
 
 constexpr Duration kPoll = milliseconds(250);
-constexpr Duration kPatience = seconds(20);  // without progress
+// Without visible progress. Passing the keys to another server takes several syncs in a row.
+constexpr Duration kPatience = minutes(1);
 
 Result<std::string> ask(port_linux::Machine& machine,
                         const Config& config,
