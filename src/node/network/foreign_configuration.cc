@@ -47,6 +47,7 @@ std::string find_pod_range_conflict(const port::NetworkState& state,
   }
   for (const port::RouteState& route : state.routes) {
     const Cidr& to = route.destination;
+    if (to.address == gateway.address) continue;  // The tunnel has this address too.
     if (route.link != bridge && to.prefix > gateway.prefix && gateway.contains(to.address))
       return join({"the route to ", to.text(), " on ", route.link});
   }
