@@ -152,6 +152,14 @@ void pump_outputs() {
   }
 }
 
+bool has_input() {
+  int at = 3;
+  for (Container* c = containers; c != nullptr; c = c->next, at += 3) {
+    if (polls[at + 2].revents != 0) return true;
+  }
+  return false;
+}
+
 // `polled` is the head of the list as fill_polls() saw it: a start adds a container in front.
 void pump_inputs(Container* polled) {
   int at = 3;
@@ -175,6 +183,8 @@ void turn(int signals) {
   PollWait* const wait = limit.seconds > 0 ? &limit : nullptr;
   if (sys(__NR_ppoll, polls, fill_polls(signals), wait, 0L, sizeof(uint64_t)) < 0) return;
   Container* const polled = containers;
+  // A resize may have arrived after ppoll() looked at the connection.
+  const bool may_have_requests = polls[2].revents != 0 || (connection.open() && has_input());
   pump_outputs();
   if (polls[0].revents != 0) {
     char discarded[512];
@@ -182,7 +192,7 @@ void turn(int signals) {
     }
     reap();
   }
-  if (polls[2].revents != 0) connection.receive(obey);
+  if (may_have_requests) connection.receive(obey);
   pump_inputs(polled);  // after the requests, so that input does not overtake a resize
   if (polls[1].revents != 0 && connection.accept()) {
     for (Container* c = containers; c != nullptr; c = c->next)
