@@ -28,7 +28,7 @@ struct Verb {
   std::span<const Form> forms;
   std::string_view summary;
   std::string_view explanation;  // one paragraph per line
-  uint16_t options = 0;          // of Commands: selects rows of the option table
+  uint32_t options = 0;          // of Commands: selects rows of the option table
   Result<int> (*run)(const Arguments& arguments) = nullptr;  // the exit code; null: a daemon
 };
 

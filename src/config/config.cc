@@ -50,7 +50,7 @@ std::string flag_name(const Option& option) {
   return join({"flag --", option.name, " (-", {&option.letter, 1}, ")"});
 }
 
-Result<ParsedFlags> parse_flags(std::span<const std::string> arguments, uint16_t command) {
+Result<ParsedFlags> parse_flags(std::span<const std::string> arguments, uint32_t command) {
   ParsedFlags parsed;
   for (size_t i = 0; i < arguments.size(); ++i) {
     const std::string_view argument = arguments[i];
@@ -105,7 +105,7 @@ Result<Config> with_overrides(Config config, Environment environment, const Pars
 }
 
 Result<> read_stored_sources(Config& config,
-                             uint16_t command,
+                             uint32_t command,
                              Environment environment,
                              const ParsedFlags& parsed,
                              port::Disk& disk) {
@@ -127,7 +127,7 @@ Result<> read_stored_sources(Config& config,
   return {};
 }
 
-void fill_derived(Config& config, uint16_t command) {
+void fill_derived(Config& config, uint32_t command) {
   if (config.role.empty() && (command & kToken) != 0) config.role = "agent";
   if (config.write_kubeconfig.empty())
     config.write_kubeconfig = config.data_dir + "/admin.kubeconfig";
@@ -184,7 +184,7 @@ std::string suggestion(std::string_view unknown, std::span<const std::string_vie
 }
 
 Result<Arguments> read_arguments(std::span<const std::string> arguments,
-                                 uint16_t command,
+                                 uint32_t command,
                                  Environment environment,
                                  port::Disk& disk) {
   Arguments read;

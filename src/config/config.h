@@ -43,6 +43,7 @@ struct Config : ClusterNetworks {
   std::string cgroup_parent;
   std::vector<std::string> device;
   std::string device_plugin_dir;
+  std::string kubelet_dir;
   std::vector<std::string> node_label;
   std::vector<std::string> node_taint;
   int64_t max_pods = 0;
@@ -98,6 +99,8 @@ struct Config : ClusterNetworks {
   std::string timeout;
   bool finish = false;
   bool force = false;
+  std::string claim_namespace;
+  std::string target_node;
   std::string output;
   std::string format;
 
@@ -115,7 +118,7 @@ struct Config : ClusterNetworks {
 enum class OptionType : uint8_t { kText, kNumber, kList, kSwitch };
 
 // The commands, by what they can be told: a flag of another one is refused, help lists their own.
-enum Commands : uint16_t {
+enum Commands : uint32_t {
   kServer = 1,
   kAgent = 2,
   kMember = 4,  // and others that ask the daemon
@@ -128,15 +131,16 @@ enum Commands : uint16_t {
   kBackupCommand = 512,  // backup and restore
   kNodeCommand = 1024,
   kCertificateCommand = 2048,
-  kAllCommands = 4095 | 32768,  // that read the configuration
+  kAllCommands = 4095 | 32768 | 65536,  // that read the configuration
   kListingCommand = 4096,
   kHelpCommand = 8192,
   kWaitingCommand = 16384,
   kSupervisorCommand = 32768,
+  kVolumeCommand = 65536,
 };
 
 struct Option {
-  uint16_t commands = 0;  // of Commands
+  uint32_t commands = 0;  // of Commands
   std::string_view name;  // "data-dir": flag, key in files, and CORACLE_DATA_DIR
   // The placeholder in help texts. Shells complete FILE, DIR and alternatives such as "text|json".
   std::string_view value = {};
@@ -153,10 +157,10 @@ struct Option {
   int64_t most = 0;
   bool accumulates = false;  // a repeatable text, whose values are joined with commas
   bool flag_only = false;  // it concerns one invocation, so files and the environment cannot set it
-  uint16_t ignored_by = 0;  // These commands accept it without effect, and their help omits it.
+  uint32_t ignored_by = 0;  // These commands accept it without effect, and their help omits it.
   std::string_view heading = {};  // Only the first option of a group has one.
 
-  bool is_used_by(uint16_t command) const { return (commands & ~ignored_by & command) != 0; }
+  bool is_used_by(uint32_t command) const { return (commands & ~ignored_by & command) != 0; }
 };
 
 std::span<const Option> options();
@@ -174,7 +178,7 @@ using Environment = std::span<const std::pair<std::string, std::string>>;
 
 // `arguments` are those behind the name of the command. kBadRequest with a sentence for people.
 Result<Arguments> read_arguments(std::span<const std::string> arguments,
-                                 uint16_t command,
+                                 uint32_t command,
                                  Environment environment,
                                  port::Disk& disk);
 

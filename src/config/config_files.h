@@ -15,7 +15,7 @@ namespace coracle {
 class ConfigFiles {
  public:
   // `command` is of Commands.
-  ConfigFiles(Config& config, uint16_t command, port::Disk& disk)
+  ConfigFiles(Config& config, uint32_t command, port::Disk& disk)
       : config_(config),
         command_(command),
         disk_(disk) {}
@@ -31,7 +31,7 @@ class ConfigFiles {
   Result<> tolerate(Result<> outcome, const std::string& path);
 
   Config& config_;
-  const uint16_t command_;
+  const uint32_t command_;
   port::Disk& disk_;
 };
 

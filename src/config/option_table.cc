@@ -30,11 +30,11 @@ class OptionRow {
     option_.flag_only = true;
   }
 
-  constexpr OptionRow& of(uint16_t commands) {
+  constexpr OptionRow& of(uint32_t commands) {
     option_.commands |= commands;
     return *this;
   }
-  constexpr OptionRow& ignored_by(uint16_t commands) {
+  constexpr OptionRow& ignored_by(uint32_t commands) {
     option_.commands |= commands;
     option_.ignored_by = commands;
     return *this;
@@ -87,7 +87,7 @@ class OptionRow {
   Option option_;
 };
 
-constexpr uint16_t kDaemons = kServer | kAgent;
+constexpr uint32_t kDaemons = kServer | kAgent;
 
 constexpr Option kOptions[] = {
     OptionRow("config", "FILE", &Config::config)
@@ -109,7 +109,7 @@ constexpr Option kOptions[] = {
         .help("directory of all persistent state; must not be on overlayfs"),
     OptionRow("run-dir", "DIR", &Config::run_dir)
         .of(kDaemons | kMember | kKubeconfig | kImage | kStatus | kCheck | kStop |
-            kSupervisorCommand)
+            kSupervisorCommand | kVolumeCommand)
         .default_value("/run/coracle")
         .help("directory of the control socket and other volatile state"),
     OptionRow("pid-file", "FILE", &Config::pid_file)
@@ -155,7 +155,7 @@ constexpr Option kOptions[] = {
         .persistent()
         .help("save traffic on a metered uplink; a dead agent turns NotReady after 5 minutes"),
     OptionRow("kubeconfig", "FILE", &Config::kubeconfig)
-        .of(kAgent | kToken | kKubeconfig | kStatus)
+        .of(kAgent | kToken | kKubeconfig | kStatus | kVolumeCommand)
         .ignored_by(kMember)
         .computed_default("<data-dir>/admin.kubeconfig")
         .help("kubeconfig for requests to the API; an agent joins an ordinary Kubernetes with it, "
@@ -350,6 +350,10 @@ constexpr Option kOptions[] = {
         .of(kDaemons)
         .computed_default("/var/lib/kubelet/device-plugins")
         .help("where device plugins register, or none"),
+    OptionRow("kubelet-dir", "DIR", &Config::kubelet_dir)
+        .of(kDaemons)
+        .computed_default("/var/lib/kubelet")
+        .help("where CSI drivers register and mount volumes"),
     OptionRow("cgroup-parent", "NAME", &Config::cgroup_parent)
         .of(kDaemons | kCheck | kStop)
         .default_value("coracle")
@@ -437,10 +441,11 @@ constexpr Option kOptions[] = {
         .computed_default("<data-dir>/pki/secrets.key")
         .help("key file that decrypts the backup"),
     OptionRow("force", &Config::force)
-        .of(kServer | kNodeCommand | kCertificateCommand)
+        .of(kServer | kNodeCommand | kCertificateCommand | kVolumeCommand)
         .help("with revoke: accept a name that is not listed; with --finish: proceed although some "
               "nodes lack the new CA; with server and restore: replace former servers that still "
-              "have a quorum, or create a cluster although another one expects this device"),
+              "have a quorum, or create a cluster although another one expects this device; with "
+              "volume: give up the present data of the claim"),
 
     OptionRow("name", "NAME", &Config::image_name)
         .begins_group("Other flags")
@@ -452,6 +457,16 @@ constexpr Option kOptions[] = {
         .flag_only()
         .computed_default("the platform of this machine")
         .help("with load and unpack: platform to select, such as linux/arm/v7"),
+    OptionRow("namespace", "NAME", &Config::claim_namespace)
+        .of(kVolumeCommand)
+        .letter('n')
+        .flag_only()
+        .computed_default("default; with ls, all")
+        .help("namespace of the claim"),
+    OptionRow("to", "NODE", &Config::target_node)
+        .of(kVolumeCommand)
+        .flag_only()
+        .help("with move and import: node that gets the data"),
     OptionRow("now", &Config::now).of(kStop).help("kill the Pods at once, without hook or signal"),
     OptionRow("wait", &Config::wait)
         .of(kWaitingCommand)

@@ -89,7 +89,7 @@ void warn_about_unused_keys(Config& config, port::Disk& disk) {
     return source.first == "role" && source.second != config.config;
   });
   for (const auto& [key, path] : config.key_sources) {
-    const uint16_t commands = find_option(key)->commands;
+    const uint32_t commands = find_option(key)->commands;
     if ((commands & running) != 0) continue;
     if (serves_both_roles && path == config.config && (commands & kServer) != 0) continue;
     config.warnings.push_back(

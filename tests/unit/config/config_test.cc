@@ -10,7 +10,7 @@ namespace coracle {
 namespace {
 
 struct ConfigTest : ::testing::Test {
-  std::string refusal(std::vector<std::string> arguments, uint16_t command) {
+  std::string refusal(std::vector<std::string> arguments, uint32_t command) {
     const auto read = read_arguments(arguments, command, {}, world.machine().disk());
     return read ? "" : read.error().message;
   }
@@ -30,7 +30,7 @@ TEST_F(ConfigTest, EveryOptionIsAFlagOfTheCommandsThatReadIt) {
     const std::vector<std::string> arguments = {join({"--", option.name}),
                                                 option.type == OptionType::kNumber ? "1" : "x"};
     EXPECT_NE(option.commands, 0) << option.name;
-    for (uint16_t command = 1; command <= kHelpCommand; command <<= 1) {
+    for (uint32_t command = 1; command <= kVolumeCommand; command <<= 1) {
       const bool foreign =
           refusal(arguments, command).ends_with("is not supported by this command");
       EXPECT_EQ(foreign, (option.commands & command) == 0) << option.name << " " << command;
@@ -84,7 +84,7 @@ struct ConfigFilesTest : ConfigTest {
     ASSERT_TRUE(disk.make_directories(path.substr(0, path.rfind('/')), 0755));
     ASSERT_TRUE(disk.write_file(path, text, 0600));
   }
-  Config read(uint16_t command,
+  Config read(uint32_t command,
               const std::vector<std::string>& flags = {},
               Environment environment = {}) {
     Result<Arguments> arguments = read_arguments(flags, command, environment, disk);
@@ -213,7 +213,7 @@ TEST_F(ConfigFilesTest, KeysThatCannotBeUsedAreCollected) {
 TEST_F(ConfigFilesTest, StatusAndStopOutliveBrokenFiles) {
   write(main, "port: many\nrun-dir: /elsewhere");
   write(boot, "{");
-  for (const uint16_t command : {kStatus, kStop}) {
+  for (const uint32_t command : {kStatus, kStop}) {
     EXPECT_EQ(read(command).run_dir, "/elsewhere");
     EXPECT_EQ(read(command).skipped.size(), 2u);
     EXPECT_NE(refusal({"--config=/absent"}, command), "");
