@@ -42,6 +42,7 @@ Result<> Agent::start() {
                             node_events_, ticks, node_.node_ip, node_.health.problem()});
   TRY(adopt_pods(node_));
   intake_.take_all();
+  node_.volumes.start();
   if (node_.options.devices != nullptr)
     node_.options.devices->start(
         make_device_host(node_.pods.all(), node_.gate, node_.registration));
@@ -59,6 +60,7 @@ void Agent::confirm() {
   if (node_.gate.is_confirmed()) return;
   node_.gate.confirm();
   intake_.on_state_confirmed();
+  node_.volumes.on_volumes_changed();
   if (node_.options.devices != nullptr) node_.options.devices->schedule();
 }
 
@@ -76,6 +78,7 @@ void Agent::set_runtime_problem(std::string problem) {
 
 void Agent::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
+  node_.volumes.on_change(change);
   if (&object.kind() == &api::kPod) {
     if (change.type != api::ChangeType::kDeleted) return intake_.take_changed(change.after);
     intake_.end_deleted(object);

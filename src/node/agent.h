@@ -73,6 +73,7 @@ class Agent final : public api::PodLogs,
   // api::UsageSource: reads the control groups
   api::NodeUsage usage() override { return usage_.read(); }
 
+  NodeVolumes& volumes() { return node_.volumes; }
   NodeImages& images() { return node_.images; }
   NetworkedPods& networked_pods() { return network_view_; }
   size_t pods() const { return actors().size(); }
@@ -82,6 +83,7 @@ class Agent final : public api::PodLogs,
  private:
   void on_change(const api::Change& change) override;
   void on_lease_tick() override;
+  void choose_heartbeat();
   void find_ip6();
   void watch_clock();
 

@@ -13,6 +13,7 @@
 #include "node/eviction/pressure.h"
 #include "node/image/collector.h"
 #include "node/image/registry/registry_session.h"
+#include "node/volume/kubelet_directory.h"
 #include "port/runtime.h"
 
 namespace coracle::node {
@@ -54,6 +55,7 @@ struct AgentOptions {
   int64_t reserved_cpu_millis = 0;
   std::vector<std::string> allowed_unsafe_sysctls;  // names, and patterns such as "net.*"
   std::string storage_directory() const { return data_directory + "/storage"; }
+  std::string kubelet_directory{kKubeletDirectory};  // where it is on the node
   bool monitor_data_disk = false;
   Thresholds eviction = default_thresholds();
   std::string firmware_images;  // a read-only image store; empty: none

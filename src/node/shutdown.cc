@@ -46,7 +46,7 @@ bool Shutdown::is_stage_finished() {
   for (StoppablePod* pod : pods) {
     if (stage_ == Stage::kOrdinary && pod->is_critical()) continue;
     pod->shut_down(stage_end_);
-    is_finished = is_finished && !pod->has_sandbox();
+    is_finished = is_finished && !pod->has_sandbox() && !pod->is_unmounting();
   }
   return is_finished || clock_.now() >= stage_end_ + kKillMargin;
 }

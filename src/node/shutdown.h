@@ -18,6 +18,7 @@ class StoppablePod {
   virtual bool is_critical() const = 0;
   virtual void shut_down(Mono deadline) = 0;  // may be repeated; the first deadline stays
   virtual bool has_sandbox() const = 0;
+  virtual bool is_unmounting() const { return false; }
   virtual bool is_reporting() const = 0;  // its status is on the way to the API
 
  protected:

@@ -26,6 +26,7 @@
 #include "node/start_gate.h"
 #include "node/step_queue.h"
 #include "node/volume/local_storage.h"
+#include "node/volume/node_volumes.h"
 #include "port/clock.h"
 #include "port/disk.h"
 #include "port/jobs.h"
@@ -83,6 +84,7 @@ struct Surroundings : NodeFiles {
   Addresses addresses;
   PodLinkNames link_names;
   LocalStorage storage;
+  NodeVolumes volumes{*this};
   std::unique_ptr<port::JobQueue> link_removals;  // The kernel waits for RCU in each.
 };
 

@@ -156,6 +156,8 @@ void PodVolumes::read_bound(const api::State& state, json::Node claim) {
   }
   json::Tree tree;
   const json::Node volume = object->parse(tree);
+  if (const json::Node lock = volume["metadata"]["annotations"][api::kVolumeLocked])
+    problem_ = join({"persistentvolume \"", object->name(), "\" is locked: ", lock.string()});
   bound_.push_back(read_volume(object, volume));
   for (const std::string_view key : kZoneLabels) {
     if (const json::Node value = volume["metadata"]["labels"][key])

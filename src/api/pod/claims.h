@@ -22,6 +22,8 @@ inline constexpr std::string_view kQuota = "coracle.io/quota";
 // Of a local-path volume, "true": its node has made the directory, so a missing one is a loss.
 // "false": it has not. Absent: the node may be of release 0.1.0, which does not say so.
 inline constexpr std::string_view kDirectoryCreated = "coracle.io/directory-created";
+// Of a volume: no new Pod may use it. The value says why.
+inline constexpr std::string_view kVolumeLocked = "coracle.io/locked";
 // Of a Node: the directory below which its local-path volumes lie.
 inline constexpr std::string_view kStorageDirectory = "coracle.io/storage-directory";
 // Of a Node, "true": it sets kDirectoryCreated.

@@ -52,9 +52,15 @@ bool PodActor::removed() const {
          !context_.jobs.is_pending() && !sandbox_.is_removing_link();
 }
 
+bool PodActor::uses_volumes() const {
+  return sandbox_.exists() || volumes_.has_jobs() || starter_.is_preparing() ||
+         (record_.phase > Phase::kNew && record_.phase < Phase::kEnded);
+}
+
+// A CSI driver must outlast the Pods whose volumes it unmounts.
 bool PodActor::is_critical() const {
   const auto tree = context_.tree();
-  return context_.object && is_critical_pod(tree->root);
+  return context_.object && (is_critical_pod(tree->root) || mounts_kubelet_path(tree->root));
 }
 
 // --- Inputs
@@ -102,6 +108,11 @@ void PodActor::object_changed(const api::Kind& kind, std::string_view name) {
   if (!refers_to(pod, kind, name)) return;
   starter_.on_source_changed();
   volumes_.on_source_changed();
+  context_.schedule();
+}
+
+void PodActor::volumes_changed() {
+  volumes_.mounts().on_changed();
   context_.schedule();
 }
 
@@ -178,7 +189,8 @@ StepQueue::Cost PodActor::step() {
 
   volumes_.drop_result();
   starter_.drop_result();
-  if (std::exchange(needs_clean_up_, false)) clean_up();
+  release_volumes();
+  if (volumes_.mounts().is_released() && std::exchange(needs_clean_up_, false)) clean_up();
   if (may_write) runs_.update_entry(pod);
   volumes_.refresh(pod);
   if (node_.options.devices != nullptr) node_.options.devices->on_pod_changed(pod);
@@ -275,7 +287,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       sandbox_.end();
       return false;
     case ActionType::kDelete:
-      reporter_.delete_object();
+      if (volumes_.mounts().is_released()) reporter_.delete_object();
       return false;
   }
   return false;
@@ -394,6 +406,7 @@ void PodActor::adopt() {
   if (record_.phase == Phase::kNew || record_.phase == Phase::kRemoved) return;
   const auto tree = context_.tree();
   if (context_.object) probes_.take_readiness(tree->root["status"]);
+  volumes_.isolate_jobs(tree->root);
   containers_.begin_adoption();
   if (const Result<> adopted = sandbox_.adopt(); !adopted)
     return on_sandbox_lost({adopted.error().message});
@@ -452,6 +465,11 @@ void PodActor::on_sandbox_lost(const SandboxLoss& loss) {
     else
       fail_creation(loss.cause);
   }
+}
+
+void PodActor::release_volumes() {
+  const bool is_over = record_.phase >= Phase::kEnded || (record_.shutdown_by && !changes_address_);
+  if (is_over && !uses_volumes()) volumes_.mounts().release();
 }
 
 void PodActor::clean_up() {

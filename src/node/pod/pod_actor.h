@@ -42,6 +42,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void images_changed() { starter_.on_images_changed(); }
   void devices_changed() { starter_.on_devices_changed(); }
   void node_changed() { context_.schedule(); }  // it has another address, or its disk another state
+  void volumes_changed();                       // those that drivers mount
   void renew_tokens();
   bool is_renewing_tokens() const;
   enum class Logs : uint8_t { kKeep, kRemove };
@@ -56,11 +57,13 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   const ContainerStarter& starter() const { return starter_; }
   PodSandbox& sandbox() { return sandbox_; }
   bool removed() const;
+  bool uses_volumes() const;
 
   // --- StoppablePod
   bool is_critical() const override;
   void shut_down(Mono deadline) override;
   bool has_sandbox() const override { return sandbox_.exists() && !is_spared(); }
+  bool is_unmounting() const override { return !is_spared() && volumes_.mounts().is_releasing(); }
   bool is_reporting() const override { return reporter_.is_writing(); }
 
  private:
@@ -85,6 +88,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void connect_sandbox(json::Node pod);
   void fail_creation(std::string_view cause);
   void resume(json::Node pod);
+  void release_volumes();
   void clean_up();
   void on_sandbox_ready() override;
   void on_container(const ContainerStatus& status) override { containers_.on_status(status); }

@@ -18,7 +18,7 @@ class PodReporter final : api::Caller {
 
   void write_status(json::Node pod, Mono not_before);  // if it differs from the stored one
   void delete_object();
-  bool is_writing() const { return status_pending_; }
+  bool is_writing() const { return status_pending_ || delete_pending_; }
 
  private:
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;

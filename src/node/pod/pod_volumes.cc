@@ -9,6 +9,16 @@
 #include "node/volume/volume_quota.h"
 
 namespace coracle::node {
+namespace {
+
+bool has_external_volume(json::Node pod) {
+  for (const json::Node volume : pod["spec"]["volumes"]) {
+    if (is_external(volume)) return true;
+  }
+  return false;
+}
+
+}  // namespace
 
 PodVolumes::PodVolumes(PodContext& context)
     : context_(context),
@@ -24,6 +34,7 @@ std::optional<PreparedVolumes> PodVolumes::prepare(json::Node pod) {
     record_.retry_at = context_.now() + seconds(30);  // or when the answer comes
     return std::nullopt;
   }
+  if (!mounts_.set_up(pod)) return std::nullopt;
   std::optional<PreparedVolumes> volumes = std::exchange(prepared_, std::nullopt);
   if (!volumes)
     submit_job(pod);
@@ -35,11 +46,8 @@ std::optional<PreparedVolumes> PodVolumes::prepare(json::Node pod) {
 // A Pod with volumes that may be on another disk gets its own queue, once its earlier jobs are
 // done.
 void PodVolumes::submit_job(json::Node pod) {
-  bool needs_isolation = false;
-  for (const json::Node volume : pod["spec"]["volumes"])
-    needs_isolation = needs_isolation || volume["hostPath"] || is_claim(volume);
   is_preparing_ = true;
-  if (!needs_isolation || context_.jobs.is_isolated())
+  if (!has_external_volume(pod) || context_.jobs.is_isolated())
     return context_.jobs.submit(
         make_volume_job({node_, pod, record_, context_.place(), tokens_.all()}, *this));
   context_.jobs.then([this] {
@@ -47,6 +55,10 @@ void PodVolumes::submit_job(json::Node pod) {
     if (!context_.jobs.is_pending()) context_.jobs.isolate();
     context_.schedule();
   });
+}
+
+void PodVolumes::isolate_jobs(json::Node pod) {
+  if (has_external_volume(pod) && !context_.jobs.is_pending()) context_.jobs.isolate();
 }
 
 void PodVolumes::on_volumes_prepared(PreparedVolumes volumes) {
@@ -69,6 +81,7 @@ bool PodVolumes::are_ready(const PreparedVolumes& volumes, json::Node pod) {
 
 void PodVolumes::on_tokens(bool ok, std::string_view why) {
   if (ok) {
+    mounts_.on_changed();
     is_dirty_ = true;
     if (record_.phase == Phase::kNew) record_.retry_at = context_.now();
   } else if (record_.phase == Phase::kNew) {
@@ -112,9 +125,11 @@ void PodVolumes::on_source_changed() {
   if (record_.phase == Phase::kNew) record_.retry_at = context_.now();
   is_dirty_ = true;
   update_not_before_ = {};
+  mounts_.on_changed();
 }
 
 void PodVolumes::refresh(json::Node pod) {
+  mounts_.refresh(pod);
   update_files(pod);
   const bool is_live = record_.phase == Phase::kNew || record_.phase == Phase::kRunning;
   if (const std::optional<Mono> due = tokens_.due(); due && is_live) context_.wake(*due);

@@ -9,6 +9,7 @@
 
 #include "node/eviction/footprint.h"
 #include "node/pod/pod_context.h"
+#include "node/pod/pod_mounts.h"
 #include "node/pod/setup_jobs.h"
 #include "node/volume/tokens.h"
 #include "node/volume/volume_owner.h"
@@ -22,6 +23,8 @@ class PodVolumes final : VolumeJobListener, TokenListener, OwnerListener, Footpr
   // Without a result, either is_preparing() is true or the record says when to try again.
   std::optional<PreparedVolumes> prepare(json::Node pod);
   bool is_preparing() const { return is_preparing_; }
+  bool has_jobs() const { return is_preparing_ || owner_.is_walking(); }
+  void isolate_jobs(json::Node pod);  // of an adopted Pod
   bool has_result() const { return prepared_.has_value(); }
   void drop_result() { prepared_.reset(); }  // It is valid for one step.
 
@@ -29,6 +32,8 @@ class PodVolumes final : VolumeJobListener, TokenListener, OwnerListener, Footpr
   void on_source_changed();
   void refresh(json::Node pod);  // in each step
 
+  PodMounts& mounts() { return mounts_; }
+  const PodMounts& mounts() const { return mounts_; }
   Tokens& tokens() { return tokens_; }
   const Tokens& tokens() const { return tokens_; }
 
@@ -46,6 +51,7 @@ class PodVolumes final : VolumeJobListener, TokenListener, OwnerListener, Footpr
   Surroundings& node_ = context_.node;
   PodRecord& record_ = context_.record;
   Tokens tokens_;
+  PodMounts mounts_{context_, tokens_};
   VolumeOwner owner_;
   port::JobHandle counts_;  // of the volumes with a quota
   bool has_room_ = false;   // in them, at the last count

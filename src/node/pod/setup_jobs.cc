@@ -10,7 +10,7 @@
 #include "node/image/manifest.h"
 #include "node/runtime/container_paths.h"
 #include "node/runtime/run_directory.h"
-#include "node/volume/nfs.h"
+#include "node/volume/block_volumes.h"
 #include "node/volume/propagation.h"
 
 namespace coracle::node {
@@ -26,6 +26,8 @@ class SetupJob : public port::Job {
         record_(request.record),
         place_(request.place),
         tokens_(request.tokens),
+        mounted_(request.around.volumes.mounted(record_.uid)),
+        kubelet_directory_(request.around.options.kubelet_directory),
         now_(request.around.ports.clock.wall()) {}
 
   // The tree exists only while the job runs: many jobs may be waiting.
@@ -46,7 +48,10 @@ class SetupJob : public port::Job {
             place_,
             tokens_,
             now_,
-            files_.data_directory};
+            files_.data_directory,
+            0,
+            mounted_,
+            kubelet_directory_};
   }
 
   const NodeFiles files_;
@@ -55,6 +60,8 @@ class SetupJob : public port::Job {
   const PodRecord record_;
   const Place place_;
   const std::vector<TokenText> tokens_;
+  const std::vector<MountedVolume> mounted_;
+  const std::string kubelet_directory_;
   const Wall now_;
 };
 
@@ -77,11 +84,15 @@ class VolumeJob final : public SetupJob {
       return;
     }
     sync_new_claims(volumes);
-    result_.group_volumes = group_volumes(volumes);
     result_.propagation_problems = propagation_problems(volumes);
-    std::vector<port::SandboxMount>& mounts = result_.mounts = memory_volumes(volumes);
-    for (port::SandboxMount& mount : nfs_mounts(volumes))
-      mounts.push_back(std::move(mount));
+    result_.mounts = memory_volumes(volumes);
+    for (const json::Node volume : pod["spec"]["volumes"]) {
+      Result<VolumeLocation> location = locate_volume(volumes, volume);
+      if (!location) continue;  // The container's start reports it.
+      if (location->remote_mount) result_.mounts.push_back(std::move(*location->remote_mount));
+      if (location->needs_fs_group && !location->is_read_only)
+        result_.group_volumes.push_back({std::string(volume["name"].string()), location->path});
+    }
     result_.shared_mounts = bidirectional_volumes(volumes);
   }
 
@@ -154,6 +165,7 @@ class StartJob final : public SetupJob {
     const ContainerImages images = start_.image_pointers();
     VolumeContext volumes = volume_context(pod);
     volumes.sandbox_pid = start_.pending->volume_pid();
+    TRY(add_block_volumes(volumes, spec.node, facts_.devices));
     const StartContext context{files_,      facts_, pod, spec,          record_,
                                own_image(), images, id_, start_.attempt};
     const ContainerConfig config = TRY(make_container_config(context, volumes));
@@ -162,7 +174,7 @@ class StartJob final : public SetupJob {
 
   PreparedStart start_;
   const std::string id_;
-  const StartFacts facts_;
+  StartFacts facts_;
   StartJobListener& listener_;
   const std::string config_path_;
 };

@@ -103,25 +103,9 @@ std::string pod_label(json::Node pod) {
       {meta["name"].string(), "_", meta["namespace"].string(), "(", meta["uid"].string(), ")"});
 }
 
-namespace {
-
-std::string unsupported_in(const ContainerSpec& container) {
-  if (container.node["volumeDevices"].size() > 0)
-    return join({"container \"", container.name(), "\": volumeDevices"});
-  return {};
-}
-
-}  // namespace
-
 std::string unsupported_feature(json::Node pod) {
-  std::string what;
-  for (const ContainerSpec& container : containers_of(pod)) {
-    if (what.empty()) what = unsupported_in(container);
-  }
-  const json::Node spec = pod["spec"];
-  if (what.empty() && spec["securityContext"]["windowsOptions"]) what = "windowsOptions";
-  if (what.empty()) return {};
-  return join({"this node agent does not support ", what});
+  if (!pod["spec"]["securityContext"]["windowsOptions"]) return {};
+  return "this node agent does not support windowsOptions";
 }
 
 }  // namespace coracle::node

@@ -4,7 +4,7 @@
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
 #include "base/bytes.h"
-#include "node/runtime/users.h"
+#include "node/volume/block_volumes.h"
 #include "node/volume/volume_directory.h"
 
 namespace coracle::node {
@@ -61,10 +61,10 @@ Result<json::Node> find_volume_of(
   return found;
 }
 
-bool reaches_here(const VolumeContext& context, json::Node volume) {
+bool reaches_here(const api::State& state, std::string_view node_name, json::Node volume) {
   const json::Node required = volume["spec"]["nodeAffinity"]["required"];
   if (!required) return true;
-  const api::ObjectRef node = context.state.get(api::kNode, {}, context.place.node_name);
+  const api::ObjectRef node = state.get(api::kNode, {}, node_name);
   json::Tree tree;
   return node && api::any_term_matches(required["nodeSelectorTerms"], node->parse(tree));
 }
@@ -86,15 +86,47 @@ bool is_first_user(json::Node pod, json::Node volume) {
          pod["metadata"]["creationTimestamp"].string() <= metadata["creationTimestamp"].string();
 }
 
-Result<> set_up(const VolumeContext& context, json::Node found) {
-  const json::Node spec = found["spec"];
-  if (spec["volumeMode"].string() == "Block")
-    return fail(Code::kBadRequest, "volumes of mode Block are not supported");
-  if (spec["hostPath"]) return check_host_path(context, spec["hostPath"]);
-  if (spec["nfs"]) return {};  // see nfs.h
-  if (!spec["local"])
-    return fail(Code::kBadRequest,
-                "no volume plugin matched: only hostPath, local and nfs volumes are supported");
+Result<> check_claim(const api::State& state,
+                     json::Node pod,
+                     json::Node volume,
+                     std::string_view node_name) {
+  json::Tree tree;
+  const Result<json::Node> found = find_volume_of(state, pod, volume, User::kNew, tree);
+  const json::Node metadata = pod["metadata"];
+  const std::string_view own = volume["name"].string();
+  const std::string context =
+      join({"Unable to attach or mount volumes: unmounted volumes=[", own,
+            "], unattached volumes=[], failed to process volumes=[", own, "]"});
+  if (!found)
+    return fail(
+        found.error().code,
+        join({context, ": error processing PVC ", metadata["namespace"].string(), "/",
+              api::claim_of(volume, metadata["name"].string()), ": ", found.error().message}));
+  const VolumeSource source{volume, *found};
+  if (const json::Node lock = (*found)["metadata"]["annotations"][api::kVolumeLocked])
+    return explain_set_up(source.name(), fail(Code::kConflict, std::string(lock.string())));
+  if (!reaches_here(state, node_name, *found))
+    return fail(Code::kConflict, join({"MountVolume.NodeAffinity check failed for volume \"",
+                                       source.name(), "\" : no matching NodeSelectorTerms"}));
+  if (const auto type = volume_type(source); !type)
+    return explain_set_up(source.name(), type.error());
+  return check_volume_mode(pod, own, source.is_block()).with(context);
+}
+
+}  // namespace
+
+Result<VolumeLocation> locate_local(const VolumeContext& context, const VolumeSource& source) {
+  return VolumeLocation{
+      .path =
+          VolumeDirectory(context.disk, context.node_directory, source.persistent_volume).path(),
+      .needs_fs_group = true};
+}
+
+Result<> prepare_local(const VolumeContext& context,
+                       const VolumeSource& source,
+                       const VolumeLocation&) {
+  const json::Node found = source.persistent_volume;
+  const json::Node spec = source.spec();
   VolumeDirectory directory(context.disk, context.node_directory, found);
   if (directory.exists()) return {};
   const std::string& path = directory.path();
@@ -109,8 +141,6 @@ Result<> set_up(const VolumeContext& context, json::Node found) {
                     path, "` there, or delete the claim and the Pod"}));
 }
 
-}  // namespace
-
 bool is_claim(json::Node volume) {
   return volume["persistentVolumeClaim"] || volume["ephemeral"];
 }
@@ -120,10 +150,6 @@ Result<json::Node> claimed_volume(const api::State& state,
                                   json::Node volume,
                                   json::Tree& tree) {
   return find_volume_of(state, pod, volume, User::kPresent, tree);
-}
-
-std::string claimed_path(const VolumeContext& context, json::Node persistent_volume) {
-  return VolumeDirectory(context.disk, context.node_directory, persistent_volume).path();
 }
 
 std::vector<std::string> used_volumes(const api::State& state, json::Node pod) {
@@ -151,39 +177,11 @@ std::vector<std::string> new_claim_directories(const VolumeContext& context) {
   return paths;
 }
 
-Result<> prepare_claim(const VolumeContext& context, json::Node volume) {
-  json::Tree tree;
-  const Result<json::Node> found =
-      find_volume_of(context.state, context.pod, volume, User::kNew, tree);
-  const json::Node pod = context.pod["metadata"];
-  const std::string_view own = volume["name"].string();
-  if (!found)
-    return fail(found.error().code,
-                join({"Unable to attach or mount volumes: unmounted volumes=[", own,
-                      "], unattached volumes=[], failed to process volumes=[", own,
-                      "]: error processing PVC ", pod["namespace"].string(), "/",
-                      api::claim_of(volume, pod["name"].string()), ": ", found.error().message}));
-  const std::string_view name = (*found)["metadata"]["name"].string();
-  if (!reaches_here(context, *found))
-    return fail(Code::kConflict, join({"MountVolume.NodeAffinity check failed for volume \"", name,
-                                       "\" : no matching NodeSelectorTerms"}));
-  const Result<> ready = set_up(context, *found);
-  if (ready) return {};
-  return fail(ready.error().code, join({"MountVolume.SetUp failed for volume \"", name,
-                                        "\" : ", ready.error().message}));
-}
-
-std::vector<GroupVolume> group_volumes(const VolumeContext& context) {
-  std::vector<GroupVolume> volumes;
-  if (!fs_group(context.pod)) return volumes;
-  for (const json::Node volume : context.pod["spec"]["volumes"]) {
-    if (!is_claim(volume) || volume["persistentVolumeClaim"]["readOnly"].boolean()) continue;
-    json::Tree tree;
-    const Result<json::Node> found = claimed_volume(context.state, context.pod, volume, tree);
-    if (found && (*found)["spec"]["local"])
-      volumes.push_back({std::string(volume["name"].string()), claimed_path(context, *found)});
+Result<> check_claims(const api::State& state, json::Node pod, std::string_view node_name) {
+  for (const json::Node volume : pod["spec"]["volumes"]) {
+    if (is_claim(volume)) TRY(check_claim(state, pod, volume, node_name));
   }
-  return volumes;
+  return {};
 }
 
 }  // namespace coracle::node

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What stands behind a pod's claims: the bound PersistentVolume as a directory of this node. Kinds
-// of volumes are hostPath and local; upstream pkg/kubelet/volumemanager/populator.
+// The PersistentVolumes behind a Pod's claims (upstream pkg/kubelet/volumemanager/populator), and
+// the volume type `local`.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 #include "base/result.h"
 #include "json/tree.h"
-#include "node/volume/volumes.h"
+#include "node/volume/volume_type.h"
 
 namespace coracle::node {
 
@@ -19,21 +19,24 @@ Result<json::Node> claimed_volume(const api::State& state,
                                   json::Node pod,
                                   json::Node volume,
                                   json::Tree& tree);
-// Of such a one: the directory (or file) on this node.
-std::string claimed_path(const VolumeContext& context, json::Node persistent_volume);
 // The PersistentVolumes, as JSON, that a container of this Pod has run with.
 std::vector<std::string> used_volumes(const api::State& state, json::Node pod);
-// Of local-path volumes that no Pod has used yet. prepare_claim() has made them, without a sync.
+// Of local-path volumes that no Pod has used yet. prepare_local() has made them, without a sync.
 std::vector<std::string> new_claim_directories(const VolumeContext& context);
 
+// Whether a new Pod on this node may use its claims now. The error is the message of FailedMount.
+Result<> check_claims(const api::State& state, json::Node pod, std::string_view node_name);
+
+Result<VolumeLocation> locate_local(const VolumeContext& context, const VolumeSource& source);
 // Makes what a provisioner left to the node, and checks the rest.
-Result<> prepare_claim(const VolumeContext& context, json::Node volume);
+Result<> prepare_local(const VolumeContext& context,
+                       const VolumeSource& source,
+                       const VolumeLocation&);
 
 // Directories that the pod's fsGroup shall own.
 struct GroupVolume {
   std::string name;  // of the pod's volume
   std::string path;
 };
-std::vector<GroupVolume> group_volumes(const VolumeContext& context);
 
 }  // namespace coracle::node

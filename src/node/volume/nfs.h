@@ -4,25 +4,14 @@
 // server that hangs cannot block it, and removing the Pod's directories cannot reach the export.
 #pragma once
 
-#include <optional>
-#include <vector>
-
-#include "base/result.h"
-#include "json/tree.h"
-#include "node/volume/volumes.h"
-#include "port/sandbox.h"
+#include "node/volume/volume_type.h"
 
 namespace coracle::node {
 
-struct NfsVolume {
-  port::SandboxMount mount;
-  bool read_only = false;
-};
-
-// None for a volume of another type.
-std::optional<NfsVolume> nfs_volume(const VolumeContext& context, json::Node volume);
+Result<VolumeLocation> locate_nfs(const VolumeContext& context, const VolumeSource& source);
 // Checks it and makes its mount point.
-Result<> prepare_nfs(const VolumeContext& context, const NfsVolume& volume);
-std::vector<port::SandboxMount> nfs_mounts(const VolumeContext& context);
+Result<> prepare_nfs(const VolumeContext& context,
+                     const VolumeSource&,
+                     const VolumeLocation& location);
 
 }  // namespace coracle::node

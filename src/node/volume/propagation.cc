@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "node/pod/spec.h"
 #include "node/volume/mount_table.h"
+#include "node/volume/volume_type.h"
 
 namespace coracle::node {
 
@@ -26,9 +27,9 @@ std::vector<port::SandboxMount> bidirectional_volumes(const VolumeContext& conte
   std::vector<port::SandboxMount> mounts;
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
     if (!is_mounted_with(context.pod, volume, "Bidirectional")) continue;
-    const Result<std::string> known = volume_root(context, volume);
+    const Result<VolumeLocation> known = locate_volume(context, volume);
     if (!known) continue;  // the container's start reports it
-    const std::string& root = *known;
+    const std::string& root = known->path;
     const Result<port::FileStat> found = context.disk.stat(root);
     if (!found || found->type != port::FileType::kDirectory) continue;  // nothing is below it
     if (!volume["hostPath"]) {
@@ -46,7 +47,9 @@ std::vector<std::string> propagation_problems(const VolumeContext& context) {
     if (!volume["hostPath"] || (!is_mounted_with(context.pod, volume, "HostToContainer") &&
                                 !is_mounted_with(context.pod, volume, "Bidirectional")))
       continue;
-    const auto mount = mount_of(context.disk, volume["hostPath"]["path"].string());
+    const auto mount = mount_of(
+        context.disk,
+        translate_kubelet_path(volume["hostPath"]["path"].string(), context.kubelet_directory));
     if (!mount || !mount->is_private) continue;
     const std::string& point = mount->point;
     problems.push_back(

@@ -47,14 +47,17 @@ Duration real_life(std::string_view token) {
 
 }  // namespace
 
+const TokenText& Tokens::want(TokenWanted wanted) {
+  const auto known = std::ranges::find(texts_, wanted, &TokenText::wanted);
+  if (known != texts_.end()) return *known;
+  states_.push_back({});
+  texts_.push_back({std::move(wanted), {}});
+  return texts_.back();
+}
+
 bool Tokens::ensure(json::Node pod) {
-  for (TokenWanted& wanted : tokens_wanted(pod)) {
-    const bool known =
-        std::ranges::any_of(texts_, [&](const TokenText& token) { return token.wanted == wanted; });
-    if (known) continue;
-    texts_.push_back({std::move(wanted), {}});
-    states_.push_back({});
-  }
+  for (TokenWanted& wanted : tokens_wanted(pod))
+    want(std::move(wanted));
   for (size_t i = 0; i < states_.size(); ++i) {
     if (!states_[i].pending && clock_.now() >= states_[i].ask_at) ask(i, pod);
     if (placeholders_ && texts_[i].text.empty()) texts_[i].text = kPlaceholder;
@@ -115,6 +118,7 @@ void Tokens::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (status["token"].string().empty() || !expires)
     return listener_.on_tokens(false, "the TokenRequest response contains no token");
   texts_[index].text = status["token"].string();
+  texts_[index].expires = *expires;
   // The server's clock may be ahead of this one.
   Duration life =
       std::min(*expires - clock_.trusted(), seconds(texts_[index].wanted.expiration_seconds));

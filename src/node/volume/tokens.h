@@ -35,6 +35,8 @@ class Tokens final : api::Caller {
   Tokens(const Tokens&) = delete;
   Tokens& operator=(const Tokens&) = delete;
 
+  // Adds one for ensure() to ask for. The result is valid until the next call.
+  const TokenText& want(TokenWanted wanted);
   // Asks for what the pod wants and what is due. True when every wanted token is there.
   bool ensure(json::Node pod);
   std::optional<Mono> due() const;  // when to call ensure again

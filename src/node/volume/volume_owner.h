@@ -33,6 +33,7 @@ class VolumeOwner {
 
   // True when all of them are done; else on_owned() tells of each.
   bool ensure(json::Node pod, const std::vector<GroupVolume>& volumes);
+  bool is_walking() const { return jobs_.is_pending(); }
 
  private:
   class Walk;

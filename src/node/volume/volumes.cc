@@ -2,7 +2,6 @@
 #include "node/volume/volumes.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 
 #include "api/pod/claims.h"
@@ -15,9 +14,9 @@
 #include "node/runtime/users.h"
 #include "node/volume/claims.h"
 #include "node/volume/mount_table.h"
-#include "node/volume/nfs.h"
 #include "node/volume/projection.h"
 #include "node/volume/propagation.h"
+#include "node/volume/volume_type.h"
 
 namespace coracle::node {
 
@@ -29,12 +28,18 @@ constexpr size_t kTokensPerPodMax = 64;
 constexpr size_t kSubPathBytesMax = 4096;  // PATH_MAX
 constexpr size_t kSubPathPartsMax = 2048;  // Each may have to be created.
 
+}  // namespace
+
 std::string volume_path(const std::string& base, json::Node volume) {
   return join({base, "/volumes/", volume["name"].string()});
 }
 
 bool is_memory(json::Node volume) {
   return volume["emptyDir"]["medium"].string() == "Memory";
+}
+
+bool is_external(json::Node volume) {
+  return volume["hostPath"] || volume["csi"] || is_claim(volume);
 }
 
 json::Node find_volume(json::Node pod, std::string_view name) {
@@ -44,51 +49,13 @@ json::Node find_volume(json::Node pod, std::string_view name) {
   return {};
 }
 
-// `mode` may add the sticky bit, which upstream's volumes in memory have from tmpfs.
-Result<> make_open_directory(const VolumeContext& context,
-                             const std::string& path,
-                             uint32_t mode = 0777) {
+Result<> make_open_directory(const VolumeContext& context, const std::string& path, uint32_t mode) {
   if (context.disk.stat(path)) return {};
   TRY(context.disk.make_directories(path, 0755));
   const std::unique_ptr<port::Tree> tree = TRY(context.disk.tree(path));
   const auto group = fs_group(context.pod);
   if (group) TRY(tree->set_owner(".", 0, *group));
   return tree->set_mode(".", group ? mode | 02000 : mode);
-}
-
-struct HostPathType {
-  std::string_view name;
-  port::FileType type;
-  std::string_view what;
-};
-constexpr std::array<HostPathType, 5> kHostPathTypes = {{
-    {"Directory", port::FileType::kDirectory, "a directory"},
-    {"File", port::FileType::kFile, "a file"},
-    {"Socket", port::FileType::kSocket, "a socket file"},
-    {"CharDevice", port::FileType::kCharacterDevice, "a character device"},
-    {"BlockDevice", port::FileType::kBlockDevice, "a block device"},
-}};
-
-}  // namespace
-
-Result<> check_host_path(const VolumeContext& context, json::Node host_path) {
-  const std::string path(host_path["path"].string());
-  const std::string_view type = host_path["type"].string();
-  const bool may_create = type.empty() || type.ends_with("OrCreate");
-  const Result<port::FileStat> found = context.disk.stat(path);
-  if (!found && may_create) {
-    if (type == "FileOrCreate") return context.disk.write_file(path, {}, 0644);
-    return context.disk.make_directories(path, 0755);  // for no type, container runtimes do that
-  }
-  if (type.empty()) return {};
-  const std::string_view base = may_create ? type.substr(0, type.size() - 8) : type;
-  for (const HostPathType& row : kHostPathTypes) {
-    if (row.name != base) continue;
-    if (found && found->type == row.type) return {};
-    return fail(Code::kBadRequest,
-                join({"hostPath type check failed: ", path, " is not ", row.what}));
-  }
-  return fail(Code::kBadRequest, join({"hostPath type \"", type, "\" is not supported"}));
 }
 
 namespace {
@@ -151,20 +118,10 @@ class ProjectionWriter {
   RunShare share_;
 };
 
-Result<> prepare_one(const VolumeContext& context, json::Node volume, ProjectionWriter& writer) {
-  if (volume["hostPath"]) return check_host_path(context, volume["hostPath"]);
-  if (volume["image"]) return {};  // mounted with the container
-  if (volume["emptyDir"]) {
-    const std::string& base = is_memory(volume) ? context.run_directory : context.data_directory;
-    return make_open_directory(context, volume_path(base, volume));
-  }
-  if (is_projection(volume)) return writer.write(volume);
-  std::string_view type = "unknown";
-  for (const json::Node field : volume) {
-    if (field.key() != "name") type = field.key();
-  }
-  return fail(Code::kBadRequest,
-              join({"no volume plugin matched: ", type, " volumes are not supported"}));
+Result<> prepare_one(const VolumeContext& context, const VolumeSource& source) {
+  const VolumeType* type = TRY(volume_type(source));
+  const VolumeLocation location = TRY(type->locate(context, source));
+  return type->prepare != nullptr ? type->prepare(context, source, location) : Result<>();
 }
 
 // It stops at the first one beyond the limit.
@@ -235,23 +192,19 @@ bool refers_to(json::Node pod, const api::Kind& kind, std::string_view name) {
   return false;
 }
 
-namespace {
-
-Result<> explained(json::Node volume, Result<> prepared) {
-  if (prepared) return {};
-  return fail(prepared.error().code,
-              join({"MountVolume.SetUp failed for volume \"", volume["name"].string(),
-                    "\" : ", prepared.error().message}));
+Result<> explain_set_up(std::string_view volume, Result<> outcome) {
+  return std::move(outcome).with(join({"MountVolume.SetUp failed for volume \"", volume, "\" "}));
 }
+
+namespace {
 
 Result<> prepare_each(const VolumeContext& context, ProjectionWriter& writer) {
   TRY(writer.charge_pod_files());
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
-    if (is_claim(volume)) TRY(prepare_claim(context, volume));
-    if (const std::optional<NfsVolume> nfs = nfs_volume(context, volume))
-      TRY(explained(volume, prepare_nfs(context, *nfs)));
-    else if (!is_claim(volume))
-      TRY(explained(volume, prepare_one(context, volume, writer)));
+    json::Tree tree;
+    const VolumeSource source = TRY(volume_source(context.state, context.pod, volume, tree));
+    TRY(explain_set_up(source.name(), is_projection(volume) ? writer.write(volume)
+                                                            : prepare_one(context, source)));
   }
   return {};
 }
@@ -282,7 +235,7 @@ Result<> update_volumes(const VolumeContext& context) {
   Result<> all;
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
     if (!is_projection(volume)) continue;
-    Result<> fresh = explained(volume, writer.write(volume));
+    Result<> fresh = explain_set_up(volume["name"].string(), writer.write(volume));
     if (all && !fresh) all = std::move(fresh);
   }
   Result<> saved = writer.save();
@@ -324,19 +277,6 @@ Result<std::string> pod_file_source(const VolumeContext& context, std::string_vi
     TRY(tree.rename("new", file));
   }
   return join({pod_files_path(context), "/", name});
-}
-
-Result<std::string> volume_root(const VolumeContext& context, json::Node volume) {
-  if (volume["hostPath"]) return std::string(volume["hostPath"]["path"].string());
-  if (volume["image"]) return std::string();
-  if (std::optional<NfsVolume> nfs = nfs_volume(context, volume))
-    return std::move(nfs->mount.target);
-  if (is_claim(volume)) {
-    json::Tree tree;
-    return claimed_path(context, TRY(claimed_volume(context.state, context.pod, volume, tree)));
-  }
-  const bool in_memory = is_memory(volume) || is_projection(volume);
-  return volume_path(in_memory ? context.run_directory : context.data_directory, volume);
 }
 
 // A tmpfs is mounted in the sandbox only.
@@ -411,11 +351,13 @@ bool has_optional_source(json::Node volume) {
   return false;
 }
 
-Result<VolumePath> volume_source(const VolumeContext& context,
-                                 json::Node volume,
-                                 std::string_view sub_path) {
-  if (volume["image"]) return VolumePath{{}, std::string(sub_path), false};
-  std::string root = TRY(volume_root(context, volume));
+Result<VolumePath> mount_source(const VolumeContext& context,
+                                json::Node volume,
+                                const VolumeLocation& location,
+                                std::string_view sub_path) {
+  std::string root = location.path;
+  if (volume["image"] || location.remote_mount)
+    return VolumePath{std::move(root), std::string(sub_path), false};
   if (volume["hostPath"]) {
     VolumePath at = TRY(beneath(context, std::move(root), sub_path));
     std::string peer = peer_mount_path(context, volume);
@@ -454,11 +396,12 @@ std::string propagation_of(json::Node mount) {
 // the data directory: whether a Pod can run its own files must not depend on that.
 std::string restrictions_of(const VolumeContext& context,
                             json::Node volume,
+                            const VolumeLocation& location,
                             const BindMount& bind) {
-  if (bind.read_only || (!volume["hostPath"] && !is_claim(volume))) return {};
+  if (bind.read_only || !is_external(volume)) return {};
   if (is_claim(volume) && bind.source.starts_with(context.node_directory + "/")) return {};
-  const std::optional<NodeMount> mount = mount_of(
-      context.disk, join({volume["hostPath"]["path"].string(bind.source), "/", bind.sub_path}));
+  const std::optional<NodeMount> mount =
+      mount_of(context.disk, join({location.path, "/", bind.sub_path}));
   return mount ? mount_restrictions(mount->options) : std::string();
 }
 
@@ -487,12 +430,11 @@ Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,
           "subPath exceeds the limit of 4096 bytes, or of 2048 directories in one container");
     if (sub_path.starts_with('/'))
       return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must be relative"}));
-    const std::optional<NfsVolume> nfs = nfs_volume(context, volume);
-    if (nfs && has_parent_component(sub_path))
+    const VolumeLocation location = TRY(locate_volume(context, volume));
+    const std::optional<port::SandboxMount>& remote = location.remote_mount;
+    if (remote && has_parent_component(sub_path))
       return fail(Code::kBadRequest, join({"subPath \"", sub_path, "\" must not contain '..'"}));
-    Result<VolumePath> source =
-        nfs ? Result<VolumePath>(VolumePath{nfs->mount.target, sub_path, false})
-            : volume_source(context, volume, sub_path);
+    Result<VolumePath> source = mount_source(context, volume, location, sub_path);
     if (!source)
       return fail(source.error().code,
                   join({"failed to prepare subPath for volumeMount \"", name, "\" of container \"",
@@ -500,15 +442,13 @@ Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,
     std::string target(mount["mountPath"].string());
     if (!target.starts_with('/')) target.insert(0, "/");
     const std::string_view image = volume["image"]["reference"].string();
-    const bool read_only = mount["readOnly"].boolean() || is_projection(volume) || !image.empty() ||
-                           volume["persistentVolumeClaim"]["readOnly"].boolean() ||
-                           (nfs && nfs->read_only);
+    const bool read_only = mount["readOnly"].boolean() || location.is_read_only;
     mounts.push_back({std::move(source->root), std::move(target), read_only, propagation_of(mount),
                       std::move(source->sub_path), source->is_file, std::string(image),
                       mount["recursiveReadOnly"].string("Disabled") != "Disabled",
-                      nfs.has_value()});
-    mounts.back().restrictions = nfs ? mount_restrictions(nfs->mount.options)
-                                     : restrictions_of(context, volume, mounts.back());
+                      remote.has_value()});
+    mounts.back().restrictions = remote ? mount_restrictions(remote->options)
+                                        : restrictions_of(context, volume, location, mounts.back());
   }
   return mounts;
 }

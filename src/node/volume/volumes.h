@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "json/tree.h"
 #include "node/pod/downward.h"
 #include "node/pod/environment.h"
+#include "node/volume/kubelet_directory.h"
 #include "port/disk.h"
 #include "port/sandbox.h"
 
@@ -30,6 +32,14 @@ struct TokenWanted {
 struct TokenText {
   TokenWanted wanted;
   std::string text;
+  Wall expires = {};
+};
+
+// Where a driver has mounted a volume for a Pod.
+struct MountedVolume {
+  std::string name;  // of the PersistentVolume, or of an inline volume
+  std::string path;
+  bool needs_fs_group = false;
 };
 
 struct VolumeContext {
@@ -43,7 +53,19 @@ struct VolumeContext {
   Wall now;
   const std::string& node_directory;  // the data directory
   int64_t sandbox_pid = 0;            // once there is one: it sees volumes in memory
+  std::span<const MountedVolume> mounted = {};
+  std::string_view kubelet_directory = kKubeletDirectory;
 };
+
+json::Node find_volume(json::Node pod, std::string_view name);
+bool is_memory(json::Node volume);
+bool is_external(json::Node volume);  // It may be on another file system, which may hang.
+std::string volume_path(const std::string& base, json::Node volume);  // below a Pod's directory
+// `mode` may add the sticky bit, which upstream's volumes in memory have from tmpfs.
+Result<> make_open_directory(const VolumeContext& context,
+                             const std::string& path,
+                             uint32_t mode = 0777);
+Result<> explain_set_up(std::string_view volume, Result<> outcome);  // in upstream's words
 
 std::vector<TokenWanted> tokens_wanted(json::Node pod);
 // Whether a change of this object can change a volume or make a waiting pod startable.
@@ -61,13 +83,8 @@ std::vector<port::SandboxMount> memory_volumes(const VolumeContext& context);
 // these, so they get a copy on a small tmpfs of the sandbox, whose pages count as their own memory.
 Result<std::string> pod_file_source(const VolumeContext& context, std::string_view name);
 
-// The volume's directory or file on the node. Empty for an image.
-Result<std::string> volume_root(const VolumeContext& context, json::Node volume);
-
 // Where the daemon reaches the content of an emptyDir, once there is a sandbox.
 std::string empty_dir_path(const VolumeContext& context, std::string_view name);
-
-Result<> check_host_path(const VolumeContext& context, json::Node host_path);
 
 struct BindMount {
   std::string source;
