@@ -40,7 +40,17 @@ struct FileStat {
   uint64_t inode = 0;
   uint32_t links = 1;
   uint64_t file_system = 0;  // equal for the files of one file system
+  Wall changed = {};         // of the content or the metadata; no program can set it
 };
+
+struct Extent {
+  uint64_t offset = 0;
+  uint64_t size = 0;
+};
+
+// The reason of a Tree's error if a path or attribute is not of the kind that the call needs, as
+// when another process has just replaced it.
+inline constexpr std::string_view kEntryReplaced = "EntryReplaced";
 
 using Attributes = std::vector<std::pair<std::string, std::string>>;
 
@@ -57,6 +67,13 @@ class File {
   virtual Result<uint64_t> size() = 0;
   // Asks the kernel to start writing the file's dirty pages. It promises nothing about durability.
   virtual void start_writeback() = 0;
+  // Writes the dirty pages and waits for them, with no promise either. True: every later write
+  // updates FileStat::changed, also one through an existing mapping.
+  virtual Result<bool> write_back() = 0;
+  virtual void drop_cache() = 0;  // Clean pages are read from the disk again.
+  // The first range from `offset` on that is no hole. Its size is 0 if there is none.
+  virtual Result<Extent> next_data(uint64_t offset) = 0;
+  virtual Result<> punch_hole(Extent hole) = 0;  // Not every file system can.
   // Sets the owner, the permission bits and the modification time from `wanted`.
   virtual Result<> set_metadata(const FileStat& wanted) = 0;
 };
@@ -69,6 +86,8 @@ class Tree {
   virtual Result<std::unique_ptr<File>> open(const std::string& path,
                                              OpenMode mode,
                                              uint32_t permissions) = 0;
+  // For reading. It opens no device, FIFO or symlink, and no other file than `inode`.
+  virtual Result<std::unique_ptr<File>> open_regular(const std::string& path, uint64_t inode) = 0;
   virtual Result<> make_directory(const std::string& path,
                                   uint32_t permissions) = 0;  // existing is fine
   virtual Result<> make_symlink(const std::string& target, const std::string& path) = 0;
@@ -85,6 +104,7 @@ class Tree {
   virtual Result<> set_attribute(const std::string& path,
                                  const std::string& name,
                                  std::string_view value) = 0;
+  virtual Result<> remove_attribute(const std::string& path, const std::string& name) = 0;
   // The extended attributes; none on a file system without them.
   virtual Result<Attributes> attributes(const std::string& path) = 0;
   virtual Result<> rename(const std::string& from, const std::string& to) = 0;
@@ -92,6 +112,14 @@ class Tree {
   virtual Result<FileStat> stat(const std::string& path) = 0;  // does not follow a last symlink
   virtual Result<std::string> read_link(const std::string& path) = 0;
   virtual Result<std::vector<std::string>> list(const std::string& path) = 0;  // sorted names
+  // The first sorted names behind `after`, as many as fit in about `bytes_max` of memory.
+  struct Page {
+    std::vector<std::string> names;
+    bool is_last = true;
+  };
+  virtual Result<Page> list_after(const std::string& path,
+                                  const std::string& after,
+                                  size_t bytes_max) = 0;
 };
 
 struct Space {

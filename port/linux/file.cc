@@ -6,8 +6,10 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/auxv.h>
 #include <sys/sysmacros.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 #include "base/blocking.h"
@@ -35,6 +37,10 @@ class RealFile : public port::File {
   Result<> truncate(uint64_t size) override;
   Result<uint64_t> size() override;
   void start_writeback() override { ::sync_file_range(fd_.get(), 0, 0, SYNC_FILE_RANGE_WRITE); }
+  Result<bool> write_back() override;
+  void drop_cache() override { ::posix_fadvise(fd_.get(), 0, 0, POSIX_FADV_DONTNEED); }
+  Result<port::Extent> next_data(uint64_t offset) override;
+  Result<> punch_hole(port::Extent hole) override;
   Result<> set_metadata(const port::FileStat& wanted) override;
 
  private:
@@ -103,6 +109,38 @@ Result<uint64_t> RealFile::size() {
   return static_cast<uint64_t>(found.st_size);
 }
 
+// Writing a page protects it in all mappings, so that the next store to it faults. File systems in
+// memory write nothing, and overlayfs does not pass the call on.
+Result<bool> RealFile::write_back() {
+  before_blocking_call("write_back");
+  constexpr unsigned kFlags =
+      SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  struct statfs found {};
+  if (::sync_file_range(fd_.get(), 0, 0, kFlags) != 0 || ::fstatfs(fd_.get(), &found) != 0)
+    return os_error(errno, path_);
+  const auto type = static_cast<uint32_t>(found.f_type);
+  return type != TMPFS_MAGIC && type != RAMFS_MAGIC && type != OVERLAYFS_SUPER_MAGIC;
+}
+
+Result<port::Extent> RealFile::next_data(uint64_t offset) {
+  before_blocking_call("next_data", path_);
+  const off_t start = ::lseek(fd_.get(), static_cast<off_t>(offset), SEEK_DATA);
+  const off_t end = start < 0 ? start : ::lseek(fd_.get(), start, SEEK_HOLE);
+  if (end < 0 && errno == ENXIO) return port::Extent{};
+  if (end < 0) return os_error(errno, path_);
+  // A hole that was punched between the two calls must not look like the end.
+  return port::Extent{static_cast<uint64_t>(start),
+                      static_cast<uint64_t>(end > start ? end - start : 1)};
+}
+
+Result<> RealFile::punch_hole(port::Extent hole) {
+  before_blocking_call("punch_hole", path_);
+  if (::fallocate(fd_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                  static_cast<off_t>(hole.offset), static_cast<off_t>(hole.size)) != 0)
+    return os_error(errno, path_);
+  return {};
+}
+
 // The owner comes first, because changing it clears the set-id bits. Each change is a journal
 // entry, so what is right already is left alone. Not so under fakeroot, which shows the owner root
 // for files that it has not recorded.
@@ -131,6 +169,22 @@ port::FileType file_type(mode_t mode) {
   return port::FileType::kFile;
 }
 
+template <class Visit>
+Result<> for_each_name(Fd directory, const std::string& path, Visit visit) {
+  const Owned<DIR, ::closedir> entries(::fdopendir(directory.get()));
+  if (entries == nullptr) return os_error(errno, path);
+  static_cast<void>(directory.release());
+  ::rewinddir(entries.get());
+  errno = 0;
+  while (const dirent* entry = ::readdir(entries.get())) {
+    const std::string_view name = entry->d_name;
+    if (name != "." && name != "..") TRY(visit(name));
+    errno = 0;
+  }
+  if (errno != 0) return os_error(errno, path);
+  return {};
+}
+
 struct Removal {
   int top;  // where too deep directories are moved to
   uint64_t moved = 0;
@@ -141,10 +195,10 @@ Result<> remove_entry(Removal& removal, int directory, const std::string& name, 
 Result<> remove_children(Removal& removal, int directory, const std::string& name, int depth) {
   Fd fd(::openat(directory, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!fd.valid()) return os_error(errno, name);
-  Fd listed(::fcntl(fd.get(), F_DUPFD_CLOEXEC, 0));
-  for (const std::string& child : TRY(list_directory(std::move(listed), name)))
-    TRY(remove_entry(removal, fd.get(), child, depth + 1));
-  return {};
+  const int parent = fd.get();
+  return for_each_name(std::move(fd), name, [&](std::string_view child) {
+    return remove_entry(removal, parent, std::string(child), depth + 1);
+  });
 }
 
 Result<> remove_entry(Removal& removal, int directory, const std::string& name, int depth) {
@@ -211,24 +265,36 @@ port::FileStat file_stat(const struct stat& from) {
   to.device_major = major(from.st_rdev);
   to.device_minor = minor(from.st_rdev);
   to.modified = {static_cast<int64_t>(from.st_mtim.tv_sec) * 1'000'000'000 + from.st_mtim.tv_nsec};
+  to.changed = {static_cast<int64_t>(from.st_ctim.tv_sec) * 1'000'000'000 + from.st_ctim.tv_nsec};
   return to;
 }
 
+Result<port::Tree::Page> list_page(Fd directory,
+                                   const std::string& path,
+                                   const std::string& after,
+                                   size_t bytes_max) {
+  port::Tree::Page page;
+  std::string first_omitted;
+  size_t bytes = 0;
+  TRY(for_each_name(std::move(directory), path, [&](std::string_view name) -> Result<> {
+    if (name <= after || (!page.is_last && name >= first_omitted)) return {};
+    page.names.emplace_back(name);
+    bytes += sizeof(std::string) + name.size();
+    if (bytes <= bytes_max) return {};
+    sort(page.names);
+    for (; bytes > bytes_max / 4 * 3 && page.names.size() > 1; page.names.pop_back()) {
+      first_omitted = page.names.back();
+      bytes -= sizeof(std::string) + first_omitted.size();
+      page.is_last = false;
+    }
+    return {};
+  }));
+  sort(page.names);
+  return page;
+}
+
 Result<std::vector<std::string>> list_directory(Fd directory, const std::string& path) {
-  Owned<DIR, ::closedir> entries(::fdopendir(directory.get()));
-  if (entries == nullptr) return os_error(errno, path);
-  static_cast<void>(directory.release());
-  ::rewinddir(entries.get());
-  std::vector<std::string> names;
-  errno = 0;
-  while (const dirent* entry = ::readdir(entries.get())) {
-    std::string_view name = entry->d_name;
-    if (name != "." && name != "..") names.emplace_back(name);
-    errno = 0;
-  }
-  if (errno != 0) return os_error(errno, path);
-  sort(names);
-  return names;
+  return TRY(list_page(std::move(directory), path, {}, SIZE_MAX)).names;
 }
 
 Result<> remove_beneath(int directory, const std::string& name) {

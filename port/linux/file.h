@@ -19,6 +19,10 @@ std::unique_ptr<port::File> new_file(Fd fd, port::OpenMode mode, std::string pat
 timespec to_timespec(Wall at);
 port::FileStat file_stat(const struct stat& from);
 Result<std::vector<std::string>> list_directory(Fd directory, const std::string& path);  // sorted
+Result<port::Tree::Page> list_page(Fd directory,
+                                   const std::string& path,
+                                   const std::string& after,
+                                   size_t bytes_max);
 
 // Removes `name` in `directory` with all that is beneath it; never follows a symlink; absent is
 // fine.

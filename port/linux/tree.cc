@@ -15,10 +15,19 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "port/linux/file.h"
 
 namespace coracle::port_linux {
 namespace {
+
+Error lookup_error(int number, const std::string& path) {
+  Error error = os_error(number, path);
+  for (const int each : {ENOTDIR, ELOOP, EXDEV, ERANGE, ENODATA}) {
+    if (number == each) return with_reason(std::move(error), port::kEntryReplaced);
+  }
+  return error;
+}
 
 // For build hosts that deny openat2(2), as Yocto's pseudo does. It is stricter: it follows no
 // symlink and no "..".
@@ -51,7 +60,7 @@ Result<Fd> open_beneath(int root, const std::string& path, int flags, uint32_t p
     if (errno != EAGAIN && errno != EINTR) break;
   }
   if (errno == ENOSYS) return open_stepwise(root, path, flags, permissions);
-  return os_error(errno, path);
+  return lookup_error(errno, path);
 }
 
 struct Place {
@@ -65,6 +74,8 @@ class RealTree : public port::Tree {
   Result<std::unique_ptr<port::File>> open(const std::string& path,
                                            port::OpenMode mode,
                                            uint32_t permissions) override;
+  Result<std::unique_ptr<port::File>> open_regular(const std::string& path,
+                                                   uint64_t inode) override;
   Result<> make_directory(const std::string& path, uint32_t permissions) override;
   Result<> make_symlink(const std::string& target, const std::string& path) override;
   Result<> make_hard_link(const std::string& existing, const std::string& path) override;
@@ -78,12 +89,19 @@ class RealTree : public port::Tree {
   Result<> set_attribute(const std::string& path,
                          const std::string& name,
                          std::string_view value) override;
+  Result<> remove_attribute(const std::string& path, const std::string& name) override;
   Result<port::Attributes> attributes(const std::string& path) override;
   Result<> rename(const std::string& from, const std::string& to) override;
   Result<> remove(const std::string& path) override;
   Result<port::FileStat> stat(const std::string& path) override;
   Result<std::string> read_link(const std::string& path) override;
   Result<std::vector<std::string>> list(const std::string& path) override;
+  Result<Page> list_after(const std::string& path,
+                          const std::string& after,
+                          size_t bytes_max) override {
+    return list_page(TRY(open_beneath(root_.get(), path, O_RDONLY | O_DIRECTORY, 0)), path, after,
+                     bytes_max);
+  }
 
  private:
   Result<Place> place(const std::string& path);
@@ -170,6 +188,23 @@ std::string proc_path(const Fd& fd) {
   return join({"/proc/self/fd/", std::to_string(fd.get())});
 }
 
+Result<std::unique_ptr<port::File>> RealTree::open_regular(const std::string& path,
+                                                           uint64_t inode) {
+  const Fd fd = TRY(handle(path));
+  struct stat found;
+  if (::fstat(fd.get(), &found) != 0) return os_error(errno, path);
+  if (!S_ISREG(found.st_mode) || found.st_ino != inode) return os_error(ENOENT, path);
+  Fd opened(::open(proc_path(fd).c_str(), O_RDONLY | O_CLOEXEC));
+  if (!opened.valid()) return os_error(errno, path);
+  return new_file(std::move(opened), port::OpenMode::kRead, path);
+}
+
+Result<> RealTree::remove_attribute(const std::string& path, const std::string& name) {
+  const Fd fd = TRY(handle(path));
+  if (::removexattr(proc_path(fd).c_str(), name.c_str()) != 0) return os_error(errno, path);
+  return {};
+}
+
 Result<> RealTree::set_mode(const std::string& path, uint32_t permissions) {
   Fd fd = TRY(handle(path));
   struct stat found;
@@ -208,7 +243,7 @@ Result<port::Attributes> RealTree::attributes(const std::string& path) {
   if (size == 0 || (size < 0 && errno == ENOTSUP)) return port::Attributes();
   std::string names(static_cast<size_t>(std::max<ssize_t>(size, 0)), '\0');
   if (size > 0) size = ::listxattr(file.c_str(), names.data(), names.size());
-  if (size < 0) return os_error(errno, path);
+  if (size < 0) return lookup_error(errno, path);
   port::Attributes all;
   for (const std::string_view each : split({names.data(), static_cast<size_t>(size)}, '\0')) {
     const std::string name(each);
@@ -216,7 +251,8 @@ Result<port::Attributes> RealTree::attributes(const std::string& path) {
     size = ::getxattr(file.c_str(), name.c_str(), nullptr, 0);
     std::string value(static_cast<size_t>(std::max<ssize_t>(size, 0)), '\0');
     if (size > 0) size = ::getxattr(file.c_str(), name.c_str(), value.data(), value.size());
-    if (size < 0) return os_error(errno, path);
+    if (size < 0) return lookup_error(errno, path);
+    value.resize(static_cast<size_t>(size));
     all.emplace_back(name, std::move(value));
   }
   return all;
@@ -251,6 +287,8 @@ Result<std::string> RealTree::read_link(const std::string& path) {
   std::string target(4096, '\0');
   const ssize_t length =
       ::readlinkat(at.parent.get(), at.name.c_str(), target.data(), target.size());
+  if (length < 0 && errno == EINVAL)
+    return with_reason(os_error(errno, path), port::kEntryReplaced);
   if (length < 0) return os_error(errno, path);
   target.resize(static_cast<size_t>(length));
   return target;

@@ -46,6 +46,12 @@ class SimFile : public port::File {
     return uint64_t{node_.bytes.size()};
   }
   void start_writeback() override {}
+  Result<bool> write_back() override { return false; }  // No time of change is simulated.
+  void drop_cache() override {}
+  Result<port::Extent> next_data(uint64_t offset) override {
+    return port::Extent{offset, std::max(TRY(size()), offset) - offset};
+  }
+  Result<> punch_hole(port::Extent) override { return fail(Code::kIo, "holes are not simulated"); }
   Result<> set_metadata(const port::FileStat& wanted) override {
     TRY(alive());
     node_.uid = wanted.uid;
@@ -101,6 +107,7 @@ Result<> outcome(Trouble trouble, std::string_view what) {
 port::FileStat stat_of(const Node& node) {
   port::FileStat stat{node.type, node.mode, node.uid, node.gid, node.bytes.size(), node.modified};
   stat.allocated = stat.size;
+  stat.inode = reinterpret_cast<uintptr_t>(&node);
   return stat;
 }
 

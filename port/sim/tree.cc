@@ -17,6 +17,13 @@ class SimTree : public port::Tree {
                                            uint32_t permissions) override {
     return open_place(platter_, TRY(find(path, LastSymlink::kFollow)), mode, permissions);
   }
+  Result<std::unique_ptr<port::File>> open_regular(const std::string& path,
+                                                   uint64_t inode) override {
+    const port::FileStat found = TRY(stat(path));
+    if (found.type != port::FileType::kFile || found.inode != inode)
+      return fail(Code::kNotFound, path + ": no such file or directory");
+    return open(path, port::OpenMode::kRead, 0);
+  }
   Result<> make_directory(const std::string& path, uint32_t permissions) override {
     const Place place = TRY(find(path, LastSymlink::kStay));
     if (place.node != nullptr && place.node->type == port::FileType::kDirectory) return {};
@@ -59,6 +66,10 @@ class SimTree : public port::Tree {
     TRY(present(path, LastSymlink::kStay))->attributes[name] = value;
     return {};
   }
+  Result<> remove_attribute(const std::string& path, const std::string& name) override {
+    TRY(present(path, LastSymlink::kStay))->attributes.erase(name);
+    return {};
+  }
   Result<port::Attributes> attributes(const std::string& path) override {
     const Node* node = TRY(present(path, LastSymlink::kStay));
     return port::Attributes(node->attributes.begin(), node->attributes.end());
@@ -89,6 +100,20 @@ class SimTree : public port::Tree {
     if (node->type != port::FileType::kDirectory)
       return fail(Code::kIo, path + ": not a directory");
     return names_in(*node);
+  }
+  Result<Page> list_after(const std::string& path,
+                          const std::string& after,
+                          size_t bytes_max) override {
+    Page page;
+    size_t bytes = 0;
+    for (std::string& name : TRY(list(path))) {
+      if (name <= after) continue;
+      bytes += sizeof(std::string) + name.size();
+      page.is_last = bytes <= bytes_max || page.names.empty();
+      if (!page.is_last) break;
+      page.names.push_back(std::move(name));
+    }
+    return page;
   }
 
  private:
