@@ -6,9 +6,7 @@
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
 #include "api/monitoring/review_kinds.h"
-#include "api/network/agent_link.h"
 #include "api/network/image_access.h"
-#include "api/ports.h"
 #include "base/bytes.h"
 #include "cluster/status_answer.h"
 #include "node/image/peer/tar_headers.h"
@@ -39,24 +37,6 @@ std::string image_review(const http::PeerIdentity& peer, const api::ImageReferen
   return json::write(review);
 }
 
-// The first address on a link of this node, or else the first one.
-std::optional<node::ImagePeer> image_peer(json::Node node, const port::NetworkState& network) {
-  std::optional<node::ImagePeer> peer;
-  for (const json::Node each : node["status"]["addresses"]) {
-    const std::optional<Ip> address = parse_ip(each["address"].string());
-    if (each["type"].string() != "InternalIP" || !address || is_loopback(*address) ||
-        is_link_local(*address))
-      continue;
-    const bool is_neighbour = network.link_beside(*address) != nullptr;
-    if (is_neighbour || (!peer && !api::is_behind_nat(node)))
-      peer = node::ImagePeer{std::string(node["metadata"]["name"].string()),
-                             {address->text(), api::kAgentPort},
-                             is_neighbour};
-    if (is_neighbour) break;
-  }
-  return peer;
-}
-
 }  // namespace
 
 ImageHandler::ImageHandler(Context context)
@@ -79,7 +59,7 @@ node::PeerAccess ImageHandler::peer_access() {
   api::for_each(context_.client.state(), api::kNode, {}, [&](const api::ObjectRef& object) {
     if (object->name() == context_.node_name) return;
     json::Tree tree;
-    if (auto peer = image_peer(object->parse(tree), *network))
+    if (auto peer = node::reachable_peer(object->parse(tree), *network))
       access.peers.push_back(std::move(*peer));
   });
   return access;

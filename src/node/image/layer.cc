@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "node/image/layer_cursor.h"
 #include "node/image/peer/tar_headers.h"
 #include "node/image/tar.h"
+#include "node/image/volume_entry.h"
 #include "node/rooted_path.h"
 
 namespace coracle::node {
@@ -71,8 +73,10 @@ class Unpacker {
         recorder_(target.recorder),
         bytes_max_(target.bytes_max) {}
   Result<LayerDependence> run();
+  Result<> run_for_volume();
 
  private:
+  Result<> take_for_volume(const TarEntry& entry, const EntryPath& at);
   Result<> take(const TarEntry& entry);
   Result<> whiteout(const std::string& directory, std::string_view name);
   Result<> make_directory(const TarEntry& entry, const std::string& path);
@@ -103,6 +107,32 @@ Result<LayerDependence> Unpacker::run() {
   }
   TRY(cursor_.leave_all());
   return cursor_.has_consulted_lower() ? LayerDependence::kOnLowerLayers : LayerDependence::kNone;
+}
+
+Result<> Unpacker::run_for_volume() {
+  TarEntry entry;
+  std::optional<TarEntry> root;
+  while (TRY(tar_.next(entry))) {
+    TRY(space_.charge(kLayerEntryBytes));
+    TRY(adapt_archived_entry(entry).with(entry.name));
+    const EntryPath at = TRY(split_path(entry.name));
+    if (!at.name.empty())
+      TRY(take_for_volume(entry, at).with(entry.name));
+    else if (entry.type == TarType::kDirectory)
+      root = entry;
+  }
+  TRY(tar_.check_complete());
+  TRY(cursor_.leave_all());
+  return root ? restore_metadata(into_, "", *root) : into_.set_mode("", 0777);
+}
+
+Result<> Unpacker::take_for_volume(const TarEntry& entry, const EntryPath& at) {
+  if (entry.type == TarType::kHardLink) return make_hard_link(entry, at);
+  TRY(cursor_.enter(at.directory));
+  const std::string path = child_path(cursor_.path(), at.name);
+  TRY(entry.type == TarType::kFile ? make_file(entry, path, tar_content_)
+                                   : create_without_content(into_, path, entry));
+  return restore_metadata(into_, path, entry);
 }
 
 Result<> Unpacker::take(const TarEntry& entry) {
@@ -244,6 +274,11 @@ Result<> Unpacker::copy_up(const LayerStack::Entry& lower) {
 
 Result<LayerDependence> unpack_layer(ByteSource& from, const LayerTarget& target) {
   return Unpacker(from, target).run();
+}
+
+Result<> unpack_volume(ByteSource& from, port::Tree& into, SpaceGuard& space) {
+  const LayerStack no_layers;
+  return Unpacker(from, {into, no_layers, space, UINT64_MAX}).run_for_volume();
 }
 
 Error decompression_bomb(uint64_t bytes_max) {

@@ -17,6 +17,7 @@ class ByteSource {
   virtual ~ByteSource() = default;
   virtual Result<size_t> read(char* out, size_t bytes) = 0;  // 0: the end; may be short before it
   virtual Result<> skip(uint64_t bytes);                     // exactly; kCorrupt if it ends early
+  virtual size_t memory_bytes() const { return 0; }          // that it holds beyond a few buffers
 };
 
 Result<> read_all(ByteSource& source,

@@ -14,11 +14,9 @@ namespace {
 constexpr size_t kBlock = 512;
 constexpr size_t kHeaderContentMax = 1024 * 1024;  // of a PAX header or a long name
 constexpr size_t kPathBytesMax = 4096;
-constexpr size_t kAttributesMax = 64;
 constexpr std::string_view kXattr = "SCHILY.xattr.";
 constexpr std::string_view kSparse = "GNU.sparse.";
-constexpr size_t kSparseNumbersMax = 128 * 1024;  // two for each extent
-constexpr uint64_t kSizeMax = uint64_t{1} << 40;
+constexpr size_t kSparseNumbersMax = 2 * (kTarExtentsMax + 1);
 
 std::string_view text_at(const char* at, size_t bytes) {
   return {at, static_cast<size_t>(std::find(at, at + bytes, '\0') - at)};
@@ -119,6 +117,8 @@ struct TarReader::Extra {
   std::optional<uint64_t> sparse_size;
   std::vector<uint64_t> sparse_map;  // offset and size of each extent
   bool sparse_map_follows = false;   // at the start of the content (format 1.0)
+  bool has_more_attributes = false;
+  bool has_text_acl = false;
 
   Result<> take(std::string_view key, std::string_view value);
   Result<> take_sparse(std::string_view key, std::string_view value);
@@ -126,7 +126,7 @@ struct TarReader::Extra {
 };
 
 Result<> TarReader::Extra::add_to_sparse_map(std::optional<uint64_t> number) {
-  if (!number || *number > kSizeMax || sparse_map.size() >= kSparseNumbersMax)
+  if (!number || *number > kTarFileBytesMax || sparse_map.size() >= kSparseNumbersMax)
     return malformed_sparse_map();
   sparse_map.push_back(*number);
   return {};
@@ -151,8 +151,12 @@ Result<> TarReader::Extra::take(std::string_view key, std::string_view value) {
   if (key == "gid") gid = parse_unsigned(value);
   if (key == "mtime") modified = parse_seconds(value);
   if (key.starts_with(kSparse)) return take_sparse(key.substr(kSparse.size()), value);
-  if (key.starts_with(kXattr) && attributes.size() < kAttributesMax)
-    attributes.emplace_back(key.substr(kXattr.size()), value);
+  if (key == "SCHILY.acl.default" ||
+      (key == "SCHILY.acl.access" && value.find("mask:") != std::string_view::npos))
+    has_text_acl = true;
+  if (!key.starts_with(kXattr)) return {};
+  has_more_attributes = attributes.size() == kTarAttributesMax;
+  if (!has_more_attributes) attributes.emplace_back(key.substr(kXattr.size()), value);
   return {};
 }
 
@@ -186,8 +190,10 @@ Result<bool> TarReader::next(TarEntry& entry) {
   if (extra.gid) entry.gid = static_cast<uint32_t>(*extra.gid);
   if (extra.modified) entry.modified = *extra.modified;
   entry.attributes = std::move(extra.attributes);
+  entry.has_more_attributes = extra.has_more_attributes;
+  entry.has_text_acl = extra.has_text_acl;
   if (entry.type != TarType::kFile) entry.size = 0;
-  if (entry.size > kSizeMax || entry.name.size() > kPathBytesMax ||
+  if (entry.size > kTarFileBytesMax || entry.name.size() > kPathBytesMax ||
       entry.link.size() > kPathBytesMax)
     return fail(Code::kCorrupt, "tar entry out of bounds");
   content_left_ = entry.size;
@@ -215,7 +221,7 @@ Result<> TarReader::set_extents(TarEntry& entry, Extra& extra) {
     stored += extent.size;
     entry.extents.push_back(extent);
   }
-  if (entry.size > kSizeMax || end > entry.size || stored != content_left_)
+  if (entry.size > kTarFileBytesMax || end > entry.size || stored != content_left_)
     return malformed_sparse_map();
   return {};
 }
@@ -291,6 +297,8 @@ Result<bool> TarReader::header(TarEntry& entry, char& flag, Extra& extra) {
   entry.modified =
       Wall{static_cast<int64_t>(std::min<uint64_t>(modified.value_or(0), uint64_t{1} << 33)) *
            1'000'000'000};
+  entry.device_major = static_cast<uint32_t>(number_at(at + 329, 8).value_or(0));
+  entry.device_minor = static_cast<uint32_t>(number_at(at + 337, 8).value_or(0));
   flag = at[156];
   if (flag == 'S') TRY(read_gnu_sparse_map(at, extra));
   const bool is_meta = flag == 'x' || flag == 'g' || flag == 'L' || flag == 'K';
@@ -346,6 +354,16 @@ Result<size_t> TarReader::read(char* out, size_t bytes) {
   at_ += got;
   content_left_ -= got;
   return got;
+}
+
+Result<> TarReader::check_complete() {
+  std::array<char, kBlock> block;
+  TRY(read_all(from_, block.data(), kBlock));
+  for (size_t got = kBlock; got > 0; got = TRY(from_.read(block.data(), kBlock))) {
+    if (std::string_view(block.data(), got).find_first_not_of('\0') != std::string_view::npos)
+      return fail(Code::kCorrupt, "more data follow the end of the archive");
+  }
+  return {};
 }
 
 // The archive may end anywhere in the padding of its last entry: umoci writes none there.

@@ -25,10 +25,12 @@ enum class TarType : uint8_t {
   kFifo,
 };
 
-struct TarExtent {
-  uint64_t offset = 0;
-  uint64_t size = 0;
-};
+using TarExtent = port::Extent;
+
+// What TarReader accepts of one entry.
+inline constexpr uint64_t kTarFileBytesMax = uint64_t{1} << 40;
+inline constexpr size_t kTarExtentsMax = 64 * 1024 - 1;
+inline constexpr size_t kTarAttributesMax = 64;
 
 struct TarEntry {
   TarType type = TarType::kFile;
@@ -43,6 +45,10 @@ struct TarEntry {
   std::vector<std::pair<std::string, std::string>> attributes;
   // The parts of a file that the content fills, in order. Only a sparse file has other than one.
   std::vector<TarExtent> extents;
+  uint32_t device_major = 0;
+  uint32_t device_minor = 0;
+  bool has_more_attributes = false;  // than kTarAttributesMax
+  bool has_text_acl = false;         // of `tar --acls`, which is not read
 };
 
 class TarReader {
@@ -52,6 +58,8 @@ class TarReader {
   // bounds.
   Result<bool> next(TarEntry& entry);
   Result<size_t> read(char* out, size_t bytes);  // of the content of the entry
+  // After the end: fails unless both closing blocks were there, and only zeros follow them.
+  Result<> check_complete();
 
  private:
   struct Extra;

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/network/agent_link.h"
+#include "api/ports.h"
 #include "base/bytes.h"
 #include "node/image/peer/offer.h"
 
@@ -31,6 +33,23 @@ class ImpatientSocket final : public port::Socket {
 };
 
 }  // namespace
+
+std::optional<ImagePeer> reachable_peer(json::Node node, const port::NetworkState& network) {
+  std::optional<ImagePeer> peer;
+  for (const json::Node each : node["status"]["addresses"]) {
+    const std::optional<Ip> address = parse_ip(each["address"].string());
+    if (each["type"].string() != "InternalIP" || !address || is_loopback(*address) ||
+        is_link_local(*address))
+      continue;
+    const bool is_neighbour = network.link_beside(*address) != nullptr;
+    if (is_neighbour || (!peer && !api::is_behind_nat(node)))
+      peer = ImagePeer{std::string(node["metadata"]["name"].string()),
+                       {address->text(), api::kAgentPort},
+                       is_neighbour};
+    if (is_neighbour) break;
+  }
+  return peer;
+}
 
 // Shorter timeouts than a registry gets: nodes are often switched off, and there are other sources.
 class PeerClient::ImpatientWorker final : public port::JobContext {

@@ -3,11 +3,14 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "http/blocking_client.h"
+#include "json/tree.h"
 #include "node/image/source.h"
+#include "port/host_network.h"
 
 namespace coracle::node {
 
@@ -22,6 +25,10 @@ struct PeerAccess {
   http::TlsClientOptions tls;
   std::vector<ImagePeer> peers;
 };
+
+// The first address of a Node on a link of this node, or else its first one unless it is behind
+// NAT.
+std::optional<ImagePeer> reachable_peer(json::Node node, const port::NetworkState& network);
 
 class PeerDirectory {
  public:
