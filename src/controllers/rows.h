@@ -36,6 +36,7 @@ extern const Controller kAutoscalerController;
 extern const Controller kVolumeBindingController;
 extern const Controller kVolumeProtectionController;
 extern const Controller kLocalPathController;
+extern const Controller kVolumeTransferController;
 extern const Controller kEphemeralVolumeController;
 extern const Controller kResourceClaimController;
 extern const Controller kCertificateController;

@@ -38,6 +38,7 @@ constexpr const Controller* kControllers[] = {
     &kAutoscalerController,
     &kVolumeBindingController,
     &kLocalPathController,
+    &kVolumeTransferController,
     &kVolumeProtectionController,
     &kEphemeralVolumeController,
     &kResourceClaimController,

@@ -11,6 +11,7 @@
 #include "api/node_labels.h"
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
+#include "api/pod/volume_transfer.h"
 #include "api/skim.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/auth/authorizer.h"
@@ -198,9 +199,20 @@ bool only_marks_directory_created(const Request& request) {
          !changes_metadata_except(request, "annotations");
 }
 
+bool only_advances_transfer(const Request& request, std::string_view node) {
+  return api::is_step_of_target(request.old, request.object, node) &&
+         !differs_except(request.object["metadata"]["annotations"],
+                         request.old["metadata"]["annotations"],
+                         join({api::kTransferAnnotation, ",", api::kTransferLock})) &&
+         !changes_metadata_except(request, "annotations") &&
+         !differs_except(request.object, request.old, "apiVersion,kind,metadata");
+}
+
 // Not in upstream, where a node writes no volumes. A node annotates a local-path volume when it has
-// made the directory, and removes the finalizer when it has removed it. It may change nothing else.
+// made the directory, and removes the finalizer when it has removed it. The target of a transfer
+// reports its steps. A node may change nothing else.
 Result<> check_volume(Parts& parts, const Request& request, std::string_view node) {
+  if (only_advances_transfer(request, node)) return {};
   json::Tree tree;
   const json::Node remaining = tree.detached_array();
   const json::Node before = request.old["metadata"];

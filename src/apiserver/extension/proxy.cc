@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/extension/proxy.h"
 
+#include "api/pod/volume_transfer.h"
 #include "api/ports.h"
 #include "apiserver/admission/connect_options.h"
+#include "apiserver/auth/authorizer.h"
 #include "apiserver/extension/forward.h"
 #include "base/bytes.h"
 #include "streams/relay.h"
@@ -69,6 +71,15 @@ Result<> find_node(Parts& parts, const Named& named, Callee& callee) {
   return {};
 }
 
+// Monitoring often has nodes/proxy, which must not give it the files of every claim.
+Result<> authorize_volume_access(Parts& parts, const Request& request) {
+  Attributes everything;
+  everything.verb = everything.group = everything.resource = "*";
+  if (parts.authorizer.decide(request.user, everything).allowed) return {};
+  return fail(Code::kForbidden,
+              "only a cluster administrator may read or write the files of a claim");
+}
+
 }  // namespace
 
 Result<Next> proxy(Parts& parts, Exchange& exchange) {
@@ -84,6 +95,8 @@ Result<Next> proxy(Parts& parts, Exchange& exchange) {
           : find_backend(parts, {request.ns, named.name, named.port}, callee));
   forwarding.prefix = encode_path(proxy_prefix(request));
   forwarding.path = encode_path(proxy_path(request));
+  if (request.kind == &api::kNode && forwarding.path.starts_with(api::kVolumesPath))
+    TRY(authorize_volume_access(parts, request));
   const std::string& method = request.http.method;
   const bool whole = !forwarding.path.empty();
   if (!whole) forwarding.path = "/";

@@ -92,9 +92,7 @@ api::Call create_volume(const Parsed& claim, json::Node made_by, json::Node node
   spec.set("persistentVolumeReclaimPolicy", made_by["reclaimPolicy"].string("Delete"));
   spec.set("storageClassName", api::storage_class_of(claim.node));
   spec.set("volumeMode", "Filesystem");
-  const std::string_view directory =
-      node["metadata"]["annotations"][api::kStorageDirectory].string(kDirectory);
-  write_place(spec, join({directory, "/", name}), hostname_of(node));
+  place_local_volume(spec, name, node);
   const json::Node reference = spec.object("claimRef");
   reference.set("kind", "PersistentVolumeClaim");
   reference.set("apiVersion", "v1");
@@ -228,6 +226,12 @@ constexpr Watch kWatches[] = {{&api::kPersistentVolumeClaim, wake_itself},
                               {&api::kStorageClass, wake_ours}};
 
 }  // namespace
+
+void place_local_volume(json::Node spec, std::string_view name, json::Node node) {
+  const std::string_view directory =
+      node["metadata"]["annotations"][api::kStorageDirectory].string(kDirectory);
+  write_place(spec, join({directory, "/", name}), hostname_of(node));
+}
 
 const Controller kLocalPathController{"coracle.io/local-path", kWatches, plan_local_path, nullptr};
 

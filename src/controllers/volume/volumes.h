@@ -16,6 +16,9 @@ inline constexpr std::string_view kOldStorageProvisioner =
 inline constexpr std::string_view kClaimProtection = "kubernetes.io/pvc-protection";
 inline constexpr std::string_view kVolumeProtection = "kubernetes.io/pv-protection";
 
+// Writes the path and the node affinity of the local-path volume `name` on that Node.
+void place_local_volume(json::Node spec, std::string_view name, json::Node node);
+
 struct ClaimUser {
   std::string pod;
   bool protects = false;  // It keeps the claim from being deleted.

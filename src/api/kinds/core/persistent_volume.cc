@@ -6,6 +6,7 @@
 #include "api/kinds/core/pod_template.h"
 #include "api/kinds/pod/volume_plugins.h"
 #include "api/meta.h"
+#include "api/pod/volume_transfer.h"
 #include "api/quantity.h"
 #include "base/bytes.h"
 
@@ -289,14 +290,18 @@ void validate(json::Node volume, Errors& errors) {
 void validate_update(json::Node volume, json::Node old, Errors& errors) {
   const json::Node spec = volume["spec"];
   const json::Node before = old["spec"];
+  // Not in upstream: the write that commits a move or an import changes the path and the node.
+  const bool moves = is_movable(old) && transfer_of(old).phase == TransferPhase::kVerified &&
+                     transfer_of(volume).phase == TransferPhase::kInstalling;
   for (const Field& each : kPersistentVolumeSpecFields) {
+    if (moves && std::string_view(each.name) == "local") continue;
     if (each.embedded_in == 0 || json::equal(spec[each.name], before[each.name])) continue;
     errors.forbidden("spec.persistentvolumesource",
                      "spec.persistentvolumesource is immutable after creation");
     break;
   }
   check_immutable(spec["volumeMode"], before["volumeMode"], "spec.volumeMode", errors);
-  if (before["nodeAffinity"])
+  if (before["nodeAffinity"] && !moves)
     check_immutable(spec["nodeAffinity"], before["nodeAffinity"], "spec.nodeAffinity", errors);
 }
 

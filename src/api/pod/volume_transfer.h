@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// A move or an import of a claim, as an annotation of its PersistentVolume records it. A command
+// starts it. The target node and a controller then take turns, so it needs the command no longer.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "json/tree.h"
+
+namespace coracle::api {
+
+inline constexpr std::string_view kTransferAnnotation = "coracle.io/transfer";
+inline constexpr std::string_view kTransferLock = "coracle.io/locked";
+inline constexpr std::string_view kVolumesPath = "/volumes/";  // of the kubelet API
+inline constexpr std::string_view kUploadProtocol = "volume.coracle.io/1";
+
+enum class TransferKind : uint8_t {
+  kMove,
+  kImport,   // into a claim without data
+  kReplace,  // an import with --force
+};
+
+enum class TransferPhase : uint8_t {
+  kNone,
+  kCopying,     // The target fills a staging directory while Pods run.
+  kStopping,    // The controller stops the Pods, and the target makes the last pass.
+  kVerified,    // The copy is whole and durable. The controller points the volume at the target.
+  kInstalling,  // There is no way back. The target renames the copy into place.
+  kInstalled,   // The controller deletes the Pods that wait on another node.
+  kCompleted,
+  kFailed,   // The claim has the data that it had before.
+  kUnknown,  // written by a later release, or by hand: nobody acts on it
+};
+
+struct VolumeTransfer {
+  TransferKind kind = TransferKind::kMove;
+  TransferPhase phase = TransferPhase::kNone;
+  std::string id = {};    // hexadecimal
+  std::string from = {};  // names of Nodes
+  std::string to = {};
+  std::string error = {};
+
+  bool can_be_cancelled() const {
+    return phase >= TransferPhase::kCopying && phase <= TransferPhase::kVerified;
+  }
+  bool needs_target() const { return can_be_cancelled() || phase == TransferPhase::kInstalling; }
+  bool is_installed() const {
+    return phase == TransferPhase::kInstalled || phase == TransferPhase::kCompleted;
+  }
+  bool locks_volume() const;
+};
+
+std::string_view phase_name(TransferPhase phase);
+VolumeTransfer transfer_of(json::Node volume);
+// Makes `patch` a merge patch that records the transfer, and sets or removes the lock with it.
+void write_transfer(json::Node patch, const VolumeTransfer& transfer);
+// Whether the annotations change only by a step that `node` may take as the target.
+bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_view node);
+
+// Empty if a node can read and write the files of this volume; otherwise its type, such as "NFS".
+std::string_view unsupported_volume_type(json::Node volume);
+bool is_served_by(json::Node volume, json::Node node);  // That Node has its files.
+bool is_movable(json::Node volume);                     // The local-path provisioner made it.
+
+// Whether a Pod that has not ended is bound to a node, and names this claim.
+bool is_bound_user(json::Node pod, std::string_view claim);
+// Whether its status shows that it is past the set-up of its volumes, where a lock would hold it.
+bool has_mounted_volumes(json::Node pod);
+
+}  // namespace coracle::api
