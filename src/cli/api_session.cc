@@ -62,7 +62,16 @@ Result<std::unique_ptr<ApiSession>> ApiSession::open(port_linux::Machine& machin
                                                      const http::TlsClientOptions& options) {
   std::unique_ptr<ApiSession> session(new ApiSession(machine));
   TRY(session->call_.connect(server, options));
+  session->server_ = server;
+  session->tls_ = options;
+  session->tls_.ignore_dates = true;  // as in ApiCall
   return session;
+}
+
+Result<std::unique_ptr<http::Client>> ApiSession::new_client() {
+  auto context = TRY(http::make_tls_client(tls_, machine_.random()));
+  return std::make_unique<http::Client>(machine_.clock(), machine_.network(), server_,
+                                        std::move(context));
 }
 
 Result<std::string> ApiSession::get(const std::string& path,

@@ -28,13 +28,16 @@ class ApiSession {
                           const std::string& query = {},
                           const std::string& accept = "application/json");
   Result<std::string> ask(const http::Request& request);
-  int status() const { return status_; }  // of the last answer
+  int status() const { return status_; }               // of the last answer
+  Result<std::unique_ptr<http::Client>> new_client();  // another connection, for a stream
 
  private:
   explicit ApiSession(port_linux::Machine& machine);
 
   port_linux::Machine& machine_;
   cluster::ApiCall call_;
+  port::Endpoint server_;
+  http::TlsClientOptions tls_;
   int status_ = 0;
 };
 

@@ -24,6 +24,7 @@ int run_command_line(std::span<const std::string> arguments,
 // --- The verbs' functions, in files named *_command.cc.
 Result<int> run_kubeconfig(const Arguments& arguments);
 Result<int> run_image(const Arguments& arguments);
+Result<int> run_volume(const Arguments& arguments);
 Result<int> run_status(const Arguments& arguments);
 Result<int> run_check(const Arguments& arguments);
 Result<int> run_stop(const Arguments& arguments);

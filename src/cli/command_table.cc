@@ -59,6 +59,12 @@ constexpr Form kImageForms[] = {
     {"prune", "", "remove unused pulled images and unfinished downloads"},
     {"unpack", "FILE", "import into --firmware-dir, for a root file system"},
 };
+constexpr Form kVolumeForms[] = {
+    {"ls", "", "list the claims with their nodes and state", kHasJson},
+    {"export", "CLAIM FILE", "write the files of a claim to a tar archive"},
+    {"import", "CLAIM FILE", "replace the files of a claim with those of an archive"},
+    {"move", "CLAIM", "move a claim and its Pods to the node that --to names"},
+};
 constexpr Form kSupervisorForms[] = {
     {"start", "[ROLE]", "run the daemon in the background, and wait up to 10 s until it is ready"},
     {"stop", "", "stop the daemon and the supervisor; Pods keep running"},
@@ -133,6 +139,12 @@ constexpr Verb kVerbs[] = {
      "`rm` and `prune` need the running daemon; the other subcommands also work without it. While "
      "the daemon runs, its options apply, such as --private-registry.",
      kImage | kListingCommand, run_image},
+    {"volume", kVolumeForms, "list, export, import and move claims",
+     "FILE may be - for standard input or output. Run it on a server, or with the --kubeconfig of "
+     "an administrator.\n"
+     "`import` and `move` delete the claim's Pods once the new copy is nearly ready. A move "
+     "continues without the command; to cancel it, move the claim to its present node.",
+     kVolumeCommand | kListingCommand, run_volume},
     {"status", kReportForms, "show the leader, quorum, servers, nodes and Pods",
      "Queries the server on this machine; kubectl is not needed. On another machine, --kubeconfig "
      "shows only the nodes and Pods.",
@@ -169,7 +181,7 @@ constexpr Verb kVerbs[] = {
 
 bool takes_operands(const Form& form, size_t count) {
   if (form.operands.empty()) return count == 0;
-  if (!form.operands.starts_with('[')) return count == 1;
+  if (!form.operands.starts_with('[')) return count == split(form.operands, ' ').size();
   return count <= 1 || form.operands.find("...") != std::string_view::npos;
 }
 

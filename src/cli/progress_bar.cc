@@ -16,7 +16,7 @@ constexpr size_t kBarColumns = 30;
 constexpr std::string_view kEraseToEndOfLine = "\x1b[K";
 
 std::string bar(uint64_t done, uint64_t total) {
-  if (total == 0) return "resolving...";
+  if (total == 0) return done == 0 ? "resolving..." : node::human_size(done);
   done = std::min(done, total);
   const auto filled = static_cast<size_t>(done * kBarColumns / total);
   return join({"[", std::string(filled, '#'), std::string(kBarColumns - filled, '-'), "] ",
@@ -36,6 +36,11 @@ void ProgressBar::on_notice(const control::Notice& notice) {
     is_shown_ = true;
     print_error(join({"\r", bar(notice.done, notice.total), kEraseToEndOfLine}));
   }
+}
+
+void ProgressBar::show_bytes(uint64_t done, uint64_t total) {
+  if (done > 0 && std::exchange(shown_mebibytes_, done >> 20) != done >> 20)
+    on_notice({{}, done, total});
 }
 
 void ProgressBar::erase() {

@@ -17,10 +17,11 @@ class ProgressBar final : public control::NoticeListener {
   ProgressBar& operator=(const ProgressBar&) = delete;
 
   void on_notice(const control::Notice& notice) override;
-
- private:
+  void show_bytes(uint64_t done, uint64_t total);  // redraws once a MiB; `total` is 0 if unknown
   void erase();
 
+ private:
+  uint64_t shown_mebibytes_ = 0;
   bool is_terminal_;
   bool is_shown_ = false;
 };

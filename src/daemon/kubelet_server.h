@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Serves the kubelet API of this node on port 10250: logs, streams, metrics and image layers.
+// Serves the kubelet API of this node on port 10250: logs, streams, metrics, layers and claims.
 #pragma once
 
 #include <memory>
@@ -11,6 +11,7 @@
 #include "node/agent.h"
 #include "nodeapi/image_handler.h"
 #include "nodeapi/log_site.h"
+#include "nodeapi/volume/volume_handler.h"
 
 namespace coracle::daemon {
 
@@ -42,6 +43,13 @@ class KubeletServer {
         node_name_,
         ca_pem,
         certificate}));
+  }
+  // Likewise.
+  void serve_volumes(node::Agent& agent,
+                     const std::string& ca_pem,
+                     const pki::KeyAndCertificate& certificate) {
+    handler_.serve_volumes(std::make_unique<nodeapi::VolumeHandler>(
+        nodeapi::VolumeHost{agent.surroundings(), platform_.host_network(), ca_pem, certificate}));
   }
   void serve(node::Agent& agent) { handler_.open(agent); }
 

@@ -9,6 +9,7 @@
 #include "nodeapi/image_handler.h"
 #include "nodeapi/stats/node_pages.h"
 #include "nodeapi/system_logs.h"
+#include "nodeapi/volume/volume_handler.h"
 
 namespace coracle::nodeapi {
 
@@ -104,9 +105,19 @@ void LogSite::share_images(std::unique_ptr<ImageHandler> images) {
   images_ = std::move(images);
 }
 
+void LogSite::serve_volumes(std::unique_ptr<VolumeHandler> volumes) {
+  volumes_ = std::move(volumes);
+}
+
 void LogSite::on_request(http::Request&& request, http::Response& response) {
   if (images_ != nullptr && ImageHandler::takes(request.path))
     return images_->on_request(std::move(request), response);
+  const bool is_for_volumes = request.path.starts_with(api::kVolumesPath);
+  if (is_for_volumes && volumes_ != nullptr)
+    return volumes_->on_request(std::move(request), response);
+  if (is_for_volumes && agent_ == nullptr)  // A refusal would end a move.
+    return cluster::answer_status(response,
+                                  fail(Code::kUnavailable, "the node has not started yet"));
   auth_.check(std::move(request), response);
 }
 
@@ -184,6 +195,7 @@ void LogSite::on_drained(http::Response& response) {
   sessions_.on_drained(response);
   if (system_logs_ != nullptr) system_logs_->on_drained(response);
   if (images_ != nullptr) images_->on_drained(response);
+  if (volumes_ != nullptr) volumes_->on_drained(response);
 }
 
 void LogSite::on_gone(http::Response& response) {
@@ -193,6 +205,7 @@ void LogSite::on_gone(http::Response& response) {
   sessions_.on_gone(response);
   if (system_logs_ != nullptr) system_logs_->on_gone(response);
   if (images_ != nullptr) images_->on_gone(response);
+  if (volumes_ != nullptr) volumes_->on_gone(response);
 }
 
 }  // namespace coracle::nodeapi

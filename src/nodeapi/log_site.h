@@ -24,6 +24,7 @@ namespace coracle::nodeapi {
 class ImageHandler;
 class NodePages;
 class SystemLogs;
+class VolumeHandler;
 
 class LogSite final : public http::Site, KubeletAuth::Listener {
  public:
@@ -35,6 +36,7 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
 
   void open(node::Agent& agent) { agent_ = &agent; }
   void share_images(std::unique_ptr<ImageHandler> images);
+  void serve_volumes(std::unique_ptr<VolumeHandler> volumes);
   void on_request(http::Request&& request, http::Response& response) override;
   void on_drained(http::Response& response) override;
   void on_gone(http::Response& response) override;
@@ -62,6 +64,7 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   std::unique_ptr<SystemLogs> system_logs_;
   streams::AgentSessions sessions_;
   std::unique_ptr<ImageHandler> images_;
+  std::unique_ptr<VolumeHandler> volumes_;
   std::map<http::Response*, std::unique_ptr<Tail>> tails_;
 };
 

@@ -29,11 +29,14 @@ class Transfers::ReadJob final : public port::Job {
 
  private:
   void done() override {
+    if (const size_t held = source_->memory_bytes()) response_.hold(held);
     if (!chunk_.empty()) response_.write(chunk_);
     if (got_ && *got_ > 0) return owner_.begin(response_, std::move(source_));
-    if (!got_) LOG(kWarn, "nodeapi: cannot send a file", kv("error", got_.error().message));
     owner_.transfers_.erase(&response_);
-    response_.finish();
+    if (got_) return response_.finish();
+    LOG(kWarn, "nodeapi: cannot send a file", kv("error", got_.error().message));
+    owner_.last_error_ = got_.error().message;
+    response_.abort();
   }
 
   Transfers& owner_;
@@ -46,6 +49,12 @@ class Transfers::ReadJob final : public port::Job {
 void Transfers::begin(http::Response& response, std::unique_ptr<node::ByteSource> source) {
   transfers_[&response].source = std::move(source);
   on_drained(response);
+}
+
+void Transfers::abort_all() {
+  for (const auto& [response, transfer] : transfers_)
+    response->abort();
+  transfers_.clear();
 }
 
 void Transfers::on_drained(http::Response& response) {

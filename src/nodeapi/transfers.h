@@ -15,10 +15,12 @@ class Transfers {
  public:
   explicit Transfers(port::JobQueue& job_queue) : job_queue_(job_queue) {}
 
-  // The response has started. It is finished at the end of the source, or when that fails.
+  // The response has started. It is finished at the end of the source, and aborted if that fails.
   void begin(http::Response& response, std::unique_ptr<node::ByteSource> source);
   void on_drained(http::Response& response);
   void on_gone(http::Response& response) { transfers_.erase(&response); }
+  void abort_all();
+  const std::string& last_error() const { return last_error_; }
   size_t size() const { return transfers_.size(); }
 
  private:
@@ -30,6 +32,7 @@ class Transfers {
 
   port::JobQueue& job_queue_;
   std::map<http::Response*, Transfer> transfers_;
+  std::string last_error_;
 };
 
 }  // namespace coracle::nodeapi

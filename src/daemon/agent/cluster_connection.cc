@@ -77,6 +77,7 @@ Result<> ClusterConnection::use_certificate() {
 void ClusterConnection::on_node_started(node::Agent& agent) {
   if (!state_.config.disable_image_sharing)
     node().kubelet().share_images(client(), agent, identity_.authority_pem, identity_.own);
+  node().kubelet().serve_volumes(agent, identity_.authority_pem, identity_.own);
 }
 
 void ClusterConnection::on_connection(bool up) {

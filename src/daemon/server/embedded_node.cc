@@ -54,6 +54,7 @@ Result<> EmbeddedNode::start() {
   if (!state_.options().disable_image_sharing)
     kubelet_.share_images(node_client_, agent, state_.identity.ca_bundle,
                           state_.identity.kubelet_client);
+  kubelet_.serve_volumes(agent, state_.identity.ca_bundle, state_.identity.kubelet_client);
   kubelet_.serve(agent);
   cache_ = std::make_unique<cluster::NodeCache>(
       cluster::NodeCache::Context{*state_.store, state_.vault, platform.clock(), platform.disk(),

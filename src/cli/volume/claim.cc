@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/volume/claim.h"
+
+#include "api/pod/claims.h"
+#include "api/pod/node_terms.h"
+#include "base/bytes.h"
+#include "cli/cli.h"
+#include "cli/pause.h"
+
+namespace coracle::cli {
+namespace {
+
+constexpr Duration kBindingPoll = milliseconds(200);
+constexpr size_t kBindingPollsMax = 300;
+
+std::string_view controller_kind(json::Node object) {
+  for (const json::Node owner : object["metadata"]["ownerReferences"]) {
+    if (owner["controller"].boolean()) return owner["kind"].string();
+  }
+  return {};
+}
+
+}  // namespace
+
+Error refused(std::initializer_list<std::string_view> parts) {
+  return fail(Code::kConflict, join(parts));
+}
+
+Claim::Claim(VolumeApi& api, std::string_view ns, std::string name)
+    : api_(api),
+      name_(std::move(name)),
+      namespace_path_("/api/v1/namespaces/" + http::percent_encode(ns)),
+      path_(join({namespace_path_, "/persistentvolumeclaims/", http::percent_encode(name_)})) {}
+
+Result<> Claim::load() {
+  TRY(api_.get(path_, claim_));
+  if (!nodes_.root) TRY(api_.get("/api/v1/nodes", nodes_));
+  const std::string_view phase = claim_.root["status"]["phase"].string();
+  if (phase == "Lost") return refused({"the claim has lost its volume; create the claim again"});
+  if (phase != "Bound") return {};
+  TRY(api_.get_volume(claim_.root["spec"]["volumeName"].string(), volume_));
+  const std::string_view type = api::unsupported_volume_type(volume());
+  if (type.empty()) return {};
+  return refused({type, " volumes are not supported"});
+}
+
+Result<> Claim::bind_on(std::string_view node) {
+  json::Tree tree;
+  tree.make_object().object("metadata").object("annotations").set(api::kSelectedNode, node);
+  TRY(api_.patch(path_, tree.root()));
+  for (size_t polls = 0; !volume(); ++polls) {
+    if (polls == kBindingPollsMax)
+      return refused({"the claim stays Pending; see `kubectl describe pvc ", name_, "`"});
+    pause(api_.machine(), kBindingPoll);
+    TRY(load());
+  }
+  return {};
+}
+
+Result<> Claim::check_readable() {
+  if (!volume()) return refused({"the claim is Pending, and has no data yet"});
+  if (!node())
+    return refused({"node ", node_name(), " does not exist; import an archive with --to NODE"});
+  Document status;
+  return api_.get_status(node_name(), object_name(volume()), status);
+}
+
+Result<> Claim::check_target(std::string_view node, bool is_forced) {
+  json::Node target;
+  for (const json::Node each : nodes_.root["items"]) {
+    if (object_name(each) == node) target = each;
+  }
+  if (!is_node_ready(target))
+    return refused({"node ", node, target ? " is not ready" : " does not exist",
+                    "; name another one with --to"});
+  if (controller_kind(claim_.root) == "Pod" || claim_.root["metadata"]["deletionTimestamp"])
+    return refused({"the claim is ephemeral or being deleted, and would end with its Pod"});
+  if (volume() && node != node_name() && !api::is_movable(volume()))
+    return refused({"only volumes of the local-path provisioner can change their node"});
+  Document answer;
+  TRY(api_.get_status(node, name_, answer));
+  if (is_forced) return {};
+  TRY(api_.get(namespace_path_ + "/pods", answer));
+  for (const json::Node pod : answer.root["items"]) {
+    if (api::is_bound_user(pod, name_) && !pod["metadata"]["deletionTimestamp"])
+      TRY(check_pod(pod, target));
+  }
+  return {};
+}
+
+Result<> Claim::check_pod(json::Node pod, json::Node target) const {
+  const json::Node spec = pod["spec"];
+  const bool moves = spec["nodeName"].string() != object_name(target);
+  std::string_view problem;
+  if (moves && (!api::node_suits(spec, target) ||
+                !api::tolerates_node(spec, target, "NoSchedule|NoExecute")))
+    problem = " cannot run on that node, because of a selector, an affinity or a taint";
+  if (controller_kind(pod).empty() && (moves || api::has_mounted_volumes(pod)))
+    problem = " would be deleted, and no controller creates it again";
+  if (!problem.empty())
+    return refused({"Pod ", object_name(pod), problem, "; --force overrides this"});
+  if (moves && api::claims_of(pod).size() > 1)
+    print_error(join({"warning: Pod ", object_name(pod),
+                      " stays Pending until all its local claims are on one node\n"}));
+  return {};
+}
+
+}  // namespace coracle::cli

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The subcommands of `coracle volume`, one in each file.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "cli/volume/claim.h"
+#include "config/config.h"
+#include "node/image/source.h"
+
+namespace coracle::cli {
+
+struct ArchiveInput {
+  std::unique_ptr<node::ByteSource> bytes;  // An error, even at the very end, fails the import.
+  uint64_t size = 0;                        // 0: unknown
+};
+
+Result<> list_claims(VolumeApi& api, const Config& config);
+Result<> export_claim(VolumeApi& api, Claim& claim, const std::string& path);
+Result<> import_claim(VolumeApi& api,
+                      Claim& claim,
+                      const ArchiveInput& input,
+                      const Config& config);
+Result<> move_claim(VolumeApi& api, Claim& claim, const Config& config);
+
+}  // namespace coracle::cli

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/volume/transfer.h"
+
+#include "base/backoff.h"
+#include "base/bytes.h"
+#include "cli/cli.h"
+#include "cli/pause.h"
+#include "cli/printable.h"
+#include "cli/progress_bar.h"
+
+namespace coracle::cli {
+namespace {
+
+constexpr Backoff kTransferPoll(milliseconds(50), seconds(1));
+constexpr size_t kFailedPollsMax = 30;
+
+}  // namespace
+
+// A forced import takes over from any transfer, also from one whose target was lost.
+Result<> Transfer::begin(api::TransferKind kind, std::string_view to) {
+  char id[8];
+  api_.machine().random().fill(id, sizeof id);
+  const api::VolumeTransfer wanted{kind, api::TransferPhase::kCopying, hex({id, sizeof id}),
+                                   std::string(claim_.node_name()), std::string(to)};
+  while (true) {
+    TRY(api_.get_volume(volume_name_, volume_));
+    const api::VolumeTransfer other = api::transfer_of(volume_.root);
+    if (!json::equal(volume_.root["spec"], claim_.volume()["spec"]))
+      return refused({"the volume has just changed; try again"});
+    if (other.needs_target() && kind != api::TransferKind::kReplace)
+      return refused({"a transfer to node ", other.to,
+                      " is under way; to cancel it, move the claim to ", other.from});
+    const json::Node lock = volume_.root["metadata"]["annotations"][api::kTransferLock];
+    if (lock && !other.needs_target()) return refused({"the volume is locked: ", lock.string()});
+    state_ = wanted;
+    Result<> recorded = api_.record(volume_.root, state_);
+    if (recorded || api_.session().status() != 409) return recorded;
+  }
+}
+
+Result<> Transfer::refresh() {
+  for (size_t failures = 0;; ++failures) {
+    const Result<> got = api_.get_volume(volume_name_, volume_);
+    if (got) break;
+    if (failures == kFailedPollsMax || api_.session().status() == 404)
+      return refused({got.error().message, "; `coracle volume ls` shows the outcome"});
+    pause(api_.machine(), seconds(1));
+  }
+  const api::VolumeTransfer now = api::transfer_of(volume_.root);
+  if (now.id != state_.id || now.phase == api::TransferPhase::kUnknown)
+    return refused({"another command has taken over"});
+  state_.phase = now.phase;
+  if (now.phase == api::TransferPhase::kFailed) return refused({now.error});
+  return {};
+}
+
+Result<> Transfer::wait_for_target() {
+  Backoff poll = kTransferPoll;
+  for (size_t polls = 0; polls < kFailedPollsMax; ++polls) {
+    Document status;
+    TRY(api_.get_status(state_.to, volume_name_, status));
+    if (status.root["id"].string() == state_.id) return {};
+    pause(api_.machine(), poll.next());
+    TRY(refresh());
+  }
+  return refused({"node ", state_.to, " does not begin the import"});
+}
+
+Result<> Transfer::wait_until_completed() {
+  ProgressBar progress;
+  std::string shown;
+  for (Backoff poll = kTransferPoll;; pause(api_.machine(), poll.next())) {
+    TRY(refresh());
+    if (state_.phase == api::TransferPhase::kCompleted) return {};
+    Document status;
+    const Result<> got = api_.get_status(state_.to, volume_name_, status);
+    const std::string_view obstacle = got ? status.root["obstacle"].string() : got.error().message;
+    const std::string line = join(
+        {api::phase_name(state_.phase), obstacle.empty() ? "" : ": ", printable(obstacle), "\n"});
+    if (line != shown) {
+      progress.erase();
+      print_error(shown = line);
+      poll.reset();
+    }
+    progress.show_bytes(static_cast<uint64_t>(status.root["receivedBytes"].integer()), 0);
+  }
+}
+
+Result<> Transfer::cancel(std::string_view reason) {
+  while (true) {
+    TRY(refresh());
+    if (!state_.can_be_cancelled())
+      return refused({"the claim has already switched to node ", state_.to});
+    state_.phase = api::TransferPhase::kFailed;
+    state_.error = reason;
+    Result<> recorded = api_.record(volume_.root, state_);
+    if (recorded || api_.session().status() != 409) return recorded;
+  }
+}
+
+}  // namespace coracle::cli

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Makes the directory of a volume accessible for as long as this object lives. Its owner keeps it
+// until all jobs that use the path have ended.
+#pragma once
+
+#include <string>
+
+#include "nodeapi/volume/volume_host.h"
+
+namespace coracle::nodeapi {
+
+class ClaimDirectory {
+ public:
+  class Listener {
+   public:
+    // Once for each open(), and never from inside it. The directory itself need not exist.
+    virtual void on_directory_opened(const Result<std::string>& path) = 0;
+
+   protected:
+    ~Listener() = default;
+  };
+
+  ClaimDirectory(const VolumeHost& host, port::JobQueue& queue, Listener& listener)
+      : host_(host),
+        queue_(queue),
+        listener_(listener) {}
+
+  // For a volume that is on another node or gone, it is the place in this node's data directory.
+  void open(const std::string& volume);
+  bool is_opening() const { return jobs_.is_pending(); }
+
+ private:
+  const VolumeHost& host_;
+  port::JobQueue& queue_;
+  Listener& listener_;
+  port::JobHandle jobs_;
+};
+
+}  // namespace coracle::nodeapi

@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "nodeapi/volume/receive_job.h"
+
+#include <algorithm>
+
+#include "base/backoff.h"
+#include "base/bytes.h"
+#include "node/image/layer.h"
+#include "nodeapi/volume/mirror.h"
+#include "nodeapi/volume/staging.h"
+
+namespace coracle::nodeapi {
+namespace {
+
+constexpr Duration kSourceRetry = milliseconds(200);
+constexpr Duration kUploadSilenceMax = minutes(10);
+// Live passes are repeated until one is this short, because the last one takes about as long.
+constexpr Duration kShortPass = seconds(2);
+constexpr size_t kLivePassesMax = 3;
+
+struct JobLink {
+  port::Job& job;
+  port::JobContext& context;
+  ReceiveListener& listener;
+};
+
+Error step_cancelled() {
+  return fail(Code::kUnavailable, "cancelled");
+}
+
+// The archive of an import. It arrives in frames behind their 32-bit length, and an empty frame
+// says that the command has read its input to the end without an error.
+class UploadSource final : public node::ByteSource {
+ public:
+  explicit UploadSource(const JobLink& link) : link_(link) {}
+
+  Result<size_t> read(char* out, size_t bytes) override {
+    if (frame_left_ == 0 && !has_ended_) {
+      char length[4];
+      for (size_t got = 0; got < sizeof length;)
+        got += TRY(receive(length + got, sizeof length - got));
+      frame_left_ = get_u32(length);
+      has_ended_ = frame_left_ == 0;
+    }
+    if (has_ended_) return size_t{0};
+    Result<size_t> got = receive(out, std::min(bytes, frame_left_));
+    if (got) frame_left_ -= *got;
+    return got;
+  }
+
+ private:
+  Result<size_t> receive(char* out, size_t bytes) {
+    Backoff pause(milliseconds(1), milliseconds(200));
+    for (Duration waited; used_ == buffer_.size(); waited = waited + pause.next()) {
+      if (waited > kUploadSilenceMax)
+        return fail(Code::kTimeout, "no data have arrived for 10 minutes");
+      TRY(link_.context.wait(pause.delay()));
+      Result<std::string> taken = step_cancelled();
+      link_.job.call_on_loop([&] { taken = link_.listener.take_uploaded(); });
+      buffer_ = TRY(std::move(taken));
+      used_ = 0;
+    }
+    const size_t count = buffer_.copy(out, bytes, used_);
+    used_ += count;
+    return count;
+  }
+
+  const JobLink link_;
+  std::string buffer_;
+  size_t used_ = 0;
+  size_t frame_left_ = 0;
+  bool has_ended_ = false;
+};
+
+// The source of a move. It answers 409 until it has seen the same version of the volume and, for
+// the last pass, until the claim's Pods have ended.
+class SourceClient final : public SyncPeer, http::TlsPolicy {
+ public:
+  SourceClient(const JobLink& link, const ReceiveStep& step)
+      : link_(link),
+        step_(step),
+        client_(link.context, {}, *this, {}) {}
+
+  Result<std::string> ask(std::string_view request, std::string_view body) override {
+    http::ClientRequest message;
+    message.method = "POST";
+    message.url.host = step_.source.host;
+    message.url.port = step_.source.port;
+    message.url.target = join({api::kVolumesPath, step_.volume, "/", request,
+                               "?version=", std::to_string(step_.version),
+                               "&phase=", api::phase_name(step_.transfer.phase)});
+    message.body = body;
+    while (true) {
+      Result<std::string> answer = exchange(message).with("node " + step_.transfer.from);
+      const auto report = [&] {
+        link_.listener.on_received(answer ? answer->size() : 0,
+                                   answer ? std::string_view() : answer.error().message);
+      };
+      if (!link_.job.call_on_loop(report)) return step_cancelled();
+      if (answer || answer.error().code != Code::kConflict) return answer;
+      TRY(link_.context.wait(kSourceRetry));
+    }
+  }
+
+ private:
+  Result<http::TlsClientOptions> tls_options(const http::Url&) override { return step_.tls; }
+  Result<std::string> exchange(const http::ClientRequest& message) {
+    const int status = TRY(client_.send(message)).status;
+    Result<std::string> body = client_.read_whole(kSyncResponseBytesMax);
+    if (!body || status == 200) return body;
+    json::Tree tree;
+    const Result<json::Node> refusal = tree.parse(*body);
+    const Code code = status == 409                    ? Code::kConflict
+                      : status == 429 || status == 503 ? Code::kUnavailable
+                                                       : Code::kInternal;
+    return fail(code, std::string(refusal ? (*refusal)["message"].string() : *body));
+  }
+
+  const JobLink link_;
+  const ReceiveStep& step_;
+  http::BlockingClient client_;
+};
+
+class ReceiveJob final : public port::Job {
+ public:
+  ReceiveJob(port::Disk& disk,
+             port::JobContext& context,
+             std::unique_ptr<const ReceiveStep> step,
+             ReceiveListener& listener)
+      : Job(port::IfCancelled::kSkip),
+        disk_(disk),
+        link_{*this, context, listener},
+        step_(std::move(step)),
+        staging_(disk, step_->path, step_->transfer.id) {}
+
+ private:
+  void run() override { outcome_ = run_phase(); }
+  void done() override { link_.listener.on_step_done(outcome_); }
+  Result<> run_phase();
+  Result<> import_archive();
+  Result<> copy_live();
+  Result<> copy_final();
+  Result<> mirror(SyncPeer& source, MirrorPass pass, bool has_earlier_pass);
+  node::SpaceGuard space_guard() {
+    const std::string& directory = staging_.directory();
+    return {disk_, directory,
+            node::space_reserve(disk_, {.directory = directory, .eviction = step_->eviction})};
+  }
+
+  port::Disk& disk_;
+  const JobLink link_;
+  const std::unique_ptr<const ReceiveStep> step_;
+  Staging staging_;
+  Result<> outcome_;
+};
+
+Result<> ReceiveJob::run_phase() {
+  const api::VolumeTransfer& transfer = step_->transfer;
+  if (transfer.phase == api::TransferPhase::kNone) {
+    if (step_->removes_claim) TRY(staging_.set_claim_aside(OldData::kDelete));
+    return staging_.remove();
+  }
+  // On another node than the claim's, a directory is a copy that an earlier import has left.
+  const bool replaces = transfer.from == transfer.to;
+  if (transfer.phase == api::TransferPhase::kInstalling)
+    return staging_.install(replaces ? OldData::kDelete : OldData::kKeep);
+  const bool is_copying = transfer.phase == api::TransferPhase::kCopying;
+  if (transfer.kind == api::TransferKind::kMove) return is_copying ? copy_live() : copy_final();
+  if (transfer.kind == api::TransferKind::kImport && replaces) TRY(staging_.check_claim_is_empty());
+  return is_copying ? import_archive() : staging_.check_sealed();
+}
+
+Result<> ReceiveJob::import_archive() {
+  TRY(staging_.remove());
+  TRY(staging_.prepare());
+  const std::unique_ptr<port::Tree> tree = TRY(staging_.open_copy());
+  UploadSource archive(link_);
+  node::SpaceGuard space = space_guard();
+  TRY(node::unpack_volume(archive, *tree, space));
+  return staging_.seal();
+}
+
+Result<> ReceiveJob::copy_live() {
+  TRY(staging_.prepare());
+  SourceClient source(link_, *step_);
+  for (size_t pass = 0; pass < kLivePassesMax; ++pass) {
+    const Mono began = link_.context.now();
+    TRY(mirror(source, MirrorPass::kLive, pass > 0));
+    TRY(disk_.sync_file_system(staging_.directory()));
+    if (link_.context.now() - began < kShortPass) break;
+  }
+  return {};
+}
+
+Result<> ReceiveJob::copy_final() {
+  SourceClient source(link_, *step_);
+  for (const MirrorPass pass : {MirrorPass::kFinal, MirrorPass::kVerify})
+    TRY(mirror(source, pass, true));
+  return staging_.seal();
+}
+
+Result<> ReceiveJob::mirror(SyncPeer& source, MirrorPass pass, bool has_earlier_pass) {
+  const std::unique_ptr<port::Tree> tree = TRY(staging_.open_copy());
+  VerifiedFiles verified;
+  TRY(verified.open(disk_, staging_.directory() + "/verified", has_earlier_pass));
+  node::SpaceGuard space = space_guard();
+  return mirror_claim(source, {*tree, verified, space}, pass);
+}
+
+}  // namespace
+
+std::unique_ptr<port::Job> make_receive_job(port::Disk& disk,
+                                            port::JobContext& context,
+                                            std::unique_ptr<const ReceiveStep> step,
+                                            ReceiveListener& listener) {
+  return std::make_unique<ReceiveJob>(disk, context, std::move(step), listener);
+}
+
+}  // namespace coracle::nodeapi

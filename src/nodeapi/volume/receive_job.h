@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The blocking work of the target of a transfer in one phase.
+#pragma once
+
+#include <string>
+
+#include "api/pod/volume_transfer.h"
+#include "node/image/node_images.h"
+#include "node/image/peer/peer_client.h"
+#include "port/jobs.h"
+
+namespace coracle::nodeapi {
+
+struct ReceiveStep {
+  std::string volume;
+  uint64_t version = 0;  // of the PersistentVolume
+  std::string path;
+  api::VolumeTransfer transfer;    // Without a phase, the staging directory is removed,
+  bool removes_claim = false;      // and with this the claim's too.
+  node::Thresholds eviction = {};  // A copy stops short of them.
+  port::Endpoint source;
+  http::TlsClientOptions tls;
+};
+
+// All of it is called on the loop.
+class ReceiveListener {
+ public:
+  // `obstacle` is what the job waits for, if anything.
+  virtual void on_received(size_t bytes, std::string_view obstacle) = 0;
+  virtual Result<std::string> take_uploaded() = 0;  // empty: nothing has arrived
+  // kUnavailable and kTimeout are failures of the network or the source that may pass.
+  virtual void on_step_done(const Result<>& outcome) = 0;
+
+ protected:
+  ~ReceiveListener() = default;
+};
+
+std::unique_ptr<port::Job> make_receive_job(port::Disk& disk,
+                                            port::JobContext& context,
+                                            std::unique_ptr<const ReceiveStep> step,
+                                            ReceiveListener& listener);
+
+}  // namespace coracle::nodeapi

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "nodeapi/volume/tree_walk.h"
+
+#include <utility>
+
+#include "base/bytes.h"
+#include "node/image/layer_stack.h"
+#include "node/image/volume_entry.h"
+
+namespace coracle::nodeapi {
+namespace {
+
+constexpr size_t kLinkedFileBytes = 160;  // beside its path
+constexpr size_t kAttributeBytesMax = 128 * 1024;
+constexpr size_t kEntryAttemptsMax = 1000;
+// In the order of port::FileType.
+constexpr node::TarType kTarTypes[] = {node::TarType::kFile,        node::TarType::kDirectory,
+                                       node::TarType::kSymlink,     node::TarType::kCharacterDevice,
+                                       node::TarType::kBlockDevice, node::TarType::kFifo};
+
+Error unsupported_entry(std::string_view path, const char* what) {
+  return fail(Code::kBadRequest, join({path.substr(0, 200), ": ", what}));
+}
+
+}  // namespace
+
+Result<bool> TreeWalk::next(ClaimEntry& entry) {
+  while (!has_started_ || !directories_.empty()) {
+    entry = {};
+    if (std::exchange(has_started_, true)) {
+      attempts_ = std::exchange(repeats_, false) ? attempts_ + 1 : 0;
+      const std::string name = attempts_ > 0 ? directories_.position() : TRY(directories_.peek());
+      if (name.empty()) {
+        directories_.leave();
+        continue;
+      }
+      directories_.move_to(name);
+      entry.name = node::child_path(directories_.path(), name);
+    }
+    const Result<> described = describe(entry);
+    if (described) return true;
+    if (entry.name.empty() || !has_vanished(described.error())) return described.error();
+    repeats_ = attempts_ == 0;
+  }
+  return false;
+}
+
+Result<> TreeWalk::describe(ClaimEntry& entry) {
+  last_key_.clear();
+  if (entry.name.size() > kClaimPathBytesMax)
+    return unsupported_entry(entry.name, "a path of more than 4090 bytes is not supported");
+  if (attempts_ > kEntryAttemptsMax)
+    return unsupported_entry(entry.name, "it is replaced faster than it can be opened");
+  const port::FileStat stat = TRY(tree_.stat(entry.name));
+  if (stat.type == port::FileType::kSocket) return fail(Code::kNotFound, {});
+  entry.type = kTarTypes[static_cast<size_t>(stat.type)];
+  entry.mode = stat.mode;
+  entry.uid = stat.uid;
+  entry.gid = stat.gid;
+  entry.size = stat.type == port::FileType::kFile ? stat.size : 0;
+  entry.modified = stat.modified;
+  entry.device_major = stat.device_major;
+  entry.device_minor = stat.device_minor;
+  entry.inode = stat.inode;
+  entry.changed = stat.changed;
+  entry.is_sparse = stat.allocated < entry.size;
+  if (stat.type == port::FileType::kSymlink) entry.link = TRY(tree_.read_link(entry.name));
+  entry.attributes = TRY(node::portable_attributes(tree_, entry.name));
+  size_t attribute_bytes = 0;
+  for (const auto& [name, value] : entry.attributes)
+    attribute_bytes += name.size() + value.size();
+  if (entry.attributes.size() > node::kTarAttributesMax || attribute_bytes > kAttributeBytesMax)
+    return unsupported_entry(entry.name,
+                             "more than 64 extended attributes, or 128 KiB, are not supported");
+  if (entry.size > node::kTarFileBytesMax)
+    return unsupported_entry(entry.name, "a file of more than 1 TiB is not supported");
+  if (stat.type == port::FileType::kDirectory)
+    directories_.enter(entry.name);
+  else if (stat.links > 1 &&
+           stat.type != port::FileType::kCharacterDevice)  // a whiteout of overlayfs
+    return resolve_hard_link(entry, stat);
+  return {};
+}
+
+// The time is part of the key because a new file may get the inode of a deleted one.
+Result<> TreeWalk::resolve_hard_link(ClaimEntry& entry, const port::FileStat& stat) {
+  for (const uint64_t each : {stat.inode, stat.file_system, static_cast<uint64_t>(stat.changed.ns)})
+    put_u64(last_key_, each);
+  Linked& first = linked_[last_key_];
+  if (first.path.empty()) {
+    first = {entry.name, stat.links - 1};
+    link_bytes_ += kLinkedFileBytes + entry.name.size();
+    if (link_bytes_ <= link_bytes_max_) return {};
+    return unsupported_entry(
+        entry.name, "too many files have hard links; raise memory-budget on the claim's node");
+  }
+  entry.type = node::TarType::kHardLink;
+  entry.link = first.path;
+  entry.size = 0;
+  entry.attributes.clear();
+  if (--first.links_left == 0) forget_last_link();
+  return {};
+}
+
+void TreeWalk::repeat_last() {
+  forget_last_link();
+  repeats_ = true;
+}
+
+void TreeWalk::forget_last_link() {
+  const auto found = linked_.find(last_key_);
+  if (found == linked_.end()) return;
+  link_bytes_ -= kLinkedFileBytes + found->second.path.size();
+  linked_.erase(found);
+}
+
+}  // namespace coracle::nodeapi

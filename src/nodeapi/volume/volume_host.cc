@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "nodeapi/volume/volume_host.h"
+
+#include "base/bytes.h"
+
+namespace coracle::nodeapi {
+
+VolumeView VolumeHost::view(std::string_view volume) const {
+  const api::State& state = node.client.state();
+  VolumeView view;
+  view.object = state.get(api::kPersistentVolume, {}, volume);
+  if (!view.object) {
+    if (!state.lacks(api::kPersistentVolume, {}, volume))
+      view.transfer.phase = api::TransferPhase::kUnknown;
+    return view;
+  }
+  json::Tree tree;
+  json::Tree node_tree;
+  const json::Node root = view.object->parse(tree);
+  const api::ObjectRef self = state.get(api::kNode, {}, name());
+  view.transfer = api::transfer_of(root);
+  view.unsupported_type = api::unsupported_volume_type(root);
+  view.is_served_here = self && api::is_served_by(root, self->parse(node_tree));
+  view.is_movable = api::is_movable(root);
+  view.is_released = view.object->deleting() && root["status"]["phase"].string() != "Bound";
+  view.is_locked = bool{root["metadata"]["annotations"][api::kTransferLock]};
+  return view;
+}
+
+std::string VolumeHost::storage_path(std::string_view volume) const {
+  return join({node.options.storage_directory(), "/", volume});
+}
+
+bool VolumeHost::is_in_use(const std::string& volume) const {
+  return !volume.empty();
+}
+
+}  // namespace coracle::nodeapi
