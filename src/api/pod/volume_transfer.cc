@@ -75,9 +75,9 @@ void write_transfer(json::Node patch, const VolumeTransfer& transfer) {
   if (!transfer.error.empty()) record.set("error", transfer.error);
   const json::Node annotations = patch.object("metadata").object("annotations");
   annotations.set(kTransferAnnotation, json::write(record));
-  annotations.set_null(kTransferLock);
+  annotations.set_null(kVolumeLocked);
   if (!transfer.locks_volume()) return;
-  annotations.set(kTransferLock,
+  annotations.set(kVolumeLocked,
                   join({"the claim is being ",
                         transfer.kind == TransferKind::kMove ? "moved to" : "imported on", " node ",
                         transfer.to, "; see `coracle volume ls`"}));
@@ -86,8 +86,8 @@ void write_transfer(json::Node patch, const VolumeTransfer& transfer) {
 bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_view node) {
   const VolumeTransfer before = transfer_of(old_volume);
   const VolumeTransfer after = transfer_of(volume);
-  const bool was_locked{old_volume["metadata"]["annotations"][kTransferLock]};
-  const bool is_locked{volume["metadata"]["annotations"][kTransferLock]};
+  const bool was_locked{old_volume["metadata"]["annotations"][kVolumeLocked]};
+  const bool is_locked{volume["metadata"]["annotations"][kVolumeLocked]};
   return before.to == node && after.to == node && after.id == before.id &&
          after.kind == before.kind && after.from == before.from &&
          may_target_advance(before.phase, after.phase) && is_locked == after.locks_volume() &&

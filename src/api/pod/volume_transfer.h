@@ -12,7 +12,6 @@
 namespace coracle::api {
 
 inline constexpr std::string_view kTransferAnnotation = "coracle.io/transfer";
-inline constexpr std::string_view kTransferLock = "coracle.io/locked";
 inline constexpr std::string_view kVolumesPath = "/volumes/";  // of the kubelet API
 inline constexpr std::string_view kUploadProtocol = "volume.coracle.io/1";
 

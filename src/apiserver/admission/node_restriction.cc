@@ -203,7 +203,7 @@ bool only_advances_transfer(const Request& request, std::string_view node) {
   return api::is_step_of_target(request.old, request.object, node) &&
          !differs_except(request.object["metadata"]["annotations"],
                          request.old["metadata"]["annotations"],
-                         join({api::kTransferAnnotation, ",", api::kTransferLock})) &&
+                         join({api::kTransferAnnotation, ",", api::kVolumeLocked})) &&
          !changes_metadata_except(request, "annotations") &&
          !differs_except(request.object, request.old, "apiVersion,kind,metadata");
 }

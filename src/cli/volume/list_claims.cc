@@ -28,7 +28,7 @@ std::string claim_state(json::Node claim, json::Node volume, json::Node node) {
   const json::Node annotations = volume["metadata"]["annotations"];
   std::string state(
       annotations["coracle.io/replication-status"].string(claim["status"]["phase"].string()));
-  if (annotations[api::kTransferLock]) state = "Locked";
+  if (annotations[api::kVolumeLocked]) state = "Locked";
   if (node ? !is_node_ready(node) : api::is_movable(volume))
     state = node ? "NodeNotReady" : "NodeDeleted";
   if (transfer.phase == api::TransferPhase::kFailed)

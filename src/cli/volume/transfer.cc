@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/volume/transfer.h"
 
+#include "api/pod/claims.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
@@ -30,7 +31,7 @@ Result<> Transfer::begin(api::TransferKind kind, std::string_view to) {
     if (other.needs_target() && kind != api::TransferKind::kReplace)
       return refused({"a transfer to node ", other.to,
                       " is under way; to cancel it, move the claim to ", other.from});
-    const json::Node lock = volume_.root["metadata"]["annotations"][api::kTransferLock];
+    const json::Node lock = volume_.root["metadata"]["annotations"][api::kVolumeLocked];
     if (lock && !other.needs_target()) return refused({"the volume is locked: ", lock.string()});
     state_ = wanted;
     Result<> recorded = api_.record(volume_.root, state_);

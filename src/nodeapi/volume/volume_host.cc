@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "nodeapi/volume/volume_host.h"
 
+#include "api/pod/claims.h"
 #include "base/bytes.h"
 
 namespace coracle::nodeapi {
@@ -23,7 +24,7 @@ VolumeView VolumeHost::view(std::string_view volume) const {
   view.is_served_here = self && api::is_served_by(root, self->parse(node_tree));
   view.is_movable = api::is_movable(root);
   view.is_released = view.object->deleting() && root["status"]["phase"].string() != "Bound";
-  view.is_locked = bool{root["metadata"]["annotations"][api::kTransferLock]};
+  view.is_locked = bool{root["metadata"]["annotations"][api::kVolumeLocked]};
   return view;
 }
 
@@ -32,7 +33,7 @@ std::string VolumeHost::storage_path(std::string_view volume) const {
 }
 
 bool VolumeHost::is_in_use(const std::string& volume) const {
-  return !volume.empty();
+  return node.volumes.is_in_use(volume);
 }
 
 }  // namespace coracle::nodeapi

@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash
+# needs: tar
+# GNU tar and `coracle volume` read each other's archives, a bad archive changes nothing, and a move loses no write.
+. "$TOP/tests/cluster/claims.sh"
+follower=$(one_other_than "$(leader)")
+use_server "$follower"
+mkdir -p "$WORK/$CASE"/{in/files,in/log,out}
+cd "$WORK/$CASE" || exit
+claim_tree fill in/files
+chown 7:8 in
+tar --xattrs --sparse -czf gnu.tgz -C in .
+
+create_claim db
+equal "a new claim" "$(claim_row db)" "- Pending"
+refuses "is Pending" volume export db -
+refuses "name one with --to" volume import db gnu.tgz
+refuses "node h9 does not exist" volume import db gnu.tgz --to h9
+volume import db gnu.tgz --to h4
+equal "an imported claim" "$(claim_row db)" "h4 Bound"
+on_h4=$(directory_of db 4)
+same_tree in "$on_h4"
+on "$follower" volume export db "$PWD/own.tar" -n "$NS"
+tar --xattrs --xattrs-include='*' -xpf own.tar -C out
+python3 -c 'import os; os.removexattr("out/files/shared/plain", "system.posix_acl_access")' || true  # GNU tar lets it be inherited.
+same_tree in out
+
+refuses "use --force" volume import db own.tar
+refuses "use --force" volume import db own.tar --to h5
+for bytes in 0 100000 -1024 -512; do
+  refuses "unexpected end of archive" volume import db - --force < <(head -c $bytes own.tar)
+done
+refuses "cannot import" volume import db - --force < <(head -c -4 gnu.tgz)
+refuses 'must not contain ".."' volume import db - --force < <(tar -cP -C in ../gnu.tgz)
+same_tree in "$on_h4"
+touch "$on_h4/replaced"
+volume import db - --force < own.tar
+same_tree in "$on_h4"
+eventually 20 test ! -e "$on_h4.transfer"
+
+# An export that fails half way says why, and leaves the earlier file.
+truncate -s 2T "$on_h4/too-large"
+cp own.tar earlier.tar
+refuses "too-large: a file of more than 1 TiB" volume export db own.tar
+cmp own.tar earlier.tar
+equal "files of the export" "$(echo own.tar*)" own.tar
+rm "$on_h4/too-large"
+
+kc create clusterrole "$NS" --verb='*' --resource=nodes/proxy
+kc create clusterrolebinding "$NS" --clusterrole="$NS" --user=monitor
+eventually 10 kc --as monitor get --raw /api/v1/nodes/h4/proxy/healthz
+refuses "only a cluster administrator" kc --as monitor get --raw "/api/v1/nodes/h4/proxy/volumes/$(volume_of db)/archive"
+refuses "immutable" kc patch pv "$(volume_of db)" -p '{"spec": {"local": {"path": "/mnt"}}}'
+
+for n in 4 5 "$follower"; do host "$n" "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h$n/data"; done
+start_counter db
+counts_on db 4
+kc cordon h5
+eventually 10 prints_other_than "" kc get node h5 -o 'jsonpath={.spec.taints}'
+refuses "Pod counter-0 cannot run on that node" volume move db --to h5
+kc uncordon h5
+volume move db --to "h$follower"
+counts_on db "$follower"
+eventually 20 test ! -e "$on_h4"
+
+# The last pass waits for the Pod, whose writes in the meantime arrive too.
+hold=$(directory_of db "$follower")/log/hold
+touch "$hold"
+volume move db --to h5 2> move.log &
+eventually 20 grep "waiting for the claim's Pods to end" move.log
+equal "a moving claim" "$(claim_row db)" "h$follower Stopping (move to h5)"
+refuses "under way" volume move db --to h4
+rm "$hold"
+wait $!
+counts_on db 5
+on_h5=$(directory_of db 5)
+same_tree in/files "$on_h5/files"
+kc delete statefulset/counter pvc/db "clusterrole/$NS" "clusterrolebinding/$NS"
+eventually 20 test ! -e "$on_h5"
