@@ -31,8 +31,8 @@ Result<std::string> serialize(const ClientRequest& request, const std::optional<
       return fail(Code::kBadRequest, join({"control character in the header ", each.name}));
     out += join({each.name, ": ", each.value, "\r\n"});
   }
-  if (!request.body.empty())
-    out += join({"Content-Length: ", std::to_string(request.body.size()), "\r\n"});
+  if (const size_t length = request.body.size() + request.borrowed_body.size(); length > 0)
+    out += join({"Content-Length: ", std::to_string(length), "\r\n"});
   return join({out, "\r\n", request.body});
 }
 
@@ -73,13 +73,14 @@ Result<ResponseHead> BlockingClient::send(const ClientRequest& request) {
   const bool head_only = request.method == "HEAD";
   std::unique_ptr<BlockingConnection> connection = take_kept(request.url.origin());
   if (connection != nullptr) {
-    Result<> exchanged = connection->exchange(bytes, head_only);
+    connection->set_deadline(request.deadline);
+    Result<> exchanged = connection->exchange(bytes, head_only, request.borrowed_body);
     if (!exchanged && exchanged.error().code == Code::kTimeout) return std::move(exchanged).error();
     if (!exchanged) connection.reset();
   }
   if (connection == nullptr) {
-    connection = TRY(connect(request.url, proxy));
-    TRY(connection->exchange(bytes, head_only));
+    connection = TRY(connect(request, proxy));
+    TRY(connection->exchange(bytes, head_only, request.borrowed_body));
   }
   ResponseHead head{connection->response().status(), connection->response().headers()};
   kept_.push_back({request.url.origin(), std::move(connection)});
@@ -98,12 +99,14 @@ std::unique_ptr<BlockingConnection> BlockingClient::take_kept(const std::string&
 }
 
 Result<std::unique_ptr<BlockingConnection>> BlockingClient::connect(
-    const Url& url, const std::optional<Url>& proxy) {
+    const ClientRequest& request, const std::optional<Url>& proxy) {
+  const Url& url = request.url;
   const Url& next = proxy ? *proxy : url;
   const std::string peer = join({proxy ? "proxy " : "", next.authority()});
   auto connection = std::make_unique<BlockingConnection>(
       worker_,
       TRY(worker_.connect({next.host, next.port}, kConnectTimeout).with("connect to " + peer)));
+  connection->set_deadline(request.deadline);
   if (!url.tls) return connection;
   if (proxy) TRY(open_tunnel(*connection, url, *proxy).with(peer));
   std::shared_ptr<const TlsClientContext> context;

@@ -36,6 +36,8 @@ struct ClientRequest {
   Url url;
   std::vector<Header> headers = {};
   std::string body = {};
+  std::string_view borrowed_body = {};  // instead of `body`; it is sent without a copy
+  std::optional<Mono> deadline = {};    // also for reading the response
 };
 
 struct ResponseHead {
@@ -66,7 +68,7 @@ class BlockingClient {
     std::unique_ptr<BlockingConnection> connection;
   };
   std::unique_ptr<BlockingConnection> take_kept(const std::string& origin);
-  Result<std::unique_ptr<BlockingConnection>> connect(const Url& url,
+  Result<std::unique_ptr<BlockingConnection>> connect(const ClientRequest& request,
                                                       const std::optional<Url>& proxy);
 
   port::JobContext& worker_;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "http/blocking_connection.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 #include "http/blocking_client.h"
 
@@ -9,6 +11,7 @@ namespace {
 
 constexpr Duration kIdleMax = seconds(15);  // NAT gateways drop idle connections silently
 constexpr Duration kHeadTimeMax = minutes(2);
+constexpr size_t kSendSliceBytes = 16 * 1024;
 
 Error closed_early() {
   return fail(Code::kUnavailable, "the server closed the connection");
@@ -38,14 +41,16 @@ Result<> BlockingConnection::start_tls(std::shared_ptr<const TlsClientContext> c
 // The session borrows records_ until it has consumed them or the next call copies the rest.
 Result<bool> BlockingConnection::receive_records() {
   tls_->keep_rest();
-  const size_t got = TRY(socket_->receive(records_.data(), records_.size(), kStalledAfter));
+  const Duration timeout = TRY(next_timeout());
+  const size_t got = TRY(socket_->receive(records_.data(), records_.size(), timeout));
   tls_->receive({records_.data(), got});
   return got > 0;
 }
 
 Result<bool> BlockingConnection::fill() {
+  const Duration timeout = TRY(next_timeout());
   size_t got = 0;
-  if (tls_ == nullptr) got = TRY(socket_->receive(plain_.data(), plain_.size(), kStalledAfter));
+  if (tls_ == nullptr) got = TRY(socket_->receive(plain_.data(), plain_.size(), timeout));
   while (tls_ != nullptr && (got = tls_->read(plain_.data(), plain_.size())) == 0) {
     if (tls_->state() == TlsSession::State::kFailed)
       return fail(Code::kUnavailable, tls_->explain_failure());
@@ -69,12 +74,35 @@ Result<ResponseParser::Step> BlockingConnection::next_step() {
   }
 }
 
-Result<> BlockingConnection::exchange(std::string_view request, bool head_only) {
+Result<Duration> BlockingConnection::next_timeout() const {
+  if (!deadline_) return kStalledAfter;
+  const Duration left = *deadline_ - worker_.now();
+  if (left <= Duration{}) return fail(Code::kTimeout, "the request timed out");
+  return std::min(left, kStalledAfter);
+}
+
+Result<> BlockingConnection::send(std::string_view bytes) {
+  const Duration timeout = TRY(next_timeout());
+  if (tls_ == nullptr) return socket_->send(bytes, timeout);
+  tls_->write(bytes);
+  return socket_->send(tls_->take_output(), timeout);
+}
+
+Result<> BlockingConnection::exchange(std::string_view request,
+                                      bool head_only,
+                                      std::string_view body) {
   parser_.restart(head_only);
   complete_ = false;
   body_ = {};
-  if (tls_ != nullptr) tls_->write(request);
-  TRY(socket_->send(tls_ != nullptr ? tls_->take_output() : std::string(request), kStalledAfter));
+  TRY(send(request));
+  for (size_t at = 0; at < body.size(); at += kSendSliceBytes) {
+    Result<> sent = send(body.substr(at, kSendSliceBytes));
+    if (sent) continue;
+    // A server that refuses a request may answer and close without reading the body.
+    is_send_broken_ = true;
+    if (sent.error().code == Code::kTimeout || !next_step() || parser_.status() < 300) return sent;
+    return {};
+  }
   TRY(next_step());
   return {};
 }
@@ -90,7 +118,7 @@ Result<size_t> BlockingConnection::read_body(char* out, size_t bytes) {
 }
 
 bool BlockingConnection::is_reusable() const {
-  return complete_ && parser_.keeps_alive() && unparsed_.empty() &&
+  return complete_ && !is_send_broken_ && parser_.keeps_alive() && unparsed_.empty() &&
          worker_.now() - completed_at_ < kIdleMax;
 }
 

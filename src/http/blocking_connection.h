@@ -4,6 +4,7 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "http/response_parser.h"
@@ -21,9 +22,10 @@ class BlockingConnection {
       : worker_(worker),
         socket_(std::move(socket)) {}
 
+  void set_deadline(std::optional<Mono> deadline) { deadline_ = deadline; }
   Result<> start_tls(std::shared_ptr<const TlsClientContext> context, Wall now);
   // Sends the request and reads the head of the response.
-  Result<> exchange(std::string_view request, bool head_only);
+  Result<> exchange(std::string_view request, bool head_only, std::string_view body = {});
   Result<size_t> read_body(char* out, size_t bytes);  // 0: the body is complete
 
   const ResponseParser& response() const { return parser_; }
@@ -31,6 +33,8 @@ class BlockingConnection {
   bool is_reusable() const;
 
  private:
+  Result<Duration> next_timeout() const;
+  Result<> send(std::string_view bytes);
   Result<bool> receive_records();
   Result<bool> fill();  // false: the peer has closed the connection
   Result<ResponseParser::Step> next_step();
@@ -41,6 +45,8 @@ class BlockingConnection {
   ResponseParser parser_;
   std::string_view unparsed_;  // in plain_
   std::string_view body_;      // in plain_
+  std::optional<Mono> deadline_;
+  bool is_send_broken_ = false;
   bool complete_ = false;
   Mono completed_at_;
   std::array<char, 16 * 1024> plain_;

@@ -42,6 +42,7 @@ class Http1 final : public Protocol, public Response, private RequestMemory::Lis
   size_t backlog() const override { return connection_.stream().unsent(); }
   Result<> vouch(const budget::Owner& owner) override { return memory_.vouch(owner); }
   bool reserve(size_t bytes) override { return memory_.reserve(bytes, started_); }
+  void wait_for_slow_reader() override { connection_.stream().wait_for_slow_reader(); }
   void hold(size_t bytes) override { memory_.hold(bytes); }
   bool upgrade(std::span<const Header> headers, Upgraded& to) override;
   void pause(bool paused) override { connection_.stream().pause(paused); }

@@ -46,6 +46,8 @@ class Response {
   virtual void finish() = 0;                  // the Response is gone after this
   // Instead of finish(), for a body that is incomplete: the client sees a transport error.
   virtual void abort() { finish(); }
+  // On HTTP/1.1, keeps a client that reads nothing for a minute. It is only for trusted ones.
+  virtual void wait_for_slow_reader() {}
   virtual bool is_started() const { return true; }  // by start() or upgrade(); finish() needs it
   virtual size_t backlog() const = 0;  // body bytes accepted and not yet sent; stay below
                                        // limits::kSendBufferBytesMax and wait for on_drained

@@ -48,6 +48,19 @@ std::string sha256(std::string_view bytes) {
   return digest.finish();
 }
 
+std::string hmac_sha256(std::string_view key, std::string_view text) {
+  constexpr size_t kBlock = 64;
+  std::string padded = key.size() > kBlock ? sha256(key) : std::string(key);
+  padded.resize(kBlock, '\0');
+  std::string inner;
+  std::string outer;
+  for (const char c : padded) {
+    inner += static_cast<char>(c ^ 0x36);
+    outer += static_cast<char>(c ^ 0x5c);
+  }
+  return sha256(outer + sha256(inner.append(text)));
+}
+
 bool equal_in_constant_time(std::string_view a, std::string_view b) {
   if (a.size() != b.size()) return false;  // lengths of digests and tokens are no secret
   volatile unsigned char different = 0;

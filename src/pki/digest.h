@@ -22,7 +22,8 @@ class Sha256 {
   std::unique_ptr<State> state_;
 };
 
-std::string sha256(std::string_view bytes);  // 32 raw bytes
+std::string sha256(std::string_view bytes);                            // 32 raw bytes
+std::string hmac_sha256(std::string_view key, std::string_view text);  // RFC 2104
 bool equal_in_constant_time(std::string_view a, std::string_view b);
 
 }  // namespace coracle::pki

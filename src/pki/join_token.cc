@@ -52,20 +52,6 @@ std::string random_letters(size_t count, port::Random& random) {
   return out;
 }
 
-// RFC 2104.
-std::string hmac_sha256(std::string_view key, std::string_view text) {
-  constexpr size_t kBlock = 64;
-  std::string padded = key.size() > kBlock ? sha256(key) : std::string(key);
-  padded.resize(kBlock, '\0');
-  std::string inner;
-  std::string outer;
-  for (const char c : padded) {
-    inner += static_cast<char>(c ^ 0x36);
-    outer += static_cast<char>(c ^ 0x5c);
-  }
-  return sha256(outer + sha256(inner.append(text)));
-}
-
 }  // namespace
 
 std::string JoinToken::text() const {
