@@ -10,6 +10,7 @@
 #include "cli/cli.h"
 #include "cli/daemon_start.h"
 #include "cli/json_output.h"
+#include "cli/s3_source.h"
 #include "cluster/recovery/restore.h"
 #include "config/layout.h"
 #include "control/backup_stream.h"
@@ -58,6 +59,42 @@ Result<> check_not_standard_input(std::string_view path) {
               "a backup cannot be read from standard input: save it to a file first");
 }
 
+// Reads all of it, which authenticates it. `file` may be null.
+Result<> download(node::ByteSource& source, port::File* file) {
+  std::string buffer(64 * 1024, '\0');
+  while (const size_t got = TRY(source.read(buffer.data(), buffer.size()))) {
+    if (file != nullptr) TRY(file->append({buffer.data(), got}));
+  }
+  return {};
+}
+
+Result<int> verify_in_s3(port_linux::Machine& machine, const Config& config, std::string_view url) {
+  if (wants_json(config))
+    return fail(Code::kBadRequest, "flag --output (-o) is not supported for a backup in S3");
+  const S3Source source = TRY(open_any_backup(machine, config, url));
+  TRY(download(*source.bytes, nullptr));
+  print(join({source.url, " is intact: ", std::to_string(source.size), " bytes decrypted\n"}));
+  return 0;
+}
+
+Result<std::string> restore_from_s3(port_linux::Machine& machine,
+                                    const Config& config,
+                                    const store::Member& self,
+                                    std::string_view url) {
+  port::Disk& disk = machine.disk();
+  TRY(cluster::check_no_store(disk, config));
+  const S3Source source = TRY(open_state_backup(machine, config, url));
+  print(join({"downloading ", source.url, "\n"}));
+  TRY(disk.make_directories(config.data_dir));
+  const std::string path = config.data_dir + "/restoring.download";
+  const std::unique_ptr<port::File> file = TRY(disk.open(path, port::OpenMode::kTruncate));
+  const Result<> saved = download(*source.bytes, file.get());
+  Result<std::string> report =
+      saved ? cluster::restore_cluster(machine, config, self, path) : saved.error();
+  static_cast<void>(disk.remove(path));
+  return report;
+}
+
 }  // namespace
 
 Result<int> run_backup(const Arguments& arguments) {
@@ -66,6 +103,11 @@ Result<int> run_backup(const Arguments& arguments) {
   port_linux::Machine machine;
   if (!verifies && words[0] == "-")
     return stream_backup(machine, control::control_path(arguments.config.run_dir));
+  if (is_s3_url(words.back())) {
+    if (verifies) return verify_in_s3(machine, arguments.config, words.back());
+    return fail(Code::kBadRequest,
+                "only scheduled backups go to S3: set the server's option etcd-s3");
+  }
   TRY(check_not_standard_input(words.back()));
   const std::string path = TRY(absolute_path(machine.disk(), words.back()));
   if (wants_json(arguments.config)) {
@@ -87,7 +129,9 @@ Result<int> run_restore(const Arguments& arguments) {
   port_linux::Machine machine;
   store::Member self;
   self.name = TRY(make_layout(config, machine.disk(), machine.links())).node_name;
-  print(TRY(cluster::restore_cluster(machine, config, self, arguments.positional[0])));
+  const std::string& from = arguments.positional[0];
+  print(TRY(is_s3_url(from) ? restore_from_s3(machine, config, self, from)
+                            : cluster::restore_cluster(machine, config, self, from)));
   return 0;
 }
 

@@ -91,6 +91,23 @@ struct Config : ClusterNetworks {
   std::string backup_interval;
   std::string backup_dir;
   int64_t backup_retention = 0;
+  std::string cluster_backup_interval;
+  bool s3 = false;
+  std::string s3_config_secret;
+  std::string s3_bucket;
+  std::string s3_folder;
+  std::string s3_endpoint;
+  std::string s3_region;
+  std::string s3_access_key;
+  std::string s3_secret_key;
+  std::string s3_session_token;
+  std::string s3_endpoint_ca;
+  bool s3_skip_ssl_verify = false;
+  bool s3_insecure = false;
+  std::string s3_bucket_lookup_type;
+  std::string s3_proxy;
+  std::string s3_timeout;
+  std::string s3_retention;
   std::string secrets_key;
   std::string user;
   std::vector<std::string> group;
@@ -113,6 +130,9 @@ struct Config : ClusterNetworks {
   // Not options either; see cluster/startup/node_name.h. Both may be empty.
   std::string hardware_digest;
   std::string fallback_node_name;
+  // The Secret, in JSON, that stands for this server's S3 options; see
+  // cluster/offsite/s3_options.h.
+  std::string s3_options_secret;
 };
 
 enum class OptionType : uint8_t { kText, kNumber, kList, kSwitch };

@@ -160,9 +160,9 @@ Result<> ConfigFiles::read_kernel_command_line(const std::string& path) {
     else if (option->type == OptionType::kSwitch)
       set = source.set(*option, "true");
     TRY(tolerate(std::move(set), path));
-    if (key == "token")
-      config_.warnings.push_back(
-          path + ": every user and Pod on this device can read the token; prefer coracle.yaml");
+    if (key == "token" || key == "etcd-s3-secret-key")
+      config_.warnings.push_back(join({path, ": every user and Pod on this device can read the ",
+                                       key, "; prefer coracle.yaml"}));
   }
   return {};
 }

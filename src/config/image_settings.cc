@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "config/image_settings.h"
 
-#include <cstdlib>
-
 #include "base/bytes.h"
 #include "base/log.h"
+#include "config/environment.h"
 #include "config/release.h"
 
 namespace coracle {
@@ -14,13 +13,6 @@ namespace {
 constexpr const char* kSystemBundles[] = {"/etc/ssl/certs/ca-certificates.crt",
                                           "/etc/pki/tls/certs/ca-bundle.crt",
                                           "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"};
-
-// The upper-case name wins, as in Go.
-std::string variable(const std::string& name) {
-  const char* value = std::getenv(name.c_str());
-  if (value == nullptr || *value == '\0') value = std::getenv(lower_case(name).c_str());
-  return value == nullptr ? "" : value;
-}
 
 // A fault in the default file must not keep a gateway from running the images that it has. Every
 // pull reads the file again, and fails with the same message.
@@ -50,7 +42,8 @@ Result<> check_image_settings(port::Disk& disk, const Config& config) {
 }
 
 std::vector<std::string> system_ca_bundles() {
-  if (std::string bundle = variable("SSL_CERT_FILE"); !bundle.empty()) return {std::move(bundle)};
+  if (std::string bundle = environment_variable("SSL_CERT_FILE"); !bundle.empty())
+    return {std::move(bundle)};
   return {std::begin(kSystemBundles), std::end(kSystemBundles)};
 }
 
@@ -61,7 +54,8 @@ Result<> apply_image_settings(const Config& config, node::AgentOptions& options)
   options.image_collection = {static_cast<uint64_t>(config.image_gc_high_threshold),
                               static_cast<uint64_t>(config.image_gc_low_threshold)};
   options.registries = {config.private_registry,
-                        {variable("HTTPS_PROXY"), variable("HTTP_PROXY"), variable("NO_PROXY")},
+                        {environment_variable("HTTPS_PROXY"), environment_variable("HTTP_PROXY"),
+                         environment_variable("NO_PROXY")},
                         system_ca_bundles(),
                         join({"coracle/", kRelease.version})};
   return {};

@@ -45,9 +45,10 @@ constexpr K3sAnswer kK3sAnswers[] = {
     {"etcd-snapshot-schedule-cron", "use `backup-interval`"},
     {"etcd-snapshot-retention", "use `backup-retention`"},
     {"etcd-snapshot-dir", "use `backup-dir`"},
-    {"etcd-disable-snapshots", "remove it; no backups are taken unless `backup-interval` is set"},
-    {"etcd-snapshot-* etcd-s3*",
-     "backups are local files; use `backup-interval` and copy them from `backup-dir`"},
+    {"etcd-disable-snapshots", "use `backup-interval: 0`"},
+    {"etcd-snapshot-*", "remove it; backups have fixed names and one format"},
+    {"etcd-s3-endpoint-ca-name", "it is a key of the Secret; here use `etcd-s3-endpoint-ca`"},
+    {"etcd-s3*", ""},  // Coracle has all others, so this one is misspelled.
     {"etcd-* datastore-* kine-*",
      "remove it; the store is built in, and `timing` and `max-store-size` tune it"},
     {"secrets-encryption*", "remove it; Secrets are always encrypted, see `coracle secrets`"},

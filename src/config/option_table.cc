@@ -88,6 +88,7 @@ class OptionRow {
 };
 
 constexpr uint32_t kDaemons = kServer | kAgent;
+constexpr uint32_t kS3Clients = kServer | kBackupCommand | kVolumeCommand;
 
 constexpr Option kOptions[] = {
     OptionRow("config", "FILE", &Config::config)
@@ -250,7 +251,7 @@ constexpr Option kOptions[] = {
         .help("database size above which no new objects are accepted; a cluster setting"),
     OptionRow("backup-interval", "DURATION", &Config::backup_interval)
         .of(kServer)
-        .default_value("0")
+        .computed_default("12h in new clusters")
         .help("time between scheduled backups, such as 6h or 1d; 0 disables them"),
     OptionRow("backup-dir", "DIR", &Config::backup_dir)
         .of(kServer)
@@ -261,6 +262,69 @@ constexpr Option kOptions[] = {
         .default_value("5")
         .range(1, 10000)
         .help("number of scheduled backups to keep"),
+    OptionRow("cluster-backup-interval", "DURATION", &Config::cluster_backup_interval)
+        .of(kServer)
+        .help("interval of uploads, and the default backup-interval; a cluster setting"),
+
+    OptionRow("etcd-s3", &Config::s3)
+        .begins_group("Backups in S3")
+        .of(kServer)
+        .persistent()
+        .help("upload backups"),
+    OptionRow("etcd-s3-config-secret", "NAME", &Config::s3_config_secret)
+        .of(kServer)
+        .help("Secret in kube-system with the options below; a cluster setting"),
+    OptionRow("etcd-s3-bucket", "NAME", &Config::s3_bucket).of(kServer).help("existing bucket"),
+    OptionRow("etcd-s3-folder", "PATH", &Config::s3_folder)
+        .of(kServer)
+        .help("folder in the bucket"),
+    OptionRow("etcd-s3-endpoint", "HOST[:PORT]", &Config::s3_endpoint)
+        .of(kS3Clients)
+        .computed_default("AWS")
+        .help("S3 server"),
+    OptionRow("etcd-s3-region", "NAME", &Config::s3_region)
+        .of(kS3Clients)
+        .computed_default("us-east-1")
+        .help("region of the bucket"),
+    OptionRow("etcd-s3-access-key", "ID", &Config::s3_access_key)
+        .of(kS3Clients)
+        .computed_default("$AWS_ACCESS_KEY_ID")
+        .help("access key"),
+    OptionRow("etcd-s3-secret-key", "KEY", &Config::s3_secret_key)
+        .of(kS3Clients)
+        .computed_default("$AWS_SECRET_ACCESS_KEY")
+        .help("secret key"),
+    OptionRow("etcd-s3-session-token", "TOKEN", &Config::s3_session_token)
+        .of(kS3Clients)
+        .computed_default("$AWS_SESSION_TOKEN")
+        .help("session token"),
+    OptionRow("etcd-s3-endpoint-ca", "FILE", &Config::s3_endpoint_ca)
+        .of(kS3Clients)
+        .help("the server's CA"),
+    OptionRow("etcd-s3-skip-ssl-verify", &Config::s3_skip_ssl_verify)
+        .of(kS3Clients)
+        .persistent()
+        .help("accept any certificate"),
+    OptionRow("etcd-s3-insecure", &Config::s3_insecure)
+        .of(kS3Clients)
+        .persistent()
+        .help("use plain HTTP"),
+    OptionRow("etcd-s3-bucket-lookup-type", "auto|dns|path", &Config::s3_bucket_lookup_type)
+        .of(kS3Clients)
+        .computed_default("auto")
+        .help("addressing style"),
+    OptionRow("etcd-s3-proxy", "URL", &Config::s3_proxy)
+        .of(kS3Clients)
+        .computed_default("$HTTPS_PROXY")
+        .help("HTTP proxy"),
+    OptionRow("etcd-s3-timeout", "DURATION", &Config::s3_timeout)
+        .of(kS3Clients)
+        .computed_default("5m")
+        .help("limit of each request"),
+    OptionRow("etcd-s3-retention", "COUNT", &Config::s3_retention)
+        .of(kServer)
+        .computed_default("backup-retention")
+        .help("uploads to keep"),
 
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)
         .begins_group("Network")
@@ -436,7 +500,7 @@ constexpr Option kOptions[] = {
         .help("create missing CAs and keys although cluster state exists; every agent must then "
               "join again and every kubeconfig be replaced"),
     OptionRow("secrets-key", "FILE", &Config::secrets_key)
-        .of(kBackupCommand)
+        .of(kBackupCommand | kVolumeCommand)
         .flag_only()
         .computed_default("<data-dir>/pki/secrets.key")
         .help("key file that decrypts the backup"),

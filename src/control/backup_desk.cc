@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/metrics.h"
 #include "cluster/cluster_files.h"
+#include "cluster/settings/settings.h"
 #include "json/tree.h"
 #include "port/jobs.h"
 #include "store/backup/backup.h"
@@ -143,20 +144,40 @@ BackupDesk::~BackupDesk() {
 
 void BackupDesk::open(Parts parts) {
   const Parts& own = parts_.emplace(std::move(parts));
-  schedule_ = BackupSchedule::of(own.config, own.node_name);
-  if (!schedule_) return;
-  last_scheduled_.reset();
   timer_ = own.clock.timer(*this);
-  timer_->arm(own.clock.now() + schedule_->first_delay(disk_, own.clock.wall()));
-  const auto find = [&disk = disk_, schedule = *schedule_,
+  own.store.subscribe(*this);
+  follow_settings();
+}
+
+void BackupDesk::on_change(const api::Change& change) {
+  if (parts_ && parts_->config.backup_interval.empty() &&
+      cluster::is_settings_record(*change.after))
+    follow_settings();
+}
+
+void BackupDesk::follow_settings() {
+  if (!parts_) return;
+  const Parts& own = *parts_;
+  const std::string interval =
+      cluster::stored_setting(own.store, cluster::kClusterBackupInterval).value_or("");
+  if (std::exchange(cluster_interval_, interval) == interval) return;
+  schedule_ = BackupSchedule::of(own.config, own.node_name, interval);
+  last_scheduled_.reset();
+  finding_last_.cancel();
+  if (!schedule_) {
+    if (condition_) condition_->set({});
+    return timer_->disarm();
+  }
+  timer_->arm(own.clock.now() + schedule_->least_delay());
+  const auto find = [&disk = disk_, schedule = *schedule_, now = own.clock.wall(),
                      cluster = own.store.membership().cluster()] {
-    return schedule.newest(disk, cluster);
+    return std::pair(schedule.newest(disk, cluster), schedule.first_delay(disk, now));
   };
-  const auto remember = [this](std::optional<Written> newest) {
+  const auto remember = [this](std::pair<std::optional<Written>, Duration> found) {
+    auto& [newest, delay] = found;
     // A file that is damaged, or from before a recovery, is no reason to wait.
-    if (!newest && !last_scheduled_ && queue_.empty() && parts_ && schedule_)
-      timer_->arm(parts_->clock.now() + schedule_->least_delay());
-    if (!newest || last_scheduled_) return;
+    if (!newest || last_scheduled_ || !parts_) return;
+    if (queue_.empty()) timer_->arm(parts_->clock.now() + delay);
     last_backup.set({}, Duration{newest->time.ns});
     last_scheduled_.emplace(std::move(*newest));
   };
@@ -175,7 +196,11 @@ void BackupDesk::close() {
   condition_.reset();
   writing_.cancel();
   finding_last_.cancel();
-  if (parts_) parts_->store.forget(*this);
+  if (parts_) {
+    parts_->store.forget(*this);
+    parts_->store.unsubscribe(*this);
+  }
+  cluster_interval_.reset();
   timer_.reset();
   stream_.reset();
   parts_.reset();
@@ -192,7 +217,8 @@ bool BackupDesk::take(uint64_t token, const std::vector<std::string>& words) {
   if (streams && words.size() == 2) {
     control_.answer(token, stream_ ? stream_->next(words[1]) : backup_stream_ended());
   } else if (!streams && words.size() == 1) {
-    control_.answer(token, schedule_ ? join({"scheduled backup: ", schedule_line(), "\n"}) : "");
+    const std::string local = schedule_ ? join({"scheduled backup: ", schedule_line(), "\n"}) : "";
+    control_.answer(token, local + parts_->offsite.status_line());
   } else if (!streams && (!words[1].starts_with('/') || words[1].ends_with('/'))) {
     control_.answer(token, fail(Code::kBadRequest,
                                 "invalid backup path: expected the absolute path of a file"));
@@ -273,6 +299,10 @@ void BackupDesk::begin(const Result<>& confirmed, Result<cluster::ClusterFiles> 
   auto run = std::make_unique<Run>();
   run->token = queue_.front().token;
   run->path = queue_.front().path;
+  if (run->path.empty() && !schedule_) {  // It was turned off meanwhile.
+    queue_.pop_front();
+    return start_next();
+  }
   if (run->path.empty()) run->schedule = schedule_;
   if (run->path == kStreamPath) stream_.reset();
   if (!confirmed)
@@ -335,10 +365,10 @@ void BackupDesk::end(Run& run, Result<> result) {
     last_scheduled_.emplace(Written{run.path, run.written, run.began});
     last_backup.set({}, Duration{run.began.ns});
     if (condition_) condition_->set({});
-    timer_->arm(parts_->clock.now() + run.schedule->interval());
-  } else {
+    if (schedule_) timer_->arm(parts_->clock.now() + schedule_->interval(run.written));
+  } else if (schedule_) {
     report_failure(result.error());
-    timer_->arm(parts_->clock.now() + std::min(run.schedule->interval(), kRetryAfter));
+    timer_->arm(parts_->clock.now() + std::min(schedule_->interval(), kRetryAfter));
   }
   queue_.pop_front();
   start_next();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "cluster/cluster_files.h"
+#include "cluster/offsite/offsite_backups.h"
 #include "cluster/report/node_condition.h"
 #include "config/config.h"
 #include "control/backup_schedule.h"
@@ -24,7 +25,7 @@
 
 namespace coracle::control {
 
-class BackupDesk final : port::Alarm, store::ReadWaiter {
+class BackupDesk final : port::Alarm, store::ReadWaiter, api::Feed {
  public:
   struct Parts {
     store::Store& store;
@@ -33,6 +34,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
     port::JobQueues& queues;
     const Config& config;
     std::string node_name;
+    const cluster::OffsiteBackups& offsite;  // for the status
   };
 
   BackupDesk(ControlServer& control, port::Disk& disk);
@@ -55,6 +57,8 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   class WriteJob;
   void on_alarm(port::Timer& timer) override;
   void on_confirmed(Result<> outcome) override;
+  void on_change(const api::Change& change) override;
+  void follow_settings();
   void enqueue(Request request);
   void report_failure(const Error& error);
   std::string schedule_line() const;
@@ -69,6 +73,7 @@ class BackupDesk final : port::Alarm, store::ReadWaiter {
   ControlServer& control_;
   port::Disk& disk_;
   std::optional<Parts> parts_;
+  std::optional<std::string> cluster_interval_;  // that schedule_ was made with
   std::optional<BackupSchedule> schedule_;
   std::unique_ptr<port::Timer> timer_;
   std::optional<Result<Written>> last_scheduled_;  // for `coracle status`

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "cluster/join/bootstrap_token.h"
+#include "cluster/settings/settings.h"
 #include "store/backup/backup.h"
 
 namespace coracle::control {
@@ -16,30 +17,42 @@ constexpr size_t kNumberDigits = 6;
 constexpr size_t kTimeBytes = sizeof "20060102T150405Z" - 1;
 // A server that restarts in a loop must not replace all its backups within seconds.
 constexpr Duration kDelayMin = minutes(1);
+constexpr Duration kDefaultDelayMin = minutes(30);  // A new cluster is still empty before that.
+constexpr uint64_t kDefaultBytesPerSecond = 200;    // 17 MB a day
 constexpr uint64_t kFreeBytesMax = uint64_t{1} << 30;
 
 std::string mebibytes(uint64_t bytes) {
   return std::to_string((bytes + (1 << 20) - 1) >> 20) + " MiB";
 }
 
+Result<> check_interval(std::string_view option, std::string_view text) {
+  if (text.empty() || text == cluster::kDefaultSetting || cluster::parse_ttl(text)) return {};
+  return fail(Code::kBadRequest,
+              join({option, ": invalid duration \"", text, "\": use 30m, 6h, 7d, or 0 for none"}));
+}
+
 }  // namespace
 
 Result<> check_backup_options(const Config& config) {
-  if (cluster::parse_ttl(config.backup_interval)) return {};
-  return fail(Code::kBadRequest,
-              join({"backup-interval: invalid duration \"", config.backup_interval,
-                    "\": use 30m, 6h, 7d, or 0 for none"}));
+  TRY(check_interval("backup-interval", config.backup_interval));
+  return check_interval(cluster::kClusterBackupInterval, config.cluster_backup_interval);
 }
 
 std::optional<BackupSchedule> BackupSchedule::of(const Config& config,
-                                                 const std::string& node_name) {
-  const Result<std::optional<Duration>> interval = cluster::parse_ttl(config.backup_interval);
+                                                 const std::string& node_name,
+                                                 std::string_view cluster_interval) {
+  const std::string_view text =
+      config.backup_interval.empty() ? cluster_interval : config.backup_interval;
+  const bool is_default = text == cluster::kDefaultSetting;
+  const Result<std::optional<Duration>> interval =
+      is_default ? std::optional(cluster::kDefaultBackupInterval) : cluster::parse_ttl(text);
   if (!interval || !interval->has_value()) return std::nullopt;
   BackupSchedule schedule;
   schedule.directory_ =
       config.backup_dir.empty() ? config.data_dir + "/backups" : config.backup_dir;
   schedule.prefix_ = node_name + "-";
   schedule.interval_ = interval->value_or(Duration());
+  schedule.is_default_ = is_default;
   schedule.retention_ = static_cast<size_t>(config.backup_retention);
   return schedule;
 }
@@ -71,8 +84,13 @@ std::optional<BackupSchedule::Written> BackupSchedule::newest(port::Disk& disk,
   return Written{path, stat->size, stat->modified};
 }
 
+Duration BackupSchedule::interval(uint64_t bytes) const {
+  if (!is_default_) return interval_;
+  return std::max(interval_, seconds(static_cast<int64_t>(bytes / kDefaultBytesPerSecond)));
+}
+
 Duration BackupSchedule::least_delay() const {
-  return std::min(interval_, kDelayMin);
+  return is_default_ ? kDefaultDelayMin : std::min(interval_, kDelayMin);
 }
 
 // A newest backup from the future says that a clock is or was wrong, so its age is unknown.
@@ -82,7 +100,7 @@ Duration BackupSchedule::first_delay(port::Disk& disk, Wall now) const {
   if (!backups || backups->empty()) return least;
   const Result<port::FileStat> newest = disk.stat(backups->back().path);
   if (!newest || newest->modified > now) return least;
-  return std::max(least, interval_ - (now - newest->modified));
+  return std::max(least, interval(newest->size) - (now - newest->modified));
 }
 
 Result<std::string> BackupSchedule::prepare(port::Disk& disk, Wall now, uint64_t bytes) const {

@@ -31,10 +31,13 @@ class BackupSchedule {
     Wall time;
   };
 
-  // Nothing if scheduled backups are off.
-  static std::optional<BackupSchedule> of(const Config& config, const std::string& node_name);
+  // Nothing if scheduled backups are off. `cluster_interval` applies without a backup-interval.
+  static std::optional<BackupSchedule> of(const Config& config,
+                                          const std::string& node_name,
+                                          std::string_view cluster_interval = {});
 
-  Duration interval() const { return interval_; }
+  // After a backup of this size. Only the default interval grows with it, to limit flash wear.
+  Duration interval(uint64_t bytes = 0) const;
   // The last backup, if it is readable and of `cluster`.
   std::optional<Written> newest(port::Disk& disk, uint64_t cluster) const;
   Duration least_delay() const;  // of the first backup
@@ -56,6 +59,7 @@ class BackupSchedule {
   std::string directory_;
   std::string prefix_;
   Duration interval_;
+  bool is_default_ = false;
   size_t retention_ = 0;
 };
 

@@ -28,13 +28,6 @@ std::string secrets_key_path(const Config& config) {
   return config.secrets_key.empty() ? config.data_dir + kSecretsKeyFile : config.secrets_key;
 }
 
-Result<store::Vault> load_keys(Host host, const Config& config) {
-  if (!config.secrets_key.empty()) TRY(host.disk().stat(config.secrets_key).with("secrets-key"));
-  store::Vault vault({secrets_key_path(config), {}}, host.disk(), host.random());
-  TRY(vault.load());
-  return vault;
-}
-
 Error wrong_key(const store::Vault& vault) {
   return fail(Code::kCorrupt, join({"cannot decrypt the backup: ", vault.missing().message,
                                     ", or give the path of a copy with --secrets-key"}));
@@ -110,7 +103,7 @@ Result<std::string> restore_by_way_of(const std::string& staging,
                                       const store::Member& self,
                                       store::BackupFile& backup) {
   port::Disk& disk = host.disk();
-  const store::Vault given = TRY(load_keys(host, config));
+  const store::Vault given = TRY(load_backup_keys(host, config));
   const std::optional<ClusterFiles> files = TRY(cluster_files_of(backup, given));
   // The backup's log may add a key, and the operator's copy of the file stays as it is.
   const store::Sealing sealing{staging + "/secrets.key", files ? files->sealing_secret : ""};
@@ -143,16 +136,28 @@ Result<std::string> restore_by_way_of(const std::string& staging,
 
 }  // namespace
 
-Result<std::string> restore_cluster(Host host,
-                                    const Config& config,
-                                    const store::Member& self,
-                                    const std::string& backup_path) {
-  port::Disk& disk = host.disk();
+Result<store::Vault> load_backup_keys(Host host, const Config& config) {
+  if (!config.secrets_key.empty()) TRY(host.disk().stat(config.secrets_key).with("secrets-key"));
+  store::Vault vault({secrets_key_path(config), {}}, host.disk(), host.random());
+  TRY(vault.load());
+  return vault;
+}
+
+Result<> check_no_store(port::Disk& disk, const Config& config) {
   const std::string directory = config.data_dir + "/store";
   if (const auto present = disk.list(directory); present && !present->empty()) {
     return fail(Code::kConflict, join({"cannot restore, there is a store already: move ", directory,
                                        " away first"}));
   }
+  return {};
+}
+
+Result<std::string> restore_cluster(Host host,
+                                    const Config& config,
+                                    const store::Member& self,
+                                    const std::string& backup_path) {
+  port::Disk& disk = host.disk();
+  TRY(check_no_store(disk, config));
   store::BackupFile backup = TRY(store::BackupFile::open(disk, backup_path));
   const std::string staging = config.data_dir + "/restoring";
   TRY(disk.remove_tree(staging));
@@ -165,7 +170,7 @@ Result<VerifiedBackup> inspect_backup(Host host,
                                       const Config& config,
                                       const std::string& backup_path) {
   store::BackupFile backup = TRY(store::BackupFile::open(host.disk(), backup_path));
-  const store::Vault vault = TRY(load_keys(host, config));
+  const store::Vault vault = TRY(load_backup_keys(host, config));
   const bool has_key = !vault.lacks_keys();
   if (has_key) {
     const std::optional<ClusterFiles> files = TRY(cluster_files_of(backup, vault));

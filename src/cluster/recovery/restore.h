@@ -10,9 +10,14 @@
 #include "base/time.h"
 #include "cluster/host.h"
 #include "config/config.h"
+#include "store/disk/vault.h"
 #include "store/replication/membership.h"
 
 namespace coracle::cluster {
+
+// From --secrets-key or the data directory. If the latter has no key file, the vault is empty.
+Result<store::Vault> load_backup_keys(Host host, const Config& config);
+Result<> check_no_store(port::Disk& disk, const Config& config);
 
 // The store is built in a directory of its own and renamed last, so that after an error or a power
 // cut there is no store and the command can be repeated.

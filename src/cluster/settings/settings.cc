@@ -15,6 +15,11 @@ namespace {
 constexpr std::string_view kSettings[] = {
     "api-vip",        "certificate-life",  "load-balancer", "load-balancer-pool",
     "max-store-size", "scheduler-profile", "timing",        kVxlanPort};
+constexpr std::string_view kLiveSettings[] = {kClusterBackupInterval, kS3ConfigSecret};
+
+bool is_default_setting(const std::string& name, const std::vector<std::string>& words) {
+  return name == kClusterBackupInterval && words.size() == 1 && words[0] == kDefaultSetting;
+}
 
 std::vector<std::string> setting_value(const Config& config, std::string_view name) {
   const Option& option = *find_option(name);
@@ -62,6 +67,24 @@ SettingsRecord read_settings_record(json::Node record) {
   return read;
 }
 
+SettingsRecord stored_settings(const api::State& state) {
+  json::Tree tree;
+  return read_settings_record(api::parse_record(
+      state.get(api::kConfigMap, api::kRecordNamespace, api::settings_record_name()), tree));
+}
+
+std::optional<std::string> stored_setting(const api::State& state, const std::string& name) {
+  const SettingValues values = stored_settings(state).values;
+  const auto found = values.find(name);
+  if (found == values.end()) return std::nullopt;
+  return found->second.empty() ? std::string() : found->second.front();
+}
+
+bool is_settings_record(const api::Object& object) {
+  return api::is_record(object.kind(), object.ns(), object.name()) &&
+         object.name() == api::settings_record_name();
+}
+
 SettingValues agent_settings(const api::State& state) {
   const api::ObjectRef service = state.get(api::kService, "default", "kubernetes");
   const std::string_view port =
@@ -79,6 +102,8 @@ SettingValues settings_in_force(const Config& config) {
 // A node may turn its own tunnel off.
 SettingValues given_settings(const Config& config) {
   SettingValues values = settings_in_force(config);
+  for (const std::string_view name : kLiveSettings)
+    values.emplace(name, setting_value(config, name));
   std::erase_if(
       values, [&](const auto& each) { return std::ranges::count(config.given, each.first) == 0; });
   if (config.vxlan_port == 0) values.erase(kVxlanPort);
@@ -92,9 +117,11 @@ SettingsRecord with_options(SettingsRecord record,
                             const std::vector<std::string>& members) {
   const auto before = record.servers.find(self);
   for (const auto& [name, words] : given) {
+    if (is_default_setting(name, words) && record.values.contains(name)) continue;
     const bool has_changed = before != record.servers.end() &&
                              (!before->second.contains(name) || before->second.at(name) != words);
-    if (has_changed || members.size() == 1 || !record.values.contains(name))
+    if (has_changed || members.size() == 1 || !record.values.contains(name) ||
+        is_default_setting(name, record.values[name]))
       record.values[name] = words;
   }
   if (record.values.empty()) return record;
@@ -108,7 +135,8 @@ Result<Config> with_settings(Config config, const SettingValues& values) {
   const std::vector<std::string_view> given = config.given;
   OptionSource source(config);
   for (const auto& [name, words] : values) {
-    if (std::ranges::count(kSettings, name) == 0) continue;
+    if (std::ranges::count(kSettings, name) + std::ranges::count(kLiveSettings, name) == 0)
+      continue;
     if (name == kVxlanPort && config.vxlan_port == 0) continue;
     const Option& option = *find_option(name);
     source.replace_earlier(option);
@@ -123,6 +151,7 @@ Result<Config> with_settings(Config config, const SettingValues& values) {
 std::string settings_text(const SettingValues& values) {
   std::string text;
   for (const auto& [name, words] : values) {
+    if (is_default_setting(name, words)) continue;
     text += join({text.empty() ? "" : " ", name, "="});
     for (const std::string& word : words)
       text += join({&word == words.data() ? "" : ",", word});
@@ -135,7 +164,7 @@ std::string ignored_options(const SettingValues& given, const Config& in_force) 
   SettingValues cluster;
   for (const auto& [name, words] : given) {
     std::vector<std::string> used = setting_value(in_force, name);
-    if (used == words) continue;
+    if (used == words || is_default_setting(name, words)) continue;
     own[name] = words;
     cluster[name] = std::move(used);
   }

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,16 @@ struct SettingsRecord {
 inline constexpr std::string_view kVxlanPortAnnotation = "coracle.io/vxlan-port";
 inline constexpr const char* kVxlanPort = "vxlan-port";
 
+// These two are read from the record when they are needed, so a change restarts no daemon.
+inline constexpr const char* kS3ConfigSecret = "etcd-s3-config-secret";
+inline constexpr const char* kClusterBackupInterval = "cluster-backup-interval";
+// The value of the latter that a new cluster starts with. Any server's option replaces it.
+inline constexpr const char* kDefaultSetting = "default";
+inline constexpr Duration kDefaultBackupInterval = minutes(12 * 60);
+
+SettingsRecord stored_settings(const api::State& state);
+std::optional<std::string> stored_setting(const api::State& state, const std::string& name);
+bool is_settings_record(const api::Object& object);
 SettingsRecord read_settings_record(json::Node record);
 SettingValues agent_settings(const api::State& state);
 
@@ -39,7 +50,7 @@ SettingsRecord with_options(SettingsRecord record,
 
 // `config` with these values. Options that this release does not know are left out.
 Result<Config> with_settings(Config config, const SettingValues& values);
-SettingValues settings_in_force(const Config& config);  // with defaults
+SettingValues settings_in_force(const Config& config);  // with defaults; those that need a restart
 
 std::string settings_text(const SettingValues& values);  // "api-vip=192.0.2.10 timing=fast"
 // A sentence about the options in `given` that are not in force. Empty if there is none.

@@ -14,12 +14,6 @@ namespace {
 
 constexpr Duration kRestartSpacing = seconds(5);
 
-SettingsRecord stored_settings(const api::State& state) {
-  json::Tree tree;
-  return read_settings_record(api::parse_record(
-      state.get(api::kConfigMap, api::kRecordNamespace, api::settings_record_name()), tree));
-}
-
 // Such a mistake on one server must not replace the address that works.
 bool names_node_as_vip(const SettingValues& given, const api::State& state) {
   const auto vip = given.find("api-vip");

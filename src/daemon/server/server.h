@@ -11,6 +11,7 @@
 #include "daemon/server/server_commands.h"
 #include "daemon/server/server_monitors.h"
 #include "daemon/server/server_startup.h"
+#include "nodeapi/claim_backups.h"
 
 namespace coracle::daemon {
 
@@ -35,6 +36,8 @@ class Server final : public Role {
   std::unique_ptr<cluster::ServerNode> node_object_;  // if no node agent registers it
   std::unique_ptr<ServerMonitors> monitors_;
   std::unique_ptr<cluster::ManifestApplier> manifests_;
+  std::unique_ptr<nodeapi::ClaimBackups> claim_backups_;
+  std::unique_ptr<cluster::OffsiteBackups> offsite_;
   std::unique_ptr<ServerCommands> commands_;
   std::unique_ptr<proxy::VipReporter> vip_reporter_;
   std::unique_ptr<ApiVip> api_vip_;

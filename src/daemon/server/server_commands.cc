@@ -9,6 +9,7 @@ namespace coracle::daemon {
 
 ServerCommands::ServerCommands(ServerState& state,
                                const cluster::CredentialContext& context,
+                               const cluster::OffsiteBackups& offsite,
                                LocalNode* node)
     : state_(state),
       node_(node),
@@ -22,7 +23,7 @@ ServerCommands::ServerCommands(ServerState& state,
                control_,
                {state.node_name(), control::read_boot_id(state.platform.disk()), node != nullptr}) {
   backups_.open({*state.store, state.vault, state.platform.clock(), state.platform.queues(),
-                 state.options(), state.node_name()});
+                 state.options(), state.node_name(), offsite});
   backups_.report_through(context.client);
 }
 

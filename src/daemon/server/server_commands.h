@@ -20,7 +20,10 @@ namespace coracle::daemon {
 class ServerCommands final : control::ControlSite {
  public:
   // `node` is null with disable-agent.
-  ServerCommands(ServerState& state, const cluster::CredentialContext& context, LocalNode* node);
+  ServerCommands(ServerState& state,
+                 const cluster::CredentialContext& context,
+                 const cluster::OffsiteBackups& offsite,
+                 LocalNode* node);
 
   Result<> listen();
 

@@ -83,6 +83,11 @@ Result<Config> ServerConfig::try_settings(const cluster::SettingValues& values) 
   return config;
 }
 
+void ServerConfig::add_founding_settings(store::Store& store) {
+  if (is_founder(store) && store.lacks(api::kNamespace, {}, "kube-system"))
+    given_settings_.insert({cluster::kClusterBackupInterval, {cluster::kDefaultSetting}});
+}
+
 Result<bool> ServerConfig::adopt_settings(store::Store& store) {
   Result<Config> adopted = try_settings(cluster::cluster_settings(store, given_settings_));
   if (!adopted || cluster::settings_in_force(*adopted) == cluster::settings_in_force(config_))

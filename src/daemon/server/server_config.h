@@ -32,6 +32,8 @@ class ServerConfig {
   Result<> check_options();
   // Once the cluster's networks are in options().
   Result<> resolve_layout(Platform& platform);
+  // Adds the settings that only a new cluster gets, if `store` is that of one.
+  void add_founding_settings(store::Store& store);
   // Returns whether anything has changed. Settings that do not fit this device leave it its own.
   Result<bool> adopt_settings(store::Store& store);
   // The options as they would be with these settings of the cluster.
@@ -50,7 +52,7 @@ class ServerConfig {
 
  private:
   Config config_;
-  const cluster::SettingValues given_settings_ = cluster::given_settings(config_);
+  cluster::SettingValues given_settings_ = cluster::given_settings(config_);
   const cluster::SettingValues own_settings_ = cluster::settings_in_force(config_);
   ServerSettings settings_;
   Layout layout_;

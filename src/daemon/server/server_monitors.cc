@@ -44,7 +44,7 @@ void ServerMonitors::on_settings(const cluster::SettingValues& values) {
     return state_.inputs.post(Input::kSettingsChanged);
   }
   const std::string problem =
-      wanted ? cluster::ignored_options(state_.config.given_settings(), state_.options())
+      wanted ? cluster::ignored_options(state_.config.given_settings(), *wanted)
              : "this server cannot use the cluster's settings: " + wanted.error().message;
   if (!problem.empty())
     LOG(kWarn, "daemon: options differ from the cluster's settings", kv("error", problem));

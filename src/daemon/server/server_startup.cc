@@ -182,6 +182,7 @@ Result<Input> ServerStartup::open_store() {
   }
   TRY(std::move(opened).with("store"));
   const bool is_new = state_.store_options.joining.has_value();
+  if (!is_new) state_.config.add_founding_settings(*state_.store);
   if (!is_new && TRY(state_.config.adopt_settings(*state_.store))) TRY(load_identity());
   if (state_.has_outdated_store_options()) {
     static_cast<void>(state_.store->close());  // What it could not flush is in the log.

@@ -58,6 +58,14 @@ std::string Vault::text() const {
   return out;
 }
 
+std::vector<uint32_t> Vault::key_ids() const {
+  std::vector<uint32_t> ids;
+  ids.reserve(keys_.size());
+  for (const Key& key : keys_)
+    ids.push_back(key.id);
+  return ids;
+}
+
 void Vault::keep(port::JobQueue& database_queue, port::JobHandle& handle) {
   if (!std::exchange(unsaved_, false)) return;
   ++saves_;

@@ -54,6 +54,7 @@ class Vault {
 
   // With the newest key, which must exist. open() decrypts, given `purpose` as the key.
   std::string encrypt(std::string_view purpose, std::string_view text) const;
+  std::vector<uint32_t> key_ids() const;  // the newest first
   // After the ServiceAccount key was rotated.
   void use_secret(std::string secret) { sealing_.secret = std::move(secret); }
   const Sealing& sealing() const { return sealing_; }

@@ -45,7 +45,8 @@ def members_and_status():
     members = document("member", "list")["items"]
     has(only(members, "name", "node-1"), id=int, role="voter", leader=True, peerAddresses=list, reachable=True, entriesBehind=0)
     status = document("status")
-    has(status, members=members, scheduledBackup={"enabled": False, "last": None, "error": None})
+    has(status, members=members)
+    has(status["scheduledBackup"], enabled=True, error=None)
     has(status["server"], name="node-1", leader="node-1", quorum=True, voters=1, term=int, commitIndex=int, appliedIndex=int)
     has(only(status["nodes"], "name", "node-1"), ready=True, unschedulable=False, roles=list, version=str)
     pods = [pod for pod in status["pods"] if pod["namespace"] == NAMESPACE]

@@ -25,6 +25,16 @@ SettingValues vip(const char* address) {
   return {{"api-vip", {address}}};
 }
 
+TEST(Settings, TheDefaultOfANewClusterYieldsToAnyOption) {
+  const SettingValues founding{{kClusterBackupInterval, {kDefaultSetting}}};
+  SettingsRecord record;
+  EXPECT_EQ(start_servers(record, {{"a", founding}}), "");
+  EXPECT_EQ(record.values, founding);
+  EXPECT_EQ(start_servers(record, {{"a", founding}, {"b", {{kClusterBackupInterval, {"1h"}}}}}),
+            "cluster-backup-interval=1h");
+  EXPECT_EQ(start_servers(record, {{"a", founding}}), "cluster-backup-interval=1h");
+}
+
 TEST(Settings, FollowAChangeOfAnOptionAndNothingElse) {
   SettingsRecord record;
   EXPECT_EQ(start_servers(record, {{"a", {}}, {"b", {}}}), "");

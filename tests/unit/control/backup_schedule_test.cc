@@ -29,6 +29,17 @@ struct BackupScheduleTest : ::testing::Test {
   const BackupSchedule schedule = BackupSchedule::of(hourly_backups(), "gw1").value();
 };
 
+TEST_F(BackupScheduleTest, OnlyTheDefaultOfANewClusterGrowsWithTheBackup) {
+  Config config;
+  EXPECT_FALSE(BackupSchedule::of(config, "gw1", ""));
+  const BackupSchedule by_default = BackupSchedule::of(config, "gw1", "default").value();
+  EXPECT_EQ(by_default.interval(1'000'000), minutes(12 * 60));
+  EXPECT_EQ(by_default.interval(172'800'000), minutes(10 * 24 * 60));
+  EXPECT_EQ(schedule.interval(172'800'000), minutes(60));
+  config.backup_interval = "0";
+  EXPECT_FALSE(BackupSchedule::of(config, "gw1", "default"));
+}
+
 TEST_F(BackupScheduleTest, RetentionGoesByNumberAndSparesWhatItCannotRead) {
   const std::string unreadable = write_backup(now, "of another program");
   const std::string oldest = write_backup(now);

@@ -165,6 +165,17 @@ TEST_F(DaemonTest, AResetIsIgnoredWhileTheOthersHaveAQuorum) {
   EXPECT_EQ(cluster.await_voters(3), "");
 }
 
+TEST_F(DaemonTest, ANewClusterTakesBackupsUnaskedAlsoAfterARestart) {
+  SimulatedDevice& server = cluster.add("server");
+  server.start();
+  ASSERT_EQ(cluster.await_health(server), "");
+  cluster.world.run_for(seconds(1));
+  server.cut_power();
+  server.start();
+  cluster.world.run_for(minutes(32));
+  EXPECT_PRED2(contains, server.command({"backup"}).value(), "-000001-");
+}
+
 TEST_F(DaemonTest, AResetClusterGetsItsFirstBackupWithinMinutes) {
   SimulatedDevice& server = cluster.add("server");
   server.config.backup_interval = "6h";
