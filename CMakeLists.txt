@@ -388,7 +388,7 @@ if(CORACLE_FUZZ)
   foreach(source ${fuzzers})
     get_filename_component(target ${source} NAME_WE)
     add_executable(fuzz_${target} ${source})
-    target_link_libraries(fuzz_${target} PRIVATE node proxy store api cel peer raft http pki json port_sim)
+    target_link_libraries(fuzz_${target} PRIVATE nodeapi cluster node proxy store api cel peer raft http pki json port_sim)
     target_link_options(fuzz_${target} PRIVATE -fsanitize=fuzzer)
   endforeach()
   find_package(OpenSSL 3 REQUIRED)  # the judge of these two

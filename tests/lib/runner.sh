@@ -21,6 +21,7 @@ fetch_tools_of_cases() {
   "$TOP/tools/clients.sh"
   ! cases_need 'prom\(tool\|etheus\)' || "$TOP/tools/prometheus.sh" || echo "Prometheus is missing" >&2
   ! cases_need traefik || "$TOP/tools/traefik.sh" || echo "Traefik is missing" >&2
+  ! cases_need weed || "$TOP/tools/seaweedfs.sh" || echo "SeaweedFS is missing" >&2
   ! cases_need containerd || "$TOP/tools/image_tools.sh" peers cni || echo "containerd is missing" >&2
   ! cases_need client-node || CLIENT_NODE=$("$TOP/tools/client_node.sh")
   export CLIENT_NODE
@@ -44,7 +45,7 @@ begin_suite() {
     prepare_suite
     enter_world "${RUNNER[@]}"
   fi
-  PATH=$TOP/build/prometheus/usr/bin:$TOP/build/traefik/bin:$TOP/build/image-tools/bin:$PATH  # The machine may have other versions.
+  PATH=$TOP/build/prometheus/usr/bin:$TOP/build/traefik/bin:$TOP/build/seaweedfs/bin:$TOP/build/image-tools/bin:$PATH  # The machine may have other versions.
   find_helm
   enter_world "test-${WORK_NAME:-$1}"
 }
