@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""claim_tree.py fill|describe DIR: makes entries of every kind, or prints all that a copy must keep of them."""
+"""claim_tree.py fill|change|describe DIR: makes entries of every kind, changes them, or prints all that a copy must keep."""
 import hashlib
+import mmap
 import os
 import socket
 import stat
 import struct
 import sys
+import time
 
 
 def write(name, content, offset=0):
@@ -47,6 +49,30 @@ def fill():
     os.chmod(".", 0o2771)
 
 
+def change():
+    """Prints a line, and waits for the end of its input. Then it makes changes that sizes and modification times do not show."""
+    for name in ("one", "two"):
+        os.mkdir(name)
+        write(name + "/file", name.encode())
+        os.utime(name + "/file", (1, 1))
+    mapped = mmap.mmap(os.open("zeros", os.O_RDWR), 0)
+    mapped[0] = 1
+    time.sleep(2.1)  # A move reads younger files again in any case.
+    print("ready", flush=True)
+    sys.stdin.read()
+    mapped[0] = 2
+    before = os.stat("large")
+    write("large", b"changed", 700_000)
+    os.utime("large", ns=(before.st_atime_ns, before.st_mtime_ns))
+    for old, new in (("one", "swap"), ("two", "one"), ("swap", "two"), ("shared", "renamed"), ("absolute", "shared")):
+        os.rename(old, new)
+    os.remove("second-name")
+    write("second-name", b"no link")
+    os.truncate("sparse", 1 << 30)
+    os.truncate("sparse", 100 << 30)
+    os.removexattr("large", "user.a=b%")
+
+
 def digest(path):
     """Covers the places of the holes too."""
     total, end = hashlib.sha256(), 0
@@ -75,5 +101,7 @@ def describe(path, first_names):
 os.chdir(sys.argv[2])
 if sys.argv[1] == "fill":
     fill()
+elif sys.argv[1] == "change":
+    change()
 else:
     describe(b".", {})

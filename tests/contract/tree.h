@@ -106,7 +106,36 @@ TYPED_TEST_P(TreeContract, KeepsTheMetadataOfAFile) {
   EXPECT_EQ(*tree.attributes("f"), expected);
 }
 
+TYPED_TEST_P(TreeContract, PagesHoldEachNameOnceAndInOrder) {
+  for (size_t i = 0; i < 100; ++i)
+    ASSERT_TRUE(this->writes(std::to_string(i * 37) + std::string(i % 7 * 20, 'x')));
+  for (const size_t bytes_max : {size_t{0}, size_t{1000}}) {
+    std::vector<std::string> all;
+    for (port::Tree::Page page{{}, false}; !page.is_last;) {
+      page = *this->tree_->list_after("", all.empty() ? "" : all.back(), bytes_max);
+      ASSERT_TRUE(!page.names.empty() && page.names.size() < 50);
+      all.insert(all.end(), page.names.begin(), page.names.end());
+    }
+    EXPECT_EQ(all, *this->tree_->list(""));
+  }
+}
+
+TYPED_TEST_P(TreeContract, OpensOnlyTheRegularFileThatWasMeant) {
+  port::Tree& tree = *this->tree_;
+  ASSERT_TRUE(this->writes("f") && this->writes("other") && tree.make_symlink("f", "link"));
+  ASSERT_TRUE(tree.make_node("fifo", port::FileType::kFifo, 0600, 0));
+  const uint64_t inode = tree.stat("f")->inode;
+  EXPECT_FALSE(tree.open_regular("other", inode));
+  EXPECT_FALSE(tree.open_regular("link", inode));
+  EXPECT_FALSE(tree.open_regular("fifo", tree.stat("fifo")->inode));
+  const std::unique_ptr<port::File> file = tree.open_regular("f", inode).value();
+  EXPECT_EQ(file->next_data(0)->size, 1u);
+  EXPECT_EQ(file->next_data(1)->size, 0u);
+}
+
 REGISTER_TYPED_TEST_SUITE_P(TreeContract,
+                            PagesHoldEachNameOnceAndInOrder,
+                            OpensOnlyTheRegularFileThatWasMeant,
                             KeepsTheMetadataOfAFile,
                             HoldsFilesDirectoriesAndLinks,
                             RefusesEveryWayOut,

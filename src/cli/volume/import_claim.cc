@@ -4,6 +4,7 @@
 #include "api/pod/claims.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "cli/pause.h"
 #include "cli/progress_bar.h"
 #include "cli/volume/api_stream.h"
 #include "cli/volume/commands.h"
@@ -48,6 +49,7 @@ Result<> import_claim(VolumeApi& api,
                       Claim& claim,
                       const ArchiveInput& input,
                       const Config& config) {
+  pause(api.machine(), {});  // Opening the input may have taken long; this updates the time.
   const std::string target(config.target_node.empty() ? claim.node_name() : config.target_node);
   if (target.empty()) return refused({"the claim has no node yet; name one with --to"});
   TRY(claim.check_target(target, config.force));

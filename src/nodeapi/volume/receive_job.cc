@@ -171,6 +171,7 @@ Result<> ReceiveJob::run_phase() {
 }
 
 Result<> ReceiveJob::import_archive() {
+  if (step_->needs_directory) TRY(disk_.stat(step_->path));
   TRY(staging_.remove());
   TRY(staging_.prepare());
   const std::unique_ptr<port::Tree> tree = TRY(staging_.open_copy());

@@ -17,6 +17,7 @@ struct ReceiveStep {
   std::string path;
   api::VolumeTransfer transfer;    // Without a phase, the staging directory is removed,
   bool removes_claim = false;      // and with this the claim's too.
+  bool needs_directory = false;    // Without it, its disk may not be mounted.
   node::Thresholds eviction = {};  // A copy stops short of them.
   port::Endpoint source;
   http::TlsClientOptions tls;

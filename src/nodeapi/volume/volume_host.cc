@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "nodeapi/volume/volume_host.h"
 
+#include "api/conditions.h"
 #include "api/pod/claims.h"
 #include "base/bytes.h"
 
@@ -21,7 +22,9 @@ VolumeView VolumeHost::view(std::string_view volume) const {
   const api::ObjectRef self = state.get(api::kNode, {}, name());
   view.transfer = api::transfer_of(root);
   view.unsupported_type = api::unsupported_volume_type(root);
-  view.is_served_here = self && api::is_served_by(root, self->parse(node_tree));
+  const json::Node own = self ? self->parse(node_tree) : json::Node();
+  view.is_served_here = own && api::is_served_by(root, own);
+  view.is_node_ready = api::is_condition_true(own["status"], "Ready");
   view.is_movable = api::is_movable(root);
   view.is_released = view.object->deleting() && root["status"]["phase"].string() != "Bound";
   view.is_locked = bool{root["metadata"]["annotations"][api::kVolumeLocked]};

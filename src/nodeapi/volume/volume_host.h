@@ -17,6 +17,7 @@ struct VolumeView {
   api::VolumeTransfer transfer;
   std::string_view unsupported_type;
   bool is_served_here = false;
+  bool is_node_ready = false;
   bool is_movable = false;
   bool is_locked = false;
   bool is_released = false;  // Its directory may be being removed.

@@ -11,6 +11,7 @@ namespace {
 using api::TransferPhase;
 
 constexpr Duration kUploadBeginsWithin = seconds(60);
+constexpr size_t kLastPassesMax = 3;  // Each one stops the Pods.
 
 // The cause is at the end of a message. File names need not be UTF-8, which an annotation must be.
 std::string reportable(std::string_view message) {
@@ -39,6 +40,10 @@ void VolumeReceiver::reconcile() {
   is_step_done_ = is_step_done_ || is_unknown;
   if (job_.is_pending() || directory_.is_opening() || is_reporting_ || host_.now() < retry_at_)
     return;
+  if (next_phase_ == TransferPhase::kStopping && !view.is_node_ready) {
+    obstacle_ = "the target node is not ready";  // The controller would lift the lock at once.
+    return;
+  }
   if (next_phase_ != TransferPhase::kNone) return report(*view.object);
   if (is_step_done_) return;
   if (path_.empty()) return directory_.open(volume_);
@@ -48,7 +53,7 @@ void VolumeReceiver::reconcile() {
 void VolumeReceiver::enter(const api::VolumeTransfer& transfer) {
   if (transfer.id != transfer_.id) {
     has_live_copy_ = removes_claim_ = false;
-    received_bytes_ = 0;
+    received_bytes_ = failed_last_passes_ = 0;
     obstacle_.clear();
     backoff_.reset();
   }
@@ -87,6 +92,7 @@ Result<> VolumeReceiver::start_step(const VolumeView& view) {
       return fail(Code::kUnavailable, "the last pass was interrupted");
     if (is_move) TRY(find_source(*step));
     if (view.is_movable) step->eviction = host_.node.options.eviction;
+    step->needs_directory = !view.is_movable;
     step->version = view.object->version();
   }
   step->volume = volume_;
@@ -126,9 +132,7 @@ void VolumeReceiver::on_step_done(const Result<>& outcome) {
       next_phase_ = static_cast<TransferPhase>(static_cast<int>(phase) + 1);
   } else {
     retry_later(outcome.error());
-    const Code code = outcome.error().code;
-    const bool resumes = transfer_.kind == api::TransferKind::kMove &&
-                         (code == Code::kUnavailable || code == Code::kTimeout);
+    const bool resumes = may_resume(outcome.error());
     if (phase == TransferPhase::kInstalling || (resumes && phase == TransferPhase::kCopying))
       return;
     if (phase != TransferPhase::kNone)
@@ -138,6 +142,12 @@ void VolumeReceiver::on_step_done(const Result<>& outcome) {
   }
   is_step_done_ = true;
   reconcile();
+}
+
+bool VolumeReceiver::may_resume(const Error& error) {
+  if (transfer_.phase == TransferPhase::kStopping) ++failed_last_passes_;
+  return transfer_.kind == api::TransferKind::kMove && failed_last_passes_ < kLastPassesMax &&
+         (error.code == Code::kUnavailable || error.code == Code::kTimeout);
 }
 
 void VolumeReceiver::retry_later(const Error& error) {
@@ -165,6 +175,8 @@ void VolumeReceiver::report(const api::Object& volume) {
 // After a success or a conflict, the change of the volume is on its way.
 void VolumeReceiver::on_answer(uint64_t, Result<api::ObjectRef> answer) {
   is_reporting_ = false;
+  if (!answer && answer.error().code == Code::kForbidden)
+    answer.error().message += "; upgrade all servers";
   if (!answer && answer.error().code != Code::kConflict)
     retry_later(std::move(answer).error().with("cannot record the next phase"));
   if (next_phase_ == TransferPhase::kNone) reconcile();

@@ -37,6 +37,7 @@ class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener, api::Cal
   Result<> start_step(const VolumeView& view);
   Result<> find_source(ReceiveStep& step) const;
   void report(const api::Object& volume);
+  bool may_resume(const Error& error);
   void retry_later(const Error& error);
 
   void on_directory_opened(const Result<std::string>& path) override;
@@ -60,6 +61,7 @@ class VolumeReceiver final : ClaimDirectory::Listener, ReceiveListener, api::Cal
   bool is_reporting_ = false;
   bool has_live_copy_ = false;  // The last job was a complete live pass of this move.
   bool removes_claim_ = false;
+  size_t failed_last_passes_ = 0;
   Backoff backoff_{milliseconds(500), seconds(30)};
   Mono retry_at_;
   uint64_t received_bytes_ = 0;

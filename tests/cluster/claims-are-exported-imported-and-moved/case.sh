@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# needs: tar
+# needs: tar curl
 # GNU tar and `coracle volume` read each other's archives, a bad archive changes nothing, and a move loses no write.
 . "$TOP/tests/cluster/claims.sh"
 follower=$(one_other_than "$(leader)")
@@ -63,17 +63,34 @@ volume move db --to "h$follower"
 counts_on db "$follower"
 eventually 20 test ! -e "$on_h4"
 
+as_agent() {  # as_agent N METHOD ACTION: a request to the follower's kubelet port
+  python3 -c 'import json, sys; own = json.load(sys.stdin); print(own["certificate"], own["key"], sep="")' \
+    < "$WORK/h$1/data/agent.json" > agent.pem
+  curl -sSk --noproxy '*' --cert agent.pem -X "$2" "https://$(address "$follower"):10250/volumes/$(volume_of db)/$3?phase=Stopping"
+}
+
 # The last pass waits for the Pod, whose writes in the meantime arrive too.
 hold=$(directory_of db "$follower")/log/hold
 touch "$hold"
+files=${hold%/log/hold}/files
+eventually 60 test -e change-now | claim_tree change "$files" > change.log &
+changer=$!
+eventually 20 grep ready change.log
 volume move db --to h5 2> move.log &
 eventually 20 grep "waiting for the claim's Pods to end" move.log
 equal "a moving claim" "$(claim_row db)" "h$follower Stopping (move to h5)"
 refuses "under way" volume move db --to h4
+contains "the target's request" "$(as_agent 5 POST entries)" "waiting for the claim's Pods"
+contains "another node's request" "$(as_agent 4 POST entries)" forbidden
+contains "a node's export" "$(as_agent 5 GET archive)" forbidden
+touch change-now
+wait $changer
+claim_tree describe "$files" > expected
 rm "$hold"
 wait $!
 counts_on db 5
 on_h5=$(directory_of db 5)
-same_tree in/files "$on_h5/files"
+claim_tree describe "$on_h5/files" | diff expected -
+contains "a request after the move" "$(as_agent 5 POST entries)" forbidden
 kc delete statefulset/counter pvc/db "clusterrole/$NS" "clusterrolebinding/$NS"
 eventually 20 test ! -e "$on_h5"

@@ -58,6 +58,7 @@ const Row kRows[] = {
     {"volume", &kVolumeBindingController, &api::kPersistentVolume},
     {"provisioner", &kLocalPathController, nullptr},
     {"protection", &kVolumeProtectionController, nullptr},
+    {"transfer", &kVolumeTransferController, &api::kPersistentVolume},
     {"ephemeral", &kEphemeralVolumeController, &api::kPod},
     {"aggregation", &kClusterRoleAggregationController, &api::kClusterRole},
     {"certificate", &kCertificateController, &api::kCertificateSigningRequest},

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Archives, passes of a move and the staging directory, on a simulated disk.
+#include <gtest/gtest.h>
+
+#include "node/image/layer.h"
+#include "nodeapi/volume/claim_archive.h"
+#include "nodeapi/volume/mirror.h"
+#include "nodeapi/volume/staging.h"
+#include "nodeapi/volume/sync_source.h"
+#include "nodeapi/volume/tar_header.h"
+#include "port/sim/world.h"
+#include "tests/unit/node/image/string_source.h"
+#include "tests/unit/node/tar_writer.h"
+
+namespace coracle::nodeapi {
+namespace {
+
+std::string describe_tree(port::Disk& disk,
+                          const std::string& root,
+                          const std::string& path = ".") {
+  const auto tree = disk.tree(root);
+  if (!tree) return "absent";
+  const port::FileStat stat = *(*tree)->stat(path);
+  std::string text =
+      join({path, " ", std::to_string(stat.mode), " ", std::to_string(stat.uid), " "});
+  if (stat.type == port::FileType::kSymlink) return text + *(*tree)->read_link(path) + "\n";
+  if (stat.type == port::FileType::kFile)
+    return text + node::digest_of(*disk.read_file(join({root, "/", path}))) + "\n";
+  const std::vector<std::string> names = *(*tree)->list(path);
+  for (const std::string& name : names)
+    text += describe_tree(disk, root, join({path, "/", name}));
+  return text;
+}
+
+class ClaimCopy : public ::testing::Test, public SyncPeer {
+ protected:
+  ClaimCopy() {
+    put("a/b/file", "one");
+    put("a.txt", std::string(9000, 'x'));
+    put("z", "last");
+    EXPECT_TRUE((*source.tree("/claim"))->make_symlink("/etc", "link"));
+    EXPECT_TRUE((*source.tree("/claim"))->set_owner("a", 3'000'000, 5));
+  }
+  void put(const std::string& name, const std::string& content) {
+    const std::string path = "/claim/" + name;
+    ASSERT_TRUE(source.make_directories(path.substr(0, path.rfind('/'))));
+    ASSERT_TRUE(source.write_file(path, content, 0640));
+  }
+  Result<std::string> ask(std::string_view request, std::string_view body) override {
+    if (forged) return std::exchange(*forged, {});
+    Result<std::string> answer = sync.answer(request, body, unix_time(1000));
+    if (answer && request == kBlocksRequest) block_bytes += answer->size();
+    return answer;
+  }
+  Result<> pass(port::Disk& disk, MirrorPass kind) {
+    Staging staging(disk, "/storage/pv", "01");
+    if (kind == MirrorPass::kLive) TRY(staging.prepare());
+    const std::unique_ptr<port::Tree> tree = TRY(staging.open_copy());
+    VerifiedFiles verified;
+    TRY(verified.open(disk, staging.directory() + "/verified", kind != MirrorPass::kLive));
+    node::SpaceGuard space(disk, "/", {});
+    block_bytes = 0;
+    return mirror_claim(*this, {*tree, verified, space}, kind);
+  }
+  // `phase` stands for the annotation, which a power cut does not change.
+  Result<> move(port::Disk& disk, int& phase) {
+    Staging staging(disk, "/storage/pv", "01");
+    if (phase == 0) {
+      for (const MirrorPass kind : {MirrorPass::kLive, MirrorPass::kFinal, MirrorPass::kVerify})
+        TRY(pass(disk, kind));
+      TRY(staging.seal());
+      phase = 1;
+    }
+    if (phase == 1) TRY(staging.install(OldData::kKeep));
+    phase = 2;
+    return staging.remove();
+  }
+  Result<> unpack(std::string archive) {
+    TRY(target.remove_tree(copy));
+    TRY(target.make_directories(copy));
+    node::StringSource bytes(std::move(archive));
+    node::SpaceGuard space(target, "/", {});
+    return node::unpack_volume(bytes, **target.tree(copy), space);
+  }
+  ClaimArchive archive() { return {source, "/claim", source.tree("/claim").value(), 0}; }
+
+  port_sim::World world{1};
+  port::Disk& source = world.machine().disk();
+  port_sim::SimDisk target_disk{2, world.machine().clock()};
+  port::Disk& target = target_disk;
+  const std::string copy = "/storage/pv.transfer/01";
+  SyncSource sync{source, "/claim", 0};
+  std::optional<std::string> forged;
+  size_t block_bytes = 0;
+};
+
+TEST_F(ClaimCopy, OnlyAWholeArchiveIsImported) {
+  ClaimArchive stream = archive();
+  const std::string whole = *node::read_whole(stream, SIZE_MAX);
+  ASSERT_TRUE(unpack(whole));
+  EXPECT_EQ(describe_tree(target, copy), describe_tree(source, "/claim"));
+  for (size_t size = 0; size < whole.size(); size += 256)
+    EXPECT_FALSE(unpack(whole.substr(0, size))) << size;
+  EXPECT_FALSE(unpack(whole + whole));
+}
+
+TEST_F(ClaimCopy, AnArchiveWritesNothingOutside) {
+  using node::tar_end, node::tar_entry;
+  ASSERT_TRUE(target.make_directories("/etc") && target.write_file("/etc/key", "k", 0600));
+  const std::string before = describe_tree(target, "/etc");
+  EXPECT_FALSE(unpack(tar_end(tar_entry("../../../etc/key", "x"))));
+  EXPECT_FALSE(unpack(tar_end(tar_entry("key", "", '1', "/etc/key"))));
+  for (const char* link : {"/etc", "../../../etc"})
+    EXPECT_TRUE(unpack(tar_end(tar_entry("l", "", '2', link) + tar_entry("l/key", "x"))));
+  EXPECT_EQ(describe_tree(target, "/etc"), before);
+}
+
+TEST_F(ClaimCopy, AnExportOutlastsChangesButNotTheLossOfItsDirectory) {
+  ClaimArchive stream = archive();
+  std::string start(8192, '\0');  // It ends inside a.txt.
+  ASSERT_TRUE(node::read_all(stream, start.data(), start.size()));
+  put("a.txt", "short");
+  ASSERT_TRUE(source.remove("/claim/link"));
+  ASSERT_TRUE(unpack(start + *node::read_whole(stream, SIZE_MAX)));
+  EXPECT_EQ(*target.read_file(copy + "/z"), "last");
+  ClaimArchive late = archive();
+  ASSERT_TRUE(source.rename("/claim", "/old") && source.make_directories("/claim"));
+  EXPECT_FALSE(node::read_whole(late, SIZE_MAX));
+}
+
+TEST(TarHeader, HoldsNamesOfEveryLengthAndLargeFiles) {
+  node::TarEntry entry;
+  entry.size = uint64_t{9} << 30;
+  entry.extents = {{0, entry.size}};
+  for (entry.name = "n"; entry.name.size() < 1100; entry.name += 'n') {
+    node::StringSource header(tar_header(entry));
+    node::TarEntry read;
+    ASSERT_TRUE(node::TarReader(header).next(read));
+    ASSERT_EQ(read.name, "./" + entry.name);
+    ASSERT_EQ(read.size, entry.size);
+  }
+}
+
+TEST_F(ClaimCopy, AWalkWithSmallPagesMissesNothing) {
+  std::string directory = "wide/";
+  for (int depth = 0; depth < 6; ++depth, directory += "3d/") {
+    for (int i = 0; i < 10; ++i)
+      put(directory + std::to_string(i), "");
+  }
+  const std::unique_ptr<port::Tree> tree = source.tree("/claim/wide").value();
+  DirectoryStack stack(*tree, 120);
+  int files = 0;
+  for (stack.enter(""); !stack.empty();) {
+    const std::string name = *stack.peek();
+    stack.move_to(name);
+    if (name.empty()) stack.leave();
+    if (name == "3d") stack.enter(node::child_path(stack.path(), name));
+    if (name.size() == 1) ++files;
+  }
+  EXPECT_EQ(files, 60);
+}
+
+TEST_F(ClaimCopy, TheLastPassSendsOnlyWhatHasChanged) {
+  std::string content(kSyncWindowBytes + 50'000, 'x');
+  put("large", content);
+  ASSERT_TRUE(pass(target, MirrorPass::kLive));
+  put("large", content.replace(kSyncWindowBytes + 1, 1, "y"));
+  put("a.txt", std::string(100, '\0'));
+  ASSERT_TRUE(source.remove_tree("/claim/a") && source.remove("/claim/link") &&
+              source.remove("/claim/z"));
+  put("a", "now a file");
+  put("link/file", "now a directory");
+  ASSERT_TRUE(pass(target, MirrorPass::kFinal));
+  EXPECT_LT(block_bytes, kSyncBlockBytes + 1000);
+  EXPECT_EQ(describe_tree(target, copy), describe_tree(source, "/claim"));
+  ASSERT_TRUE(pass(target, MirrorPass::kVerify));
+  EXPECT_EQ(block_bytes, 0u);
+}
+
+TEST_F(ClaimCopy, AChangeAfterTheLastPassFailsTheMove) {
+  ASSERT_TRUE(pass(target, MirrorPass::kLive) && pass(target, MirrorPass::kFinal));
+  put("z", "a late write");
+  EXPECT_FALSE(pass(target, MirrorPass::kVerify));
+  ASSERT_TRUE(pass(target, MirrorPass::kFinal) && source.remove("/claim/z"));
+  EXPECT_FALSE(pass(target, MirrorPass::kVerify));
+}
+
+TEST_F(ClaimCopy, EntriesOutOfPlaceAreRefused) {
+  for (const std::string name : {"z", "", "..", "/z", "a", "m", "m/x", "z/x"}) {
+    ClaimEntry entry;
+    entry.type = node::TarType::kDirectory;
+    put_entry(forged.emplace(), entry);
+    entry.type = node::TarType::kSymlink;
+    entry.link = ".";
+    entry.name = "m";
+    put_entry(*forged, entry);
+    entry.name = name;
+    put_entry(*forged, entry);
+    EXPECT_EQ(pass(target, MirrorPass::kLive).has_value(), name == "z") << name;
+  }
+}
+
+TEST_F(ClaimCopy, APowerCutAtAnyStepLeavesBothCopiesWhole) {
+  const std::string wanted = describe_tree(source, "/claim");
+  bool was_cut = true;
+  for (uint64_t seed = 8; was_cut; ++seed) {
+    SCOPED_TRACE(seed);
+    port_sim::SimDisk disk(seed, world.machine().clock());
+    ASSERT_TRUE(disk.make_directories("/storage/pv/earlier", 0700) && disk.sync_file_system("/"));
+    const std::string earlier = describe_tree(disk, "/storage/pv");
+    disk.faults().power_off_at = disk.platter().operations() + seed / 8;
+    int phase = 0;
+    was_cut = !move(disk, phase);
+    disk.power_off();
+    disk.faults().power_off_at = 0;
+    disk.power_on();
+    const std::string found = describe_tree(disk, "/storage/pv");
+    ASSERT_TRUE(phase == 1 || found == (phase == 0 ? earlier : wanted)) << found;
+    ASSERT_TRUE(move(disk, phase));
+    ASSERT_EQ(describe_tree(disk, "/storage/pv"), wanted);
+    ASSERT_EQ(describe_tree(disk, "/storage/pv.old-01"), earlier);
+  }
+}
+
+TEST_F(ClaimCopy, ACopyWithoutItsSealIsNotInstalled) {
+  Staging staging(target, "/storage/pv", "01");
+  ASSERT_TRUE(staging.prepare() && staging.seal() && staging.prepare());
+  EXPECT_FALSE(staging.install(OldData::kDelete));
+}
+
+}  // namespace
+}  // namespace coracle::nodeapi
