@@ -140,7 +140,8 @@ constexpr Verb kVerbs[] = {
      "the daemon runs, its options apply, such as --private-registry.",
      kImage | kListingCommand, run_image},
     {"volume", kVolumeForms, "list, export, import and move claims",
-     "FILE may be - for standard input or output. Run it on a server, or with the --kubeconfig of "
+     "FILE may be - for standard input or output, and `import` takes an s3:// URL. Run it on a "
+     "server, or with the --kubeconfig of "
      "an administrator.\n"
      "`import` and `move` delete the claim's Pods once the new copy is nearly ready. A move "
      "continues without the command; to cancel it, move the claim to its present node.",

@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/command_table.h"
 #include "cli/printable.h"
+#include "cli/s3_source.h"
 #include "cli/status_device.h"
 #include "cli/volume/commands.h"
 #include "port/linux/os_error.h"
@@ -49,7 +50,11 @@ Result<> run_on_claim(VolumeApi& api, const std::vector<std::string>& words, con
   TRY(claim.load());
   if (words[0] == "move") return move_claim(api, claim, config);
   if (words[0] == "export") return export_claim(api, claim, words[2]);
-  return import_claim(api, claim, TRY(open_archive_file(words[2])), config);
+  if (!is_s3_url(words[2]))
+    return import_claim(api, claim, TRY(open_archive_file(words[2])), config);
+  S3Source backup = TRY(open_claim_backup(api.machine(), config, words[2], ns, words[1]));
+  print_error("reading " + printable(backup.url) + "\n");
+  return import_claim(api, claim, {std::move(backup.bytes), backup.size}, config);
 }
 
 }  // namespace

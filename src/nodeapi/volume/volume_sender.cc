@@ -44,6 +44,7 @@ class VolumeSender::AnswerJob final : public port::Job {
       return response_.answer(200, "application/octet-stream", *answer_);
     }
     const http::Header headers[] = {{"content-type", "application/x-tar"}};
+    response_.wait_for_slow_reader();  // A backup pauses while its uplink is down.
     response_.start(200, headers);
     owner_.exports_.begin(response_, std::move(archive_));
   }
