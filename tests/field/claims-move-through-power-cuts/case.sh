@@ -107,7 +107,8 @@ refuses "use --force" volume import db backup.tar --to h4
 volume import db backup.tar --to h4 --force
 power_on 5
 counts_on db 4
-eventually 60 eval 'kc get events -A --field-selector reason=OldCopyKept | grep "${path[5]}"'
+reports_old_copy() { kc get events -A --field-selector reason=OldCopyKept | grep "${path[5]}"; }
+eventually 60 reports_old_copy
 volume move db --to h5
 arrives_on 5
 same_tree in/files "${path[5]}".old-*/files
