@@ -106,6 +106,9 @@ port::PacketFilter& Machine::packet_filter() {
 port::PolicyFilter& Machine::policy_filter() {
   return parts_->packet_filter.policies();
 }
+port::ReplicationFilter& Machine::replication_filter() {
+  return parts_->packet_filter.replication_filter();
+}
 port::Tunnel& Machine::tunnel() {
   return parts_->tunnel;
 }

@@ -29,6 +29,7 @@ class FrameNetwork;
 class HostNetwork;
 class PolicyFilter;
 class Redirect;
+class ReplicationFilter;
 class Tunnel;
 }  // namespace coracle::port
 
@@ -75,6 +76,7 @@ class Machine {
   port::PacketFilter& packet_filter();
   port::PolicyFilter& policy_filter();
   port::Tunnel& tunnel();
+  port::ReplicationFilter& replication_filter();
   port::FrameNetwork& frames();
   port::Redirect& redirect();
   port::Sandboxes& sandboxes();

@@ -91,6 +91,11 @@ constexpr std::string_view kLocalPathClass =
     "\"provisioner\":\"coracle.io/local-path\",\"reclaimPolicy\":\"Delete\","
     "\"volumeBindingMode\":\"WaitForFirstConsumer\"}";
 
+constexpr std::string_view kReplicatedClass =
+    R"({"kind":"StorageClass","apiVersion":"storage.k8s.io/v1","metadata":{"name":"replicated"},)"
+    R"("provisioner":"replicated.coracle.io","allowVolumeExpansion":true,)"
+    R"("volumeBindingMode":"WaitForFirstConsumer"})";
+
 std::string cidr_body(const Networks& ranges) {
   return join(
       {"{\"kind\":\"ServiceCIDR\",\"apiVersion\":\"networking.k8s.io/v1\",\"metadata\":{\"name\":"
@@ -203,6 +208,7 @@ void Bootstrap::add_steps() {
     steps_.push_back(
         {each.kind, std::move(each.ns), std::move(each.name), std::move(each.body), false});
   add_extension_steps();
+  steps_.push_back({&api::kStorageClass, "", "replicated", std::string(kReplicatedClass), false});
   const Address server = split_address(parts_.options.server_address);
   const std::string service = service_body(parts_.addresses.first().text(), server.port);
   steps_.push_back({&api::kService, "default", "kubernetes", service, false});

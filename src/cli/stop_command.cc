@@ -17,8 +17,11 @@
 #include "node/cri/runtime_choice.h"
 #include "node/network/peer_tunnel.h"
 #include "node/pod/detached_pod.h"
+#include "node/replication/drbd_device.h"
+#include "node/runtime/cgroups.h"
 #include "node/runtime/crun_runtime.h"
 #include "node/runtime/links.h"
+#include "port/linux/block_devices.h"
 #include "port/linux/machine.h"
 #include "port/linux/sandbox/host_namespaces.h"
 #include "port/linux/service/pid_file_owner.h"
@@ -180,13 +183,19 @@ Result<int> run_stop(const Arguments& arguments) {
   if (had_daemon && (*had_daemon || by_daemon)) print("daemon stopped\n");
   port_linux::Machine machine({config.shim, config.crun});
   DetachedPods left(machine, config);
-  const uint64_t stopped =
-      by_daemon.value_or(0) + TRY(left.stop(by_daemon ? std::min(grace, kLeftoverGrace) : grace));
+  Result<uint64_t> by_command = left.stop(by_daemon ? std::min(grace, kLeftoverGrace) : grace);
+  // Also if Pods are left: they cannot exit while the writes to a replica are suspended.
+  const node::Cgroups cgroups(machine.disk(), "/sys/fs/cgroup", config.cgroup_parent);
+  const Result<> detached =
+      node::detach_all_replicas(machine.disk(), port_linux::block_devices(), config.run_dir,
+                                cgroups.directory("/" + config.cgroup_parent));
+  const uint64_t stopped = by_daemon.value_or(0) + TRY(std::move(by_command));
   node::forget_runtime_choice(machine.disk(), config.run_dir);
   if (stopped > 0) print(join({std::to_string(stopped), " pods stopped\n"}));
   if (!had_daemon) return had_daemon.error();
   // A server without a node agent needs no root, and has put nothing into the kernel.
   if (::geteuid() == 0 && !config.disable_agent) TRY(clean_kernel(machine, config));
+  TRY(detached);
   print("Coracle is stopped on this node\n");
   return 0;
 }

@@ -54,10 +54,18 @@ Result<std::vector<api::ObjectRef>> parse_memory(std::string_view text, const st
 }
 
 const std::vector<const api::Kind*>& memory_kinds() {
-  static const std::vector<const api::Kind*> kKinds = {
-      &api::kNode,          &api::kService,          &api::kEndpointSlice,         &api::kSecret,
-      &api::kConfigMap,     &api::kPersistentVolume, &api::kPersistentVolumeClaim, &api::kPod,
-      &api::kNetworkPolicy, &api::kServiceCIDR,      &api::kResourceClaimKind};
+  static const std::vector<const api::Kind*> kKinds = {&api::kNode,
+                                                       &api::kService,
+                                                       &api::kEndpointSlice,
+                                                       &api::kSecret,
+                                                       &api::kConfigMap,
+                                                       &api::kPersistentVolume,
+                                                       &api::kPersistentVolumeClaim,
+                                                       &api::kPod,
+                                                       &api::kNetworkPolicy,
+                                                       &api::kServiceCIDR,
+                                                       &api::kResourceClaimKind,
+                                                       &api::kCSIDriver};
   return kKinds;
 }
 

@@ -16,6 +16,7 @@ class Collector {
   void volume(json::Node source) {
     add(api::kSecret, source["secret"]["secretName"]);
     add(api::kSecret, source["secret"]["name"]);  // as a projected source
+    add(api::kSecret, source["csi"]["nodePublishSecretRef"]["name"]);
     add(api::kConfigMap, source["configMap"]["name"]);
     for (const json::Node projected : source["projected"]["sources"]) {
       add(api::kSecret, projected["secret"]["name"]);

@@ -13,6 +13,7 @@
 #include "client/memory.h"
 #include "client/needs.h"
 #include "client/source_limit.h"
+#include "client/volume_needs.h"
 
 namespace coracle::client {
 
@@ -33,7 +34,7 @@ constexpr std::string_view kLeases = "kube-node-lease";
 // A server of release 0.1.0 does not let nodes watch these.
 bool is_optional(const Selection& selection) {
   return selection.kind == &api::kNetworkPolicy || selection.kind == &api::kServiceCIDR ||
-         selection.kind == &api::kResourceSlice;
+         selection.kind == &api::kResourceSlice || selection.kind == &api::kCSIDriver;
 }
 
 // Such a server also sends the whole Node.
@@ -65,6 +66,7 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
   follow({&api::kService, {}, {}, {}, {}});
   follow({&api::kEndpointSlice, {}, {}, {}, {}});
   if (!options_.is_foreign) follow({&api::kPersistentVolume, {}, {}, {}, {}});
+  follow({&api::kCSIDriver, {}, {}, {}, {}});
   follow({&api::kLease, std::string(kLeases), options_.node_name, {}, kLeaseEvery});
   if (options_.has_devices) follow({&api::kResourceSlice, {}, {}, options_.node_name, {}});
   Selection pods{&api::kPod, {}, {}, options_.node_name, {}};
@@ -126,6 +128,10 @@ void RemoteClient::tell(std::optional<api::Change> change) {
   for (size_t i = 0; i < feeds_.size(); ++i)
     feeds_[i]->on_change(*change);
   plan_save(*change);
+  if (may_change_volume_needs(*change, options_.node_name)) {
+    needs_changed_ = true;
+    ports_.clock.at_turn_end(*this);
+  }
   const api::Object& object = *change->after;
   if (options_.is_foreign) {
     needs_changed_ = needs_changed_ || &object.kind() == &api::kPersistentVolumeClaim;
@@ -409,6 +415,7 @@ void RemoteClient::settle_needs() {
   for (const auto& [pod, needs] : needs_)
     wanted.insert(needs.begin(), needs.end());
   if (options_.is_foreign) add_bound_volumes(cache_, wanted);
+  add_volume_needs(cache_, options_.node_name, wanted);
   for (auto at = needed_.begin(); at != needed_.end();) {
     if (wanted.contains(at->first)) {
       ++at;
@@ -423,8 +430,8 @@ void RemoteClient::settle_needs() {
     Reflected& self = *this;
     const bool beyond = base_.size() + needed_.size() >= kWatchesMax;
     // kube-apiserver lets a node watch only these two kinds, and get the others.
-    const bool may_watch =
-        !options_.is_foreign || key.kind == &api::kSecret || key.kind == &api::kConfigMap;
+    const bool may_watch = (!options_.is_foreign && key.kind != &api::kVolumeAttachment) ||
+                           key.kind == &api::kSecret || key.kind == &api::kConfigMap;
     Selection selection{key.kind, key.ns, key.name, {}, {}};
     if (beyond || !may_watch) selection.every = kListedEvery;
     selection.is_foreign = options_.is_foreign;

@@ -416,8 +416,8 @@ constexpr Option kOptions[] = {
         .help("where device plugins register, or none"),
     OptionRow("kubelet-dir", "DIR", &Config::kubelet_dir)
         .of(kDaemons)
-        .computed_default("/var/lib/kubelet")
-        .help("where CSI drivers register and mount volumes"),
+        .computed_default("that path if it is writable, or else <run-dir>/kubelet")
+        .help("directory that CSI drivers see as /var/lib/kubelet"),
     OptionRow("cgroup-parent", "NAME", &Config::cgroup_parent)
         .of(kDaemons | kCheck | kStop)
         .default_value("coracle")

@@ -17,6 +17,7 @@
 #include "base/time.h"
 #include "controllers/news.h"
 #include "pki/certificate.h"
+#include "port/random.h"
 
 namespace coracle::api {
 class AddressPool;
@@ -139,6 +140,7 @@ struct Now {
   const api::AddressPool* pool = nullptr;  // null: there is no load-balancer-pool
   ReadAhead* read_ahead = nullptr;         // null: the plan reads its Pods itself
   PlanMemory* memory = nullptr;            // null: no limit
+  port::Random* random = nullptr;          // only for secrets
 };
 
 using Keys = std::set<api::Key>;

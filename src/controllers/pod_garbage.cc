@@ -10,6 +10,7 @@
 #include "base/sort.h"
 #include "controllers/census.h"
 #include "controllers/controller.h"
+#include "controllers/node_state.h"
 #include "controllers/owners.h"
 #include "controllers/pods.h"
 #include "controllers/rows.h"
@@ -26,7 +27,6 @@ constexpr size_t kEndedMax = 1000;
 // A node keeps its Pods in memory until they are deleted.
 constexpr size_t kEndedExcessBytesMax = size_t{8} << 20;
 constexpr size_t kCallsMax = 256;
-constexpr std::string_view kOutOfService = "node.kubernetes.io/out-of-service";
 
 void force(api::Plan& plan) {
   plan.calls.back().grace_seconds = 0;
@@ -52,11 +52,7 @@ bool is_out_of_service(const api::Object& object) {
   if (!contains(object.text(), kOutOfService)) return false;
   json::Tree tree;
   const json::Node node = object.parse(tree);
-  if (is_ready(node)) return false;
-  for (const json::Node taint : node["spec"]["taints"]) {
-    if (taint["key"].string() == kOutOfService) return true;
-  }
-  return false;
+  return !is_ready(node) && has_out_of_service_taint(node);
 }
 
 void plan_node(const Now& now, const std::string& node, api::Plan& plan) {

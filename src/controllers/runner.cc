@@ -250,7 +250,8 @@ Now Runner::now_for(const Task& task, ReadAhead* pods, PlanMemory& memory) {
           clock_.trusted(),
           pool_,
           pods,
-          &memory};
+          &memory,
+          &random_};
 }
 
 ReadAhead Runner::pods_of(const Task& task) {

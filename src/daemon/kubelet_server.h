@@ -48,8 +48,8 @@ class KubeletServer {
   void serve_volumes(node::Agent& agent,
                      const std::string& ca_pem,
                      const pki::KeyAndCertificate& certificate) {
-    handler_.serve_volumes(std::make_unique<nodeapi::VolumeHandler>(
-        nodeapi::VolumeHost{agent.surroundings(), platform_.host_network(), ca_pem, certificate}));
+    handler_.serve_volumes(std::make_unique<nodeapi::VolumeHandler>(nodeapi::VolumeHost{
+        agent.surroundings(), agent.volumes(), platform_.host_network(), ca_pem, certificate}));
   }
   void serve(node::Agent& agent) { handler_.open(agent); }
 

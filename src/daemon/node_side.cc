@@ -13,8 +13,11 @@
 #include "config/release.h"
 #include "daemon/cri_components.h"
 #include "node/cri/runtime_choice.h"
+#include "node/csi/csi_volumes.h"
 #include "node/device/devices.h"
 #include "node/network/connman.h"
+#include "node/replication/replicated_volumes.h"
+#include "port/linux/block_devices.h"
 #include "port/linux/sandbox/sandbox.h"
 
 namespace coracle::daemon {
@@ -97,6 +100,11 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
   start_static_pods(layout, clients.node);
   agent_ = std::make_unique<node::Agent>(*static_pods_, ports, std::move(chosen));
   agent_->use_static_pods(*static_pods_);
+  agent_->volumes().add_driver<node::ReplicatedVolumes>(port_linux::block_devices(),
+                                                        machine_.replication_filter());
+  // The kubelet's path exists once on a machine, and a daemon with another cgroup is not alone.
+  agent_->volumes().add_driver<node::CsiVolumes>(
+      machine_.files(), !config_.kubelet_dir.empty() || config_.cgroup_parent == "coracle");
   if (cri_) {
     agent_->images().use_runtime(cri_->images);
     cri_->runtime.serve_node(cri_->images, agent_->networked_pods());
@@ -145,6 +153,11 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   TRY(apply_image_settings(config_, options));
   TRY(apply_pod_settings(config_, machine_.disk(), options));
   options.run_directory = config_.run_dir;
+  options.kubelet_directory = config_.kubelet_dir.empty() ? node::default_kubelet_directory(
+                                                                machine_.disk(), config_.run_dir)
+                                                          : config_.kubelet_dir;
+  options.replication = node::drbd_obstacle(machine_.disk(), port_linux::block_devices());
+  if (options.replication.empty()) options.replication = api::kReplicationAvailable;
   options.log_link_directory = "/var/log";
   options.pod_cidr = layout.node_cidr;
   options.bridge = config_.bridge;

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/pod/failover.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/adoption.h"
@@ -80,8 +81,9 @@ void Agent::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   node_.volumes.on_change(change);
   if (&object.kind() == &api::kPod) {
-    if (change.type != api::ChangeType::kDeleted) return intake_.take_changed(change.after);
-    intake_.end_deleted(object);
+    if (change.type == api::ChangeType::kDeleted) return intake_.end_deleted(object);
+    intake_.take_changed(change.after);
+    if (api::wants_fast_failover(object)) choose_heartbeat();
   } else if (&object.kind() == &api::kConfigMap || &object.kind() == &api::kSecret ||
              &object.kind() == &api::kPersistentVolumeClaim) {
     node_.pods.on_object_changed(object);
@@ -99,9 +101,18 @@ void Agent::on_lease_tick() {
     if (!node_.health.has_disk_problem()) node_.images.tick();
     evictor_.look();
   }
+  choose_heartbeat();
   find_ip6();
   watch_clock();
   if (tick_listener_ != nullptr && shutdown_ == nullptr) tick_listener_->on_lease_tick();
+}
+
+void Agent::choose_heartbeat() {
+  node_.registration.use_fast_heartbeat(std::ranges::any_of(node_.pods.all(), [](const auto& each) {
+    const PodActor& actor = *each.second;
+    return actor.object() && actor.record().phase < Phase::kEnded &&
+           api::wants_fast_failover(*actor.object());
+  }));
 }
 
 // A board without a battery learns late what time it is: that ends all tokens of before at once.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/node_health.h"
 
+#include "api/pod/failover.h"
 #include "node/registration.h"
 #include "node/surroundings.h"
 
@@ -41,7 +42,7 @@ void NodeHealth::on_data_disk_changed() {
 
 void NodeHealth::report() {
   if (is_shutting_down_)
-    problem_ = {"KubeletNotReady", "node is shutting down"};
+    problem_ = {"KubeletNotReady", std::string(api::kShuttingDown)};
   else if (has_disk_problem() || runtime_problem_.empty())
     problem_ = disk_.problem();
   else

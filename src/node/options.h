@@ -56,6 +56,7 @@ struct AgentOptions {
   std::vector<std::string> allowed_unsafe_sysctls;  // names, and patterns such as "net.*"
   std::string storage_directory() const { return data_directory + "/storage"; }
   std::string kubelet_directory{kKubeletDirectory};  // where it is on the node
+  std::string replication;                           // the Node's annotation api::kReplication
   bool monitor_data_disk = false;
   Thresholds eviction = default_thresholds();
   std::string firmware_images;  // a read-only image store; empty: none

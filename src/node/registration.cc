@@ -6,7 +6,9 @@
 #include "api/credential_records.h"
 #include "api/network/agent_link.h"
 #include "api/pod/claims.h"
+#include "api/pod/failover.h"
 #include "api/pod_cidrs.h"
+#include "api/storage/replication.h"
 #include "base/bytes.h"
 #include "base/error_reason.h"
 #include "base/log.h"
@@ -77,6 +79,13 @@ void Registration::start(const Sources& sources) {
   schedule();
 }
 
+void Registration::use_fast_heartbeat(bool is_fast) {
+  if (options_.has_foreign_server || std::exchange(wants_fast_heartbeat_, is_fast) == is_fast)
+    return;
+  lease_due_ = clock_.now();
+  schedule();
+}
+
 void Registration::schedule() {
   if (sources_) clock_.at_turn_end(*this);
 }
@@ -88,7 +97,7 @@ void Registration::on_alarm(port::Timer&) {
 void Registration::on_turn_end() {
   ensure_network();
   const bool beat = !lease_pending_ && clock_.now() >= lease_due_;
-  if (beat || clock_.now() >= tick_due_) {
+  if ((beat && !has_fast_heartbeat_) || clock_.now() >= tick_due_) {
     tick_due_ = clock_.now() + kLeaseEvery;
     sources_->listener.on_lease_tick();
   }
@@ -124,7 +133,10 @@ void Registration::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   schedule();
   if (token == kLeaseCall) {
     lease_pending_ = false;
-    if (answer) return;
+    if (answer) {
+      has_fast_heartbeat_ = wants_fast_heartbeat_;
+      return;
+    }
     lease_due_ = clock_.now() + kLeaseRetry;
     renewed_in_ = -1;
     return;
@@ -164,6 +176,8 @@ void Registration::create_node() {
     meta.object("labels").set(name, std::string_view(value));
   meta.object("annotations").set(api::kStorageDirectory, options_.storage_directory());
   meta.object("annotations").set(api::kReportsDirectories, "true");
+  if (!options_.replication.empty())
+    meta.object("annotations").set(api::kReplication, options_.replication);
   if (!options_.hardware_digest.empty())
     meta.object("annotations").set(api::kHardwareAnnotation, options_.hardware_digest);
   if (!is_range_taken_) api::put_pod_cidrs(node.object("spec"), options_.pod_cidr);
@@ -195,6 +209,10 @@ bool Registration::patch_metadata(json::Node node) {
   annotate(api::kStorageDirectory, options_.storage_directory());
   annotate(api::kReportsDirectories, "true");
   annotate(api::kHeartbeatAnnotation, heartbeat_seconds(options_));
+  annotate(api::kReplication, options_.replication);
+  if (has_fast_heartbeat_ == wants_fast_heartbeat_)
+    annotate(api::kFastHeartbeatAnnotation,
+             has_fast_heartbeat_ ? std::string_view(sources_->machine.boot_id) : "");
   annotate(api::kHardwareAnnotation, options_.hardware_digest);
   if (node["spec"]["podCIDR"].string().empty() && !is_range_taken_)
     api::put_pod_cidrs(patch.object("spec"), options_.pod_cidr);
@@ -292,7 +310,8 @@ void Registration::renew_lease() {
   }
   lease_pending_ = true;
   // Also while the answer is awaited: no timer in the past.
-  const Duration every = options_.remote_heartbeat.ns > 0 ? options_.remote_heartbeat : kLeaseEvery;
+  Duration every = options_.remote_heartbeat.ns > 0 ? options_.remote_heartbeat : kLeaseEvery;
+  if (wants_fast_heartbeat_ || has_fast_heartbeat_) every = api::kFastHeartbeat;
   lease_due_ = clock_.now() + std::min(every, until_next_half_hour(now));
   submit(stored ? api::CallVerb::kMergePatch : api::CallVerb::kCreate,
          {&api::kLease, std::string(kLeaseNamespace), options_.node_name}, json::write(lease),

@@ -57,6 +57,7 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
     const NodeProblem& problem;  // likewise
   };
   void start(const Sources& sources);
+  void use_fast_heartbeat(bool is_fast);  // for Pods that fail over quickly
   void schedule();  // look again at the end of the turn: images changed, the Node was touched
 
  private:
@@ -80,6 +81,8 @@ class Registration final : api::Caller, port::Alarm, port::TurnEnd {
   std::optional<Sources> sources_;  // from start() on
   std::string network_problem_ = "the bridge is not set up yet";
   std::unique_ptr<port::Timer> timer_;
+  bool wants_fast_heartbeat_ = false;
+  bool has_fast_heartbeat_ = false;  // The first has been answered.
   bool node_pending_ = false;
   bool lease_pending_ = false;
   bool is_range_taken_ = false;  // The controller assigns another, and the daemon starts again.

@@ -10,6 +10,7 @@
 #include "api/pod/pod_phase.h"
 #include "api/quarantine/quarantine.h"
 #include "api/skim.h"
+#include "api/storage/replication.h"
 #include "api/turn_budget.h"
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -194,7 +195,8 @@ void Scheduler::on_change(const api::Change& change) {
   else if (kind == &api::kPersistentVolumeClaim)
     see_claim(*change.after);
   else if (kind == &api::kPersistentVolume || kind == &api::kStorageClass ||
-           kind == &api::kCSINode || kind == &api::kVolumeAttachment)
+           kind == &api::kCSINode || kind == &api::kVolumeAttachment || kind == &api::kCSIDriver ||
+           kind == &api::kCSIStorageCapacity)
     help(kVolumes);
   else if (kind == &api::kResourceSlice || kind == &api::kResourceClaimKind ||
            kind == &api::kDeviceClass)
@@ -216,6 +218,9 @@ void Scheduler::see_node(const api::Change& change) {
     board_.remove_node(name);
     return help(kNodeGone);
   }
+  if (change.before &&
+      api::replication_obstacle(*change.before) != api::replication_obstacle(*change.after))
+    help(kVolumes);
   json::Tree tree;
   NodeOffer offer = read_offer(change.after->parse(tree));
   const BoardNode* known = board_.node(name);

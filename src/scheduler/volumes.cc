@@ -158,6 +158,7 @@ void PodVolumes::read_bound(const api::State& state, json::Node claim) {
   const json::Node volume = object->parse(tree);
   if (const json::Node lock = volume["metadata"]["annotations"][api::kVolumeLocked])
     problem_ = join({"persistentvolume \"", object->name(), "\" is locked: ", lock.string()});
+  if (auto record = api::replication_of(volume)) replicated_.push_back(std::move(*record));
   bound_.push_back(read_volume(object, volume));
   for (const std::string_view key : kZoneLabels) {
     if (const json::Node value = volume["metadata"]["labels"][key])
@@ -198,6 +199,7 @@ void PodVolumes::read_class(const api::State& state, json::Node claim, Waiting& 
   json::Tree tree;
   const json::Node made_by = object->parse(tree);
   waiting.makes = made_by["provisioner"].string() != "kubernetes.io/no-provisioner";
+  waiting.provisioning = provisioning_nodes(state, claim, made_by["provisioner"].string());
   for (const json::Node term : made_by["allowedTopologies"])
     waiting.topologies.push_back(read_topology(term));
 }
@@ -235,8 +237,20 @@ const char* PodVolumes::unbindable(const NodeOffer& node) const {
   for (const Volume& volume : bound_) {
     if (!reaches(volume, node)) return "node(s) didn't match PersistentVolume's node affinity";
   }
+  for (const api::ReplicationRecord& record : replicated_) {
+    if (!record.is_current_on(node.name)) return "node(s) had no current replica of a volume";
+    if (!record.primary.empty() && record.primary != node.name)
+      return "node(s) had a replica of a volume that is in use on another node";
+  }
   std::vector<const Volume*> chosen;
-  return match(node, chosen) ? nullptr : kNothingToBind;
+  if (!match(node, chosen)) return kNothingToBind;
+  for (size_t i = 0; i < waiting_.size(); ++i) {
+    const ProvisioningNodes& nodes = waiting_[i].provisioning;
+    if (chosen[i] == nullptr && waiting_[i].selected.empty() && nodes.refusal != nullptr &&
+        !nodes.names.contains(node.name))
+      return nodes.refusal;
+  }
+  return nullptr;
 }
 
 const char* PodVolumes::out_of_zone(const NodeOffer& node) const {

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "api/client.h"
+#include "api/storage/replication.h"
 #include "scheduler/board.h"
+#include "scheduler/storage_capacity.h"
 #include "scheduler/volume_limits.h"
 
 namespace coracle::scheduler {
@@ -46,6 +48,7 @@ class PodVolumes {
     std::string selected;  // node
     bool makes = false;    // a provisioner would make one
     std::vector<NodeTerm> topologies;
+    ProvisioningNodes provisioning;
     std::vector<Volume> volumes;  // smallest first
   };
   struct Zone {
@@ -67,6 +70,7 @@ class PodVolumes {
   bool missing_ = false;  // a bound volume does not exist
   bool taken_ = false;
   std::vector<Volume> bound_;
+  std::vector<api::ReplicationRecord> replicated_;
   std::vector<Zone> zones_;
   std::vector<Waiting> waiting_;
 };

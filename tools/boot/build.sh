@@ -43,7 +43,7 @@ obtain_parts() {
   [ -n "${PROGRAMS:-}" ] || tools/cross.sh "$arch-trixie" coracle coracle-shim
   tools/debian_unpack.sh bookworm "$arch" "$kernel" "linux-image-$flavour!"
   # Debian 13's programs and libraries have a time_t of 64 bits on every architecture.
-  tools/debian_unpack.sh trixie "$arch" "$userland" busybox-static crun e2fsprogs fdisk 'util-linux!' 'tzdata!'
+  tools/debian_unpack.sh trixie "$arch" "$userland" busybox-static crun e2fsprogs fdisk 'util-linux!' 'tzdata!' 'drbd-utils!'
   [ -z "${UPDATES:-}" ] || obtain_rauc
 }
 

@@ -382,6 +382,7 @@ bool NftPacketFilter::update(const port::ServiceChanges& changes) {
 
 Result<> NftPacketFilter::remove() {
   TRY(tunnel_filter_.remove());
+  TRY(replication_filter_.apply({}, {}));
   TRY(redirect_.remove());
   TRY(policies_.remove());
   TRY(four_.remove());

@@ -10,6 +10,7 @@
 #include "port/linux/nft/nft_session.h"
 #include "port/linux/nft/policy_filter.h"
 #include "port/linux/nft/redirect.h"
+#include "port/linux/nft/replication_filter.h"
 #include "port/linux/nft/table_frame.h"
 #include "port/linux/nft/tunnel_filter.h"
 #include "port/packet_filter.h"
@@ -67,6 +68,7 @@ class NftPacketFilter : public port::PacketFilter {
   port::PolicyFilter& policies() { return policies_; }
   TunnelFilter& tunnel_filter() { return tunnel_filter_; }
   port::Redirect& redirect() { return redirect_; }
+  NftReplicationFilter& replication_filter() { return replication_filter_; }
   NftSession& session() { return session_; }
 
  private:
@@ -75,6 +77,7 @@ class NftPacketFilter : public port::PacketFilter {
   NftTable six_{session_, kIpv6};
   NftPolicyFilter policies_{session_};
   TunnelFilter tunnel_filter_{session_};
+  NftReplicationFilter replication_filter_{session_};
   NftRedirect redirect_{session_};
 };
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/object.h"
+#include "api/pod/failover.h"
 #include "base/bytes.h"
 #include "pki/digest.h"
 
@@ -24,6 +25,9 @@ std::string heartbeat_patch(std::string_view node) {
 }
 
 Duration heartbeat_grace(json::Node node) {
+  if (node["metadata"]["annotations"][kFastHeartbeatAnnotation].string() ==
+      node["status"]["nodeInfo"]["bootID"].string("-"))
+    return kFastHeartbeatGrace;
   const uint64_t interval =
       parse_unsigned(node["metadata"]["annotations"][kHeartbeatAnnotation].string()).value_or(0);
   return std::max(kNodeGrace,

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <span>
 
+#include "api/conditions.h"
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
+#include "api/storage/replication.h"
 #include "base/bytes.h"
 
 namespace coracle::api {
@@ -97,13 +99,19 @@ bool is_step_of_target(json::Node old_volume, json::Node volume, std::string_vie
 std::string_view unsupported_volume_type(json::Node volume) {
   const json::Node spec = volume["spec"];
   if (spec["volumeMode"].string() == "Block") return "block";
-  if (spec["local"]) return {};
+  if (spec["local"] || spec["csi"]["driver"].string() == kReplicatedDriver) return {};
   if (spec["csi"]) return "CSI";
   if (spec["nfs"]) return "NFS";
   return spec["hostPath"] ? "hostPath" : "network";
 }
 
 bool is_served_by(json::Node volume, json::Node node) {
+  if (const std::optional<ReplicationRecord> record = replication_of(volume)) {
+    const std::string_view name = node["metadata"]["name"].string();
+    return record->is_current_on(name) &&
+           (record->primary.empty() ? is_condition_true(node["status"], "Ready")
+                                    : record->primary == name);
+  }
   return any_term_matches(volume["spec"]["nodeAffinity"]["required"]["nodeSelectorTerms"], node);
 }
 

@@ -13,6 +13,7 @@
 #include "api/pod/node_terms.h"
 #include "api/pod/volume_transfer.h"
 #include "api/skim.h"
+#include "api/storage/replication.h"
 #include "apiserver/admission/admission.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/auth/pod_references.h"
@@ -208,11 +209,21 @@ bool only_advances_transfer(const Request& request, std::string_view node) {
          !differs_except(request.object, request.old, "apiVersion,kind,metadata");
 }
 
+bool only_updates_own_replica(const Request& request, std::string_view node) {
+  const auto before = api::replication_of(request.old);
+  const auto after = api::replication_of(request.object);
+  return before && after && api::is_change_allowed(*before, *after, node) &&
+         !differs_except(request.object["metadata"]["annotations"],
+                         request.old["metadata"]["annotations"], api::kReplication) &&
+         !changes_metadata_except(request, "annotations") &&
+         !differs_except(request.object, request.old, "apiVersion,kind,metadata");
+}
+
 // Not in upstream, where a node writes no volumes. A node annotates a local-path volume when it has
 // made the directory, and removes the finalizer when it has removed it. The target of a transfer
 // reports its steps. A node may change nothing else.
 Result<> check_volume(Parts& parts, const Request& request, std::string_view node) {
-  if (only_advances_transfer(request, node)) return {};
+  if (only_advances_transfer(request, node) || only_updates_own_replica(request, node)) return {};
   json::Tree tree;
   const json::Node remaining = tree.detached_array();
   const json::Node before = request.old["metadata"];

@@ -10,6 +10,7 @@
 #include "api/pod/image_name.h"
 #include "api/selector.h"
 #include "api/skim.h"
+#include "api/storage/replication.h"
 #include "apiserver/auth/pod_references.h"
 #include "base/bytes.h"
 #include "base/search.h"
@@ -97,9 +98,19 @@ bool is_named_by_pod(const Question& question, const api::Kind& kind) {
          });
 }
 
+bool is_secret_of_own_replica(const Question& question) {
+  const std::string_view name = question.asked.name;
+  if (question.asked.ns != api::kReplicationSecretNamespace) return false;
+  const api::ObjectRef volume =
+      question.state.get(api::kPersistentVolume, {}, name.substr(0, name.rfind('.')));
+  const auto record = volume ? api::replication_of(*volume) : std::nullopt;
+  return record && record->on(question.node) != nullptr &&
+         record->secret_name(volume->name()) == name;
+}
+
 bool is_own_secret(const Question& question) {
   if (question.asked.ns.empty()) return false;
-  return is_named_by_pod(question, api::kSecret) ||
+  return is_named_by_pod(question, api::kSecret) || is_secret_of_own_replica(question) ||
          any_pod(question, {}, "\"volumes\"",
                  [&](json::Node pod) { return mounts_with_secret(question, pod); });
 }

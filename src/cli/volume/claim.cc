@@ -57,8 +57,17 @@ Result<> Claim::bind_on(std::string_view node) {
   return {};
 }
 
+json::Node Claim::find_node(std::string_view name) const {
+  for (const json::Node each : nodes_.root["items"]) {
+    if (object_name(each) == name) return each;
+  }
+  return {};
+}
+
 Result<> Claim::check_readable() {
   if (!volume()) return refused({"the claim is Pending, and has no data yet"});
+  if (!node() && is_replicated())
+    return refused({"no node with a current replica is ready; see `coracle volume ls`"});
   if (!node())
     return refused({"node ", node_name(), " does not exist; import an archive with --to NODE"});
   Document status;
@@ -66,10 +75,7 @@ Result<> Claim::check_readable() {
 }
 
 Result<> Claim::check_target(std::string_view node, bool is_forced) {
-  json::Node target;
-  for (const json::Node each : nodes_.root["items"]) {
-    if (object_name(each) == node) target = each;
-  }
+  const json::Node target = find_node(node);
   if (!is_node_ready(target))
     return refused({"node ", node, target ? " is not ready" : " does not exist",
                     "; name another one with --to"});

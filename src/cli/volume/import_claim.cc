@@ -8,6 +8,7 @@
 #include "cli/progress_bar.h"
 #include "cli/volume/api_stream.h"
 #include "cli/volume/commands.h"
+#include "cli/volume/replicas.h"
 #include "cli/volume/transfer.h"
 #include "node/image/decompress.h"
 
@@ -43,6 +44,21 @@ Result<> upload_archive(const ArchiveInput& input, ApiStream& stream) {
   return {};
 }
 
+// A replicated claim is imported on whichever of its nodes may write.
+Result<std::string> prepare_target(VolumeApi& api, Claim& claim, const Config& config) {
+  if (!claim.is_replicated()) {
+    std::string target(config.target_node.empty() ? claim.node_name() : config.target_node);
+    if (target.empty()) return refused({"the claim has no node yet; name one with --to"});
+    TRY(claim.check_target(target, config.force));
+    if (!claim.volume()) TRY(claim.bind_on(target));
+    if (!claim.is_replicated()) return target;
+  }
+  TRY(prepare_replicas_for_import(api, claim, config));
+  TRY(claim.check_readable());
+  TRY(claim.check_target(claim.node_name(), config.force));
+  return std::string(claim.node_name());
+}
+
 }  // namespace
 
 Result<> import_claim(VolumeApi& api,
@@ -50,10 +66,7 @@ Result<> import_claim(VolumeApi& api,
                       const ArchiveInput& input,
                       const Config& config) {
   pause(api.machine(), {});  // Opening the input may have taken long; this updates the time.
-  const std::string target(config.target_node.empty() ? claim.node_name() : config.target_node);
-  if (target.empty()) return refused({"the claim has no node yet; name one with --to"});
-  TRY(claim.check_target(target, config.force));
-  if (!claim.volume()) TRY(claim.bind_on(target));
+  const std::string target = TRY(prepare_target(api, claim, config));
   const bool leaves_data =
       claim.node() && claim.node_name() != target &&
       claim.volume()["metadata"]["annotations"][api::kDirectoryCreated].string() != "false";

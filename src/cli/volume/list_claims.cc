@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "api/conditions.h"
 #include "api/pod/claims.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
@@ -26,10 +27,12 @@ std::string claim_state(json::Node claim, json::Node volume, json::Node node) {
   if (transfer.needs_target())
     return join({api::phase_name(transfer.phase), " (", kind, " to ", transfer.to, ")"});
   const json::Node annotations = volume["metadata"]["annotations"];
-  std::string state(
-      annotations["coracle.io/replication-status"].string(claim["status"]["phase"].string()));
+  const json::Node replicated = api::find_condition(claim["status"], api::kReplicatedCondition);
+  std::string state(replicated["reason"].string(claim["status"]["phase"].string()));
+  if (replicated["status"].string() == "False")
+    state += join({": ", replicated["message"].string()});
   if (annotations[api::kVolumeLocked]) state = "Locked";
-  if (node ? !is_node_ready(node) : api::is_movable(volume))
+  if (!replicated && (node ? !is_node_ready(node) : api::is_movable(volume)))
     state = node ? "NodeNotReady" : "NodeDeleted";
   if (transfer.phase == api::TransferPhase::kFailed)
     state += join({" (last ", kind, ": ", transfer.error, ")"});
@@ -44,8 +47,9 @@ void describe_claim(json::Node item, json::Node claim, json::Node volume, json::
   item.set("size",
            (volume ? volume["spec"]["capacity"] : claim["spec"]["resources"]["requests"])["storage"]
                .string());
-  item.set("nodes", volume["metadata"]["annotations"]["coracle.io/replica-nodes"].string(
-                        node ? object_name(node) : pinned_host(volume)));
+  item.set("nodes", node ? object_name(node) : pinned_host(volume));
+  if (const std::optional<api::ReplicationRecord> record = api::replication_of(volume))
+    item.set("nodes", join({record->replicas[0].node, ",", record->replicas[1].node}));
   item.set("state", claim_state(claim, volume, node));
   item.set("volume", object_name(volume));
 }

@@ -2,6 +2,7 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/volume/commands.h"
+#include "cli/volume/replicas.h"
 #include "cli/volume/transfer.h"
 
 namespace coracle::cli {
@@ -14,6 +15,8 @@ Result<> move_claim(VolumeApi& api, Claim& claim, const Config& config) {
     TRY(transfer.cancel("cancelled"));
   } else if (state.needs_target() && state.to == target) {
     TRY(transfer.wait_until_completed());
+  } else if (claim.is_replicated()) {
+    return force_replica(api, claim, config);
   } else if (claim.node_name() != target) {
     TRY(claim.check_readable());
     TRY(claim.check_target(target, config.force));

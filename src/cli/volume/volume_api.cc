@@ -21,6 +21,7 @@ json::Node serving_node(json::Node nodes, json::Node volume) {
   json::Node found;
   for (const json::Node node : nodes["items"]) {
     if (!api::is_served_by(volume, node)) continue;
+    if (api::replication_of(volume)) return node;
     if (found) return {};
     found = node;
   }

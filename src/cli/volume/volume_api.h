@@ -7,6 +7,7 @@
 #include <string>
 
 #include "api/pod/volume_transfer.h"
+#include "api/storage/replication.h"
 #include "cli/api_session.h"
 
 namespace coracle::cli {

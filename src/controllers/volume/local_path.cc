@@ -12,7 +12,7 @@
 #include "controllers/owners.h"
 #include "controllers/pods.h"
 #include "controllers/rows.h"
-#include "controllers/volume/volumes.h"
+#include "controllers/volume/provisioning.h"
 
 namespace coracle::controllers {
 
@@ -27,15 +27,7 @@ std::string_view refusal(json::Node claim, json::Node made_by) {
     if (each.key() != "quota" || (each.string() != "true" && each.string() != "false"))
       return R"(the only parameter is quota, "true" or "false")";
   }
-  const json::Node spec = claim["spec"];
-  if (spec["volumeMode"].string() == "Block") return "volumeMode Block is not supported";
-  if (spec["selector"]) return "claim.spec.selector is not supported";
-  if (spec["dataSource"] || spec["dataSourceRef"]) return "data sources are not supported";
-  for (const json::Node mode : spec["accessModes"]) {
-    if (mode.string() != "ReadWriteOnce" && mode.string() != "ReadWriteOncePod")
-      return "only ReadWriteOnce and ReadWriteOncePod access modes are supported";
-  }
-  return {};
+  return unsupported_in_claim(claim);
 }
 
 // The node that a pod was found a place on. Without waiting for one there is a choice only where
@@ -72,44 +64,15 @@ std::string_view hostname_of(json::Node node) {
 }
 
 api::Call create_volume(const Parsed& claim, json::Node made_by, json::Node node) {
-  const std::string name = join({"pvc-", claim.ref->uid()});
   json::Tree tree;
-  const json::Node volume = tree.make_object();
-  volume.set("kind", "PersistentVolume");
-  volume.set("apiVersion", "v1");
-  const json::Node metadata = volume.object("metadata");
-  metadata.set("name", std::string_view(name));
-  metadata.object("annotations").set(api::kProvisionedBy, api::kLocalPath);
+  const json::Node volume = new_volume(tree, claim, made_by, api::kLocalPath, api::kLocalPath);
+  const json::Node metadata = volume["metadata"];
   if (node["metadata"]["annotations"][api::kReportsDirectories])
     metadata["annotations"].set(api::kDirectoryCreated, "false");
   if (const json::Node quota = made_by["parameters"]["quota"])
     metadata["annotations"].set(api::kQuota, quota);
-  metadata.array("finalizers").append(kVolumeProtection);
-  metadata["finalizers"].append(api::kLocalPath);
-  const json::Node spec = volume.object("spec");
-  spec.object("capacity").set("storage", claim.node["spec"]["resources"]["requests"]["storage"]);
-  spec.set("accessModes", claim.node["spec"]["accessModes"]);
-  spec.set("persistentVolumeReclaimPolicy", made_by["reclaimPolicy"].string("Delete"));
-  spec.set("storageClassName", api::storage_class_of(claim.node));
-  spec.set("volumeMode", "Filesystem");
-  place_local_volume(spec, name, node);
-  const json::Node reference = spec.object("claimRef");
-  reference.set("kind", "PersistentVolumeClaim");
-  reference.set("apiVersion", "v1");
-  reference.set("namespace", claim.ref->ns());
-  reference.set("name", claim.ref->name());
-  reference.set("uid", claim.ref->uid());
-  reference.set("resourceVersion", std::string_view(std::to_string(claim.ref->version())));
+  place_local_volume(volume["spec"], metadata["name"].string(), node);
   return create_call(api::kPersistentVolume, volume);
-}
-
-void fail_provisioning(const Parsed& claim, std::string_view why, api::Plan& plan) {
-  plan.notes.push_back({claim.ref,
-                        true,
-                        "ProvisioningFailed",
-                        join({"failed to provision volume with StorageClass \"",
-                              api::storage_class_of(claim.node), "\": ", why}),
-                        {}});
 }
 
 void provision(const Now& now, const Parsed& claim, json::Node made_by, api::Plan& plan) {
@@ -129,12 +92,7 @@ void provision(const Now& now, const Parsed& claim, json::Node made_by, api::Pla
     plan.calls.push_back(update_call(claim));
     return;
   }
-  plan.add(create_volume(claim, made_by, parse(node).node),
-           {claim.ref,
-            false,
-            "ProvisioningSucceeded",
-            join({"Successfully provisioned volume pvc-", claim.ref->uid()}),
-            {}});
+  add_provisioning(claim, create_volume(claim, made_by, parse(node).node), plan);
 }
 
 bool is_ours(json::Node volume) {

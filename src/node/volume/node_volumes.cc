@@ -95,8 +95,8 @@ Result<> NodeVolumes::set_up(const std::string& user, const MountRequest& reques
   if (driver == nullptr) return fail(Code::kBadRequest, "this node does not support csi volumes");
   if (entries_.size() >= kDriverMountsMax || own_mounts >= kDriverMountsPerUserMax)
     return fail(Code::kTooLarge, "the limit is 128 csi volumes in a Pod, and 1024 on a node");
-  if (mount.handle.size() > kVolumeHandleBytesMax)
-    return fail(Code::kTooLarge, "volumeHandle exceeds the limit of 2048 bytes");
+  if (mount.driver.size() + mount.handle.size() > kVolumeHandleBytesMax)
+    return fail(Code::kTooLarge, "driver and volumeHandle exceed the limit of 2048 bytes");
   entries_.push_back({std::move(mount), *driver, ++revision_});
   on_volumes_changed();
   return waiting_for("the mount list to be saved");

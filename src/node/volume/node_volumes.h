@@ -25,7 +25,10 @@ class NodeVolumes final : public VolumeDriverListener, port::TurnEnd, port::Alar
   NodeVolumes& operator=(const NodeVolumes&) = delete;
 
   // Before start(). A volume goes to the first driver that handles it.
-  void add_driver(std::unique_ptr<VolumeDriver> driver) { drivers_.push_back(std::move(driver)); }
+  template <class Driver, class... Arguments>
+  void add_driver(Arguments&&... arguments) {
+    drivers_.push_back(std::make_unique<Driver>(node_, std::forward<Arguments>(arguments)...));
+  }
   void start();  // once the Pods are adopted; it releases the mounts of all other users
   void on_change(const api::Change& change);
 

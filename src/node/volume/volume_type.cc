@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/storage/replication.h"
 #include "base/bytes.h"
 #include "node/volume/claims.h"
 #include "node/volume/host_path.h"
@@ -39,9 +40,20 @@ Result<VolumeLocation> locate_mounted(const VolumeContext& context, const Volume
   return VolumeLocation{found->path, false, found->needs_fs_group};
 }
 
+Result<> prepare_mounted(const VolumeContext& context,
+                         const VolumeSource& source,
+                         const VolumeLocation& location) {
+  const Result<port::FileStat> found = context.disk.stat(location.path);
+  if (found) return {};
+  if (found.error().code == Code::kNotFound && api::replication_of(source.persistent_volume))
+    return fail(Code::kNotFound,
+                "the claim has no data until `coracle volume import` has succeeded");
+  return found.error();
+}
+
 constexpr VolumeType kVolumeTypes[] = {
     {"configMap", locate_projection, nullptr},
-    {"csi", locate_mounted, nullptr},
+    {"csi", locate_mounted, prepare_mounted},
     {"downwardAPI", locate_projection, nullptr},
     {"emptyDir", locate_empty_dir, prepare_empty_dir},
     {"hostPath", locate_host_path, prepare_host_path},

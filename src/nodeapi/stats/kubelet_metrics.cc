@@ -100,6 +100,7 @@ std::string kubelet_metrics(const node::Surroundings& around,
   write_pod_counts(pods, out);
   write_volume_metrics(pods, claims, out);
   write_data_disk_metrics(around, out);
+  around.volumes.write_metrics(out);
   around.ports.budget.write_metrics(out);
   metrics::Family::write_all(metrics::Endpoint::kNode, out);
   return out.take();

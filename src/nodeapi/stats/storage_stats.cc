@@ -37,6 +37,33 @@ const PodStorage* StorageStats::find(std::string_view uid) const {
 }
 
 void StorageStats::refresh() {
+  start_walk();
+  add_driver_volumes();
+}
+
+// Their drivers measure them, each by itself, because one may hang.
+void StorageStats::add_driver_volumes() {
+  for (auto& [uid, storage] : known_) {
+    const auto actor = pods_.find(uid);
+    if (actor == pods_.end() || !actor->second->object() || around_.volumes.mounted(uid).empty())
+      continue;
+    json::Tree pod_tree;
+    const json::Node pod = actor->second->object()->parse(pod_tree);
+    for (const json::Node volume : pod["spec"]["volumes"]) {
+      json::Tree tree;
+      const Result<node::VolumeSource> source =
+          node::volume_source(around_.client.state(), pod, volume, tree);
+      if (scope_ == Scope::kClaims && !node::is_claim(volume)) continue;
+      if (const auto found =
+              source ? around_.volumes.statistics(uid, source->name()) : std::nullopt)
+        storage.volumes[std::string(volume["name"].string())] = {
+            found->space, found->used_bytes, found->used_inodes,
+            std::string(source->spec()["claimRef"]["name"].string())};
+    }
+  }
+}
+
+void StorageStats::start_walk() {
   const node::AgentPorts& ports = around_.ports;
   if (jobs_.is_pending() || around_.health.disk_blocks_callers()) return;
   const uint32_t sum = sum_of_containers(pods_);
@@ -87,7 +114,7 @@ void StorageStats::add_claim(json::Node pod,
   const api::State& state = around_.client.state();
   json::Tree tree;
   const Result<json::Node> bound = node::claimed_volume(state, pod, volume, tree);
-  if (!bound) return;
+  if (!bound || (*bound)["spec"]["csi"]) return;
   const std::string name(volume["name"].string());
   FileSystemStats& stats = storage.volumes[name];
   stats.claim = (*bound)["spec"]["claimRef"]["name"].string();

@@ -45,6 +45,8 @@ class StorageStats final : node::FootprintListener {
  private:
   using Pods = std::map<std::string, PodStorage, std::less<>>;  // by UID
 
+  void start_walk();
+  void add_driver_volumes();
   void add_pod(const node::PodActor& actor,
                const port::Space& data_space,
                std::vector<node::FootprintPart>& parts);

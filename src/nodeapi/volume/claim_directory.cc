@@ -1,12 +1,43 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "nodeapi/volume/claim_directory.h"
 
+#include "api/storage/replication.h"
 #include "node/volume/volume_directory.h"
 
 namespace coracle::nodeapi {
+namespace {
+
+constexpr Duration kMountPoll = milliseconds(200);
+constexpr Duration kMountWait = seconds(25);  // Clients give up a little later.
+
+}  // namespace
+
+Result<std::string> ClaimDirectory::mount() const {
+  const VolumeView view = host_.view(volume_);
+  if (!view.is_served_here)
+    return fail(Code::kUnavailable, "this node may not write the volume now");
+  json::Tree tree;
+  TRY(host_.volumes.set_up(user_, {{{}, view.object->parse(tree)}}));
+  return host_.volumes.mounted(user_).front().path;
+}
+
+void ClaimDirectory::on_alarm(port::Timer&) {
+  Result<std::string> path = mount();
+  if (!path && node::is_waiting(path.error()) && host_.now() < give_up_at_)
+    return poll_->arm(host_.now() + kMountPoll);
+  if (!path) path.error().code = Code::kUnavailable;
+  listener_.on_directory_opened(path);
+}
 
 void ClaimDirectory::open(const std::string& volume) {
   const VolumeView view = host_.view(volume);
+  if (view.object && api::is_replicated(*view.object)) {
+    if (user_.empty()) user_ = "transfer-" + std::to_string(host_.node.ports.random.next());
+    volume_ = volume;
+    give_up_at_ = host_.now() + kMountWait;
+    return poll_->arm(host_.now());
+  }
+  volume_.clear();
   const bool is_local = view.is_served_here && view.unsupported_type.empty();
   auto locate = [&disk = host_.node.ports.disk, data = host_.node.options.data_directory,
                  path = host_.storage_path(volume),

@@ -9,7 +9,7 @@
 
 namespace coracle::nodeapi {
 
-class ClaimDirectory {
+class ClaimDirectory final : port::Alarm {
  public:
   class Listener {
    public:
@@ -23,16 +23,27 @@ class ClaimDirectory {
   ClaimDirectory(const VolumeHost& host, port::JobQueue& queue, Listener& listener)
       : host_(host),
         queue_(queue),
-        listener_(listener) {}
+        listener_(listener),
+        poll_(host.node.ports.clock.timer(*this)) {}
+  ~ClaimDirectory() { host_.volumes.release(user_); }
 
   // For a volume that is on another node or gone, it is the place in this node's data directory.
   void open(const std::string& volume);
-  bool is_opening() const { return jobs_.is_pending(); }
+  bool is_opening() const { return jobs_.is_pending() || poll_->armed(); }
+  // A replicated volume is no longer mounted here, so its path must not be used.
+  bool is_lost() const { return !volume_.empty() && !mount(); }
 
  private:
+  Result<std::string> mount() const;
+  void on_alarm(port::Timer&) override;
+
   const VolumeHost& host_;
   port::JobQueue& queue_;
   Listener& listener_;
+  std::string volume_;  // if it is replicated
+  std::string user_;
+  Mono give_up_at_;
+  std::unique_ptr<port::Timer> poll_;
   port::JobHandle jobs_;
 };
 

@@ -25,6 +25,7 @@ struct VolumeView {
 
 struct VolumeHost {
   const node::Surroundings& node;
+  node::NodeVolumes& volumes;
   port::HostNetwork& network;
   const std::string& ca_pem;  // These two may be renewed in place.
   const pki::KeyAndCertificate& certificate;

@@ -46,7 +46,7 @@ void VolumeReceiver::reconcile() {
   }
   if (next_phase_ != TransferPhase::kNone) return report(*view.object);
   if (is_step_done_) return;
-  if (path_.empty()) return directory_.open(volume_);
+  if (path_.empty() || directory_.is_lost()) return directory_.open(volume_);
   if (const Result<> started = start_step(view); !started) on_step_done(started);
 }
 

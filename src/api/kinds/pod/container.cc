@@ -132,8 +132,8 @@ constexpr Message kContainerRestartRule{
     "ContainerRestartRule tells what follows an exit of a container."};
 
 constexpr Field kVolumeDeviceFields[] = {
-    text("name", 1).listed().about("Name of the volume."),
-    text("devicePath", 2).listed().about("Device file in the container."),
+    text("name", 1).required().about("Name of the volume."),
+    text("devicePath", 2).required().about("Device file in the container."),
 };
 constexpr Message kVolumeDevice{"io.k8s.api.core.v1.VolumeDevice", kVolumeDeviceFields,
                                 "VolumeDevice maps a raw block device."};
@@ -216,8 +216,7 @@ constexpr Field kContainerFields[] = {
         .about("File, or FallbackToLogsOnError to use the end of the log if the file is empty."),
     list("volumeDevices", 21, kVolumeDevice)
         .keyed_by("devicePath")
-        .must(not_yet)
-        .about("Not supported by Coracle yet."),
+        .about("Claims of mode Block, as device files."),
     object("startupProbe", 22, kProbe)
         .about("Check that must succeed before the other checks begin."),
     list("resizePolicy", 23, kContainerResizePolicy).about("How a change of resources is applied."),

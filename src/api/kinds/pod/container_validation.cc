@@ -209,6 +209,7 @@ void check_container(json::Node container, std::string_view path, PodRules& rule
   check_ports(container["ports"], field(path, "ports"), rules, errors);
   check_env(container, path, rules, errors);
   check_volume_mounts(container, field(path, "volumeMounts"), rules, errors);
+  check_volume_devices(container, field(path, "volumeDevices"), rules, errors);
   check_probes(container, path, errors);
   check_lifecycle(container["lifecycle"], field(path, "lifecycle"), rules, errors);
   check_resources(container["resources"], field(path, "resources"), errors);

@@ -14,6 +14,7 @@ namespace coracle::api {
 struct PodRules {
   std::set<std::string_view> volumes;
   std::set<std::string_view> empty_dirs;  // some of the volumes
+  std::set<std::string_view> claims;      // likewise
   std::set<std::string_view> containers;  // init containers too: names are unique over both
   std::set<std::string> host_ports;       // "0.0.0.0/80/TCP"
   bool host_network = false;
@@ -24,6 +25,10 @@ struct PodRules {
 
 // Adds the names of the volumes to `rules`.                        volume_validation.cc
 void check_volumes(json::Node volumes, std::string_view path, PodRules& rules, Errors& errors);
+void check_volume_devices(json::Node container,
+                          std::string_view path,
+                          const PodRules& rules,
+                          Errors& errors);
 void check_volume_mounts(json::Node container,
                          std::string_view path,
                          const PodRules& rules,

@@ -264,7 +264,7 @@ constexpr Field kVolumeFields[] = {
         .about("Not supported by Coracle yet."),
     object("csi", 28, kCSIVolumeSource)
         .within(2)
-        .about("Volume of a CSI driver; no node has one, so the Pod waits."),
+        .about("Inline volume of a CSI driver, which lasts as long as the Pod."),
     object("ephemeral", 29, kEphemeralVolumeSource)
         .within(2)
         .about("Claim that is made for the Pod and goes with it."),

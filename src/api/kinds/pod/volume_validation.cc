@@ -170,8 +170,48 @@ void check_volumes(json::Node volumes, std::string_view path, PodRules& rules, E
     if (!name.string().empty()) check_label_name(name, field(at, "name"), errors);
     rules.volumes.insert(name.string());
     if (volume["emptyDir"]) rules.empty_dirs.insert(name.string());
+    if (volume["persistentVolumeClaim"] || volume["ephemeral"]) rules.claims.insert(name.string());
     if (volume.size() > 2) errors.forbidden(at, "may not specify more than 1 volume type");
     check_source(volume, at, errors);
+  }
+}
+
+void check_volume_devices(json::Node container,
+                          std::string_view path,
+                          const PodRules& rules,
+                          Errors& errors) {
+  if (!container["volumeDevices"]) return;
+  std::set<std::string_view> mounted_names;
+  std::set<std::string_view> mounted_paths;
+  std::set<std::string_view> names;
+  std::set<std::string_view> paths;
+  for (const json::Node mount : container["volumeMounts"]) {
+    mounted_names.insert(mount["name"].string());
+    mounted_paths.insert(mount["mountPath"].string());
+  }
+  size_t index = 0;
+  for (const json::Node device : container["volumeDevices"]) {
+    const std::string at = item(path, index++);
+    const json::Node name = device["name"];
+    const json::Node target = device["devicePath"];
+    if (name.string().empty() || target.string().empty()) continue;
+    if (!names.insert(name.string()).second)
+      errors.invalid(field(at, "name"), name, "must be unique");
+    if (!rules.volumes.contains(name.string()))
+      errors.not_found(field(at, "name"), name.string());
+    else if (!rules.claims.contains(name.string()))
+      errors.invalid(
+          field(at, "name"), name,
+          "can only use volume source type of PersistentVolumeClaim or Ephemeral for block mode");
+    if (!paths.insert(target.string()).second)
+      errors.invalid(field(at, "devicePath"), target, "must be unique");
+    if (has_backsteps(target.string()))
+      errors.invalid(field(at, "devicePath"), target, "can not contain backsteps ('..')");
+    if (mounted_names.contains(name.string()))
+      errors.invalid(field(at, "name"), name, "must not already exist in volumeMounts");
+    if (mounted_paths.contains(target.string()))
+      errors.invalid(field(at, "devicePath"), target,
+                     "must not already exist as a path in volumeMounts");
   }
 }
 

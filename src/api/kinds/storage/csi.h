@@ -12,7 +12,5 @@ namespace coracle::api {
 
 // apis/core/validation ValidateCSIDriverName
 void check_driver_name(json::Node name, std::string_view path, Errors& errors);
-// No CSI driver is run: whoever writes such an object is told so each time.
-void warn_of_csi(json::Node object, std::string& out);
 
 }  // namespace coracle::api

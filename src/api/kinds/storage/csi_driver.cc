@@ -114,6 +114,15 @@ void validate_update(json::Node driver, json::Node old, Errors& errors) {
                   "spec.volumeLifecycleModes", errors);
 }
 
+void warn_of_driver_fields(json::Node driver, std::string& out) {
+  const json::Node spec = driver["spec"];
+  if (spec["nodeAllocatableUpdatePeriodSeconds"] || spec["preventPodSchedulingIfMissing"].boolean())
+    warn_of_storage(
+        driver,
+        "does not support nodeAllocatableUpdatePeriodSeconds or preventPodSchedulingIfMissing",
+        out);
+}
+
 }  // namespace
 
 void check_driver_name(json::Node name, std::string_view path, Errors& errors) {
@@ -122,10 +131,6 @@ void check_driver_name(json::Node name, std::string_view path, Errors& errors) {
   if (name.string().size() > kNameBytesMax) errors.too_long(path, kNameBytesMax);
   const std::string problem = dns1123_subdomain_problem(lower_case(name.string()));
   if (!problem.empty()) errors.invalid(path, name, problem);
-}
-
-void warn_of_csi(json::Node object, std::string& out) {
-  warn_of_storage(object, "does not run CSI drivers yet", out);
 }
 
 constinit const Kind kCSIDriver{.group = "storage.k8s.io",
@@ -139,6 +144,6 @@ constinit const Kind kCSIDriver{.group = "storage.k8s.io",
                                 .needs_version_on_update = true,
                                 .validate = validate,
                                 .validate_update = validate_update,
-                                .warn = warn_of_csi};
+                                .warn = warn_of_driver_fields};
 
 }  // namespace coracle::api

@@ -86,7 +86,6 @@ constinit const Kind kCSINode{.group = "storage.k8s.io",
                               .columns = kColumns,
                               .needs_version_on_update = true,
                               .validate = validate,
-                              .validate_update = validate_update,
-                              .warn = warn_of_csi};
+                              .validate_update = validate_update};
 
 }  // namespace coracle::api

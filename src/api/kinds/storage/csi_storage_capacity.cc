@@ -2,7 +2,6 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
-#include "api/kinds/storage/csi.h"
 #include "api/meta.h"
 
 namespace coracle::api {
@@ -55,7 +54,6 @@ constinit const Kind kCSIStorageCapacity{.group = "storage.k8s.io",
                                          .columns = kColumns,
                                          .needs_version_on_update = true,
                                          .validate = validate,
-                                         .validate_update = validate_update,
-                                         .warn = warn_of_csi};
+                                         .validate_update = validate_update};
 
 }  // namespace coracle::api

@@ -102,7 +102,6 @@ constinit const Kind kVolumeAttachment{.group = "storage.k8s.io",
                                        .prepare = prepare,
                                        .validate = validate,
                                        .validate_update = validate_update,
-                                       .validate_status = validate_status,
-                                       .warn = warn_of_csi};
+                                       .validate_status = validate_status};
 
 }  // namespace coracle::api

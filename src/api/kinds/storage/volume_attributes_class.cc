@@ -2,7 +2,6 @@
 #include "api/kind.h"
 #include "api/kinds/cells.h"
 #include "api/kinds/checks.h"
-#include "api/kinds/storage/csi.h"
 #include "api/meta.h"
 #include "base/bytes.h"
 
@@ -49,7 +48,6 @@ constinit const Kind kVolumeAttributesClass{.group = "storage.k8s.io",
                                             .message = &kVolumeAttributesClassMessage,
                                             .columns = kColumns,
                                             .validate = validate,
-                                            .validate_update = validate_update,
-                                            .warn = warn_of_csi};
+                                            .validate_update = validate_update};
 
 }  // namespace coracle::api

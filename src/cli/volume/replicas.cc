@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/volume/replicas.h"
+
+#include "base/bytes.h"
+#include "cli/cli.h"
+#include "cli/pause.h"
+#include "cli/printable.h"
+
+namespace coracle::cli {
+namespace {
+
+constexpr size_t kReplicaPollsMax = 300;  // one each second
+
+Result<api::ReplicationRecord> record_of(const Claim& claim) {
+  std::optional<api::ReplicationRecord> record = api::replication_of(claim.volume());
+  if (!record) return refused({"the volume has no valid annotation ", api::kReplication});
+  return std::move(*record);
+}
+
+uint64_t version_of(const Claim& claim) {
+  return parse_unsigned(claim.volume()["metadata"]["resourceVersion"].string()).value_or(0);
+}
+
+api::ReplicationSummary summary_of(const Claim& claim, const api::ReplicationRecord& record) {
+  return api::summarize(record, {is_node_ready(claim.find_node(record.replicas[0].node)),
+                                 is_node_ready(claim.find_node(record.replicas[1].node))});
+}
+
+Result<> store_record(VolumeApi& api, Claim& claim, const api::ReplicationRecord& record) {
+  json::Tree tree;
+  const json::Node metadata = tree.make_object().object("metadata");
+  metadata.object("annotations").set(api::kReplication, api::replication_text(record));
+  metadata.set("resourceVersion", claim.volume()["metadata"]["resourceVersion"]);
+  TRY(api.patch(join({"/api/v1/persistentvolumes/", object_name(claim.volume())}), tree.root()));
+  return claim.load();
+}
+
+Result<> replace_both(VolumeApi& api,
+                      Claim& claim,
+                      api::ReplicationRecord record,
+                      std::string target) {
+  for (const api::Replica& replica : record.replicas) {
+    if (target.empty() && is_node_ready(claim.find_node(replica.node))) target = replica.node;
+  }
+  const json::Node node = claim.find_node(target);
+  if (!is_node_ready(node) ||
+      node["metadata"]["annotations"][api::kReplication].string() != api::kReplicationAvailable)
+    return refused({"name a node that is ready and has DRBD with --to"});
+  api::Replica& second = record.peer_of(target);
+  api::Replica& first = record.peer_of(second.node);
+  second.is_current = false;
+  api::replace_replica(record, first, std::move(target), version_of(claim));
+  api::replace_replica(record, second, second.node, version_of(claim));
+  record.is_formatted = false;
+  record.needs_import = true;
+  return store_record(api, claim, record);
+}
+
+}  // namespace
+
+Result<> force_replica(VolumeApi& api, Claim& claim, const Config& config) {
+  api::ReplicationRecord record = TRY(record_of(claim));
+  const api::ReplicationSummary summary = summary_of(claim, record);
+  api::Replica* replica = record.on(config.target_node);
+  api::Replica& other = record.peer_of(config.target_node);
+  if (summary.state != "Unavailable" && record.replicas[0].report.problem.empty() &&
+      record.replicas[1].report.problem.empty())
+    return refused({"a replicated claim follows its Pod between ", record.replicas[0].node, " and ",
+                    record.replicas[1].node, "; drain the node that it should leave"});
+  if (replica == nullptr || replica->session.empty() || replica->report.sync_percent >= 0 ||
+      replica->report.is_lost || !is_node_ready(claim.find_node(replica->node)))
+    return refused({"node ", config.target_node, " has no usable replica: ", summary.message});
+  if (!config.force)
+    return refused(
+        {summary.message, "; --force gives up all writes that only node ", other.node, " has"});
+  replica->is_current = true;
+  api::replace_replica(record, other, other.node, version_of(claim));
+  TRY(store_record(api, claim, record));
+  print(join({"the replica of ", claim.name(), " on node ", config.target_node,
+              " is now the current one\n"}));
+  return {};
+}
+
+Result<> prepare_replicas_for_import(VolumeApi& api, Claim& claim, const Config& config) {
+  api::ReplicationRecord record = TRY(record_of(claim));
+  if (const api::ReplicationSummary summary = summary_of(claim, record);
+      summary.state == "Unavailable") {
+    if (!config.force) return refused({summary.message, "; use --force to replace both replicas"});
+    TRY(replace_both(api, claim, record, config.target_node));
+  }
+  std::string shown;
+  for (size_t polls = 0; polls < kReplicaPollsMax; ++polls) {
+    record = TRY(record_of(claim));
+    const api::ReplicationSummary summary = summary_of(claim, record);
+    if (record.is_formatted || summary.state == "InSync") return {};
+    if (std::exchange(shown, summary.message) != summary.message)
+      print_error(join({"Creating: ", printable(shown), "\n"}));
+    pause(api.machine(), seconds(1));
+    TRY(claim.load());
+  }
+  return refused({"the replicas were not created; see `kubectl describe pvc ", claim.name(), "`"});
+}
+
+}  // namespace coracle::cli

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "controllers/node_state.h"
+
+#include "api/conditions.h"
+#include "api/pod/failover.h"
+#include "controllers/census.h"
+
+namespace coracle::controllers {
+
+bool is_node_ready(const Now& now, std::string_view node) {
+  const auto found = now.census.nodes().find(node);
+  return found != now.census.nodes().end() && found->second.exists && found->second.ready;
+}
+
+bool is_shutting_down(const api::State& state, std::string_view node) {
+  const api::ObjectRef object = state.get(api::kNode, {}, node);
+  return object && api::find_condition(parse(object).node["status"], "Ready")["message"].string() ==
+                       api::kShuttingDown;
+}
+
+bool has_out_of_service_taint(json::Node node) {
+  for (const json::Node taint : node["spec"]["taints"]) {
+    if (taint["key"].string() == kOutOfService) return true;
+  }
+  return false;
+}
+
+}  // namespace coracle::controllers

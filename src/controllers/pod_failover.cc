@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Deletes Pods so that their controller replaces them on another node: at once when their node
+// shuts down, and by force when it goes silent and they have asked for that. A Pod that could run
+// nowhere else stays, so that it starts again with its node, even without a quorum.
+#include <algorithm>
+
+#include "api/pod/claims.h"
+#include "api/pod/failover.h"
+#include "api/pod/node_terms.h"
+#include "api/storage/replication.h"
+#include "base/bytes.h"
+#include "controllers/census.h"
+#include "controllers/node_state.h"
+#include "controllers/node_zones.h"
+#include "controllers/pods.h"
+#include "controllers/rows.h"
+#include "controllers/summary.h"
+#include "controllers/volume/volume_users.h"
+
+namespace coracle::controllers {
+namespace {
+
+constexpr Duration kFailoverRecheck = seconds(5);  // Another node may become ready.
+
+bool has_volumes_on(const Now& now, const Parsed& pod, const Parsed& node) {
+  for (const json::Node source : pod.node["spec"]["volumes"]) {
+    if (!source["persistentVolumeClaim"]) continue;
+    const api::ObjectRef object =
+        bound_volume(now.state, pod.ref->ns(), api::claim_of(source, pod.ref->name()));
+    if (!object) return false;
+    const Parsed volume = parse(object);
+    const json::Node required = volume.node["spec"]["nodeAffinity"]["required"];
+    const std::optional<api::ReplicationRecord> record = api::replication_of(volume.node);
+    if ((record && !record->is_current_on(node.ref->name())) ||
+        (required && !api::any_term_matches(required["nodeSelectorTerms"], node.node)))
+      return false;
+  }
+  return true;
+}
+
+bool can_run_elsewhere(const Now& now, const Parsed& pod) {
+  const json::Node spec = pod.node["spec"];
+  return std::ranges::any_of(now.census.nodes(), [&](const auto& each) {
+    const api::ObjectRef object =
+        each.second.ready ? now.state.get(api::kNode, {}, each.first) : api::ObjectRef();
+    if (!object) return false;
+    const Parsed node = parse(object);
+    return api::node_suits(spec, node.node) &&
+           api::tolerates_node(spec, node.node, "NoSchedule|NoExecute") &&
+           has_volumes_on(now, pod, node);
+  });
+}
+
+// Its successor would not go to the same node again.
+bool is_replaceable(const Now& now, const Parsed& pod, json::Node node) {
+  const json::Node reference = controller_of(pod.node);
+  if (!reference || has_ended(pod.node) || reference["kind"].string() == "Node" ||
+      api::tolerates_node(pod.node["spec"], node, "NoSchedule"))
+    return false;
+  const api::Kind* kind = kind_of(reference);
+  const api::ObjectRef owner = kind != nullptr
+                                   ? now.state.get(*kind, pod.ref->ns(), reference["name"].string())
+                                   : api::ObjectRef();
+  return owner && kind != &api::kDaemonSet &&
+         api::skim(owner->text(), {"spec", "template", "spec", "nodeName"}).empty();
+}
+
+// Those who have asked that a Pod outlast its node's absence keep that.
+bool leaves_at_shutdown(json::Node pod, json::Node node) {
+  constexpr int64_t kDefaultTolerationSeconds = 300;
+  if (node["metadata"]["annotations"][kEvictAfter] ||
+      !has_word("ReplicaSet,ReplicationController,StatefulSet", ',',
+                controller_of(pod)["kind"].string()))
+    return false;
+  json::Tree tree;
+  const json::Node taint = tree.make_object();
+  taint.set("effect", "NoExecute");
+  for (const std::string_view key :
+       {"node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"}) {
+    taint.set("key", key);
+    for (const json::Node toleration : pod["spec"]["tolerations"]) {
+      if (api::tolerates(toleration, taint) &&
+          toleration["tolerationSeconds"].integer(INT64_MAX) > kDefaultTolerationSeconds)
+        return false;
+    }
+  }
+  return true;
+}
+
+Result<api::Plan> plan_failover(const Now& now, const api::Key& key) {
+  api::Plan plan;
+  const api::ObjectRef object = now.state.get(api::kNode, {}, key.name);
+  if (!object) return plan;
+  const Parsed node = parse(object);
+  const bool is_silent =
+      find_condition(node.node["status"], "Ready")["status"].string() == "Unknown";
+  if (!is_silent && !is_shutting_down(now.state, key.name)) return plan;
+  now.census.for_each_pod_on(now.state, key.name, [&](const Parsed& pod) {
+    const bool is_fast = api::wants_fast_failover(*pod.ref);
+    const bool leaves =
+        is_silent ? is_fast && pod.node["metadata"]["deletionGracePeriodSeconds"].integer(1) > 0
+                  : !pod.ref->deleting() && (is_fast || leaves_at_shutdown(pod.node, node.node));
+    if (!leaves || !is_replaceable(now, pod, node.node) || defer_if_full(plan)) return;
+    if (!can_run_elsewhere(now, pod))
+      return is_silent ? look_again(plan, kFailoverRecheck) : void();
+    const std::string message =
+        join({"Node ", key.name, is_silent ? " is unreachable" : " is shutting down",
+              "; replacing the Pod"});
+    api::Call call = delete_call(*pod.ref);
+    if (is_silent) call.grace_seconds = 0;
+    plan.add(std::move(call), {reference_to(*pod.ref), is_silent, "Failover", message});
+  });
+  return plan;
+}
+
+// Also for a Pod that was bound just before the node got its taint.
+void wake_unready_node(const News& change, const api::State&, Keys& keys) {
+  const bool is_pod = &change.after->kind() == &api::kPod;
+  const auto node = change.census.nodes().find(is_pod ? change.node() : change.after->name());
+  if (node == change.census.nodes().end() || !node->second.exists || node->second.ready) return;
+  if (!is_pod || change.node() != change.node_before() || api::wants_fast_failover(*change.after))
+    keys.insert({&api::kNode, {}, node->first});
+}
+
+constexpr Watch kFailoverWatches[] = {{&api::kNode, wake_unready_node},
+                                      {&api::kPod, wake_unready_node}};
+
+}  // namespace
+
+const Controller kPodFailoverController{"pod-failover-controller", kFailoverWatches, plan_failover,
+                                        nullptr};
+
+}  // namespace coracle::controllers

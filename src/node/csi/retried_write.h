@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// One write to the API at a time, with a back-off after a failure.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "api/client.h"
+#include "base/backoff.h"
+#include "port/clock.h"
+
+namespace coracle::node {
+
+struct Surroundings;
+
+class RetriedWrite final : api::Caller, port::Alarm {
+ public:
+  // `owner` runs when the next write may be submitted.
+  RetriedWrite(const Surroundings& node, port::TurnEnd& owner);
+  ~RetriedWrite();
+  RetriedWrite(const RetriedWrite&) = delete;
+  RetriedWrite& operator=(const RetriedWrite&) = delete;
+
+  bool is_busy() const { return is_pending_ || timer_->armed(); }
+  void submit(api::Call call);
+  std::optional<Code> failure() const { return failure_; }  // of the last write
+
+ private:
+  void on_answer(uint64_t, Result<api::ObjectRef> answer) override;
+  void on_alarm(port::Timer&) override;
+
+  const Surroundings& node_;
+  port::TurnEnd& owner_;
+  std::unique_ptr<port::Timer> timer_;
+  Backoff backoff_{milliseconds(100), seconds(10)};
+  bool is_pending_ = false;
+  std::optional<Code> failure_;
+};
+
+}  // namespace coracle::node
