@@ -12,9 +12,12 @@ import time
 from typing import Any, Iterator
 
 import grpc
-from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-# The fields of k8s.io/kubelet/pkg/apis/deviceplugin/v1beta1, numbered from 1. A * marks a repeated one.
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(__file__) + "/../lib")
+from proto_types import make_types  # noqa: E402
+
+# The fields of k8s.io/kubelet/pkg/apis/deviceplugin/v1beta1.
 MESSAGES = {
     "Empty": "", "Options": "bool pre_start_required, bool get_preferred_allocation_available",
     "RegisterRequest": "string version, string endpoint, string resource_name, Options options",
@@ -25,25 +28,7 @@ MESSAGES = {
     "Response": "*Entry envs, *Mount mounts, *DeviceSpec devices, *Entry annotations, *Cdi cdi_devices",
     "Responses": "*Response containers",
 }
-
-
-def make_types() -> dict[str, Any]:
-    file = descriptor_pb2.FileDescriptorProto(name="api.proto", syntax="proto3")
-    for name, fields in MESSAGES.items():
-        message = file.message_type.add(name=name)
-        for number, (kind, field_name) in enumerate((each.split() for each in fields.split(", ") if each), 1):
-            field = message.field.add(name=field_name, number=number, label=3 if kind[0] == "*" else 1)
-            kind = kind.lstrip("*")
-            field.type = {"int32": 5, "bool": 8, "string": 9}.get(kind, 11)
-            if kind in MESSAGES:
-                field.type_name = "." + kind
-    pool = descriptor_pool.DescriptorPool()
-    pool.Add(file)
-    factory = message_factory.MessageFactory(pool)
-    return {name: factory.GetPrototype(pool.FindMessageTypeByName(name)) for name in MESSAGES}
-
-
-TYPES = make_types()
+TYPES = make_types(MESSAGES)
 DIRECTORY, RESOURCE, DEVICES = sys.argv[1:4]
 VERSION = sys.argv[4] if len(sys.argv) > 4 else "v1beta1"
 ENDPOINT = sys.argv[5] if len(sys.argv) > 5 else RESOURCE.replace("/", "-") + ".sock"

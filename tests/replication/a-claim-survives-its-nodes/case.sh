@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# shellcheck shell=bash disable=SC2154,SC2016
+# boards: qemu-x86_64
+. "$TOP/tests/replication/lib.sh"
+start_boards
+start_writer
+writers() { cut -d ' ' -f 2 acknowledged | sort -u | wc -l; }
+
+echo "== a Pod cannot reach the port, even while DRBD listens"
+board cut "$secondary"
+talk_to "$third"
+await_writes
+await on "$primary" 'netstat -ltn | grep -q :7788'
+knock="for i in 1 2 3 4; do nc -w 2 $(address_of "$primary") 7788 < /dev/null 2>&1; done | grep -c 'timed out'"
+await k exec data-0 -- true
+equal "connections of a Pod that were dropped" "$(k exec data-0 -- sh -c "$knock")" 4
+equal "and those of a third node" "$(on "$third" "$knock")" 4
+await prints Degraded replication
+contains "the metrics" "$(k get --raw "/api/v1/nodes/$(node_name "$primary")/proxy/metrics" | grep ^coracle_replica_in_sync)" '"data"} 0'
+
+echo "== an outdated replica is not promoted"
+board cut "$primary"
+power_on "$secondary"
+await prints Unavailable replication
+await prints Secondary role_of "$secondary"
+sleep 10
+equal "its role, and the writers so far" "$(role_of "$secondary") $(writers)" 'Secondary 1'
+returned=$secondary
+repair
+received=$(on "$returned" "sed -n 's/.* nr:\([0-9]*\) .*/\1/p' /proc/drbd")
+[ "$received" -lt 16384 ] || fail "the returning node received $received KiB of 32 MiB"
+check_records
+
+echo "== a restart of the daemon, and growth"
+before=$(writers)
+on "$primary" 'kill -9 $(cat /run/coracle/coracle.pid)'
+await new_claim data 64Mi
+await prints 64Mi k get pvc data -o 'jsonpath={.status.capacity.storage}'
+await k exec data-0 -- sh -c 'fallocate -l 40000000 /data/large && rm /data/large'
+equal "writers" "$(writers)" "$before"
+
+echo "== the primary is cut off, and returns"
+await is_protected
+partition "$primary" "$secondary" "$third"
+await prints Primary role_of "$secondary"
+await_writes
+repair
+check_records
+
+echo "== a shutdown"
+talk_to "$third"
+board off "$primary"
+await_writes
+lacks "the data partition" "$(dumpe2fs -h "$(data_partition "$primary")")" needs_recovery
+repair
+
+echo "== the primary dies, and its Node is deleted"
+board cut "$primary"
+cut_at=$SECONDS
+await_writes
+failover=$((SECONDS - cut_at))
+await k delete node "$(node_name "$primary")"
+await prints InSync replication
+k cordon "$(node_name "$secondary")"
+k delete pod data-0
+await prints Primary role_of "$third"
+await_writes
+check_records
+
+echo "== the claim is deleted"
+k delete statefulset/data pvc/data
+await prints '' k get pv -o name
+for n in "$secondary" "$third"; do equal "what is left on device $n" "$(on "$n" 'ls /var/lib/coracle/replicas; losetup -a; grep cs: /proc/drbd; true')" ''; done
+echo "summary: $(wc -l < acknowledged) records; writes went on $failover s after a power cut; a resync received $received KiB"
