@@ -173,13 +173,13 @@ void BackupDesk::follow_settings() {
                      cluster = own.store.membership().cluster()] {
     return std::pair(schedule.newest(disk, cluster), schedule.first_delay(disk, now));
   };
-  const auto remember = [this](std::pair<std::optional<Written>, Duration> found) {
-    auto& [newest, delay] = found;
+  const auto remember = [this](const std::pair<std::optional<Written>, Duration>& found) {
+    const auto& [newest, delay] = found;
     // A file that is damaged, or from before a recovery, is no reason to wait.
     if (!newest || last_scheduled_ || !parts_) return;
     if (queue_.empty()) timer_->arm(parts_->clock.now() + delay);
     last_backup.set({}, Duration{newest->time.ns});
-    last_scheduled_.emplace(std::move(*newest));
+    last_scheduled_.emplace(*newest);
   };
   job_queue().submit(finding_last_, port::make_job(port::IfCancelled::kSkip, find, remember));
 }

@@ -29,7 +29,7 @@ refuses SignatureDoesNotMatch verify --etcd-s3-secret-key wrong
 refuses "TLS handshake" verify --etcd-s3-endpoint-ca "$WORK/h6/data/pki/ca.crt"
 lost=$(s3_backups plant/a/state/)
 newest=$(s3_newest plant/a/state/)
-contains "the verification" "$(verify)" "s3://site/$newest is intact"
+contains "the verification" "$(verify --etcd-s3-timeout 2m)" "s3://site/$newest is intact"
 
 part=/${newest/state/parts/state}/0
 s3 GET "$part" -o "$WORK/h7/part"

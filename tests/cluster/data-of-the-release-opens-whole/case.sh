@@ -13,6 +13,7 @@ contains verify "$(host 6 "$CORACLE" backup verify "$old/state.backup" --data-di
 contains restore "$(host 6 "$CORACLE" restore "$old/state.backup" --data-dir "$new")" "lacks the CAs"
 refuses --new-ca host 6 timeout 60 "$CORACLE" server --data-dir "$new" --run-dir /run/new --pid-file /run/new.pid
 
+lacks "the status of an upgraded cluster" "$(on 6 status)" "scheduled backup"
 stop_daemon 6
 rm -r "$WORK/h6/data/store"
 contains restore "$(host 6 "$CORACLE" restore "$old/state.backup" --data-dir "$WORK/h6/data")" "will use the keys in"
