@@ -18,37 +18,49 @@ namespace {
 
 constexpr Duration kUnmountWait = minutes(6);  // for a node that is not ready
 
+// For an attachment whose PersistentVolume is gone: the volume's name in the Node's lists.
+std::string listed_name(json::Node node, const api::Object& attachment) {
+  for (const std::string_view list : {"volumesAttached", "volumesInUse"}) {
+    for (const json::Node item : node["status"][list]) {
+      const auto id = api::CsiVolumeId::parse(item["name"].string(item.string()));
+      if (id && id->attachment_name(node["metadata"]["name"].string()) == attachment.name())
+        return id->unique_name();
+    }
+  }
+  return {};
+}
+
 class Attachments {
  public:
-  Attachments(const Now& now, const api::ObjectRef& volume, api::Plan& plan)
+  Attachments(const Now& now, const std::string& volume, api::Plan& plan)
       : now_(now),
-        volume_(parse(volume)),
-        id_(api::CsiVolumeId::of(*volume)),
+        name_(volume),
+        volume_(now.state.get(api::kPersistentVolume, {}, volume)),
         plan_(plan) {}
 
   void plan() {
-    if (id_.driver.empty()) return;
-    if (api::needs_attachment(now_.state, id_.driver))
-      users_ = volume_users(now_.state, *volume_.ref);
-    std::set<std::string> nodes;
+    if (volume_) id_ = api::CsiVolumeId::of(*volume_);
+    if (volume_ ? id_.driver.empty() : !now_.state.lacks(api::kPersistentVolume, {}, name_)) return;
+    if (api::needs_attachment(now_.state, id_.driver)) users_ = volume_users(now_.state, *volume_);
+    std::map<std::string, std::string> attachments;  // by node
     api::for_each(now_.state, api::kVolumeAttachment, {}, [&](const api::ObjectRef& attachment) {
       const std::string_view spec = api::skim_value(attachment->text(), {"spec"});
+      if (api::skim(spec, {"source", "persistentVolumeName"}) != name_) return;
       const std::string_view node = api::skim(spec, {"nodeName"});
-      if (api::skim(spec, {"source", "persistentVolumeName"}) == volume_.ref->name() &&
-          attachment->name() == id_.attachment_name(node))
-        nodes.emplace(node);
+      const std::string own = id_.attachment_name(node);
+      const std::string_view name = attachment->name();
+      if (volume_ ? name == own : name.size() == own.size() && name.starts_with("csi-"))
+        attachments.emplace(node, name);
     });
-    is_attached_ = !nodes.empty();
+    is_attached_ = !attachments.empty();
     for (const VolumeUser& user : users_)
-      nodes.insert(user.node);
-    for (const std::string& node : nodes)
-      plan_node(node);
+      attachments.emplace(user.node, id_.attachment_name(user.node));
+    for (const auto& [node, attachment] : attachments)
+      plan_node(node, now_.state.get(api::kVolumeAttachment, {}, attachment));
   }
 
  private:
-  void plan_node(const std::string& name) {
-    const api::ObjectRef attachment =
-        now_.state.get(api::kVolumeAttachment, {}, id_.attachment_name(name));
+  void plan_node(const std::string& name, const api::ObjectRef& attachment) {
     const bool is_live = attachment && !attachment->deleting();
     const api::ObjectRef object = now_.state.get(api::kNode, {}, name);
     if (!object) {
@@ -57,19 +69,22 @@ class Attachments {
       return;
     }
     const Parsed node = parse(object);
+    const std::string unique_name =
+        volume_ ? id_.unique_name() : listed_name(node.node, *attachment);
     const bool is_needed = std::ranges::count(users_, name, &VolumeUser::node) > 0;
-    if (!is_needed && is_live && !may_detach(node)) return;
+    if (!is_needed && is_live && !may_detach(node, unique_name)) return;
     json::Tree tree;
     const json::Node status = is_live ? attachment->parse(tree)["status"] : json::Node();
-    if (update_list(node, is_needed && status["attached"].boolean())) return;
+    if (update_list(node, unique_name, is_needed && status["attached"].boolean()))
+      return look_again(plan_, milliseconds(100));
     if (!is_needed && is_live) plan_.calls.push_back(delete_call(*attachment));
     if (is_needed && !attachment) attach(name);
     if (const json::Node error = status["attachError"]; error && !status["attached"].boolean())
       note(name, "AttachVolume.Attach failed", join({" : ", error["message"].string()}));
   }
 
-  bool may_detach(const Parsed& node) {
-    if (!api::find_volume_in_use(node.node, id_.unique_name())) return true;
+  bool may_detach(const Parsed& node, const std::string& unique_name) {
+    if (!api::find_volume_in_use(node.node, unique_name)) return true;
     if (has_out_of_service_taint(node.node)) return true;
     if (is_ready(node.node)) return false;
     const json::Node since = find_condition(node.node["status"], "Ready")["lastTransitionTime"];
@@ -79,13 +94,13 @@ class Attachments {
   }
 
   // True if the Node had to be changed.
-  bool update_list(const Parsed& node, bool is_attached) {
-    const json::Node listed = api::find_attached_volume(node.node, id_.unique_name());
+  bool update_list(const Parsed& node, const std::string& unique_name, bool is_attached) {
+    const json::Node listed = api::find_attached_volume(node.node, unique_name);
     if (is_attached == static_cast<bool>(listed)) return false;
     const json::Node list = node.node.object("status").array("volumesAttached");
     if (is_attached) {
       const json::Node row = list.append_object();
-      row.set("name", id_.unique_name());
+      row.set("name", unique_name);
       row.set("devicePath", "");
       note(node.ref->name(), "AttachVolume.Attach succeeded");
     } else {
@@ -96,7 +111,8 @@ class Attachments {
   }
 
   void attach(const std::string& node) {
-    const json::Node modes = volume_.node["spec"];
+    const Parsed volume = parse(volume_);
+    const json::Node modes = volume.node["spec"];
     if (std::exchange(is_attached_, true) && !api::has_access_mode(modes, "ReadWriteMany") &&
         !api::has_access_mode(modes, "ReadOnlyMany"))
       return note(
@@ -110,7 +126,7 @@ class Attachments {
     const json::Node spec = attachment.object("spec");
     spec.set("attacher", id_.driver);
     spec.set("nodeName", node);
-    spec.object("source").set("persistentVolumeName", volume_.ref->name());
+    spec.object("source").set("persistentVolumeName", name_);
     plan_.calls.push_back(create_call(api::kVolumeAttachment, attachment));
   }
 
@@ -119,22 +135,37 @@ class Attachments {
       if (user.node == node)
         plan_.notes.push_back({user.pod, !failure.empty(),
                                failure.empty() ? "SuccessfulAttachVolume" : "FailedAttachVolume",
-                               join({what, " for volume \"", volume_.ref->name(), "\"", failure})});
+                               join({what, " for volume \"", name_, "\"", failure})});
     }
   }
 
   const Now& now_;
-  const Parsed volume_;
-  const api::CsiVolumeId id_;
+  const std::string& name_;
+  const api::ObjectRef volume_;  // null: it was deleted before it was detached
+  api::CsiVolumeId id_;
   api::Plan& plan_;
   std::vector<VolumeUser> users_;
   bool is_attached_ = false;  // to any node
 };
 
+// After an attachment was deleted by hand.
+void prune_attached_list(const Now& now, const Parsed& node, api::Plan& plan) {
+  const json::Node list = node.node["status"]["volumesAttached"];
+  const size_t before = list.size();
+  for (const json::Node item : list) {
+    const auto id = api::CsiVolumeId::parse(item["name"].string());
+    if (id && now.state.lacks(api::kVolumeAttachment, {}, id->attachment_name(node.ref->name())))
+      list.remove_child(item);
+  }
+  if (list.size() < before) plan.calls.push_back(update_call(node, api::Subresource::kStatus));
+}
+
 Result<api::Plan> plan_attachments(const Now& now, const api::Key& key) {
   api::Plan plan;
-  if (const api::ObjectRef volume = now.state.get(api::kPersistentVolume, {}, key.name))
-    Attachments(now, volume, plan).plan();
+  if (key.kind == &api::kPersistentVolume)
+    Attachments(now, key.name, plan).plan();
+  else if (const api::ObjectRef node = now.state.get(api::kNode, {}, key.name))
+    prune_attached_list(now, parse(node), plan);
   return plan;
 }
 
@@ -144,20 +175,25 @@ void wake_source(const api::Object& attachment, Keys& keys) {
   if (!volume.empty()) keys.insert({&api::kPersistentVolume, {}, std::string(volume)});
 }
 
-void wake_csi_volumes(const News&, const api::State& state, Keys& keys) {
+void all_attachable_volumes(const api::State& state, Keys& keys) {
   all_csi_volumes(state, keys);
+  api::for_each(state, api::kVolumeAttachment, {},
+                [&keys](const api::ObjectRef& attachment) { wake_source(*attachment, keys); });
+}
+
+void wake_csi_volumes(const News&, const api::State& state, Keys& keys) {
+  all_attachable_volumes(state, keys);
 }
 
 void wake_attached_volume(const News& change, const api::State&, Keys& keys) {
   wake_source(*change.after, keys);
+  if (change.type == api::ChangeType::kDeleted)
+    keys.insert(
+        {&api::kNode, {}, std::string(api::skim(change.after->text(), {"spec", "nodeName"}))});
 }
 
 void wake_volumes_of_node(const News& change, const api::State& state, Keys& keys) {
   if (change.type != api::ChangeType::kModified) return wake_csi_volumes(change, state, keys);
-  // Also after an attachment was deleted by hand, and has left the list.
-  if (api::skim_value(change.after->text(), {"status", "volumesAttached"}).size() <
-      api::skim_value(change.before->text(), {"status", "volumesAttached"}).size())
-    return wake_csi_volumes(change, state, keys);
   if (!contains(change.before->text(), "\"volumesInUse\"")) return;
   api::for_each(state, api::kVolumeAttachment, {}, [&](const api::ObjectRef& attachment) {
     if (api::skim(attachment->text(), {"spec", "nodeName"}) == change.after->name())
@@ -173,6 +209,6 @@ constexpr Watch kAttachmentWatches[] = {
 }  // namespace
 
 const Controller kAttachDetachController{"attachdetach-controller", kAttachmentWatches,
-                                         plan_attachments, all_csi_volumes};
+                                         plan_attachments, all_attachable_volumes};
 
 }  // namespace coracle::controllers
