@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Deletes Pods so that their controller replaces them on another node: at once when their node
-// shuts down, and by force when it goes silent and they have asked for that. A Pod that could run
-// nowhere else stays, so that it starts again with its node, even without a quorum.
+// shuts down, and by force when it or its disk fails and they have asked for that. A Pod that could
+// run nowhere else stays, so that it starts again with its node, even without a quorum.
 #include <algorithm>
 
 #include "api/pod/claims.h"
 #include "api/pod/failover.h"
 #include "api/pod/node_terms.h"
+#include "api/quantity.h"
 #include "api/storage/replication.h"
 #include "base/bytes.h"
 #include "controllers/census.h"
@@ -38,6 +39,18 @@ bool has_volumes_on(const Now& now, const Parsed& pod, const Parsed& node) {
   return true;
 }
 
+// Whether the node has such resources at all, as a Pod's adapter may exist only once.
+bool offers_resources(json::Node spec, json::Node node) {
+  for (const json::Node container : spec["containers"]) {
+    for (const json::Node request : container["resources"]["requests"]) {
+      if (api::compare_quantities(request.string("0"),
+                                  node["status"]["allocatable"][request.key()].string("0")) > 0)
+        return false;
+    }
+  }
+  return true;
+}
+
 bool can_run_elsewhere(const Now& now, const Parsed& pod) {
   const json::Node spec = pod.node["spec"];
   return std::ranges::any_of(now.census.nodes(), [&](const auto& each) {
@@ -45,7 +58,7 @@ bool can_run_elsewhere(const Now& now, const Parsed& pod) {
         each.second.ready ? now.state.get(api::kNode, {}, each.first) : api::ObjectRef();
     if (!object) return false;
     const Parsed node = parse(object);
-    return api::node_suits(spec, node.node) &&
+    return api::node_suits(spec, node.node) && offers_resources(spec, node.node) &&
            api::tolerates_node(spec, node.node, "NoSchedule|NoExecute") &&
            has_volumes_on(now, pod, node);
   });
@@ -65,10 +78,11 @@ bool is_replaceable(const Now& now, const Parsed& pod, json::Node node) {
          api::skim(owner->text(), {"spec", "template", "spec", "nodeName"}).empty();
 }
 
-// Those who have asked that a Pod outlast its node's absence keep that.
+// Those who have asked that a Pod outlast its node's absence keep that. The devices of
+// a ResourceClaim are usually those of one node.
 bool leaves_at_shutdown(json::Node pod, json::Node node) {
   constexpr int64_t kDefaultTolerationSeconds = 300;
-  if (node["metadata"]["annotations"][kEvictAfter] ||
+  if (node["metadata"]["annotations"][kEvictAfter] || pod["spec"]["resourceClaims"] ||
       !has_word("ReplicaSet,ReplicationController,StatefulSet", ',',
                 controller_of(pod)["kind"].string()))
     return false;
@@ -92,23 +106,24 @@ Result<api::Plan> plan_failover(const Now& now, const api::Key& key) {
   const api::ObjectRef object = now.state.get(api::kNode, {}, key.name);
   if (!object) return plan;
   const Parsed node = parse(object);
-  const bool is_silent =
-      find_condition(node.node["status"], "Ready")["status"].string() == "Unknown";
-  if (!is_silent && !is_shutting_down(now.state, key.name)) return plan;
+  const json::Node ready = find_condition(node.node["status"], "Ready");
+  const bool has_failed =
+      ready["status"].string() == "Unknown" || ready["reason"].string().starts_with("DataDisk");
+  if (!has_failed && !is_shutting_down(now.state, key.name)) return plan;
   now.census.for_each_pod_on(now.state, key.name, [&](const Parsed& pod) {
     const bool is_fast = api::wants_fast_failover(*pod.ref);
     const bool leaves =
-        is_silent ? is_fast && pod.node["metadata"]["deletionGracePeriodSeconds"].integer(1) > 0
-                  : !pod.ref->deleting() && (is_fast || leaves_at_shutdown(pod.node, node.node));
+        has_failed ? is_fast && pod.node["metadata"]["deletionGracePeriodSeconds"].integer(1) > 0
+                   : !pod.ref->deleting() && (is_fast || leaves_at_shutdown(pod.node, node.node));
     if (!leaves || !is_replaceable(now, pod, node.node) || defer_if_full(plan)) return;
     if (!can_run_elsewhere(now, pod))
-      return is_silent ? look_again(plan, kFailoverRecheck) : void();
+      return has_failed ? look_again(plan, kFailoverRecheck) : void();
     const std::string message =
-        join({"Node ", key.name, is_silent ? " is unreachable" : " is shutting down",
+        join({"Node ", key.name, has_failed ? " has failed" : " is shutting down",
               "; replacing the Pod"});
     api::Call call = delete_call(*pod.ref);
-    if (is_silent) call.grace_seconds = 0;
-    plan.add(std::move(call), {reference_to(*pod.ref), is_silent, "Failover", message});
+    if (has_failed) call.grace_seconds = 0;
+    plan.add(std::move(call), {reference_to(*pod.ref), has_failed, "Failover", message});
   });
   return plan;
 }
