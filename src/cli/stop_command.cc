@@ -185,10 +185,13 @@ Result<int> run_stop(const Arguments& arguments) {
   DetachedPods left(machine, config);
   Result<uint64_t> by_command = left.stop(by_daemon ? std::min(grace, kLeftoverGrace) : grace);
   // Also if Pods are left: they cannot exit while the writes to a replica are suspended.
+  const bool had_replicas =
+      machine.disk().stat(config.run_dir + node::kReplicasDirectory).has_value();
   const node::Cgroups cgroups(machine.disk(), "/sys/fs/cgroup", config.cgroup_parent);
   const Result<> detached =
       node::detach_all_replicas(machine.disk(), port_linux::block_devices(), config.run_dir,
                                 cgroups.directory("/" + config.cgroup_parent));
+  if (!by_command && had_replicas) by_command = left.stop({});
   const uint64_t stopped = by_daemon.value_or(0) + TRY(std::move(by_command));
   node::forget_runtime_choice(machine.disk(), config.run_dir);
   if (stopped > 0) print(join({std::to_string(stopped), " pods stopped\n"}));

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/log.h"
 #include "node/csi/claim_expansion.h"
 #include "node/csi/csi_paths.h"
 #include "node/pod/pod_context.h"
@@ -69,6 +70,11 @@ void CsiVolume::add(const VolumeMount& mount) {
 bool CsiVolume::is_published(const VolumeMount& mount) const {
   const auto found = targets_.find(target_path(mount));
   return found != targets_.end() && found->second.state == State::kMounted;
+}
+
+bool CsiVolume::has_failed_to_unstage(const VolumeMount& mount) const {
+  const auto found = targets_.find(target_path(mount));
+  return found != targets_.end() && found->second.has_failed_to_unstage;
 }
 
 void CsiVolume::retry_now() {
@@ -145,6 +151,9 @@ Result<> CsiVolume::tear_down(const VolumeMount& mount, CsiPlugin* plugin, bool 
   const bool is_staging = target.state == State::kAbsent;
   const std::string_view method = is_staging ? "NodeUnstageVolume" : "NodeUnpublishVolume";
   const Error pending = retry.error.value_or(waiting_for(method));
+  if (is_staging && retry.error && !std::exchange(target.has_failed_to_unstage, true))
+    LOG(kWarn, "node: cannot unstage a CSI volume", kv("volume", mount.name),
+        kv("error", pending.message));
   if (!may_start(retry)) return pending;
   if (is_staging && (targets_.size() > 1 || staging_ == State::kAbsent)) {
     targets_.erase(path);

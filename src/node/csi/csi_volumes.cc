@@ -100,6 +100,11 @@ Result<> CsiVolumes::tear_down(const VolumeMount& mount) {
   return {};
 }
 
+bool CsiVolumes::holds_user(const VolumeMount& mount) const {
+  const auto found = volumes_.find(unique_name_of(mount));
+  return found == volumes_.end() || !found->second.volume->has_failed_to_unstage(mount);
+}
+
 MountedVolume CsiVolumes::locate(const VolumeMount& mount) const {
   const auto found = volumes_.find(unique_name_of(mount));
   return {mount.name, target_path(mount, node_.options.kubelet_directory),

@@ -28,6 +28,7 @@ class CsiVolumes final : public VolumeDriver, CsiPluginListener, port::TurnEnd {
   void on_change(const api::Change& change) override;
   Result<> set_up(const VolumeMount& mount, const MountRequest& request) override;
   Result<> tear_down(const VolumeMount& mount) override;
+  bool holds_user(const VolumeMount& mount) const override;
   MountedVolume locate(const VolumeMount& mount) const override;
   std::optional<VolumeStatistics> statistics(const VolumeMount& mount) override;
 

@@ -116,6 +116,13 @@ void PodActor::volumes_changed() {
   context_.schedule();
 }
 
+void PodActor::remount() {
+  if (record_.shutdown_by && !changes_address_) return;
+  context_.warn("SandboxChanged", "A volume has stopped working; restarting the Pod");
+  shut_down(context_.now());
+  remounts_ = true;
+}
+
 void PodActor::renew_tokens() {
   volumes_.tokens().renew();
   context_.schedule();
@@ -149,7 +156,7 @@ void PodActor::remove_logs() {
 }
 
 void PodActor::shut_down(Mono deadline) {
-  changes_address_ = false;
+  changes_address_ = remounts_ = false;
   if (record_.shutdown_by) return;
   record_.shutdown_by = deadline;
   if (record_.phase < Phase::kStopping) record_.stopping_since = context_.now();
@@ -469,7 +476,11 @@ void PodActor::on_sandbox_lost(const SandboxLoss& loss) {
 
 void PodActor::release_volumes() {
   const bool is_over = record_.phase >= Phase::kEnded || (record_.shutdown_by && !changes_address_);
-  if (is_over && !uses_volumes()) volumes_.mounts().release();
+  if (!is_over || uses_volumes()) return;
+  volumes_.mounts().release();
+  if (!volumes_.mounts().is_released() || !std::exchange(remounts_, false)) return;
+  record_.shutdown_by.reset();
+  context_.schedule();
 }
 
 void PodActor::clean_up() {

@@ -43,6 +43,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void devices_changed() { starter_.on_devices_changed(); }
   void node_changed() { context_.schedule(); }  // it has another address, or its disk another state
   void volumes_changed();                       // those that drivers mount
+  void remount();  // It stops at once, and starts again with its volumes mounted anew.
   void renew_tokens();
   bool is_renewing_tokens() const;
   enum class Logs : uint8_t { kKeep, kRemove };
@@ -111,6 +112,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   bool needs_clean_up_ = false;
   bool spared_ = false;
   bool changes_address_ = false;  // that is why record_.shutdown_by is set
+  bool remounts_ = false;         // likewise
   bool blocked_ = false;          // the last step was not allowed to start or to stop it
 };
 

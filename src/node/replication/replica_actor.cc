@@ -13,6 +13,7 @@ namespace coracle::node {
 namespace {
 
 constexpr Duration kPeerDemotionWait = seconds(10);
+constexpr Duration kSuspensionMax = minutes(3);
 constexpr Duration kReplicaReportPause = seconds(3);  // Each is a write to every server's flash.
 constexpr Duration kProposalRetryMax = seconds(1);    // Writes may be suspended meanwhile.
 
@@ -44,6 +45,11 @@ Duration pause_after(ReplicaStep step) {
   if (step == ReplicaStep::kDetach) return seconds(30);
   if (step == ReplicaStep::kGrowDevice) return seconds(20);
   return step == ReplicaStep::kConnect ? seconds(2) : Duration();
+}
+
+Duration held_for(bool condition, std::optional<Mono>& since, Mono now) {
+  since = condition ? std::optional(since.value_or(now)) : std::nullopt;
+  return now - since.value_or(now);
 }
 
 bool is_device_mounted(port::Disk& disk, int64_t minor) {
@@ -83,7 +89,10 @@ void ReplicaActor::see(api::ObjectRef volume) {
     state_.capacity_bytes = std::max(
         record_->file_system_bytes,
         api::replicated_bytes(api::skim(volume_->text(), {"spec", "capacity", "storage"})));
-    if (record_->newest_id() != pair) has_listed_files_ = false;
+    if (record_->newest_id() != pair) {
+      has_listed_files_ = false;
+      report_ = {};
+    }
   }
   node_.ports.clock.at_turn_end(owner_);
 }
@@ -186,8 +195,9 @@ void ReplicaActor::observe(std::string_view drbd_status) {
   state_.is_confirmed = state_.is_confirmed && volume_ && volume_->version() == confirmed_version_;
   const bool waits_for_peer =
       state_.is_used && state_.drbd.is_peer_primary && record_ && record_->primary == state_.node;
-  if (!waits_for_peer || peer_overdue_at_.ns == 0) peer_overdue_at_ = now + kPeerDemotionWait;
-  state_.is_peer_overdue = now >= peer_overdue_at_;
+  state_.is_peer_overdue = held_for(waits_for_peer, waits_for_peer_since_, now) > kPeerDemotionWait;
+  state_.is_suspension_overdue =
+      held_for(state_.drbd.is_suspended, suspended_since_, now) > kSuspensionMax;
   state_.device_bytes = state_.capacity_bytes;
   if (!record_ || record_->file_system_bytes == state_.capacity_bytes) return;
   const Result<std::string> sectors =
@@ -256,8 +266,7 @@ Result<DrbdTask> ReplicaActor::make_task(ReplicaStep step, const Result<>& filte
     for (const auto& [name, user] : users_) {
       if (!user.has_access || user.is_transfer) continue;
       task.cgroups.push_back(node_.cgroups.directory(node_.cgroups.pod_path(name)));
-      node_.volumes.on_volume_lost(
-          name, "This node's replica of a claim of the Pod is no longer current.");
+      node_.volumes.on_volume_lost(name, task.record.is_current_on(state_.node));
     }
   }
   if (step != ReplicaStep::kConnect) return task;

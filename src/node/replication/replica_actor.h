@@ -84,7 +84,8 @@ class ReplicaActor final : api::Caller {
   api::ReplicaReport report_;
   uint64_t sync_total_bytes_ = 0;
   Mono report_not_before_;
-  Mono peer_overdue_at_;
+  std::optional<Mono> waits_for_peer_since_;
+  std::optional<Mono> suspended_since_;
   std::array<Attempts, kReplicaStepCount> attempts_;
   bool is_proposing_ = false;
   uint64_t confirmed_version_ = 0;

@@ -83,7 +83,8 @@ class ReplicaPlanner {
           "it has writes that the store does not know of; choose a replica with `coracle volume "
           "move --force`";
     const bool is_cut_off =
-        drbd_.is_primary && !has_peer() && (!own_.is_current || drbd_.disk == DrbdDisk::kFailed);
+        drbd_.is_primary && !has_peer() &&
+        (!own_.is_current || drbd_.disk == DrbdDisk::kFailed || state_.is_suspension_overdue);
     if (!is_contradicted && !is_cut_off && !state_.is_aborted) return false;
     if (drbd_.exists) plan_detachment(state_, plan_);
     return true;

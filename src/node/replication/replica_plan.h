@@ -78,6 +78,7 @@ struct ReplicaState {
   bool is_confirmed = false;
   bool has_open_proposal = true;  // One that failed, or one of an earlier daemon, may yet succeed.
   bool is_peer_overdue = false;   // It has stayed primary for long while a user waits here.
+  bool is_suspension_overdue = false;  // sync(2) waits for it, so the device cannot even reboot.
   int64_t capacity_bytes = 0;
   int64_t device_bytes = 0;
 };

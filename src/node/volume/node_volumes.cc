@@ -110,7 +110,7 @@ void NodeVolumes::release(std::string_view user) {
 
 Result<> NodeVolumes::check_released(std::string_view user) const {
   for (const Entry& entry : entries_) {
-    if (entry.mount.user == user)
+    if (entry.mount.user == user && (!entry.is_released || entry.driver.holds_user(entry.mount)))
       return Result<>(entry.tear_down)
           .with(join({"UnmountVolume.TearDown failed for volume \"", entry.mount.name, "\" "}));
   }
@@ -161,10 +161,11 @@ void NodeVolumes::on_volumes_changed() {
   if (!entries_.empty() || revision_ != saved_revision_) node_.ports.clock.at_turn_end(*this);
 }
 
-void NodeVolumes::on_volume_lost(const std::string& user, const std::string& message) {
+void NodeVolumes::on_volume_lost(const std::string& user, bool may_return) {
   PodActor* actor = node_.pods.find(user);
-  if (actor != nullptr && !actor->record().failed && actor->record().phase < Phase::kEnded)
-    actor->evict(message, PodActor::Logs::kKeep);
+  if (actor == nullptr || actor->record().failed || actor->record().phase >= Phase::kEnded) return;
+  if (may_return) return actor->remount();
+  actor->evict("A volume of the Pod can no longer be used on this node.", PodActor::Logs::kKeep);
 }
 
 void NodeVolumes::on_turn_end() {

@@ -17,7 +17,7 @@ namespace coracle::node {
 
 struct Surroundings;
 
-class NodeVolumes final : public VolumeDriverListener, port::TurnEnd, port::Alarm {
+class NodeVolumes final : port::TurnEnd, port::Alarm {
  public:
   explicit NodeVolumes(Surroundings& node);
   ~NodeVolumes();
@@ -44,9 +44,10 @@ class NodeVolumes final : public VolumeDriverListener, port::TurnEnd, port::Alar
   // A Pod of this node may be reading or writing this PersistentVolume, of whatever type.
   bool is_in_use(std::string_view volume) const;
 
-  // --- VolumeDriverListener
-  void on_volumes_changed() override;
-  void on_volume_lost(const std::string& user, const std::string& message) override;
+  // --- For drivers, also from inside their calls
+  void on_volumes_changed();
+  // The Pod's writes now fail. It starts again if the volume `may_return`, and is evicted if not.
+  void on_volume_lost(const std::string& user, bool may_return);
 
  private:
   struct Entry {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Mounts and unmounts the volumes of the type `csi` on the node. No call blocks: set_up() and
 // tear_down() start what is missing and say how things stand. They are called again after
-// on_volumes_changed(), so a driver does its own back-off.
+// NodeVolumes::on_volumes_changed(), so a driver does its own back-off.
 #pragma once
 
 #include <optional>
@@ -50,16 +50,6 @@ inline bool is_waiting(const Error& error) {
   return error.code == Code::kTimeout;
 }
 
-class VolumeDriverListener {
- public:
-  virtual void on_volumes_changed() = 0;  // may be called from inside a call of the driver
-  // The user's writes no longer count. A Pod is evicted.
-  virtual void on_volume_lost(const std::string& user, const std::string& message) = 0;
-
- protected:
-  ~VolumeDriverListener() = default;
-};
-
 class VolumeDriver {
  public:
   virtual ~VolumeDriver() = default;
@@ -73,6 +63,8 @@ class VolumeDriver {
   virtual Result<> set_up(const VolumeMount& mount, const MountRequest& request) = 0;
   // It may come without a set_up(). After a success the driver has forgotten the mount.
   virtual Result<> tear_down(const VolumeMount& mount) = 0;
+  // False if the user need not wait for what is left of a tear-down.
+  virtual bool holds_user(const VolumeMount&) const { return true; }
   virtual MountedVolume locate(const VolumeMount& mount) const = 0;
   // The last result. It asks for a new one if that is old.
   virtual std::optional<VolumeStatistics> statistics(const VolumeMount& mount) = 0;
