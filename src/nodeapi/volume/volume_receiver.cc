@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "nodeapi/volume/volume_receiver.h"
 
+#include "api/storage/replication.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "nodeapi/volume/tree_walk.h"
@@ -92,7 +93,7 @@ Result<> VolumeReceiver::start_step(const VolumeView& view) {
       return fail(Code::kUnavailable, "the last pass was interrupted");
     if (is_move) TRY(find_source(*step));
     if (view.is_movable) step->eviction = host_.node.options.eviction;
-    step->needs_directory = !view.is_movable;
+    step->needs_directory = !view.is_movable && !api::is_replicated(*view.object);
     step->version = view.object->version();
   }
   step->volume = volume_;
