@@ -40,7 +40,7 @@ run_binary() {  # run_binary NAME [RUNNER...]
     case "$result $detail" in
       passed*) count_passed ;;
       failed*) echo "FAILED: $name: $detail"; count_failed ;;
-      "skipped no oracle") count_skipped "needs upstream's test data, which is not in the repository (see docs/contributing.md)" ;;
+      "skipped no oracle") count_skipped "needs upstream's test data, which is not in the repository (see tests/README.md)" ;;
       skipped*) count_missing "$detail" ;;
     esac
   done <<< "$results"

@@ -108,7 +108,8 @@ constexpr Verb kVerbs[] = {
     {"restore", kRestoreForms, "create a one-server cluster from a backup",
      "The server must be stopped and its data directory must contain no store. Only the backup and "
      "its secrets.key are needed. Former servers stop when they connect to the restored one; while "
-     "they have a quorum, it starts only with --force.",
+     "they have a quorum, it starts only with --force.\n"
+     "FILE may be s3://BUCKET/FOLDER for the newest backup there, or the URL of one backup.",
      kServer | kBackupCommand, run_restore},
     {"token", kTokenForms, "create, list and revoke join tokens",
      "`create` prints one line, the value for --token. Run it on a server.",

@@ -509,7 +509,7 @@ constexpr Option kOptions[] = {
         .help("with revoke: accept a name that is not listed; with --finish: proceed although some "
               "nodes lack the new CA; with server and restore: replace former servers that still "
               "have a quorum, or create a cluster although another one expects this device; with "
-              "volume: give up the present data of the claim"),
+              "volume: give up the present data of the claim, and delete Pods that cannot return"),
 
     OptionRow("name", "NAME", &Config::image_name)
         .begins_group("Other flags")

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs the sh blocks of a page in order, and compares their output with the page's. Usage: commands.py PAGE
 
-run.sh has started the devices, and `ssh DEVICE COMMAND` runs a command on one. docs/contributing.md describes the notation.
+run.sh has started the devices, and `ssh DEVICE COMMAND` runs a command on one. tests/README.md describes the notation.
 """
 import os
 import re

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Runs the commands of the manual as they are written, and checks its references. Usage: run.sh BUILD [CASE...]
-# docs/contributing.md describes the notation of the pages.
+# tests/README.md describes the notation of the pages.
 set -euo pipefail
 . "$(dirname "$0")/../lib/runner.sh"
 use_build "$1"
