@@ -53,12 +53,14 @@
 #   make image-test        boot the images of all boards in QEMU: alone, as a cluster, and through an A/B update (CASES="a b")
 #                          IMAGE=dir: test that image instead, such as the output/images of Buildroot
 #   make power-cut-test    cut the power of an emulated board while it writes and pulls (POWER_CUTS=200, SEED=n)
+#   make replication-test  replicated claims on three emulated boards, with power cuts and partitions (CASES="a b", FAULTS=100, SEED=n)
 #   make beside            send the same requests to Coracle and to upstream's control plane, and compare the results
 #   make client-go-test    a program built with Debian's client-go, in JSON and protobuf
 #
 # Measure
 #   make bench-images      only the benchmarks that pull images
 #   make bench-traffic     what an idle agent sends and receives, by default and with --metered (TRAFFIC_SECONDS=3600)
+#   make bench-replication a replicated claim beside DRBD that is set up by hand: memory, synced writes and flash writes
 #   make flash             what three idle servers write to their flash; takes four minutes
 
 BUILD ?= build/release
@@ -255,7 +257,12 @@ image-test: $(if $(IMAGE),deps,coracle)
 
 power-cut-test: coracle
 	@SUITE=power-cuts tests/boot/run.sh $(BUILD)
-.PHONY: boot image-test power-cut-test
+replication-test: coracle
+	@SUITE=replication tests/boot/run.sh $(BUILD) $(CASES)
+bench-replication: coracle
+	@SUITE=replication-bench tests/boot/run.sh $(BUILD)
+	@cat build/test-replication-bench/report.txt
+.PHONY: boot image-test power-cut-test replication-test bench-replication
 
 install: product
 	@DESTDIR="$(DESTDIR)" PREFIX="$(PREFIX)" tools/install.sh $(PRODUCT) $(if $(FOREIGN),tools/cross.sh $(FOREIGN) --run)

@@ -74,7 +74,7 @@ BANNED = {
     r"\bFIXME\b|\bXXX\b|\bHACK\b": "a fix",
     r"\bTODO\b": "nothing: finish it or leave it out",
     # Names of the compiler's own; clang-tidy's check of this took a tenth of its time.
-    r"\b(?!__(\w+__|(NR|builtin|kernel|has|get|wrap)_\w+|lsan_ignore_object|riscv)\b)(_[A-Z]|\w*__)\w*": "a name that is not reserved",
+    r"\b(?!__(\w+__|(NR|builtin|kernel|has|get|wrap)_\w+|lsan_ignore_object|riscv)\b|_IOW\b)(_[A-Z]|\w*__)\w*": "a name that is not reserved",
 }
 BANNED_EVERYWHERE_BUT = {"port/linux": {r"std::thread\b", r"\b(time\(nullptr\)|gettimeofday|clock_gettime|system_clock|steady_clock)\b",
                                         r"\b(usleep|nanosleep|sleep_for)\b|\bsleep\("}}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2016
 # Sourced by the CSI cases of tests/cluster and tests/field: agents of their own with driver.py, used through a follower.
 # The case itself does what a driver's sidecars would.
 

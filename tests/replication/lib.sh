@@ -1,17 +1,22 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2016
 # Sourced by the cases with replicated claims: three emulated servers, since DRBD needs a kernel for each node.
 . "$TOP/tests/boot/three_boards.sh"
 export MEMORY=${MEMORY:-192}
 
-start_boards() {  # with the images in IMAGES, and coracle.local/writer:1
+start_boards() {  # with the images in IMAGES, and coracle.local/writer:1. With JOIN_AS=agent, only device 1 is a server.
   mkdir -p overlay/usr/bin
   g++ -static -s -O1 -o overlay/usr/bin/record_writer "$TOP/tests/replication/record_writer.cc"
   IMAGE_FILES=$PWD/overlay/usr "$TOP/tools/demo_image.sh" writer.tar coracle.local/writer:1
   IMAGES="$PWD/writer.tar ${IMAGES:-}" OVERLAY=$PWD/overlay build_image qemu-x86_64
-  for n in 1 2 3; do board flash $n qemu-x86_64; provision $n; power_on $n; done
+  for n in 1 2 3; do
+    board flash $n qemu-x86_64
+    provision $n
+    [ $n = 1 ] || { sed -i "s/^role: .*/role: ${JOIN_AS:-server}/" coracle.yaml; board provision $n coracle.yaml; }
+    power_on $n
+  done
   for n in 1 2 3; do wait_until_healthy $n; done
-  await prints 3 voters 1
+  [ -n "${JOIN_AS:-}" ] || await prints 3 voters 1
   use_server 1
 }
 talk_to() { k config set-cluster coracle --server "https://$(address_of "$1"):6443" > /dev/null; }  # talk_to N
@@ -89,4 +94,8 @@ check_records() {
   await read_records
   equal "acknowledged records that are missing" "$(comm -23 <(sort expected) <(sort records) | head -n 3)" ''
   equal "writers that went on after another had begun" "$(cut -d ' ' -f 2 expected | uniq | sort | uniq -d)" ''
+}
+check_replicas_are_equal() {  # while nothing is mounted
+  local sum='dd bs=1M count=32 < $(ls /var/lib/coracle/replicas/*/*.img) 2> /dev/null | md5sum'
+  equal "the checksum of the second replica" "$(on "$secondary" "$sum")" "$(on "$primary" "$sum")"
 }

@@ -108,3 +108,13 @@ groups:
       or (apiserver_admission_webhook_fail_open_count unless apiserver_admission_webhook_fail_open_count offset 30m)
     labels: {severity: warning}
     annotations: {summary: "Requests pass unchecked, because the webhook {{ $labels.name }} cannot be called."}
+  - alert: CoracleClaimNotReplicated
+    expr: min by (namespace, persistentvolumeclaim) (coracle_replica_in_sync) == 0
+    for: 15m
+    labels: {severity: warning}
+    annotations: {summary: "The claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} would not survive the loss of a node."}
+  - alert: CoracleClaimSuspended
+    expr: max by (namespace, persistentvolumeclaim) (coracle_replica_suspended) == 1
+    for: 1m
+    labels: {severity: critical}
+    annotations: {summary: "Writes to the claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} are suspended."}

@@ -13,10 +13,10 @@ csi_claim raw Block
 claim_pod first data
 claim_pod second data
 claim_pod block raw 'volumeDevices: [{name: v, devicePath: /dev/raw}]'
-NODE=h6 csi_pod inline 'csi: {driver: test.coracle.io, readOnly: true, nodePublishSecretRef: {name: vault}, volumeAttributes: {csi.storage.k8s.io/pod.name: forged}}'
+NODE=h6 csi_pod inline 'csi: {driver: test.coracle.io, readOnly: true, fsType: xfs, nodePublishSecretRef: {name: vault}, volumeAttributes: {csi.storage.k8s.io/pod.name: forged}}'
 NODE=h6 csi_pod typo 'csi: {driver: absent.coracle.io}'
 runs inline
-for text in '"password": "inline"' '"readonly": true' 'pod.name": "inline"' 'ephemeral": "true"' '{\"vault\":{\"token\":\"ey'; do
+for text in '"password": "inline"' '"readonly": true' '"fsType": "xfs"' 'pod.name": "inline"' 'ephemeral": "true"' '{\"vault\":{\"token\":\"ey'; do
   contains "the request for an inline volume" "$(calls 6 NodePublishVolume csi-)" "$text"
 done
 equal "calls before the volume is attached" "$(calls 6 NodeStageVolume data)" ''

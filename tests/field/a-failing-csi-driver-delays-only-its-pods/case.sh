@@ -34,7 +34,7 @@ echo "== a driver that claims to have unmounted"
 touch "$STORE/good.stay"
 kc delete pod good --wait=false
 NODE=h7 claim_pod successor good
-eventually 20 has_event good 'Device or resource busy'
+eventually 20 has_event good 'resource busy'
 eventually 20 has_event successor Multi-Attach
 equal "the data of a volume that is still mounted" "$(cat "$STORE/good/note")" kept
 rm "$STORE/good.stay"
@@ -51,6 +51,14 @@ eventually_equal 20 id-6 registered_id 6
 eventually_equal 30 2 driver_mounts 6
 eventually 20 kc exec hung -- touch /v/again
 test -e "$STORE/hung/again"
+
+echo "== a volume that cannot be unstaged holds no Pod, and is detached without its PersistentVolume"
+touch "$STORE/hung.NodeUnstageVolume.fail"
+kc delete pod/hung pvc/hung pv/csi-hung --timeout 120s
+kc get "$(attachment hung 6)"
+rm "$STORE"/hung.*
+is_gone "$(attachment hung 6)"
+eventually_equal 20 '' kc get node h6 -o 'jsonpath={.status.volumesAttached[*]}'
 
 echo "== a dead node keeps its volume until it is out of service"
 crash 7

@@ -248,3 +248,20 @@ tests:
     exp_alerts:
     - exp_labels: {instance: gw1, severity: warning}
       exp_annotations: {summary: "Over 5 % of the DNS queries on gw1 fail."}
+- interval: 1m
+  input_series:
+  - {series: 'coracle_replica_in_sync{namespace="d",persistentvolumeclaim="db"}', values: 1x20 0x20}
+  - {series: 'coracle_replica_suspended{namespace="d",persistentvolumeclaim="db"}', values: 0x20 1x20}
+  alert_rule_test:
+  - {eval_time: 20m, alertname: CoracleClaimNotReplicated}
+  - {eval_time: 20m, alertname: CoracleClaimSuspended}
+  - eval_time: 40m
+    alertname: CoracleClaimNotReplicated
+    exp_alerts:
+    - exp_labels: {namespace: d, persistentvolumeclaim: db, severity: warning}
+      exp_annotations: {summary: "The claim d/db would not survive the loss of a node."}
+  - eval_time: 40m
+    alertname: CoracleClaimSuspended
+    exp_alerts:
+    - exp_labels: {namespace: d, persistentvolumeclaim: db, severity: critical}
+      exp_annotations: {summary: "Writes to the claim d/db are suspended."}

@@ -98,7 +98,7 @@ eventually_equal 10 RestartingAllContainers field together '.status.containerSta
 eventually_equal 10 OutOfhugepages-2Mi field huge .status.reason
 eventually 10 has armored '.status.containerStatuses[0].state.waiting.message' AppArmor
 warned() { [[ $(kn get events --field-selector "involvedObject.name=$1" -o 'jsonpath={.items[*].message}') == *"$2"* ]]; }
-eventually 10 warned csi "csi volumes are not supported"
+eventually 10 warned csi "not found in the list of registered CSI drivers"
 eventually 10 warned long "is too long (64 characters is the max"
 
 echo one | timeout 120 "$KUBECTL" -n "$NS" attach -i reader

@@ -16,7 +16,8 @@ await k exec data-0 -- true
 equal "connections of a Pod that were dropped" "$(k exec data-0 -- sh -c "$knock")" 4
 equal "and those of a third node" "$(on "$third" "$knock")" 4
 await prints Degraded replication
-contains "the metrics" "$(k get --raw "/api/v1/nodes/$(node_name "$primary")/proxy/metrics" | grep ^coracle_replica_in_sync)" '"data"} 0'
+metrics=$(k get --raw "/api/v1/nodes/$(node_name "$primary")/proxy/metrics")
+for name in in_sync suspended; do contains "the metrics" "$(grep "^coracle_replica_$name" <<< "$metrics")" '"data"} 0'; done
 
 echo "== an outdated replica is not promoted"
 board cut "$primary"
@@ -32,12 +33,15 @@ received=$(on "$returned" "sed -n 's/.* nr:\([0-9]*\) .*/\1/p' /proc/drbd")
 check_records
 
 echo "== a restart of the daemon, and growth"
+k label pod data-0 coracle.io/failover-  # An emulated restart can take longer than the Pod would wait.
+await prints '' k get nodes -o 'jsonpath={.items[*].metadata.annotations.coracle\.io/fast-heartbeat}'
 before=$(writers)
 on "$primary" 'kill -9 $(cat /run/coracle/coracle.pid)'
 await new_claim data 64Mi
 await prints 64Mi k get pvc data -o 'jsonpath={.status.capacity.storage}'
 await k exec data-0 -- sh -c 'fallocate -l 40000000 /data/large && rm /data/large'
 equal "writers" "$(writers)" "$before"
+k label pod data-0 coracle.io/failover=fast
 
 echo "== the primary is cut off, and returns"
 await is_protected

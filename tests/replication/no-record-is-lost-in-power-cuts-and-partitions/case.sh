@@ -29,4 +29,7 @@ for round in $(seq "${FAULTS:-100}"); do
   check_records
   await is_protected
 done
+k scale statefulset data --replicas 0
+await prints Secondary role_of "$primary"
+check_replicas_are_equal
 echo "summary: seed $seed, $round faults, $(wc -l < expected) records; seconds from a power cut to the next write: $(sort -n failovers | xargs)"

@@ -57,6 +57,8 @@ const Row kRows[] = {
     {"claim", &kVolumeBindingController, &api::kPersistentVolumeClaim},
     {"volume", &kVolumeBindingController, &api::kPersistentVolume},
     {"provisioner", &kLocalPathController, nullptr},
+    {"attachments", &kAttachDetachController, &api::kPersistentVolume},
+    {"failover", &kPodFailoverController, &api::kNode},
     {"protection", &kVolumeProtectionController, nullptr},
     {"transfer", &kVolumeTransferController, &api::kPersistentVolume},
     {"ephemeral", &kEphemeralVolumeController, &api::kPod},

@@ -311,12 +311,14 @@ void write_rest(const Cluster& cluster, const api::Kind& kind, json::Node object
   }
   if (&kind == &api::kConfigMap) set_map(object, "data", take(words, "data"));
   // spec={"a":1} and status={...}: JSON without blanks, merged into what the words said.
-  for (const char* part : {"spec", "status"}) {
+  // root={...} is merged into the whole object.
+  for (const std::string_view part : {"spec", "status", "root"}) {
     json::Tree tree;
-    std::string text = take(words, part);
+    std::string text = take(words, part.data());
     for (size_t at = 0; (at = text.find("%20", at)) != std::string::npos;)
       text.replace(at, 3, " ");
-    if (const auto more = tree.parse(text); more) json::merge_patch(object.object(part), *more);
+    if (const auto more = tree.parse(text); more)
+      json::merge_patch(part == "root" ? object : object.object(part), *more);
   }
 }
 

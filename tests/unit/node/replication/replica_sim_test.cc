@@ -237,6 +237,7 @@ class ReplicaWorld {
     state.files = {has_image, has_image && host.device.image.is_ahead};
     state.drbd = host.device.status;
     state.is_file_system_busy = host.steps[1].has_value();
+    state.is_suspension_overdue = state.drbd.is_suspended && below(10) == 0;
     state.is_peer_overdue = below(20) == 0;
     state.is_confirmed =
         (state.is_confirmed && host.confirmed == host.view) || bug_ == Bug::kTrustsStaleRecord;
