@@ -191,10 +191,12 @@ void Bootstrap::on_change(const api::Change& change) {
 }
 
 void Bootstrap::add_steps() {
-  // Only in a new cluster: later its absence is the owner's choice. It is written before
+  // Only in a new cluster: later their absence is the owner's choice. They are written before
   // kube-system, which cannot be deleted.
-  if (parts_.store.lacks(api::kNamespace, {}, "kube-system"))
+  if (parts_.store.lacks(api::kNamespace, {}, "kube-system")) {
     steps_.push_back({&api::kStorageClass, "", "local-path", std::string(kLocalPathClass), false});
+    steps_.push_back({&api::kStorageClass, "", "replicated", std::string(kReplicatedClass), false});
+  }
   for (const std::string_view name : kNamespaces) {
     steps_.push_back({&api::kNamespace, "", std::string(name), namespace_body(name), false});
   }
@@ -208,7 +210,6 @@ void Bootstrap::add_steps() {
     steps_.push_back(
         {each.kind, std::move(each.ns), std::move(each.name), std::move(each.body), false});
   add_extension_steps();
-  steps_.push_back({&api::kStorageClass, "", "replicated", std::string(kReplicatedClass), false});
   const Address server = split_address(parts_.options.server_address);
   const std::string service = service_body(parts_.addresses.first().text(), server.port);
   steps_.push_back({&api::kService, "default", "kubernetes", service, false});

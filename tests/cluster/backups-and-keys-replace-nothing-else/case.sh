@@ -31,7 +31,7 @@ backup verify "$at/quiet.backup"
 refuses 'cannot write to standard output' closed '>&-' backup -
 
 # A class that the owner has deleted stays away.
-k delete storageclass local-path
+k delete storageclass local-path replicated
 stop_daemon 6
 start
 equal "storage classes" "$(k get storageclass -o name)" ""
