@@ -13,7 +13,7 @@
 int main(int argc, char** argv) {
   constexpr int kRecordBytes = 32;
   if (argc != 3) return 2;
-  const long count = argv[2][0] == '-' ? std::atol(argv[2] + 1) : -1;
+  const long count = argv[2][0] == '-' ? std::strtol(argv[2] + 1, nullptr, 10) : -1;
   const int file = open(argv[1], O_RDWR | O_CREAT, 0644);
   const int out = socket(AF_INET, SOCK_DGRAM, 0);
   const sockaddr_in judge{AF_INET, htons(9000), {inet_addr(argv[2])}, {}};
@@ -35,4 +35,5 @@ int main(int argc, char** argv) {
   }
   std::printf("%f\n",
               std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
+  return 0;
 }

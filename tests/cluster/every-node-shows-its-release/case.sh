@@ -7,11 +7,11 @@ commit=$("$CORACLE" version -o json | sed -n 's/.*"gitCommit": "\(.*\)".*/\1/p')
 suffix=.g${commit:0:8}
 [ "$commit" != unknown ] || suffix=
 contains "coracle version" "$("$CORACLE" version)" "commit ${commit:0:8}"
-make_release "$WORK/older" 0.1.9 1
+make_release "$WORK/$CASE.older" 0.1.9 1
 start_server 6
 export KUBECONFIG=$WORK/h6/kubeconfig
 eventually 20 is_ready 6
-CORACLE=$WORK/older start_agent 7 --join "$(address 6)" --token "$(token_on 6 create)"
+CORACLE=$WORK/$CASE.older start_agent 7 --join "$(address 6)" --token "$(token_on 6 create)"
 eventually 30 nodes_ready 6 2
 
 node_version() { ks 6 get node "$1" -o 'jsonpath={.status.nodeInfo.kubeletVersion}'; }
@@ -25,4 +25,4 @@ contains "the agent's metrics" "$(ks 6 get --raw /api/v1/nodes/h7/proxy/metrics)
 stop_daemon 7
 start_agent 7
 eventually_equal 30 "v1.36.2+coracle.$version$suffix" node_version h7
-rm "$WORK/older"
+rm "$WORK/$CASE.older"

@@ -355,7 +355,8 @@ class ReplicaWorld {
 
 TEST(ReplicaSimulation, NoAcknowledgedRecordIsLostAndThereIsOneWriter) {
   const char* given = std::getenv("CORACLE_REPLICA_SEEDS");
-  const auto seeds = static_cast<uint32_t>(given != nullptr ? std::atoi(given) : 500);
+  const auto seeds =
+      static_cast<uint32_t>(given != nullptr ? std::strtoul(given, nullptr, 10) : 500);
   size_t failovers = 0;
   for (uint32_t seed = 0; seed < seeds; ++seed) {
     ReplicaWorld world(seed, Bug::kNone);
