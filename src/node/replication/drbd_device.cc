@@ -258,7 +258,8 @@ Result<> DrbdDevice::detach() {
 // written them, so they need no resync.
 Result<> DrbdDevice::grow() {
   TRY(allocate(image_));
-  TRY(devices_.resize_loop(task_.attachment.loop_device, TRY(disk_.stat(image_)).size));
+  const uint64_t bytes = TRY(disk_.stat(image_)).size;
+  TRY(devices_.resize_loop(task_.attachment.loop_device, bytes));
   return setup("resize", "--assume-clean");
 }
 

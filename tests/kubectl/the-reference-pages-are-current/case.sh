@@ -15,7 +15,7 @@ mandoc -Tascii -Owidth=400 "$WORK/coracle.1" | sed 's/.\x08//g' > "$WORK/coracle
 
 commands=$("$CORACLE" help | sed -n 's/^  \([a-z]\+\) .*/\1/p')
 contains "commands" "$commands" completion
-flags=$(for command in $commands; do "$CORACLE" "$command" --help; done | sed -n 's/^  \(-o, \)\?\(--[a-z-]\+\).*/\2/p' | sort -u)
+flags=$(for command in $commands; do "$CORACLE" "$command" --help; done | sed -n 's/^  \(-o, \)\?\(--[a-z0-9-]\+\).*/\2/p' | sort -u)
 contains "flags" "$flags" --secrets-key
 for page in "$WORK/coracle.txt" "$WORK/configuration.md"; do
   for command in $commands; do grep -qw "coracle $command" "$page" || fail "$page lacks the command $command"; done
