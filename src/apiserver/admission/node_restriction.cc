@@ -200,28 +200,29 @@ bool only_marks_directory_created(const Request& request) {
          !changes_metadata_except(request, "annotations");
 }
 
-bool only_advances_transfer(const Request& request, std::string_view node) {
-  return api::is_step_of_target(request.old, request.object, node) &&
-         !differs_except(request.object["metadata"]["annotations"],
-                         request.old["metadata"]["annotations"],
-                         join({api::kTransferAnnotation, ",", api::kVolumeLocked})) &&
+bool changes_only_annotations(const Request& request, std::string_view keys) {
+  return !differs_except(request.object["metadata"]["annotations"],
+                         request.old["metadata"]["annotations"], keys) &&
          !changes_metadata_except(request, "annotations") &&
          !differs_except(request.object, request.old, "apiVersion,kind,metadata");
+}
+
+bool only_advances_transfer(const Request& request, std::string_view node) {
+  return api::is_step_of_target(request.old, request.object, node) &&
+         changes_only_annotations(request,
+                                  join({api::kTransferAnnotation, ",", api::kVolumeLocked}));
 }
 
 bool only_updates_own_replica(const Request& request, std::string_view node) {
   const auto before = api::replication_of(request.old);
   const auto after = api::replication_of(request.object);
   return before && after && api::is_change_allowed(*before, *after, node) &&
-         !differs_except(request.object["metadata"]["annotations"],
-                         request.old["metadata"]["annotations"], api::kReplication) &&
-         !changes_metadata_except(request, "annotations") &&
-         !differs_except(request.object, request.old, "apiVersion,kind,metadata");
+         changes_only_annotations(request, api::kReplication);
 }
 
 // Not in upstream, where a node writes no volumes. A node annotates a local-path volume when it has
 // made the directory, and removes the finalizer when it has removed it. The target of a transfer
-// reports its steps. A node may change nothing else.
+// reports its steps, and a node with a replica its state. A node may change nothing else.
 Result<> check_volume(Parts& parts, const Request& request, std::string_view node) {
   if (only_advances_transfer(request, node) || only_updates_own_replica(request, node)) return {};
   json::Tree tree;

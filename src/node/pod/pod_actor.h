@@ -43,7 +43,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void devices_changed() { starter_.on_devices_changed(); }
   void node_changed() { context_.schedule(); }  // it has another address, or its disk another state
   void volumes_changed();                       // those that drivers mount
-  void remount();  // It stops at once, and starts again with its volumes mounted anew.
+  void remount();  // Stops it at once, remounts its volumes, and starts it again.
   void renew_tokens();
   bool is_renewing_tokens() const;
   enum class Logs : uint8_t { kKeep, kRemove };
