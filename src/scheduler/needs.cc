@@ -2,6 +2,7 @@
 #include "scheduler/needs.h"
 
 #include <algorithm>
+#include <set>
 
 #include "api/pod/claims.h"
 #include "api/pod/image_name.h"
@@ -200,9 +201,11 @@ PodNeeds read_needs(json::Node pod) {
       needs.images.push_back(reported ? std::move(*reported) : std::string(image));
     }
   }
+  std::set<std::string> claims;  // Several volumes may name one claim, which is bound once.
   for (const json::Node volume : spec["volumes"]) {
     std::string claim = api::claim_of(volume, pod["metadata"]["name"].string());
-    if (!claim.empty()) needs.claims.push_back({std::move(claim), bool{volume["ephemeral"]}});
+    if (!claim.empty() && claims.insert(claim).second)
+      needs.claims.push_back({std::move(claim), bool{volume["ephemeral"]}});
   }
   needs.node_name = std::string(spec["nodeName"].string());
   needs.preempts = spec["preemptionPolicy"].string() != "Never";

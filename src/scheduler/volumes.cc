@@ -5,6 +5,7 @@
 
 #include "api/pod/claims.h"
 #include "api/quantity.h"
+#include "api/storage/csi.h"
 #include "base/bytes.h"
 #include "base/sort.h"
 
@@ -16,13 +17,6 @@ constexpr std::string_view kZoneLabels[] = {
     "topology.kubernetes.io/zone", "topology.kubernetes.io/region",
     "failure-domain.beta.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/region"};
 constexpr const char* kNothingToBind = "node(s) didn't find available persistent volumes to bind";
-
-bool is_exclusive(json::Node claim) {
-  for (const json::Node mode : claim["spec"]["accessModes"]) {
-    if (mode.string() == "ReadWriteOncePod") return true;
-  }
-  return false;
-}
 
 // Placed pods that use the claim.
 bool has_user(const Board& board, std::string_view ns, const std::string& claim) {
@@ -101,7 +95,7 @@ PodVolumes::PodVolumes(const Board& board, const Shape& pod) : limits_(board, po
     const api::ObjectRef object =
         board.state()->get(api::kPersistentVolumeClaim, pod.ns, need.name);
     json::Tree tree;
-    if (object && is_exclusive(object->parse(tree)))
+    if (object && api::has_access_mode(object->parse(tree)["spec"], "ReadWriteOncePod"))
       taken_ = taken_ || has_user(board, pod.ns, need.name);
   }
 }
