@@ -3,6 +3,7 @@
 
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
+#include "api/skim.h"
 #include "base/bytes.h"
 #include "node/volume/block_volumes.h"
 #include "node/volume/volume_directory.h"
@@ -11,24 +12,24 @@ namespace coracle::node {
 
 namespace {
 
-bool is_owned_by(json::Node claim, std::string_view uid) {
-  for (const json::Node owner : claim["metadata"]["ownerReferences"]) {
+bool is_owned_by(const api::Object& claim, std::string_view uid) {
+  json::Tree tree;
+  if (!tree.parse(api::skim_value(claim.text(), {"metadata", "ownerReferences"}))) return false;
+  for (const json::Node owner : tree.root()) {
     if (owner["controller"].boolean() && owner["uid"].string() == uid) return true;
   }
   return false;
 }
 
-// The name of the volume that the claim is bound to.
+// The name of the volume that the claim is bound to. A claim may be large, so it is not parsed.
 Result<std::string> bound_name(json::Node pod, json::Node volume, const api::ObjectRef& object) {
-  json::Tree tree;
-  const json::Node claim = object->parse(tree);
-  if (volume["ephemeral"] && !is_owned_by(claim, pod["metadata"]["uid"].string()))
+  if (volume["ephemeral"] && !is_owned_by(*object, pod["metadata"]["uid"].string()))
     return fail(Code::kConflict,
                 join({"PVC ", object->ns(), "/", object->name(), " was not created for pod ",
                       object->ns(), "/", pod["metadata"]["name"].string(), " (pod is not owner)"}));
-  if (claim["status"]["phase"].string() != "Bound")
+  if (api::skim(object->text(), {"status", "phase"}) != "Bound")
     return fail(Code::kConflict, "PVC is not bound");
-  std::string name(claim["spec"]["volumeName"].string());
+  std::string name(api::skim(object->text(), {"spec", "volumeName"}));
   if (name.empty()) return fail(Code::kConflict, "PVC has empty pvc.Spec.VolumeName");
   return name;
 }

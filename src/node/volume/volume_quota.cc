@@ -26,13 +26,17 @@ bool is_writable(json::Node pod, json::Node volume) {
 
 // The PersistentVolume, in `tree`; nothing if it does not bound this pod.
 json::Node bounding(const api::State& state, json::Node pod, json::Node volume, json::Tree& tree) {
-  if (!is_claim(volume) || !is_writable(pod, volume)) return {};
+  if (!is_claim(volume)) return {};
   const Result<json::Node> found = claimed_volume(state, pod, volume, tree);
-  if (!found || (*found)["metadata"]["annotations"][api::kQuota].string() != "true") return {};
-  return *found;
+  return found && is_limited_by_quota(pod, volume, *found) ? *found : json::Node();
 }
 
 }  // namespace
+
+bool is_limited_by_quota(json::Node pod, json::Node volume, json::Node persistent_volume) {
+  return persistent_volume["metadata"]["annotations"][api::kQuota].string() == "true" &&
+         is_writable(pod, volume);
+}
 
 std::vector<FootprintPart> quota_parts(const Surroundings& around, json::Node pod) {
   std::vector<FootprintPart> parts;

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/quantity.h"
+#include "api/skim.h"
 #include "base/bytes.h"
 #include "node/volume/claims.h"
 #include "node/volume/volume_quota.h"
@@ -118,12 +119,12 @@ void StorageStats::add_claim(json::Node pod,
   const std::string name(volume["name"].string());
   FileSystemStats& stats = storage.volumes[name];
   stats.claim = (*bound)["spec"]["claimRef"]["name"].string();
-  if (std::ranges::count(node::quota_parts(around_, pod), name, &node::FootprintPart::name) > 0) {
+  if (node::is_limited_by_quota(pod, volume, *bound)) {
     const api::ObjectRef claim =
         state.get(api::kPersistentVolumeClaim, pod["metadata"]["namespace"].string(), stats.claim);
-    json::Tree claim_tree;
-    const json::Node status = claim ? claim->parse(claim_tree)["status"] : json::Node();
-    const int64_t quota = api::quantity_value(status["capacity"]["storage"].string()).value_or(0);
+    const std::string_view capacity =
+        claim ? api::skim(claim->text(), {"status", "capacity", "storage"}) : "";
+    const int64_t quota = api::quantity_value(capacity).value_or(0);
     stats.space.total = static_cast<uint64_t>(std::max<int64_t>(quota, 0));
   }
   parts.push_back({std::to_string(walked_.size()),

@@ -74,6 +74,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
   api::ObjectRef get(const api::Kind& kind,
                      std::string_view ns,
                      std::string_view name) const override {
+    ++objects_read;
     const auto at = objects_.find(api::storage_key(kind, ns, name));
     return at == objects_.end() ? api::ObjectRef() : at->second;
   }
@@ -92,6 +93,7 @@ class FakeCluster final : public api::Client, api::State, port::TurnEnd {
 
   bool is_unreachable = false;  // calls wait
   size_t statuses_written = 0;
+  mutable size_t objects_read = 0;
   std::vector<std::string> events;  // "Reason: message"
   std::string damaged;              // name of an object that is there and cannot be read
 
