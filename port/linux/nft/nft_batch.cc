@@ -84,6 +84,12 @@ void NftBatch::add_table() {
   end(message);
 }
 
+void NftBatch::replace_table() {
+  add_table();
+  delete_table();
+  add_table();
+}
+
 void NftBatch::delete_table() {
   nlmsghdr* message = begin(NFT_MSG_DELTABLE, 0, kSmallRoom);
   mnl_attr_put_strz(message, NFTA_TABLE_NAME, table_);

@@ -57,6 +57,7 @@ class NftBatch {
 
   void add_table();
   void delete_table();
+  void replace_table();                            // with an empty one, whether or not it exists
   void delete_rules(const char* chain = nullptr);  // null: all of the table's
   void delete_set(const char* set);                // it must exist
   void empty_set(const char* set);                 // likewise

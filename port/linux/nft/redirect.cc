@@ -29,9 +29,7 @@ Result<> NftRedirect::apply(Ip4 from, Ip4 to, uint16_t port) {
   if (wanted == applied_ && session_.is_intact(kIpv4, kRedirectTable)) return {};
   applied_.clear();
   NftBatch batch(kIpv4, 0, kRedirectTable);
-  batch.add_table();
-  batch.delete_table();
-  batch.add_table();
+  batch.replace_table();
   batch.add_set(kRedirectMap);
   for (const NftChain& hook : kRedirectHooks) {
     batch.add_chain(hook);

@@ -32,9 +32,7 @@ Result<> NftReplicationFilter::apply(const std::vector<port::ReplicationLink>& l
     return {};
   applied_.reset();
   NftBatch batch(kIpv4, 0, kReplicationTable);
-  batch.add_table();
-  batch.delete_table();
-  batch.add_table();
+  batch.replace_table();
   batch.add_chain(kReplicationInput);
   batch.add_chain(kReplicationForward);
   for (const port::ReplicationLink& link : links) {

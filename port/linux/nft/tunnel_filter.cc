@@ -46,9 +46,7 @@ Result<> TunnelFilter::apply(const port::TunnelPlan& plan) {
     return {};
   applied_.reset();
   NftBatch batch(kIpv4, 0, kTunnelTable);
-  batch.add_table();
-  batch.delete_table();
-  batch.add_table();
+  batch.replace_table();
   batch.add_set(kTunnelPeers);
   batch.add_chain(kTunnelInput);
   batch.add_chain(kTunnelForward);
