@@ -15,9 +15,6 @@ Result<node::DeviceOptions> device_options(const Config& config) {
     node::DevicePattern pattern = TRY(node::parse_device_pattern(option));
     options.patterns.push_back(std::move(pattern));
   }
-  if (!config.kubelet_dir.empty() && !config.kubelet_dir.starts_with('/'))
-    return fail(Code::kBadRequest, join({"kubelet-dir: invalid value \"", config.kubelet_dir,
-                                         "\": use the absolute path of a directory"}));
   std::string_view directory = config.device_plugin_dir;
   if (directory == "none") return options;
   // The kubelet's path exists once on a machine, and a daemon with another cgroup is not alone.

@@ -204,6 +204,9 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
   layout.node_name = TRY(find_node_name(config, disk));
   TRY(check_labels(config.node_label));
   TRY(device_options(config));
+  if (!config.kubelet_dir.empty() && !config.kubelet_dir.starts_with('/'))
+    return fail(Code::kBadRequest, join({"kubelet-dir: invalid value \"", config.kubelet_dir,
+                                         "\": use the absolute path of a directory"}));
   TRY(node::parse_thresholds(config.eviction_hard).with("eviction-hard"));
   TRY(node::parse_runtime_endpoint(config.container_runtime_endpoint));
   TRY(find_node_ip(config, disk, links, layout));
