@@ -11,6 +11,15 @@
 #include "cluster/settings/settings.h"
 
 namespace coracle::cluster {
+namespace {
+
+std::string unserved_claim_problem(const std::vector<BackupItem>& claims) {
+  if (claims.empty()) return {};
+  return join({"claim ", claims.front().ns, "/", claims.front().name,
+               " is labelled for backup, but uploads to S3 are off"});
+}
+
+}  // namespace
 
 OffsiteBackups::OffsiteBackups(const OffsiteContext& context,
                                api::Client& client,
@@ -47,28 +56,30 @@ void OffsiteBackups::on_change(const api::Change& change) {
   const bool is_secret = &object.kind() == &api::kSecret && object.name() == secret_ &&
                          object.ns() == api::kRecordNamespace;
   if (is_secret || is_settings_record(object)) review_after({});
+  if (!is_on() && &object.kind() == &api::kPersistentVolumeClaim && review_ && !review_->armed())
+    review_after(seconds(1));
   if (!state_uploader_) return;
   if (is_secret) state_uploader_->check_soon();
   if (is_secret || claims_.changes_items(change)) claim_uploader_->check_soon();
 }
 
 void OffsiteBackups::on_alarm(port::Timer&) {
-  const std::optional<std::string> secret = stored_setting(context_.store, kS3ConfigSecret);
-  if (!secret) return;
+  const std::string secret = stored_setting(context_.store, kS3ConfigSecret).value_or(secret_);
   const auto given = parse_ttl(stored_setting(context_.store, kClusterBackupInterval).value_or(""));
   const Duration interval = given ? given->value_or(Duration()) : kDefaultBackupInterval;
   const bool leads = context_.store.leading_term() != 0;
-  if (!leads || *secret != secret_ || interval != interval_) {
+  if (!leads || secret != secret_ || interval != interval_) {
     state_uploader_.reset();
     claim_uploader_.reset();
   }
-  secret_ = *secret;
+  secret_ = secret;
   interval_ = interval;
   create_options_secret();
   if (!condition_)
     condition_ = std::make_unique<NodeCondition>(client_, context_.host.clock(), node_name_,
                                                  "BackupUploadFailed");
-  if (!leads || !is_on()) return condition_->set({});
+  if (!leads) return condition_->set({});
+  if (!is_on()) return condition_->set(unserved_claim_problem(claims_.items()));
   if (state_uploader_) return;
   Uploader::Listener& listener = *this;
   state_uploader_ = std::make_unique<Uploader>(

@@ -50,7 +50,7 @@ class OffsiteBackups final : api::Feed,
   Backoff backoff_{seconds(1), minutes(10)};
   std::string secret_;
   Duration interval_;
-  std::unique_ptr<NodeCondition> condition_;  // only in a cluster that has had the setting
+  std::unique_ptr<NodeCondition> condition_;
   std::unique_ptr<Uploader> state_uploader_;  // both or neither
   std::unique_ptr<Uploader> claim_uploader_;
 };

@@ -92,5 +92,9 @@ counts_on db 5
 on_h5=$(directory_of db 5)
 claim_tree describe "$on_h5/files" | diff expected -
 contains "a request after the move" "$(as_agent 5 POST entries)" forbidden
+kc label pvc db coracle.io/backup=true
+upload_problems() { kc get nodes -o 'jsonpath={.items[*].status.conditions[?(@.reason=="BackupUploadFailed")].message}'; }
+eventually_equal 20 "claim $NS/db is labelled for backup, but uploads to S3 are off" upload_problems
 kc delete statefulset/counter pvc/db "clusterrole/$NS" "clusterrolebinding/$NS"
 eventually 20 test ! -e "$on_h5"
+eventually_equal 20 '' upload_problems
