@@ -163,6 +163,14 @@ void ReplicaActor::step(std::string_view drbd_status, const Result<>& filter) {
   submit(proposal_call(std::move(same)));
 }
 
+void ReplicaActor::abort_if_overdue(std::string_view drbd_status) {
+  if (device_job_.is_pending()) return;
+  observe(drbd_status);
+  if (state_.is_suspension_overdue && state_.drbd.is_primary && !state_.is_aborted &&
+      node_.ports.clock.now() >= attempts(ReplicaStep::kAbort).not_before)
+    start(ReplicaStep::kAbort, {}, {});
+}
+
 // A directory that cannot be read is not an empty one. The next poll tries again.
 void ReplicaActor::list_files() {
   has_listed_files_ = true;

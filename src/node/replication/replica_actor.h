@@ -33,6 +33,8 @@ class ReplicaActor final : api::Caller {
   void see(api::ObjectRef volume);  // null: there is none
   // `drbd_status` is the text of /proc/drbd, and `filter` whether link() is protected.
   void step(std::string_view drbd_status, const Result<>& filter);
+  // Gives up writes that have been suspended too long, which is safe whatever the record says.
+  void abort_if_overdue(std::string_view drbd_status);
   bool is_finished() const;  // Nothing is left to do or to watch.
   std::optional<port::ReplicationLink> link() const;
 

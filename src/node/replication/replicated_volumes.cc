@@ -123,7 +123,13 @@ void ReplicatedVolumes::write_metrics(metrics::Text& out) const {
 void ReplicatedVolumes::on_turn_end() {
   if (!actors_.empty()) poll_->arm(node_.ports.clock.now() + kDrbdPoll);
   const Result<std::string> status = node_.disk.read_file(kDrbdStatusPath);
-  if (!node_.gate.is_confirmed() || (!status && status.error().code != Code::kNotFound)) return;
+  if (!status && status.error().code != Code::kNotFound) return;
+  const std::string_view drbd_status = status ? std::string_view(*status) : std::string_view();
+  if (!node_.gate.is_confirmed()) {
+    for (const auto& [name, actor] : actors_)
+      actor->abort_if_overdue(drbd_status);
+    return;
+  }
   std::vector<port::ReplicationLink> links;
   for (const auto& [name, actor] : actors_) {
     if (const std::optional<port::ReplicationLink> link = actor->link()) links.push_back(*link);
@@ -131,7 +137,7 @@ void ReplicatedVolumes::on_turn_end() {
   const Result<> filter = filter_.apply(links, node_.options.bridge);
   std::erase_if(actors_, [&](const auto& each) {
     ReplicaActor& actor = *each.second;
-    actor.step(status ? std::string_view(*status) : std::string_view(), filter);
+    actor.step(drbd_status, filter);
     if (!actor.is_finished()) return false;
     if (!actor.has_files())
       with_former_files_.erase(each.first);

@@ -32,13 +32,16 @@ check_records
 echo "== without a server, suspended writes are given up, and the Pod stays"
 k label pod data-0 coracle.io/failover-
 pod=$(k get pod data-0 -o 'jsonpath={.metadata.uid}')
-board cut 1
-partition "$primary" "$secondary"
-await on "$primary" 'grep -q " s--" /proc/drbd'
-on "$primary" sync
-repair
-await_writes
-check_records
+for daemon in keeps-running restarts; do
+  board cut 1
+  partition "$primary" "$secondary"
+  await on "$primary" 'grep -q " s--" /proc/drbd'
+  [ $daemon != restarts ] || on "$primary" 'kill -9 $(cat /run/coracle/coracle.pid)'
+  on "$primary" sync
+  repair
+  await_writes
+  check_records
+done
 equal "the Pod" "$(k get pod data-0 -o 'jsonpath={.metadata.uid}')" "$pod"
 
 echo "== export and import, without a Pod"
