@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # Sourced by ../boot/run.sh for `make image-test IMAGE=DIRECTORY`: the cases run that image unchanged. A case with the line
-# "# image has: FILE..." is skipped if the directory lacks one of those.
+# "# image has: FILE..." is skipped if the directory lacks one of those, and with "# root has: NAME" if the root file system does.
 [[ ${IMAGE:-} != *disk.img ]] || IMAGE=$(dirname "$IMAGE")
 [ -f "${IMAGE:-}/disk.img" ] || { echo "IMAGE must name a directory with a disk.img, such as Buildroot's output/images" >&2; exit 2; }
 IMAGE=$(realpath "$IMAGE")
@@ -39,6 +39,8 @@ reason_to_skip() {
       [ -e "$IMAGE/$file" ] || { echo "the image has no $file"; return; }
     fi
   done
+  file=$(sed -n 's/^# root has: //p' "$1")
+  [ -z "$file" ] || unsquashfs -l "$IMAGE/${SYSTEM_FILES[-1]}" | grep "/$file\$" > /dev/null || { echo "the image has no $file"; return; }
   return 1
 }
 

@@ -44,9 +44,17 @@ endif
 CORACLE_KERNEL_OPTIONS = \
 	$(shell sed -n 's/=y$$//p' $(CORACLE_SITE)/board-configs/kernel/coracle.cfg)
 
+ifeq ($(BR2_PACKAGE_CORACLE_REPLICATION),y)
+CORACLE_REPLICATION_CFG = $(CORACLE_SITE)/board-configs/kernel/coracle-replication.cfg
+CORACLE_KERNEL_OPTIONS += $(shell sed -n 's/=y$$//p' $(CORACLE_REPLICATION_CFG))
+CORACLE_KERNEL_MODULES = $(shell sed -n 's/=m$$//p' $(CORACLE_REPLICATION_CFG))
+endif
+
 define CORACLE_LINUX_CONFIG_FIXUPS
 	$(foreach option,$(CORACLE_KERNEL_OPTIONS),\
 		$(call KCONFIG_ENABLE_OPT,$(option))$(sep))
+	$(foreach option,$(CORACLE_KERNEL_MODULES),\
+		$(call KCONFIG_SET_OPT,$(option),m)$(sep))
 endef
 
 # It runs after the S30 scripts of the cgroupfs packages, and yields to them.

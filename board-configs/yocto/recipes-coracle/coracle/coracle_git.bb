@@ -15,6 +15,9 @@ RRECOMMENDS:${PN} = " \
     kernel-module-overlay kernel-module-tun kernel-module-veth kernel-module-vxlan \
 "
 
+PACKAGECONFIG ??= "${@'replication' if d.getVar('CORACLE_REPLICATION') == '1' else ''}"
+PACKAGECONFIG[replication] = ",,,drbd-utils e2fsprogs-mke2fs,kernel-module-drbd kernel-module-hmac kernel-module-loop"
+
 require coracle-source.inc
 
 inherit cmake pkgconfig systemd update-rc.d features_check
