@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/error_reason.h"
+#include "base/log.h"
 #include "node/runtime/users.h"
 
 namespace coracle::node {
@@ -22,20 +24,6 @@ Result<> give(port::Tree& tree, const std::string& path, uint32_t group) {
   if (found.type == port::FileType::kSymlink) return {};
   const bool directory = found.type == port::FileType::kDirectory;
   return tree.set_mode(path, found.mode | kReadWrite | (directory ? kDirectory : 0));
-}
-
-Result<> give_all(port::Tree& tree, const std::string& path, uint32_t group, size_t depth) {
-  if (depth > kDepthMax)
-    return fail(Code::kTooLarge, "cannot apply fsGroup: directories are nested too deeply");
-  for (const std::string& name : TRY(tree.list(path))) {
-    const std::string inside = join({path, "/", name});
-    const port::FileStat found = TRY(tree.stat(inside));
-    if (found.type == port::FileType::kDirectory)
-      TRY(give_all(tree, inside, group, depth + 1));
-    else
-      TRY(give(tree, inside, group));
-  }
-  return give(tree, path, group);  // last: whoever finds it done finds all below done
 }
 
 // fsGroupChangePolicy OnRootMismatch: what the top directory shows holds for all of it.
@@ -61,9 +49,31 @@ class VolumeOwner::Walk final : public port::Job {
   Result<> walk() {
     const std::unique_ptr<port::Tree> tree = TRY(disk_.tree(volume_.path));
     if (on_mismatch_ && is_given(*tree, group_)) return {};
-    return give_all(*tree, ".", group_, 0);
+    return skip_refusal(give_all(*tree, ".", 0));
+  }
+  Result<> give_all(port::Tree& tree, const std::string& path, size_t depth) {
+    const port::FileStat found = TRY(tree.stat(path));
+    if (found.type == port::FileType::kDirectory) {
+      if (depth > kDepthMax)
+        return fail(Code::kTooLarge, "cannot apply fsGroup: directories are nested too deeply");
+      for (const std::string& name : TRY(tree.list(path)))
+        TRY(skip_refusal(give_all(tree, join({path, "/", name}), depth + 1)));
+    }
+    return give(tree, path, group_);  // last, because OnRootMismatch relies on it
+  }
+  // As with a kubelet, the Pod starts on a file system that refuses the change, such as NFS with
+  // root_squash or FAT. Other users of the volume may also delete files during the walk.
+  Result<> skip_refusal(Result<> outcome) {
+    if (outcome || outcome.error().code == Code::kNotFound) return {};
+    if (outcome.error().code == Code::kTooLarge || has_reason(outcome.error(), kInputOutputError))
+      return outcome;
+    last_refusal_ = outcome.error().message;
+    return {};
   }
   void done() override {
+    if (!last_refusal_.empty())
+      LOG(kWarn, "node: cannot apply fsGroup to all files", kv("path", volume_.path),
+          kv("error", last_refusal_));
     std::erase(owner_.under_way_, volume_.name);
     if (outcome_) owner_.done_.push_back(volume_.name);
     owner_.listener_.on_owned(volume_.name, outcome_);
@@ -74,6 +84,7 @@ class VolumeOwner::Walk final : public port::Job {
   GroupVolume volume_;
   uint32_t group_;
   bool on_mismatch_;
+  std::string last_refusal_;
   Result<> outcome_;
 };
 

@@ -10,6 +10,10 @@ kc create secret generic vault --from-literal password=inline
 mknod "$STORE/raw" b 60 1  # no driver has this number
 csi_claim data Filesystem "volumeAttributes: {tier: gold}, nodeStageSecretRef: {namespace: $NS, name: array}"
 csi_claim raw Block
+mkdir "$STORE/fixed"
+host 6 mount --bind -o ro "$STORE/fixed" "$STORE/fixed"  # It refuses fsGroup, as an NFS export with root_squash does.
+csi_claim fixed
+claim_pod fixed fixed
 claim_pod first data
 claim_pod second data
 claim_pod block raw 'volumeDevices: [{name: v, devicePath: /dev/raw}]'
@@ -23,7 +27,8 @@ equal "calls before the volume is attached" "$(calls 6 NodeStageVolume data)" ''
 
 attach data 6
 attach raw 6
-for pod in first second block; do runs $pod; done
+attach fixed 6
+for pod in first second block fixed; do runs $pod; done
 for text in '"password": "stage"' '"lun": "7"' '"tier": "gold"' '"flags": ["noatime"]'; do
   contains "the request to stage" "$(calls 6 NodeStageVolume data)" "$text"
 done
