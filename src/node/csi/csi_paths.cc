@@ -26,6 +26,18 @@ Result<> write_volume_data(port::Disk& disk, const VolumeMount& mount, const std
   return disk.write_file(directory_above(path) + kVolumeDataName, json::write(data), 0644);
 }
 
+// Backup tools look for a Pod's block volumes here.
+std::string device_link(const VolumeMount& mount, std::string_view root) {
+  return join({root, "/pods/", mount.user, "/volumeDevices/kubernetes.io~csi/", mount.name});
+}
+
+Result<> make_device_link(port::Disk& disk, const VolumeMount& mount, std::string_view root) {
+  const std::string directory = directory_above(device_link(mount, root));
+  TRY(disk.make_directories(directory, 0750));
+  const std::unique_ptr<port::Tree> tree = TRY(disk.tree(directory));
+  return tree->stat(mount.name) ? Result<>() : tree->make_symlink(target_path(mount), mount.name);
+}
+
 // Other volumes may still need the directories above.
 Result<> remove_mount_point(port::Disk& disk, std::string path, int parents) {
   if (!disk.remove(path)) TRY(disk.remove_directory(path));
@@ -61,10 +73,12 @@ Result<> make_staging_directory(port::Disk& disk, const VolumeMount& mount, std:
 Result<> make_target_parent(port::Disk& disk, const VolumeMount& mount, std::string_view root) {
   const std::string path = target_path(mount, root);
   TRY(disk.make_directories(directory_above(path), 0750));
+  if (mount.is_block) return make_device_link(disk, mount, root);
   return write_volume_data(disk, mount, path);
 }
 
 Result<> remove_target(port::Disk& disk, const VolumeMount& mount, std::string_view root) {
+  if (mount.is_block) TRY(remove_mount_point(disk, device_link(mount, root), 3));
   return remove_mount_point(disk, target_path(mount, root), mount.is_block ? 1 : 4);
 }
 

@@ -36,6 +36,7 @@ equal "stagings for two Pods" "$(calls 6 NodeStageVolume data | wc -l)" 1
 kc exec first -- sh -c 'echo kept > /v/note'
 equal "the owner, with fsGroup" "$(stat -c %u:%g "$STORE/data/note")" 1000:2000
 contains "a device that may be opened" "$(kc exec block -- sh -c 'cat /dev/raw 2>&1; true')" 'No such device or address'
+host 6 sh -c 'readlink /run/kubelet/pods/*/volumeDevices/kubernetes.io~csi/csi-raw' | grep volumeDevices/publish/csi-raw/
 
 kc patch pv csi-data -p '{"spec":{"capacity":{"storage":"2Gi"}}}'
 kc patch pvc data --subresource status -p '{"status":{"allocatedResourceStatuses":{"storage":"NodeResizePending"}}}'
