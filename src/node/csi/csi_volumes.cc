@@ -75,7 +75,11 @@ Result<> CsiVolumes::set_up(const VolumeMount& mount, const MountRequest& reques
   CsiVolume& volume = volume_of(mount);
   CsiPlugin* plugin = registry_->find(mount.driver);
   const bool is_published = volume.is_published(mount);
-  if (plugin == nullptr) return is_published ? Result<>() : unregistered_driver(mount.driver);
+  if (plugin == nullptr) {
+    if (is_published) return {};
+    return registry_->is_complete() ? unregistered_driver(mount.driver)
+                                    : waiting_for("the registration of " + mount.driver);
+  }
   const api::State& state = node_.client.state();
   CsiRequests requests(state, mount, request, plugin->info());
   TRY(requests.check_lifecycle_mode());

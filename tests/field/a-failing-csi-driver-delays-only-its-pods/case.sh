@@ -30,6 +30,14 @@ start_driver 6 other
 eventually_equal 20 other registered_id 6
 runs hung
 
+echo "== a driver that registers slowly with a new daemon"
+touch "$STORE/None.GetInfo.hang"
+kill_daemon 6
+start_csi_agent 6
+sleep 3
+rm "$STORE/None.GetInfo.hang"
+! has_event good 'not found in the list' || fail "a running Pod got a warning"
+
 echo "== a driver that claims to have unmounted"
 touch "$STORE/good.stay"
 kc delete pod good --wait=false
