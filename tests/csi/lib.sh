@@ -35,6 +35,7 @@ metadata: {name: test.coracle.io, labels: {test: csi}}
 spec: {podInfoOnMount: true, volumeLifecycleModes: [Persistent, Ephemeral], tokenRequests: [{audience: vault}]}
 END
   for n; do
+    host "$n" mount --make-shared /run
     host "$n" mkdir -p /run/kubelet/plugins_registry
     host "$n" "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h$n/data"
     start_csi_agent "$n"

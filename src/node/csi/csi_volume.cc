@@ -59,7 +59,9 @@ CsiVolume::CsiVolume(Surroundings& node, port::TurnEnd& owner)
       queue_(node.ports.queues.create("csi-volume", port::Priority::kNormal)) {}
 
 void CsiVolume::restore(const VolumeMount& mount) {
-  targets_[target_path(mount)].state = State::kRestored;
+  Target& target = targets_[target_path(mount)];
+  target.state = State::kRestored;
+  target.is_restored = true;
   if (!mount.is_inline) staging_ = State::kRestored;
 }
 
@@ -70,6 +72,12 @@ void CsiVolume::add(const VolumeMount& mount) {
 bool CsiVolume::is_published(const VolumeMount& mount) const {
   const auto found = targets_.find(target_path(mount));
   return found != targets_.end() && found->second.state == State::kMounted;
+}
+
+bool CsiVolume::was_published(const VolumeMount& mount) const {
+  const auto found = targets_.find(target_path(mount));
+  return found != targets_.end() &&
+         (found->second.state == State::kMounted || found->second.is_restored);
 }
 
 bool CsiVolume::has_failed_to_unstage(const VolumeMount& mount) const {

@@ -23,6 +23,7 @@ class CsiVolume final : port::Alarm {
   void add(const VolumeMount& mount);  // It may have it already.
   bool is_unused() const { return targets_.empty(); }
   bool is_published(const VolumeMount& mount) const;
+  bool was_published(const VolumeMount& mount) const;  // possibly for an earlier daemon
   bool has_failed_to_unstage(const VolumeMount& mount) const;
   bool needs_fs_group() const { return needs_fs_group_; }
   void retry_now();
@@ -51,6 +52,7 @@ class CsiVolume final : port::Alarm {
     Retry retry;
     Mono republish_at;
     std::optional<Mono> released_at;
+    bool is_restored = false;
     bool has_failed_to_unstage = false;
   };
   using PathOperation = Result<> (*)(port::Disk&, const VolumeMount&, std::string_view);

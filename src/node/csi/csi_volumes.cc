@@ -111,8 +111,10 @@ bool CsiVolumes::holds_user(const VolumeMount& mount) const {
 
 MountedVolume CsiVolumes::locate(const VolumeMount& mount) const {
   const auto found = volumes_.find(unique_name_of(mount));
+  if (found == volumes_.end() || !found->second.volume->was_published(mount))
+    return {mount.name, {}, false};
   return {mount.name, target_path(mount, node_.options.kubelet_directory),
-          found != volumes_.end() && found->second.volume->needs_fs_group()};
+          found->second.volume->needs_fs_group()};
 }
 
 std::optional<VolumeStatistics> CsiVolumes::statistics(const VolumeMount& mount) {

@@ -112,6 +112,7 @@ void PodActor::object_changed(const api::Kind& kind, std::string_view name) {
 }
 
 void PodActor::volumes_changed() {
+  starter_.on_source_changed();
   volumes_.mounts().on_changed();
   context_.schedule();
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "node/volume/claims.h"
+#include "node/volume/unused_volumes.h"
 
 namespace coracle::node {
 namespace {
@@ -36,7 +37,8 @@ void PodMounts::on_changed() {
 
 void PodMounts::refresh(json::Node pod) {
   if (!pod || record_.phase != Phase::kRunning) return;
-  if (std::exchange(has_changed_, false) || !problem_.empty())
+  // An ephemeral container may be the first to use a volume.
+  if (std::exchange(has_changed_, false) || !problem_.empty() || pod["spec"]["ephemeralContainers"])
     report("FailedMount", set_up_all(pod));
 }
 
@@ -52,11 +54,12 @@ bool PodMounts::is_releasing() const {
 
 // All are started at once. A failure is reported before a wait.
 Result<> PodMounts::set_up_all(json::Node pod) {
+  const UnusedVolumes unused(pod);
   Result<> all;
   for (const json::Node volume : pod["spec"]["volumes"]) {
     json::Tree tree;
     const Result<VolumeSource> source = volume_source(node_.client.state(), pod, volume, tree);
-    if (!source || !source->spec()["csi"]) continue;
+    if (!source || !source->spec()["csi"] || unused.contains(*source)) continue;
     Result<> mounted =
         node_.volumes.set_up(record_.uid, {*source, pod, &tokens_, !node_.gate.is_confirmed()});
     if (!mounted && (all || is_waiting(all.error())))

@@ -36,7 +36,8 @@ Result<VolumeLocation> locate_image(const VolumeContext&, const VolumeSource&) {
 
 Result<VolumeLocation> locate_mounted(const VolumeContext& context, const VolumeSource& source) {
   const auto found = std::ranges::find(context.mounted, source.name(), &MountedVolume::name);
-  if (found == context.mounted.end()) return fail(Code::kNotFound, "the volume is not mounted");
+  if (found == context.mounted.end() || found->path.empty())
+    return fail(Code::kNotFound, "the volume is not mounted");
   return VolumeLocation{found->path, false, found->needs_fs_group};
 }
 

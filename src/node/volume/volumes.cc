@@ -16,6 +16,7 @@
 #include "node/volume/mount_table.h"
 #include "node/volume/projection.h"
 #include "node/volume/propagation.h"
+#include "node/volume/unused_volumes.h"
 #include "node/volume/volume_type.h"
 
 namespace coracle::node {
@@ -200,9 +201,11 @@ namespace {
 
 Result<> prepare_each(const VolumeContext& context, ProjectionWriter& writer) {
   TRY(writer.charge_pod_files());
+  const UnusedVolumes unused(context.pod);
   for (const json::Node volume : context.pod["spec"]["volumes"]) {
     json::Tree tree;
     const VolumeSource source = TRY(volume_source(context.state, context.pod, volume, tree));
+    if (unused.contains(source)) continue;
     TRY(explain_set_up(source.name(), is_projection(volume) ? writer.write(volume)
                                                             : prepare_one(context, source)));
   }

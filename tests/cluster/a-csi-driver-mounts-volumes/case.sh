@@ -19,6 +19,11 @@ claim_pod second data
 claim_pod block raw 'volumeDevices: [{name: v, devicePath: /dev/raw}]'
 NODE=h6 csi_pod inline 'csi: {driver: test.coracle.io, readOnly: true, fsType: xfs, nodePublishSecretRef: {name: vault}, volumeAttributes: {csi.storage.k8s.io/pod.name: forged}}'
 NODE=h6 csi_pod typo 'csi: {driver: absent.coracle.io}'
+NODE=h6 csi_pod unused 'csi: {driver: test.coracle.io, fsType: late}' 'volumeMounts: []'
+runs unused
+lacks "the calls for a volume that no container uses" "$(calls 6 NodePublishVolume csi-)" '"late"'
+kc patch pod unused --subresource ephemeralcontainers -p '{"spec": {"ephemeralContainers": [{"name": "debug", "image": "coracle.local/demo:1",
+  "command": ["grep", "-c", "store/csi-.* /v ", "/proc/self/mountinfo"], "volumeMounts": [{"name": "v", "mountPath": "/v"}]}]}}'
 runs inline
 for text in '"password": "inline"' '"readonly": true' '"fsType": "xfs"' 'pod.name": "inline"' 'ephemeral": "true"' '{\"vault\":{\"token\":\"ey'; do
   contains "the request for an inline volume" "$(calls 6 NodePublishVolume csi-)" "$text"
@@ -45,6 +50,7 @@ contains "the request to expand" "$(calls 6 NodeExpandVolume data)" 2147483648
 used_bytes() { kc get --raw /api/v1/nodes/h6/proxy/metrics | sed -n 's/^kubelet_volume_stats_used_bytes.*"data"} //p'; }
 eventually_equal 20 25 used_bytes
 eventually 20 has_event typo 'driver name absent.coracle.io not found'
+eventually_equal 20 1 kc logs unused -c debug
 
 # A Pod that is deleted while the daemon is down is known only from the mount list.
 kill_daemon 6

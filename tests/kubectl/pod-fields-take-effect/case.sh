@@ -51,7 +51,7 @@ kn create service clusterip linked --tcp=80
     sed 's/restartPolicy: Never/volumes: [{name: conf, configMap: {name: httpd}}]/'
   pod huge 'nodeName: node-1' "$(container main "$idle" 'resources: {limits: {hugepages-2Mi: 2Mi, memory: 8Mi}}')"
   pod armored 'securityContext: {appArmorProfile: {type: Localhost, localhostProfile: not-loaded}}' "$(container main "$idle")"
-  pod csi 'volumes: [{name: v, csi: {driver: example.com}}]' "$(container main "$idle")"
+  pod csi 'volumes: [{name: v, csi: {driver: example.com}}]' "$(container main "$idle" 'volumeMounts: [{name: v, mountPath: /v}]')"
   pod reader 'restartPolicy: Never' "$(container main 'while read -r line; do echo got $line; done' 'stdin: true')"
   pod once 'restartPolicy: Never' "$(container main cat 'stdin: true, stdinOnce: true')"
 } > "$WORK/$NS.yaml"
