@@ -104,7 +104,8 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
                                                         machine_.replication_filter());
   // The kubelet's path exists once on a machine, and a daemon with another cgroup is not alone.
   agent_->volumes().add_driver<node::CsiVolumes>(
-      machine_.files(), !config_.kubelet_dir.empty() || config_.cgroup_parent == "coracle");
+      machine_.files(), port_linux::block_devices(),
+      !config_.kubelet_dir.empty() || config_.cgroup_parent == "coracle");
   if (cri_) {
     agent_->images().use_runtime(cri_->images);
     cri_->runtime.serve_node(cri_->images, agent_->networked_pods());

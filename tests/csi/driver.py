@@ -3,7 +3,8 @@
 """The node service of a CSI driver, on Debian's gRPC library: driver.py KUBELET_DIR STORE NODE
 
 A volume is the directory or the device file STORE/ID. The driver prints each call as JSON. It fails a call while
-STORE/ID.METHOD.fail exists, does not answer while STORE/ID.METHOD.hang does, and refuses calls in an order that CSI forbids."""
+STORE/ID.METHOD.fail exists, does not answer while STORE/ID.METHOD.hang does, and refuses calls in an order that CSI forbids.
+It does not know the volume while STORE/ID.deleted exists."""
 import concurrent.futures
 import json
 import os
@@ -91,6 +92,8 @@ def handler(method, request_type, function, reply_type="Empty"):
             time.sleep(0.1)
         if os.path.exists(fault + ".fail"):
             context.abort(grpc.StatusCode.INTERNAL, "the array is offline")
+        if os.path.exists(f"{STORE}/{fields.get('id')}.deleted"):
+            context.abort(grpc.StatusCode.NOT_FOUND, "no such volume")
         return TYPES[reply_type](**function(request) or {})
     return method, grpc.unary_unary_rpc_method_handler(call, TYPES[request_type].FromString, lambda reply: reply.SerializeToString())
 

@@ -51,8 +51,9 @@ VolumeStatistics read_statistics(grpc::Message reply) {
 
 }  // namespace
 
-CsiVolume::CsiVolume(Surroundings& node, port::TurnEnd& owner)
+CsiVolume::CsiVolume(Surroundings& node, port::BlockDevices& devices, port::TurnEnd& owner)
     : node_(node),
+      devices_(devices),
       owner_(owner),
       claim_write_(node, owner),
       timer_(node.ports.clock.timer(*this)),
@@ -115,8 +116,7 @@ Result<> CsiVolume::set_up(const VolumeMount& mount,
     return pending;
   }
   const grpc::Writer request = TRY(is_staging ? requests.stage() : requests.publish());
-  call(plugin, is_staging ? "NodeStageVolume" : "NodePublishVolume", request, state,
-       State::kMounted, retry);
+  call_mount(plugin, is_staging ? "NodeStageVolume" : "NodePublishVolume", request, state, retry);
   target.republish_at = now + kRepublishEvery;
   return pending;
 }
@@ -177,8 +177,7 @@ Result<> CsiVolume::tear_down(const VolumeMount& mount, CsiPlugin* plugin, bool 
       (is_staging && !plugin->info().can(csi::NodeCapability::kStage)))
     run(is_staging ? remove_staging_directory : remove_target, mount, state, State::kAbsent, retry);
   else
-    call(*plugin, method, path_request(mount, is_staging ? staging_path(mount) : path), state,
-         State::kDirectory, retry);
+    call_unmount(*plugin, method, mount, state, retry);
   return plugin == nullptr && retry.error ? unregistered_driver(mount.driver) : pending;
 }
 
@@ -242,24 +241,46 @@ void CsiVolume::run(
                 }));
 }
 
-void CsiVolume::call(CsiPlugin& plugin,
-                     std::string_view method,
-                     const grpc::Writer& request,
-                     State& state,
-                     State next,
-                     Retry& retry) {
-  const bool is_unmounting = next == State::kDirectory;
-  if (is_unmounting) state = State::kRestored;
-  call_ = plugin.service().call(
-      join({"/csi.v1.Node/", method}), request, kCsiTimeout,
-      [=, this, &state, &retry](const grpc::Status& status, grpc::Message) {
-        if (status.ok() || (is_unmounting && status.code == grpc::StatusCode::kNotFound)) {
-          state = next;
-          return finish(retry, {});
-        }
-        if (state == State::kDirectory && !is_final(status)) state = State::kUncertain;
-        finish(retry, outcome_of(method, status));
-      });
+void CsiVolume::call_mount(CsiPlugin& plugin,
+                           std::string_view method,
+                           const grpc::Writer& request,
+                           State& state,
+                           Retry& retry) {
+  const auto done = [=, this, &state, &retry](const grpc::Status& status, grpc::Message) {
+    if (status.ok())
+      state = State::kMounted;
+    else if (state == State::kDirectory && !is_final(status))
+      state = State::kUncertain;
+    finish(retry, outcome_of(method, status));
+  };
+  call_ = plugin.service().call(join({"/csi.v1.Node/", method}), request, kCsiTimeout, done);
+}
+
+void CsiVolume::call_unmount(CsiPlugin& plugin,
+                             std::string_view method,
+                             const VolumeMount& mount,
+                             State& state,
+                             Retry& retry) {
+  const std::string path = &state == &staging_ ? staging_path(mount) : target_path(mount);
+  const auto done = [=, this, &state, &retry](const grpc::Status& status, grpc::Message) {
+    if (status.code == grpc::StatusCode::kNotFound)
+      return unmount(translate_kubelet_path(path, node_.options.kubelet_directory), state, retry);
+    if (status.ok()) state = State::kDirectory;
+    finish(retry, outcome_of(method, status));
+  };
+  state = State::kRestored;
+  call_ = plugin.service().call(join({"/csi.v1.Node/", method}), path_request(mount, path),
+                                kCsiTimeout, done);
+}
+
+// A driver that has deleted a volume, or has lost its records, will never unmount it.
+void CsiVolume::unmount(std::string path, State& state, Retry& retry) {
+  const auto work = [&devices = devices_, path = std::move(path)] { return devices.unmount(path); };
+  const auto done = [this, &state, &retry](Result<> outcome) {
+    if (outcome) state = State::kDirectory;
+    finish(retry, std::move(outcome));
+  };
+  queue_->submit(job_, port::make_job(port::IfCancelled::kSkip, work, done));
 }
 
 }  // namespace coracle::node

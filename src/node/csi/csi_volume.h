@@ -10,6 +10,7 @@
 
 #include "node/csi/csi_requests.h"
 #include "node/csi/retried_write.h"
+#include "port/block_devices.h"
 #include "port/jobs.h"
 
 namespace coracle::node {
@@ -17,7 +18,7 @@ namespace coracle::node {
 class CsiVolume final : port::Alarm {
  public:
   // `owner` runs after each change.
-  CsiVolume(Surroundings& node, port::TurnEnd& owner);
+  CsiVolume(Surroundings& node, port::BlockDevices& devices, port::TurnEnd& owner);
 
   void restore(const VolumeMount& mount);
   void add(const VolumeMount& mount);  // It may have it already.
@@ -62,15 +63,21 @@ class CsiVolume final : port::Alarm {
   void finish(Retry& retry, Result<> outcome);
   void run(
       PathOperation operation, const VolumeMount& mount, State& state, State next, Retry& retry);
-  void call(CsiPlugin& plugin,
-            std::string_view method,
-            const grpc::Writer& request,
-            State& state,
-            State next,
-            Retry& retry);
+  void call_mount(CsiPlugin& plugin,
+                  std::string_view method,
+                  const grpc::Writer& request,
+                  State& state,
+                  Retry& retry);
+  void call_unmount(CsiPlugin& plugin,
+                    std::string_view method,
+                    const VolumeMount& mount,
+                    State& state,
+                    Retry& retry);
+  void unmount(std::string path, State& state, Retry& retry);
   void on_alarm(port::Timer&) override;
 
   Surroundings& node_;
+  port::BlockDevices& devices_;
   port::TurnEnd& owner_;
   State staging_ = State::kAbsent;
   std::map<std::string, Target> targets_;  // by target path

@@ -64,7 +64,8 @@ CsiVolume& CsiVolumes::volume_of(const VolumeMount& mount) {
   Entry& entry = volumes_[unique_name_of(mount)];
   if (entry.volume == nullptr) {
     port::TurnEnd& owner = *this;
-    entry = {mount.is_inline ? "" : mount.driver, std::make_unique<CsiVolume>(node_, owner)};
+    entry = {mount.is_inline ? "" : mount.driver,
+             std::make_unique<CsiVolume>(node_, devices_, owner)};
     node_.ports.clock.at_turn_end(*this);
   }
   entry.volume->add(mount);

@@ -16,9 +16,13 @@ namespace coracle::node {
 class CsiVolumes final : public VolumeDriver, CsiPluginListener, port::TurnEnd {
  public:
   // With `owns_directory`, it also serves drivers that do not run as Pods.
-  CsiVolumes(Surroundings& node, port::FileWatcher& files, bool owns_directory)
+  CsiVolumes(Surroundings& node,
+             port::FileWatcher& files,
+             port::BlockDevices& devices,
+             bool owns_directory)
       : node_(node),
         files_(files),
+        devices_(devices),
         owns_directory_(owns_directory) {}
   ~CsiVolumes() override;
 
@@ -46,6 +50,7 @@ class CsiVolumes final : public VolumeDriver, CsiPluginListener, port::TurnEnd {
 
   Surroundings& node_;
   port::FileWatcher& files_;
+  port::BlockDevices& devices_;
   const bool owns_directory_;
   std::unique_ptr<CsiRegistry> registry_;  // null until activate(), as is the next
   std::unique_ptr<CsiNodeReporter> reporter_;

@@ -60,6 +60,7 @@ eventually 20 was_called 6 NodeUnpublishVolume data
 eventually_equal 20 kept kc exec second -- cat /v/note
 equal "unstagings while a Pod is left" "$(calls 6 NodeUnstageVolume data)" ''
 
+touch "$STORE/fixed.deleted"  # The node must unmount it without the driver.
 kc delete pods --all --timeout 120s
 equal "mounts without Pods" "$(driver_mounts 6)" 0
 equal "directories of Pods" "$(host 6 ls /run/kubelet/pods)" ''
