@@ -3,6 +3,8 @@
 
 #include "api/conditions.h"
 #include "api/pod/failover.h"
+#include "api/pod/node_terms.h"
+#include "api/quantity.h"
 #include "controllers/census.h"
 
 namespace coracle::controllers {
@@ -23,6 +25,18 @@ bool has_out_of_service_taint(json::Node node) {
     if (taint["key"].string() == kOutOfService) return true;
   }
   return false;
+}
+
+bool could_run_on(json::Node pod_spec, json::Node node) {
+  for (const json::Node container : pod_spec["containers"]) {
+    for (const json::Node request : container["resources"]["requests"]) {
+      if (api::compare_quantities(request.string("0"),
+                                  node["status"]["allocatable"][request.key()].string("0")) > 0)
+        return false;
+    }
+  }
+  return api::node_suits(pod_spec, node) &&
+         api::tolerates_node(pod_spec, node, "NoSchedule|NoExecute");
 }
 
 }  // namespace coracle::controllers

@@ -13,5 +13,8 @@ inline constexpr std::string_view kOutOfService = "node.kubernetes.io/out-of-ser
 bool is_node_ready(const Now& now, std::string_view node);
 bool is_shutting_down(const api::State& state, std::string_view node);
 bool has_out_of_service_taint(json::Node node);
+// By its labels and taints, and by whether it has such resources at all, as a Pod's adapter may
+// exist only once. Other Pods do not count.
+bool could_run_on(json::Node pod_spec, json::Node node);
 
 }  // namespace coracle::controllers

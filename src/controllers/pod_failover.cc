@@ -7,7 +7,6 @@
 #include "api/pod/claims.h"
 #include "api/pod/failover.h"
 #include "api/pod/node_terms.h"
-#include "api/quantity.h"
 #include "api/storage/replication.h"
 #include "base/bytes.h"
 #include "controllers/census.h"
@@ -39,18 +38,6 @@ bool has_volumes_on(const Now& now, const Parsed& pod, const Parsed& node) {
   return true;
 }
 
-// Whether the node has such resources at all, as a Pod's adapter may exist only once.
-bool offers_resources(json::Node spec, json::Node node) {
-  for (const json::Node container : spec["containers"]) {
-    for (const json::Node request : container["resources"]["requests"]) {
-      if (api::compare_quantities(request.string("0"),
-                                  node["status"]["allocatable"][request.key()].string("0")) > 0)
-        return false;
-    }
-  }
-  return true;
-}
-
 bool can_run_elsewhere(const Now& now, const Parsed& pod) {
   const json::Node spec = pod.node["spec"];
   return std::ranges::any_of(now.census.nodes(), [&](const auto& each) {
@@ -58,9 +45,7 @@ bool can_run_elsewhere(const Now& now, const Parsed& pod) {
         each.second.ready ? now.state.get(api::kNode, {}, each.first) : api::ObjectRef();
     if (!object) return false;
     const Parsed node = parse(object);
-    return api::node_suits(spec, node.node) && offers_resources(spec, node.node) &&
-           api::tolerates_node(spec, node.node, "NoSchedule|NoExecute") &&
-           has_volumes_on(now, pod, node);
+    return could_run_on(spec, node.node) && has_volumes_on(now, pod, node);
   });
 }
 

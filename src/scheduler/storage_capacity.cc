@@ -7,7 +7,7 @@
 #include "api/quantity.h"
 #include "api/selector.h"
 #include "api/skim.h"
-#include "api/storage/replication.h"
+#include "api/storage/replica_capacity.h"
 
 namespace coracle::scheduler {
 
@@ -15,10 +15,13 @@ ProvisioningNodes provisioning_nodes(const api::State& state,
                                      json::Node claim,
                                      std::string_view provisioner) {
   ProvisioningNodes nodes;
+  const std::string_view wanted = claim["spec"]["resources"]["requests"]["storage"].string("0");
   if (provisioner == api::kReplicatedDriver) {
     nodes.refusal = "node(s) cannot have a replicated volume";
+    const api::ReplicaCapacity capacity(state);
     api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& node) {
-      if (api::replication_obstacle(*node).empty()) nodes.names.emplace(node->name());
+      if (capacity.obstacle(*node, api::replicated_bytes(wanted)).empty())
+        nodes.names.emplace(node->name());
     });
     return nodes;
   }
@@ -26,7 +29,6 @@ ProvisioningNodes provisioning_nodes(const api::State& state,
   if (!driver || api::skim_value(driver->text(), {"spec", "storageCapacity"}) != "true")
     return nodes;
   nodes.refusal = "node(s) did not have enough free storage";
-  const std::string_view wanted = claim["spec"]["resources"]["requests"]["storage"].string("0");
   std::vector<api::LabelSelector> topologies;
   api::for_each(state, api::kCSIStorageCapacity, {}, [&](const api::ObjectRef& object) {
     if (api::skim(object->text(), {"storageClassName"}) != api::storage_class_of(claim)) return;

@@ -145,6 +145,12 @@ Call replication_call(const Object& volume, const ReplicationRecord& record) {
   return call;
 }
 
+bool may_replace_peer(const ReplicationRecord& record, const Replica& kept) {
+  const Replica& peer = record.peer_of(kept.node);
+  return kept.is_current && !kept.report.is_lost &&
+         (!peer.is_current || (record.writer != peer.node && record.primary != peer.node));
+}
+
 void replace_replica(ReplicationRecord& record,
                      Replica& replica,
                      std::string node,

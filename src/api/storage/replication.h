@@ -79,6 +79,8 @@ std::optional<ReplicationRecord> replication_of(const Object& volume);
 std::string replication_text(const ReplicationRecord& record);
 Call replication_call(const Object& volume, const ReplicationRecord& record);
 
+// Whether this replica has all writes on its own disk, so that its peer can be given up.
+bool may_replace_peer(const ReplicationRecord& record, const Replica& kept);
 // Puts an empty replica on `node` in its place. `version` is a recent one of the store: IDs that
 // follow it stay unique when a backup is restored.
 void replace_replica(ReplicationRecord& record,

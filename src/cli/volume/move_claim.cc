@@ -16,7 +16,7 @@ Result<> move_claim(VolumeApi& api, Claim& claim, const Config& config) {
   } else if (state.needs_target() && state.to == target) {
     TRY(transfer.wait_until_completed());
   } else if (claim.is_replicated()) {
-    return force_replica(api, claim, config);
+    return move_replica(api, claim, config);
   } else if (claim.node_name() != target) {
     TRY(claim.check_readable());
     TRY(claim.check_target(target, config.force));

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/volume/replicas.h"
 
+#include <algorithm>
+
+#include "api/network/agent_link.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/pause.h"
@@ -35,6 +38,38 @@ Result<> store_record(VolumeApi& api, Claim& claim, const api::ReplicationRecord
   return claim.load();
 }
 
+Result<> check_replica_node(const Claim& claim, const std::string& name) {
+  const json::Node node = claim.find_node(name);
+  if (!is_node_ready(node) ||
+      node["metadata"]["annotations"][api::kReplication].string() != api::kReplicationAvailable)
+    return refused({"name a node that is ready and has DRBD with --to"});
+  if (api::is_behind_nat(node)) return refused({"node ", name, " is behind NAT"});
+  return {};
+}
+
+// The replica that Pods use stays, and the target replaces the other one.
+Result<> relocate_replica(VolumeApi& api,
+                          Claim& claim,
+                          api::ReplicationRecord record,
+                          const Config& config) {
+  TRY(check_replica_node(claim, config.target_node));
+  const auto kept = std::ranges::find_if(record.replicas, [&](const api::Replica& replica) {
+    return api::may_replace_peer(record, replica) && is_node_ready(claim.find_node(replica.node));
+  });
+  if (kept == record.replicas.end())
+    return refused({"no replica can be copied now: ", summary_of(claim, record).message});
+  api::Replica& replaced = record.peer_of(kept->node);
+  if (replaced.is_current && !config.force)
+    return refused({"this gives up the replica on node ", replaced.node, ", so only node ",
+                    kept->node,
+                    " has the data until the new one is in sync; --force accepts that"});
+  api::replace_replica(record, replaced, config.target_node, version_of(claim));
+  TRY(store_record(api, claim, record));
+  print(join({"node ", config.target_node, " gets a replica of ", claim.name(), " from node ",
+              kept->node, "; `coracle volume ls` shows the progress\n"}));
+  return {};
+}
+
 Result<> replace_both(VolumeApi& api,
                       Claim& claim,
                       api::ReplicationRecord record,
@@ -42,10 +77,7 @@ Result<> replace_both(VolumeApi& api,
   for (const api::Replica& replica : record.replicas) {
     if (target.empty() && is_node_ready(claim.find_node(replica.node))) target = replica.node;
   }
-  const json::Node node = claim.find_node(target);
-  if (!is_node_ready(node) ||
-      node["metadata"]["annotations"][api::kReplication].string() != api::kReplicationAvailable)
-    return refused({"name a node that is ready and has DRBD with --to"});
+  TRY(check_replica_node(claim, target));
   api::Replica& second = record.peer_of(target);
   api::Replica& first = record.peer_of(second.node);
   second.is_current = false;
@@ -58,17 +90,18 @@ Result<> replace_both(VolumeApi& api,
 
 }  // namespace
 
-Result<> force_replica(VolumeApi& api, Claim& claim, const Config& config) {
+Result<> move_replica(VolumeApi& api, Claim& claim, const Config& config) {
   api::ReplicationRecord record = TRY(record_of(claim));
   const api::ReplicationSummary summary = summary_of(claim, record);
   api::Replica* replica = record.on(config.target_node);
+  if (replica == nullptr) return relocate_replica(api, claim, record, config);
   api::Replica& other = record.peer_of(config.target_node);
   if (summary.state != "Unavailable" && record.replicas[0].report.problem.empty() &&
       record.replicas[1].report.problem.empty())
     return refused({"a replicated claim follows its Pod between ", record.replicas[0].node, " and ",
                     record.replicas[1].node, "; drain the node that it should leave"});
-  if (replica == nullptr || replica->session.empty() || replica->report.sync_percent >= 0 ||
-      replica->report.is_lost || !is_node_ready(claim.find_node(replica->node)))
+  if (replica->session.empty() || replica->report.sync_percent >= 0 || replica->report.is_lost ||
+      !is_node_ready(claim.find_node(replica->node)))
     return refused({"node ", config.target_node, " has no usable replica: ", summary.message});
   if (!config.force)
     return refused(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// What the volume commands do to the record of a replicated claim that has no usable replica.
+// What the volume commands do to the record of a replicated claim.
 #pragma once
 
 #include "cli/volume/claim.h"
@@ -7,8 +7,9 @@
 
 namespace coracle::cli {
 
-// `move --force`: makes the replica on that node the current one, and gives up the other.
-Result<> force_replica(VolumeApi& api, Claim& claim, const Config& config);
+// A target without a replica gets one in place of the unused one. If the claim is unavailable,
+// --force makes the target's outdated replica the current one.
+Result<> move_replica(VolumeApi& api, Claim& claim, const Config& config);
 // With --force, an unavailable claim gets two new replicas. It waits until a node can serve it.
 Result<> prepare_replicas_for_import(VolumeApi& api, Claim& claim, const Config& config);
 

@@ -1,18 +1,27 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "controllers/volume/replica_placement.h"
 
-#include "api/network/agent_link.h"
-#include "api/quantity.h"
+#include <algorithm>
+#include <array>
+
+#include "api/pod/claims.h"
 #include "api/skim.h"
 #include "base/bytes.h"
+#include "base/search.h"
 #include "controllers/census.h"
 #include "controllers/node_state.h"
+#include "controllers/pods.h"
 #include "controllers/skim.h"
+#include "controllers/volume/volume_users.h"
 
 namespace coracle::controllers {
 namespace {
 
 constexpr size_t kPlacementReasonBytesMax = 600;
+
+std::string_view architecture_label(const api::Object& node) {
+  return api::skim(node.text(), {"metadata", "labels", "kubernetes.io/arch"});
+}
 
 bool is_in_topology(json::Node term, json::Node labels) {
   for (const json::Node expression : term["matchLabelExpressions"]) {
@@ -28,63 +37,69 @@ bool is_in_topology(json::Node term, json::Node labels) {
 
 ReplicaPlacement::ReplicaPlacement(const Now& now, std::string_view storage_class, int64_t bytes)
     : now_(now),
-      bytes_(bytes) {
+      bytes_(bytes),
+      capacity_(now.state) {
   if (const api::ObjectRef object = now.state.get(api::kStorageClass, {}, storage_class))
     topologies_ = object->parse(class_tree_)["allowedTopologies"];
-  api::for_each(now.state, api::kPersistentVolume, {}, [this](const api::ObjectRef& volume) {
-    const std::optional<api::ReplicationRecord> record = api::replication_of(*volume);
-    if (!record) return;
-    indexes_.insert(record->index);
-    for (const api::Replica& replica : record->replicas) {
-      int64_t& sum = replica_bytes_[replica.node];
-      sum = api::capped_sum(sum, record->file_system_bytes);
-    }
+}
+
+void ReplicaPlacement::consider_pod_of(const api::Object& claim) {
+  api::for_each(now_.state, api::kPod, claim.ns(), [&](const api::ObjectRef& object) {
+    if (pod_ || !contains(object->text(), claim.name())) return;
+    const Parsed pod = parse(object);
+    if (has_ended(pod.node) || std::ranges::count(api::claims_of(pod.node), claim.name()) == 0)
+      return;
+    pod_ = object;
   });
-}
-
-std::optional<int64_t> ReplicaPlacement::free_index() const {
-  for (int64_t index = 0; index < api::kReplicatedVolumesMax; ++index) {
-    if (!indexes_.contains(index)) return index;
+  if (!pod_) return;
+  for (const std::string& name : api::claims_of(parse(pod_).node)) {
+    const api::ObjectRef other = now_.state.get(api::kPersistentVolumeClaim, claim.ns(), name);
+    api::ObjectRef volume = bound_volume(now_.state, claim.ns(), name);
+    if (other && !volume)  // It may just have been provisioned.
+      volume = now_.state.get(api::kPersistentVolume, {}, join({"pvc-", other->uid()}));
+    const auto record = volume ? api::replication_of(*volume) : std::nullopt;
+    if (!record) continue;
+    for (const api::Replica& replica : record->replicas)
+      ++pod_replicas_[replica.node];
   }
-  return std::nullopt;
-}
-
-int64_t ReplicaPlacement::room_of(const api::Object& node) const {
-  const auto taken = replica_bytes_.find(std::string(node.name()));
-  return api::quantity_value(api::skim(node.text(), {"status", "allocatable", "ephemeral-storage"}))
-             .value_or(0) -
-         (taken == replica_bytes_.end() ? 0 : taken->second);
 }
 
 Result<> ReplicaPlacement::check(const api::Object& node) const {
   const auto refuse = [&node](std::string_view why) {
     return fail(Code::kConflict, join({node.name(), ": ", why}));
   };
-  if (const std::string obstacle = api::replication_obstacle(node); !obstacle.empty())
+  if (const std::string obstacle = capacity_.obstacle(node, bytes_); !obstacle.empty())
     return refuse(obstacle);
   if (!is_node_ready(now_, node.name())) return refuse("it is not ready");
-  if (room_of(node) < bytes_) return refuse("its data disk is too small");
   json::Tree tree;
   const json::Node root = node.parse(tree);
-  if (api::is_behind_nat(root)) return refuse("it is behind NAT");
   for (const json::Node term : topologies_) {
     if (is_in_topology(term, root["metadata"]["labels"])) return {};
   }
   return topologies_.size() == 0 ? Result<>() : refuse("it is not in allowedTopologies");
 }
 
-// Most Pods could not fail over to a node with taints, so it is the last choice.
-Result<std::string> ReplicaPlacement::choose(std::string_view except) const {
+// A Pod fails over only to a node that suits it and has all its claims. The files of many
+// databases depend on the architecture.
+Result<std::string> ReplicaPlacement::choose(std::string_view peer) const {
+  json::Tree pod_tree;
+  const json::Node spec = pod_ ? pod_->parse(pod_tree)["spec"] : json::Node();
+  const api::ObjectRef peer_node = now_.state.get(api::kNode, {}, peer);
   std::string best;
-  std::pair<bool, int64_t> best_rank;
+  std::array<int64_t, 4> best_rank{};
   std::string reasons;
   api::for_each(now_.state, api::kNode, {}, [&](const api::ObjectRef& node) {
-    if (node->name() == except) return;
+    if (node->name() == peer) return;
     if (const Result<> suits = check(*node); !suits) {
       if (reasons.size() < kPlacementReasonBytesMax) reasons += "; " + suits.error().message;
       return;
     }
-    const std::pair rank(api::skim_value(node->text(), {"spec", "taints"}).empty(), room_of(*node));
+    const auto replicas = pod_replicas_.find(std::string(node->name()));
+    const std::array<int64_t, 4> rank = {
+        replicas == pod_replicas_.end() ? 0 : replicas->second,
+        could_run_on(spec, parse(node).node),
+        peer_node && architecture_label(*node) == architecture_label(*peer_node),
+        capacity_.room_of(*node)};
     if (!best.empty() && rank <= best_rank) return;
     best = node->name();
     best_rank = rank;

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Which nodes can take another replica.
+// Chooses the node for another replica.
 #pragma once
 
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
 
-#include "api/storage/replication.h"
+#include "api/storage/replica_capacity.h"
 #include "controllers/controller.h"
 
 namespace coracle::controllers {
@@ -17,20 +15,22 @@ class ReplicaPlacement {
   // For a replica of `bytes`, within the allowedTopologies of the StorageClass.
   ReplicaPlacement(const Now& now, std::string_view storage_class, int64_t bytes);
 
-  std::optional<int64_t> free_index() const;
+  const api::ReplicaCapacity& capacity() const { return capacity_; }
   Result<> check(const api::Object& node) const;
-  // The node with the most room, other than `except`. The error says why none will do.
-  Result<std::string> choose(std::string_view except) const;
+  // Makes choose() prefer nodes to which the claim's Pod could fail over. It reads the Pods of the
+  // namespace.
+  void consider_pod_of(const api::Object& claim);
+  // The best node beside `peer`, which may be empty. The error says why none will do.
+  Result<std::string> choose(std::string_view peer) const;
 
  private:
-  int64_t room_of(const api::Object& node) const;
-
   const Now& now_;
   const int64_t bytes_;
+  const api::ReplicaCapacity capacity_;
   json::Tree class_tree_;
   json::Node topologies_;
-  std::set<int64_t> indexes_;
-  std::map<std::string, int64_t> replica_bytes_;  // by node
+  api::ObjectRef pod_;
+  std::map<std::string, int64_t> pod_replicas_;  // how many of the Pod's claims each node has
 };
 
 // Whether a change of a Node can change where replicas may go, or which of them are up.

@@ -52,9 +52,8 @@ Result<> provision_replicated(const Now& now,
   api::ReplicationRecord record;
   record.file_system_bytes =
       api::replicated_bytes(claim.node["spec"]["resources"]["requests"]["storage"].string());
-  const ReplicaPlacement placement(now, api::storage_class_of(claim.node),
-                                   record.file_system_bytes);
-  const std::optional<int64_t> index = placement.free_index();
+  ReplicaPlacement placement(now, api::storage_class_of(claim.node), record.file_system_bytes);
+  const std::optional<int64_t> index = placement.capacity().free_index();
   if (!index)
     return fail(Code::kTooLarge, "the cluster has reached the limit of 200 replicated volumes");
   record.index = *index;
@@ -63,17 +62,20 @@ Result<> provision_replicated(const Now& now,
   if (first.empty()) {
     first = TRY(placement.choose({}));
   } else if (const api::ObjectRef node = now.state.get(api::kNode, {}, first);
-             node && api::replication_obstacle(*node).empty()) {
+             node && placement.capacity().obstacle(*node, record.file_system_bytes).empty()) {
     TRY(placement.check(*node));
   } else {  // The scheduler chooses again.
     annotations.remove(api::kSelectedNode);
     plan.calls.push_back(update_call(claim));
     return {};
   }
-  std::string second = TRY(placement.choose(first));
+  TRY(placement.choose(first));
   if (annotations[kStorageProvisioner].string() != api::kReplicatedDriver ||
       (api::waits_for_consumer(now.state, claim.node) && !annotations[api::kSelectedNode]))
     return {};
+  placement.consider_pod_of(*claim.ref);
+  if (!annotations[api::kSelectedNode]) first = TRY(placement.choose({}));
+  std::string second = TRY(placement.choose(first));
   const auto id = static_cast<int64_t>(now.state.version());
   record.replicas = {{{std::move(first), id, true}, {std::move(second), id}}};
   add_provisioning(claim, create_replicated_volume(claim, made_by, record), plan);

@@ -76,9 +76,11 @@ class ReplicatedVolume {
           replica.session.empty() && !replica.is_current && !is_node_ready(now_, replica.node);
       if ((!is_gone(replica) && !is_unstarted) || (record_.is_formatted && !other.is_current))
         continue;
-      Result<std::string> node =
-          ReplicaPlacement(now_, api::storage_class_of(volume_.node), record_.file_system_bytes)
-              .choose(other.node);
+      ReplicaPlacement placement(now_, api::storage_class_of(volume_.node),
+                                 record_.file_system_bytes);
+      if (const api::ObjectRef claim = bound_claim(now_.state, *volume_.ref))
+        placement.consider_pod_of(*claim);
+      Result<std::string> node = placement.choose(other.node);
       if (node)
         api::replace_replica(record_, replica, std::move(*node), now_.state.version());
       else

@@ -58,6 +58,16 @@ await_writes
 lacks "the data partition" "$(dumpe2fs -h "$(data_partition "$primary")")" needs_recovery
 repair
 
+echo "== the second replica moves to the third node"
+move="coracle volume move data --to $(node_name "$third")"
+former=$secondary
+refuses "gives up the replica on node $(node_name "$former")" on "$primary" "$move"
+on "$primary" "$move --force"
+await prints '' on "$former" 'ls /var/lib/coracle/replicas'
+await is_protected
+equal "the node without a replica" "$third" "$former"
+talk_to "$third"
+
 echo "== the primary dies, and its Node is deleted"
 board cut "$primary"
 cut_at=$SECONDS

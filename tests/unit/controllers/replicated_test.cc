@@ -33,6 +33,10 @@ class ReplicatedTest : public ::testing::Test, Ages, port::Random {
          R"( spec={"volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}],"nodeName":")",
          node, "\"}"}));
   }
+  void put_claim_for_a(std::string_view name) {
+    put(join({"persistentvolumeclaim d/", name,
+              " class=replicated annotations=volume.kubernetes.io/selected-node:a"}));
+  }
   void settle() {
     for (uint64_t before = 0; std::exchange(before, cluster.version()) != cluster.version();) {
       ASSERT_LT(cluster.version(), 1000U);
@@ -115,6 +119,42 @@ TEST_F(ReplicatedTest, VolumesGetPortsOfTheirOwnAndSpread) {
   settle();
   EXPECT_NE(record().port(), record("more").port());
   EXPECT_EQ(record("more").replicas[0].node, "c");
+}
+
+TEST_F(ReplicatedTest, TheClaimsOfOnePodShareTheirNodes) {
+  put_node("d");
+  put(R"(pod d/db spec={"volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}},)"
+      R"({"name":"w","persistentVolumeClaim":{"claimName":"more"}}]})");
+  put_claim_for_a("data");
+  put_claim_for_a("more");
+  settle();
+  EXPECT_EQ(record().replicas[1].node + record("more").replicas[1].node, "bb");
+  delete_node("b");
+  EXPECT_EQ(record().replicas[1].node + record("more").replicas[1].node, "cc");
+}
+
+TEST_F(ReplicatedTest, TheSecondReplicaIsWhereThePodCanRun) {
+  put_node("c", "True labels=role:db");
+  put(R"(pod d/db spec={"nodeSelector":{"role":"db"},)"
+      R"("volumes":[{"name":"v","persistentVolumeClaim":{"claimName":"data"}}]})");
+  put_claim_for_a("data");
+  settle();
+  EXPECT_EQ(record().replicas[1].node, "c");
+}
+
+TEST_F(ReplicatedTest, TheSecondReplicaPrefersTheSameArchitecture) {
+  put_node("b", "True labels=kubernetes.io/arch:arm");
+  put_claim_for_a("data");
+  settle();
+  EXPECT_EQ(record().replicas[1].node, "c");
+}
+
+TEST_F(ReplicatedTest, ASelectedNodeWithoutRoomIsGivenUp) {
+  put("node a ready=True annotations=coracle.io/replication:available");
+  put_claim_for_a("data");
+  settle();
+  ASSERT_TRUE(volume());
+  EXPECT_EQ(record().on("a"), nullptr);
 }
 
 TEST_F(ReplicatedTest, ThePrimaryMovesOnlyWhenItsPodIsGoneOrFenced) {

@@ -144,7 +144,7 @@ class ReplicaWorld {
       case 6:
         return move_pod();
       case 7:
-        return replace_outdated(host);
+        return replace_unused(host);
       default:
         host.is_off = host.is_cut_off = host.lacks_store = false;
     }
@@ -157,10 +157,12 @@ class ReplicaWorld {
     history_.push_back(next);
   }
 
-  void replace_outdated(const Host& by) {
+  void replace_unused(const Host& by) {
     api::ReplicationRecord next = stored();
     api::Replica& replica = next.replicas[below(2)];
-    if (replica.is_current || next.on(by.state.node) != nullptr) return;
+    if (!api::may_replace_peer(next, next.peer_of(replica.node)) ||
+        next.on(by.state.node) != nullptr)
+      return;
     api::replace_replica(next, replica, by.state.node, history_.size());
     history_.push_back(next);
   }
