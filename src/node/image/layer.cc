@@ -112,7 +112,9 @@ Result<LayerDependence> Unpacker::run() {
 Result<> Unpacker::run_for_volume() {
   TarEntry entry;
   std::optional<TarEntry> root;
+  bool is_empty = true;  // as from a tar command that has failed
   while (TRY(tar_.next(entry))) {
+    is_empty = false;
     TRY(space_.charge(kLayerEntryBytes));
     TRY(adapt_archived_entry(entry).with(entry.name));
     const EntryPath at = TRY(split_path(entry.name));
@@ -122,6 +124,7 @@ Result<> Unpacker::run_for_volume() {
       root = entry;
   }
   TRY(tar_.check_complete());
+  if (is_empty) return fail(Code::kCorrupt, "the archive has no entries, not even a directory");
   TRY(cursor_.leave_all());
   return root ? restore_metadata(into_, "", *root) : into_.set_mode("", 0777);
 }

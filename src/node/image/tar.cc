@@ -357,11 +357,18 @@ Result<size_t> TarReader::read(char* out, size_t bytes) {
 }
 
 Result<> TarReader::check_complete() {
+  constexpr size_t kRecordBytesMax = size_t{2} << 20;  // tar fills up its last record
+  size_t zeros = 0;
   std::array<char, kBlock> block;
   TRY(read_all(from_, block.data(), kBlock));
   for (size_t got = kBlock; got > 0; got = TRY(from_.read(block.data(), kBlock))) {
     if (std::string_view(block.data(), got).find_first_not_of('\0') != std::string_view::npos)
       return fail(Code::kCorrupt, "more data follow the end of the archive");
+    zeros += got;
+    if (zeros > kRecordBytesMax + kBlock)
+      return fail(
+          Code::kCorrupt,
+          "the archive ends in more than 2 MiB of zeros; it may not have been written completely");
   }
   return {};
 }

@@ -16,7 +16,7 @@ for n in 4 5; do
 done
 for claim in large busy; do
   create_claim $claim
-  tar -c -T /dev/null | volume import $claim - --to h4
+  tar -c -C out . | volume import $claim - --to h4
 done
 
 python3 - "$(directory_of large 4)" "${FILES:-60000}" << 'END'
