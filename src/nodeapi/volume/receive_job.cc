@@ -5,6 +5,7 @@
 
 #include "base/backoff.h"
 #include "base/bytes.h"
+#include "base/search.h"
 #include "node/image/layer.h"
 #include "nodeapi/volume/mirror.h"
 #include "nodeapi/volume/staging.h"
@@ -134,7 +135,13 @@ class ReceiveJob final : public port::Job {
         staging_(disk, step_->path, step_->transfer.id) {}
 
  private:
-  void run() override { outcome_ = run_phase(); }
+  void run() override {
+    outcome_ = run_phase();
+    if (!outcome_ && step_->is_replicated && contains(outcome_.error().message, "no space left"))
+      outcome_.error().message =
+          "the claim has no room for the archive beside its present files; grow it, or delete "
+          "those first";
+  }
   void done() override { link_.listener.on_step_done(outcome_); }
   Result<> run_phase();
   Result<> import_archive();
@@ -143,6 +150,7 @@ class ReceiveJob final : public port::Job {
   Result<> mirror(SyncPeer& source, MirrorPass pass, bool has_earlier_pass);
   node::SpaceGuard space_guard() {
     const std::string& directory = staging_.directory();
+    if (step_->is_replicated) return {disk_, directory, {}};
     return {disk_, directory,
             node::space_reserve(disk_, {.directory = directory, .eviction = step_->eviction})};
   }

@@ -18,6 +18,7 @@ struct ReceiveStep {
   api::VolumeTransfer transfer;    // Without a phase, the staging directory is removed,
   bool removes_claim = false;      // and with this the claim's too.
   bool needs_directory = false;    // Without it, its disk may not be mounted.
+  bool is_replicated = false;      // The claim is a file system of its own.
   node::Thresholds eviction = {};  // A copy stops short of them.
   port::Endpoint source;
   http::TlsClientOptions tls;

@@ -93,7 +93,8 @@ Result<> VolumeReceiver::start_step(const VolumeView& view) {
       return fail(Code::kUnavailable, "the last pass was interrupted");
     if (is_move) TRY(find_source(*step));
     if (view.is_movable) step->eviction = host_.node.options.eviction;
-    step->needs_directory = !view.is_movable && !api::is_replicated(*view.object);
+    step->is_replicated = api::is_replicated(*view.object);
+    step->needs_directory = !view.is_movable && !step->is_replicated;
     step->version = view.object->version();
   }
   step->volume = volume_;

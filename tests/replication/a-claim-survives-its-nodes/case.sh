@@ -81,8 +81,15 @@ await prints Primary role_of "$third"
 await_writes
 check_records
 
-echo "== the claim is deleted"
-k delete statefulset/data pvc/data
+echo "== an archive may fill a claim"
+new_claim full 16Mi
+head -c 11000000 /dev/zero > rows
+import_rows() { tar -c rows | "$CORACLE" volume import full - --to "$(node_name "$third")" --force --kubeconfig "$KUBECONFIG"; }
+import_rows
+refuses "grow it" import_rows
+
+echo "== the claims are deleted"
+k delete statefulset/data pvc/data pvc/full
 await prints '' k get pv -o name
 for n in "$secondary" "$third"; do equal "what is left on device $n" "$(on "$n" 'ls /var/lib/coracle/replicas; losetup -a; grep cs: /proc/drbd; true')" ''; done
 echo "summary: $(wc -l < acknowledged) records; writes went on $failover s after a power cut; a resync received $received KiB"
