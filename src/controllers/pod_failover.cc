@@ -101,8 +101,12 @@ Result<api::Plan> plan_failover(const Now& now, const api::Key& key) {
         has_failed ? is_fast && pod.node["metadata"]["deletionGracePeriodSeconds"].integer(1) > 0
                    : !pod.ref->deleting() && (is_fast || leaves_at_shutdown(pod.node, node.node));
     if (!leaves || !is_replaceable(now, pod, node.node) || defer_if_full(plan)) return;
-    if (!can_run_elsewhere(now, pod))
-      return has_failed ? look_again(plan, kFailoverRecheck) : void();
+    if (!can_run_elsewhere(now, pod)) {
+      if (!has_failed) return;
+      plan.notes.push_back({reference_to(*pod.ref), true, "FailoverBlocked",
+                            "No ready node suits the Pod and has current data of all its claims"});
+      return look_again(plan, kFailoverRecheck);
+    }
     const std::string message =
         join({"Node ", key.name, has_failed ? " has failed" : " is shutting down",
               "; replacing the Pod"});
