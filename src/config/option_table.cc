@@ -323,7 +323,7 @@ constexpr Option kOptions[] = {
         .help("limit of each request"),
     OptionRow("etcd-s3-retention", "COUNT", &Config::s3_retention)
         .of(kServer)
-        .computed_default("backup-retention")
+        .computed_default("backup-retention; in a Secret, 5")
         .help("uploads to keep"),
 
     OptionRow("cluster-cidr", "CIDR[,CIDR]", &Config::cluster_cidr)

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "api/conditions.h"
 #include "api/pod/volume_transfer.h"
 #include "api/skim.h"
 #include "base/bytes.h"
@@ -16,15 +17,28 @@ namespace coracle::nodeapi {
 namespace {
 
 constexpr size_t kArchiveBufferBytes = 128 * 1024;
+constexpr Duration kSourceCheckAfter = seconds(10);  // of silence
+
+bool is_node_lost(const api::State& state, std::string_view name) {
+  const api::ObjectRef node = state.get(api::kNode, {}, name);
+  json::Tree tree;
+  return !node ||
+         api::find_condition(node->parse(tree)["status"], "Ready")["status"].string() == "Unknown";
+}
 
 // An archive is complete only with the last chunk of the response.
 class ArchiveDownload final : public cluster::BackupSource, http::ClientEvents {
  public:
-  ArchiveDownload(port::Clock& clock,
+  ArchiveDownload(const api::State& state,
+                  std::string node,
+                  port::Clock& clock,
                   port::Network& network,
                   const streams::Agent& agent,
                   std::string_view volume)
-      : client_(clock, network, agent.endpoint, agent.tls) {
+      : state_(state),
+        node_(std::move(node)),
+        clock_(clock),
+        client_(clock, network, agent.endpoint, agent.tls) {
     http::Request request;
     request.method = "GET";
     request.path = join({api::kVolumesPath, volume, "/archive"});
@@ -33,6 +47,10 @@ class ArchiveDownload final : public cluster::BackupSource, http::ClientEvents {
 
   Result<bool> next(std::string& chunk) override {
     if (outcome_ && !*outcome_) return outcome_->error();
+    if (!buffer_.empty() || outcome_) last_data_ = clock_.now();
+    if (clock_.now() - last_data_ > kSourceCheckAfter && is_node_lost(state_, node_))
+      return fail(Code::kUnavailable,
+                  join({"cannot read it from its node: ", node_, " is not ready"}));
     if (status_ != 200) return true;
     chunk.swap(buffer_);
     if (outcome_) return !chunk.empty();
@@ -53,6 +71,10 @@ class ArchiveDownload final : public cluster::BackupSource, http::ClientEvents {
     outcome_ = fail(Code::kUnavailable, join({"cannot read it from its node: ", why}));
   }
 
+  const api::State& state_;
+  const std::string node_;
+  port::Clock& clock_;
+  Mono last_data_ = clock_.now();
   int status_ = 0;
   std::string buffer_;
   std::optional<Result<>> outcome_;
@@ -60,7 +82,7 @@ class ArchiveDownload final : public cluster::BackupSource, http::ClientEvents {
 };
 
 bool has_backup_label(const api::Object& claim) {
-  return api::skim(claim.text(), {"metadata", "labels", "coracle.io/backup"}) == "true";
+  return api::skim(claim.text(), {"metadata", "labels", api::kBackupLabel}) == "true";
 }
 
 Result<std::string> node_with_files(const api::State& state, json::Node volume) {
@@ -109,8 +131,8 @@ Result<std::unique_ptr<cluster::BackupSource>> ClaimBackups::open(const cluster:
   json::Tree tree;
   const std::string node = TRY(node_with_files(state_, volume->parse(tree)));
   const streams::Agent agent = TRY(agents_.agent_at(node));
-  return std::unique_ptr<cluster::BackupSource>(
-      std::make_unique<ArchiveDownload>(clock_, agents_.network_to(node), agent, volume->name()));
+  return std::unique_ptr<cluster::BackupSource>(std::make_unique<ArchiveDownload>(
+      state_, node, clock_, agents_.network_to(node), agent, volume->name()));
 }
 
 }  // namespace coracle::nodeapi

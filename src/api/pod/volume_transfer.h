@@ -11,6 +11,8 @@
 
 namespace coracle::api {
 
+// Of a claim, "true": it is uploaded with the scheduled backups.
+inline constexpr std::string_view kBackupLabel = "coracle.io/backup";
 inline constexpr std::string_view kTransferAnnotation = "coracle.io/transfer";
 inline constexpr std::string_view kVolumesPath = "/volumes/";  // of the kubelet API
 inline constexpr std::string_view kUploadProtocol = "volume.coracle.io/1";

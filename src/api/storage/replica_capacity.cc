@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "api/storage/replica_capacity.h"
 
+#include <algorithm>
+
 #include "api/network/agent_link.h"
 #include "api/quantity.h"
 #include "api/skim.h"
@@ -35,7 +37,8 @@ int64_t ReplicaCapacity::room_of(const Object& node) const {
 
 std::string ReplicaCapacity::obstacle(const Object& node, int64_t bytes) const {
   if (std::string missing = replication_obstacle(node); !missing.empty()) return missing;
-  if (room_of(node) < bytes) return "its data disk is too small";
+  if (const int64_t room = std::max<int64_t>(room_of(node), 0); room < bytes)
+    return "its data disk is too small: " + std::to_string(room >> 20) + "Mi are left for replicas";
   json::Tree tree;
   return is_behind_nat(node.parse(tree)) ? "it is behind NAT" : "";
 }

@@ -30,7 +30,7 @@ Result<std::string> find_newest_backup(http::S3Client& client,
   const std::vector<BackupName> backups = parse_backup_names(TRY(client.list(series)));
   const BackupChoice choice = TRY(choose_backup(backups, vault.key_ids(), url));
   for (const BackupName& other : choice.others)
-    notes += join({"from before a recovery: ", url, other.text(), "\n"});
+    notes += join({"of an earlier cluster or claim: ", url, other.text(), "\n"});
   // After a recovery, a claim may have been exported before it got its data back.
   if (series != kStateSeries && !notes.empty())
     return fail(Code::kConflict, join({"the claim or its cluster was created again, so the newest "

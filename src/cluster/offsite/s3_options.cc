@@ -72,6 +72,11 @@ Result<> resolve_s3_options(Config& config, port::Disk& disk) {
     TRY(make_options_secret(config, disk));
   if (!config.s3 && !config.s3_bucket.empty())
     return fail(Code::kBadRequest, "etcd-s3-bucket has no effect without `etcd-s3: true`");
+  if (!config.s3_config_secret.empty() && config.s3_options_secret.empty() &&
+      (!config.s3_retention.empty() || std::ranges::count(config.given, "backup-retention") != 0))
+    config.warnings.emplace_back(
+        "with etcd-s3-config-secret, only the Secret's etcd-s3-retention says how many uploads are "
+        "kept (default: 5)");
   const bool has_interval = !config.backup_interval.empty() && config.backup_interval != "0";
   if (!config.s3_config_secret.empty() && has_interval && config.cluster_backup_interval.empty()) {
     config.cluster_backup_interval = config.backup_interval;

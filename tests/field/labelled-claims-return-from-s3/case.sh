@@ -42,7 +42,18 @@ eventually 20 upload_problem_has 6 "^claim default/lost: "
 k delete pvc lost
 eventually 20 upload_problem_has 6 "the problem is gone"
 
+# An upload ends when its node goes silent.
+head -c 32M /dev/urandom > "$(directory unlabelled 7)/rows"
+slow 7 4mbit
+k label pvc unlabelled coracle.io/backup=true
+has_parts() { s3_keys a/parts/claims/default/unlabelled/ | grep .; }
+eventually 20 has_parts
+cut_off 7 6
+eventually 70 upload_problem_has 6 "unlabelled: cannot read it from its node: h7 is not ready"
+k label pvc unlabelled coracle.io/backup-
+
 # Without its node, a claim keeps its last backup.
+mend 7
 crash 7
 stop_daemon 6
 start_server 6 --cluster-backup-interval 2s

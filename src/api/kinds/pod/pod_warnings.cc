@@ -7,6 +7,8 @@
 
 #include "api/kinds/core/claim.h"
 #include "api/kinds/core/pod_template.h"
+#include "api/pod/failover.h"
+#include "api/pod/volume_transfer.h"
 #include "api/quantity.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -148,6 +150,17 @@ void warn_of_fractions(json::Node resources, const std::string& path, std::strin
   }
 }
 
+void warn_of_label(json::Node object,
+                   std::string_view path,
+                   std::string_view key,
+                   std::string_view wanted,
+                   std::string& out) {
+  const std::string_view value = object["metadata"]["labels"][key].string(wanted);
+  if (value != wanted && value != "false")
+    add(out, {field(path, "metadata.labels"), "[", key, "]: only the value \"", wanted,
+              "\" has an effect"});
+}
+
 }  // namespace
 
 void warn_of_name(json::Node object, std::string_view use, std::string& out) {
@@ -161,6 +174,7 @@ void warn_of_name(json::Node object, std::string_view use, std::string& out) {
 }
 
 void warn_of_storage_ways(json::Node object, std::string& out) {
+  warn_of_label(object, {}, kBackupLabel, "true", out);
   warn_of_keys(object["metadata"]["annotations"], kAnnotations, "metadata.annotations", out);
   if (object["spec"]["persistentVolumeReclaimPolicy"].string() == "Recycle")
     add(out, {"spec.persistentVolumeReclaimPolicy: The Recycle reclaim policy is deprecated. "
@@ -173,6 +187,7 @@ void warn_of_pod(json::Node pod, std::string_view path, std::string& out) {
   warn_of_keys(spec["nodeSelector"], kNodeLabels, below + ".nodeSelector", out);
   warn_of_keys(pod["metadata"]["annotations"], kAnnotations, field(path, "metadata.annotations"),
                out);
+  warn_of_label(pod, path, kFailoverLabel, "fast", out);
   Ports ports;
   for (const std::string_view list : {"initContainers", "containers"}) {
     size_t index = 0;
