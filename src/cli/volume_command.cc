@@ -46,9 +46,14 @@ Result<ArchiveInput> open_archive_file(const std::string& path) {
 Result<> run_on_claim(VolumeApi& api, const std::vector<std::string>& words, const Config& config) {
   const std::string_view ns =
       config.claim_namespace.empty() ? std::string_view("default") : config.claim_namespace;
+  if (words[1].find('/') != std::string::npos)
+    return fail(Code::kBadRequest, "give only the claim's name, and its namespace with -n");
   Claim claim(api, ns, words[1]);
   TRY(claim.load());
   if (words[0] == "move") return move_claim(api, claim, config);
+  if (words[0] == "export" && is_s3_url(words[2]))
+    return fail(Code::kBadRequest,
+                "only scheduled backups go to S3; label the claim coracle.io/backup=true");
   if (words[0] == "export") return export_claim(api, claim, words[2]);
   if (!is_s3_url(words[2]))
     return import_claim(api, claim, TRY(open_archive_file(words[2])), config);

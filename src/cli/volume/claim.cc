@@ -49,6 +49,8 @@ Result<> Claim::bind_on(std::string_view node) {
   tree.make_object().object("metadata").object("annotations").set(api::kSelectedNode, node);
   TRY(api_.patch(path_, tree.root()));
   for (size_t polls = 0; !volume(); ++polls) {
+    if (polls == kBindingPollsMax / 10)
+      print_error(join({"Pending; see `kubectl describe pvc ", name_, "`\n"}));
     if (polls == kBindingPollsMax)
       return refused({"the claim stays Pending; see `kubectl describe pvc ", name_, "`"});
     pause(api_.machine(), kBindingPoll);
@@ -71,7 +73,12 @@ Result<> Claim::check_readable() {
   if (!node())
     return refused({"node ", node_name(), " does not exist; import an archive with --to NODE"});
   Document status;
-  return api_.get_status(node_name(), object_name(volume()), status);
+  Result<> reached = api_.get_status(node_name(), object_name(volume()), status);
+  if (reached || !is_replicated()) return reached;
+  if (is_node_ready(node()))
+    return refused({reached.error().message, "; if it is dead, try again once it is NotReady"});
+  return refused({"a Pod holds the claim on node ", node_name(),
+                  ", which is not ready; delete that Pod to use the other replica"});
 }
 
 Result<> Claim::check_target(std::string_view node, bool is_forced) {
@@ -100,7 +107,7 @@ Result<> Claim::check_pod(json::Node pod, json::Node target) const {
   std::string_view problem;
   if (moves && (!api::node_suits(spec, target) ||
                 !api::tolerates_node(spec, target, "NoSchedule|NoExecute")))
-    problem = " cannot run on that node, because of a selector, an affinity or a taint";
+    problem = " cannot run on that node, because of a cordon, a taint, a selector or an affinity";
   if (controller_kind(pod).empty() && (moves || api::has_mounted_volumes(pod)))
     problem = " would be deleted, and no controller creates it again";
   if (!problem.empty())

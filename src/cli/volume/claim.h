@@ -19,6 +19,7 @@ class Claim {
   const std::string& name() const { return name_; }
   json::Node volume() const { return volume_.root; }  // null while it is Pending
   bool is_replicated() const { return static_cast<bool>(volume()["spec"]["csi"]); }
+  json::Node nodes() const { return nodes_.root["items"]; }
   json::Node find_node(std::string_view name) const;  // null if there is none
   json::Node node() const { return serving_node(nodes_.root, volume()); }
   std::string_view node_name() const {

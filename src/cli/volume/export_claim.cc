@@ -75,6 +75,10 @@ Error incomplete_export(VolumeApi& api, const Claim& claim, const Error& error) 
 }  // namespace
 
 Result<> export_claim(VolumeApi& api, Claim& claim, const std::string& path) {
+  for (const std::string_view suffix : {".gz", ".tgz", ".zst", ".xz", ".bz2", ".zip"}) {
+    if (path.ends_with(suffix))
+      return refused({"compression is not supported; export to - and pipe that into gzip or zstd"});
+  }
   TRY(claim.check_readable());
   ApiStream stream(api);
   TRY(stream.open(volume_route(claim.node_name(), object_name(claim.volume()), "archive")));

@@ -25,11 +25,15 @@ std::string claim_state(json::Node claim, json::Node volume, json::Node node) {
   const api::VolumeTransfer transfer = api::transfer_of(volume);
   const std::string_view kind = transfer.kind == api::TransferKind::kMove ? "move" : "import";
   if (transfer.needs_target())
-    return join({api::phase_name(transfer.phase), " (", kind, " to ", transfer.to, ")"});
+    return join({api::phase_name(transfer.phase), " (", kind, " to ", transfer.to,
+                 node && !is_node_ready(node) ? "; its node is not ready)" : ")"});
   const json::Node annotations = volume["metadata"]["annotations"];
   const json::Node replicated = api::find_condition(claim["status"], api::kReplicatedCondition);
   std::string state(replicated["reason"].string(claim["status"]["phase"].string()));
-  if (replicated["status"].string() == "False")
+  const bool is_growing =
+      replicated && api::find_condition(claim["status"], "FileSystemResizePending");
+  if (is_growing) state += join({" (still ", claim["status"]["capacity"]["storage"].string(), ")"});
+  if (is_growing || replicated["status"].string() == "False")
     state += join({": ", replicated["message"].string()});
   if (annotations[api::kVolumeLocked]) state = "Locked";
   if (!replicated && (node ? !is_node_ready(node) : api::is_movable(volume)))

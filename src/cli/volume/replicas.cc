@@ -38,7 +38,7 @@ Result<> store_record(VolumeApi& api, Claim& claim, const api::ReplicationRecord
   return claim.load();
 }
 
-Result<> check_replica_node(const Claim& claim, const std::string& name) {
+Result<> check_replica_node(const Claim& claim, std::string_view name) {
   const json::Node node = claim.find_node(name);
   if (!is_node_ready(node) ||
       node["metadata"]["annotations"][api::kReplication].string() != api::kReplicationAvailable)
@@ -78,6 +78,11 @@ Result<> replace_both(VolumeApi& api,
     if (target.empty() && is_node_ready(claim.find_node(replica.node))) target = replica.node;
   }
   TRY(check_replica_node(claim, target));
+  size_t usable_nodes = 0;
+  for (const json::Node node : claim.nodes())
+    usable_nodes += check_replica_node(claim, object_name(node)) ? 1U : 0U;
+  if (usable_nodes < 2)
+    return refused({"new replicas need two ready nodes with DRBD; join a second one first"});
   api::Replica& second = record.peer_of(target);
   api::Replica& first = record.peer_of(second.node);
   second.is_current = false;

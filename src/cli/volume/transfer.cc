@@ -76,6 +76,7 @@ Result<> Transfer::wait_until_completed() {
     Document status;
     const Result<> got = api_.get_status(state_.to, volume_name_, status);
     const std::string_view obstacle = got ? status.root["obstacle"].string() : got.error().message;
+    if (got && status.root["id"].string(state_.id) != state_.id) continue;  // of another transfer
     const std::string line = join(
         {api::phase_name(state_.phase), obstacle.empty() ? "" : ": ", printable(obstacle), "\n"});
     if (line != shown) {

@@ -30,6 +30,11 @@ refuses "use --force" volume import db own.tar --to h5
 for bytes in 0 100000 -1024 -512; do
   refuses "unexpected end of archive" volume import db - --force < <(head -c $bytes own.tar)
 done
+refuses "no entries" volume import db - --force < <(tar -c -T /dev/null)
+refuses "2 MiB of zeros" volume import db - --force < <(cat own.tar; head -c 3M /dev/zero)
+refuses "compression is not supported" volume export db own.tar.gz
+refuses "label the claim" volume export db s3://site/db
+refuses "only the claim's name" volume export pvc/db own.tar
 refuses "cannot import" volume import db - --force < <(head -c -4 gnu.tgz)
 refuses 'must not contain ".."' volume import db - --force < <(tar -cP -C in ../gnu.tgz)
 same_tree in "$on_h4"
@@ -92,7 +97,9 @@ counts_on db 5
 on_h5=$(directory_of db 5)
 claim_tree describe "$on_h5/files" | diff expected -
 contains "a request after the move" "$(as_agent 5 POST entries)" forbidden
-kc label pvc db coracle.io/backup=true
+contains "the warning" "$(kc label pvc db coracle.io/backup=yes 2>&1)" 'only the value "true"'
+contains "the warning" "$(kc run typo --image x -l coracle.io/failover=Fast --dry-run=server 2>&1)" 'only the value "fast"'
+kc label pvc db coracle.io/backup=true --overwrite
 upload_problems() { kc get nodes -o 'jsonpath={.items[*].status.conditions[?(@.reason=="BackupUploadFailed")].message}'; }
 eventually_equal 20 "claim $NS/db is labelled for backup, but uploads to S3 are off" upload_problems
 kc delete statefulset/counter pvc/db "clusterrole/$NS" "clusterrolebinding/$NS"

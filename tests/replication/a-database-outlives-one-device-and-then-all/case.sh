@@ -70,6 +70,8 @@ on 1 "set -e; /etc/init.d/S60coracle stop; rm -r /var/lib/coracle/*; echo '$key'
   coracle restore s3://site --secrets-key /tmp/key; /etc/init.d/S60coracle start > /dev/null 2>&1"
 wait_until_healthy 1
 use_server 1
+await prints Unavailable replication
+refuses "join a second one first" on 1 "coracle volume import data s3://site --to $(node_name 1) --force"
 printf '%s\n' 'role: server' "join: $(address_of 1)" "token: $(on 1 'coracle token create --role server')" > coracle.yaml
 for n in 2 3; do board provision $n coracle.yaml; power_on $n; done
 for n in 2 3; do wait_until_healthy $n; done
