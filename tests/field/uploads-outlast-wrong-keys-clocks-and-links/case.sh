@@ -7,9 +7,10 @@ own_hosts 6 7 8 9
 start_s3
 make_clock
 for n in 6 7 8; do jump $n $((5 * 365 * 86400)); done
-shifted start_server 6 --etcd-s3 --etcd-s3-config-secret s3 --backup-interval 2s --token abcdef.0123456789abcdef
+shifted start_server 6 --etcd-s3 --etcd-s3-config-secret s3 --backup-interval 2s --backup-retention 5 --token abcdef.0123456789abcdef
 export KUBECONFIG=$WORK/h6/kubeconfig
 eventually 20 is_ready 6
+contains "the log" "$(cat "$WORK/h6/log")" "only the Secret's etcd-s3-retention"
 for n in 7 8; do shifted start_server $n --join "$(address 6)" --token abcdef.0123456789abcdef; done
 eventually_equal 30 3 voters_by 6
 problem_has() { upload_problem_has "$(leader_by 6)" "$1"; }
