@@ -38,13 +38,15 @@ Result<> store_record(VolumeApi& api, Claim& claim, const api::ReplicationRecord
   return claim.load();
 }
 
-Result<> check_replica_node(const Claim& claim, std::string_view name) {
+// A dead node counts as ready for up to 40 s, so it must also answer.
+Result<> check_replica_node(VolumeApi& api, const Claim& claim, std::string_view name) {
   const json::Node node = claim.find_node(name);
   if (!is_node_ready(node) ||
       node["metadata"]["annotations"][api::kReplication].string() != api::kReplicationAvailable)
     return refused({"name a node that is ready and has DRBD with --to"});
   if (api::is_behind_nat(node)) return refused({"node ", name, " is behind NAT"});
-  return {};
+  Document status;
+  return api.get_status(name, object_name(claim.volume()), status);
 }
 
 // The replica that Pods use stays, and the target replaces the other one.
@@ -52,9 +54,9 @@ Result<> relocate_replica(VolumeApi& api,
                           Claim& claim,
                           api::ReplicationRecord record,
                           const Config& config) {
-  TRY(check_replica_node(claim, config.target_node));
+  TRY(check_replica_node(api, claim, config.target_node));
   const auto kept = std::ranges::find_if(record.replicas, [&](const api::Replica& replica) {
-    return api::may_replace_peer(record, replica) && is_node_ready(claim.find_node(replica.node));
+    return api::may_replace_peer(record, replica) && check_replica_node(api, claim, replica.node);
   });
   if (kept == record.replicas.end())
     return refused({"no replica can be copied now: ", summary_of(claim, record).message});
@@ -77,11 +79,12 @@ Result<> replace_both(VolumeApi& api,
   for (const api::Replica& replica : record.replicas) {
     if (target.empty() && is_node_ready(claim.find_node(replica.node))) target = replica.node;
   }
-  TRY(check_replica_node(claim, target));
-  size_t usable_nodes = 0;
-  for (const json::Node node : claim.nodes())
-    usable_nodes += check_replica_node(claim, object_name(node)) ? 1U : 0U;
-  if (usable_nodes < 2)
+  TRY(check_replica_node(api, claim, target));
+  json::Node other = claim.nodes().first();
+  while (other &&
+         (object_name(other) == target || !check_replica_node(api, claim, object_name(other))))
+    other = other.next();
+  if (!other)
     return refused({"new replicas need two ready nodes with DRBD; join a second one first"});
   api::Replica& second = record.peer_of(target);
   api::Replica& first = record.peer_of(second.node);
