@@ -42,7 +42,6 @@ Result<> SpaceGuard::require(uint64_t bytes) {
 }
 
 Result<> SpaceGuard::charge(uint64_t bytes) {
-  if (reserve_.bytes == 0 && reserve_.inodes == 0) return {};  // The last MiB may be used too.
   if (bytes > allowance_) {
     const uint64_t step = std::max(bytes, kStepBytes);
     TRY(require(step));

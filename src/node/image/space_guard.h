@@ -25,6 +25,12 @@ class SpaceGuard {
       : disk_(disk),
         directory_(std::move(directory)),
         reserve_(reserve) {}
+  // For a file system that nothing else needs: writes go on until it is full.
+  static SpaceGuard without_reserve(port::Disk& disk, std::string directory) {
+    SpaceGuard guard(disk, std::move(directory), {});
+    guard.allowance_ = UINT64_MAX;
+    return guard;
+  }
 
   // Fails with kTooLarge unless this many bytes fit beside the reserve.
   Result<> require(uint64_t bytes);

@@ -150,7 +150,7 @@ class ReceiveJob final : public port::Job {
   Result<> mirror(SyncPeer& source, MirrorPass pass, bool has_earlier_pass);
   node::SpaceGuard space_guard() {
     const std::string& directory = staging_.directory();
-    if (step_->is_replicated) return {disk_, directory, {}};
+    if (step_->is_replicated) return node::SpaceGuard::without_reserve(disk_, directory);
     return {disk_, directory,
             node::space_reserve(disk_, {.directory = directory, .eviction = step_->eviction})};
   }
