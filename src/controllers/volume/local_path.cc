@@ -124,7 +124,7 @@ void plan_claim(const Now& now, const Parsed& claim, api::Plan& plan) {
   if (api::is_bound(claim.node)) return expand(now, claim, plan);
   if (claim.ref->deleting() || !claim.node["spec"]["volumeName"].string().empty() ||
       claim.node["metadata"]["annotations"][kStorageProvisioner].string() != api::kLocalPath ||
-      now.state.get(api::kPersistentVolume, {}, join({"pvc-", claim.ref->uid()})))
+      now.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*claim.ref)))
     return;
   const api::ObjectRef made_by =
       now.state.get(api::kStorageClass, {}, api::storage_class_of(claim.node));

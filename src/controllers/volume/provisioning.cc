@@ -23,7 +23,7 @@ json::Node new_volume(json::Tree& tree,
                       json::Node storage_class,
                       std::string_view provisioner,
                       std::string_view finalizer) {
-  const std::string name = join({"pvc-", claim.ref->uid()});
+  const std::string name = provisioned_volume_name(*claim.ref);
   const json::Node volume = tree.make_object();
   volume.set("kind", "PersistentVolume");
   volume.set("apiVersion", "v1");
@@ -63,6 +63,10 @@ void add_provisioning(const Parsed& claim, api::Call creation, api::Plan& plan) 
                                  "ProvisioningSucceeded",
                                  join({"Successfully provisioned volume pvc-", claim.ref->uid()}),
                                  {}});
+}
+
+std::string provisioned_volume_name(const api::Object& claim) {
+  return join({"pvc-", claim.uid()});
 }
 
 }  // namespace coracle::controllers

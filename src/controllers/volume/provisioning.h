@@ -19,4 +19,6 @@ json::Node new_volume(json::Tree& tree,
 void add_provisioning(const Parsed& claim, api::Call creation, api::Plan& plan);
 void fail_provisioning(const Parsed& claim, std::string_view why, api::Plan& plan);
 
+std::string provisioned_volume_name(const api::Object& claim);
+
 }  // namespace coracle::controllers

@@ -12,6 +12,7 @@
 #include "controllers/node_state.h"
 #include "controllers/pods.h"
 #include "controllers/skim.h"
+#include "controllers/volume/provisioning.h"
 #include "controllers/volume/volume_users.h"
 
 namespace coracle::controllers {
@@ -56,7 +57,7 @@ void ReplicaPlacement::consider_pod_of(const api::Object& claim) {
     const api::ObjectRef other = now_.state.get(api::kPersistentVolumeClaim, claim.ns(), name);
     api::ObjectRef volume = bound_volume(now_.state, claim.ns(), name);
     if (other && !volume)  // It may just have been provisioned.
-      volume = now_.state.get(api::kPersistentVolume, {}, join({"pvc-", other->uid()}));
+      volume = now_.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*other));
     const auto record = volume ? api::replication_of(*volume) : std::nullopt;
     if (!record) continue;
     for (const api::Replica& replica : record->replicas)

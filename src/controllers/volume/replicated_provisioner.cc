@@ -88,7 +88,7 @@ Result<api::Plan> plan_replicated_claims(const Now& now, const api::Key&) {
   api::for_each(now.state, api::kPersistentVolumeClaim, {}, [&](const api::ObjectRef& object) {
     const api::ObjectRef made_by =
         plan.calls.empty() ? replicated_class_of(now.state, *object) : api::ObjectRef();
-    if (!made_by || now.state.get(api::kPersistentVolume, {}, join({"pvc-", object->uid()})))
+    if (!made_by || now.state.get(api::kPersistentVolume, {}, provisioned_volume_name(*object)))
       return;
     const Parsed claim = parse(object);
     const Result<> made = provision_replicated(now, claim, parse(made_by).node, plan);
