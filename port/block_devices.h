@@ -45,8 +45,8 @@ class BlockDevices {
 };
 
 struct ReplicationLink {
-  Ip4 own;
-  Ip4 peer;
+  Ip own;
+  Ip peer;
   uint16_t port = 0;  // the same on both
   friend bool operator==(const ReplicationLink&, const ReplicationLink&) = default;
 };

@@ -27,6 +27,12 @@ class Datagrams {
   virtual ~Datagrams() = default;
   virtual Result<> send(std::string_view bytes, const Endpoint& to) = 0;  // of one that is bound
   virtual Result<> send(std::string_view bytes) = 0;                      // to the peer
+  // From the host's address `source`, where IPv6 would use a link-local one for a multicast.
+  virtual Result<> send_from(std::string_view /*source*/,
+                             std::string_view bytes,
+                             const Endpoint& to) {
+    return send(bytes, to);
+  }
   virtual Endpoint local() const = 0;
 };
 

@@ -63,6 +63,9 @@ class Network {
   virtual ~Network() = default;
   virtual Result<std::unique_ptr<Listener>> listen(const Endpoint& at, Acceptor& acceptor) = 0;
   virtual std::unique_ptr<Stream> connect(const Endpoint& to, StreamEvents& events) = 0;
+  // An IPv6 host has several addresses in one network. From now on, connections that would come
+  // from another address of this one's /64 come from this one.
+  virtual void prefer_source(std::string_view /*address*/) {}
   // AF_UNIX stream sockets; the path is replaced if a dead socket is there; mode 0600.
   virtual Result<std::unique_ptr<Listener>> listen_local(const std::string& path,
                                                          Acceptor& acceptor) = 0;

@@ -50,7 +50,7 @@ struct PolicyRuleset {
 struct PodSources {
   // Of all Pods' links; one that is not listed may send nothing.
   std::vector<std::string> link_prefixes;
-  Ip gateway;                                        // IPv4
+  Ip gateway;                                        // of the primary family
   std::map<std::string, std::vector<Ip>> addresses;  // by link, IPv4 first
 };
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // The VXLAN link to the Pods of nodes that are not neighbours (RFC 7348), as plain data. It carries
-// both families over IPv4, and stays when the daemon ends.
+// both families over that of the nodes' addresses, and stays when the daemon ends.
 #pragma once
 
 #include <string>
@@ -11,10 +11,13 @@
 
 namespace coracle::port {
 
-inline constexpr uint32_t kTunnelOverhead = 50;  // Ethernet, VXLAN, UDP and IPv4 headers
+// The Ethernet, VXLAN, UDP and IP headers.
+inline uint32_t tunnel_overhead(const Ip& node_address) {
+  return node_address.is_ip6() ? 70 : 50;
+}
 
 struct TunnelPeer {
-  Ip4 address;  // of the node
+  Ip address;  // of the node
   Networks pods;
   friend bool operator==(const TunnelPeer&, const TunnelPeer&) = default;
 };

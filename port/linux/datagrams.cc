@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "port/linux/datagrams.h"
 
+#include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/ip.h"
 #include "port/linux/os_error.h"
 #include "port/linux/socket_address.h"
 
@@ -22,7 +25,7 @@ class LoopDatagrams final : public port::Datagrams {
   Result<> bind(const port::Endpoint& at) {
     const sockaddr_storage address = TRY(socket_address(at));
     const int error = uv_udp_bind(handle_.get(), reinterpret_cast<const sockaddr*>(&address), 0);
-    if (error != 0) return os_error(-error, join({"bind ", at.host, ":", std::to_string(at.port)}));
+    if (error != 0) return os_error(-error, join({"bind ", host_and_port(at.host, at.port)}));
     uv_udp_set_broadcast(handle_.get(), 1);
     return receive();
   }
@@ -37,6 +40,33 @@ class LoopDatagrams final : public port::Datagrams {
     return send_to(bytes, reinterpret_cast<const sockaddr*>(&address));
   }
   Result<> send(std::string_view bytes) override { return send_to(bytes, nullptr); }
+  Result<> send_from(std::string_view source,
+                     std::string_view bytes,
+                     const port::Endpoint& to) override {
+    const std::optional<Ip> from = parse_ip(source);
+    if (!from || !from->is_ip6()) return send(bytes, to);
+    sockaddr_storage address = TRY(socket_address(to));
+    in6_pktinfo info{};
+    std::ranges::copy(from->mapped(), info.ipi6_addr.s6_addr);
+    alignas(cmsghdr) char control[CMSG_SPACE(sizeof info)] = {};
+    iovec data{const_cast<char*>(bytes.data()), bytes.size()};
+    msghdr message{};
+    message.msg_name = &address;
+    message.msg_namelen = sizeof(sockaddr_in6);
+    message.msg_iov = &data;
+    message.msg_iovlen = 1;
+    message.msg_control = control;
+    message.msg_controllen = sizeof control;
+    cmsghdr* header = CMSG_FIRSTHDR(&message);
+    header->cmsg_level = IPPROTO_IPV6;
+    header->cmsg_type = IPV6_PKTINFO;
+    header->cmsg_len = CMSG_LEN(sizeof info);
+    std::memcpy(CMSG_DATA(header), &info, sizeof info);
+    uv_os_fd_t fd = -1;
+    uv_fileno(reinterpret_cast<const uv_handle_t*>(handle_.get()), &fd);
+    return ::sendmsg(fd, &message, MSG_DONTWAIT) >= 0 ? Result<>()
+                                                      : os_error(errno, "send a datagram");
+  }
   port::Endpoint local() const override {
     sockaddr_storage address{};
     int size = sizeof address;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "port/linux/net.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <netinet/in.h>
@@ -32,6 +33,26 @@ void limit_unsent_bytes(const StreamCore& core) {
   uv_os_fd_t fd = -1;
   if (uv_fileno(&core.handle, &fd) == 0)
     ::setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentBytesMax, sizeof kUnsentBytesMax);
+}
+
+// Connecting a UDP socket sends nothing, but shows which source the kernel would choose. After any
+// failure the kernel's choice stands.
+void bind_preferred_source(uv_tcp_t& tcp, const Ip& preferred, const sockaddr_storage& to) {
+  constexpr size_t kPrefixBytes = 8;
+  const Fd probe(::socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  sockaddr_in6 source{};
+  socklen_t size = sizeof source;
+  if (::connect(probe.get(), reinterpret_cast<const sockaddr*>(&to), size) != 0 ||
+      ::getsockname(probe.get(), reinterpret_cast<sockaddr*>(&source), &size) != 0)
+    return;
+  const Ip::Bytes& wanted = preferred.mapped();
+  uint8_t* const chosen = source.sin6_addr.s6_addr;
+  if (!std::equal(chosen, chosen + kPrefixBytes, wanted.begin()) ||
+      std::equal(wanted.begin(), wanted.end(), chosen))
+    return;
+  std::ranges::copy(wanted, chosen);
+  source.sin6_port = 0;
+  uv_tcp_bind(&tcp, reinterpret_cast<const sockaddr*>(&source), 0);
 }
 
 port::Endpoint tcp_peer(const uv_tcp_t& tcp) {
@@ -78,8 +99,7 @@ Result<> LoopListener::listen_tcp(const port::Endpoint& at) {
   sockaddr_storage address = TRY(socket_address(at));
   int error = uv_tcp_bind(&core_->tcp, reinterpret_cast<const sockaddr*>(&address), 0);
   if (error == 0) error = uv_listen(&core_->stream, kBacklog, on_connection);
-  if (error != 0)
-    return os_error(-error, join({"listen on ", at.host, ":", std::to_string(at.port)}));
+  if (error != 0) return os_error(-error, join({"listen on ", host_and_port(at.host, at.port)}));
   int size = sizeof address;
   uv_tcp_getsockname(&core_->tcp, reinterpret_cast<sockaddr*>(&address), &size);
   local_ = endpoint_of(reinterpret_cast<const sockaddr*>(&address));
@@ -138,8 +158,14 @@ std::unique_ptr<port::Stream> LoopNetwork::connect(const port::Endpoint& to,
   }
   auto stream = std::make_unique<LoopStream>(loop_, new_tcp_core(loop_), to);
   stream->listen_to(events);
+  if (preferred_source_ && address->ss_family == AF_INET6)
+    bind_preferred_source(stream->core().tcp, *preferred_source_, *address);
   stream->connect_to(reinterpret_cast<const sockaddr*>(&*address));
   return stream;
+}
+
+void LoopNetwork::prefer_source(std::string_view address) {
+  preferred_source_ = ip_family(address) == "IPv6" ? parse_ip(address) : std::nullopt;
 }
 
 std::unique_ptr<port::Stream> LoopNetwork::connect_local(const std::string& path,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #pragma once
 
+#include "base/ip.h"
 #include "port/jobs.h"
 #include "port/linux/clock.h"
 #include "port/linux/loop.h"
@@ -22,10 +23,13 @@ class LoopNetwork : public port::Network {
   std::unique_ptr<port::Stream> connect_local(const std::string& path,
                                               port::StreamEvents& events) override;
 
+  void prefer_source(std::string_view address) override;
+
  private:
   Loop& loop_;
   LoopClock clock_;
   Resolver resolver_;
+  std::optional<Ip> preferred_source_;
 };
 
 }  // namespace coracle::port_linux

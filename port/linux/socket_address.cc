@@ -5,6 +5,7 @@
 #include <uv.h>
 
 #include "base/bytes.h"
+#include "base/ip.h"
 
 namespace coracle::port_linux {
 
@@ -20,8 +21,8 @@ port::Endpoint endpoint_of(const sockaddr* address) {
   char text[64] = "";
   if (address->sa_family == AF_INET6) {
     const auto* in6 = reinterpret_cast<const sockaddr_in6*>(address);
-    uv_ip6_name(in6, text, sizeof text);
-    return {text, ntohs(in6->sin6_port)};
+    // A socket at :: also has IPv4 peers, which Ip writes in their own form.
+    return {Ip(std::to_array(in6->sin6_addr.s6_addr)).text(), ntohs(in6->sin6_port)};
   }
   const auto* in = reinterpret_cast<const sockaddr_in*>(address);
   uv_ip4_name(in, text, sizeof text);

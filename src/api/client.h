@@ -125,6 +125,10 @@ class Client {
   // Never answers from inside the call.
   virtual void submit(Call call, Caller& caller, uint64_t token) = 0;
   virtual void forget(Caller& caller) = 0;  // before `caller` is destroyed: its answers are dropped
+  // "address:port" at which this node reaches a server if it cannot reach the servers' own
+  // addresses, and otherwise empty. When it changes, feeds get the EndpointSlice default/kubernetes
+  // again.
+  virtual std::string_view forwarded_server() const { return {}; }
 
  protected:
   ~Client() = default;

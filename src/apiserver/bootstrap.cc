@@ -28,18 +28,6 @@ constexpr std::pair<std::string_view, std::string_view> kPriorities[] = {
 constexpr int64_t kHttpsPort = 443;
 constexpr std::string_view kLabels = "{\"component\":\"apiserver\",\"provider\":\"kubernetes\"}";
 
-struct Address {
-  std::string host;
-  int64_t port;
-};
-
-Address split_address(std::string_view text) {
-  const size_t colon = text.rfind(':');
-  if (colon == std::string_view::npos) return {std::string(text), api::kApiPort};
-  const int64_t port = parse_signed(text.substr(colon + 1)).value_or(api::kApiPort);
-  return {std::string(text.substr(0, colon)), port};
-}
-
 std::string namespace_body(std::string_view name) {
   return join(
       {"{\"kind\":\"Namespace\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"", name, "\"}}"});
@@ -97,10 +85,11 @@ constexpr std::string_view kReplicatedClass =
     R"("volumeBindingMode":"WaitForFirstConsumer"})";
 
 std::string cidr_body(const Networks& ranges) {
+  const bool is_dual = ranges.four && ranges.six;
   return join(
       {"{\"kind\":\"ServiceCIDR\",\"apiVersion\":\"networking.k8s.io/v1\",\"metadata\":{\"name\":"
        "\"kubernetes\"},\"spec\":{\"cidrs\":[\"",
-       ranges.four.text(), ranges.six ? "\",\"" : "", ranges.six ? ranges.six->text() : "",
+       ranges.primary().text(), is_dual ? "\",\"" : "", is_dual ? ranges.six->text() : "",
        "\"]}}"});
 }
 
@@ -116,17 +105,17 @@ std::string dns_body(std::string_view address) {
        "{\"name\":\"dns-tcp\",\"port\":53,\"protocol\":\"TCP\"}]}}"});
 }
 
-std::string slice_body(const Address& server) {
+std::string slice_body(const HostPort& server) {
   return join(
       {"{\"kind\":\"EndpointSlice\",\"apiVersion\":\"discovery.k8s.io/v1\",\"metadata\":{"
        "\"name\":\"kubernetes\",\"labels\":{\"kubernetes.io/service-name\":\"kubernetes\"}},"
-       "\"addressType\":\"IPv4\",\"endpoints\":[{\"addresses\":[\"",
-       server.host,
+       "\"addressType\":\"",
+       ip_family(server.host), "\",\"endpoints\":[{\"addresses\":[\"", server.host,
        "\"],\"conditions\":{\"ready\":true}}],\"ports\":[{\"name\":\"https\",\"port\":",
        std::to_string(server.port), ",\"protocol\":\"TCP\"}]}"});
 }
 
-std::string endpoints_body(const Address& server) {
+std::string endpoints_body(const HostPort& server) {
   return join(
       {"{\"kind\":\"Endpoints\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":"
        "\"kubernetes\",\"labels\":{\"endpointslice.kubernetes.io/skip-mirror\":\"true\"}},"
@@ -210,17 +199,18 @@ void Bootstrap::add_steps() {
     steps_.push_back(
         {each.kind, std::move(each.ns), std::move(each.name), std::move(each.body), false});
   add_extension_steps();
-  const Address server = split_address(parts_.options.server_address);
+  const HostPort server = parse_host_port(parts_.options.server_address, api::kApiPort)
+                              .value_or(HostPort{{}, api::kApiPort});
   const std::string service = service_body(parts_.addresses.first().text(), server.port);
   steps_.push_back({&api::kService, "default", "kubernetes", service, false});
   const std::string& dns = parts_.options.cluster_dns;
   if (!dns.empty())
     steps_.push_back({&api::kService, "kube-system", "kube-dns", dns_body(dns), false});
   // An address that no Pod could reach (a server that listens on loopback only) is no endpoint.
-  const std::optional<Ip4> ip = parse_ip4(server.host);
+  const std::optional<Ip> ip = parse_ip(server.host);
   // Where there are several servers, the leader keeps the list.
   const bool alone = parts_.store.membership().members().size() <= 1;
-  if (alone && ip && (ip->value >> 24) != 127) {
+  if (alone && ip && !is_loopback(*ip)) {
     steps_.push_back({&api::kEndpointSlice, "default", "kubernetes", slice_body(server), true});
     steps_.push_back({&api::kEndpoints, "default", "kubernetes", endpoints_body(server), true});
   }

@@ -112,8 +112,12 @@ std::optional<Ip4> Ip::ip4() const {
   constexpr Ip kAny;
   if (!std::equal(bytes_.begin(), bytes_.begin() + kMapped, kAny.bytes_.begin()))
     return std::nullopt;
-  return Ip4{static_cast<uint32_t>(bytes_[12]) << 24 | static_cast<uint32_t>(bytes_[13]) << 16 |
-             static_cast<uint32_t>(bytes_[14]) << 8 | bytes_[15]};
+  return Ip4{low_bits()};
+}
+
+uint32_t Ip::low_bits() const {
+  return static_cast<uint32_t>(bytes_[12]) << 24 | static_cast<uint32_t>(bytes_[13]) << 16 |
+         static_cast<uint32_t>(bytes_[14]) << 8 | bytes_[15];
 }
 
 std::optional<Ip> Ip::of(std::string_view bytes) {
@@ -137,10 +141,17 @@ std::string Ip::text() const {
   return four ? four->text() : text_of_ip6(bytes_);
 }
 
+Ip any_address(bool is_ip6) {
+  return is_ip6 ? Ip(Ip::Bytes{}) : Ip();
+}
+
+Ip loopback_address(bool is_ip6) {
+  return is_ip6 ? Ip(Ip::Bytes{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}) : Ip4{0x7f000001};
+}
+
 bool is_loopback(const Ip& ip) {
   const std::optional<Ip4> four = ip.ip4();
-  return four ? is_loopback(*four)
-              : ip == Ip(Ip::Bytes{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1});
+  return four ? is_loopback(*four) : ip == loopback_address(true);
 }
 
 bool is_link_local(const Ip& ip) {
@@ -220,23 +231,65 @@ std::string host_and_port(std::string_view host, std::string_view port) {
   return join({six ? "[" : "", host, six ? "]:" : ":", port});
 }
 
+std::string host_and_port(std::string_view host, uint16_t port) {
+  return host_and_port(host, std::to_string(port));
+}
+
+std::optional<HostPort> parse_host_port(std::string_view text, uint16_t default_port) {
+  if (const std::optional<Ip> bare = parse_ip(text)) return HostPort{bare->text(), default_port};
+  const size_t colon = text.ends_with(']') ? kNone : text.rfind(':');
+  const uint64_t port =
+      colon == kNone ? default_port : parse_unsigned(text.substr(colon + 1)).value_or(0);
+  if (port == 0 || port > UINT16_MAX) return std::nullopt;
+  const std::string_view host = text.substr(0, colon);
+  if (host.find_first_of("[:]") == kNone)
+    return HostPort{std::string(host), static_cast<uint16_t>(port)};
+  if (!host.starts_with('[') || !host.ends_with(']')) return std::nullopt;
+  const std::optional<Ip> address = parse_ip6(host.substr(1, host.size() - 2));
+  if (!address) return std::nullopt;
+  return HostPort{address->text(), static_cast<uint16_t>(port)};
+}
+
+std::string host_of(std::string_view host_port) {
+  return parse_host_port(host_port, 1).value_or(HostPort()).host;
+}
+
+bool is_loopback_host(std::string_view host) {
+  return is_loopback(parse_ip(host).value_or(Ip()));
+}
+
+Cidr Networks::primary() const {
+  return four ? *four : six.value_or(Cidr());
+}
+
+void Networks::set(const Cidr& range) {
+  (range.is_ip6() ? six : four) = Cidr(range.network(), range.prefix);
+}
+
 std::optional<Cidr> Networks::around(const Ip& address) const {
-  if (Cidr(four).contains(address)) return four;
+  if (four && four->contains(address)) return four;
   return six && six->contains(address) ? six : std::nullopt;
 }
 
 std::string Networks::text() const {
-  return six ? join({four.text(), ",", six->text()}) : four.text();
+  return four && six ? join({four->text(), ",", six->text()}) : primary().text();
 }
 
 std::optional<Networks> parse_networks(std::string_view text) {
   const size_t comma = text.find(',');
-  const std::optional<Cidr4> four = parse_cidr4(text.substr(0, comma));
-  if (!four) return std::nullopt;
-  if (comma == kNone) return Networks{*four, {}};
+  const std::optional<Cidr> first = parse_cidr(text.substr(0, comma));
+  if (!first) return std::nullopt;
+  if (comma == kNone) return first->is_ip6() ? Networks{{}, first} : Networks{first, {}};
   const std::optional<Cidr> six = parse_cidr(text.substr(comma + 1));
-  if (!six || !six->is_ip6()) return std::nullopt;
-  return Networks{*four, six};
+  if (first->is_ip6() || !six || !six->is_ip6()) return std::nullopt;
+  return Networks{first, six};
+}
+
+std::vector<Cidr> ranges_of(const Networks& networks) {
+  std::vector<Cidr> ranges;
+  if (networks.four) ranges.push_back(*networks.four);
+  if (networks.six) ranges.push_back(*networks.six);
+  return ranges;
 }
 
 }  // namespace coracle

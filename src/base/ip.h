@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace coracle {
 
@@ -57,13 +58,16 @@ class Ip {
   bool is_any() const;             // 0.0.0.0 or ::
   std::string_view bytes() const;  // 4 or 16, as in a packet
   const Bytes& mapped() const { return bytes_; }
-  std::string text() const;  // of IPv6 as RFC 5952 wants it
+  uint32_t low_bits() const;  // the last 32
+  std::string text() const;   // of IPv6 as RFC 5952 wants it
   friend constexpr auto operator<=>(const Ip&, const Ip&) = default;
 
  private:
   Bytes bytes_ = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0, 0, 0, 0};
 };
 
+Ip any_address(bool is_ip6);       // 0.0.0.0 or ::
+Ip loopback_address(bool is_ip6);  // 127.0.0.1 or ::1
 bool is_loopback(const Ip& ip);    // 127.0.0.0/8, ::1
 bool is_link_local(const Ip& ip);  // 169.254.0.0/16, fe80::/10
 
@@ -91,17 +95,33 @@ std::optional<Ip> parse_ip(std::string_view text);
 std::string_view ip_family(std::string_view address);  // "IPv4" or "IPv6", as the API says it
 // "192.0.2.1:80", "[2001:db8::1]:80" (RFC 3986, 3.2.2).
 std::string host_and_port(std::string_view host, std::string_view port);
+std::string host_and_port(std::string_view host, uint16_t port);
+// The reverse. The port is optional, and without it so are the brackets. An IPv6 address is
+// returned in its canonical form; other hosts are not checked.
+struct HostPort {
+  std::string host;
+  uint16_t port = 0;
+};
+std::optional<HostPort> parse_host_port(std::string_view text, uint16_t default_port);
+std::string host_of(std::string_view host_port);  // empty if that is malformed
+bool is_loopback_host(std::string_view host);     // false for a name
 std::optional<Cidr> parse_cidr(std::string_view text);
 
-// The networks of a cluster, as configuration writes them: "10.42.0.0/16", or of a cluster with two
+// The networks of a cluster, as configuration writes them: "10.42.0.0/16", "fd42::/48", or with two
 // families "10.42.0.0/16,fd42::/48". IPv4 comes first.
 struct Networks {
-  Cidr4 four;
+  std::optional<Cidr> four;
   std::optional<Cidr> six;
+  // Nodes, the API and the cluster DNS have their addresses in the family of this one.
+  Cidr primary() const;
+  bool is_ip6_only() const { return six && !four; }
+  const std::optional<Cidr>& of_family(bool is_ip6) const { return is_ip6 ? six : four; }
+  void set(const Cidr& range);  // replaces the one of its family, and clears the host bits
   std::optional<Cidr> around(const Ip& address) const;  // the one that the address lies in
   std::string text() const;
   friend bool operator==(const Networks&, const Networks&) = default;
 };
 std::optional<Networks> parse_networks(std::string_view text);
+std::vector<Cidr> ranges_of(const Networks& networks);  // the primary one first
 
 }  // namespace coracle

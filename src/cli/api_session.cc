@@ -2,6 +2,7 @@
 #include "cli/api_session.h"
 
 #include "base/bytes.h"
+#include "base/ip.h"
 #include "json/tree.h"
 
 namespace coracle::cli {
@@ -22,12 +23,9 @@ Result<port::Endpoint> server_endpoint(std::string_view url) {
     return fail(Code::kBadRequest, "kubeconfig: server is not an https:// URL");
   url.remove_prefix(kScheme.size());
   url = url.substr(0, url.find('/'));
-  const size_t colon = url.rfind(':');
-  const auto port = colon == std::string_view::npos ? std::optional<uint64_t>(443)
-                                                    : parse_unsigned(url.substr(colon + 1));
-  if (!port || *port > 65535)
-    return fail(Code::kBadRequest, "kubeconfig: invalid port in the server URL");
-  return port::Endpoint{std::string(url.substr(0, colon)), static_cast<uint16_t>(*port)};
+  const std::optional<HostPort> server = parse_host_port(url, 443);
+  if (!server) return fail(Code::kBadRequest, "kubeconfig: invalid host or port in the server URL");
+  return port::Endpoint{server->host, server->port};
 }
 
 }  // namespace

@@ -24,7 +24,7 @@ std::vector<Cidr> ranges_in_use(const Config& config, std::string_view member, s
       text = std::string((*root)[member].string(text));
   }
   const std::optional<Networks> networks = parse_networks(text);
-  return networks ? node::ranges_of(*networks) : std::vector<Cidr>();
+  return networks ? ranges_of(*networks) : std::vector<Cidr>();
 }
 
 }  // namespace

@@ -155,8 +155,8 @@ Result<> clean_kernel(port_linux::Machine& machine, const Config& config) {
   TRY(machine.links().remove_link(node::tunnel_link_name(config.bridge)));  // before its filter
   TRY(machine.packet_filter().remove().with("nftables"));
   if (const auto services = parse_networks(config.service_cidr)) {
-    TRY(machine.links().remove_route(services->four));
-    if (services->six) TRY(machine.links().remove_route(*services->six));
+    for (const Cidr& range : ranges_of(*services))
+      TRY(machine.links().remove_route(range));
   }
   for (const Cidr& route : TRY(machine.links().routes_via_gateways()))
     TRY(machine.links().remove_route(route));

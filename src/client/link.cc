@@ -6,6 +6,7 @@
 
 #include "base/backoff.h"
 #include "base/bytes.h"
+#include "base/ip.h"
 #include "base/log.h"
 #include "http/tls/tls_alert.h"
 
@@ -19,7 +20,7 @@ constexpr Duration kPauseFirst = milliseconds(500);  // after all servers were t
 constexpr Duration kPauseMax = seconds(15);
 
 std::string text_of(const port::Endpoint& server) {
-  return join({server.host, ":", std::to_string(server.port)});
+  return host_and_port(server.host, server.port);
 }
 
 bool same(const port::Endpoint& a, const port::Endpoint& b) {

@@ -156,7 +156,7 @@ void RemoteClient::learn_servers(const api::Object& slice) {
        split(node["metadata"]["annotations"][api::kServersAnnotation].string(), ','))
     hosts.insert(host);
   for (const std::string_view host : hosts) {
-    if (parse_ip4(host) && port > 0 && port < 65536)
+    if (parse_ip(host) && port > 0 && port < 65536)
       servers.push_back({std::string(host), static_cast<uint16_t>(port)});
   }
   if (servers.empty()) return;

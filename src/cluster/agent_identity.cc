@@ -91,18 +91,15 @@ Result<port::Endpoint> parse_server(std::string_view text) {
   constexpr std::string_view kScheme = "https://";
   std::string_view rest = text;
   if (rest.starts_with(kScheme)) rest.remove_prefix(kScheme.size());
-  const size_t colon = rest.find(':');
-  const auto port = colon == rest.npos ? std::optional<uint64_t>(api::kApiPort)
-                                       : parse_unsigned(rest.substr(colon + 1));
-  const std::string_view host = rest.substr(0, colon);
-  if (!parse_ip4(host) || !port || *port == 0 || *port > 65535)
+  const std::optional<HostPort> server = parse_host_port(rest, api::kApiPort);
+  if (!server || !parse_ip(server->host))
     return fail(Code::kBadRequest, join({"join: invalid server address \"", text,
                                          "\": use the form 192.0.2.1 or 192.0.2.1:6443"}));
-  return port::Endpoint{std::string(host), static_cast<uint16_t>(*port)};
+  return port::Endpoint{server->host, server->port};
 }
 
 std::string endpoint_text(const port::Endpoint& endpoint) {
-  return join({endpoint.host, ":", std::to_string(endpoint.port)});
+  return host_and_port(endpoint.host, endpoint.port);
 }
 
 }  // namespace coracle::cluster

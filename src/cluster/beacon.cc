@@ -48,7 +48,8 @@ Result<std::unique_ptr<Beacon>> Beacon::open(const BeaconOptions& options,
                                              BeaconListener& listener) {
   std::unique_ptr<Beacon> beacon(new Beacon(options, links, listener));
   const uint16_t port = options.member != 0 ? api::kMemberPort : uint16_t{0};
-  beacon->socket_ = TRY(network.bind({"0.0.0.0", port}, *beacon).with("beacon"));
+  beacon->socket_ =
+      TRY(network.bind({any_address(options.is_ip6).text(), port}, *beacon).with("beacon"));
   return beacon;
 }
 
@@ -67,6 +68,7 @@ std::vector<BroadcastAddress> broadcast_addresses(port::Links& links) {
   const auto addresses = links.addresses();
   if (!addresses) return found;
   for (const port::HostAddress& each : *addresses) {
+    if (each.address.is_ip6()) found.push_back({each.link, "ff02::1%" + each.link, each.address});
     const std::optional<Cidr4> own = each.address.cidr4();
     if (!own || is_loopback(own->address) || own->prefix > 30) continue;
     found.push_back({each.link, Ip4{own->address.value | ~own->mask()}.text(), *own});
@@ -76,8 +78,10 @@ std::vector<BroadcastAddress> broadcast_addresses(port::Links& links) {
 
 void Beacon::call() {
   for (const BroadcastAddress& each : broadcast_addresses(links_)) {
+    if (each.network.is_ip6() != options_.is_ip6) continue;
     if (const auto sent =
-            socket_->send(text(kCall, clusters_.front()), {each.address, api::kMemberPort});
+            socket_->send_from(each.network.address.text(), text(kCall, clusters_.front()),
+                               {each.address, api::kMemberPort});
         !sent)
       LOG(kDebug, "daemon: cannot send the discovery broadcast", kv("link", each.link),
           kv("error", sent.error().message));
@@ -87,14 +91,17 @@ void Beacon::call() {
 // The answer is broadcast, too: the asker may be new hardware, at an address for which this machine
 // still has the MAC address of the old one. Beyond a router, only a member's address is answered.
 void Beacon::pass_to_responder(std::string_view bytes, const port::Endpoint& from) {
-  const std::optional<Ip4> asker = parse_ip4(from.host);
+  const std::optional<Ip> asker = parse_ip(from.host);
   const std::string answer = asker ? responder_->respond(bytes, from) : std::string();
   if (answer.empty()) return;
   bool is_on_link = false;
   for (const BroadcastAddress& each : broadcast_addresses(links_)) {
-    if (!each.network.contains(*asker)) continue;
+    // DHCPv6 assigns addresses without the length of their network.
+    const Cidr network(each.network.address, std::min<uint8_t>(each.network.prefix, 64));
+    if (!network.contains(*asker)) continue;
     is_on_link = true;
-    static_cast<void>(socket_->send(answer, {each.address, from.port}));
+    static_cast<void>(
+        socket_->send_from(each.network.address.text(), answer, {each.address, from.port}));
   }
   if (!is_on_link && responder_->is_member_address(from.host))
     static_cast<void>(socket_->send(answer, from));

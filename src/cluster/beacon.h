@@ -34,10 +34,10 @@ class DatagramResponder {
 struct BroadcastAddress {
   std::string link;
   std::string address;
-  Cidr4 network;
+  Cidr network;  // with the address of this host
 };
 
-// One for each link: there may be no default route.
+// One for each address: there may be no default route. IPv6 uses the group of all nodes of a link.
 std::vector<BroadcastAddress> broadcast_addresses(port::Links& links);
 
 struct BeaconOptions {
@@ -46,6 +46,7 @@ struct BeaconOptions {
   uint64_t member = 0;  // of the store; 0: an agent, which is told of API ports
   uint16_t peer_port = 0;
   uint16_t api_port = 0;
+  bool is_ip6 = false;
 };
 
 class Beacon final : port::DatagramEvents {

@@ -71,7 +71,7 @@ bool is_fit(const Issuing& by,
   for (const std::string& name : wanted.dns_names) {
     if (std::ranges::find(facts->names, name) == facts->names.end()) return false;
   }
-  for (const Ip4 address : wanted.addresses) {
+  for (const Ip& address : wanted.addresses) {
     if (std::ranges::find(facts->names, address.text()) == facts->names.end()) return false;
   }
   return true;

@@ -44,7 +44,7 @@ struct Identity {
 struct IdentityOptions {
   std::string directory;
   std::vector<std::string> dns_names;  // of the API server
-  std::vector<Ip4> addresses;
+  std::vector<Ip> addresses;
   Duration life;  // of all certificates but the authority's
   Creation creation = Creation::kMissing;
 };

@@ -9,6 +9,7 @@
 #include "base/ip.h"
 #include "base/log.h"
 #include "cluster/damaged_file.h"
+#include "config/ip6_defaults.h"
 #include "port/may_exist.h"
 
 namespace coracle::cluster {
@@ -30,7 +31,7 @@ void take_option(std::string_view name, json::Node kept, std::string& own) {
   const auto all = options();
   const auto option =
       std::ranges::find_if(all, [&](const Option& each) { return each.name == name; });
-  if (own != cluster && own != option->otherwise)
+  if (own != cluster && own != option->otherwise && !is_ip6_default(own))
     LOG(kWarn, "cluster: option ignored: the cluster has another value", kv("option", name),
         kv("given", own), kv("used", cluster));
   own = std::string(cluster);
@@ -61,7 +62,7 @@ std::string contradiction(const api::State& state, const Config& config) {
   if (is_outside(api_ip, config.service_cidr))
     return join({"the Service kubernetes at ", api_ip, " is outside ", config.service_cidr});
   const std::string dns_ip = cluster_ip(state, "kube-system", "kube-dns");
-  if (!dns_ip.empty() && dns_ip != config.cluster_dns)
+  if (!dns_ip.empty() && parse_ip(dns_ip) != parse_ip(config.cluster_dns))
     return join({"the cluster's DNS is at ", dns_ip, ", not ", config.cluster_dns});
   std::string found;
   api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& node) {

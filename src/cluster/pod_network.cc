@@ -28,19 +28,18 @@ std::optional<Cidr> first_free(const Cidr& whole, const std::vector<Cidr>& taken
 }  // namespace
 
 std::optional<Networks> first_free_pod_network(const api::State& state, const Networks& cluster) {
-  std::vector<Cidr> taken4;
-  std::vector<Cidr> taken6;
+  std::vector<Cidr> taken;
   api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& node) {
-    json::Tree tree;
-    const std::optional<Networks> pods = api::pod_cidrs(node->parse(tree));
-    if (pods) taken4.emplace_back(pods->four);
-    if (pods && pods->six) taken6.push_back(*pods->six);
+    for (const Cidr& range : api::pod_ranges(*node))
+      taken.push_back(range);
   });
-  const std::optional<Cidr> part4 = first_free(cluster.four, taken4);
-  const std::optional<Cidr4> four = part4 ? part4->cidr4() : std::nullopt;
-  const std::optional<Cidr> six = cluster.six ? first_free(*cluster.six, taken6) : std::nullopt;
-  if (!four || (cluster.six && !six)) return std::nullopt;
-  return Networks{*four, six};
+  Networks parts;
+  for (const Cidr& whole : ranges_of(cluster)) {
+    const std::optional<Cidr> part = first_free(whole, taken);
+    if (!part) return std::nullopt;
+    parts.set(*part);
+  }
+  return parts;
 }
 
 }  // namespace coracle::cluster

@@ -180,7 +180,7 @@ std::string ServerRecords::names_text() const {
   for (const std::string& name : context_.options.dns_names) {
     if (name != options_.node_name) names.append(std::string_view(name));
   }
-  for (const Ip4 address : context_.options.addresses)
+  for (const Ip& address : context_.options.addresses)
     tree.root().array("addresses").append(std::string_view(address.text()));
   if (options_.is_agentless) tree.root().set(kAgentlessKey, true);
   return json::write(tree.root());

@@ -23,7 +23,7 @@ void AddressCheck::on_alarm(port::Timer&) {
   bool lacks_interface = !config_.node_interface.empty();
   bool lacks_vip_network = layout_.api_vip.has_value();
   for (const port::HostAddress& own : *addresses) {
-    if (own.address.is_ip6()) continue;
+    if (own.address.is_ip6() != layout_.node_ip.is_ip6()) continue;
     if (own.address.address == layout_.node_ip) lacks_ip = false;
     if (own.link == config_.node_interface) lacks_interface = false;
     if (layout_.api_vip && own.address.contains(*layout_.api_vip)) lacks_vip_network = false;
@@ -32,8 +32,8 @@ void AddressCheck::on_alarm(port::Timer&) {
     LOG(kWarn, "daemon: no interface has the address of node-ip; compare it with `ip address`",
         kv("address", layout_.node_ip.text()));
   if (lacks_interface)
-    LOG(kWarn, "daemon: node-interface is missing, down or without an IPv4 address",
-        kv("interface", config_.node_interface));
+    LOG(kWarn, "daemon: node-interface is missing, down or without an address",
+        kv("family", ip_family(layout_.node_ip.text())), kv("interface", config_.node_interface));
   if (lacks_vip_network)
     LOG(kWarn, "daemon: api-vip is in no network of this server, which therefore cannot hold it",
         kv("address", layout_.api_vip->text()));

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/ip.h"
 #include "json/tree.h"
 
 namespace coracle {
@@ -15,6 +16,10 @@ struct ClusterNetworks {
   std::string cluster_dns;
   std::string cluster_domain;
 };
+
+inline bool is_ip6_only(const ClusterNetworks& networks) {
+  return parse_networks(networks.cluster_cidr).value_or(Networks()).is_ip6_only();
+}
 
 // As the answer to joining says it, and files that keep it.
 inline void put_networks(json::Node to, const ClusterNetworks& networks) {

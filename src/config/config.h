@@ -26,6 +26,9 @@ struct Config : ClusterNetworks {
   std::string run_dir;
   std::string node_name;
   std::string node_ip;
+  std::vector<std::string> node_external_ip;
+  std::string advertise_address;
+  int64_t advertise_port = 0;
   std::string bind_address;
   int64_t port = 0;
   std::string write_kubeconfig;

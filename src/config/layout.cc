@@ -21,18 +21,89 @@ Result<Networks> networks(std::string_view option, const std::string& text) {
   const std::optional<Networks> parsed = parse_networks(text);
   if (!parsed)
     return fail(Code::kBadRequest, join({option, ": invalid value \"", text,
-                                         "\": expected an IPv4 CIDR, optionally followed by an "
-                                         "IPv6 CIDR, such as 10.42.0.0/16,fd42::/48"}));
-  Networks masked{{parsed->four.network(), parsed->four.prefix}, {}};
-  if (parsed->six) masked.six = Cidr{parsed->six->network(), parsed->six->prefix};
+                                         "\": expected one CIDR, or an IPv4 and then an IPv6 CIDR, "
+                                         "such as 10.42.0.0/16,fd42::/48"}));
+  Networks masked;
+  for (const Cidr& range : ranges_of(*parsed))
+    masked.set(range);
   return masked;
 }
 
-Result<Ip4> address(std::string_view option, const std::string& text) {
-  const auto parsed = parse_ip4(text);
+Result<Ip> address(std::string_view option, const std::string& text) {
+  const auto parsed = parse_ip(text);
   if (!parsed)
-    return fail(Code::kBadRequest, join({option, ": \"", text, "\" is not an IPv4 address"}));
+    return fail(Code::kBadRequest, join({option, ": \"", text, "\" is not an IP address"}));
   return *parsed;
+}
+
+Result<> check_primary_family(std::string_view option, const Ip& ip, const Layout& layout) {
+  if (ip.is_ip6() == layout.cluster_cidr.is_ip6_only()) return {};
+  return fail(Code::kBadRequest,
+              join({option, ": ", ip.text(), " must be an ", ip.is_ip6() ? "IPv4" : "IPv6",
+                    " address, because cluster-cidr is ", layout.cluster_cidr.text()}));
+}
+
+Result<> read_node_ip(const std::string& text, Layout& layout) {
+  const size_t comma = text.find(',');
+  layout.node_ip = TRY(address("node-ip", text.substr(0, comma)));
+  if (comma != std::string::npos) {
+    const std::optional<Ip> second = parse_ip(std::string_view(text).substr(comma + 1));
+    if (layout.node_ip.is_ip6() || !second || !second->is_ip6())
+      return fail(Code::kBadRequest,
+                  "node-ip: the second address must be IPv6, and the first IPv4");
+    if (layout.cluster_cidr.is_ip6_only())
+      layout.node_ip = *second;
+    else
+      layout.node_ip6 = second;
+  }
+  if (layout.node_ip.is_ip6() && !is_loopback(layout.node_ip) &&
+      !api::can_be_announced(layout.node_ip))
+    return fail(Code::kBadRequest, "node-ip: an IPv6 address must be global or unique local");
+  return check_primary_family("node-ip", layout.node_ip, layout);
+}
+
+// A socket at :: serves both families.
+Result<> read_bind_address(const Config& config, Layout& layout) {
+  Ip& bound = layout.bind_address;
+  bound = TRY(address("bind-address", config.bind_address));
+  if (bound.is_any() && layout.cluster_cidr.is_ip6_only()) bound = any_address(true);
+  if (bound.is_any() || is_loopback(bound)) return {};
+  return check_primary_family("bind-address", bound, layout);
+}
+
+Result<Ip> external_address(std::string_view option, std::string_view text, const Layout& layout) {
+  const Ip ip = TRY(address(option, std::string(trim(text))));
+  if (api::can_be_announced(ip) && !layout.cluster_cidr.around(ip) &&
+      !layout.service_cidr.around(ip))
+    return ip;
+  return fail(Code::kBadRequest, join({option, ": ", ip.text(),
+                                       " is not a unicast address outside the cluster's ranges"}));
+}
+
+// As in k3s, a server advertises its node-external-ip unless advertise-address is set.
+Result<> read_external_addresses(const Config& config, Layout& layout) {
+  std::vector<Ip>& all = layout.external_ips;
+  std::optional<Ip> outside;
+  for (const std::string& list : config.node_external_ip) {
+    for (const std::string_view each : split(list, ',')) {
+      const Ip ip = TRY(external_address("node-external-ip", each, layout));
+      if (std::ranges::count(all, ip) == 0) all.push_back(ip);
+      if (!outside && ip.is_ip6() == layout.node_ip.is_ip6()) outside = ip;
+    }
+  }
+  if (config.role == "agent") return {};
+  if (!config.advertise_address.empty()) {
+    outside = TRY(external_address("advertise-address", config.advertise_address, layout));
+    if (outside != layout.node_ip && std::ranges::count(all, *outside) == 0)
+      all.push_back(*outside);
+  }
+  const auto port =
+      config.advertise_port != 0 ? static_cast<uint16_t>(config.advertise_port) : layout.port;
+  if (!outside && port != layout.port)
+    return fail(Code::kBadRequest, "advertise-port: needs advertise-address or node-external-ip");
+  if (outside) layout.forwarded = host_and_port(outside->text(), port);
+  if (layout.forwarded == layout.advertised) layout.forwarded.clear();
+  return {};
 }
 
 Result<> find_node_ip(const Config& config, port::Disk& disk, port::Links& links, Layout& layout) {
@@ -43,21 +114,17 @@ Result<> find_node_ip(const Config& config, port::Disk& disk, port::Links& links
                                          "\": expected an interface of the host, such as eth0"}));
   if (!link.empty() && !config.node_ip.empty())
     return fail(Code::kBadRequest, "node-interface and node-ip exclude each other");
-  if (!config.node_ip.empty()) {
-    const size_t comma = config.node_ip.find(',');
-    layout.node_ip = TRY(address("node-ip", config.node_ip.substr(0, comma)));
-    if (comma == std::string::npos) return {};
-    layout.node_ip6 = parse_ip(std::string_view(config.node_ip).substr(comma + 1));
-    if (layout.node_ip6 && layout.node_ip6->is_ip6()) return {};
-    return fail(Code::kBadRequest, "node-ip: the second address must be IPv6");
-  }
+  if (!config.node_ip.empty()) return read_node_ip(config.node_ip, layout);
   const std::vector<port::HostAddress> addresses = TRY(links.addresses());
   layout.chosen_address = choose_node_address(config, disk, addresses);
   layout.node_ip = layout.chosen_address.address;
   // The server's certificate is also good at the uplink's address, if the node prefers its LAN.
-  if (link.empty() && !addresses.empty() && addresses.front().has_default_route) {
-    if (const std::optional<Ip4> uplink = addresses.front().address.address.ip4())
-      layout.server_addresses.push_back(*uplink);
+  for (const port::HostAddress& each : addresses) {
+    if (!link.empty() || !each.has_default_route ||
+        each.address.is_ip6() != layout.node_ip.is_ip6())
+      continue;
+    layout.server_addresses.push_back(each.address.address);
+    if (!each.address.is_ip6()) break;  // With IPv6, a global and a unique local one are usual.
   }
   return {};
 }
@@ -108,19 +175,35 @@ Result<> check_ip6(const Layout& layout) {
   return check_family(*pods, *node, *services);
 }
 
-Result<> check_networks(const Layout& layout) {
-  if (layout.node_cidr.four.prefix > 29)
+Result<> check_ip4(const Layout& layout) {
+  const std::optional<Cidr>& pods = layout.cluster_cidr.four;
+  const std::optional<Cidr>& node = layout.node_cidr.four;
+  const std::optional<Cidr>& services = layout.service_cidr.four;
+  if (!pods && !node && !services) return {};
+  if (!pods || !node || !services)
+    return fail(
+        Code::kBadRequest,
+        join({!pods       ? "cluster-cidr"
+              : !services ? "service-cidr"
+                          : "node-cidr",
+              " lacks an IPv4 network: add one before a comma, or remove IPv4 from all networks"}));
+  if (node->prefix > 29)
     return fail(Code::kBadRequest, "node-cidr: the network must be /29 or larger");
-  TRY(check_family(layout.cluster_cidr.four, layout.node_cidr.four, layout.service_cidr.four));
-  if (!layout.service_cidr.four.contains(layout.cluster_dns))
+  return check_family(*pods, *node, *services);
+}
+
+Result<> check_networks(const Layout& layout) {
+  TRY(check_ip4(layout));
+  if (!layout.service_cidr.primary().contains(layout.cluster_dns))
     return fail(Code::kBadRequest, join({"cluster-dns must be within service-cidr: change it from ",
                                          layout.cluster_dns.text(), " to an address in ",
-                                         layout.service_cidr.four.text()}));
+                                         layout.service_cidr.primary().text()}));
   return check_ip6(layout);
 }
 
 Result<> check_api_vip(const Layout& layout) {
   if (!layout.api_vip) return {};
+  TRY(check_primary_family("api-vip", *layout.api_vip, layout));
   if (is_loopback(layout.bind_address))
     return fail(Code::kBadRequest, "api-vip: not possible with a bind-address on loopback");
   if (layout.api_vip == layout.node_ip || layout.cluster_cidr.around(*layout.api_vip) ||
@@ -134,8 +217,9 @@ Result<> check_api_vip(const Layout& layout) {
 
 // The first part of the cluster's networks.
 Networks first_part(const Networks& cluster) {
-  Networks part{{cluster.four.address, api::node_prefix(cluster.four)}, {}};
-  if (cluster.six) part.six = Cidr{cluster.six->address, api::node_prefix(*cluster.six)};
+  Networks part;
+  for (const Cidr& range : ranges_of(cluster))
+    part.set({range.address, api::node_prefix(range)});
   return part;
 }
 
@@ -146,20 +230,23 @@ void name_server(const Config& config, Layout& layout) {
                          "kubernetes.default",
                          "kubernetes.default.svc",
                          join({"kubernetes.default.svc.", config.cluster_domain})};
-  layout.server_addresses.insert(layout.server_addresses.end(),
-                                 {Ip4{0x7F000001}, layout.node_ip, layout.gateway(),
-                                  Ip4{layout.service_cidr.four.address.value + 1}});
-  if (layout.bind_address.value != 0) layout.server_addresses.push_back(layout.bind_address);
+  layout.server_addresses.insert(
+      layout.server_addresses.end(),
+      {Ip4{0x7F000001}, layout.node_ip, layout.gateway(), layout.service_cidr.primary().nth(1)});
+  if (layout.node_ip.is_ip6()) layout.server_addresses.push_back(loopback_address(true));
+  for (const Ip& each : layout.external_ips)
+    layout.server_addresses.push_back(each);
+  if (!layout.bind_address.is_any()) layout.server_addresses.push_back(layout.bind_address);
   if (layout.api_vip) layout.server_addresses.push_back(*layout.api_vip);
   for (const std::string& extra : config.tls_san) {
     for (const std::string_view each : split(extra, ',')) {
-      if (const auto ip = parse_ip4(each))
+      if (const auto ip = parse_ip(each))
         layout.server_addresses.push_back(*ip);
       else
         layout.server_names.emplace_back(each);
     }
   }
-  std::vector<Ip4>& all = layout.server_addresses;
+  std::vector<Ip>& all = layout.server_addresses;
   sort(all);
   all.erase(std::unique(all.begin(), all.end()), all.end());
 }
@@ -179,9 +266,9 @@ Result<std::string> find_node_name(const Config& config, port::Disk& disk) {
   return name;
 }
 
-Result<std::optional<Ip4>> parse_api_vip(const Config& config) {
-  if (config.api_vip.empty()) return std::optional<Ip4>();
-  const Ip4 vip = TRY(address("api-vip", config.api_vip));
+Result<std::optional<Ip>> parse_api_vip(const Config& config) {
+  if (config.api_vip.empty()) return std::optional<Ip>();
+  const Ip vip = TRY(address("api-vip", config.api_vip));
   if (api::can_be_announced(vip)) return std::optional(vip);
   return fail(Code::kBadRequest,
               join({"api-vip: ", vip.text(), " is not a unicast address of a LAN"}));
@@ -195,8 +282,8 @@ Result<> replace_api_vip(const Config& config, Layout& layout) {
 }
 
 Result<std::string> api_vip_url(const Config& config) {
-  const std::optional<Ip4> vip = TRY(parse_api_vip(config));
-  return vip ? join({"https://", vip->text(), ":", std::to_string(config.port)}) : std::string();
+  const std::optional<Ip> vip = TRY(parse_api_vip(config));
+  return vip ? "https://" + host_and_port(vip->text(), std::to_string(config.port)) : std::string();
 }
 
 Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links) {
@@ -209,8 +296,6 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
                                          "\": use the absolute path of a directory"}));
   TRY(node::parse_thresholds(config.eviction_hard).with("eviction-hard"));
   TRY(node::parse_runtime_endpoint(config.container_runtime_endpoint));
-  TRY(find_node_ip(config, disk, links, layout));
-  layout.bind_address = TRY(address("bind-address", config.bind_address));
   layout.port = static_cast<uint16_t>(config.port);
   layout.cluster_cidr = TRY(networks("cluster-cidr", config.cluster_cidr));
   layout.node_cidr = config.node_cidr.empty() ? first_part(layout.cluster_cidr)
@@ -218,23 +303,25 @@ Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& 
   layout.service_cidr = TRY(networks("service-cidr", config.service_cidr));
   layout.cluster_dns = TRY(address("cluster-dns", config.cluster_dns));
   TRY(check_networks(layout));
+  TRY(find_node_ip(config, disk, links, layout));
+  TRY(read_bind_address(config, layout));
   layout.api_vip = TRY(parse_api_vip(config));
   TRY(check_api_vip(layout));
   layout.listen_addresses = {layout.bind_address};
-  Ip4 reached_at = layout.node_ip;
+  Ip reached_at = layout.node_ip;
   if (is_loopback(layout.bind_address)) {
     // Nobody outside may reach the API; pods still do, at their gateway.
     layout.listen_addresses.push_back(layout.gateway());
     reached_at = layout.gateway();
-  } else if (layout.bind_address.value != 0) {
+  } else if (!layout.bind_address.is_any()) {
     reached_at = layout.bind_address;
   }
-  const std::string port = std::to_string(layout.port);
   // Without an address, the node's Pods still reach the API at their gateway.
   layout.advertised =
-      join({(is_loopback(reached_at) ? layout.gateway() : reached_at).text(), ":", port});
-  const Ip4 people = is_loopback(layout.bind_address) ? layout.bind_address : reached_at;
-  layout.local_url = join({"https://", people.text(), ":", port});
+      host_and_port((is_loopback(reached_at) ? layout.gateway() : reached_at).text(), layout.port);
+  const Ip people = is_loopback(layout.bind_address) ? layout.bind_address : reached_at;
+  layout.local_url = "https://" + host_and_port(people.text(), layout.port);
+  TRY(read_external_addresses(config, layout));
   name_server(config, layout);
   return layout;
 }
@@ -249,13 +336,16 @@ Result<> check_new_ranges(const Config& config,
   const port::NetworkState state = TRY(host.read_state());
   for (const auto& [option, networks] : {std::pair{"cluster-cidr", &layout.cluster_cidr},
                                          std::pair{"service-cidr", &layout.service_cidr}}) {
-    for (const Cidr& range : node::ranges_of(*networks)) {
+    for (const Cidr& range : ranges_of(*networks)) {
       const std::optional<node::Overlap> overlap = node::find_overlap(state, config.bridge, range);
       if (!overlap || !overlap->cuts_host_off) continue;
-      return fail(Code::kBadRequest,
-                  join({option, ": ", range.text(), " overlaps ", overlap->text,
-                        "; choose other ranges, such as cluster-cidr 172.20.0.0/16, service-cidr "
-                        "172.21.0.0/16 and cluster-dns 172.21.0.10"}));
+      return fail(
+          Code::kBadRequest,
+          join({option, ": ", range.text(), " overlaps ", overlap->text,
+                "; choose other ranges, such as cluster-cidr ",
+                layout.cluster_cidr.is_ip6_only()
+                    ? "fd52::/48 and service-cidr fd53::/112"
+                    : "172.20.0.0/16, service-cidr 172.21.0.0/16 and cluster-dns 172.21.0.10"}));
     }
   }
   return {};

@@ -21,22 +21,24 @@ class HostNetwork;
 
 struct Layout {
   std::string node_name;
-  Ip4 node_ip;
-  NodeAddress chosen_address;  // how node_ip was found, unless --node-ip names it
-  std::optional<Ip> node_ip6;  // if --node-ip says so; the node agent looks for one otherwise
-  Ip4 bind_address;
+  Ip node_ip;                    // in the family of cluster_cidr.primary()
+  NodeAddress chosen_address;    // how node_ip was found, unless --node-ip names it
+  std::optional<Ip> node_ip6;    // of dual stack, if --node-ip names it
+  std::vector<Ip> external_ips;  // those of the Node's status
+  Ip bind_address;
   uint16_t port = 0;
   Networks cluster_cidr;
   Networks node_cidr;
   Networks service_cidr;
-  Ip4 gateway() const { return {node_cidr.four.address.value + 1}; }  // of the pods on this node
-  Ip4 cluster_dns;
+  Ip gateway() const { return node_cidr.primary().nth(1); }  // of the pods on this node
+  Ip cluster_dns;
   std::string advertised;  // "host:port" that pods and nodes reach the API at
+  std::string forwarded;   // "host:port" that leads to `advertised` from outside; may be empty
   std::string local_url;   // https URL for people on this machine
-  std::optional<Ip4> api_vip;
-  std::vector<Ip4> listen_addresses;
+  std::optional<Ip> api_vip;
+  std::vector<Ip> listen_addresses;
   std::vector<std::string> server_names;  // DNS names in the server certificate
-  std::vector<Ip4> server_addresses;      // addresses in it
+  std::vector<Ip> server_addresses;       // addresses in it
 };
 
 Result<Layout> make_layout(const Config& config, port::Disk& disk, port::Links& links);
@@ -47,7 +49,7 @@ Result<> check_new_ranges(const Config& config,
                           port::Disk& disk,
                           port::HostNetwork& host);
 
-Result<std::optional<Ip4>> parse_api_vip(const Config& config);
+Result<std::optional<Ip>> parse_api_vip(const Config& config);
 Result<> replace_api_vip(const Config& config, Layout& layout);
 Result<std::string> api_vip_url(const Config& config);  // empty without the option
 

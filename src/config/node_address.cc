@@ -34,6 +34,7 @@ bool is_container_link(std::string_view name) {
 
 // A carrier's network is wide, and says nothing about who is a neighbour.
 Reach reach_of(const port::HostAddress& own, bool is_modem, const Ip& peer) {
+  if (peer.is_ip6() != own.address.is_ip6()) return Reach::kNone;
   if (peer == own.address.address || is_container_link(own.link)) return Reach::kNone;
   if (own.address.contains(peer) && !is_modem) return Reach::kOnLink;
   const bool is_routed = std::ranges::any_of(own.routes, [&](const Cidr& route) {
@@ -43,11 +44,15 @@ Reach reach_of(const port::HostAddress& own, bool is_modem, const Ip& peer) {
   return own.has_default_route ? Reach::kByDefaultRoute : Reach::kNone;
 }
 
-bool is_candidate(const Config& config, const port::HostAddress& each) {
-  if (each.address.is_ip6() || is_loopback(each.address.address)) return false;
+bool is_eligible(const Config& config, const port::HostAddress& each) {
+  if (is_loopback(each.address.address)) return false;
   if (!config.node_interface.empty()) return each.link == config.node_interface;
   return each.link != config.bridge && each.link != "lo" &&
          !node::has_any_prefix(each.link, node::pod_link_prefixes(config.bridge));
+}
+
+bool is_candidate(const Config& config, const port::HostAddress& each) {
+  return each.address.is_ip6() == is_ip6_only(config) && is_eligible(config, each);
 }
 
 std::string address_path(const Config& config) {
@@ -63,16 +68,36 @@ std::string remembered_line(const Config& config, port::Disk& disk) {
   return text ? *text : std::string();
 }
 
-// The best way to a server of --join. Names are not looked up.
-Reach reach_of_join(const Config& config, const port::HostAddress& own, bool is_modem) {
-  Reach best = Reach::kNone;
+// Names are not looked up.
+std::vector<Ip> join_ips(const Config& config) {
+  std::vector<Ip> all;
   for (std::string_view server : split(config.join, ',')) {
     server = trim(server);
     if (server.starts_with("https://")) server.remove_prefix(8);
-    const std::optional<Ip4> peer = parse_ip4(server.substr(0, server.find_first_of(":/")));
-    if (peer) best = std::max(best, reach_of(own, is_modem, *peer));
+    if (const std::optional<Ip> peer = parse_ip(host_of(server.substr(0, server.find('/')))))
+      all.push_back(*peer);
   }
+  return all;
+}
+
+// The best way to a server of --join.
+Reach reach_of_join(const Config& config, const port::HostAddress& own, bool is_modem) {
+  Reach best = Reach::kNone;
+  for (const Ip& peer : join_ips(config))
+    best = std::max(best, reach_of(own, is_modem, peer));
   return best;
+}
+
+bool is_unique_local(const Ip& address) {
+  return Cidr(Ip(Ip::Bytes{0xfc}), 7).contains(address);
+}
+
+// Of two IPv6 addresses with the same rank, whose order in the kernel changes from boot to boot. A
+// unique local one outlasts the provider's prefix, but does not reach a server's global address.
+bool is_better_ip6(const Config& config, const Ip& a, const Ip& b) {
+  if (is_unique_local(a) == is_unique_local(b)) return a < b;
+  return is_unique_local(a) ==
+         (config.join.empty() || std::ranges::any_of(join_ips(config), is_unique_local));
 }
 
 AddressRank rank_of(const Config& config,
@@ -107,7 +132,7 @@ std::vector<Peer> peers_of(const api::State& state, std::string_view own_name) {
     const Result<json::Node> addresses = tree.parse(addresses_text(*node));
     if (!addresses || node->name() == own_name) return;
     for (const json::Node each : *addresses) {
-      const std::optional<Ip4> address = parse_ip4(each["address"].string());
+      const std::optional<Ip> address = parse_ip(each["address"].string());
       if (address && !is_loopback(*address) && each["type"].string() == "InternalIP")
         peers.push_back({*address, node->name() < own_name});
     }
@@ -120,10 +145,13 @@ NodeAddress best_address(const Config& config,
                          std::string_view remembered,
                          const std::vector<port::HostAddress>& addresses) {
   NodeAddress best;
+  best.address = loopback_address(is_ip6_only(config));
   for (const port::HostAddress& each : addresses) {
     if (!is_candidate(config, each)) continue;
     const AddressRank rank = rank_of(config, remembered, each, is_modem_link(disk, each.link));
-    if (rank > best.rank) best = {*each.address.address.ip4(), each.link, rank};
+    const bool wins_tie = rank == best.rank && each.address.is_ip6() &&
+                          is_better_ip6(config, each.address.address, best.address);
+    if (rank > best.rank || wins_tie) best = {each.address.address, each.link, rank};
   }
   return best;
 }
@@ -134,6 +162,18 @@ NodeAddress choose_node_address(const Config& config,
                                 port::Disk& disk,
                                 const std::vector<port::HostAddress>& addresses) {
   return best_address(config, disk, remembered_line(config, disk), addresses);
+}
+
+bool has_only_ip6(const Config& config, port::Disk& disk, port::Links& links) {
+  const Result<std::vector<port::HostAddress>> addresses = links.addresses();
+  if (!addresses) return false;
+  bool has[2] = {};  // IPv4, IPv6
+  for (const port::HostAddress& each : *addresses) {
+    if (is_eligible(config, each) &&
+        rank_of(config, {}, each, is_modem_link(disk, each.link)) > AddressRank::kPrivate)
+      has[each.address.is_ip6()] = true;
+  }
+  return has[1] && !has[0];
 }
 
 AddressWatch::AddressWatch(const Context& context, std::string node_name, NodeAddress current)

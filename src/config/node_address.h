@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Which of the host's IPv4 addresses is the node's. The choice at a start depends only on the
-// options, the host's addresses, and <data-dir>/node-address, which names the address that last
-// reached the other nodes. AddressWatch keeps that file, and says when a start would choose better.
+// Which of the host's addresses in the cluster's primary family is the node's. The choice at a
+// start depends only on the options, the host's addresses, and <data-dir>/node-address, which names
+// the address that last reached the other nodes. AddressWatch keeps that file, and says when a
+// start would choose better.
 #pragma once
 
 #include <memory>
@@ -32,7 +33,7 @@ enum class AddressRank : uint8_t {
 };
 
 struct NodeAddress {
-  Ip4 address{0x7f000001};  // loopback while the host has no other
+  Ip address = Ip4{0x7f000001};  // loopback while the host has no other
   std::string link;
   AddressRank rank = AddressRank::kNone;
 };
@@ -40,6 +41,10 @@ struct NodeAddress {
 NodeAddress choose_node_address(const Config& config,
                                 port::Disk& disk,
                                 const std::vector<port::HostAddress>& addresses);
+
+// Whether the host has an IPv6 address for a node, and of IPv4 at most link-local ones and those of
+// container bridges.
+bool has_only_ip6(const Config& config, port::Disk& disk, port::Links& links);
 
 class AddressWatch final : port::Alarm {
  public:

@@ -172,11 +172,14 @@ constexpr Option kOptions[] = {
         .computed_default(
             "the host name at the first start, with a unique suffix if it is generic or taken")
         .help("name of this node"),
-    OptionRow("node-ip", "IPV4[,IPV6]", &Config::node_ip)
+    OptionRow("node-ip", "IP[,IPV6]", &Config::node_ip)
         .of(kDaemons | kKubeconfig)
         .computed_default(
             "the address that reaches the other nodes, else that of the default route")
         .help("IP address of this node, or one of each family"),
+    OptionRow("node-external-ip", "IP", &Config::node_external_ip)
+        .of(kDaemons)
+        .help("address of this node outside its NAT; the Node's ExternalIP"),
     OptionRow("node-interface", "NAME", &Config::node_interface)
         .of(kDaemons | kKubeconfig)
         .help("network interface whose address is the node's; instead of node-ip"),
@@ -197,7 +200,7 @@ constexpr Option kOptions[] = {
         .computed_default("30s")
         .help("time that Pods have to exit at a shutdown and with `coracle stop`; at most 10m"),
 
-    OptionRow("bind-address", "IPV4", &Config::bind_address)
+    OptionRow("bind-address", "IP", &Config::bind_address)
         .begins_group("API server")
         .of(kDaemons)
         .default_value("0.0.0.0")
@@ -207,7 +210,16 @@ constexpr Option kOptions[] = {
         .default_value("6443")
         .range(1, 65535)
         .help("TCP port of the API"),
-    OptionRow("api-vip", "IPV4", &Config::api_vip)
+    OptionRow("advertise-address", "IP", &Config::advertise_address)
+        .of(kServer)
+        .computed_default("node-external-ip")
+        .help("outside address that is forwarded to this server's API"),
+    OptionRow("advertise-port", "PORT", &Config::advertise_port)
+        .of(kServer)
+        .default_value("0")
+        .range(0, 65535)
+        .help("TCP port at advertise-address; 0 means the same as port"),
+    OptionRow("api-vip", "IP", &Config::api_vip)
         .of(kServer | kKubeconfig)
         .help("free address of the servers' LAN at which a healthy server serves the API; a "
               "cluster setting"),
@@ -369,7 +381,7 @@ constexpr Option kOptions[] = {
         .range(0, 65535)
         .help("TCP port of /healthz for external load balancers; 0 turns it off"),
 
-    OptionRow("cluster-dns", "IPV4", &Config::cluster_dns)
+    OptionRow("cluster-dns", "IP", &Config::cluster_dns)
         .begins_group("DNS")
         .of(kDaemons)
         .default_value("10.43.0.10")

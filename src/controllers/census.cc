@@ -165,7 +165,8 @@ Census::Node Census::read(const api::Object& stored) {
     else if (ip)
       node.address = *ip->ip4();
   }
-  const bool reachable = node.address.value != 0 && !is_loopback(node.address);
+  const Ip primary = node.address.value != 0 ? node.address : node.address6.value_or(Ip());
+  const bool reachable = !primary.is_any() && !is_loopback(primary);
   node.balances =
       node.ready && reachable && !object["metadata"]["labels"][api::kExcludedFromBalancers];
   for (const json::Node taint : object["spec"]["taints"]) {

@@ -101,7 +101,7 @@ Result<> NodeNetwork::start(api::Client& node_client,
                                    machine_.budget()},
       proxy::HealthOptions{
           layout_.node_name,
-          {config_.bind_address, static_cast<uint16_t>(config_.proxy_health_port)}});
+          {layout_.bind_address.text(), static_cast<uint16_t>(config_.proxy_health_port)}});
   pool_reporter_ = std::make_unique<proxy::VipReporter>(node_client, clock, layout_.node_name,
                                                         api::kPoolAddressesAnnotation);
   pool_ = std::make_unique<proxy::PoolAnnouncer>(

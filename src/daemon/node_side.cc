@@ -59,7 +59,8 @@ Result<> NodeSide::choose_runtime() {
 // A kernel without IPv6 serves what its cluster has of IPv4.
 Layout NodeSide::as_served(const Layout& layout) const {
   Layout served = layout;
-  if (layout.cluster_cidr.six && !machine_.disk().stat("/proc/sys/net/ipv6/conf/all/forwarding")) {
+  if (layout.cluster_cidr.four && layout.cluster_cidr.six &&
+      !machine_.disk().stat("/proc/sys/net/ipv6/conf/all/forwarding")) {
     for (Networks* each : {&served.cluster_cidr, &served.node_cidr, &served.service_cidr})
       each->six.reset();
     served.node_ip6.reset();
@@ -133,7 +134,7 @@ void NodeSide::start_static_pods(const Layout& layout, api::Client& client) {
       node::StaticPods::Options{
           {config_.pod_manifest_path, node_name_, apiserver::referenced_resource},
           config_.data_dir,
-          join({layout.node_cidr.four.text(), " ", layout.cluster_dns.text()})});
+          join({layout.node_cidr.primary().text(), " ", layout.cluster_dns.text()})});
 }
 
 void NodeSide::on_static_pod_problem(std::string_view reason, const std::string& message) {
@@ -172,6 +173,7 @@ Result<node::AgentOptions> NodeSide::options(const Layout& layout, NodeRole role
   options.network = network_.get();
   options.node_ip = layout.node_ip.text();
   if (layout.node_ip6) options.node_ip += "," + layout.node_ip6->text();
+  options.external_ips = layout.external_ips;
   options.runtime_version = runtime_version_;
   options.taints = TRY(node_taints_json(config_.node_taint));
   options.is_confirmed = role.is_confirmed;

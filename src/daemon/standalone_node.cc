@@ -19,9 +19,11 @@ namespace {
 constexpr Duration kJoinPatience = seconds(2);  // a server that is there has answered by then
 
 Config with_provisional_networks(Config config) {
-  config.cluster_cidr = config.node_cidr = node::kProvisionalPodRange.text();
-  config.service_cidr = "198.18.1.0/24";
-  config.cluster_dns = "198.18.1.10";
+  const bool is_ip6 = is_ip6_only(config);
+  config.cluster_cidr = config.node_cidr =
+      (is_ip6 ? node::kProvisionalPodRange6 : node::kProvisionalPodRange).text();
+  config.service_cidr = is_ip6 ? "2001:2:0:1::/112" : "198.18.1.0/24";
+  config.cluster_dns = is_ip6 ? "2001:2:0:1::a" : "198.18.1.10";
   config.api_vip.clear();
   return config;
 }

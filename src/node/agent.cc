@@ -138,8 +138,7 @@ bool Agent::is_renewing_tokens() const {
 // stays as long as a link has it.
 void Agent::find_ip6() {
   constexpr char kComma = ',';
-  if (!node_.options.pod_cidr.six || node_.options.node_ip.find(kComma) != std::string::npos)
-    return;
+  if (!node_.options.pod_cidr.six || ip_family(node_.options.node_ip) == "IPv6") return;
   const Result<std::vector<port::HostAddress>> addresses = node_.ports.links.addresses();
   if (!addresses) return;
   const std::string four = node_.node_ip.substr(0, node_.node_ip.find(kComma));

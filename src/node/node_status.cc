@@ -158,6 +158,8 @@ json::Node make_node_status(json::Tree& tree, json::Node stored, const NodeFacts
   for (const std::string_view ip : split(facts.node_ip, ',')) {
     if (!ip.empty()) add_address("InternalIP", ip);
   }
+  for (const Ip& ip : facts.options.external_ips)
+    add_address("ExternalIP", ip.text());
   add_address("Hostname", facts.options.node_name);
   put_resources(status, facts);
   status.remove("conditions");

@@ -43,9 +43,10 @@ struct AgentOptions {
   std::string cluster_domain = "cluster.local";
   std::string resolv_conf = "/etc/resolv.conf";
   PodNetwork* network = nullptr;  // outlives the agent; null: the agent only sets up the bridge
-  // "192.0.2.1" or "192.0.2.1,2001:db8::1"; empty: the first address of port::Links. One that names
-  // no IPv6 address gets the first that the links have, if pods have some, too.
+  // One address, or "192.0.2.1,2001:db8::1"; empty: the first address of port::Links. One that
+  // names no IPv6 address gets the first that the links have, if pods have some, too.
   std::string node_ip;
+  std::vector<Ip> external_ips;
   Devices* devices = nullptr;              // outlives the agent; null: containers get none
   std::string runtime_version;             // of crun: "1.8.1"
   std::shared_ptr<port::Runtime> runtime;  // Jobs share it. Null: it has every feature

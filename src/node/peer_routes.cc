@@ -55,14 +55,14 @@ PeerRoutes::Peer PeerRoutes::read_peer(const api::Object& object) const {
   peer.is_behind_nat = api::is_behind_nat(node);
   const std::optional<Networks> part = api::pod_cidrs(node);
   if (!part) return peer;
-  if (Cidr(pods_.four).contains(Cidr(part->four)))
-    peer.pods4 = Cidr4{part->four.network(), part->four.prefix};
-  if (pods_.six && part->six && pods_.six->contains(*part->six))
-    peer.pods6 = Cidr(part->six->network(), part->six->prefix);
+  for (const Cidr& range : ranges_of(*part)) {
+    const std::optional<Cidr>& whole = pods_.of_family(range.is_ip6());
+    if (whole && whole->contains(range)) peer.pods.set(range);
+  }
   for (const json::Node each : node["status"]["addresses"]) {
     const std::optional<Ip> address = parse_ip(each["address"].string());
     if (each["type"].string() != "InternalIP" || !address || is_loopback(*address)) continue;
-    if (!peer.address4) peer.address4 = address->ip4();  // of several addresses the first one
+    if (!peer.address4 && !address->is_ip6()) peer.address4 = address;  // the first of several
     if (!peer.address6 && address->is_ip6() && !is_link_local(*address)) peer.address6 = address;
   }
   return peer;
@@ -91,7 +91,7 @@ bool PeerRoutes::is_of_host(const Cidr& part) const {
 std::string PeerRoutes::problem() const {
   if (!tunnel_failure_.empty()) return tunnel_failure_;
   for (const auto& [part, error] : failures_) {
-    if (!part.is_ip6()) return error;
+    if (part.is_ip6() == pods_.is_ip6_only()) return error;
   }
   return {};
 }
@@ -111,10 +111,12 @@ void PeerRoutes::look(std::vector<Ip> host_addresses) {
 std::vector<port::TunnelPeer> PeerRoutes::tunnel_candidates() const {
   std::vector<port::TunnelPeer> candidates;
   for (const auto& [name, peer] : peers_) {
-    if (is_behind_nat_ || peer.is_behind_nat || !peer.pods4 || !peer.address4) continue;
-    if (is_of_host(*peer.pods4) || pods_.four.contains(*peer.address4)) continue;
-    const bool has_six = peer.pods6 && !is_of_host(*peer.pods6);
-    candidates.push_back({*peer.address4, {*peer.pods4, has_six ? peer.pods6 : std::nullopt}});
+    const std::optional<Cidr>& range = peer.pods.of_family(pods_.is_ip6_only());
+    const std::optional<Ip>& address = pods_.is_ip6_only() ? peer.address6 : peer.address4;
+    if (is_behind_nat_ || peer.is_behind_nat || !range || !address) continue;
+    if (is_of_host(*range) || pods_.around(*address)) continue;
+    candidates.push_back({*address, peer.pods});
+    if (peer.pods.six && is_of_host(*peer.pods.six)) candidates.back().pods.six.reset();
   }
   return candidates;
 }
@@ -124,12 +126,12 @@ std::map<Cidr, PeerRoutes::Direct> PeerRoutes::direct_routes(
   std::map<Cidr, Direct> routes;
   for (const auto& [name, peer] : peers_) {
     const bool crosses_nat = is_behind_nat_ || peer.is_behind_nat;
-    if (peer.pods4 && peer.address4) routes[*peer.pods4] = {*peer.address4, crosses_nat};
-    if (peer.pods6 && peer.address6) routes[*peer.pods6] = {*peer.address6, crosses_nat};
+    if (peer.pods.four && peer.address4) routes[*peer.pods.four] = {*peer.address4, crosses_nat};
+    if (peer.pods.six && peer.address6) routes[*peer.pods.six] = {*peer.address6, crosses_nat};
   }
   for (const port::TunnelPeer& peer : in_tunnel) {
-    routes.erase(peer.pods.four);
-    if (peer.pods.six) routes.erase(*peer.pods.six);
+    for (const Cidr& range : ranges_of(peer.pods))
+      routes.erase(range);
   }
   return routes;
 }

@@ -32,13 +32,13 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   // Links, addresses or routes have changed: makes those routes that are missing. A Pod range that
   // holds one of `host_addresses` gets none.
   void look(std::vector<Ip> host_addresses = {});
-  std::string problem() const;  // with the tunnel or a route of IPv4; empty: there is none
+  std::string problem()
+      const;  // with the tunnel or a route of the primary family; empty: there is none
 
  private:
   struct Peer {
-    std::optional<Cidr4> pods4;
-    std::optional<Cidr> pods6;
-    std::optional<Ip4> address4;
+    Networks pods;
+    std::optional<Ip> address4;
     std::optional<Ip> address6;
     bool is_behind_nat = false;
     friend bool operator==(const Peer&, const Peer&) = default;

@@ -92,7 +92,7 @@ Result<streams::Agent> PodLogRouter::find(const std::string& node) const {
   std::string address;
   if (object) address = std::string(cluster::internal_ip(object->parse(tree)));
   if (node == options_.node_name && !options_.address.empty()) address = options_.address;
-  if (!parse_ip4(address))
+  if (!parse_ip(address))
     return fail(Code::kUnavailable, join({"node \"", node, "\" has no known address"}));
   const api::NodeRecord record = TRY(api::find_node_record(state_, node));
   if (record.is_revoked())

@@ -63,21 +63,13 @@ std::string extension(std::string_view type, Criticality criticality, std::strin
                         der::element(der::kOctetString, value)});
 }
 
-// The address in network byte order.
-std::string address_bytes(Ip4 ip) {
-  std::string bytes;
-  for (int shift = 24; shift >= 0; shift -= 8)
-    bytes += static_cast<char>(ip.value >> shift);
-  return bytes;
-}
-
 std::string alternative_names(const CertificateOptions& options) {
   if (!options.alternative_names.empty()) return options.alternative_names;
   std::string names;
   for (const std::string& each : options.dns_names)
     names += der::element(kSanDns, each);
-  for (Ip4 each : options.addresses)
-    names += der::element(kSanAddress, address_bytes(each));
+  for (const Ip& each : options.addresses)
+    names += der::element(kSanAddress, each.bytes());
   return names.empty() ? names : der::element(der::kSequence, names);
 }
 
@@ -191,11 +183,8 @@ void read_names(const mbedtls_x509_crt& crt, std::vector<std::string>& names) {
   for (const auto* each = &crt.subject_alt_names; each != nullptr; each = each->next) {
     const std::string_view value = view(each->buf);
     if (each->buf.tag == kSanDns) names.emplace_back(value);
-    if (each->buf.tag != kSanAddress || value.size() != 4) continue;
-    uint32_t address = 0;
-    for (char c : value)
-      address = address << 8 | static_cast<uint8_t>(c);
-    names.push_back(Ip4{address}.text());
+    const std::optional<Ip> address = Ip::of(value);
+    if (each->buf.tag == kSanAddress && address) names.push_back(address->text());
   }
 }
 

@@ -23,7 +23,7 @@ struct CertificateOptions {
   std::string common_name;
   std::vector<std::string> organizations;  // Kubernetes groups, for clients
   std::vector<std::string> dns_names;
-  std::vector<Ip4> addresses;
+  std::vector<Ip> addresses;
   Usage usage = Usage::kClient;
   Wall not_before;
   Wall not_after;

@@ -127,8 +127,8 @@ void DnsServer::on_alarm(port::Timer& timer) {
 
 // The gateway is reachable from the node's own network as well; strangers get no resolver.
 bool DnsServer::is_served(const port::Endpoint& from) const {
-  const std::optional<Ip4> address = parse_ip4(from.host);
-  return address && (options_.zone.pod_cidr.four.contains(*address) || is_loopback(*address));
+  const std::optional<Ip> address = parse_ip(from.host);
+  return address && (options_.zone.pod_cidr.around(*address) || is_loopback(*address));
 }
 
 void DnsServer::on_datagram(std::string_view bytes, const port::Endpoint& from) {

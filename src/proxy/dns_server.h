@@ -19,7 +19,7 @@ inline constexpr uint16_t kDnsPort = 53;
 inline constexpr uint16_t kDnsListenPort = 10053;
 
 struct DnsServerOptions {
-  Ip4 gateway;  // of this node's pods
+  Ip gateway;  // of this node's pods
   DnsZoneOptions zone;
   std::string resolv_conf = "/etc/resolv.conf";
   std::vector<DnsStub> stubs = {};

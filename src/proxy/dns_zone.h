@@ -19,7 +19,7 @@ namespace coracle::proxy {
 
 struct DnsZoneOptions {
   std::string domain = "cluster.local";
-  Ip4 dns_address;
+  Ip dns_address;
   Networks service_cidr;
   Networks pod_cidr;
   std::vector<DnsHost> hosts = {};

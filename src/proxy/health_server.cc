@@ -72,8 +72,9 @@ void HealthServer::take_service(const api::Object& service, bool is_gone) {
   const auto known = ports_.find(name);
   if (!is_gone && known != ports_.end() && known->second->at.port == number) return;
   ports_.erase(name);
+  const Ip any = any_address(ip_family(options_.at.host) == "IPv6");
   if (!is_gone && number != 0)
-    ports_[name] = std::make_unique<Port>(server_, port::Endpoint{"0.0.0.0", number});
+    ports_[name] = std::make_unique<Port>(server_, port::Endpoint{any.text(), number});
 }
 
 void HealthServer::listen() {

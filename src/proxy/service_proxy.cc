@@ -61,10 +61,10 @@ ServiceProxy::ServiceProxy(api::Client& client,
       clock_(clock),
       filter_(filter),
       options_(std::move(options)) {
-  const Networks& services = options_.service_cidr;
-  const Networks& pods = options_.pod_cidr;
-  families_.push_back({services.four, pods.four, clock.timer(*this)});
-  if (services.six && pods.six) families_.push_back({*services.six, *pods.six, clock.timer(*this)});
+  for (const Cidr& services : ranges_of(options_.service_cidr)) {
+    if (const std::optional<Cidr>& pods = options_.pod_cidr.of_family(services.is_ip6()))
+      families_.push_back({services, *pods, clock.timer(*this)});
+  }
 }
 
 ServiceProxy::~ServiceProxy() {
@@ -199,7 +199,7 @@ void ServiceProxy::on_alarm(port::Timer& timer) {
 }
 
 std::vector<port::ServiceChanges> ServiceProxy::plan_dirty() {
-  std::vector<port::ServiceChanges> changes = {{false}, {true}};
+  std::vector<port::ServiceChanges> changes = {{options_.service_cidr.is_ip6_only()}, {true}};
   for (const ServiceName& name : dirty_) {
     const bool is_pod = name.name.front() == kPodMark;
     const api::ObjectRef object =

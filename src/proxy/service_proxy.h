@@ -25,7 +25,7 @@ struct ProxyOptions {
   // What this node serves itself, whatever Services say of the same ports: the cluster DNS.
   std::vector<port::VirtualService> own;
   api::EventRecorder* events = nullptr;  // for Services that exceed their budget
-  std::optional<Ip> gateway = {};        // the IPv4 address of pod_link
+  std::optional<Ip> gateway = {};        // the primary address of pod_link
 };
 
 class ServiceProxy final : api::Feed, port::TurnEnd, port::Alarm {

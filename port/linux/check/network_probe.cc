@@ -67,7 +67,8 @@ Result<> try_vxlan() {
   TRY(own_network());
   Netlink netlink = TRY(Netlink::open(NETLINK_ROUTE));
   constexpr uint16_t kAnyPort = 8472;
-  return add_vxlan(netlink, {"probe1", kBridge, kAnyPort, 0, {kGateway, {{kGateway, 24}, {}}}});
+  return add_vxlan(netlink,
+                   {"probe1", kBridge, kAnyPort, 0, {kGateway, {Cidr4{kGateway, 24}, {}}}});
 }
 
 Result<> try_packet_socket() {

@@ -41,8 +41,12 @@ inline constexpr Family kIpv6{
     .any = Ip(Ip::Bytes{}),
     .loopback = {Ip(Ip::Bytes{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}), 128}};
 
+inline const Family& family_of(const Ip& address) {
+  return address.is_ip6() ? kIpv6 : kIpv4;
+}
+
 inline const Family& family_of(const Cidr& network) {
-  return network.is_ip6() ? kIpv6 : kIpv4;
+  return family_of(network.address);
 }
 
 }  // namespace coracle::port_linux

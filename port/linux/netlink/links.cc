@@ -73,6 +73,16 @@ Result<> ensure_veth(Netlink& netlink, const port::PodLink& pod) {
                   mac_for(pod.addresses.front().address.address));
 }
 
+Result<> forward_ip4(const std::string& bridge) {
+  // Either of the two would be enough for the kernel to send them, and a redirect uses up the pod's
+  // share of ICMP errors: a Service without endpoints could not refuse UDP. Other links keep
+  // theirs.
+  TRY(set_sysctl("ipv4/conf/all/send_redirects", "0"));
+  TRY(set_sysctl(join({"ipv4/conf/", bridge, "/send_redirects"}), "0"));
+  TRY(set_sysctl("ipv4/ip_forward", "1"));
+  return set_sysctl(join({"ipv4/conf/", bridge, "/forwarding"}), "1");
+}
+
 // A node that forwards ignores routers unless told not to, and may have its address and its way out
 // from them. The bridge asks nobody whether its own addresses are taken: for that second it could
 // not look for pods.
@@ -154,15 +164,9 @@ Result<> RouteLinks::ensure_bridge(const std::string& name, const std::vector<Ci
   if (link.mac != mac) TRY(set_link_mac(netlink, bridge, mac));
   TRY(ignore_routers(name));
   if ((link.flags & IFF_UP) == 0) TRY(set_link_up(netlink, bridge));
-  // Either of the two would be enough for the kernel to send them, and a redirect uses up the pod's
-  // share of ICMP errors: a Service without endpoints could not refuse UDP. Other links keep
-  // theirs.
-  TRY(set_sysctl("ipv4/conf/all/send_redirects", "0"));
-  TRY(set_sysctl(join({"ipv4/conf/", name, "/send_redirects"}), "0"));
-  TRY(set_sysctl("ipv4/ip_forward", "1"));
-  TRY(set_sysctl(join({"ipv4/conf/", name, "/forwarding"}), "1"));
+
   for (const Cidr& address : addresses) {
-    if (address.is_ip6()) TRY(forward_ip6(netlink, name).with("IPv6"));
+    TRY(address.is_ip6() ? forward_ip6(netlink, name).with("IPv6") : forward_ip4(name));
     TRY(add_address(netlink, bridge, address));
   }
   return {};

@@ -33,18 +33,28 @@ struct NeighbourList {
   std::set<Neighbour> permanent = {};
 };
 
-Ip tunnel_gateway4(const port::TunnelPeer& peer) {
-  return peer.pods.four.network();  // neither a Pod nor the bridge has it
-}
-
+// Ends with the IPv4 range, or with the IPv6 range folded to 32 bits. That keeps the ranges of a
+// cluster apart, since they differ within 32 adjacent bits.
 Ip tunnel_gateway6(const port::TunnelPeer& peer) {
   Ip::Bytes bytes{0xfe, 0x80};
-  std::copy_n(tunnel_gateway4(peer).mapped().begin() + 12, 4, bytes.begin() + 12);
+  const Ip network = peer.pods.primary().network();
+  size_t index = 0;
+  for (const char byte : network.bytes())
+    bytes[12 + index++ % 4] ^= static_cast<uint8_t>(byte);
   return Ip(bytes);
 }
 
+// Neither a Pod nor the bridge has the first address of an IPv4 range.
+Ip tunnel_gateway(const port::TunnelPeer& peer, const Cidr& range) {
+  return range.is_ip6() ? tunnel_gateway6(peer) : range.network();
+}
+
 std::string tunnel_mac(const port::TunnelPeer& peer) {
-  return mac_for(tunnel_gateway4(peer));
+  return mac_for(tunnel_gateway6(peer));
+}
+
+uint16_t local_address_attribute(const port::TunnelPlan& plan) {
+  return plan.self.address.is_ip6() ? IFLA_VXLAN_LOCAL6 : IFLA_VXLAN_LOCAL;
 }
 
 int take_neighbour(const nlmsghdr* header, void* out) {
@@ -84,8 +94,8 @@ Result<> repair_neighbours(Netlink& netlink, int link, const port::TunnelPlan& p
   std::set<Neighbour> wanted;
   for (const port::TunnelPeer& peer : plan.peers) {
     wanted.insert({AF_BRIDGE, peer.address, tunnel_mac(peer)});
-    wanted.insert({AF_INET, tunnel_gateway4(peer), tunnel_mac(peer)});
-    if (peer.pods.six) wanted.insert({AF_INET6, tunnel_gateway6(peer), tunnel_mac(peer)});
+    for (const Cidr& range : ranges_of(peer.pods))
+      wanted.insert({family_of(range).number, tunnel_gateway(peer, range), tunnel_mac(peer)});
   }
   for (const Neighbour& each : TRY(list_neighbours(netlink, link))) {
     if (wanted.erase(each) == 0) TRY(change_neighbour(netlink, RTM_DELNEIGH, link, each));
@@ -98,8 +108,8 @@ Result<> repair_neighbours(Netlink& netlink, int link, const port::TunnelPlan& p
 Result<> repair_tunnel_routes(Netlink& netlink, int link, const port::TunnelPlan& plan) {
   std::map<Cidr, Ip> wanted;
   for (const port::TunnelPeer& peer : plan.peers) {
-    wanted[peer.pods.four] = tunnel_gateway4(peer);
-    if (peer.pods.six) wanted[*peer.pods.six] = tunnel_gateway6(peer);
+    for (const Cidr& range : ranges_of(peer.pods))
+      wanted[range] = tunnel_gateway(peer, range);
   }
   for (const RouteRow& route : TRY(list_routes(netlink))) {
     if (route.link != link || !is_our_route(route)) continue;
@@ -119,8 +129,8 @@ bool has_settings(const LinkRow& link, const port::TunnelPlan& plan) {
   mnl_attr_parse_payload(link.settings.data(), link.settings.size(), Attributes::take, &settings);
   const nlattr* port = settings.at[IFLA_VXLAN_PORT];
   return link.mac == tunnel_mac(plan.self) && settings.u32(IFLA_VXLAN_ID) == kTunnelVni &&
-         settings.bytes(IFLA_VXLAN_LOCAL) == Ip(plan.self.address).bytes() && port != nullptr &&
-         ntohs(mnl_attr_get_u16(port)) == plan.port;
+         settings.bytes(local_address_attribute(plan)) == plan.self.address.bytes() &&
+         port != nullptr && ntohs(mnl_attr_get_u16(port)) == plan.port;
 }
 
 Result<LinkRow> ensure_vxlan(Netlink& netlink, const port::TunnelPlan& plan) {
@@ -143,7 +153,7 @@ Result<> configure_vxlan(Netlink& netlink, const LinkRow& link, const port::Tunn
   TRY(set_sysctl(join({"ipv4/conf/", link.name, "/forwarding"}), "1"));
   if ((link.flags & IFF_UP) == 0)
     TRY(set_link_up(netlink, link.index).with(join({"UDP port ", std::to_string(plan.port)})));
-  TRY(add_address(netlink, link.index, {Cidr(plan.self.pods.four).nth(1), 32}));
+  if (plan.self.pods.four) TRY(add_address(netlink, link.index, {plan.self.pods.four->nth(1), 32}));
   if (!plan.self.pods.six) return {};
   TRY(set_sysctl(join({"ipv6/conf/", link.name, "/disable_ipv6"}), "0"));
   return add_address(netlink, link.index, {plan.self.pods.six->nth(1), 128});
@@ -161,7 +171,7 @@ Result<> add_vxlan(Netlink& netlink, const port::TunnelPlan& plan) {
   mnl_attr_put_str(message.get(), IFLA_INFO_KIND, "vxlan");
   nlattr* data = mnl_attr_nest_start(message.get(), IFLA_INFO_DATA);
   mnl_attr_put_u32(message.get(), IFLA_VXLAN_ID, kTunnelVni);
-  put_ip(message, IFLA_VXLAN_LOCAL, plan.self.address);
+  put_ip(message, local_address_attribute(plan), plan.self.address);
   mnl_attr_put_u16(message.get(), IFLA_VXLAN_PORT, htons(plan.port));
   mnl_attr_put_u8(message.get(), IFLA_VXLAN_LEARNING, 0);
   mnl_attr_put_u32(message.get(), IFLA_VXLAN_AGEING, 0);  // no timer

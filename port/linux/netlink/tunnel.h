@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A VXLAN link that learns and floods nothing. A peer's hardware address and gateways follow from
-// its IPv4 Pod range, so its routes, neighbours and forwarding entry need only its Node.
+// its primary Pod range, so its routes, neighbours and forwarding entry need only its Node.
 #pragma once
 
 #include "port/linux/netlink/link_watch.h"

@@ -227,7 +227,7 @@ Result<> NftPolicyFilter::apply(const port::PodSources& sources) {
     };
     for (const Ip& address : addresses) {
       add(address.is_ip6() ? "sources6" : "sources", address.bytes());
-      if (!address.is_ip6()) add("macs", mac_for(address));
+      if (address == addresses.front()) add("macs", mac_for(address));
       const Registers sender = Registers().put(name).put(mac_for(addresses.front()));
       content.sets[address.is_ip6() ? "senders6" : "senders"].elements.emplace(
           join({sender, address.bytes()}), "");

@@ -21,14 +21,15 @@ constexpr NftChain kRedirectHooks[] = {{"prerouting", "nat", NF_INET_PRE_ROUTING
 
 }  // namespace
 
-Result<> NftRedirect::apply(Ip4 from, Ip4 to, uint16_t port) {
+Result<> NftRedirect::apply(const Ip& from, const Ip& to, uint16_t port) {
   TRY(session_.open());
   const Registers key = Registers().put(port::VirtualPort{from, port::Transport::kTcp, port});
-  const Registers target = Registers().put(Ip(to)).put(port);
+  const Registers target = Registers().put(to).put(port);
   std::string wanted = join({key, target});
-  if (wanted == applied_ && session_.is_intact(kIpv4, kRedirectTable)) return {};
+  const Family& family = family_of(from);
+  if (wanted == applied_ && session_.is_intact(family, kRedirectTable)) return {};
   applied_.clear();
-  NftBatch batch(kIpv4, 0, kRedirectTable);
+  NftBatch batch(family, 0, kRedirectTable);
   batch.replace_table();
   batch.add_set(kRedirectMap);
   for (const NftChain& hook : kRedirectHooks) {
@@ -46,6 +47,7 @@ Result<> NftRedirect::apply(Ip4 from, Ip4 to, uint16_t port) {
 Result<> NftRedirect::remove() {
   TRY(session_.open());
   applied_.clear();
+  TRY(session_.delete_table(kIpv6, kRedirectTable));
   return session_.delete_table(kIpv4, kRedirectTable);
 }
 

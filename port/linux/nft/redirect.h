@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The table "ip coracle_vip".
+// The table "coracle_vip".
 #pragma once
 
 #include "port/linux/nft/nft_session.h"
@@ -10,7 +10,7 @@ namespace coracle::port_linux {
 class NftRedirect final : public port::Redirect {
  public:
   explicit NftRedirect(NftSession& session) : session_(session) {}
-  Result<> apply(Ip4 from, Ip4 to, uint16_t port) override;
+  Result<> apply(const Ip& from, const Ip& to, uint16_t port) override;
   Result<> remove() override;
 
  private:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The table "ip coracle_replication", which exists only on a node with replicas.
+// The table "coracle_replication", which exists only on a node with replicas.
 #pragma once
 
 #include "port/block_devices.h"

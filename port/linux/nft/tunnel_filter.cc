@@ -41,18 +41,19 @@ void add_tunnel_rules(NftBatch& batch, const port::TunnelPlan& plan) {
 
 Result<> TunnelFilter::apply(const port::TunnelPlan& plan) {
   TRY(session_.open());
+  const Family& family = family_of(plan.self.address);
   if (applied_ && applied_->peers == plan.peers && applied_->port == plan.port &&
-      session_.is_intact(kIpv4, kTunnelTable))
+      session_.is_intact(family, kTunnelTable))
     return {};
   applied_.reset();
-  NftBatch batch(kIpv4, 0, kTunnelTable);
+  NftBatch batch(family, 0, kTunnelTable);
   batch.replace_table();
   batch.add_set(kTunnelPeers);
   batch.add_chain(kTunnelInput);
   batch.add_chain(kTunnelForward);
   add_tunnel_rules(batch, plan);
   for (const port::TunnelPeer& peer : plan.peers)
-    batch.put_element(kTunnelPeers.name, Ip(peer.address).bytes(), {});
+    batch.put_element(kTunnelPeers.name, peer.address.bytes(), {});
   TRY(session_.commit_whole_table(batch));
   applied_ = plan;
   return {};
@@ -61,6 +62,7 @@ Result<> TunnelFilter::apply(const port::TunnelPlan& plan) {
 Result<> TunnelFilter::remove() {
   TRY(session_.open());
   applied_.reset();
+  TRY(session_.delete_table(kIpv6, kTunnelTable));
   return session_.delete_table(kIpv4, kTunnelTable);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The table "ip coracle_tunnel": only the tunnel's peers may send to it. Other VXLAN networks of
+// The table "coracle_tunnel": only the tunnel's peers may send to it. Other VXLAN networks of
 // the host are not affected, even on the same port.
 #pragma once
 

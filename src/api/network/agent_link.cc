@@ -64,7 +64,7 @@ std::string node_view(std::string_view text) {
 bool is_behind_nat(json::Node node) {
   const std::string_view seen = node["metadata"]["annotations"][kSeenAddress].string();
   for (const json::Node each : node["status"]["addresses"]) {
-    if (each["address"].string() == seen) return false;
+    if (each["address"].string() == seen && each["type"].string() != "ExternalIP") return false;
   }
   return !seen.empty();
 }

@@ -35,7 +35,7 @@ std::string service_range_problem(const Cidr& range, const Networks& pods) {
     if (ranges_overlap(range, special))
       return join({range.text(), " overlaps the reserved range ", special.text()});
   }
-  const std::optional<Cidr> own = range.is_ip6() ? pods.six : Cidr(pods.four);
+  const std::optional<Cidr>& own = pods.of_family(range.is_ip6());
   if (!own || !ranges_overlap(range, *own)) return {};
   return join({range.text(), " overlaps cluster-cidr ", own->text()});
 }

@@ -71,7 +71,7 @@ Result<> ServiceAddresses::fill(json::Node service,
                                 json::Node old,
                                 std::vector<store::Claim>& claims) {
   api::Errors errors;
-  settle_families(service, old, ranges_.six.has_value(), errors);
+  settle_families(service, old, ranges_, errors);
   if (!errors.empty()) return errors.to_error("Service", service["metadata"]["name"].string());
   const std::vector<Choice> addresses = TRY(fill_addresses(service, old));
   const std::vector<int64_t> ports = TRY(node_ports_.fill(service, old, owner_of(service)));
@@ -106,8 +106,9 @@ Result<> ServiceAddresses::reassign(json::Node service, std::string_view value) 
 
 std::vector<ServiceAddresses::Range> ServiceAddresses::open_ranges(bool six) const {
   std::vector<Range> all;
-  if (six && !ranges_.six) return all;
-  all.push_back({six ? *ranges_.six : Cidr(ranges_.four), {}});
+  const std::optional<Cidr>& configured = ranges_.of_family(six);
+  if (!configured) return all;
+  all.push_back({*configured, {}});
   for (const auto& [name, ranges] : added_) {
     for (const Cidr& range : ranges) {
       if (range.is_ip6() == six) all.push_back({range, name});

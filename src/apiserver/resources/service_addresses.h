@@ -31,8 +31,8 @@ class ServiceAddresses final : public api::Feed {
 
   void load();  // once the store is ready
   const Networks& ranges() const { return ranges_; }
-  Ip4 first() const { return {ranges_.four.network().value + 1}; }  // default/kubernetes
-  Ip4 dns() const { return {ranges_.four.network().value + 10}; }   // kube-system/kube-dns
+  Ip first() const { return ranges_.primary().nth(1); }  // default/kubernetes
+  Ip dns() const { return ranges_.primary().nth(10); }   // kube-system/kube-dns
 
   // Fills in clusterIP, clusterIPs, ipFamilies, ipFamilyPolicy and node ports of a Service, and
   // adds what it takes to `claims`. `old` may be a null Node.

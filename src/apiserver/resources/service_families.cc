@@ -53,32 +53,36 @@ void check_policy(json::Node spec, json::Node before, api::Errors& errors) {
 }
 
 // Addresses that are asked for by name say of which family they are.
-void infer_families(json::Node spec, bool dual, api::Errors& errors) {
+void infer_families(json::Node spec, const Networks& ranges, api::Errors& errors) {
   const json::Node ips = spec["clusterIPs"];
   const json::Node families = spec["ipFamilies"];
   for (size_t i = families.size(); i < ips.size(); ++i) {
     const std::string_view family = ip_family(ips.at(i).string());
-    if (family == "IPv6" && !dual)
+    if (!ranges.of_family(family == "IPv6"))
       errors.invalid(api::item("spec.clusterIPs", i), ips,
-                     "IPv6 is not configured on this cluster");
+                     join({family, " is not configured on this cluster"}));
     families.append(family);
   }
 }
 
-void check_cluster(json::Node spec, api::Errors& errors) {
+void check_cluster(json::Node spec, const Networks& ranges, api::Errors& errors) {
   if (spec["ipFamilyPolicy"].string() == "RequireDualStack")
     errors.invalid("spec.ipFamilyPolicy", spec["ipFamilyPolicy"],
                    "this cluster is not configured for dual-stack services");
   size_t index = 0;
   for (const json::Node family : spec["ipFamilies"]) {
     const std::string path = api::item("spec.ipFamilies", index++);
-    if (family.string() == "IPv6") errors.invalid(path, family, "not configured on this cluster");
+    if (!ranges.of_family(family.string() == "IPv6"))
+      errors.invalid(path, family, "not configured on this cluster");
   }
 }
 
 }  // namespace
 
-void settle_families(json::Node service, json::Node old, bool dual, api::Errors& errors) {
+void settle_families(json::Node service,
+                     json::Node old,
+                     const Networks& ranges,
+                     api::Errors& errors) {
   const json::Node spec = service["spec"];
   const json::Node before = old["spec"];
   if (spec["type"].string() == "ExternalName" || is_settled(spec, before)) return;
@@ -94,10 +98,11 @@ void settle_families(json::Node service, json::Node old, bool dual, api::Errors&
     keep_first(families, before["ipFamilies"]);
   }
   check_policy(spec, before, errors);
-  if (!headless) infer_families(spec, dual, errors);
-  if (errors.empty() && !dual && !open) check_cluster(spec, errors);
+  if (!headless) infer_families(spec, ranges, errors);
+  const bool dual = ranges.four && ranges.six;
+  if (errors.empty() && !dual && !open) check_cluster(spec, ranges, errors);
   if (!errors.empty()) return;
-  if (families.size() == 0) families.append("IPv4");
+  if (families.size() == 0) families.append(ranges.is_ip6_only() ? "IPv6" : "IPv4");
   if (!single && families.size() == 1 && (dual || open))
     families.append(families.first().string() == "IPv4" ? "IPv6" : "IPv4");
 }

@@ -4,12 +4,16 @@
 #pragma once
 
 #include "api/schema/errors.h"
+#include "base/ip.h"
 #include "json/tree.h"
 
 namespace coracle::apiserver {
 
 // Settles ipFamilyPolicy and ipFamilies of a Service that passed validation, and drops the second
-// clusterIP if it is not wanted any more. `old` may be a null Node; `dual`: the cluster has both.
-void settle_families(json::Node service, json::Node old, bool dual, api::Errors& errors);
+// clusterIP if it is not wanted any more. `old` may be a null Node.
+void settle_families(json::Node service,
+                     json::Node old,
+                     const Networks& ranges,
+                     api::Errors& errors);
 
 }  // namespace coracle::apiserver

@@ -54,7 +54,7 @@ Result<pki::CertificateFacts> CertificateRotation::examine(
   const std::string certified = TRY(pki::certificate_public_key(pair.certificate_pem));
   const std::string own = TRY(pki::public_key_pem(pair.key_pem, host_.random()));
   bool fits = certified == own && facts.common_name == subject_.common_name;
-  for (const Ip4 address : subject_.addresses)
+  for (const Ip& address : subject_.addresses)
     fits = fits && std::ranges::count(facts.names, address.text()) > 0;
   if (!fits) return fail(Code::kInvalid, "the certificate is for another key, node or address");
   return facts;

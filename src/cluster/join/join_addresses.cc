@@ -23,13 +23,9 @@ std::optional<port::Endpoint> parse_join_address(std::string_view text) {
   constexpr std::string_view kScheme = "https://";
   if (text.starts_with(kScheme)) text.remove_prefix(kScheme.size());
   if (text.ends_with('/')) text.remove_suffix(1);
-  const size_t colon = text.find(':');
-  const auto port = colon == text.npos ? std::optional<uint64_t>(api::kApiPort)
-                                       : parse_unsigned(text.substr(colon + 1));
-  const std::string_view host = text.substr(0, colon);
-  if (!port || *port == 0 || *port > UINT16_MAX) return std::nullopt;
-  if (!parse_ip4(host) && !is_dns_name(host)) return std::nullopt;
-  return port::Endpoint{std::string(host), static_cast<uint16_t>(*port)};
+  const std::optional<HostPort> server = parse_host_port(text, api::kApiPort);
+  if (!server || (!parse_ip(server->host) && !is_dns_name(server->host))) return std::nullopt;
+  return port::Endpoint{server->host, server->port};
 }
 
 }  // namespace
@@ -39,9 +35,9 @@ Result<std::vector<port::Endpoint>> parse_join_addresses(std::string_view text) 
   for (const std::string_view each : split(text, ',')) {
     std::optional<port::Endpoint> server = parse_join_address(lower_case(trim(each)));
     if (!server) {
-      return fail(Code::kBadRequest,
-                  join({"join: invalid server address \"", each,
-                        "\": use the form 192.0.2.1, 192.0.2.1:6443 or gw1.example.net"}));
+      return fail(Code::kBadRequest, join({"join: invalid server address \"", each,
+                                           "\": use the form 192.0.2.1, 192.0.2.1:6443, "
+                                           "[2001:db8::1]:6443 or gw1.example.net"}));
     }
     servers.push_back(std::move(*server));
   }

@@ -10,7 +10,7 @@
 
 namespace coracle::cluster {
 
-// HOST, HOST:PORT or https://HOST:PORT, separated by commas; at least one. A host is an IPv4
+// HOST, HOST:PORT or https://HOST:PORT, separated by commas; at least one. A host is an IP
 // address or a DNS name, which is looked up for each connection.
 Result<std::vector<port::Endpoint>> parse_join_addresses(std::string_view text);
 

@@ -23,7 +23,7 @@ Result<store::Member> read_member(json::Node request) {
   member.api_address = std::string(request["apiAddress"].string());
   member.wants_vote = true;
   const auto peer = parse_server(member.addresses[0]);
-  if (!peer || peer->host.starts_with("127."))
+  if (!peer || is_loopback_host(peer->host))
     return fail(Code::kBadRequest,
                 "this server has no address that other servers can reach; set --node-ip, and do "
                 "not use a loopback address for --bind-address");

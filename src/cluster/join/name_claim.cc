@@ -6,6 +6,7 @@
 #include "api/credential_records.h"
 #include "base/bytes.h"
 #include "base/error_reason.h"
+#include "base/ip.h"
 #include "cluster/node_identity.h"
 
 namespace coracle::cluster {
@@ -40,8 +41,7 @@ Result<NameHolder> find_holder(const api::State& state,
   holder.device = record.device;
   holder.address = internal_ip(root);
   holder.is_member = member != members.end();
-  if (holder.is_member && holder.address.empty())
-    holder.address = member->api_address.substr(0, member->api_address.rfind(':'));
+  if (holder.is_member && holder.address.empty()) holder.address = host_of(member->api_address);
   const bool is_removed_server =
       node && is_known_server(state, members, name) && !is_node_of_member(*node, members);
   holder.is_released = !holder.is_member && (!node || record.is_revoked() || is_removed_server);

@@ -167,7 +167,7 @@ Application server_application(const Layout& layout) {
   json::Tree more;
   const json::Node extra = more.make_object();
   extra.set("peerAddress",
-            std::string_view(join({layout.node_ip.text(), ":", std::to_string(api::kMemberPort)})));
+            std::string_view(host_and_port(layout.node_ip.text(), api::kMemberPort)));
   extra.set("apiAddress", std::string_view(layout.advertised));
   application.more = json::write(extra);
   return application;

@@ -14,8 +14,7 @@ namespace {
 bool is_address_of_a_server(std::string_view address, const ServerAddresses& servers) {
   const Result<pki::CertificateFacts> own = pki::read_certificate(servers.own_certificate_pem);
   if (!own || std::ranges::find(own->names, address) != own->names.end()) return true;
-  const std::string host = join({address, ":"});
-  const auto is_at_host = [&](const std::string& each) { return each.starts_with(host); };
+  const auto is_at_host = [&](const std::string& each) { return host_of(each) == address; };
   for (const store::Member& member : servers.members) {
     if (is_at_host(member.api_address) || std::ranges::any_of(member.addresses, is_at_host))
       return true;
@@ -33,12 +32,12 @@ bool is_address_of_a_server(std::string_view address, const ServerAddresses& ser
 
 }  // namespace
 
-std::vector<Ip4> serving_addresses(std::string_view source, const ServerAddresses& servers) {
-  const std::optional<Ip4> address = parse_ip4(source);
+std::vector<Ip> serving_addresses(std::string_view source, const ServerAddresses& servers) {
+  const std::optional<Ip> address = parse_ip(source);
   if (!address || is_loopback(*address) || is_address_of_a_server(source, servers)) return {};
   for (const std::string* text : {&servers.networks.cluster_cidr, &servers.networks.service_cidr}) {
     const std::optional<Networks> networks = parse_networks(*text);
-    if (networks && networks->four.contains(*address)) return {};
+    if (networks && networks->around(*address)) return {};
   }
   return {*address};
 }

@@ -21,6 +21,6 @@ struct ServerAddresses {
 };
 
 // `source`, or nothing if an API server, a Pod or a Service may be verified by that address.
-std::vector<Ip4> serving_addresses(std::string_view source, const ServerAddresses& servers);
+std::vector<Ip> serving_addresses(std::string_view source, const ServerAddresses& servers);
 
 }  // namespace coracle::cluster

@@ -43,7 +43,9 @@ void ClusterSearch::start(SearchOptions options) {
   sent_ = 0;
   has_namesake_ = false;
   best_.reset();
-  if (auto bound = network_.bind({"0.0.0.0", 0}, *this)) socket_ = std::move(*bound);
+  auto bound = network_.bind({"::", 0}, *this);  // for both families, if the kernel has IPv6
+  if (!bound) bound = network_.bind({"0.0.0.0", 0}, *this);
+  if (bound) socket_ = std::move(*bound);
   send_query();
 }
 
@@ -53,7 +55,8 @@ void ClusterSearch::send_query() {
   if (socket_ == nullptr) return;
   for (const BroadcastAddress& each : broadcast_addresses(host_.links())) {
     if (each.link != config_.bridge)
-      static_cast<void>(socket_->send(query_.encode(), {each.address, api::kMemberPort}));
+      static_cast<void>(socket_->send_from(each.network.address.text(), query_.encode(),
+                                           {each.address, api::kMemberPort}));
   }
   for (const std::string& host : options_.hosts)
     static_cast<void>(socket_->send(query_.encode(), {host, api::kMemberPort}));

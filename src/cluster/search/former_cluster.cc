@@ -76,7 +76,7 @@ Error refuse_second_cluster(const FoundCluster& found, const Config& config) {
 Result<bool> prepare_search(Host host, const Config& config) {
   port::Disk& disk = host.disk();
   const std::string& data_dir = config.data_dir;
-  if (config.bind_address.starts_with("127.")) return false;
+  if (is_loopback_host(config.bind_address)) return false;
   std::optional<FoundCluster> found = load_found(disk, data_dir);
   if (found && found->relation == Relation::kHasGrown) return false;
   if (config.force && (found || !has_server_state(disk, data_dir))) {
@@ -144,7 +144,7 @@ FormerClusterWatch::~FormerClusterWatch() {
 void FormerClusterWatch::search() {
   const store::Membership& membership = parts_.membership;
   if (membership.members().size() > 1) return end_warning();
-  if (parts_.config.bind_address.starts_with("127.")) return;
+  if (is_loopback_host(parts_.config.bind_address)) return;
   SearchOptions options{membership.cluster(), membership.standing().self,
                         parts_.identity.ca_key_pem};
   for (const auto& [host, searches] : callers_)

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/ip.h"
 #include "cluster/join/bootstrap_token.h"
 
 namespace coracle::cluster {
@@ -16,7 +17,7 @@ std::optional<Relation> SearchResponder::relation_of_stranger(const SearchQuery&
     const bool has_name = hash_of_name(member.name) == query.name_hash;
     if (member.id == self && has_name) return Relation::kIsNamesake;
     if (member.id == self) continue;
-    if (member.api_address.starts_with(join({address, ":"})))
+    if (host_of(member.api_address) == address)
       relation = Relation::kHasAddress;
     else if (has_name && !relation)
       relation = Relation::kHasName;
@@ -26,7 +27,7 @@ std::optional<Relation> SearchResponder::relation_of_stranger(const SearchQuery&
 
 bool SearchResponder::is_member_address(std::string_view host) const {
   return std::ranges::any_of(membership_.members(), [&](const store::Member& member) {
-    return member.api_address.starts_with(join({host, ":"}));
+    return host_of(member.api_address) == host;
   });
 }
 

@@ -96,7 +96,8 @@ std::string addresses_for(const Now& now, const api::Key& key, json::Node servic
       if (!node.balances || (local && with.find(join({"/", name, "/"})) == std::string::npos))
         continue;
       const std::optional<Ip> address = family == "IPv6" ? node.address6 : node.address;
-      if (address && ++count <= kAddressesMax) addresses += join({" ", address->text()});
+      if (address && !address->is_any() && ++count <= kAddressesMax)
+        addresses += join({" ", address->text()});
     }
   }
   return addresses;

@@ -66,12 +66,12 @@ Result<api::Plan> plan_parts(const Now& now, const api::Key&) {
   api::Plan plan;
   const std::optional<Networks> whole = parse_networks(now.pod_cidr);
   if (!whole) return plan;
-  Parts parts(whole->four);
+  Parts parts(whole->four.value_or(Cidr()));
   Parts parts6(whole->six.value_or(Cidr()));
   std::vector<api::ObjectRef> bare;
   for (const auto& [name, node] : now.census.nodes()) {
     if (node.part) {
-      parts.take(node.part->four);
+      if (node.part->four) parts.take(*node.part->four);
       if (node.part->six) parts6.take(*node.part->six);
     } else if (node.exists && bare.size() < kNodesAtOnce) {
       bare.push_back(now.state.get(api::kNode, {}, name));
@@ -79,14 +79,14 @@ Result<api::Plan> plan_parts(const Now& now, const api::Key&) {
   }
   for (const api::ObjectRef& node : bare) {
     if (!node || node->deleting()) continue;
-    const std::optional<Cidr> part = parts.next();
-    const std::optional<Cidr> part6 = whole->six && part ? parts6.next() : std::nullopt;
-    if (!part || (whole->six && !part6)) {
+    const Networks part{whole->four ? parts.next() : std::nullopt,
+                        whole->six ? parts6.next() : std::nullopt};
+    if ((whole->four && !part.four) || (whole->six && !part.six)) {
       plan.notes.push_back({node, true, "CIDRNotAvailable",
                             join({"Node ", node->name(), " status is now: CIDRNotAvailable"})});
       continue;
     }
-    plan.calls.push_back(merge_patch_call(parse(node), patch_of({*part->cidr4(), part6})));
+    plan.calls.push_back(merge_patch_call(parse(node), patch_of(part)));
   }
   return plan;
 }

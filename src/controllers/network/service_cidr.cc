@@ -67,6 +67,8 @@ api::ConditionValue readiness_of(const Now& now, const Parsed& range) {
   }
   if (!pods.six && std::ranges::all_of(ranges, &Cidr::is_ip6))
     return {"Ready", "False", api::kInvalidServiceRange, "IPv6 is not configured on this cluster"};
+  if (pods.is_ip6_only() && std::ranges::none_of(ranges, &Cidr::is_ip6))
+    return {"Ready", "False", api::kInvalidServiceRange, "IPv4 is not configured on this cluster"};
   if (range.ref->deleting())
     return {"Ready", "False", "Terminating",
             "There are still IPAddresses referencing the ServiceCIDR, please remove them or create "

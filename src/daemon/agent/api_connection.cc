@@ -27,7 +27,7 @@ Result<> ApiConnection::connect(Node& node) {
   ASSERT(client_ != nullptr && node_ == nullptr);
   node_ = &node;
   TRY(start());
-  TRY(node.kubelet().listen(state_.config.bind_address));
+  TRY(node.kubelet().listen(state_.layout.bind_address.text()));
   state_.time->listen(*this);
   return {};
 }

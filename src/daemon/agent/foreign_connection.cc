@@ -61,16 +61,16 @@ client::Connection ForeignConnection::status() {
 
 // Nothing tells a node these ranges, and with wrong ones its Pods would quietly reach nobody.
 Result<> ForeignConnection::check_pod_range(const Networks& pods) {
-  if (!Cidr(state_.layout.cluster_cidr.four).contains(Cidr(pods.four)))
+  if (!state_.layout.cluster_cidr.primary().contains(pods.primary()))
     return fail(Code::kBadRequest,
                 join({"cluster-cidr: ", state_.config.cluster_cidr,
                       " does not contain this node's Pod "
                       "range ",
                       pods.text(), "; use the value of kube-controller-manager"}));
   const api::ObjectRef service = client().state().get(api::kService, "default", "kubernetes");
-  const std::optional<Ip4> address =
-      service ? parse_ip4(api::skim(service->text(), {"spec", "clusterIP"})) : std::nullopt;
-  if (!address || state_.layout.service_cidr.four.contains(*address)) return {};
+  const std::optional<Ip> address =
+      service ? parse_ip(api::skim(service->text(), {"spec", "clusterIP"})) : std::nullopt;
+  if (!address || state_.layout.service_cidr.around(*address)) return {};
   return fail(Code::kBadRequest,
               join({"service-cidr: ", state_.config.service_cidr,
                     " does not contain the Service "

@@ -40,7 +40,7 @@ ApiListener::ApiListener(ServerState& state, ControlPlane& control_plane)
 }
 
 Result<> ApiListener::listen() {
-  for (const Ip4 address : state_.layout().listen_addresses)
+  for (const Ip& address : state_.layout().listen_addresses)
     TRY(http_.listen(state_.platform.network(), {address.text(), state_.layout().port}));
   return {};
 }

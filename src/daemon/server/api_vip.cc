@@ -26,7 +26,7 @@ Result<api::AddressPool> read_address_pool(const Config& config, const Layout* l
   if (layout == nullptr) return pool;
   if (layout->api_vip) pool.reserve(*layout->api_vip);
   for (const Networks* networks : {&layout->cluster_cidr, &layout->service_cidr}) {
-    for (const Cidr& range : node::ranges_of(*networks)) {
+    for (const Cidr& range : ranges_of(*networks)) {
       if (pool.overlaps(range))
         return fail(Code::kBadRequest, join({"load-balancer-pool: overlaps the cluster's range ",
                                              range.text(), "; use addresses of the nodes' LAN"}));
@@ -71,7 +71,7 @@ void ApiVip::on_host_changed() {
 
 void ApiVip::on_holding(bool holds) {
   holds_ = holds;
-  const Ip4 listener = layout_.bind_address == Ip4() ? layout_.node_ip : layout_.bind_address;
+  const Ip listener = layout_.bind_address.is_any() ? layout_.node_ip : layout_.bind_address;
   const Result<> done =
       holds ? redirect_.apply(*layout_.api_vip, listener, layout_.port) : redirect_.remove();
   if (!done)

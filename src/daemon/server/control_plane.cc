@@ -28,7 +28,7 @@ apiserver::ServerOptions api_options(const ServerState& state) {
 }
 
 nodeapi::LogRouterOptions router_options(const ServerState& state) {
-  const Ip4 bound = state.layout().bind_address;
+  const Ip bound = state.layout().bind_address;
   return {state.node_name(), is_loopback(bound) ? bound.text() : "", state.identity.ca_bundle,
           state.identity.kubelet_client};
 }

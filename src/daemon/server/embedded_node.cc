@@ -36,7 +36,7 @@ Result<bool> EmbeddedNode::set_up_links() {
 // A server on loopback is the only client of this port, which another server of the machine may
 // hold.
 Result<> EmbeddedNode::listen() {
-  const Ip4 address = state_.layout().bind_address;
+  const Ip address = state_.layout().bind_address;
   Result<> listening = kubelet_.listen(address.text());
   if (listening || !is_loopback(address)) return listening;
   LOG(kInfo, "daemon: cannot listen on the kubelet port; the node proxy is unavailable",

@@ -42,7 +42,7 @@ std::string slice_body(const std::vector<port::Endpoint>& servers, std::string_v
   slice.object("metadata").set("namespace", "default");
   slice.object("metadata").object("labels").set(api::kServiceName, "kubernetes");
   slice.object("metadata").object("annotations").set(api::kServersAnnotation, all_hosts);
-  slice.set("addressType", "IPv4");
+  slice.set("addressType", ip_family(servers.front().host));
   for (const port::Endpoint& server : servers) {
     const json::Node endpoint = slice.array("endpoints").append_object();
     endpoint.array("addresses").append(std::string_view(server.host));
@@ -234,7 +234,7 @@ void LeaderSide::publish_servers() {
   std::vector<port::Endpoint> agentless;  // they cannot call webhooks in Pods
   for (const store::Member& member : store_.membership().members()) {
     const Result<port::Endpoint> server = cluster::parse_server(member.api_address);
-    if (!server || server->host.starts_with("127.")) continue;
+    if (!server || is_loopback_host(server->host)) continue;
     all_hosts += join({all_hosts.empty() ? "" : ",", server->host});
     if (readiness_.is_ready(member.id)) (has_agent(member) ? ready : agentless).push_back(*server);
   }

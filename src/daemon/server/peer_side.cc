@@ -51,7 +51,7 @@ store::Member PeerSide::self() const {
   store::Member self;
   self.name = layout_.node_name;
   if (reachable_) {
-    self.addresses = {join({layout_.node_ip.text(), ":", std::to_string(api::kMemberPort)})};
+    self.addresses = {host_and_port(layout_.node_ip.text(), api::kMemberPort)};
     self.api_address = layout_.advertised;
   }
   return self;
@@ -88,6 +88,7 @@ Result<> PeerSide::open(store::Membership& membership,
   beacon.member = membership.standing().self;
   beacon.peer_port = api::kMemberPort;
   beacon.api_port = layout_.port;
+  beacon.is_ip6 = layout_.node_ip.is_ip6();
   cluster::BeaconListener& finds = *this;
   if (auto made = cluster::Beacon::open(beacon, machine_.datagrams(), machine_.links(), finds))
     beacon_ = std::move(*made);

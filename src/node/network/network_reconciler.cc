@@ -53,16 +53,17 @@ void report_foreign(const port::NetworkState& state,
 
 }  // namespace
 
-uint32_t uplink_mtu(const port::NetworkState& state, Ip4 node_ip) {
+uint32_t uplink_mtu(const port::NetworkState& state, const Ip& node_ip) {
   const port::RouteState* way_out = nullptr;
   for (const port::RouteState& route : state.routes) {
-    const bool is_default = route.destination.prefix == 0 && !route.destination.is_ip6();
+    const bool is_default =
+        route.destination.prefix == 0 && route.destination.is_ip6() == node_ip.is_ip6();
     if (is_default && (way_out == nullptr || route.metric < way_out->metric)) way_out = &route;
   }
   uint32_t mtu = 0;
   for (const port::LinkState& link : state.links) {
     const bool is_uplink = (way_out != nullptr && way_out->link == link.name) ||
-                           std::ranges::count(link.addresses, Ip(node_ip), &Cidr::address) > 0;
+                           std::ranges::count(link.addresses, node_ip, &Cidr::address) > 0;
     if (is_uplink && !link.is_loopback && (mtu == 0 || link.mtu < mtu)) mtu = link.mtu;
   }
   return mtu;
@@ -156,9 +157,11 @@ Result<> NetworkReconciler::withdraw(const port::NetworkState& state) {
 
 // Those of the provisional range, and of a range that another node has now.
 Result<> NetworkReconciler::remove_former_gateways(const port::LinkState& bridge) {
-  const Cidr provisional = bridge_addresses({kProvisionalPodRange, {}}).front();
+  const std::vector<Cidr> provisional =
+      bridge_addresses({kProvisionalPodRange, kProvisionalPodRange6});
   for (const Cidr& address : bridge.addresses) {
-    const bool was_ours = address == provisional || options_.cluster_cidr.around(address.address);
+    const bool was_ours = std::ranges::count(provisional, address) > 0 ||
+                          options_.cluster_cidr.around(address.address);
     if (was_ours && !options_.node_cidr.around(address.address))
       TRY(ports_.host.remove_address(options_.bridge, address));
   }
@@ -208,7 +211,7 @@ Result<> NetworkReconciler::repair_added_routes(const port::NetworkState& state,
       wanted.emplace_back(range.network(), range.prefix);
   }
   for (const Cidr& range : api::added_service_ranges(client_->state())) {
-    if (range.is_ip6() && !options_.node_cidr.six) continue;
+    if (!options_.node_cidr.of_family(range.is_ip6())) continue;
     if (const std::optional<Overlap> overlap = find_overlap(state, options_.bridge, range)) {
       add_warning(status, "RangeOverlap",
                   join({"ServiceCIDR ", range.text(), " overlaps ", overlap->text}));

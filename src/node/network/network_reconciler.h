@@ -24,11 +24,12 @@ struct NetworkPorts {
 
 // The Pod range of a node that has never reached a server. The range of RFC 2544 is unlikely to
 // hold the servers, which the default ranges might.
-inline constexpr Cidr4 kProvisionalPodRange{{0xC6120000}, 24};  // 198.18.0.0
+inline constexpr Cidr4 kProvisionalPodRange{{0xC6120000}, 24};                  // 198.18.0.0
+inline constexpr Cidr kProvisionalPodRange6{Ip(Ip::Bytes{0x20, 1, 0, 2}), 64};  // RFC 5180
 
 struct NetworkOptions {
   std::string bridge;
-  Ip4 node_ip;
+  Ip node_ip;
   Networks node_cidr;
   Networks cluster_cidr;
   Networks service_cidr;
@@ -37,7 +38,7 @@ struct NetworkOptions {
 
 // The smaller MTU of the links that hold the node's address and the default route. 0: neither
 // exists.
-uint32_t uplink_mtu(const port::NetworkState& state, Ip4 node_ip);
+uint32_t uplink_mtu(const port::NetworkState& state, const Ip& node_ip);
 uint32_t smallest_mtu(const Networks& pods);
 
 // What an operator is told about a chain that HostNetwork::find_forward_drop() named.

@@ -38,10 +38,4 @@ std::optional<Overlap> find_overlap(const port::NetworkState& state,
   return found;
 }
 
-std::vector<Cidr> ranges_of(const Networks& networks) {
-  std::vector<Cidr> ranges = {networks.four};
-  if (networks.six) ranges.push_back(*networks.six);
-  return ranges;
-}
-
 }  // namespace coracle::node

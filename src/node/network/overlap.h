@@ -23,6 +23,4 @@ std::optional<Overlap> find_overlap(const port::NetworkState& state,
                                     std::string_view bridge,
                                     const Cidr& range);
 
-std::vector<Cidr> ranges_of(const Networks& networks);
-
 }  // namespace coracle::node

@@ -52,7 +52,7 @@ port::TunnelPlan plan_tunnel(const TunnelOptions& options,
   uint32_t path_mtu = uplink_mtu(state, options.self.address);
   for (const port::TunnelPeer& node : nodes) {
     if (state.link_beside(node.address) != nullptr || has_address(state, node.address)) continue;
-    const port::RouteState* present = route_for_range(state, node.pods.four);
+    const port::RouteState* present = route_for_range(state, node.pods.primary());
     const port::RouteState* way = host_route_to(state, node.address);
     if (present != nullptr && !present->is_ours) continue;
     const bool is_in_tunnel = present != nullptr && present->link == plan.link;
@@ -63,8 +63,8 @@ port::TunnelPlan plan_tunnel(const TunnelOptions& options,
     const uint32_t mtu = way != nullptr ? mtu_of(state, way->link) : 0;
     if (mtu != 0 && (path_mtu == 0 || mtu < path_mtu)) path_mtu = mtu;
   }
-  plan.mtu = path_mtu > port::kTunnelOverhead ? path_mtu - port::kTunnelOverhead
-                                              : mtu_of(state, plan.link);
+  const uint32_t overhead = port::tunnel_overhead(options.self.address);
+  plan.mtu = path_mtu > overhead ? path_mtu - overhead : mtu_of(state, plan.link);
   if (options.pod_mtu != 0) plan.mtu = std::min(plan.mtu, options.pod_mtu);
   plan.mtu = std::max(plan.mtu, smallest_mtu(options.self.pods));
   return plan;

@@ -6,6 +6,7 @@
 
 #include "api/quarantine/quarantine.h"
 #include "base/bytes.h"
+#include "base/ip.h"
 #include "node/pod/env_file.h"
 #include "node/pod/source_objects.h"
 
@@ -102,7 +103,7 @@ Result<> add_service(EnvironmentBuilder& links, const api::Object& object) {
     const std::string number = std::to_string(port["port"].integer());
     const std::string_view protocol = port["protocol"].string("TCP");
     const std::string lower = lower_case(protocol);
-    const std::string url = join({lower, "://", ip, ":", number});
+    const std::string url = join({lower, "://", host_and_port(ip, number)});
     if (std::exchange(is_first, false)) {
       TRY(links.set(name + "_SERVICE_PORT", number));
       TRY(links.set(name + "_PORT", url));

@@ -41,7 +41,8 @@ Result<> PodSandbox::reserve(json::Node pod, PreparedVolumes volumes) {
   const bool on_host = pod["spec"]["hostNetwork"].boolean();
   if (!on_host && !record_.ip) record_.ip = node_.addresses.take();
   if (!on_host && !record_.ip)
-    return fail(Code::kUnavailable, "no free address in " + node_.options.pod_cidr.four.text());
+    return fail(Code::kUnavailable,
+                "no free address in " + node_.options.pod_cidr.primary().text());
   record_.ip6 = record_.ip ? node_.addresses.ip6_of(*record_.ip) : std::nullopt;
   for (const std::string& problem : volumes.propagation_problems)
     context_.warn("MountPropagation", problem);

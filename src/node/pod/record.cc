@@ -46,9 +46,9 @@ bool may_move(Phase from, Phase to) {
 }
 
 std::string PodRecord::ips() const {
-  const std::optional<Ip4>& four = ip ? ip : last_ip;
-  if (!four) return {};
-  return ip6 ? join({four->text(), ",", ip6->text()}) : four->text();
+  const std::optional<Ip>& first = ip ? ip : last_ip;
+  if (!first) return {};
+  return ip6 ? join({first->text(), ",", ip6->text()}) : first->text();
 }
 
 ContainerState* PodRecord::find(std::string_view container) {
@@ -229,7 +229,7 @@ Result<PodRecord> parse_record(std::string_view text) {
   for (size_t i = 0; i < kPhases; ++i) {
     if (kPhaseNames[i] == root["phase"].string()) record.phase = static_cast<Phase>(i);
   }
-  record.ip = parse_ip4(root["ip"].string());
+  record.ip = parse_ip(root["ip"].string());
   record.ip6 = parse_ip(root["ip6"].string());
   record.started = read_time(root["started"]);
   record.since = root["since"].string();

@@ -117,8 +117,8 @@ struct PodRecord {
   std::string ns;
   std::string name;
   Phase phase = Phase::kNew;
-  std::optional<Ip4> ip;
-  std::optional<Ip> ip6;  // beside `ip`, if the sandbox was made with one
+  std::optional<Ip> ip;
+  std::optional<Ip> ip6;  // beside an IPv4 `ip`, if the sandbox was made with one
   Wall started;
   std::string since;  // the same by the timer's clock, behind the boot that it counts from
   std::vector<ContainerState> containers;  // parallel to containers_of(pod)
@@ -131,14 +131,14 @@ struct PodRecord {
   // --- Not kept.
   std::vector<std::string> preempted;  // UIDs of the Pods that must end before this one starts
   ResizeState resize;
-  std::optional<Ip4> last_ip;  // what its status shows when `ip` is another's again
-  bool gone = false;           // no longer in the API
-  bool torn = false;           // made up for one that a power cut has spoiled
-  bool foreign = false;        // was over before this agent saw it: its status is left alone
-  bool final_stored = false;   // the API has the final status
-  Mono started_mono;           // `started` on the timer's clock
-  Mono stopping_since;         // of kStopping
-  Mono retry_at;               // of kNew after a failure
+  std::optional<Ip> last_ip;  // what its status shows when `ip` is another's again
+  bool gone = false;          // no longer in the API
+  bool torn = false;          // made up for one that a power cut has spoiled
+  bool foreign = false;       // was over before this agent saw it: its status is left alone
+  bool final_stored = false;  // the API has the final status
+  Mono started_mono;          // `started` on the timer's clock
+  Mono stopping_since;        // of kStopping
+  Mono retry_at;              // of kNew after a failure
   Backoff retry_backoff{milliseconds(500), seconds(122)};  // as upstream's for volumes
   std::optional<Mono> shutdown_by;  // the node is shutting down: its containers must end by then
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // A TCP connection that comes about.
 #include "base/bytes.h"
+#include "base/ip.h"
 #include "node/probe/late_attempt.h"
 
 namespace coracle::node {
@@ -21,7 +22,7 @@ class ConnectAttempt final : public LateAttempt, port::StreamEvents {
   void on_bytes(std::string_view) override {}
   void on_closed(std::string_view why) override { finish(false, dial_error(deed_, why)); }
   void on_alarm(port::Timer&) override {
-    finish(false, join({"dial tcp ", deed_.endpoint.host, ":", std::to_string(deed_.endpoint.port),
+    finish(false, join({"dial tcp ", host_and_port(deed_.endpoint.host, deed_.endpoint.port),
                         ": i/o timeout"}));
   }
 
@@ -32,8 +33,8 @@ class ConnectAttempt final : public LateAttempt, port::StreamEvents {
 }  // namespace
 
 std::string dial_error(const Deed& deed, std::string_view why) {
-  return join({"dial tcp ", deed.endpoint.host, ":", std::to_string(deed.endpoint.port),
-               ": connect: ", why});
+  return join(
+      {"dial tcp ", host_and_port(deed.endpoint.host, deed.endpoint.port), ": connect: ", why});
 }
 
 std::unique_ptr<Attempt> connect_attempt(const AttemptPlace& place,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // grpc.health.v1.Health/Check, with the messages of upstream's pkg/probe/grpc.
 #include "base/bytes.h"
+#include "base/ip.h"
 #include "grpc/client.h"
 #include "node/probe/attempt.h"
 
@@ -18,7 +19,7 @@ constexpr std::string_view kStatusNames[] = {"UNKNOWN", "SERVING", "NOT_SERVING"
 class GrpcAttempt final : public Attempt {
  public:
   GrpcAttempt(const AttemptPlace& place, const Deed& deed, Duration timeout, Done& done)
-      : authority_(join({deed.endpoint.host, ":", std::to_string(deed.endpoint.port)})),
+      : authority_(host_and_port(deed.endpoint.host, deed.endpoint.port)),
         within_(join({" within ", std::to_string(timeout.seconds()), "s"})),
         channel_(place.clock,
                  place.network,

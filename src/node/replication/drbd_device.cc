@@ -215,11 +215,12 @@ Result<> DrbdDevice::initialize() {
 Result<> DrbdDevice::connect() {
   const api::ReplicationRecord& record = task_.record;
   const api::Replica& own = *record.on(task_.node);
-  const std::string port = std::to_string(record.port());
+  const std::string family = ip_family(own.address) == "IPv6" ? "ipv6:" : "ipv4:";
   ReplicaAttachment attachment = task_.attachment;
   attachment.connection = connection_key(record);
-  attachment.own_endpoint = join({"ipv4:", own.address, ":", port});
-  attachment.peer_endpoint = join({"ipv4:", record.peer_of(own.node).address, ":", port});
+  attachment.own_endpoint = family + host_and_port(own.address, record.port());
+  attachment.peer_endpoint =
+      family + host_and_port(record.peer_of(own.node).address, record.port());
   TRY(write_attachment(disk_, paths_, attachment));
   const std::string secret = hex(pki::sha256(attachment.connection + task_.secret)).substr(0, 60);
   return run({kDrbdSetup, "connect", resource_, attachment.own_endpoint, attachment.peer_endpoint,

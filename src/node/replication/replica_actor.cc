@@ -104,9 +104,9 @@ bool ReplicaActor::is_finished() const {
 
 std::optional<port::ReplicationLink> ReplicaActor::link() const {
   if (own() == nullptr) return std::nullopt;
-  const std::optional<Ip4> address = parse_ip4(state_.address);
-  const std::optional<Ip4> peer = parse_ip4(record_->peer_of(state_.node).address);
-  if (!address || !peer) return std::nullopt;
+  const std::optional<Ip> address = parse_ip(state_.address);
+  const std::optional<Ip> peer = parse_ip(record_->peer_of(state_.node).address);
+  if (!address || !peer || address->is_ip6() != peer->is_ip6()) return std::nullopt;
   return port::ReplicationLink{*address, *peer, record_->port()};
 }
 
@@ -279,7 +279,7 @@ Result<DrbdTask> ReplicaActor::make_task(ReplicaStep step, const Result<>& filte
   }
   if (step != ReplicaStep::kConnect) return task;
   TRY(filter);
-  if (!link()) return fail(Code::kInvalid, "a node has no IPv4 address");
+  if (!link()) return fail(Code::kInvalid, "the two nodes have no addresses of the same family");
   const api::ObjectRef secret = node_.client.state().get(
       api::kSecret, api::kReplicationSecretNamespace, record_->secret_name(volume_->name()));
   if (secret) task.secret = api::skim(secret->text(), {"data", "secret"});

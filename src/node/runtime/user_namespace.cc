@@ -14,7 +14,7 @@ constexpr uint32_t kIdRanges = kFirstPodId / kIdsPerPod;
 
 uint32_t first_host_id(json::Node pod, const PodRecord& record) {
   if (pod["spec"]["hostUsers"].boolean(true)) return 0;
-  return kFirstPodId + record.ip.value_or(Ip4{}).value % kIdRanges * kIdsPerPod;
+  return kFirstPodId + record.ip.value_or(Ip()).low_bits() % kIdRanges * kIdsPerPod;
 }
 
 port::SandboxMount user_namespace_mount(uint32_t first_id) {

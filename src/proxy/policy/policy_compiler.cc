@@ -298,7 +298,7 @@ void PolicyCompiler::add_chain(const std::string& chain,
       added.first = range.first;
       added.last = range.last;
     }
-    if (!is_ingress && !is_ip6_) add_dns(rule, compiled);
+    if (!is_ingress && is_ip6_ == input_.dns.service.is_ip6()) add_dns(rule, compiled);
   }
 }
 

@@ -111,7 +111,7 @@ TEST_F(LayoutTest, TakesFurtherNamesOneByOneOrBetweenCommas) {
   const Layout layout = *make();
   for (const char* name : {"gw.example", "other.example"})
     EXPECT_EQ(std::ranges::count(layout.server_names, name), 1) << name;
-  EXPECT_EQ(std::ranges::count(layout.server_addresses, *parse_ip4("192.0.2.7")), 1);
+  EXPECT_EQ(std::ranges::count(layout.server_addresses, *parse_ip("192.0.2.7")), 1);
 }
 
 TEST_F(LayoutTest, TakesAnAddressOfEachFamilyAsAKubeletDoes) {

@@ -45,7 +45,7 @@ struct SimulatedPorts final : port::HostNetwork,
                                              port::FrameEvents&) override {
     return fail(Code::kIo, "no Ethernet");
   }
-  Result<> apply(Ip4, Ip4, uint16_t) override { return {}; }
+  Result<> apply(const Ip&, const Ip&, uint16_t) override { return {}; }
   Result<> remove() override { return {}; }
 
   port_sim::Machine& machine;

@@ -30,7 +30,7 @@ CertificateOptions server_options() {
   return {.common_name = "coracle",
           .organizations = {},
           .dns_names = {"localhost", "kubernetes.default.svc"},
-          .addresses = {{0x7f000001}, {0x0a2b0001}},
+          .addresses = {Ip4{0x7f000001}, Ip4{0x0a2b0001}},
           .usage = Usage::kServerAndClient,
           .not_before = at("2024-01-01T00:00:00Z"),
           .not_after = at("2049-12-31T23:59:59Z")};
