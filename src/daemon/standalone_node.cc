@@ -6,9 +6,11 @@
 #include "api/manifest/manifest_file.h"
 #include "base/blocking.h"
 #include "base/log.h"
+#include "cluster/join/join_addresses.h"
 #include "cluster/network_files.h"
 #include "cluster/recovery/node_cache.h"
 #include "cluster/settings/settings.h"
+#include "config/ip6_defaults.h"
 #include "node/network/network_reconciler.h"
 #include "node/static_pod/static_pods.h"
 
@@ -19,7 +21,10 @@ namespace {
 constexpr Duration kJoinPatience = seconds(2);  // a server that is there has answered by then
 
 Config with_provisional_networks(Config config) {
-  const bool is_ip6 = is_ip6_only(config);
+  const Result<std::vector<port::Endpoint>> servers = cluster::parse_join_addresses(config.join);
+  const bool joins_by_ip6 = servers && ip_family(servers->front().host) == "IPv6";
+  const bool is_ip6 =
+      is_ip6_only(config) || (joins_by_ip6 && named_family(config) == NamedFamily::kNone);
   config.cluster_cidr = config.node_cidr =
       (is_ip6 ? node::kProvisionalPodRange6 : node::kProvisionalPodRange).text();
   config.service_cidr = is_ip6 ? "2001:2:0:1::/112" : "198.18.1.0/24";

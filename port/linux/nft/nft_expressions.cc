@@ -315,6 +315,12 @@ NftRuleText& NftRuleText::if_entering_by(std::string_view link) {
   return meta(NFT_META_IIFNAME).compare(NFT_CMP_EQ, name.data(), name.size());
 }
 
+NftRuleText& NftRuleText::if_leaving_by(std::string_view link) {
+  std::array<char, IFNAMSIZ> name{};
+  link.copy(name.data(), name.size() - 1);
+  return meta(NFT_META_OIFNAME).compare(NFT_CMP_EQ, name.data(), name.size());
+}
+
 NftRuleText& NftRuleText::if_of_this_node(uint32_t address) {
   const uint32_t local = RTN_LOCAL;
   nftnl_expr* e = add("fib");
@@ -339,7 +345,6 @@ NftRuleText& NftRuleText::masquerade() {
 
 // The kernel takes the smaller MTU of the routes to both ends, and never raises the option.
 NftRuleText& NftRuleText::clamp_mss() {
-  constexpr uint8_t kMssOption = 2;
   nftnl_expr* route = add("rt");
   nftnl_expr_set_u32(route, NFTNL_EXPR_RT_KEY, NFT_RT_TCPMSS);
   nftnl_expr_set_u32(route, NFTNL_EXPR_RT_DREG, kFirst);
@@ -349,6 +354,19 @@ NftRuleText& NftRuleText::clamp_mss() {
   nftnl_expr_set_u32(order, NFTNL_EXPR_BYTEORDER_OP, NFT_BYTEORDER_HTON);
   nftnl_expr_set_u32(order, NFTNL_EXPR_BYTEORDER_LEN, 2);
   nftnl_expr_set_u32(order, NFTNL_EXPR_BYTEORDER_SIZE, 2);
+  return store_mss();
+}
+
+NftRuleText& NftRuleText::limit_mss(uint16_t bytes) {
+  const uint16_t value = htons(bytes);
+  nftnl_expr* e = add("immediate");
+  nftnl_expr_set_u32(e, NFTNL_EXPR_IMM_DREG, kFirst);
+  nftnl_expr_set_data(e, NFTNL_EXPR_IMM_DATA, &value, sizeof value);
+  return store_mss();
+}
+
+NftRuleText& NftRuleText::store_mss() {
+  constexpr uint8_t kMssOption = 2;
   nftnl_expr* option = add("exthdr");
   nftnl_expr_set_u32(option, NFTNL_EXPR_EXTHDR_OP, NFT_EXTHDR_OP_TCPOPT);
   nftnl_expr_set_u8(option, NFTNL_EXPR_EXTHDR_TYPE, kMssOption);

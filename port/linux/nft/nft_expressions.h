@@ -51,6 +51,7 @@ class NftRuleText {
   NftRuleText& if_entering();  // meta iif != lo
   NftRuleText& if_leaving();   // meta oif != lo
   NftRuleText& if_entering_by(std::string_view link);
+  NftRuleText& if_leaving_by(std::string_view link);
   NftRuleText& if_to_this_node();    // fib daddr type local
   NftRuleText& if_from_this_node();  // fib saddr type local
   NftRuleText& if_source_in(const Cidr& network);
@@ -63,6 +64,7 @@ class NftRuleText {
   NftRuleText& reset();      // reject with tcp reset
   NftRuleText& refuse();     // reject with icmp port-unreachable
   NftRuleText& clamp_mss();  // tcp option maxseg size set rt mtu
+  NftRuleText& limit_mss(uint16_t bytes);
   NftRuleText& accept();
   NftRuleText& drop();
   NftRuleText& go_to(const char* chain);
@@ -74,6 +76,7 @@ class NftRuleText {
   uint32_t use();                 // the first register; nothing is loaded any more
   nftnl_expr* connection(uint32_t key, uint32_t bytes);
   nftnl_expr* look_up(const char* set);
+  NftRuleText& store_mss();  // of the first register
   NftRuleText& constant(const Ip& address);
   NftRuleText& set_address(uint32_t offset, const Ip& address);
   NftRuleText& meta(uint32_t key, uint32_t bytes = 4);

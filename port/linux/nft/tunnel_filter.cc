@@ -37,13 +37,31 @@ void add_tunnel_rules(NftBatch& batch, const port::TunnelPlan& plan) {
   batch.add_rule(forward().if_dnat().drop().get());
 }
 
+// A link with IPv6 cannot have an MTU below 1280 even if its path has less room, and the kernel
+// does not fragment VXLAN over IPv6. TCP then gets segments that fit every path.
+void add_narrow_path_rules(NftBatch& batch, const port::TunnelPlan& plan) {
+  constexpr uint32_t kSmallestMtu = 1280;
+  constexpr uint32_t kIpAndTcpHeaders = 60;
+  constexpr NftChain kIn{"prerouting", "filter", NF_INET_PRE_ROUTING, -3};
+  constexpr NftChain kOut{"postrouting", "filter", NF_INET_POST_ROUTING, -3};
+  if (!plan.self.address.is_ip6() || plan.mtu > kSmallestMtu) return;
+  const auto mss = static_cast<uint16_t>(kSmallestMtu - port::tunnel_overhead(plan.self.address) -
+                                         kIpAndTcpHeaders);
+  batch.add_chain(kIn);
+  batch.add_chain(kOut);
+  batch.add_rule(
+      NftRuleText(batch, kIn.name).if_entering_by(plan.link).if_syn().limit_mss(mss).get());
+  batch.add_rule(
+      NftRuleText(batch, kOut.name).if_leaving_by(plan.link).if_syn().limit_mss(mss).get());
+}
+
 }  // namespace
 
 Result<> TunnelFilter::apply(const port::TunnelPlan& plan) {
   TRY(session_.open());
   const Family& family = family_of(plan.self.address);
   if (applied_ && applied_->peers == plan.peers && applied_->port == plan.port &&
-      session_.is_intact(family, kTunnelTable))
+      applied_->mtu == plan.mtu && session_.is_intact(family, kTunnelTable))
     return {};
   applied_.reset();
   NftBatch batch(family, 0, kTunnelTable);
@@ -52,6 +70,7 @@ Result<> TunnelFilter::apply(const port::TunnelPlan& plan) {
   batch.add_chain(kTunnelInput);
   batch.add_chain(kTunnelForward);
   add_tunnel_rules(batch, plan);
+  add_narrow_path_rules(batch, plan);
   for (const port::TunnelPeer& peer : plan.peers)
     batch.put_element(kTunnelPeers.name, peer.address.bytes(), {});
   TRY(session_.commit_whole_table(batch));

@@ -16,18 +16,30 @@ constexpr Duration kPatience = seconds(20);
 constexpr Duration kRetryAfter = milliseconds(200);
 constexpr size_t kQueueMax = 8;
 
-Result<store::Member> read_member(json::Node request) {
+Result<store::Member> read_member(json::Node request, std::string_view family) {
+  const bool uses_second = family == "IPv6" && request["peerAddress6"];
   store::Member member;
   member.name = std::string(request["nodeName"].string());
-  member.addresses = {std::string(request["peerAddress"].string())};
-  member.api_address = std::string(request["apiAddress"].string());
+  member.addresses = {std::string(request[uses_second ? "peerAddress6" : "peerAddress"].string())};
+  member.api_address = std::string(request[uses_second ? "apiAddress6" : "apiAddress"].string());
   member.wants_vote = true;
   const auto peer = parse_server(member.addresses[0]);
   if (!peer || is_loopback_host(peer->host))
     return fail(Code::kBadRequest,
                 "this server has no address that other servers can reach; set --node-ip, and do "
                 "not use a loopback address for --bind-address");
+  if (ip_family(peer->host) != family)
+    return fail(Code::kBadRequest,
+                join({"the cluster's servers use ", family, ", but this server's address is ",
+                      peer->host, "; give it an ", family, " address, and check --node-ip"}));
   return member;
+}
+
+std::string_view family_of_members(const std::vector<store::Member>& members) {
+  for (const store::Member& member : members) {
+    if (!member.addresses.empty()) return ip_family(host_of(member.addresses.front()));
+  }
+  return "IPv4";
 }
 
 }  // namespace
@@ -47,7 +59,7 @@ MemberAdmission::~MemberAdmission() {
 }
 
 void MemberAdmission::admit(json::Node request, Applicant& applicant) {
-  Result<store::Member> member = read_member(request);
+  Result<store::Member> member = read_member(request, family_of_members(membership_.members()));
   if (!member) return applicant.on_admitted(member.error());
   if (queue_.size() >= kQueueMax)
     return applicant.on_admitted(

@@ -160,7 +160,7 @@ Result<Welcome> read_welcome(json::Node from) {
   return welcome;
 }
 
-Application server_application(const Layout& layout) {
+Application server_application(const Layout& layout, const Layout* ip6) {
   Application application;
   application.role = "server";
   application.node_name = layout.node_name;
@@ -169,6 +169,11 @@ Application server_application(const Layout& layout) {
   extra.set("peerAddress",
             std::string_view(host_and_port(layout.node_ip.text(), api::kMemberPort)));
   extra.set("apiAddress", std::string_view(layout.advertised));
+  if (ip6 != nullptr) {
+    extra.set("peerAddress6",
+              std::string_view(host_and_port(ip6->node_ip.text(), api::kMemberPort)));
+    extra.set("apiAddress6", std::string_view(ip6->advertised));
+  }
   application.more = json::write(extra);
   return application;
 }

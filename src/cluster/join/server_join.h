@@ -38,7 +38,8 @@ enum class ServerStart : uint8_t {
 // What the options and the data directory ask for. It repairs the file of the cluster's networks.
 Result<ServerStart> plan_server_start(port::Disk& disk, const Config& config);
 
-Application server_application(const Layout& layout);
+// A new server does not know the cluster's family yet, so it also offers the addresses of `ip6`.
+Application server_application(const Layout& layout, const Layout* ip6 = nullptr);
 // The same with a key, after the checks that must come before a token is used up.
 Result<Application> prepare_server_join(Host machine, const Config& config);
 // The answer to it, so that the next load_membership() finds it, whatever happens in between.

@@ -7,6 +7,7 @@
 #include "cluster/join/server_join.h"
 #include "cluster/startup/daemon_status.h"
 #include "cluster/startup/node_name.h"
+#include "config/ip6_defaults.h"
 #include "config/node_taints.h"
 #include "pki/digest.h"
 
@@ -58,12 +59,19 @@ Result<> TokenJoin::start(Application application, Completion<Result<JoinAnswer>
 }
 
 // A server sends the others its address, which DHCP may provide or change while it waits.
+// An agent's certificate names the address that its request comes from.
 Result<> TokenJoin::update_own_address() {
+  Config config6 = config_;
+  config6.given.clear();  // The cluster's ranges will replace them.
+  use_ip6_defaults(config6);
+  const Result<Layout> layout6 = make_layout(config6, host_.disk(), host_.links());
+  const bool has_ip6 = layout6 && !is_loopback(layout6->node_ip);
+  if (has_ip6) host_.network().prefer_source(layout6->node_ip.text());
   if (application_.role != "server") return {};
   const Layout layout = TRY(make_layout(config_, host_.disk(), host_.links()));
-  if (config_.node_ip.empty() && is_loopback(layout.node_ip))
+  if (config_.node_ip.empty() && is_loopback(layout.node_ip) && !has_ip6)
     return fail(Code::kUnavailable, "this device has no network address yet");
-  application_.more = server_application(layout).more;
+  application_.more = server_application(layout, has_ip6 ? &*layout6 : nullptr).more;
   return {};
 }
 

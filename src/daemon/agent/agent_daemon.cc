@@ -101,6 +101,7 @@ Result<> AgentDaemon::use_kubeconfig() {
 Result<> AgentDaemon::resolve_layout() {
   state_.config.node_cidr.clear();  // The Node has it.
   state_.layout = TRY(make_layout(state_.config, state_.platform.disk(), state_.platform.links()));
+  state_.platform.network().prefer_source(state_.layout.node_ip.text());
   return {};
 }
 

@@ -66,6 +66,7 @@ Result<> ServerConfig::check_options() {
 Result<> ServerConfig::resolve_layout(Platform& platform) {
   layout_ = TRY(make_layout(config_, platform.disk(), platform.links()));
   pool_ = TRY(read_address_pool(config_, &layout_));
+  platform.network().prefer_source(layout_.node_ip.text());
   // Without an agent there is no bridge to listen on.
   if (config_.disable_agent) layout_.listen_addresses = {layout_.bind_address};
   return check_new_ranges(config_, layout_, platform.disk(), platform.host_network());

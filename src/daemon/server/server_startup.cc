@@ -8,6 +8,8 @@
 #include "cluster/recovery/former_servers.h"
 #include "cluster/startup/daemon_status.h"
 #include "cluster/startup/node_name.h"
+#include "config/ip6_defaults.h"
+#include "port/may_exist.h"
 
 namespace coracle::daemon {
 
@@ -15,6 +17,8 @@ namespace {
 
 constexpr Duration kStatePollInterval = milliseconds(20);
 constexpr Duration kWaitReportDelay = seconds(10);
+constexpr Duration kIp4Patience = seconds(15);
+constexpr Duration kIp4PollInterval = milliseconds(250);
 
 }  // namespace
 
@@ -78,12 +82,36 @@ Result<Input> ServerStartup::plan() {
   const cluster::ServerStart start = TRY(cluster::plan_server_start(platform_.disk(), config_));
   if (start == cluster::ServerStart::kJoin) return Input::kNeedsJoin;
   if (start == cluster::ServerStart::kReopen) return Input::kNeedsCredentialCheck;
+  return choose_family();
+}
+
+// A new cluster's ranges are final, and a router often announces IPv6 before DHCP has answered.
+Result<Input> ServerStartup::choose_family() {
+  port::Disk& disk = platform_.disk();
+  const bool has_ranges = port::may_exist(disk, config_.data_dir + cluster::kFoundedFile) ||
+                          port::may_exist(disk, config_.data_dir + cluster::kJoinedFile);
+  if (has_ranges || named_family(config_) != NamedFamily::kNone ||
+      !has_only_ip6(config_, disk, platform_.links()))
+    return prepare_store();
+  const Mono now = platform_.clock().now();
+  if (!ip4_deadline_) {
+    LOG(kInfo,
+        "daemon: the host has only IPv6; waiting 15 s for IPv4, since cluster-cidr is not set");
+    ip4_deadline_ = now + kIp4Patience;
+  }
+  if (now < *ip4_deadline_) {
+    poll_->arm(now + kIp4PollInterval);
+    return Input::kNone;
+  }
+  use_ip6_defaults(config_);
+  LOG(kInfo, "daemon: creating a cluster without IPv4", kv("pods", config_.cluster_cidr),
+      kv("services", config_.service_cidr));
   return prepare_store();
 }
 
 Result<Input> ServerStartup::check_keys() {
   key_repair_.start([this](const Result<>& intact) {
-    state_.inputs.post(intact ? prepare_store() : intact.error());
+    state_.inputs.post(intact ? choose_family() : intact.error());
   });
   return Input::kNone;
 }

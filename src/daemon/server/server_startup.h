@@ -26,6 +26,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   Result<Input> inspect();
   void on_search_ended(const std::optional<cluster::FoundCluster>& found) override;
   Result<Input> plan();
+  Result<Input> choose_family();
   Result<Input> check_keys();
   Result<Input> join_cluster();
   Result<Input> prepare_store();
@@ -39,7 +40,9 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   Result<Input> rejoin();
   Result<Input> prepare_replacement();
   Result<Input> await_state();
-  void on_alarm(port::Timer&) override { state_.inputs.post(await_state()); }
+  void on_alarm(port::Timer&) override {
+    state_.inputs.post(state_.store ? await_state() : choose_family());
+  }
   void report_wait();
   Input finish();
 
@@ -55,6 +58,7 @@ class ServerStartup final : cluster::ClusterSearch::Listener, port::Alarm {
   cluster::QuorumProbe probe_;
   cluster::ServerRejoin rejoin_;
   std::optional<Mono> report_wait_at_;
+  std::optional<Mono> ip4_deadline_;
   std::unique_ptr<port::Timer> poll_;
 };
 
