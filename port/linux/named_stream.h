@@ -29,7 +29,7 @@ class NamedStream final : public port::Stream, public Resolver::Asker, port::Ala
   void pause_reading(bool paused) override;
   void end_sending() override;
   void finish() override;
-  port::Endpoint peer() const override { return to_; }
+  port::Endpoint peer() const override { return stream_ ? stream_->peer() : to_; }
 
  private:
   class Candidate;

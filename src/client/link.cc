@@ -27,6 +27,14 @@ bool same(const port::Endpoint& a, const port::Endpoint& b) {
   return a.host == b.host && a.port == b.port;
 }
 
+// The size of `servers` if it is absent.
+size_t index_of(const port::Endpoint& server, const std::vector<port::Endpoint>& servers) {
+  size_t index = 0;
+  while (index < servers.size() && !same(servers[index], server))
+    ++index;
+  return index;
+}
+
 }  // namespace
 
 Link::Link(port::Clock& clock, port::Network& network, port::Random& random, LinkEvents& events)
@@ -38,16 +46,24 @@ Link::Link(port::Clock& clock, port::Network& network, port::Random& random, Lin
 
 // The server in use stays in use; a new one is found when the connection is lost. Each agent has an
 // order of its own: those of a server that dies spread over all others.
-void Link::use_servers(std::vector<port::Endpoint> servers) {
+void Link::use_servers(std::vector<port::Endpoint> servers, size_t preferred) {
   if (servers.empty()) return;
-  for (size_t left = servers.size(); left > 1; --left)
+  preferred_ = std::min(preferred, servers.size());
+  // The same servers keep their order, so that a round of useless ones visits each of them.
+  const auto end = static_cast<ptrdiff_t>(preferred_);
+  const bool is_known =
+      servers_.size() >= preferred_ &&
+      std::all_of(servers.begin(), servers.begin() + end, [&](const port::Endpoint& each) {
+        return index_of(each, servers_) < preferred_;
+      });
+  if (is_known) std::copy_n(servers_.begin(), preferred_, servers.begin());
+  for (size_t left = preferred_; left > 1 && !is_known; --left)
     std::swap(servers[left - 1], servers[static_cast<size_t>(random_.next() % left)]);
-  size_t at = 0;
-  for (size_t i = 0; i < servers.size(); ++i) {
-    if (same(servers[i], server_)) at = i;
-  }
+  if (const size_t in_use = index_of(server_, servers); in_use < preferred_)
+    std::rotate(servers.begin(), servers.begin() + static_cast<ptrdiff_t>(in_use),
+                servers.begin() + end);
   servers_ = std::move(servers);
-  at_ = at;
+  at_ = 0;
 }
 
 std::string Link::server() const {
@@ -81,7 +97,7 @@ void Link::dial() {
 
 void Link::on_channel_open() {
   was_up_ = true;
-  had_lost_all_ = failures_ >= servers_.size();
+  had_lost_all_ = failures_ >= preferred_;
   failures_before_open_ = std::exchange(failures_, 0);
   reported_ = false;
   found_.reset();

@@ -34,7 +34,10 @@ class Link final : http::ChannelEvents, port::Alarm {
   void use_tls(std::shared_ptr<const http::TlsClientContext> tls) { tls_ = std::move(tls); }
   void use_mark(http::Header mark) { mark_ = std::move(mark); }
   void ping_after(Duration quiet) { quiet_max_ = quiet; }
-  void use_servers(std::vector<port::Endpoint> servers);
+  const std::shared_ptr<const http::TlsClientContext>& tls() const { return tls_; }
+  // Those behind the first `preferred` are tried last.
+  void use_servers(std::vector<port::Endpoint> servers, size_t preferred = SIZE_MAX);
+  size_t preferred_servers() const { return preferred_; }
   const std::vector<port::Endpoint>& servers() const { return servers_; }
   void start();
   // Goes to a server that said a moment ago where it is, as soon as the attempt under way has
@@ -62,6 +65,7 @@ class Link final : http::ChannelEvents, port::Alarm {
   LinkEvents& events_;
   std::shared_ptr<const http::TlsClientContext> tls_;
   std::vector<port::Endpoint> servers_;
+  size_t preferred_ = 0;
   http::Header mark_;
   std::optional<Duration> quiet_max_;
   size_t at_ = 0;                        // of the next one to be tried

@@ -5,7 +5,6 @@
 
 #include "api/device/kinds.h"
 #include "api/network/agent_link.h"
-#include "api/servers_annotation.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
@@ -37,6 +36,11 @@ bool is_optional(const Selection& selection) {
          selection.kind == &api::kResourceSlice || selection.kind == &api::kCSIDriver;
 }
 
+bool is_server_list(const api::Object& object) {
+  return &object.kind() == &api::kEndpointSlice && object.ns() == "default" &&
+         object.name() == "kubernetes";
+}
+
 // Such a server also sends the whole Node.
 api::ObjectRef slim_node(const api::ObjectRef& node) {
   Result<api::ObjectRef> made =
@@ -55,7 +59,9 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
       save_(ports.clock, *this),
       patience_(kPatienceFirst * 2, kPatienceMost),
       link_(ports.clock, ports.network, ports.random, *this) {
-  link_.use_servers(options_.servers);
+  link_.use_servers(options_.servers, options_.preferred_servers);
+  // The list was saved in the order of on_servers(), so the first tells the side of the last run.
+  if (!options_.servers.empty()) routes_.on_connected(options_.servers.front());
   link_.use_mark(options_.mark);
   if (options_.heartbeat.ns > 0) link_.ping_after(options_.heartbeat + kPingAfterHeartbeat);
   follow({&api::kNetworkPolicy, {}, {}, {}, {}});  // first, so that they come before the Pods
@@ -97,6 +103,7 @@ Result<> RemoteClient::remember() {
   const std::vector<api::ObjectRef> objects = TRY(read_memory(ports_.disk, options_.memory_path));
   for (const api::ObjectRef& object : objects) {
     cache_.put(object);
+    if (is_server_list(*object) && !options_.is_foreign) recall_servers(*object);
     if (&object->kind() != &api::kPod) continue;
     json::Tree tree;
     add_needs(object->parse(tree),
@@ -137,31 +144,59 @@ void RemoteClient::tell(std::optional<api::Change> change) {
     needs_changed_ = needs_changed_ || &object.kind() == &api::kPersistentVolumeClaim;
     return;
   }
-  if (&object.kind() == &api::kEndpointSlice && object.ns() == "default" &&
-      object.name() == "kubernetes" && change->type != api::ChangeType::kDeleted)
-    learn_servers(object);
+  if (is_server_list(object) && change->type != api::ChangeType::kDeleted) learn_servers(object);
 }
+
+// --- The servers' addresses
 
 void RemoteClient::learn_servers(const api::Object& slice) {
   json::Tree tree;
-  const json::Node node = slice.parse(tree);
-  const int64_t port = node["ports"].at(0)["port"].integer();
-  std::vector<port::Endpoint> servers;
-  std::set<std::string_view> hosts;
-  for (const json::Node endpoint : node["endpoints"]) {
-    for (const json::Node address : endpoint["addresses"])
-      hosts.insert(address.string());
-  }
-  for (const std::string_view host :
-       split(node["metadata"]["annotations"][api::kServersAnnotation].string(), ','))
-    hosts.insert(host);
-  for (const std::string_view host : hosts) {
-    if (parse_ip(host) && port > 0 && port < 65536)
-      servers.push_back({std::string(host), static_cast<uint16_t>(port)});
-  }
-  if (servers.empty()) return;
-  link_.use_servers(servers);
-  if (listener_ != nullptr) listener_->on_servers(servers);
+  routes_.on_servers(api::server_addresses(slice.parse(tree)));
+  use_dial_order();
+  probe_next();
+}
+
+// The saved addresses may be newer than the cache, so all of them are kept.
+void RemoteClient::recall_servers(const api::Object& slice) {
+  json::Tree tree;
+  routes_.on_servers(api::server_addresses(slice.parse(tree)));
+  const DialOrder order = routes_.dial_order();
+  if (order.preferred < order.servers.size()) link_.use_servers(options_.servers, order.preferred);
+}
+
+void RemoteClient::use_dial_order() {
+  const DialOrder order = routes_.dial_order();
+  if (order.servers.empty()) return;
+  link_.use_servers(order.servers, order.preferred);
+  if (listener_ != nullptr) listener_->on_servers(order.servers);
+}
+
+void RemoteClient::probe_next() {
+  if (probe_ != nullptr || channel_ == nullptr) return;
+  ServerProbe::Listener& listener = *this;
+  if (const std::optional<port::Endpoint> own = routes_.next_probe())
+    probe_ =
+        std::make_unique<ServerProbe>(ports_.clock, ports_.network, *own, link_.tls(), listener);
+}
+
+void RemoteClient::on_probed(bool has_answered) {
+  probe_.reset();
+  if (!has_answered) return probe_next();
+  routes_.on_probe_succeeded();
+  announce_routes();
+}
+
+void RemoteClient::announce_routes() {
+  if (const api::ObjectRef slice = cache_.get(api::kEndpointSlice, "default", "kubernetes"))
+    tell(api::Change{api::ChangeType::kModified, slice->version(), slice, slice});
+}
+
+void RemoteClient::note_route(const port::Endpoint& server) {
+  const bool was_inside = routes_.forwarded().empty();
+  routes_.on_connected(server);
+  if (!was_inside || !routes_.forwarded().empty()) return announce_routes();
+  // The other own addresses must come before the forwards when this server fails.
+  if (link_.preferred_servers() < link_.servers().size()) use_dial_order();
 }
 
 // --- The link
@@ -178,6 +213,7 @@ void RemoteClient::on_link_up(http::Channel& channel) {
     each->is_due = true;
   run_needed();
   calls_.link_up(channel);
+  note_route(channel.peer());
   listener_->on_connection(true);
 }
 
@@ -268,7 +304,7 @@ void RemoteClient::leave_if_useless() {
                              return each->reflector.unavailable();
                            });
   if (!unavailable && !outdated) useful_ = now;
-  const bool untried = unavailable && servers_left_ + 1 < link_.servers().size();
+  const bool untried = unavailable && servers_left_ + 1 < link_.preferred_servers();
   if (options_.is_foreign && now - useful_ < kPatienceMost) return;  // then perhaps another backend
   const Duration patience = std::max(patience_.delay(), kPatienceFirst);
   if (channel_ == nullptr || now - useful_ < (untried ? kPatienceUntried : patience)) return;

@@ -18,6 +18,8 @@
 #include "client/link.h"
 #include "client/reflector.h"
 #include "client/save_timer.h"
+#include "client/server_probe.h"
+#include "client/server_routes.h"
 #include "client/unsaved_pods.h"
 #include "port/disk.h"
 #include "port/jobs.h"
@@ -36,11 +38,12 @@ struct RemoteOptions {
   std::string node_name;
   std::vector<port::Endpoint> servers;
   std::string memory_path;
-  http::Header mark;                // of every request; may be empty
-  Duration heartbeat = {};          // of the node; pings are sent only if heartbeats stay away
-  bool has_devices = false;         // it follows its ResourceSlices
-  bool is_foreign = false;          // the server is an ordinary kube-apiserver
-  size_t memory_budget = SIZE_MAX;  // source_limit.h
+  http::Header mark;                    // of every request; may be empty
+  Duration heartbeat = {};              // of the node; pings are sent only if heartbeats stay away
+  bool has_devices = false;             // it follows its ResourceSlices
+  bool is_foreign = false;              // the server is an ordinary kube-apiserver
+  size_t memory_budget = SIZE_MAX;      // source_limit.h
+  size_t preferred_servers = SIZE_MAX;  // so many of `servers` are tried first
 };
 
 struct Connection {
@@ -65,6 +68,7 @@ class RemoteClient final : public api::Client,
                            LinkEvents,
                            Reflected,
                            Witness,
+                           ServerProbe::Listener,
                            port::TurnEnd,
                            port::Alarm {
  public:
@@ -91,6 +95,7 @@ class RemoteClient final : public api::Client,
     calls_.submit(std::move(call), caller, token);
   }
   void forget(api::Caller& caller) override { calls_.forget(caller); }
+  std::string_view forwarded_server() const override { return routes_.forwarded(); }
 
  private:
   using Name = std::pair<std::string, std::string>;  // namespace, name
@@ -115,6 +120,7 @@ class RemoteClient final : public api::Client,
   void on_absent(const api::Key& key) override;
   void on_sign_of_life(bool taken) override;
   void on_unauthorized() override { listener_->on_credentials_refused(); }
+  void on_probed(bool has_answered) override;
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
 
@@ -130,6 +136,11 @@ class RemoteClient final : public api::Client,
   void note_freed(const std::optional<api::Change>& change);
   void tell(std::optional<api::Change> change);
   void learn_servers(const api::Object& slice);
+  void recall_servers(const api::Object& slice);
+  void note_route(const port::Endpoint& server);
+  void announce_routes();
+  void use_dial_order();
+  void probe_next();
   void plan_save(const api::Change& change);
   bool is_needed_offline(const api::Object& object) const;
   void save();
@@ -165,6 +176,8 @@ class RemoteClient final : public api::Client,
   Backoff patience_;         // with a server that is of no use
   size_t servers_left_ = 0;  // since one last took a sign of life
   http::Channel* channel_ = nullptr;
+  ServerRoutes routes_;
+  std::unique_ptr<ServerProbe> probe_;
   Link link_;  // last: its channel points to the others
 };
 

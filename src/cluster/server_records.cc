@@ -60,6 +60,13 @@ Result<std::string> add_certificate(json::Node record,
   return user.text();
 }
 
+std::string forwarded_address(const api::State& state, std::string_view server) {
+  json::Tree tree;
+  const api::ObjectRef record =
+      state.get(api::kConfigMap, api::kRecordNamespace, api::record_name("server", server));
+  return std::string(api::parse_record(record, tree)["forwarded"].string());
+}
+
 ServerRecords::ServerRecords(const CredentialContext& context, ServerRecordOptions options)
     : context_(context),
       options_(std::move(options)),
@@ -112,7 +119,7 @@ void ServerRecords::on_alarm(port::Timer&) {
   const std::string name = api::record_name("server", options_.node_name);
   const json::Node names = stored(name);
   if (names ? json::write(names) != names_text()
-            : options_.has_extra_names || options_.is_agentless)
+            : options_.has_extra_names || options_.is_agentless || !options_.forwarded.empty())
     start(Task::kNames, name);
 }
 
@@ -183,6 +190,8 @@ std::string ServerRecords::names_text() const {
   for (const Ip& address : context_.options.addresses)
     tree.root().array("addresses").append(std::string_view(address.text()));
   if (options_.is_agentless) tree.root().set(kAgentlessKey, true);
+  if (!options_.forwarded.empty())
+    tree.root().set("forwarded", std::string_view(options_.forwarded));
   return json::write(tree.root());
 }
 

@@ -2,6 +2,7 @@
 // What a server keeps up to date in the store about itself. Each task is retried until it is done:
 // - the token given to the first server, stored once, so that it stays revoked after a restart;
 // - the extra DNS names of its certificate, which no agent may take, and whether it has an agent;
+// - the address that it advertises;
 // - a new administrator's certificate, when the one that it has was revoked.
 #pragma once
 
@@ -19,9 +20,12 @@ namespace coracle::cluster {
 struct ServerRecordOptions {
   std::string node_name;
   std::optional<pki::JoinToken> first_token;
-  bool has_extra_names = false;  // by --tls-san
+  bool has_extra_names = false;  // by --tls-san, or external addresses
   bool is_agentless = false;
+  std::string forwarded = {};  // as in Layout
 };
+
+std::string forwarded_address(const api::State& state, std::string_view server);  // or empty
 
 // Adds a client certificate of this cluster to the record of its user.
 Result<std::string> add_certificate(json::Node record,

@@ -102,7 +102,6 @@ Result<> read_external_addresses(const Config& config, Layout& layout) {
   if (!outside && port != layout.port)
     return fail(Code::kBadRequest, "advertise-port: needs advertise-address or node-external-ip");
   if (outside) layout.forwarded = host_and_port(outside->text(), port);
-  if (layout.forwarded == layout.advertised) layout.forwarded.clear();
   return {};
 }
 

@@ -33,6 +33,7 @@ class Channel::State final : SecureEvents, port::Alarm {
   void ping_after(Duration quiet) { quiet_max_ = quiet; }
   void forget(ClientEvents& events);
   bool open() const { return open_ && !over_; }
+  port::Endpoint peer() const { return stream_.peer(); }
   void lose(std::string_view why);
 
  private:
@@ -195,6 +196,9 @@ void Channel::forget(ClientEvents& events) {
 }
 bool Channel::open() const {
   return state_->open();
+}
+port::Endpoint Channel::peer() const {
+  return state_->peer();
 }
 void Channel::close(std::string_view why) {
   state_->lose(why);

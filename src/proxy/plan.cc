@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/load_balancer.h"
+#include "api/network/server_addresses.h"
 #include "api/pod/host_ports.h"
 #include "api/pod/pod_phase.h"
 #include "base/bytes.h"
@@ -203,6 +204,27 @@ bool is_api_service(json::Node service) {
   return metadata["name"].string() == "kubernetes" && metadata["namespace"].string() == "default";
 }
 
+// A forward that Pods cannot use, as one on loopback, leaves the backends as they are.
+void use_port_forwards(port::VirtualService& service,
+                       const std::vector<json::Node>& slices,
+                       std::string_view in_use) {
+  std::vector<api::ServerAddress> servers;
+  for (const json::Node slice : slices) {
+    if (slice["metadata"]["name"].string() == "kubernetes") servers = api::server_addresses(slice);
+  }
+  std::vector<port::Backend> backends;
+  for (const std::string& text : api::forwarded_backends(servers, in_use)) {
+    const HostPort forward = parse_host_port(text, 0).value_or(HostPort());
+    const std::optional<Ip> address = parse_ip(forward.host);
+    if (!address || is_loopback(*address) || address->is_ip6() != service.at.address.is_ip6())
+      continue;
+    const port::Backend backend{*address, forward.port};
+    const auto at = std::ranges::lower_bound(backends, backend);
+    if (at == backends.end() || *at != backend) backends.insert(at, backend);
+  }
+  if (!backends.empty()) service.backends = std::move(backends);
+}
+
 struct ServicePlan {
   RuleBudget& budget;
   std::vector<port::VirtualService> services = {};
@@ -249,6 +271,8 @@ void plan_family(const Ip& address,
     inner.resets_connections = is_api_service(service);
     port::VirtualService outer = inner;
     inner.backends = backends_of(port, slices, inside_local ? local : any);
+    if (is_api_service(service) && !here.forwarded_server.empty())
+      use_port_forwards(inner, slices, here.forwarded_server);
     if (!planned.add(std::move(inner))) return;
     const int64_t node_port = is_at_nodes(spec) ? port["nodePort"].integer() : 0;
     if (outside.empty() && node_port == 0) continue;

@@ -251,8 +251,8 @@ std::vector<port::VirtualService> ServiceProxy::plan(const ServiceName& name,
   }
   const uint64_t own = (object.text().size() + slice_bytes) / kBytesPerRuleCost + kRuleCostMinimum;
   RuleBudget budget{own + (kRuleCostPool - borrowed_total_) / 2};
-  std::vector<port::VirtualService> services =
-      plan_service(node, slices, {options_.node_name, zone_, addresses_}, &budget);
+  std::vector<port::VirtualService> services = plan_service(
+      node, slices, {options_.node_name, zone_, addresses_, client_.forwarded_server()}, &budget);
   if (budget.used > own) borrowed_total_ += borrowed_[name] = budget.used - own;
   if (budget.is_exceeded) {
     report_excess(object, join({"its ports times its addresses and endpoints exceed the limit of ",

@@ -14,6 +14,14 @@ namespace coracle::cluster {
 
 namespace {
 
+// The address that is known to work counts first.
+void put_first(std::vector<port::Endpoint>& servers, const port::Endpoint& reached) {
+  std::erase_if(servers, [&](const port::Endpoint& each) {
+    return each.host == reached.host && each.port == reached.port;
+  });
+  servers.insert(servers.begin(), reached);
+}
+
 std::string token_digest(const Config& config) {
   return hex(pki::sha256(config.token).substr(0, 4));
 }
@@ -57,7 +65,9 @@ void AgentEnrollment::request_renewal(size_t server) {
         on_renewal({.body = fail(Code::kUnavailable, "no server has answered")}));
   const auto on_response = [this, server](const ApiResponse& response) {
     if (!response.is_final()) return request_renewal(server + 1);
-    is_accepted_.complete(on_renewal(response));
+    Result<bool> is_accepted = on_renewal(response);
+    if (response.body) put_first(identity_.servers, servers_[server]);
+    is_accepted_.complete(std::move(is_accepted));
   };
   call_.send_to(servers_[server], api_server_tls(identity_.authority_pem), *request, on_response);
 }
@@ -114,12 +124,7 @@ Result<> AgentEnrollment::on_joined(const Result<JoinAnswer>& answer) {
   TRY(take_join_answer(identity_, root).with("invalid response from the server"));
   if (has_server_state(host_.disk(), config_.data_dir))
     TRY(set_server_state_aside(host_.disk(), config_.data_dir));
-  // The address that is known to work counts first.
-  const port::Endpoint& reached = answer->server;
-  std::erase_if(identity_.servers, [&](const port::Endpoint& each) {
-    return each.host == reached.host && each.port == reached.port;
-  });
-  identity_.servers.insert(identity_.servers.begin(), reached);
+  put_first(identity_.servers, answer->server);
   LOG(kInfo, "daemon: joined", kv("node", identity_.node_name), kv("server", config_.join));
   return {};
 }

@@ -52,7 +52,11 @@ bool is_own_name(const Config& config, std::string_view host) {
   for (const std::string& names : config.tls_san) {
     if (has_word(lower_case(names), ',', host)) return true;
   }
-  return host == "localhost" || host == "127.0.0.1" || host == config.node_name ||
+  for (const std::string& addresses : config.node_external_ip) {
+    if (has_word(addresses, ',', host)) return true;
+  }
+  return host == "localhost" || host == "127.0.0.1" || host == "::1" ||
+         host == config.advertise_address || host == config.node_name ||
          has_word(config.node_ip, ',', host);
 }
 

@@ -15,8 +15,6 @@ namespace coracle::daemon {
 
 namespace {
 
-constexpr size_t kServersMax = 16;
-
 bool same_servers(const std::vector<port::Endpoint>& a, const std::vector<port::Endpoint>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [](const port::Endpoint& x, const port::Endpoint& y) {
@@ -35,6 +33,8 @@ ClusterConnection::ClusterConnection(AgentState& state,
       renewal_(state.platform.clock(), state.platform.network(), state.platform.random(), *this) {
   if (state.config.metered) renewal_.check_seldom();
   options_.servers = identity_.servers;
+  // The join has just worked at the first address. The others may be behind a port forward.
+  if (identity_.starts == 1) options_.preferred_servers = 1;
   options_.heartbeat = api::agent_heartbeat(state.config.metered);
   options_.mark.name = cluster::kInstanceHeader;
   if (!is_stored()) return;
@@ -54,8 +54,9 @@ Result<> ClusterConnection::start() {
   cluster::AgentRotation::Owner& owner = *this;
   rotation_ = std::make_unique<cluster::AgentRotation>(client(), platform.clock(),
                                                        state_.layout.node_name, owner);
-  discovery_ = std::make_unique<ServerDiscovery>(ServerDiscovery::Context{
-      platform, client(), renewal_, state_.config.join, identity_.authority_pem});
+  discovery_ = std::make_unique<ServerDiscovery>(
+      ServerDiscovery::Context{platform, client(), renewal_, state_.config.join,
+                               identity_.authority_pem, state_.layout.node_ip.is_ip6()});
   discovery_->on_connection(false);
   client().start(*this);
   return {};
@@ -91,7 +92,10 @@ void ClusterConnection::on_connection(bool up) {
 Result<> ClusterConnection::on_renewed(std::string_view answer) {
   json::Tree tree;
   const json::Node said = TRY(tree.parse(answer));
+  // The answer names only one server, by an address that may not be reachable from here.
+  std::vector<port::Endpoint> servers = identity_.servers;
   TRY(cluster::take_join_answer(identity_, said));
+  identity_.servers = std::move(servers);
   TRY(use_certificate());
   LOG(kInfo, "daemon: certificate renewed");
   save_identity("daemon: cannot save the certificate");  // A restart would renew it again.
@@ -99,7 +103,7 @@ Result<> ClusterConnection::on_renewed(std::string_view answer) {
 }
 
 void ClusterConnection::on_servers(const std::vector<port::Endpoint>& servers) {
-  if (servers.size() > kServersMax || same_servers(servers, identity_.servers)) return;
+  if (same_servers(servers, identity_.servers)) return;
   identity_.servers = servers;
   renewal_.use_servers(servers);
   save_identity("daemon: cannot save the server list");

@@ -22,6 +22,7 @@ void ServerDiscovery::on_alarm(port::Timer&) {
   cluster::BeaconListener& finds = *this;
   cluster::BeaconOptions options;
   options.authority_pem = context_.ca_bundle;
+  options.is_ip6 = context_.is_ip6;
   auto made = cluster::Beacon::open(options, context_.platform.datagrams(),
                                     context_.platform.links(), finds);
   if (!made) return;

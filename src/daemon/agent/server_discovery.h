@@ -22,6 +22,7 @@ class ServerDiscovery final : cluster::BeaconListener, port::Alarm {
     cluster::CertificateRenewal& renewal;
     const std::string& join;
     const std::string& ca_bundle;
+    bool is_ip6;
   };
   explicit ServerDiscovery(const Context& context)
       : context_(context),

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "api/credential_records.h"
+#include "api/network/server_addresses.h"
 #include "api/servers_annotation.h"
 #include "api/service_name.h"
 #include "api/skim.h"
@@ -15,6 +16,7 @@
 #include "base/metrics.h"
 #include "cluster/agent_identity.h"
 #include "cluster/agentless.h"
+#include "cluster/server_records.h"
 
 namespace coracle::daemon {
 
@@ -33,7 +35,11 @@ constinit metrics::Family leader_changes({metrics::Endpoint::kServer, metrics::T
                                           "etcd_server_leader_changes_seen_total",
                                           "Elected leaders that this server has seen."});
 
-std::string slice_body(const std::vector<port::Endpoint>& servers, std::string_view all_hosts) {
+// In a patch, empty `forwards` remove the annotation.
+std::string slice_body(const std::vector<port::Endpoint>& servers,
+                       std::string_view all_hosts,
+                       std::string_view forwards,
+                       bool is_patch) {
   json::Tree tree;
   const json::Node slice = tree.make_object();
   slice.set("kind", "EndpointSlice");
@@ -41,7 +47,12 @@ std::string slice_body(const std::vector<port::Endpoint>& servers, std::string_v
   slice.object("metadata").set("name", "kubernetes");
   slice.object("metadata").set("namespace", "default");
   slice.object("metadata").object("labels").set(api::kServiceName, "kubernetes");
-  slice.object("metadata").object("annotations").set(api::kServersAnnotation, all_hosts);
+  const json::Node annotations = slice.object("metadata").object("annotations");
+  annotations.set(api::kServersAnnotation, all_hosts);
+  if (!forwards.empty())
+    annotations.set(api::kForwardedServersAnnotation, forwards);
+  else if (is_patch)
+    annotations.set_null(api::kForwardedServersAnnotation);
   slice.set("addressType", ip_family(servers.front().host));
   for (const port::Endpoint& server : servers) {
     const json::Node endpoint = slice.array("endpoints").append_object();
@@ -135,7 +146,10 @@ void LeaderSide::stop() {
 // next one changes nothing.
 void LeaderSide::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
-  if (api::is_record(object.kind(), object.ns(), object.name())) has_agent_.clear();
+  if (api::is_record(object.kind(), object.ns(), object.name())) {
+    records_.clear();
+    clock_.at_turn_end(*this);
+  }
   const bool is_own_lease = &object.kind() == &api::kLease && object.ns() == "kube-system" &&
                             std::ranges::find(kLeases, object.name()) != std::end(kLeases);
   if (is_own_lease) holds_leases_ = false;
@@ -180,15 +194,20 @@ void LeaderSide::on_turn_end() {
     LOG(kInfo, "daemon: became the leader", kv("term", term));
   }
   publish_leases();
-  if (company && !std::exchange(keeps_endpoints_, true)) recall_ready_servers();
+  const bool is_forwarded = std::ranges::any_of(
+      store_.membership().members(),
+      [this](const store::Member& member) { return !record_of(member).forwarded.empty(); });
+  if ((company || is_forwarded) && !std::exchange(keeps_endpoints_, true)) recall_ready_servers();
   if (keeps_endpoints_) publish_servers();
   if (company && options_.is_agentless) hand_over_to_full_server();
   if (company && !poll_->armed()) poll_->arm(clock_.now() + readiness_.poll_interval());
 }
 
-bool LeaderSide::has_agent(const store::Member& member) {
-  const auto [known, is_new] = has_agent_.try_emplace(member.id);
-  if (is_new) known->second = !cluster::is_agentless(store_, member.name);
+const LeaderSide::ServerRecord& LeaderSide::record_of(const store::Member& member) {
+  const auto [known, is_new] = records_.try_emplace(member.id);
+  if (is_new)
+    known->second = {!cluster::is_agentless(store_, member.name),
+                     cluster::forwarded_address(store_, member.name)};
   return known->second;
 }
 
@@ -201,7 +220,7 @@ void LeaderSide::hand_over_to_full_server() {
     const auto lag = std::ranges::find(standing.members, member.id, &store::Standing::Lag::id);
     if (member.id == standing.self || member.role != store::MemberRole::kVoter ||
         lag == standing.members.end() || !lag->active || lag->match < first_commit_ ||
-        !readiness_.is_ready(member.id) || !has_agent(member))
+        !readiness_.is_ready(member.id) || !record_of(member).has_agent)
       continue;
     LOG(kInfo, "daemon: transferring leadership to a server with an agent", kv("to", member.name));
     transfer_not_before_ = clock_.now() + kTransferInterval;
@@ -230,22 +249,28 @@ void LeaderSide::publish_servers() {
   if (clock_.now() < publish_not_before_)
     return poll_->arm(std::min(publish_not_before_, clock_.now() + readiness_.poll_interval()));
   std::string all_hosts;
+  std::string forwards;
   std::vector<port::Endpoint> ready;
   std::vector<port::Endpoint> agentless;  // they cannot call webhooks in Pods
   for (const store::Member& member : store_.membership().members()) {
     const Result<port::Endpoint> server = cluster::parse_server(member.api_address);
     if (!server || is_loopback_host(server->host)) continue;
     all_hosts += join({all_hosts.empty() ? "" : ",", server->host});
-    if (readiness_.is_ready(member.id)) (has_agent(member) ? ready : agentless).push_back(*server);
+    if (const std::string& forward = record_of(member).forwarded; !forward.empty())
+      forwards += join({forwards.empty() ? "" : ",", server->host, "=", forward});
+    if (readiness_.is_ready(member.id))
+      (record_of(member).has_agent ? ready : agentless).push_back(*server);
   }
   if (ready.empty()) ready = std::move(agentless);
   if (ready.empty()) return;
-  std::string servers = all_hosts;
+  std::string servers = join({all_hosts, " ", forwards});
   for (const port::Endpoint& server : ready)
     servers += join({" ", cluster::endpoint_text(server)});
   if (servers == published_) return;
   published_ = std::move(servers);
-  write(api::kEndpointSlice, "default", "kubernetes", slice_body(ready, all_hosts));
+  const bool is_patch = static_cast<bool>(store_.get(api::kEndpointSlice, "default", "kubernetes"));
+  write(api::kEndpointSlice, "default", "kubernetes",
+        slice_body(ready, all_hosts, forwards, is_patch));
   write(api::kEndpoints, "default", "kubernetes", endpoints_body(ready));
 }
 

@@ -51,6 +51,11 @@ class LeaderSide final : store::StandingListener,
   void stop();
 
  private:
+  struct ServerRecord {
+    bool has_agent = false;
+    std::string forwarded;
+  };
+
   void on_standing() override { clock_.at_turn_end(*this); }
   void on_node_alive(std::string_view node) override { controllers_.heard_of(node); }
   void on_change(const api::Change& change) override;
@@ -63,7 +68,7 @@ class LeaderSide final : store::StandingListener,
   }
   void recall_ready_servers();
   void publish_servers();
-  bool has_agent(const store::Member& member);
+  const ServerRecord& record_of(const store::Member& member);
   void hand_over_to_full_server();
   void on_membership(Result<>) override {}
   bool holds_lease(std::string_view name) const;
@@ -86,13 +91,13 @@ class LeaderSide final : store::StandingListener,
   std::string published_;         // the servers as last submitted; empty: to be written again
   bool holds_leases_ = false;     // known since they last changed
   Mono publish_not_before_;       // after a failure
-  bool keeps_endpoints_ = false;  // it has had other members while it led
+  bool keeps_endpoints_ = false;  // it has had other members or a port forward while it led
   raft::Term announced_ = 0;      // in the log
   raft::Term counted_term_ = 0;
   size_t writes_pending_ = 0;
   Mono leases_not_before_;
-  std::map<raft::NodeId, bool> has_agent_;  // as read from the servers' records
-  uint64_t first_commit_ = 0;               // of this term
+  std::map<raft::NodeId, ServerRecord> records_;  // read since they last changed
+  uint64_t first_commit_ = 0;                     // of this term
   Mono transfer_not_before_;
   bool started_ = false;
   bool leading_ = false;

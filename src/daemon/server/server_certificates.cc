@@ -49,7 +49,11 @@ Result<> ServerCertificates::install_serving_certificate() {
 Result<> ServerCertificates::start() {
   const Config& config = state_.options();
   cluster::ServerRecordOptions options{
-      state_.node_name(), {}, !config.tls_san.empty(), config.disable_agent};
+      state_.node_name(),
+      {},
+      !config.tls_san.empty() || !state_.layout().external_ips.empty(),
+      config.disable_agent,
+      state_.layout().forwarded};
   // With a token that is agreed on beforehand, all devices of a cluster start with the same
   // options.
   if (!config.token.empty() && config.join.empty() && is_founder(*state_.store))

@@ -56,6 +56,7 @@ class SecureStream final : private port::StreamEvents, private port::TurnEnd, pr
   void let_peer_close() { peer_closes_ = true; }
   void wait_for_slow_reader() { waits_for_reader_ = true; }  // instead of ending after a minute
   bool has_connected() const { return has_connected_; }      // after connect(), TLS aside
+  port::Endpoint peer() const { return stream_ ? stream_->peer() : port::Endpoint(); }
   bool finishing() const { return finishing_; }
   const TlsSession& tls() const { return *tls_; }
 

@@ -67,6 +67,7 @@ class StaticPods final : public api::Client,
   void unsubscribe(api::Feed& feed) override { std::erase(feeds_, &feed); }
   void submit(api::Call call, api::Caller& caller, uint64_t token) override;
   void forget(api::Caller& caller) override;
+  std::string_view forwarded_server() const override { return context_.client.forwarded_server(); }
 
  private:
   struct Instance {
