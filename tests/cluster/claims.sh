@@ -3,7 +3,7 @@
 # For the cases of `coracle volume`.
 
 volume() { "$CORACLE" volume "$@" -n "$NS" --kubeconfig "${VOLUME_KUBECONFIG:-$WORK/$CASE.kubeconfig}"; }  # as from a laptop
-use_server() { sed "s|server: .*|server: https://$(address "$1"):6443|" "$KUBECONFIG" > "$WORK/$CASE.kubeconfig"; }
+use_server() { sed "s|server: .*|server: https://$(url_host "$1"):6443|" "$KUBECONFIG" > "$WORK/$CASE.kubeconfig"; }
 kc() { k --kubeconfig "$WORK/$CASE.kubeconfig" -n "$NS" "$@"; }
 claim_tree() { python3 "$TOP/tests/cluster/claim_tree.py" "$@"; }
 same_tree() {

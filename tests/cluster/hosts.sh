@@ -3,9 +3,16 @@
 # ($WORK/hN) and the addresses 172.30.0.N and fd30::N on the switch br0, which the outer namespace owns and shares (172.30.0.254, fd30::254).
 # Faults of a network are made where they happen: in the host's own packet filter and queue.
 
-address() { cat "$WORK/h$1/address" 2> /dev/null || echo "172.30.0.$1"; }
+# With FAMILY=6 the hosts have no IPv4 address.
+either() { if [ "${FAMILY:-4}" = 6 ]; then echo "$2"; else echo "$1"; fi; }  # either IPV4 IPV6
+lan_address() { either "172.30.0.$1" "fd30::$1"; }
+in_url() { if [[ $1 == *:* ]]; then echo "[$1]"; else echo "$1"; fi; }
+address() { cat "$WORK/h$1/address" 2> /dev/null || lan_address "$1"; }
+url_host() { in_url "$(address "$1")"; }
+add_address() { host "$1" sh -c "ip addr add $2/$(either 24 '64 nodad') dev ${3:-eth0}"; }  # add_address N ADDRESS [LINK]
 renumber() {  # renumber N ADDRESS: while it runs, as a new lease would
-  host "$1" sh -ec "ip addr del $(address "$1")/24 dev eth0; ip addr add $2/24 dev eth0"
+  host "$1" ip addr del "$(address "$1")/$(either 24 64)" dev eth0
+  add_address "$1" "$2"
   echo "$2" > "$WORK/h$1/address"
 }
 
@@ -35,7 +42,8 @@ boot() {
   ip neigh flush to "$(address "$n")" dev br0  # of another device with this address
   host "$n" sh -ec "hostname h$n; mount --make-rprivate /; mount -t tmpfs tmpfs /run; ip link set lo up
     mount -t tmpfs tmpfs /var/log
-    ip addr add $(address "$n")/24 dev eth0; ip addr add fd30::$n/64 dev eth0 nodad; ip link set eth0 up"
+    $(either "ip addr add $(address "$n")/24 dev eth0" 'cd /proc/sys/net/ipv6/conf/eth0; echo 1 > keep_addr_on_down; echo 0 > accept_dad')
+    ip addr add $(either "fd30::$n" "$(address "$n")")/64 dev eth0 nodad; ip link set eth0 up"
 }
 
 # crash N: power off, without a word to anybody.
@@ -89,10 +97,12 @@ filter() {  # filter N INPUT_RULE OUTPUT_RULE
 table inet cut {
   chain i {
     type filter hook input priority -500;
+    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
     $2
   }
   chain o {
     type filter hook output priority -500;
+    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept
     $3
   }
 }
@@ -102,17 +112,17 @@ RULES
 cut_off() {
   local n=$1 others; shift
   others=$(for m in "$@"; do address "$m"; done | paste -sd,)
-  filter "$n" "ip saddr { $others } drop" "ip daddr { $others } drop"
+  filter "$n" "$(either ip ip6) saddr { $others } drop" "$(either ip ip6) daddr { $others } drop"
 }
 # deafen N M...: host N no longer hears hosts M, which hear it
 deafen() {
   local n=$1 others; shift
   others=$(for m in "$@"; do address "$m"; done | paste -sd,)
-  filter "$n" "ip saddr { $others } drop" ""
+  filter "$n" "$(either ip ip6) saddr { $others } drop" ""
 }
 # lose N PERCENT: of what host N hears from the other hosts
 lose() {
-  filter "$1" "ip saddr 172.30.0.1-172.30.0.99 numgen random mod 100 < $2 drop" ""
+  filter "$1" "$(either ip ip6) saddr $(lan_address 1)-$(lan_address 99) numgen random mod 100 < $2 drop" ""
 }
 # slow N RATE: what host N sends to anybody
 slow() { host "$1" tc qdisc replace dev eth0 root tbf rate "$2" burst 16kb latency 400ms; }

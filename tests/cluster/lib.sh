@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Sourced by run.sh behind tests/kubectl/lib.sh and hosts.sh: servers, agents and what is asked of them.
 
+ALL_FAMILIES=(--cluster-cidr "$(either 10.42.0.0/16, '')fd42::/48" --service-cidr "$(either 10.43.0.0/16, '')fd43::/112")
+OTHER_DNS=$(either 10.77.0.10 fd77::10)
+OTHER_SERVICES=(--service-cidr "$(either 10.77.0.0/16 fd77::/112)" --cluster-dns "$OTHER_DNS")
+
 common_options() {  # common_options N
   echo --data-dir "$WORK/h$1/data" --run-dir /run/coracle --pid-file "$WORK/h$1/coracle.pid" --node-name "h$1" \
     --cgroup-parent "$CGROUP_PARENT-h$1" --shim "$BUILD_DIR/coracle-shim" \
@@ -32,6 +36,8 @@ shifted() { CLOCK_SHIFT=$WORK/h$2/shift LD_PRELOAD=$WORK/shifted.so "$@"; }
 # start_server N [OPTIONS...]; later starts need no options
 start_server() {
   local n=$1; shift
+  # Without a range, the first server would wait for an IPv4 address.
+  [[ ${FAMILY:-4} != 6 || $* == *--join* || -e $WORK/h$n/data/store ]] || local -x CORACLE_CLUSTER_CIDR=fd42::/48
   # shellcheck disable=SC2046
   run_daemon "$n" server $(common_options "$n") --write-kubeconfig "$WORK/h$n/kubeconfig" "$@"
 }
@@ -61,7 +67,7 @@ on() {  # on N COMMAND...: coracle's own command on server N
 }
 
 # ks N ...: kubectl against server N, with what server 1 gave to its administrator
-ks() { local n=$1; shift; "$KUBECTL" --server "https://$(address "$n"):6443" --request-timeout=10s "$@"; }
+ks() { local n=$1; shift; "$KUBECTL" --server "https://$(url_host "$n"):6443" --request-timeout=10s "$@"; }
 is_ready() { ks "$1" get --raw /readyz; }
 nodes_ready() { [ "$(ks "$1" get nodes --no-headers | grep -cw Ready)" = "$2" ]; }
 node_condition() { k get node "h$1" -o "jsonpath={.status.conditions[?(@.type==\"$2\")].${3:-status}}"; }  # node_condition N TYPE [FIELD]
@@ -123,7 +129,7 @@ bring_up() {
   for n in $SERVERS $AGENTS; do boot "$n"; done
   for n in $SERVERS; do
     if [ $first = 1 ]; then
-      start_server "$n" --cluster-cidr 10.42.0.0/16,fd42::/48 --service-cidr 10.43.0.0/16,fd43::/112
+      start_server "$n" "${ALL_FAMILIES[@]}"
       export KUBECONFIG=$WORK/h$n/kubeconfig
       eventually 10 is_ready "$n"
       first=0

@@ -3,7 +3,8 @@
 # A real cluster on test hosts in namespaces: three servers and two agents, real daemons, real faults, while writers
 # write and every acknowledged write is read back. Usage: run.sh BUILD [CASE...]
 # A case is tests/cluster/<what-happens>/case.sh; it runs with `set -e` and leaves the cluster whole. With SUITE=NAME the
-# cases are those of tests/NAME, whose setup.sh is sourced before the hosts boot.
+# cases are those of tests/NAME, whose setup.sh is sourced before the hosts boot. With FAMILY=6 nothing has IPv4, and
+# cases with the line "# needs IPv4: WHY" are left out.
 set -euo pipefail
 . "$(dirname "$0")/../lib/runner.sh"
 use_build "$1"
@@ -28,6 +29,7 @@ run_case() {
   ks 1 create namespace "$NS" > /dev/null
   . "$TOP/tests/$SUITE/$CASE/case.sh"
 }
+reason_to_skip() { [ "${FAMILY:-4}" = 6 ] && sed -n 's/^# \(needs IPv4: .*\)/\1/p' "$1" | grep .; }
 case_summary() { sed -n 's/^\([0-9]* \(acknowledged\|kills\).*\)/ \1/p' "$WORK/$CASE.log" | tail -n 1; }
 after_failure() {
   for n in $SERVERS; do echo "-- h$n"; tail -n 12 "$WORK/h$n/log"; done

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # Sourced by cases: SeaweedFS on host 9, with signature checks. It has the bucket "site", HTTP on port 8333 and HTTPS on 8443.
-S3_HOST=$(address 9)
+S3_HOST=$(url_host 9)
 S3_SECRET='s3cret/Key+0123456789'
 S3_CA=$WORK/h9/s3.crt
 S3_OPTIONS=(--etcd-s3-endpoint "$S3_HOST:8443" --etcd-s3-endpoint-ca "$S3_CA" --etcd-s3-access-key gateway-id --etcd-s3-secret-key "$S3_SECRET")
@@ -21,7 +21,7 @@ upload_problem_has() { node_condition "$1" BackupUploadFailed message | grep -- 
 restore_on() { host "$1" "$CORACLE" restore "${@:2}" --data-dir "$WORK/h$1/data" --node-name "h$1" "${S3_OPTIONS[@]}"; }
 
 start_s3() {
-  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 7300 -subj /CN=s3 -addext "subjectAltName=IP:$S3_HOST" \
+  openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 7300 -subj /CN=s3 -addext "subjectAltName=IP:$(address 9)" \
     -keyout "$WORK/h9/s3.key" -out "$S3_CA" 2> /dev/null
   cat > "$WORK/h9/s3.json" << END
 {"identities": [
@@ -32,7 +32,7 @@ END
   # shellcheck disable=SC2016
   host 9 sh -c 'cd "$0" && exec 3< "$(command -v weed)" && mount -t tmpfs tmpfs /tmp && exec /proc/self/fd/3 "$@"' "$WORK/h9" \
     server -dir=data -ip=127.0.0.1 -master.telemetry=false -master.peers=none -master.volumeSizeLimitMB=1024 -volume.max=30 \
-    -volume.minFreeSpace=0 -s3 -s3.config=s3.json -s3.ip.bind="$S3_HOST" -s3.port.iceberg=0 -s3.port.https=8443 \
+    -volume.minFreeSpace=0 -s3 -s3.config=s3.json -s3.ip.bind="$(address 9)" -s3.port.iceberg=0 -s3.port.https=8443 \
     -s3.cert.file=s3.crt -s3.key.file=s3.key < /dev/null > "$WORK/h9/log" 2>&1 &
   disown $!
   eventually 30 s3 PUT ""

@@ -8,7 +8,7 @@ const namespace = process.env.NS;
 const servers = process.env.SERVERS.split(' ').map((n) => {
   const config = new k8s.KubeConfig();
   config.loadFromDefault();
-  const cluster = { ...config.getCurrentCluster(), server: `https://172.30.0.${n}:6443` };
+  const cluster = { ...config.getCurrentCluster(), server: process.env.FAMILY === '6' ? `https://[fd30::${n}]:6443` : `https://172.30.0.${n}:6443` };
   config.clusters = [cluster];
   return { watch: new k8s.Watch(config), core: config.makeApiClient(k8s.CoreV1Api) };
 });

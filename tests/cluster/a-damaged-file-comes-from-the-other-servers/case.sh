@@ -6,7 +6,7 @@
 . "$TOP/tests/cluster/damage.sh"
 SERVERS="6 7 8"
 own_hosts 6 7 8
-start_server 6 --service-cidr 10.77.0.0/16 --cluster-dns 10.77.0.10
+start_server 6 "${OTHER_SERVICES[@]}"
 eventually 10 test -s "$WORK/h6/kubeconfig"
 export KUBECONFIG=$WORK/$CASE.laptop
 cp "$WORK/h6/kubeconfig" "$KUBECONFIG"
@@ -75,7 +75,7 @@ fi
 run_trials "$WORK/$CASE.trials"
 
 # Keys go only to somebody who has the key of a CA.
-contains "a request without proof" "$(curl -ks "https://$(address 8):6443/coracle/v1/keys" -d '{"proofs": ["a.b.c"]}')" '"code":401'
+contains "a request without proof" "$(curl -ks "https://$(url_host 8):6443/coracle/v1/keys" -d '{"proofs": ["a.b.c"]}')" '"code":401'
 use_foreign_keys() { cp "$WORK"/h1/data/pki/{ca,peer-ca}.key "$WORK/h7/data/pki/"; }
 power_cycle 7 use_foreign_keys
 eventually 20 has_exited 7

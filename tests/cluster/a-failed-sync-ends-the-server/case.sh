@@ -12,7 +12,7 @@ start_supervised() {
     echo $status > "$WORK/h$1/status"; } < /dev/null >> "$WORK/h$1/log" 2>&1 &
   disown $!
 }
-is_live() { curl -ksf --max-time 10 "https://$(address "$1"):6443/livez"; }
+is_live() { curl -ksf --max-time 10 "https://$(url_host "$1"):6443/livez"; }
 # Only syncs of the log fail, so the order of other writes does not matter.
 fail_syncs() {
   local segment paths=()

@@ -33,7 +33,7 @@ more_acknowledged 50 10
 for n in $SERVERS; do ks "$n" -n "$NS" get configmap old-1 > /dev/null; done
 
 # Then all of them.
-"$KUBECTL" --server "https://$(address 7):6443" -n "$NS" get configmaps --watch-only --output-watch-events > "$WORK/$CASE.watch" &
+"$KUBECTL" --server "https://$(url_host 7):6443" -n "$NS" get configmaps --watch-only --output-watch-events > "$WORK/$CASE.watch" &
 watch=$!
 for n in $SERVERS; do fill "$n"; done
 for n in $SERVERS; do eventually 15 full "$n"; done  # Until then, the leadership moves to those that still accept writes.

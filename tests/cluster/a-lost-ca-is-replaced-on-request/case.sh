@@ -24,7 +24,7 @@ start_server 6 --new-ca
 eventually 20 is_ready 6
 equal Secret "$(ks 6 get secret kept -o 'jsonpath={.data.a}' | base64 -d)" kept
 refuses "certificate" ks 6 --kubeconfig "$WORK/$CASE.laptop" get nodes
-code() { curl -s --cacert "$pki/ca.crt" -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $1" "https://$(address 6):6443/api"; }
+code() { curl -s --cacert "$pki/ca.crt" -o /dev/null -w '%{http_code}' -H "Authorization: Bearer $1" "https://$(url_host 6):6443/api"; }
 equal "old token" "$(code "$old_token")" 401
 equal "new token" "$(code "$(ks 6 create token default)")" 200
 eventually_equal 20 "$(cat "$pki/ca.crt")" ks 6 get configmap kube-root-ca.crt -o 'jsonpath={.data.ca\.crt}'

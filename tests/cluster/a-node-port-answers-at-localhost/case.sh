@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # A node reaches a node port at 127.0.0.1 wherever the Pod runs, and no link accepts packets for loopback addresses.
+# needs IPv4: node ports do not answer at ::1
 here=${AGENTS%% *} there=${AGENTS##* }
 k1() { ks "${SERVERS%% *}" -n "$NS" "$@"; }
 host "$there" "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h$there/data" --run-dir /run/coracle > /dev/null

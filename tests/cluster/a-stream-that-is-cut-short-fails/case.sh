@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # Whatever dies between kubectl and the container, exec and attach do not report success.
 via=${SERVERS##* } agent=${AGENTS##* }
-kv() { "$KUBECTL" --server "https://$(address "$via"):6443" -n "$NS" "$@"; }
+kv() { "$KUBECTL" --server "https://$(url_host "$via"):6443" -n "$NS" "$@"; }
 host "$agent" "$CORACLE" image load "$WORK/demo.tar" --data-dir "$WORK/h$agent/data" --run-dir /run/coracle > /dev/null
 kv run talker --image=coracle.local/demo:1 --overrides "{\"spec\": {\"nodeName\": \"h$agent\", \"terminationGracePeriodSeconds\": 0}}" \
   -- sh -c 'while sleep 0.1; do echo part; done'

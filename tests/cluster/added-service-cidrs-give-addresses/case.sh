@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # Cluster IPs come from added ServiceCIDRs, have one owner through all servers, and keep their range from being deleted.
+# needs IPv4: it tests dual stack
 . "$TOP/tests/cluster/nat.sh"
 agent=${AGENTS##* }
 range() { echo "{\"apiVersion\": \"networking.k8s.io/v1\", \"kind\": \"ServiceCIDR\", \"metadata\": {\"name\": \"$1\"}, \"spec\": {\"cidrs\": [$2]}}" | ks 2 create -f -; }

@@ -37,11 +37,11 @@ far=$(one_other_than "$(server_of 7)")
 : > "$WORK/attached"
 # shellcheck disable=SC2094
 { echo hello; eventually 10 grep -q "got hello" "$WORK/attached"; } |
-  KUBECTL_REMOTE_COMMAND_WEBSOCKETS=false "$KUBECTL" --server "https://$(address "$far"):6443" -n "$NS" attach -i on-h7 \
+  KUBECTL_REMOTE_COMMAND_WEBSOCKETS=false "$KUBECTL" --server "https://$(url_host "$far"):6443" -n "$NS" attach -i on-h7 \
     >> "$WORK/attached" 2>&1 &
 eventually 10 grep -q "got hello" "$WORK/attached"
 kill $! 2> /dev/null || true
-"$KUBECTL" --server "https://$(address "$far"):6443" -n "$NS" port-forward pod/on-h7 18700:8080 > "$WORK/forward" 2>&1 &
+"$KUBECTL" --server "https://$(url_host "$far"):6443" -n "$NS" port-forward pod/on-h7 18700:8080 > "$WORK/forward" 2>&1 &
 eventually 10 grep -q 127.0.0.1:18700 "$WORK/forward"
 equal port-forward "$(curl -s -m 60 http://127.0.0.1:18700/)" h7
 kill $!
@@ -96,7 +96,7 @@ done
 ks 1 delete -f "$WORK/extensions.yaml" > /dev/null
 
 # An endpoint that only claims to be on the node does not open the site's network.
-host 6 busybox httpd -p 192.168.1.1:8080 -h "$WORK"
+host 6 busybox httpd -p "$(in_url "$PRIVATE_ROUTER"):8080" -h "$WORK"
 ks 1 -n "$NS" create -f - > /dev/null << END
 apiVersion: v1
 kind: Service
@@ -106,15 +106,15 @@ spec: {ports: [{name: web, port: 80}]}
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata: {name: claimed, labels: {kubernetes.io/service-name: claimed}}
-addressType: IPv4
+addressType: $(either IPv4 IPv6)
 ports: [{name: web, port: 8080}]
-endpoints: [{addresses: [192.168.1.1], nodeName: h7}]
+endpoints: [{addresses: ["$PRIVATE_ROUTER"], nodeName: h7}]
 END
-refuses "192.168.1.1:8080 is neither a Pod of this node" via "$far" get --raw "/api/v1/namespaces/$NS/services/claimed:web/proxy/pump.json"
+refuses "$(in_url "$PRIVATE_ROUTER"):8080 is neither a Pod of this node" via "$far" get --raw "/api/v1/namespaces/$NS/services/claimed:web/proxy/pump.json"
 
 # Revocation ends a stream that no other check would: one to a Service.
 via 1 exec on-h7 -- sh -c 'mkdir /www/cgi-bin; printf "#!/bin/sh\necho; while echo tick; do sleep 1; done" > /www/cgi-bin/ticks; chmod +x /www/cgi-bin/ticks'
-"$KUBECTL" --server "https://$(address "$far"):6443" get --raw "/api/v1/namespaces/$NS/services/site:web/proxy/cgi-bin/ticks" > "$WORK/ticks" 2>&1 &
+"$KUBECTL" --server "https://$(url_host "$far"):6443" get --raw "/api/v1/namespaces/$NS/services/site:web/proxy/cgi-bin/ticks" > "$WORK/ticks" 2>&1 &
 ticks=$!
 eventually 10 grep -q tick "$WORK/ticks"
 on 1 node revoke h7 > /dev/null

@@ -24,6 +24,6 @@ equal "the time since which the agent is ready" "$(since "$other")" "$ready_sinc
 # It works through the new server, and remembers the one that left the Service.
 ks "$other" label node "h$agent" kubernetes.io/os- > /dev/null
 eventually_equal 5 linux ks "$other" get node "h$agent" -o 'jsonpath={.metadata.labels.kubernetes\.io/os}'
-grep -q "$(address "$lonely"):6443" "$WORK/h$agent/data/agent.json" || fail "the agent forgot a server"
+grep -qF "$(url_host "$lonely"):6443" "$WORK/h$agent/data/agent.json" || fail "the agent forgot a server"
 mend "$lonely"
 eventually_equal 10 3 api_servers

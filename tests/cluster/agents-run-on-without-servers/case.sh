@@ -26,7 +26,7 @@ spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
 YAML
 ks 1 -n "$NS" wait --for=condition=Ready pod/web --timeout=30s > /dev/null
 VIP=$(ks 1 -n "$NS" get service web -o 'jsonpath={.spec.clusterIP}')
-page() { host "$1" python3 -c "import urllib.request; print(urllib.request.urlopen('http://$VIP/', timeout=2).read().decode())"; }
+page() { host "$1" python3 -c "import urllib.request; print(urllib.request.urlopen('http://$(in_url "$VIP")/', timeout=2).read().decode())"; }
 
 # Every node reaches the pod through the Service, every server reads its log.
 for n in $SERVERS $AGENTS; do eventually_equal 5 "from the agent" page "$n"; done

@@ -14,7 +14,7 @@ rm -r "$WORK/h6/data/store"
 host 6 "$CORACLE" restore "$WORK/h6/state.backup" --data-dir "$WORK/h6/data" --node-name h6
 
 # Its last word about servers: a neighbour that was asked for help may answer after that.
-serves() { grep client: "$WORK/h8/log" | tail -n 1 | grep -q "connected server=$(address "$1"):"; }
+serves() { grep client: "$WORK/h8/log" | tail -n 1 | grep -qF "connected server=$(url_host "$1"):"; }
 start_server 6
 eventually 20 serves 6
 # It has heard of something that only this cluster knows.

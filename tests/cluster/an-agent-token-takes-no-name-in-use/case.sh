@@ -6,7 +6,7 @@ token=$(new_token agent | cut -d. -f3,4)
 openssl ecparam -name prime256v1 -genkey -noout > "$WORK/$CASE.key"
 key=$(openssl pkey -pubout < "$WORK/$CASE.key" | awk '{printf "%s\\n", $0}')
 join_as() {  # join_as NAME KEY: from the agent's address; prints the answer and its status
-  host "$agent" curl -sk -w ' %{http_code}' -H "Authorization: Bearer $token" "https://$(address 1):6443/coracle/v1/join" \
+  host "$agent" curl -sk -w ' %{http_code}' -H "Authorization: Bearer $token" "https://$(url_host 1):6443/coracle/v1/join" \
     -d "{\"version\": \"0.1.0\", \"role\": \"agent\", \"nodeName\": \"$1\", \"publicKey\": \"$2\"}"
 }
 contains "the name of a Ready node" "$(join_as "h$agent" "$key")" 'is still Ready'

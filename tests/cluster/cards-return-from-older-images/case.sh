@@ -6,7 +6,7 @@ export KUBECONFIG=$WORK/h6/kubeconfig
 status() { host 7 "$CORACLE" status --data-dir "$WORK/h7/data" --run-dir /run/coracle --pid-file "$WORK/h7/coracle.pid" "$@"; }
 take_image() { stop_daemon "$1"; rm -rf "$WORK/image$1"; cp -a "$WORK/h$1/data" "$WORK/image$1"; }
 put_image() { crash "$1"; rm -rf "$WORK/h$1/data"; mv "$WORK/image$1" "$WORK/h$1/data"; boot "$1"; }
-page() { curl -sf --max-time 2 "http://$(address 7):$1/a"; }
+page() { curl -sf --max-time 2 "http://$(url_host 7):$1/a"; }
 servers_on_agent() { host 7 pgrep -cx httpd; }
 serve() {  # serve NAME PORT
   eventually 10 ks 6 get serviceaccount default
@@ -62,7 +62,7 @@ eventually_equal 30 second page 8082
 eventually_equal 30 1 servers_on_agent
 summary() { status -o json | python3 -c 'import json, sys; d = json.load(sys.stdin); print(d["agent"]["name"], *[p["name"] for p in d["pods"]])'; }
 eventually_equal 10 "h7 new" summary
-contains "status" "$(status)" "server: $(address 6):6443"
+contains "status" "$(status)" "server: $(url_host 6):6443"
 
 ks 6 delete pod new
 on 6 node revoke h7

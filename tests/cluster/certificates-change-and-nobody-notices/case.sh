@@ -30,7 +30,7 @@ print(hashlib.sha256(sys.stdin.read().strip().encode()).hexdigest())'; }
 shows_its_own() { local shown; shown=$(shown_by "$1") && [ "$(in_file "$1")" = "$shown" ]; }
 broken() { cat "$WORK"/h{6,7,8,9}/log | grep -c 'peer: connection lost\|no connection to a server' || true; }
 
-"$KUBECTL" --server "https://$(address 7):6443" -n "$NS" get configmaps --watch-only -o name > "$WORK/$CASE.watch" &
+"$KUBECTL" --server "https://$(url_host 7):6443" -n "$NS" get configmaps --watch-only -o name > "$WORK/$CASE.watch" &
 watch=$!
 start_writers
 before_term=$(term 6) before_broken=$(broken)

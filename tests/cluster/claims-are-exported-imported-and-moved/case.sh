@@ -71,7 +71,7 @@ eventually 20 test ! -e "$on_h4"
 as_agent() {  # as_agent N METHOD ACTION: a request to the follower's kubelet port
   python3 -c 'import json, sys; own = json.load(sys.stdin); print(own["certificate"], own["key"], sep="")' \
     < "$WORK/h$1/data/agent.json" > agent.pem
-  curl -sSk --noproxy '*' --cert agent.pem -X "$2" "https://$(address "$follower"):10250/volumes/$(volume_of db)/$3?phase=Stopping"
+  curl -sSk --noproxy '*' --cert agent.pem -X "$2" "https://$(url_host "$follower"):10250/volumes/$(volume_of db)/$3?phase=Stopping"
 }
 
 # The last pass waits for the Pod, whose writes in the meantime arrive too.

@@ -15,7 +15,7 @@ eventually 20 nodes_ready 6 4
 ks 6 create namespace "$NS" > /dev/null
 
 seen=$WORK/$CASE.nodes
-"$KUBECTL" --server "https://$(address 7):6443" get nodes --watch --no-headers > "$seen" &
+"$KUBECTL" --server "https://$(url_host 7):6443" get nodes --watch --no-headers > "$seen" &
 watch=$!
 term() { on "$1" status | sed -n 's/^term: //p'; }
 renewed_at() { ks 7 -n kube-node-lease get lease "h$1" -o 'jsonpath={.spec.renewTime}'; }

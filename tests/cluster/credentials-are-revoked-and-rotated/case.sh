@@ -15,7 +15,7 @@ eventually 60 nodes_ready 6 5
 ks 6 create namespace "$NS" > /dev/null
 
 # code N CURL_OPTIONS...: the status of a request that every authenticated client may make; 000 if TLS fails
-code() { local n=$1; shift; curl -ks -o /dev/null -w '%{http_code}' --max-time 10 "$@" "https://$(address "$n"):6443/api" || true; }
+code() { local n=$1; shift; curl -ks -o /dev/null -w '%{http_code}' --max-time 10 "$@" "https://$(url_host "$n"):6443/api" || true; }
 everywhere() { local n wanted=$1; shift; for n in $SERVERS; do eventually_equal 20 "$wanted" code "$n" "$@"; done; }
 agent_pem() { python3 -c 'import json, sys; a = json.load(open(sys.argv[1])); print(a["key"] + a["certificate"])' "$WORK/h$1/data/agent.json"; }
 user_pem() { sed -n 's/.*client-\(key\|certificate\)-data: "\?\([^"]*\).*/\2/p' "$1" | while read -r part; do base64 -d <<< "$part"; done; }
@@ -23,7 +23,7 @@ ended() { ! kill -0 "$1" 2> /dev/null; }
 pod_token() { ks 7 -n "$NS" exec "on-$1" -- cat /var/run/secrets/kubernetes.io/serviceaccount/token; }
 key=$(openssl ecparam -name prime256v1 -genkey -noout | openssl ec -pubout 2> /dev/null | sed 's/$/\\n/' | tr -d '\n')
 ask_to_join() {  # ask_to_join ROLE NAME CURL_OPTIONS...
-  curl -ks --max-time 20 "${@:3}" "https://$(address 7):6443/coracle/v1/join" \
+  curl -ks --max-time 20 "${@:3}" "https://$(url_host 7):6443/coracle/v1/join" \
     -d "{\"version\": \"$("$CORACLE" version | cut -d' ' -f2)\", \"role\": \"$1\", \"nodeName\": \"$2\", \"publicKey\": \"$key\"}"
 }
 for n in 7 9 10; do
@@ -46,7 +46,7 @@ agent_pem 9 > "$WORK/stolen.pem"
 stolen_token=$(pod_token 9)
 older=$(token_on 6 create)
 everywhere 200 --cert "$WORK/stolen.pem"
-curl -ksN --cert "$WORK/stolen.pem" "https://$(address 8):6443/api/v1/services?watch=1" > "$WORK/$CASE.watch" &
+curl -ksN --cert "$WORK/stolen.pem" "https://$(url_host 8):6443/api/v1/services?watch=1" > "$WORK/$CASE.watch" &
 watch=$!
 "$KUBECTL" -n "$NS" exec on-9 -- sh -c 'echo begun; sleep 999' > "$WORK/$CASE.exec" 2>&1 &
 session=$!
@@ -127,7 +127,7 @@ for n in 7 10; do
   everywhere 200 -H "Authorization: Bearer $(pod_token $n)"
 done
 everywhere 200 -H "Authorization: Bearer $(ks 6 -n "$NS" get secret lasting -o 'jsonpath={.data.token}' | base64 -d)"
-curl -s --cacert "$WORK/ca.crt" "https://$(address 7):6443/livez" || fail "a client that loaded the old CA cannot verify the server"
+curl -s --cacert "$WORK/ca.crt" "https://$(url_host 7):6443/livez" || fail "a client that loaded the old CA cannot verify the server"
 has_changed() { ! cmp -s "$WORK/$1" "$WORK/h7/data/pki/$1"; }
 for file in ca.crt secrets.key; do
   eventually 20 has_changed $file

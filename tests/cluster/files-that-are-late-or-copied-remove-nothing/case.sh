@@ -15,8 +15,8 @@ HOST_PORT=8081 static_pod linked linked > "$disk/pods/linked.yaml"
 import_demo 6
 start
 k create namespace "$NS"
-eventually_equal 20 new fetch 6 "$(address 6):8080"
-eventually_equal 20 linked fetch 6 "$(address 6):8081"
+eventually_equal 20 new fetch 6 "$(url_host 6):8080"
+eventually_equal 20 linked fetch 6 "$(url_host 6):8081"
 eventually 10 has_warning InvalidStaticPod 'backup/gateway.yaml: line 1: Pod "gateway" is already defined in gateway.yaml'
 running=$(web_pids 6)
 

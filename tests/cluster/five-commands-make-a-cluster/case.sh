@@ -13,7 +13,7 @@ versions=$(for n in $SERVERS; do ks "$n" -n "$NS" get configmap by-1 -o 'jsonpat
 equal "versions are the same on every server" "$(tr ' ' '\n' <<< "$versions" | grep . | sort -u | wc -l)" 1
 # Everybody keeps the others' changes: a watch on one server sees what another one wrote.
 last=${SERVERS##* }
-timeout 120 "$KUBECTL" --server "https://$(address "$last"):6443" -n "$NS" get configmaps -w --output-watch-events -o name > "$WORK/watched" &
+timeout 120 "$KUBECTL" --server "https://$(url_host "$last"):6443" -n "$NS" get configmaps -w --output-watch-events -o name > "$WORK/watched" &
 watcher=$!
 eventually 5 grep -q by-1 "$WORK/watched"
 ks 1 -n "$NS" create configmap late > /dev/null

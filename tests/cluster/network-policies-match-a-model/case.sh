@@ -21,12 +21,12 @@ spec:
     ports: [{protocol: UDP, port: 53}]
 YAML
 pod first "$NS" "$agent" 80 \
-  'ping -c 1 -W 1 172.30.0.254 || echo dropped; nslookup -type=a kubernetes.default.svc.cluster.local | grep -q 10.43.0.1$ && echo resolved; exec sleep 9999' |
+  "ping -c 1 -W 1 $(lan_address 254) || echo dropped; nslookup -type=$(either a aaaa) kubernetes.default.svc.cluster.local | grep -q $(either 10.43.0.1 fd43::1)$ && echo resolved; exec sleep 9999" |
   ks 1 create -f -
 uid=$(ks 1 -n "$NS" get pod first -o 'jsonpath={.metadata.uid}')
 outcomes() { cat "$WORK/h$agent/data/pods/$uid"/logs/main/*.log | grep -oE '(100% packet loss|resolved)' | paste -sd,; }
 eventually_equal 10 "100% packet loss,resolved" outcomes
-has_rules() { host "$agent" nft list table ip coracle_policy | grep -q 'udp dport 10053 accept'; }
+has_rules() { host "$agent" nft list table "$(either ip ip6)" coracle_policy | grep -q 'udp dport 10053 accept'; }
 host "$agent" nft flush ruleset
 eventually 2 has_rules
 eventually 10 grep -q '"name":"first"' "$WORK/h$agent/data/memory"

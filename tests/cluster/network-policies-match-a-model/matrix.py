@@ -19,6 +19,7 @@ import time
 
 KUBECTL = sys.argv[3:]
 PORTS = [("TCP", 80), ("TCP", 81), ("TCP", 90), ("UDP", 80), ("UDP", 90)]
+FAMILIES, DNS = (1, "fd43::a") if os.environ.get("FAMILY") == "6" else (2, "10.43.0.10")
 TYPES = {"TCP": socket.SOCK_STREAM, "UDP": socket.SOCK_DGRAM}
 DNS_QUERY = b"\0\7\1\0\0\1\0\0\0\0\0\0\7cluster\5local\0\0\6\0\1"
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -104,7 +105,7 @@ def expected(world, probe):
     source, target, family, _, protocol, port = probe
     if source is target or (source.namespace is None and source.node is not None and source.node == target.node):
         return True
-    to = [target.addresses[family]] if target.name != "dns" else ["10.43.0.10", source.addresses[0].rsplit(".", 1)[0] + ".1"]
+    to = [target.addresses[family]] if target.name != "dns" else [DNS, source.addresses[0].rstrip("0123456789abcdef") + "1"]
     return (permits(world, "Egress", source, target, to, target, protocol, port)
             and permits(world, "Ingress", target, source, [source.addresses[family]], target, protocol, port))
 
@@ -120,9 +121,9 @@ def random_selector(dice, key, values):
 def random_peer(dice, ends):
     pods = {"podSelector": random_selector(dice, "role", list("abc"))}
     spaces = {"namespaceSelector": random_selector(dice, "tier", list("xyz"))}
-    family = dice.randrange(2)
+    family = dice.randrange(FAMILIES)
     addresses = [end.addresses[family] for end in ends]
-    block = ipaddress.ip_network((dice.choice(addresses), dice.choice([[0, 16, 24, 31], [0, 16, 64, 127]][family])), strict=False)
+    block = ipaddress.ip_network((dice.choice(addresses), dice.choice([[0, 16, 24, 31], [0, 16, 64, 127]][family - FAMILIES])), strict=False)
     holes = [ipaddress.ip_network((each, block.max_prefixlen - dice.choice([0, 0, 1, 8])), strict=False)
              for each in dice.sample(addresses, 3)]
     ip_block = {"ipBlock": {"cidr": str(block), "except": [str(hole) for hole in holes if hole.subnet_of(block) and hole != block]}}
@@ -225,22 +226,22 @@ def read_ends():
         nodes[node] = End(node, [each["ip"] for each in pod["status"]["hostIPs"]], node)
     for service in json.loads(kubectl("get", "services", "-A", "-l", "matrix", "-o", "json"))["items"]:
         next(pod for pod in pods if pod.name == service["metadata"]["name"]).service = service["spec"]["clusterIPs"]
-    return pods, [*nodes.values(), End("outside", ["172.30.0.254", "fd30::254"])]
+    return pods, [*nodes.values(), End("outside", ["172.30.0.254", "fd30::254"][-FAMILIES:])]
 
 
 def main():
     pods, others = read_ends()
-    dns = End("dns", ["10.43.0.10"], namespace="kube-system", named_ports=[("dns", "UDP", 53), ("dns-tcp", "TCP", 53)])
+    dns = End("dns", [DNS], namespace="kube-system", named_ports=[("dns", "UDP", 53), ("dns-tcp", "TCP", 53)])
     dns.labels = {"k8s-app": "kube-dns"}
     network, names = Network(pods + others), sorted({pod.namespace for pod in pods})
     probes = [(source, target, family, address, *port)
               for source in pods + others for target in pods + others if source in pods or target in pods
-              for family in (0, 1) for port in PORTS
+              for family in range(FAMILIES) for port in PORTS
               for address in [target.addresses[family], *(target.service[family:family + 1] if source in pods else [])]]
-    probes += [(pod, dns, 0, "10.43.0.10", protocol, 53) for pod in pods for protocol in TYPES]
+    probes += [(pod, dns, 0, DNS, protocol, 53) for pod in pods for protocol in TYPES]
     network.wait_for("without policies", probes, set(probes))
     sender, friend, victim = [pod for pod in pods if pod.node == pods[0].node][:3]
-    while network.forgeries(sender, friend, victim) != [True] * 3:  # link-local addresses take a second
+    while network.forgeries(sender, friend, victim) != [True] * (FAMILIES + 1):  # link-local addresses take a second
         time.sleep(0.2)
     outcomes = []
     for seed in range(int(sys.argv[1]), int(sys.argv[1]) + int(sys.argv[2])):
@@ -267,7 +268,7 @@ def main():
     kubectl("apply", "--server-side", "--validate=false", "--field-manager=matrix", "-f", "-",
             objects=[{**unused[0], "metadata": {"name": "p0", "namespace": name}} for name in names])
     network.wait_for("with a policy that selects nothing", probes, set(probes))
-    assert network.forgeries(sender, friend, victim) == [False] * 3, "a forged or link-local packet arrived"
+    assert network.forgeries(sender, friend, victim) == [False] * (FAMILIES + 1), "a forged or link-local packet arrived"
 
 
 main()

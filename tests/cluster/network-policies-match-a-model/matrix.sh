@@ -4,10 +4,10 @@
 # The case removes the Pods, the policies and the routes of protocol 99.
 ks 1 create namespace "$NS-b"
 for n in $server $agent; do
-  read -r four six <<< "$(ks 1 get node "h$n" -o 'jsonpath={.spec.podCIDRs[*]}')"
-  ip route replace "$four" via "$(address "$n")" proto 99
-  ip route replace "$six" via "fd30::$n" proto 99
-  eventually_equal 15 "fd30::$n" ks 1 get node "h$n" -o 'jsonpath={.status.addresses[1].address}'
+  ranges=$(ks 1 get node "h$n" -o 'jsonpath={.spec.podCIDRs[*]}')
+  ip route replace "${ranges% *}" via "$(address "$n")" proto 99
+  ip route replace "${ranges#* }" via "fd30::$n" proto 99
+  eventually_equal 15 "fd30::$n" ks 1 get node "h$n" -o "jsonpath={.status.addresses[$(either 1 0)].address}"
 done
 pod() {  # pod NAME NAMESPACE NODE PORT_NAMED_WEB [SCRIPT]
   cat << YAML
@@ -23,12 +23,12 @@ for each in "s1 $NS $server 80" "s2 $NS $server 81" "s3 $NS-b $server 90" "a1 $N
   cat << YAML
 ---
 {apiVersion: v1, kind: Service, metadata: {name: $name, namespace: $namespace, labels: {matrix: $name}},
- spec: {selector: {matrix: $name}, ipFamilyPolicy: RequireDualStack, ports: [{name: a, port: 80}, {name: b, port: 81}, {name: c, port: 90},
+ spec: {selector: {matrix: $name}, ipFamilyPolicy: PreferDualStack, ports: [{name: a, port: 80}, {name: b, port: 81}, {name: c, port: 90},
         {name: d, port: 80, protocol: UDP}, {name: e, port: 90, protocol: UDP}]}}
 YAML
 done | ks 1 create -f -
 ks 1 wait --for=condition=Ready pod -A -l matrix --timeout=60s
 (
   ulimit -n 4096
-  python3 "$TOP/tests/cluster/network-policies-match-a-model/matrix.py" "${SEED:-1}" "${SEEDS:-6}" "$KUBECTL" --server "https://$(address 1):6443"
+  python3 "$TOP/tests/cluster/network-policies-match-a-model/matrix.py" "${SEED:-1}" "${SEEDS:-6}" "$KUBECTL" --server "https://$(url_host 1):6443"
 )

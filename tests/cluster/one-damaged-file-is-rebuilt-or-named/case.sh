@@ -5,7 +5,7 @@
 . "$TOP/tests/upgrade/setup.sh"
 . "$TOP/tests/cluster/damage.sh"
 own_hosts 6 7
-start_shop 6 7 --service-cidr 10.77.0.0/16 --cluster-dns 10.77.0.10
+start_shop 6 7 "${OTHER_SERVICES[@]}"
 cp "$KUBECONFIG" "$WORK/$CASE.laptop"
 export KUBECONFIG=$WORK/$CASE.laptop
 stop_daemon 6  # what came before is in the database, what follows in its WAL or only in the log
@@ -29,7 +29,7 @@ done
 
 whole() {
   serves_page 6 && serves_page 7 && serves_claim 7 && host 6 "$CORACLE" status --data-dir "$WORK/h6/data" --run-dir /run/coracle &&
-    ks 6 -n shop exec db-0 -- /busybox grep -q 10.77.0.10 /etc/resolv.conf && objects_are_as_in 6 "$WORK/objects.before" &&
+    ks 6 -n shop exec db-0 -- /busybox grep -q "$OTHER_DNS" /etc/resolv.conf && objects_are_as_in 6 "$WORK/objects.before" &&
     ks 6 create service clusterip "new-$RANDOM" --tcp=80 -o 'jsonpath={.spec.clusterIP}' | grep -q '^10\.77\.'
 }
 # What the daemon must say about a file that it cannot rebuild. Empty: it must rebuild it.

@@ -22,7 +22,7 @@ printf '\357\273\277%s\r\n' $token > "$WORK/h7/token"
 printf 'server: https://first.example.net:6443\ntoken-file: %s\nnode-label: site=hall\nnode-taint: site=hall:NoSchedule\n' \
   "$WORK/h7/token" > "$WORK/h7/coracle.yaml"
 # The list begins with a server of another cluster and a port without a server.
-echo "ro coracle.role=agent coracle.join=$(address 1),$(address 7):1,first.example.net coracle.token=$token" \
+echo "ro coracle.role=agent coracle.join=$(address 1),$(url_host 7):1,first.example.net coracle.token=$token" \
   "coracle.node-label=site=roof coracle.node-taint=site=roof:NoExecute" > "$WORK/h8/cmdline"
 
 # The second server has no address at first.

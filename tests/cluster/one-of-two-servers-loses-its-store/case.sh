@@ -36,15 +36,15 @@ eventually 60 ks 7 -n "$NS" get secret page
 static_pod web '$text' "nodeName: h7" | sed 's/^    ports:/    envFrom: [{secretRef: {name: page}}]\n&/' > "$WORK/$CASE.yaml"
 cached=$(md5sum < "$WORK/h7/data/node-cache" || true)
 eventually 10 k apply -f "$WORK/$CASE.yaml"
-eventually_equal 30 canary-of-a-secret fetch 6 "$(address 7):8080"
+eventually_equal 30 canary-of-a-secret fetch 6 "$(url_host 7):8080"
 eventually 10 prints_other_than "$cached" eval "md5sum < '$WORK/h7/data/node-cache'"
 lacks "the node cache" "$(tr -d '\0' < "$WORK/h7/data/node-cache")" "$(printf canary-of-a-secret | base64)"
 crash 7
 for file in "$WORK"/h7/data/store/log/*; do : > "$file"; done
 boot 7
 start
-eventually_equal 30 static fetch 6 "$(address 7):8081"
-eventually_equal 30 canary-of-a-secret fetch 6 "$(address 7):8080"
+eventually_equal 30 static fetch 6 "$(url_host 7):8081"
+eventually_equal 30 canary-of-a-secret fetch 6 "$(url_host 7):8080"
 running=$(web_pids 7)
 
 stop_daemon 6

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # IPv6 beside IPv4, from node to node: the cluster's servers were started with two networks of each kind.
+# needs IPv4: it tests dual stack
 first=${SERVERS%% *} there=${AGENTS%% *} here=${AGENTS##* }
 kf() { ks "$first" -n "$NS" "$@"; }
 for n in $there $here; do
@@ -61,7 +62,7 @@ contains "name of the address" "$(from_client nslookup "$virtual")" "both.$NS.sv
 port=$(get service/both '{.spec.ports[0].nodePort}')
 for n in $first $there; do
   eventually_equal 10 page curl -s -m 3 "http://[fd30::$n]:$port/"
-  eventually_equal 10 page curl -s -m 3 "http://$(address "$n"):$port/"
+  eventually_equal 10 page curl -s -m 3 "http://$(url_host "$n"):$port/"
 done
 
 # A node without endpoints of a Service whose external policy is Local refuses who comes from outside, not its own.

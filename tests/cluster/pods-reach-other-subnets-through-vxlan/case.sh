@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 # Hosts 6 and 7 share a link. Host 8 is behind the router 9, which has no route to any Pod.
 # needs: bridge
+# needs IPv4: it tests dual stack
 own_hosts 6 7 8 9
 ip link set p8 netns "$(cat "$WORK/h9/init")"
 host 9 sh -ec 'ip addr add 172.31.0.9/24 dev p8; ip link set p8 up; echo 1 > /proc/sys/net/ipv4/ip_forward'

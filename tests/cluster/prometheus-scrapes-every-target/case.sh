@@ -31,7 +31,7 @@ spec:
 END
 pod_ip() { ks "$first" -n monitoring get pod prometheus -o 'jsonpath={.status.podIP}' | grep .; }
 eventually 20 pod_ip
-prometheus=http://$(pod_ip):9090
+prometheus=http://$(in_url "$(pod_ip)"):9090
 query() {  # query EXPRESSION [LABEL]: the values, or this label, of the results
   host "$last" curl -sS -m 20 --fail "$prometheus/api/v1/query" --data-urlencode "query=$1" | python3 -c '
 import json, sys
@@ -39,7 +39,7 @@ results = json.load(sys.stdin)["data"]["result"]
 print(*sorted(each["metric"][sys.argv[1]] if sys.argv[1] else each["value"][1] for each in results))' "${2:-}"
 }
 nodes=$(for n in $SERVERS $AGENTS; do echo "h$n"; done | xargs)
-servers=$(for n in $SERVERS; do echo "$(address "$n"):6443"; done | sort | xargs)
+servers=$(for n in $SERVERS; do echo "$(url_host "$n"):6443"; done | sort | xargs)
 ours="instance=~\"${nodes// /|}|${servers// /|}\""
 eventually_equal 60 "$servers" query "up{job=\"apiserver\",$ours} == 1" instance
 for job in kubelet cadvisor probes; do eventually_equal 30 "$nodes" query "up{job=\"$job\",$ours} == 1" instance; done
@@ -56,7 +56,7 @@ if [ -n "$AGENTS" ]; then
   # An agent cannot know whether a user's certificate was revoked.
   pki=$WORK/h$first/data/pki
   contains "a certificate on an agent" \
-    "$(curl -sS -m 20 --cacert "$pki/ca.crt" --cert "$pki/admin.crt" --key "$pki/admin.key" "https://$(address "$last"):10250/metrics")" \
+    "$(curl -sS -m 20 --cacert "$pki/ca.crt" --cert "$pki/admin.crt" --key "$pki/admin.key" "https://$(url_host "$last"):10250/metrics")" \
     "use a bearer token"
 fi
 

@@ -20,7 +20,7 @@ lease() { ks 6 -n kube-node-lease get lease "h$1" -o 'jsonpath={.metadata.resour
 written() { prints_other_than "$2" lease "$1"; }
 follower=$(one_other_than "$(leader)")
 eventually 15 written "$follower" "$(lease "$follower")"
-"$KUBECTL" --server "https://$(address 7):6443" get nodes --watch --no-headers > "$WORK/$CASE.nodes" 2> /dev/null &
+"$KUBECTL" --server "https://$(url_host 7):6443" get nodes --watch --no-headers > "$WORK/$CASE.nodes" 2> /dev/null &
 
 start_writers
 for n in $SERVERS; do

@@ -46,7 +46,7 @@ equal "the mirror's version" "$(mirror .metadata.resourceVersion)" "$version"
 # A change replaces the Pod, and removing the file ends it.
 static_pod web two > "$pods/site.yaml"
 eventually_equal 10 two kn logs web-h6
-eventually_equal 5 two fetch 1 "$(address 6):8080"
+eventually_equal 5 two fetch 1 "$(url_host 6):8080"
 rm -r "$WORK/h6/etc"
 eventually_equal 10 "" kn get pods -o name
 equal "processes" "$(web_pids 6)" ""

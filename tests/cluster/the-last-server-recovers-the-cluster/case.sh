@@ -5,7 +5,7 @@
 # with another name and address.
 own_hosts 6 7 8 9 10
 SERVERS="6 7 8"
-start_server 6 --service-cidr 10.77.0.0/16 --cluster-dns 10.77.0.10
+start_server 6 "${OTHER_SERVICES[@]}"
 eventually 10 test -s "$WORK/h6/kubeconfig"
 export KUBECONFIG=$WORK/$CASE.laptop
 cp "$WORK/h6/kubeconfig" "$KUBECONFIG"

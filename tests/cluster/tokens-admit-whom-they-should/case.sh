@@ -53,7 +53,7 @@ before=$(uses)
 new_key() { openssl ecparam -name prime256v1 -genkey -noout | openssl ec -pubout 2> /dev/null | sed 's/$/\\n/' | tr -d '\n'; }
 key=$(new_key)
 ask() {  # ask ROLE KEY: as the stranger does, but nothing is kept of the answer
-  curl -ks --max-time 120 -H "Authorization: Bearer $once" "https://$(address 1):6443/coracle/v1/join" -d @- << END
+  curl -ks --max-time 120 -H "Authorization: Bearer $once" "https://$(url_host 1):6443/coracle/v1/join" -d @- << END
 {"version": "$("$CORACLE" version | cut -d' ' -f2)", "role": "$1", "nodeName": "stranger", "peerAddress": "127.0.0.1:6444", "publicKey": "$2"}
 END
 }

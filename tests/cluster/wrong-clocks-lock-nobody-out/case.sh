@@ -15,7 +15,7 @@ clock_line() { { shifted_on "$1" status 2> /dev/null || true; } | sed -n "s/^$2:
 names() { [[ $(clock_line "$1" "clock problem") = *"$2"* ]]; }
 is_on_time() { local time; time=$(date -d "$(clock_line "$1" "cluster time")" +%s); [ $((time - $(date +%s))) -lt 60 ] && [ $(($(date +%s) - time)) -lt 600 ]; }
 with_token() {  # with_token N TOKEN
-  "$KUBECTL" --kubeconfig /dev/null --server "https://$(address "$1"):6443" --certificate-authority "$WORK/first-ca.crt" \
+  "$KUBECTL" --kubeconfig /dev/null --server "https://$(url_host "$1"):6443" --certificate-authority "$WORK/first-ca.crt" \
     --token "$2" get --raw /api
 }
 is_locked_out() { ! ks "$1" --kubeconfig "$WORK/expired" get --raw /api && is_ready "$1"; }
