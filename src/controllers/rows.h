@@ -46,5 +46,6 @@ extern const Controller kResourceClaimController;
 extern const Controller kCertificateController;
 extern const Controller kLoadBalancerController;
 extern const Controller kLoadBalancerPoolController;
+extern const Controller kLoadBalancerHolderController;
 
 }  // namespace coracle::controllers

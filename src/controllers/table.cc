@@ -49,6 +49,7 @@ constexpr const Controller* kControllers[] = {
     &kCertificateController,
     &kLoadBalancerController,
     &kLoadBalancerPoolController,
+    &kLoadBalancerHolderController,
 };
 
 }  // namespace

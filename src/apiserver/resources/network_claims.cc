@@ -4,6 +4,7 @@
 #include <set>
 
 #include "api/network/address_pool.h"
+#include "api/network/balancer_annotations.h"
 #include "api/network/node_addresses.h"
 #include "api/pod_cidrs.h"
 #include "apiserver/server.h"
@@ -50,7 +51,7 @@ Result<> claim_pod_networks(Parts& parts, Request& request) {
 }
 
 // An address is exclusive if it lies in the pool, or if a Service got it from an earlier pool.
-// Other addresses, such as those of nodes, may be shared.
+// Other addresses, such as those of nodes, may be shared, as may those of Services that agree to.
 Result<> claim_pool_addresses(Parts& parts, Request& request) {
   const auto as_set = [](const std::vector<Ip>& list) {
     return std::set(list.begin(), list.end());
@@ -71,12 +72,14 @@ Result<> claim_pool_addresses(Parts& parts, Request& request) {
         {join({"poolAddress/", address.text()}), amount, amount, parts.store.version()});
   }
   if (gained.empty()) return {};
+  const api::AddressSharing sharing(request.object);
   std::string problem;
   api::for_each(parts.store, api::kService, {}, [&](const api::ObjectRef& other) {
     if (!contains(other->after_metadata(), "\"ingress\"")) return;
     if (other->ns() == request.ns && other->name() == request.name) return;
     json::Tree tree;
     const json::Node service = other->parse(tree);
+    if (sharing.is_wanted() && sharing.obstacle(api::AddressSharing(service)).empty()) return;
     for (const Ip& address : api::pool_addresses(service)) {
       if (gained.contains(address)) problem = address.text();
     }

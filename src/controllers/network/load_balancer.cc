@@ -137,6 +137,7 @@ Result<api::Plan> plan_load_balancer(const Now& now, const api::Key& key) {
                           {}});
   const json::Node condition = api::find_condition(service.node["status"], kNodesCondition);
   if (addresses == before && condition["message"].string() == trim(addresses)) return plan;
+  warn_of_ignored_annotations(service, false, plan);
   if (!service.node["spec"]["loadBalancerIP"].string().empty())
     plan.notes.push_back({object,
                           true,

@@ -2,11 +2,12 @@
 // Gives LoadBalancer Services addresses from load-balancer-pool, one for each family; the nodes
 // announce them (proxy/vip). All Services have one key, so no two plans can choose the same
 // address. An address that is given up is free only in the next plan, when that write has
-// succeeded.
+// succeeded. Services with the same allow-shared-ip can have one address.
 #include <algorithm>
 
 #include "api/conditions.h"
 #include "api/network/address_pool.h"
+#include "api/network/balancer_annotations.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/census.h"
@@ -27,18 +28,25 @@ class PoolAllocator {
  private:
   struct Outcome {
     std::string addresses;  // " 192.0.2.1 2001:db8::1"
-    std::string problem;    // why it has none
+    std::string problem;    // why it has none, or not the one that it asks for
+  };
+  struct User {
+    std::string title;  // "Service d/web", "Node gw1"
+    api::AddressSharing sharing = {};
+    uint64_t version = UINT64_MAX;  // of a Service that has the address in its status
   };
   void read_service(const api::ObjectRef& object);
-  void use(const Ip& address, std::string user);
-  Result<Ip> choose(const Parsed& service, bool is_ip6, const std::optional<Ip>& requested);
+  void use(const Ip& address, const User& user);
+  const User* find_conflict(const Ip& address, const User& user, uint64_t before = 0) const;
+  Result<Ip> choose(json::Node service, const User& user, bool is_ip6, const Ip* requested) const;
+  Outcome assign(const Parsed& service, const std::vector<Ip>& requested);
   Outcome allocate(const Parsed& service);
   void write_status(const Parsed& service, const Outcome& outcome, api::Plan& plan) const;
 
   const Now& now_;
   std::vector<api::ObjectRef> services_;
-  std::map<Ip, std::string> users_;  // "Service d/web", "Node gw1"
-  std::set<Ip> unavailable_;         // those, and the ones that Services ask for
+  std::multimap<Ip, User> users_;
+  std::set<Ip> unavailable_;  // those, and the ones that Services ask for
 };
 
 std::string service_title(const api::Object& service) {
@@ -47,8 +55,8 @@ std::string service_title(const api::Object& service) {
 
 PoolAllocator::PoolAllocator(const Now& now) : now_(now) {
   for (const auto& [name, node] : now.census.nodes()) {
-    use(node.address, "Node " + name);
-    if (node.address6) use(*node.address6, "Node " + name);
+    use(node.address, {"Node " + name, {}, 0});
+    if (node.address6) use(*node.address6, {"Node " + name, {}, 0});
   }
   std::vector<api::ObjectRef> with_external_ips;
   api::for_each(now.state, api::kService, {}, [&](const api::ObjectRef& object) {
@@ -58,7 +66,7 @@ PoolAllocator::PoolAllocator(const Now& now) : now_(now) {
   for (const api::ObjectRef& object : with_external_ips) {
     json::Tree tree;
     for (const json::Node text : object->parse(tree)["spec"]["externalIPs"]) {
-      if (const auto address = parse_ip(text.string())) use(*address, service_title(*object));
+      if (const auto address = parse_ip(text.string())) use(*address, {service_title(*object)});
     }
   }
 }
@@ -66,66 +74,107 @@ PoolAllocator::PoolAllocator(const Now& now) : now_(now) {
 void PoolAllocator::read_service(const api::ObjectRef& object) {
   json::Tree tree;
   const json::Node service = object->parse(tree);
-  for (const json::Node ingress : service["status"]["loadBalancer"]["ingress"]) {
-    if (const auto address = parse_ip(ingress["ip"].string()))
-      use(*address, service_title(*object));
+  const std::vector<Ip> pooled = api::pool_addresses(service);
+  User user{service_title(*object), {}, object->version()};
+  const json::Node ingresses = service["status"]["loadBalancer"]["ingress"];
+  if (pooled.size() == ingresses.size() && pooled.size() <= 2)
+    user.sharing = api::AddressSharing(service);
+  for (const json::Node ingress : ingresses) {
+    if (const auto address = parse_ip(ingress["ip"].string())) use(*address, user);
   }
-  if (const auto requested = parse_ip(service["spec"]["loadBalancerIP"].string()))
-    unavailable_.insert(*requested);
+  if (const Result<std::vector<Ip>> requested = api::requested_addresses(service)) {
+    for (const Ip& address : *requested)
+      unavailable_.insert(address);
+  }
   if (!object->deleting()) services_.push_back(object);
 }
 
-// Of two users the first keeps it.
-void PoolAllocator::use(const Ip& address, std::string user) {
-  users_.emplace(address, std::move(user));
+void PoolAllocator::use(const Ip& address, const User& user) {
+  users_.emplace(address, user);
   unavailable_.insert(address);
 }
 
-// A Service keeps what it has, even if the pool no longer contains it.
-Result<Ip> PoolAllocator::choose(const Parsed& service,
+// With `before`, only those count that were last written before that version.
+const PoolAllocator::User* PoolAllocator::find_conflict(const Ip& address,
+                                                        const User& user,
+                                                        uint64_t before) const {
+  for (auto at = users_.lower_bound(address); at != users_.end() && at->first == address; ++at) {
+    const User& other = at->second;
+    if (other.title != user.title && (before == 0 || other.version < before) &&
+        !user.sharing.obstacle(other.sharing).empty())
+      return &other;
+  }
+  return nullptr;
+}
+
+// A Service keeps what it has, even if the pool no longer contains it. When two can no longer share
+// an address, the one that was changed gives it up.
+Result<Ip> PoolAllocator::choose(json::Node service,
+                                 const User& user,
                                  bool is_ip6,
-                                 const std::optional<Ip>& requested) {
-  const std::string title = service_title(*service.ref);
-  for (const Ip& own : api::pool_addresses(service.node)) {
-    if (own.is_ip6() == is_ip6 && own == requested.value_or(own) && users_[own] == title)
+                                 const Ip* requested) const {
+  for (const Ip& own : api::pool_addresses(service)) {
+    if (own.is_ip6() == is_ip6 && (requested == nullptr || own == *requested) &&
+        find_conflict(own, user, user.version) == nullptr)
       return own;
   }
-  const std::string_view family = is_ip6 ? "IPv6" : "IPv4";
-  if (!requested) {
+  if (requested == nullptr) {
+    for (auto at = users_.begin(); user.sharing.is_wanted() && at != users_.end();
+         at = users_.upper_bound(at->first)) {
+      const Ip& used = at->first;
+      if (used.is_ip6() == is_ip6 && now_.pool->contains(used) &&
+          find_conflict(used, user) == nullptr)
+        return used;
+    }
     if (const std::optional<Ip> free = now_.pool->first_free(is_ip6, unavailable_)) return *free;
-    return fail(Code::kUnavailable, join({"load-balancer-pool has no free ", family, " address"}));
+    return fail(Code::kUnavailable,
+                join({"load-balancer-pool has no free ", is_ip6 ? "IPv6" : "IPv4", " address"}));
   }
   if (!now_.pool->contains(*requested))
     return fail(Code::kBadRequest,
                 join({"loadBalancerIP ", requested->text(), " is not in load-balancer-pool"}));
-  if (const auto user = users_.find(*requested); user != users_.end() && user->second != title)
-    return fail(Code::kConflict,
-                join({"loadBalancerIP ", requested->text(), " is used by ", user->second}));
-  return *requested;
+  const User* other = find_conflict(*requested, user);
+  if (other == nullptr) return *requested;
+  std::string message = join({"loadBalancerIP ", requested->text(), " is used by ", other->title});
+  if (user.sharing.is_wanted()) message += join({": ", user.sharing.obstacle(other->sharing)});
+  return fail(Code::kConflict, std::move(message));
 }
 
-// One family suffices, unless the other is that of loadBalancerIP.
-PoolAllocator::Outcome PoolAllocator::allocate(const Parsed& service) {
-  const std::string_view text = service.node["spec"]["loadBalancerIP"].string();
-  const std::optional<Ip> requested = parse_ip(text);
-  const auto families = ip_families(service.node);
-  if (!text.empty() && (!requested || std::ranges::count(families, ip_family(text)) == 0))
-    return {{},
-            join({"loadBalancerIP \"", text, "\" is not an address of the Service's families"})};
+// One family suffices, unless the Service asks for an address of the other.
+PoolAllocator::Outcome PoolAllocator::assign(const Parsed& service,
+                                             const std::vector<Ip>& requested) {
+  const User user{service_title(*service.ref), api::AddressSharing(service.node),
+                  service.ref->version()};
   std::vector<Ip> chosen;
   Outcome outcome;
-  for (const std::string_view family : families) {
+  for (const std::string_view family : ip_families(service.node)) {
     const bool is_ip6 = family == "IPv6";
-    const bool is_requested = requested && requested->is_ip6() == is_ip6;
-    const Result<Ip> address = choose(service, is_ip6, is_requested ? requested : std::nullopt);
-    if (!address && is_requested) return {{}, address.error().message};
+    const auto fixed = std::ranges::find(requested, is_ip6, &Ip::is_ip6);
+    const bool is_fixed = fixed != requested.end();
+    const Result<Ip> address = choose(service.node, user, is_ip6, is_fixed ? &*fixed : nullptr);
+    if (!address && is_fixed) return {{}, address.error().message};
     if (address) chosen.push_back(*address);
     if (!address && outcome.problem.empty()) outcome.problem = address.error().message;
   }
   for (const Ip& address : chosen) {
-    use(address, service_title(*service.ref));
+    use(address, user);
     outcome.addresses += join({" ", address.text()});
+    outcome.problem.clear();
   }
+  return outcome;
+}
+
+PoolAllocator::Outcome PoolAllocator::allocate(const Parsed& service) {
+  const Result<std::vector<Ip>> requested = api::requested_addresses(service.node);
+  Outcome outcome =
+      requested ? assign(service, *requested) : Outcome{{}, requested.error().message};
+  if (!outcome.addresses.empty()) return outcome;
+  // Earlier releases ignored the annotations, so one that cannot be met takes no address away.
+  const std::vector<Ip> own = api::pool_addresses(service.node);
+  const std::string_view fixed = service.node["spec"]["loadBalancerIP"].string();
+  if (!own.empty() &&
+      (fixed.empty() || std::ranges::count(own, parse_ip(fixed).value_or(Ip())) > 0))
+    outcome.addresses = assign(service, own).addresses;
   return outcome;
 }
 
@@ -134,24 +183,27 @@ void PoolAllocator::write_status(const Parsed& service,
                                  api::Plan& plan) const {
   const bool is_pending = outcome.addresses.empty();
   const std::string message(is_pending ? outcome.problem : trim(outcome.addresses));
+  const bool has_failed = !outcome.problem.empty();
+  const std::string_view reason = is_pending   ? "Pending"
+                                  : has_failed ? "RequestNotMet"
+                                               : "Assigned";
   const json::Node condition = api::find_condition(service.node["status"], api::kPoolCondition);
   const bool had_nodes = remove_service_condition(service.node, kNodesCondition);
   if (!had_nodes && outcome.addresses == ingress_addresses(service.node) &&
-      condition["message"].string() == message)
+      condition["message"].string() == message && condition["reason"].string() == reason)
     return;
+  warn_of_ignored_annotations(service, true, plan);
   api::set_condition(service.node.object("status"),
-                     {api::kPoolCondition, is_pending ? "False" : "True",
-                      is_pending ? "Pending" : "Assigned", message},
+                     {api::kPoolCondition, is_pending ? "False" : "True", reason, message},
                      now_.wall);
   set_ingress_addresses(service.node, outcome.addresses);
-  plan.add(
-      update_call(service, api::Subresource::kStatus),
-      {service.ref,
-       is_pending,
-       is_pending ? "SyncLoadBalancerFailed" : "UpdatedLoadBalancer",
-       join({is_pending ? "Error syncing load balancer: " : "Updated LoadBalancer with new IPs: ",
-             message}),
-       {}});
+  plan.add(update_call(service, api::Subresource::kStatus),
+           {service.ref,
+            has_failed,
+            has_failed ? "SyncLoadBalancerFailed" : "UpdatedLoadBalancer",
+            has_failed ? "Error syncing load balancer: " + outcome.problem
+                       : "Updated LoadBalancer with new IPs: " + message,
+            {}});
 }
 
 api::Plan PoolAllocator::plan() {

@@ -6,6 +6,7 @@
 #include "api/conditions.h"
 #include "api/load_balancer.h"
 #include "api/network/address_pool.h"
+#include "api/network/balancer_annotations.h"
 #include "base/bytes.h"
 #include "base/search.h"
 #include "controllers/census.h"
@@ -66,6 +67,13 @@ bool remove_service_condition(json::Node service, std::string_view type) {
   status["conditions"].remove_child(condition);
   if (status["conditions"].size() == 0) status.remove("conditions");
   return true;
+}
+
+void warn_of_ignored_annotations(const Parsed& service, bool uses_pool, api::Plan& plan) {
+  std::string warning = api::ignored_balancer_annotations(service.node, uses_pool);
+  if (!warning.empty())
+    plan.notes.push_back(
+        {service.ref, true, "AnnotationIgnored", std::move(warning), plan.calls.size()});
 }
 
 }  // namespace coracle::controllers

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "controllers/controller.h"
+#include "controllers/owners.h"
 
 namespace coracle::controllers {
 
@@ -17,5 +18,7 @@ bool uses_pool(const Now& now, json::Node service);
 std::string ingress_addresses(json::Node service);  // " 192.0.2.1 2001:db8::1"
 void set_ingress_addresses(json::Node service, std::string_view addresses);
 bool remove_service_condition(json::Node service, std::string_view type);  // false: it had none
+// The Event goes with the plan's next call.
+void warn_of_ignored_annotations(const Parsed& service, bool uses_pool, api::Plan& plan);
 
 }  // namespace coracle::controllers

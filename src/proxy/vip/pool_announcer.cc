@@ -59,32 +59,39 @@ bool PoolAnnouncer::is_excluded() const {
   return !node || node->parse(tree)["metadata"]["labels"][api::kExcludedFromBalancers];
 }
 
-bool PoolAnnouncer::has_local_endpoint(const ServiceName& service, bool is_ip6) const {
+PoolAnnouncer::Endpoints PoolAnnouncer::ready_endpoints(const ServiceName& service,
+                                                        bool is_ip6) const {
   const std::set<std::string>* names = slices_.slices_of(service);
-  if (names == nullptr) return false;
+  Endpoints found = Endpoints::kNone;
+  if (names == nullptr) return found;
   for (const std::string& name : *names) {
     const api::ObjectRef object = client_.state().get(api::kEndpointSlice, service.ns, name);
     json::Tree tree;
     const json::Node slice = object ? object->parse(tree) : json::Node();
     if (slice["addressType"].string() != (is_ip6 ? "IPv6" : "IPv4")) continue;
     for (const json::Node endpoint : slice["endpoints"]) {
-      if (endpoint["nodeName"].string() == node_name_ &&
-          endpoint["conditions"]["ready"].boolean(true))
-        return true;
+      if (!endpoint["conditions"]["ready"].boolean(true)) continue;
+      if (endpoint["nodeName"].string() == node_name_) return Endpoints::kHere;
+      found = Endpoints::kOnlyElsewhere;
     }
   }
-  return false;
+  return found;
 }
 
 void PoolAnnouncer::on_turn_end() {
   if (is_excluded()) return announcer_.set_addresses({});
   std::set<Ip> addresses;
+  std::vector<Ip> needed_elsewhere;  // by one of the Services that may share the address
   for (const auto& [name, service] : services_) {
     for (const Ip& address : service.addresses) {
-      if (!service.is_local || has_local_endpoint(name, address.is_ip6()))
-        addresses.insert(address);
+      const Endpoints endpoints =
+          service.is_local ? ready_endpoints(name, address.is_ip6()) : Endpoints::kHere;
+      if (endpoints == Endpoints::kHere) addresses.insert(address);
+      if (endpoints == Endpoints::kOnlyElsewhere) needed_elsewhere.push_back(address);
     }
   }
+  for (const Ip& address : needed_elsewhere)
+    addresses.erase(address);
   announcer_.set_addresses(std::move(addresses));
 }
 

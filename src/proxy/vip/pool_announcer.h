@@ -23,6 +23,7 @@ class PoolAnnouncer final : api::Feed, port::TurnEnd {
   const std::string& problem() const { return announcer_.problem(); }
 
  private:
+  enum class Endpoints : uint8_t { kNone, kOnlyElsewhere, kHere };
   struct Pooled {
     std::vector<Ip> addresses;
     bool is_local = false;  // externalTrafficPolicy
@@ -32,7 +33,7 @@ class PoolAnnouncer final : api::Feed, port::TurnEnd {
   void on_turn_end() override;
   void take_service(const api::Object& service, bool is_gone);
   bool is_excluded() const;
-  bool has_local_endpoint(const ServiceName& service, bool is_ip6) const;
+  Endpoints ready_endpoints(const ServiceName& service, bool is_ip6) const;
 
   api::Client& client_;
   const SliceIndex& slices_;

@@ -54,6 +54,7 @@ const Row kRows[] = {
     {"autoscaler", &kAutoscalerController, &api::kHorizontalPodAutoscaler},
     {"balancer", &kLoadBalancerController, &api::kService},
     {"pool", &kLoadBalancerPoolController, &api::kService},
+    {"holders", &kLoadBalancerHolderController, &api::kService},
     {"claim", &kVolumeBindingController, &api::kPersistentVolumeClaim},
     {"volume", &kVolumeBindingController, &api::kPersistentVolume},
     {"provisioner", &kLocalPathController, nullptr},
