@@ -78,7 +78,8 @@ def layer_path(path: str) -> str:
 def check_yocto_kernel(recipe: str) -> None:
     kernel = f"{YOCTO}/recipes-kernel/linux/linux-coracle.inc"
     expect(kernel, "what is appended last", re.findall(r"d\.appendVar\('(\w+)', ' (.+)'\)", read(kernel)),
-           [("SRC_URI", "file://coracle-replication.cfg"), ("KERNEL_FEATURES", "coracle-replication.cfg"),
+           [("SRC_URI", "file://coracle-cni.cfg"), ("KERNEL_FEATURES", "coracle-cni.cfg"),
+            ("SRC_URI", "file://coracle-replication.cfg"), ("KERNEL_FEATURES", "coracle-replication.cfg"),
             ("SRC_URI", "file://coracle.cfg"), ("KERNEL_FEATURES", "coracle.cfg")])
     recommended = re.findall(r"kernel-module-([\w-]+)", read(recipe))
     for symbol in re.findall(r"^CONFIG_(\w+)=y", read(f"{layer_path(kernel)}/coracle.cfg"), re.M):

@@ -50,6 +50,14 @@ CORACLE_KERNEL_OPTIONS += $(shell sed -n 's/=y$$//p' $(CORACLE_REPLICATION_CFG))
 CORACLE_KERNEL_MODULES = $(shell sed -n 's/=m$$//p' $(CORACLE_REPLICATION_CFG))
 endif
 
+ifeq ($(BR2_PACKAGE_CORACLE_CNI),y)
+CORACLE_KERNEL_OPTIONS += \
+	$(shell sed -n 's/=y$$//p' $(CORACLE_SITE)/board-configs/kernel/coracle-cni.cfg)
+# Buildroot's package may leave these two out.
+CNI_PLUGINS_BUILD_TARGETS := \
+	$(sort $(CNI_PLUGINS_BUILD_TARGETS) plugins/ipam/host-local plugins/ipam/static)
+endif
+
 define CORACLE_LINUX_CONFIG_FIXUPS
 	$(foreach option,$(CORACLE_KERNEL_OPTIONS),\
 		$(call KCONFIG_ENABLE_OPT,$(option))$(sep))

@@ -15,7 +15,9 @@ RRECOMMENDS:${PN} = " \
     kernel-module-overlay kernel-module-tun kernel-module-veth kernel-module-vxlan \
 "
 
-PACKAGECONFIG ??= "${@'replication' if d.getVar('CORACLE_REPLICATION') == '1' else ''}"
+PACKAGECONFIG ??= "${@'replication' if d.getVar('CORACLE_REPLICATION') == '1' else ''} \
+    ${@'cni' if d.getVar('CORACLE_CNI') == '1' else ''}"
+PACKAGECONFIG[cni] = ",,,cni,kernel-module-8021q kernel-module-ipvlan kernel-module-macvlan"
 PACKAGECONFIG[replication] = ",,,drbd-utils e2fsprogs-mke2fs,kernel-module-drbd kernel-module-hmac kernel-module-loop"
 
 require coracle-source.inc
