@@ -5,7 +5,7 @@
 #   image_tools.sh        bin/: docker-registry, skopeo, umoci, buildah, tinyproxy, zstd
 #                         rootfs/: nginx and mosquitto with all that they depend on
 #   image_tools.sh peers  bin/: also containerd, ctr and runc
-#   image_tools.sh peers cni  also host/usr/lib/cni, which containerd's CRI service needs
+#   image_tools.sh peers cni  also host/usr/lib/cni, for second interfaces and containerd's CRI service
 set -euo pipefail
 cd "$(dirname "$0")/.."
 top=$PWD/build/image-tools

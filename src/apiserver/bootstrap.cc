@@ -6,6 +6,7 @@
 
 #include "api/crd/custom_kinds.h"
 #include "api/discovery/resources.h"
+#include "api/network/attachments.h"
 #include "api/ports.h"
 #include "apiserver/auth/rbac_defaults.h"
 #include "apiserver/extension/aggregation.h"
@@ -168,7 +169,8 @@ void Bootstrap::start() {
 // Later than the controllers, which take away the endpoints of a Service that is gone.
 void Bootstrap::on_change(const api::Change& change) {
   constexpr std::string_view kVital[] = {"kubernetes", "kube-dns", "kube-node-lease",
-                                         "extension-apiserver-authentication"};
+                                         "extension-apiserver-authentication",
+                                         api::kAttachmentCrdName};
   if (change.type != api::ChangeType::kDeleted) return;
   const api::Object& gone = *change.after;
   if (&gone.kind() != &api::kAPIService &&
@@ -199,6 +201,10 @@ void Bootstrap::add_steps() {
     steps_.push_back(
         {each.kind, std::move(each.ns), std::move(each.name), std::move(each.body), false});
   add_extension_steps();
+  if (parts_.options.defines_network_attachments) {
+    steps_.push_back({&api::kCustomResourceDefinition, "", std::string(api::kAttachmentCrdName),
+                      std::string(api::attachment_crd()), false});
+  }
   const HostPort server = parse_host_port(parts_.options.server_address, api::kApiPort)
                               .value_or(HostPort{{}, api::kApiPort});
   const std::string service = service_body(parts_.addresses.first().text(), server.port);
@@ -277,7 +283,11 @@ void Bootstrap::written(Write& write, bool good) {
   --running_;
   failed_ = failed_ || !good;
   if (running_ > 0) return;
-  timer_->arm(parts_.clock.now() + (failed_ ? seconds(1) : Duration{}));
+  // A policy, a webhook or a full store may refuse the definition. The server is ready without it.
+  const bool is_usable = steps_.size() == 1 && steps_[0].name == api::kAttachmentCrdName;
+  if (is_usable) parts_.pages.set_ready(true);
+  const Duration pause = is_usable ? definition_backoff_.next() : seconds(1);
+  timer_->arm(parts_.clock.now() + (failed_ ? pause : Duration{}));
   failed_ = false;
 }
 

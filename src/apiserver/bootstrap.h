@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "apiserver/exchange.h"
+#include "base/backoff.h"
 #include "base/list.h"
 #include "port/clock.h"
 
@@ -50,6 +51,7 @@ class Bootstrap final : port::Alarm, api::Feed {
   std::vector<std::unique_ptr<Write>> writes_;
   size_t running_ = 0;
   bool failed_ = false;
+  Backoff definition_backoff_{seconds(1), minutes(10)};
 };
 
 }  // namespace coracle::apiserver

@@ -44,7 +44,9 @@ struct ServerOptions {
   std::string cluster_dns = "10.43.0.10";  // of Service kube-system/kube-dns; empty: there is none
   std::string server_address;  // "192.0.2.1:6443": in discovery and behind default/kubernetes
   ServedVersion version = {};
-  api::AddressPool pool = {};  // load-balancer-pool
+  api::AddressPool pool = {};                // load-balancer-pool
+  bool balances = true;                      // load-balancer is not "none"
+  bool defines_network_attachments = false;  // It creates that CustomResourceDefinition.
 };
 
 struct Parts;

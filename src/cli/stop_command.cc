@@ -13,6 +13,7 @@
 #include "cli/cli.h"
 #include "cli/supervisor_command.h"
 #include "control/stop_control.h"
+#include "node/cni/cni_calls.h"
 #include "node/cri/cri_runtime.h"
 #include "node/cri/runtime_choice.h"
 #include "node/network/peer_tunnel.h"
@@ -23,6 +24,7 @@
 #include "node/runtime/links.h"
 #include "port/linux/block_devices.h"
 #include "port/linux/machine.h"
+#include "port/linux/plugin_host.h"
 #include "port/linux/sandbox/host_namespaces.h"
 #include "port/linux/service/pid_file_owner.h"
 
@@ -193,6 +195,8 @@ Result<int> run_stop(const Arguments& arguments) {
                                 cgroups.directory("/" + config.cgroup_parent));
   if (!by_command && had_replicas) by_command = left.stop({});
   const uint64_t stopped = by_daemon.value_or(0) + TRY(std::move(by_command));
+  node::remove_all_attachments(
+      {machine.disk(), port_linux::plugin_host(), config.data_dir, config.run_dir});
   node::forget_runtime_choice(machine.disk(), config.run_dir);
   if (stopped > 0) print(join({std::to_string(stopped), " pods stopped\n"}));
   if (!had_daemon) return had_daemon.error();

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "client/memory.h"
 
+#include "api/crd/custom_kinds.h"
 #include "api/device/kinds.h"
+#include "api/network/attachments.h"
 #include "base/bytes.h"
 
 namespace coracle::client {
@@ -23,8 +25,10 @@ Result<api::ObjectRef> read_line(std::string_view line) {
   const size_t third = second == line.npos ? line.npos : line.find(' ', second + 1);
   if (third == line.npos) return fail(Code::kCorrupt, "truncated line");
   const auto [group, kind_version] = api::parse_group_version(line.substr(0, first));
-  const api::Kind* kind =
-      api::find_kind(group, kind_version, line.substr(first + 1, second - first - 1));
+  const std::string_view plural = line.substr(first + 1, second - first - 1);
+  const api::Kind* kind = plural == api::kAttachmentPlural
+                              ? api::attachment_kind()
+                              : api::find_kind(group, kind_version, plural);
   if (kind == nullptr) return api::ObjectRef();
   const auto version = parse_unsigned(line.substr(second + 1, third - second - 1));
   if (!version) return fail(Code::kCorrupt, "invalid resource version");
@@ -53,20 +57,23 @@ Result<std::vector<api::ObjectRef>> parse_memory(std::string_view text, const st
   return objects;
 }
 
-const std::vector<const api::Kind*>& memory_kinds() {
-  static const std::vector<const api::Kind*> kKinds = {&api::kNode,
-                                                       &api::kService,
-                                                       &api::kEndpointSlice,
-                                                       &api::kSecret,
-                                                       &api::kConfigMap,
-                                                       &api::kPersistentVolume,
-                                                       &api::kPersistentVolumeClaim,
-                                                       &api::kPod,
-                                                       &api::kNetworkPolicy,
-                                                       &api::kServiceCIDR,
-                                                       &api::kResourceClaimKind,
-                                                       &api::kCSIDriver};
-  return kKinds;
+std::vector<const api::Kind*> memory_kinds() {
+  std::vector<const api::Kind*> kinds = {&api::kNode,
+                                         &api::kService,
+                                         &api::kEndpointSlice,
+                                         &api::kSecret,
+                                         &api::kConfigMap,
+                                         &api::kPersistentVolume,
+                                         &api::kPersistentVolumeClaim,
+                                         &api::kPod,
+                                         &api::kNetworkPolicy,
+                                         &api::kServiceCIDR,
+                                         &api::kResourceClaimKind,
+                                         &api::kCSIDriver};
+  if (const api::Kind* used =
+          api::find_custom_kind(api::kAttachmentGroup, api::kAttachmentPlural, "v1"))
+    kinds.push_back(used);
+  return kinds;
 }
 
 bool is_same_work(const api::Change& change) {

@@ -19,7 +19,7 @@ Result<std::vector<api::ObjectRef>> read_memory(port::Disk& disk, const std::str
 
 // `path` is for messages.
 Result<std::vector<api::ObjectRef>> parse_memory(std::string_view text, const std::string& path);
-const std::vector<const api::Kind*>& memory_kinds();  // what a node needs to run alone
+std::vector<const api::Kind*> memory_kinds();  // what a node needs to run alone
 bool is_same_work(const api::Change& change);  // Only a status has changed, which needs no save.
 std::string memory_text(const api::State& state, const std::vector<const api::Kind*>& kinds);
 

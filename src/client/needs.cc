@@ -3,6 +3,7 @@
 
 #include "api/device/claims.h"
 #include "api/device/kinds.h"
+#include "api/network/attachments.h"
 #include "api/pod/claims.h"
 
 namespace coracle::client {
@@ -64,6 +65,8 @@ void add_needs(json::Node pod, std::set<api::Key>& needs) {
   }
   for (const json::Node pull : spec["imagePullSecrets"])
     collector.add(api::kSecret, pull["name"]);
+  for (const api::Key& key : api::attachments_of(pod))
+    needs.insert(key);
 }
 
 }  // namespace coracle::client

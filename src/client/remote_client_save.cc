@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/device/kinds.h"
+#include "api/network/attachments.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "client/memory.h"
@@ -27,11 +28,12 @@ void RemoteClient::plan_save(const api::Change& change) {
     if (const std::optional<Mono> due = unsaved_pods_.due()) save_.save_by(*due);
     return;
   }
-  if ((&kind == &api::kSecret || &kind == &api::kConfigMap) && !is_needed_offline(*change.after))
+  if ((&kind == &api::kSecret || &kind == &api::kConfigMap || api::is_attachment_kind(kind)) &&
+      !is_needed_offline(*change.after))
     return;
   const bool soon = &kind == &api::kPod || &kind == &api::kSecret || &kind == &api::kConfigMap ||
                     &kind == &api::kPersistentVolumeClaim || &kind == &api::kNetworkPolicy ||
-                    &kind == &api::kResourceClaimKind ||
+                    &kind == &api::kResourceClaimKind || api::is_attachment_kind(kind) ||
                     (&kind == &api::kNode && change.after->name() == options_.node_name);
   if (&kind == &api::kPod || &kind == &api::kNode) {
     if (is_same_work(change)) return;

@@ -18,6 +18,7 @@
 #include "node/network/connman.h"
 #include "node/replication/replicated_volumes.h"
 #include "port/linux/block_devices.h"
+#include "port/linux/plugin_host.h"
 #include "port/linux/sandbox/sandbox.h"
 
 namespace coracle::daemon {
@@ -36,6 +37,16 @@ void drop_restricted_labels(const api::State& state, node::AgentOptions& options
           kv("label", label.first));
     return true;
   });
+}
+
+std::unique_ptr<node::Attachments> make_attachments(port_linux::Machine& machine,
+                                                    const Config& config,
+                                                    const Layout& layout) {
+  node::CniNode node{machine.disk(), port_linux::plugin_host(), config.data_dir, config.run_dir,
+                     ranges_of(layout.cluster_cidr)};
+  for (const Cidr& range : ranges_of(layout.service_cidr))
+    node.cluster_ranges.push_back(range);
+  return std::make_unique<node::Attachments>(std::move(node), machine.clock(), machine.queues());
 }
 
 }  // namespace
@@ -97,6 +108,8 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
       node::DevicePorts{ports.clock, ports.disk, ports.network, ports.queues, files, ports.budget},
       clients.node, std::move(devices));
   chosen.devices = devices_.get();
+  attachments_ = make_attachments(machine_, config_, layout);
+  chosen.attachments = attachments_.get();
   if (!role.is_server) drop_restricted_labels(clients.node.state(), chosen);
   start_static_pods(layout, clients.node);
   agent_ = std::make_unique<node::Agent>(*static_pods_, ports, std::move(chosen));

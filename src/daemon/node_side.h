@@ -52,6 +52,7 @@ class NodeSide final : public LocalNode, node::StaticPods::Listener {
   std::unique_ptr<node::StaticPods> static_pods_;  // the client of the next two
   std::unique_ptr<NodeNetwork> network_;
   std::unique_ptr<node::Devices> devices_;
+  std::unique_ptr<node::Attachments> attachments_;
   std::unique_ptr<node::Agent> agent_;
   std::unique_ptr<RuntimeCheck> runtime_check_;
 };

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/attachments.h"
 #include "api/pod/failover.h"
 #include "base/bytes.h"
 #include "base/log.h"
@@ -42,6 +43,7 @@ Result<> Agent::start() {
   node_.registration.start({node_.machine, node_.runtime, node_.images.store(), evictor_.pressure(),
                             node_events_, ticks, node_.node_ip, node_.health.problem()});
   TRY(adopt_pods(node_));
+  if (node_.options.attachments != nullptr) node_.options.attachments->start(attachment_events_);
   intake_.take_all();
   node_.volumes.start();
   if (node_.options.devices != nullptr)
@@ -90,6 +92,9 @@ void Agent::on_change(const api::Change& change) {
   } else if (&object.kind() == &api::kPersistentVolume) {
     node_.pods.on_object_changed(object);
     if (change.type != api::ChangeType::kDeleted) node_.storage.look(change.after);
+  } else if (api::is_attachment_kind(object.kind())) {
+    for (const auto& [uid, actor] : node_.pods.all())
+      actor->interfaces().on_definition_changed(object);
   } else if (&object.kind() == &api::kNode && object.name() == node_.options.node_name) {
     node_.registration.schedule();
   }
@@ -97,6 +102,7 @@ void Agent::on_change(const api::Change& change) {
 
 void Agent::on_lease_tick() {
   node_.health.probe();
+  if (node_.options.attachments != nullptr) node_.options.attachments->check_dhcp_daemons();
   if (!node_.health.disk_blocks_callers()) {
     if (!node_.health.has_disk_problem()) node_.images.tick();
     evictor_.look();

@@ -15,6 +15,7 @@
 #include "api/pod/pod_logs.h"
 #include "api/pod/pod_streams.h"
 #include "api/usage.h"
+#include "node/cni/attachment_events.h"
 #include "node/eviction/evictor.h"
 #include "node/image/node_images.h"
 #include "node/network/pod_network.h"
@@ -88,6 +89,7 @@ class Agent final : public api::PodLogs,
   void watch_clock();
 
   Surroundings node_;
+  AttachmentEvents attachment_events_{node_};
   NodeEvents node_events_{node_.events, node_.options.node_name};
   Evictor evictor_{node_, node_events_};
   PodIntake intake_{node_, evictor_};

@@ -18,6 +18,7 @@
 
 namespace coracle::node {
 
+class Attachments;
 class Devices;
 class PodNetwork;
 class Runtime;
@@ -48,6 +49,7 @@ struct AgentOptions {
   std::string node_ip;
   std::vector<Ip> external_ips;
   Devices* devices = nullptr;              // outlives the agent; null: containers get none
+  Attachments* attachments = nullptr;      // outlives the agent; null: no second interfaces
   std::string runtime_version;             // of crun: "1.8.1"
   std::shared_ptr<port::Runtime> runtime;  // Jobs share it. Null: it has every feature
   Runtime* cri = nullptr;                  // outlives the agent; null: Pods run in crun

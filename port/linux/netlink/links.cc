@@ -49,11 +49,17 @@ Result<> configure_inside(const port::PodLink& pod, uint32_t mtu) {
   const int lo = TRY(link_index(inside, "lo"));
   TRY(set_link_up(inside, lo));
   TRY(set_link_up(inside, eth0));
+  const std::vector<RouteRow> routes = TRY(list_routes(inside));
   for (const port::PodAddress& each : pod.addresses) {
     const uint8_t host = each.gateway.bits();
     TRY(add_address(inside, eth0, {each.address.address, host}));
     TRY(put_route(inside, {{each.gateway, host}, eth0, {}}));
-    TRY(put_route(inside, {Cidr(each.gateway, 0), eth0, each.gateway}));
+    // A repair leaves the default route that the Pod has asked for on a second interface.
+    const bool is_moved = std::ranges::any_of(routes, [&](const RouteRow& route) {
+      return is_our_route(route) && route.link != eth0 && route.destination.prefix == 0 &&
+             route.destination.is_ip6() == each.gateway.is_ip6();
+    });
+    if (!is_moved) TRY(put_route(inside, {Cidr(each.gateway, 0), eth0, each.gateway}));
   }
   return {};
 }

@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <sched.h>
+#include <sys/stat.h>
 
 namespace coracle::port_linux {
 
@@ -19,6 +20,15 @@ Result<NetworkVisit> NetworkVisit::enter(const std::string& path) {
 
 NetworkVisit::~NetworkVisit() {
   if (home_.valid()) ASSERT(::setns(home_.get(), CLONE_NEWNET) == 0);
+}
+
+// All namespaces are files of one file system.
+bool is_other_network_namespace(const std::string& network_namespace) {
+  struct stat own = {};
+  struct stat other = {};
+  return ::stat("/proc/thread-self/ns/net", &own) == 0 &&
+         ::stat(network_namespace.c_str(), &other) == 0 && own.st_dev == other.st_dev &&
+         own.st_ino != other.st_ino;
 }
 
 }  // namespace coracle::port_linux

@@ -20,4 +20,7 @@ class NetworkVisit {
   Fd home_;
 };
 
+// False for the calling thread's own, and for a path at which none is mounted.
+bool is_other_network_namespace(const std::string& network_namespace);
+
 }  // namespace coracle::port_linux

@@ -106,12 +106,8 @@ Result<std::unique_ptr<port::Stream>> RealHostNamespaces::connect_in(
   return network_.connect(to, events);
 }
 
-// All namespaces are files of one file system.
 bool RealHostNamespaces::is_other_namespace(const std::string& network_namespace) const {
-  struct stat own = {};
-  struct stat other = {};
-  return ::stat("/proc/self/ns/net", &own) == 0 && ::stat(network_namespace.c_str(), &other) == 0 &&
-         own.st_dev == other.st_dev && own.st_ino != other.st_ino;
+  return is_other_network_namespace(network_namespace);
 }
 
 int64_t RealHostNamespaces::own_pid() const {

@@ -7,6 +7,7 @@
 #include "api/pod/list_limits.h"
 #include "apiserver/admission/certificate_requests.h"
 #include "apiserver/admission/limit_ranger.h"
+#include "apiserver/admission/network_warnings.h"
 #include "apiserver/admission/node_restriction.h"
 #include "apiserver/admission/pod_admission.h"
 #include "apiserver/admission/pod_security.h"
@@ -182,6 +183,7 @@ constexpr AdmissionRule kWholeRules[] = {
     {"NamespaceLifecycle", nullptr, true, false, claim_containers},
     {"PodNetworks", &api::kNode, true, true, claim_pod_networks},
     {"PoolAddresses", &api::kService, true, true, claim_pool_addresses},
+    {"NetworkWarnings", nullptr, true, true, warn_of_network_settings},
     {"ResourceQuota", nullptr, true, true, admit_quota},
 };
 

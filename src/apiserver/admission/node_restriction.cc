@@ -8,6 +8,7 @@
 #include "api/credential_records.h"
 #include "api/device/claims.h"
 #include "api/device/kinds.h"
+#include "api/network/attachments.h"
 #include "api/node_labels.h"
 #include "api/pod/claims.h"
 #include "api/pod/node_terms.h"
@@ -167,6 +168,10 @@ Result<> check_pod(Parts& parts, const Request& request, std::string_view node) 
   // With other labels the Pod would join other Services.
   if (changes(request, "metadata", "labels"))
     return refuse(request, node, "cannot update labels through pod status");
+  // The node could read any definition that it names there.
+  if (differs(request.object["metadata"]["annotations"][api::kNetworksAnnotation],
+              request.old["metadata"]["annotations"][api::kNetworksAnnotation]))
+    return refuse(request, node, join({"cannot update the annotation ", api::kNetworksAnnotation}));
   for (const char* field : {"resourceClaimStatuses", "extendedResourceClaimStatus",
                             "nodeAllocatableResourceClaimStatuses"}) {
     if (changes(request, "status", field))

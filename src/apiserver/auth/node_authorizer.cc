@@ -5,6 +5,7 @@
 
 #include "api/device/claims.h"
 #include "api/device/kinds.h"
+#include "api/network/attachments.h"
 #include "api/network/image_access.h"
 #include "api/pod/claims.h"
 #include "api/pod/image_name.h"
@@ -149,6 +150,15 @@ bool is_own_resource_claim(const Question& question) {
   });
 }
 
+// The node must see a definition of another namespace to learn whether it is shared.
+bool is_own_network(const Question& question) {
+  return any_pod(question, {}, api::kNetworksAnnotation, [&](json::Node pod) {
+    return std::ranges::any_of(api::attachments_of(pod), [&](const api::Key& key) {
+      return key.ns == question.asked.ns && key.name == question.asked.name;
+    });
+  });
+}
+
 bool is_own_slice(const Question& question) {
   const api::ObjectRef slice = question.state.get(api::kResourceSlice, {}, question.asked.name);
   return slice && api::skim(slice->text(), {"spec", "nodeName"}) == question.node;
@@ -244,6 +254,7 @@ constexpr Row kRows[] = {
     {{"watch", kResourceGroup, "resourceclaims"}, related<is_own_resource_claim>},
     {{"patch", "-", "persistentvolumes"}, allow},
     {{"get", api::kImageAccessGroup, api::kImageAccessResource}, related<is_own_image>},
+    {{kRead, api::kAttachmentGroup, api::kAttachmentPlural}, related<is_own_network>},
 
     {{kRead, "-", "secrets"}, related<is_own_secret>},
     {{kRead, "-", "configmaps"}, related<is_own_config_map>},

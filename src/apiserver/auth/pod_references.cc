@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/auth/pod_references.h"
 
+#include "api/network/attachments.h"
 #include "base/bytes.h"
 
 namespace coracle::apiserver {
@@ -113,6 +114,7 @@ std::string_view referenced_resource(json::Node pod) {
   if (!secrets_of(pod).empty()) return "secrets";
   if (!config_maps_of(pod).empty()) return "configmaps";
   if (spec["resourceClaims"].size() > 0) return "resourceclaims";
+  if (api::asks_for_networks(pod) && !spec["hostNetwork"].boolean()) return api::kAttachmentPlural;
   for (const json::Node volume : spec["volumes"]) {
     std::string_view resource = resource_of_sources(volume);
     for (const json::Node source : volume["projected"]["sources"]) {

@@ -19,6 +19,8 @@ apiserver::ServerOptions api_options(const ServerState& state) {
   options.cluster_dns = layout.cluster_dns.text();
   options.server_address = layout.advertised;
   options.pool = state.config.pool();
+  options.balances = state.options().load_balancer == "nodes";
+  options.defines_network_attachments = true;
   options.version.platform = join({"linux/", node::architecture()});
   options.version.git = kubernetes_version(kRelease.version, kSource.commit);
   options.version.release = kRelease.version;

@@ -124,6 +124,13 @@ void PodActor::remount() {
   remounts_ = true;
 }
 
+void PodActor::restart_sandbox(std::string_view cause) {
+  if (record_.phase != Phase::kRunning || !context_.object || record_.shutdown_by) return;
+  context_.warn("SandboxChanged", join({cause, "; restarting the Pod"}));
+  shut_down(context_.now() + seconds(std::min<int64_t>(grace_seconds(context_.tree()->root), 30)));
+  changes_address_ = true;
+}
+
 void PodActor::renew_tokens() {
   volumes_.tokens().renew();
   context_.schedule();
@@ -181,10 +188,14 @@ StepQueue::Cost PodActor::step() {
   probes_.begin_step();
   lifecycle_.begin_step(pod);
   sandbox_.begin_step();
+  if (!sandbox_.exists()) interfaces_.detach();
   // What is expensive waits for a step, so that many sandboxes cannot fill one turn.
   if (sandbox_.is_recorded()) create_sandbox(pod);
   if (sandbox_.is_created() && record_.phase == Phase::kSettingUp) connect_sandbox(pod);
-  replace_former_address(pod);
+  if (interfaces_.is_attaching() && record_.phase == Phase::kSettingUp) await_interfaces();
+  replace_former_address();
+  if (record_.phase == Phase::kNew && std::exchange(changes_address_, false))
+    record_.shutdown_by.reset();
   containers_.begin_step();
   starter_.begin_step();
 
@@ -213,19 +224,14 @@ StepQueue::Cost PodActor::step() {
 
 // The node has another Pod range now. The Pod stops as at a shutdown, and then starts again.
 // Static Pods are replaced by their own rule.
-void PodActor::replace_former_address(json::Node pod) {
+void PodActor::replace_former_address() {
   if (!sandbox_.has_foreign_address() || is_static_uid(record_.uid)) return;
   if (record_.phase == Phase::kNew) {
     sandbox_.release_address();
     record_.last_ip.reset();
-    if (std::exchange(changes_address_, false)) record_.shutdown_by.reset();
-  } else if (record_.phase == Phase::kRunning && pod && !record_.shutdown_by &&
-             node_.gate.is_confirmed()) {
-    context_.warn("SandboxChanged",
-                  join({"The address ", record_.ip->text(),
-                        " is no longer in this node's Pod range; restarting the Pod"}));
-    shut_down(context_.now() + seconds(std::min<int64_t>(grace_seconds(pod), 30)));
-    changes_address_ = true;
+  } else if (node_.gate.is_confirmed()) {
+    restart_sandbox(
+        join({"The address ", record_.ip->text(), " is no longer in this node's Pod range"}));
   }
 }
 
@@ -295,7 +301,7 @@ bool PodActor::perform(const Action& action, json::Node pod) {
       sandbox_.end();
       return false;
     case ActionType::kDelete:
-      if (volumes_.mounts().is_released()) reporter_.delete_object();
+      if (volumes_.mounts().is_released() && interfaces_.is_released()) reporter_.delete_object();
       return false;
   }
   return false;
@@ -367,11 +373,14 @@ bool PodActor::prepare_sandbox(json::Node pod) {
     context_.warn("SysctlForbidden", sysctl);
     return true;
   }
-  if (const Result<> supported = node_.runtime.check_supported(pod); !supported) {
+  Result<> supported = node_.runtime.check_supported(pod);
+  if (supported) supported = interfaces_.check(pod);
+  if (!supported) {
     fail_creation(supported.error().message);
     return true;
   }
-  if (volumes_.is_preparing() || starter_.is_preparing() || sandbox_.is_removing_link())
+  if (volumes_.is_preparing() || starter_.is_preparing() || interfaces_.is_detaching() ||
+      sandbox_.is_removing_link())
     return false;
   if (sandbox_.exists()) {  // the one before is still ending
     record_.retry_at = context_.now() + kSandboxEndPoll;
@@ -399,10 +408,25 @@ void PodActor::create_sandbox(json::Node pod) {
 }
 
 void PodActor::connect_sandbox(json::Node pod) {
-  const Result<> connected = sandbox_.connect_network(pod);
-  move(connected ? Phase::kRunning : Phase::kNew);
-  if (!connected) return fail_creation(connected.error().message);
-  record_.retry_backoff.reset();
+  Result<> connected = sandbox_.connect_network(pod);
+  if (connected) connected = interfaces_.attach(pod, sandbox_.network_namespace());
+  if (!connected || !interfaces_.is_attaching()) finish_set_up(connected);
+}
+
+void PodActor::await_interfaces() {
+  if (record_.shutdown_by) {
+    move(Phase::kNew);
+    sandbox_.end();
+  } else if (const std::optional<Result<>> outcome = interfaces_.take_outcome()) {
+    finish_set_up(*outcome);
+  }
+}
+
+void PodActor::finish_set_up(const Result<>& outcome) {
+  move(outcome ? Phase::kRunning : Phase::kNew);
+  if (outcome) return record_.retry_backoff.reset();
+  sandbox_.end();
+  fail_creation(outcome.error().message);
 }
 
 void PodActor::fail_creation(std::string_view cause) {
@@ -426,6 +450,7 @@ void PodActor::on_sandbox_ready() {
   context_.schedule();
   if (!sandbox_.on_ready()) return;
   containers_.on_adopted();
+  interfaces_.adopt(sandbox_.network_namespace());
   const auto tree = context_.tree();
   if (context_.object) resume(tree->root);
 }

@@ -17,6 +17,7 @@
 #include "node/pod/container_tracker.h"
 #include "node/pod/decide.h"
 #include "node/pod/pod_context.h"
+#include "node/pod/pod_interfaces.h"
 #include "node/pod/pod_probes.h"
 #include "node/pod/pod_reporter.h"
 #include "node/pod/pod_sandbox.h"
@@ -44,6 +45,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void node_changed() { context_.schedule(); }  // it has another address, or its disk another state
   void volumes_changed();                       // those that drivers mount
   void remount();  // Stops it at once, remounts its volumes, and starts it again.
+  void restart_sandbox(std::string_view cause);  // within its grace period
   void renew_tokens();
   bool is_renewing_tokens() const;
   enum class Logs : uint8_t { kKeep, kRemove };
@@ -57,6 +59,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   const std::vector<std::unique_ptr<Probe>>& probes() const { return probes_.all(); }
   const ContainerStarter& starter() const { return starter_; }
   PodSandbox& sandbox() { return sandbox_; }
+  PodInterfaces& interfaces() { return interfaces_; }
   bool removed() const;
   bool uses_volumes() const;
 
@@ -64,7 +67,9 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   bool is_critical() const override;
   void shut_down(Mono deadline) override;
   bool has_sandbox() const override { return sandbox_.exists() && !is_spared(); }
-  bool is_unmounting() const override { return !is_spared() && volumes_.mounts().is_releasing(); }
+  bool is_unmounting() const override {
+    return !is_spared() && (volumes_.mounts().is_releasing() || interfaces_.is_detaching());
+  }
   bool is_reporting() const override { return reporter_.is_writing(); }
 
  private:
@@ -73,7 +78,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
 
   // --- The step
   StepQueue::Cost step() override;
-  void replace_former_address(json::Node pod);
+  void replace_former_address();
   void decide_and_act(json::Node pod);
   bool is_held_back(const Action& action) const;
   bool perform(const Action& action, json::Node pod);
@@ -87,6 +92,8 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   bool prepare_sandbox(json::Node pod);
   void create_sandbox(json::Node pod);
   void connect_sandbox(json::Node pod);
+  void await_interfaces();
+  void finish_set_up(const Result<>& outcome);
   void fail_creation(std::string_view cause);
   void resume(json::Node pod);
   void release_volumes();
@@ -99,6 +106,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   Surroundings& node_ = context_.node;
   PodRecord& record_ = context_.record;
   PodSandbox sandbox_{context_, *this};
+  PodInterfaces interfaces_{context_};
   PodStorage storage_{context_};
   PodVolumes volumes_{context_};
   PodResizer resizer_{context_};
@@ -107,7 +115,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   ContainerStarter starter_{context_, sandbox_, storage_, resizer_, volumes_.tokens()};
   ContainerLifecycle lifecycle_{context_, sandbox_, probes_};
   ContainerTracker containers_{context_, sandbox_, lifecycle_, storage_, runs_};
-  PodReporter reporter_{context_};
+  PodReporter reporter_{context_, interfaces_};
   Mono starting_since_;
   bool needs_clean_up_ = false;
   bool spared_ = false;

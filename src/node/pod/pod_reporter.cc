@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/network/attachments.h"
 #include "base/log.h"
 #include "base/log_problems.h"
 #include "node/pod/status.h"
@@ -29,6 +30,18 @@ std::string wanted_patch(const StatusContext& context) {
   return status_patch(context.pod["status"], make_status(tree, context));
 }
 
+// The annotation goes with the status, which saves a write.
+void add_network_status(std::string& patch, const std::string& value) {
+  json::Tree tree;
+  const json::Node root = tree.parse(patch) ? tree.root() : tree.make_object();
+  const json::Node annotations = root.object("metadata").object("annotations");
+  if (value.empty())
+    annotations.set_null(api::kNetworkStatusAnnotation);
+  else
+    annotations.set(api::kNetworkStatusAnnotation, value);
+  patch = json::write(root);
+}
+
 }  // namespace
 
 void PodReporter::write_status(json::Node pod, Mono not_before) {
@@ -40,6 +53,10 @@ void PodReporter::write_status(json::Node pod, Mono not_before) {
   if (context_.now() < status_paused_until_ && record_.phase < Phase::kStopping)
     return context_.wake(status_paused_until_);
   std::string patch = wanted_patch({pod, record_, node_.ports.clock.wall(), node_.node_ip});
+  const std::optional<std::string> networks = interfaces_.changed_status(pod);
+  sends_networks_ = networks && context_.now() >= networks_not_before_;
+  if (networks && sends_networks_) add_network_status(patch, *networks);
+  if (networks && !sends_networks_) context_.wake(networks_not_before_);
   // A server that does not keep a field as it was sent must not be asked again and again.
   const bool stored =
       patch.empty() || (patch == done_patch_ && context_.object->version() == done_version_);
@@ -94,6 +111,13 @@ void PodReporter::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
   if (code == Code::kNotFound) {
     record_.gone = true;
     return;
+  }
+  // A policy, or the limit on the size of annotations, must not hold back the status.
+  if (is_status && sends_networks_ &&
+      (code == Code::kInvalid || code == Code::kForbidden || code == Code::kBadRequest ||
+       code == Code::kTooLarge)) {
+    networks_not_before_ = context_.now() + minutes(10);
+    context_.warn("FailedNetworkStatus", shorten_message(answer.error().message));
   }
   if (code == Code::kConflict && is_status)
     call_backoff_.reset();  // the change that beat us comes by the feed

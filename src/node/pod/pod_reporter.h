@@ -6,12 +6,15 @@
 
 #include "api/client.h"
 #include "node/pod/pod_context.h"
+#include "node/pod/pod_interfaces.h"
 
 namespace coracle::node {
 
 class PodReporter final : api::Caller {
  public:
-  explicit PodReporter(PodContext& context) : context_(context) {}
+  PodReporter(PodContext& context, const PodInterfaces& interfaces)
+      : context_(context),
+        interfaces_(interfaces) {}
   ~PodReporter() { node_.client.forget(*this); }
   PodReporter(const PodReporter&) = delete;
   PodReporter& operator=(const PodReporter&) = delete;
@@ -24,9 +27,12 @@ class PodReporter final : api::Caller {
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
 
   PodContext& context_;
+  const PodInterfaces& interfaces_;
   Surroundings& node_ = context_.node;
   PodRecord& record_ = context_.record;
   bool status_pending_ = false;
+  bool sends_networks_ = false;  // The last patch has the annotation network-status.
+  Mono networks_not_before_;     // after the API has refused that
   bool delete_pending_ = false;
   bool delete_done_ = false;  // Finalizers may keep the object all the same.
   Mono status_paused_until_;

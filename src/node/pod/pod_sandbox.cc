@@ -186,9 +186,12 @@ void PodSandbox::release_all() {
 
 port::PodLink PodSandbox::link() const {
   ASSERT(record_.ip);
-  return {has_namespaces() ? sandbox_->network_namespace() : "",
-          node_.link_names.name_of(record_.uid), node_.options.bridge,
+  return {network_namespace(), node_.link_names.name_of(record_.uid), node_.options.bridge,
           node_.addresses.of_pod(*record_.ip, record_.ip6)};
+}
+
+std::string PodSandbox::network_namespace() const {
+  return has_namespaces() ? sandbox_->network_namespace() : "";
 }
 
 int64_t PodSandbox::network_pid() const {

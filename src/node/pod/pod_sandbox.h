@@ -51,8 +51,9 @@ class PodSandbox final : CommandRunner {
   void release_cgroup_later() { has_stale_cgroup_ = true; }
   void release_all();
   bool is_removing_link() const { return link_removal_.is_pending(); }
-  port::PodLink link() const;   // The record must have an address.
-  int64_t network_pid() const;  // of a process in its network namespace, or 0
+  port::PodLink link() const;             // The record must have an address.
+  std::string network_namespace() const;  // a path, or empty
+  int64_t network_pid() const;            // of a process in its network namespace, or 0
 
   // --- Containers
   std::unique_ptr<PendingContainer> new_container() const;

@@ -73,6 +73,22 @@ eventually_equal 5 "" holders "$second"
 eventually_equal 20 "[$(either ::ffff: "")$(lan_address 254)]" page "$third" /cgi-bin/client
 equal "the holder with Local" "$(the_holder "$third")" 9
 eventually_equal 30 "$third" eval "on 9 status | grep -o $third"
+shown_holders() { kv get service "$1" -o 'jsonpath={.status.conditions[?(@.type=="coracle.io/Announced")].message}'; }
+eventually_equal 20 "$third is held by h9" shown_holders local
+
+# A Service that any node could serve shares that address, which stays with the endpoint.
+kv annotate service local metallb.universe.tf/allow-shared-ip=web
+contains "an unsupported annotation" "$(kv create -f - 2>&1 <<< "{apiVersion: v1, kind: Service, metadata: {name: beside, annotations:
+  {metallb.io/allow-shared-ip: web, kube-vip.io/loadbalancerIPs: '$third', metallb.io/address-pool: lan}},
+  spec: {type: LoadBalancer, selector: {run: web}, ports: [{port: 81, targetPort: 8080}]}}")" "ignores these annotations: metallb.io/address-pool"
+eventually_equal 10 page page "$third" :81
+kv label node h9 node.kubernetes.io/exclude-from-external-load-balancers=
+eventually_equal 5 "" holders "$third"
+sleep 2  # Another candidate would take over meanwhile.
+equal "holders without the endpoint" "$(holders "$third")" ""
+kv label node h9 node.kubernetes.io/exclude-from-external-load-balancers-
+kv delete service beside
+eventually_equal 10 page page "$third"
 kv label pod web run-
 eventually_equal 5 "" holders "$third"
 kv delete service local
@@ -80,7 +96,6 @@ kv label pod web run=web
 kv label node h9 node.kubernetes.io/exclude-from-external-load-balancers=
 eventually_equal 5 0 packet_sockets 9
 for address in $first $six; do eventually_equal 10 page page "$address"; done
-version=$(kv get service web -o 'jsonpath={.metadata.resourceVersion}')
 
 # fail_over WHAT COMMAND: the API must answer a read that needs a quorum.
 fail_over() {
@@ -139,4 +154,4 @@ eventually 5 kv get --raw /readyz
 stop_daemon "$n"
 lacks "the tables of a stopped server" "$(host "$n" nft list tables)" coracle_vip
 eventually 10 kv get --raw /readyz
-equal "the Service's version" "$(kv get service web -o 'jsonpath={.metadata.resourceVersion}')" "$version"
+contains "the Service's addresses" "$(ingress web)" "$first"

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "node/cni/attachments.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/backoff.h"
+#include "base/search.h"
+#include "node/cni/cni_config.h"
+
+namespace coracle::node {
+namespace {
+
+// Each plugin takes megabytes, so few start at once. One that hangs soon stops counting.
+constexpr int kStartingPluginsMax = 4;
+constexpr Duration kPluginStartTime = seconds(2);
+
+constexpr Backoff kDeletePause{seconds(1), minutes(10)};
+constexpr int kDeletesWithNamespace = 3;  // Until then the interfaces keep their addresses.
+constexpr int kDeletesMax = 16;           // about an hour
+
+AfterFailure after_failed_delete(int attempt) {
+  if (attempt < kDeletesWithNamespace) return AfterFailure::kKeepNamespace;
+  return attempt < kDeletesMax ? AfterFailure::kKeepRecord : AfterFailure::kKeepNothing;
+}
+
+}  // namespace
+
+class Attachments::Job final : public port::Job {
+ public:
+  Job(Attachments& owner, std::string uid, Entry& entry)
+      : port::Job(port::IfCancelled::kSkip),
+        owner_(owner),
+        node_(owner.node_),
+        uid_(std::move(uid)),
+        runner_(entry.runner),
+        step_(std::exchange(entry.next, Step::kNone)),
+        record_(std::exchange(entry.record, {})),
+        network_namespace_(entry.network_namespace),
+        after_failure_(after_failed_delete(entry.failed_deletes + 1)) {}
+
+  void run() override {
+    CniCalls calls(node_, *runner_, uid_);
+    if (step_ == Step::kAdd)
+      outcome_ = calls.add(record_, network_namespace_);
+    else if (Result<> removed = calls.remove(after_failure_); !removed)
+      outcome_ = std::move(removed).error();
+  }
+  void done() override { owner_.on_job_done(uid_, std::move(outcome_)); }
+
+ private:
+  Attachments& owner_;
+  const CniNode node_;
+  const std::string uid_;
+  const std::shared_ptr<port::PluginRunner> runner_;
+  const Step step_;
+  const std::string record_;
+  const std::string network_namespace_;
+  const AfterFailure after_failure_;
+  Result<std::string> outcome_{std::string()};
+};
+
+Attachments::Attachments(CniNode node, port::Clock& clock, port::JobQueues& queues)
+    : node_(std::move(node)),
+      clock_(clock),
+      queues_(queues) {}
+
+Attachments::~Attachments() {
+  for (const auto& [uid, entry] : entries_) {
+    if (entry.runner) entry.runner->interrupt();
+  }
+}
+
+void Attachments::start(Listener& listener) {
+  listener_ = &listener;
+  for (const std::string& uid : node_.recorded_pods()) {
+    entries_[uid].outcome = node_.disk.read_file(node_.record_path(uid));
+    if (!listener.has_pod(uid)) detach(uid);
+  }
+}
+
+void Attachments::check_dhcp_daemons() {
+  for (const auto& [uid, entry] : entries_) {
+    if (entry.outcome && *entry.outcome && contains(**entry.outcome, kDhcpSocket) &&
+        !node_.host.is_running(node_.dhcp_lock(uid)))
+      listener_->on_dhcp_daemon_lost(uid);
+  }
+}
+
+void Attachments::attach(const std::string& uid,
+                         std::string record,
+                         std::string network_namespace) {
+  Entry& entry = entries_[uid];
+  entry.is_wanted = true;
+  entry.next = Step::kAdd;
+  entry.record = std::move(record);
+  entry.network_namespace = std::move(network_namespace);
+  entry.outcome.reset();
+  entry.failed_deletes = 0;
+  entry.not_before = {};
+  schedule(clock_.now());
+}
+
+// The mount is missing if the daemon before had a mount namespace of its own.
+void Attachments::adopt(const std::string& uid, const std::string& network_namespace) {
+  if (outcome(uid) != nullptr && !node_.host.is_pinned(node_.namespace_path(uid)))
+    static_cast<void>(node_.host.pin_namespace(network_namespace, node_.namespace_path(uid)));
+}
+
+const Result<std::string>* Attachments::outcome(const std::string& uid) const {
+  const auto found = entries_.find(uid);
+  if (found == entries_.end()) return nullptr;
+  const std::optional<Result<std::string>>& known = found->second.outcome;
+  return known ? &*known : nullptr;
+}
+
+void Attachments::detach(const std::string& uid) {
+  const auto found = entries_.find(uid);
+  if (found == entries_.end() || !std::exchange(found->second.is_wanted, false)) return;
+  Entry& entry = found->second;
+  if (entry.runner) entry.runner->interrupt();
+  entry.next = Step::kDelete;
+  entry.outcome.reset();
+  schedule(clock_.now());
+}
+
+bool Attachments::is_detaching(const std::string& uid) const {
+  const auto found = entries_.find(uid);
+  if (found == entries_.end()) return false;
+  const Entry& entry = found->second;
+  return !entry.is_wanted && entry.failed_deletes == 0 &&
+         (entry.runner || entry.next != Step::kNone);
+}
+
+void Attachments::schedule(Mono at) {
+  if (!timer_) timer_ = clock_.timer(*this);
+  timer_->arm(at);
+}
+
+void Attachments::on_alarm(port::Timer&) {
+  const Mono now = clock_.now();
+  int starting = 0;
+  for (auto at = entries_.begin(); at != entries_.end();) {
+    Entry& entry = at->second;
+    if (!entry.runner) entry.queue.reset();
+    if (entry.runner && now - entry.started < kPluginStartTime) ++starting;
+    const bool is_over = !entry.is_wanted && !entry.runner && entry.next == Step::kNone;
+    at = is_over ? entries_.erase(at) : std::next(at);
+  }
+  std::optional<Mono> again;
+  for (auto& [uid, entry] : entries_) {
+    if (entry.runner || entry.next == Step::kNone) continue;
+    const Mono due =
+        std::max(entry.not_before, starting < kStartingPluginsMax ? now : now + kPluginStartTime);
+    if (due > now) {
+      again = std::min(again.value_or(due), due);
+      continue;
+    }
+    ++starting;
+    entry.started = now;
+    entry.runner = node_.host.new_runner();
+    entry.queue = queues_.create("cni", port::Priority::kNormal);
+    entry.queue->submit(entry.job, std::make_unique<Job>(*this, uid, entry));
+  }
+  if (again) schedule(*again);
+}
+
+void Attachments::on_job_done(const std::string& uid, Result<std::string> outcome) {
+  Entry& entry = entries_[uid];
+  entry.runner.reset();
+  schedule(clock_.now());
+  if (entry.next != Step::kNone) return;  // A later request has replaced this one.
+  if (entry.is_wanted) {
+    entry.outcome = std::move(outcome);
+  } else if (!outcome) {
+    const bool is_last = ++entry.failed_deletes == kDeletesMax;
+    if (!is_last) entry.next = Step::kDelete;
+    entry.not_before = clock_.now() + kDeletePause.after(entry.failed_deletes);
+    if (is_last || entry.failed_deletes == 1)
+      listener_->on_detach_failed(
+          uid, outcome.error().message + (is_last ? "; giving up" : "; will retry"));
+  }
+  listener_->on_attachment_changed(uid);
+}
+
+}  // namespace coracle::node
