@@ -30,6 +30,10 @@ int agree_on_secret(const mbedtls_pk_context& own,
                     const mbedtls_pk_context& other,
                     std::span<unsigned char, 32> secret,
                     port::Random& random);
+// Both keys have 32 bytes.
+int derive_x25519_public_key(std::string_view private_key,
+                             unsigned char* out,
+                             port::Random& random);
 
 struct GcmParameters {
   std::string_view key;  // of AES

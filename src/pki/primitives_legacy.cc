@@ -88,6 +88,28 @@ int agree_on_secret(const mbedtls_pk_context& own,
   return code;
 }
 
+int derive_x25519_public_key(std::string_view private_key,
+                             unsigned char* out,
+                             port::Random& random) {
+  mbedtls_ecp_group group;
+  mbedtls_ecp_point point;
+  mbedtls_mpi scalar;
+  mbedtls_ecp_group_init(&group);
+  mbedtls_ecp_point_init(&point);
+  mbedtls_mpi_init(&scalar);
+  size_t length = 0;
+  int code = mbedtls_ecp_group_load(&group, MBEDTLS_ECP_DP_CURVE25519);
+  if (code == 0) code = mbedtls_mpi_read_binary_le(&scalar, raw(private_key), private_key.size());
+  if (code == 0) code = mbedtls_ecp_mul(&group, &point, &scalar, &group.G, fill_random, &random);
+  if (code == 0)
+    code = mbedtls_ecp_point_write_binary(&group, &point, MBEDTLS_ECP_PF_UNCOMPRESSED, &length, out,
+                                          private_key.size());
+  mbedtls_mpi_free(&scalar);
+  mbedtls_ecp_point_free(&point);
+  mbedtls_ecp_group_free(&group);
+  return code;
+}
+
 int gcm_encrypt(const GcmParameters& parameters, std::string_view plain, unsigned char* out) {
   const auto& [key, nonce, data] = parameters;
   Gcm gcm(key);

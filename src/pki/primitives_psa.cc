@@ -104,6 +104,15 @@ int agree_on_secret(const mbedtls_pk_context& own,
                                &length);
 }
 
+int derive_x25519_public_key(std::string_view private_key,
+                             unsigned char* out,
+                             port::Random& /*random*/) {
+  PsaKey key(PSA_KEY_TYPE_ECC_KEY_PAIR(PSA_ECC_FAMILY_MONTGOMERY), 0, PSA_ALG_NONE);
+  size_t length = 0;
+  const int code = key.load(private_key);
+  return code != 0 ? code : psa_export_public_key(key.id, out, private_key.size(), &length);
+}
+
 int gcm_encrypt(const GcmParameters& parameters, std::string_view plain, unsigned char* out) {
   const auto& [bytes, nonce, data] = parameters;
   PsaKey key(PSA_KEY_TYPE_AES, PSA_KEY_USAGE_ENCRYPT, PSA_ALG_GCM);
