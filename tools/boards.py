@@ -17,7 +17,8 @@ YOCTO_NAMES = BUILDROOT_NAMES | {"sqlite3": "sqlite3"}
 # The modules of the kernel options that can be one. Those of other NFT_ options are named after them.
 KERNEL_MODULES = {"BRIDGE": "bridge", "IPV6": "ipv6", "NF_CONNTRACK": "nf-conntrack", "NF_CT_NETLINK": "nf-conntrack-netlink",
                   "NF_TABLES": "nf-tables", "NFT_NAT": "nf-nat nft-nat nft-chain-nat", "OVERLAY_FS": "overlay", "PACKET": "af-packet",
-                  "NFT_REJECT": "nft-reject nft-reject-ipv4 nft-reject-ipv6", "TUN": "tun", "VETH": "veth", "VXLAN": "vxlan"}
+                  "NFT_REJECT": "nft-reject nft-reject-ipv4 nft-reject-ipv6", "TUN": "tun", "VETH": "veth", "VXLAN": "vxlan",
+                  "WIREGUARD": "wireguard"}
 
 findings = []
 

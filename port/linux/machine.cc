@@ -112,6 +112,9 @@ port::ReplicationFilter& Machine::replication_filter() {
 port::Tunnel& Machine::tunnel() {
   return parts_->tunnel;
 }
+port::EncryptionFilter& Machine::encryption_filter() {
+  return parts_->packet_filter.encryption_filter();
+}
 port::FrameNetwork& Machine::frames() {
   return parts_->frames;
 }

@@ -24,6 +24,7 @@ struct Budget;
 }
 
 namespace coracle::port {
+class EncryptionFilter;
 class FileWatcher;
 class FrameNetwork;
 class HostNetwork;
@@ -76,6 +77,7 @@ class Machine {
   port::PacketFilter& packet_filter();
   port::PolicyFilter& policy_filter();
   port::Tunnel& tunnel();
+  port::EncryptionFilter& encryption_filter();
   port::ReplicationFilter& replication_filter();
   port::FrameNetwork& frames();
   port::Redirect& redirect();

@@ -4,7 +4,7 @@
 
 # What the kernel loads on demand for Pods and Services, then the board's devices and file systems.
 ROOT_MODULES=(overlay bridge br_netfilter veth nf_tables nft_chain_nat nft_nat nft_ct nft_masq nft_numgen nft_hash nft_reject_ipv4
-  nft_reject_ipv6 nft_reject_inet nft_fib_ipv4 nft_fib_ipv6 nft_fib_inet nf_conntrack_netlink vxlan drbd hmac sha256_generic
+  nft_reject_ipv6 nft_reject_inet nft_fib_ipv4 nft_fib_ipv6 nft_fib_inet nf_conntrack_netlink vxlan wireguard drbd hmac sha256_generic
   virtio_net virtio_console virtio_rng loop ext4 crc32c_generic vfat nls_cp437 nls_ascii)
 
 # A kernel that unpacks itself takes seconds under emulation. The ARM kernels get a form that the boot loader unpacks.

@@ -90,6 +90,7 @@ constexpr Probe kProbes[] = {
     {"tracked flows", "NF_CT_NETLINK", kWanted, probe_conntrack_netlink, "",
      "UDP clients stay with a backend that is gone"},
     {"VXLAN", "VXLAN", kWanted, probe_vxlan, "", "no Pod traffic to nodes in other subnets"},
+    {"WireGuard", "WIREGUARD", kWanted, probe_wireguard, "", "pod-encryption needs wireguard-go"},
     {"TUN devices", "TUN", kWanted, probe_tun, "", "no VPN in a Pod through /dev/net/tun",
      "build the kernel with CONFIG_TUN; if it is a module, load it at boot"},
     {"nftables bridge", "NF_TABLES_BRIDGE", kWanted, probe_source_filter, "",

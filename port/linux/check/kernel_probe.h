@@ -52,6 +52,7 @@ Outcome probe_openat2(const std::string& scratch, const char*);
 // --- Network (network_probe.cc), in a network namespace of their own.
 Outcome probe_bridge(const std::string& scratch, const char*);
 Outcome probe_veth(const std::string& scratch, const char*);
+Outcome probe_wireguard(const std::string& scratch, const char*);
 Outcome probe_vxlan(const std::string& scratch, const char*);
 Outcome probe_tun(const std::string& scratch, const char*);
 Outcome probe_source_filter(const std::string& scratch, const char*);

@@ -15,6 +15,7 @@
 #include "port/linux/nft/conntrack.h"
 #include "port/linux/nft/packet_filter.h"
 #include "port/linux/nft/policy_filter.h"
+#include "port/linux/wireguard/kernel_device.h"
 
 namespace coracle::port_linux {
 namespace {
@@ -69,6 +70,11 @@ Result<> try_vxlan() {
   constexpr uint16_t kAnyPort = 8472;
   return add_vxlan(netlink,
                    {"probe1", kBridge, kAnyPort, 0, {kGateway, {Cidr4{kGateway, 24}, {}}}});
+}
+
+Result<> try_wireguard() {
+  TRY(own_network());
+  return add_kernel_device("probe1");
 }
 
 Result<> try_packet_socket() {
@@ -156,6 +162,10 @@ Outcome probe_bridge(const std::string&, const char*) {
 
 Outcome probe_veth(const std::string&, const char*) {
   return told(try_veth());
+}
+
+Outcome probe_wireguard(const std::string&, const char*) {
+  return told(try_wireguard());
 }
 
 Outcome probe_vxlan(const std::string&, const char*) {

@@ -36,7 +36,7 @@ int take_link(const nlmsghdr* header, void* out) {
       {info->ifi_index, info->ifi_flags, attributes.text(IFLA_IFNAME), attributes.u32(IFLA_MTU),
        static_cast<int>(attributes.u32(IFLA_MASTER)), details.text(IFLA_INFO_KIND),
        std::string(attributes.bytes(IFLA_ADDRESS)), has_hairpin, info->ifi_type == ARPHRD_ETHER,
-       std::string(details.bytes(IFLA_INFO_DATA))});
+       std::string(details.bytes(IFLA_INFO_DATA)), attributes.text(IFLA_IFALIAS)});
   return MNL_CB_OK;
 }
 
@@ -65,7 +65,8 @@ int take_route(const nlmsghdr* header, void* out) {
                                                 static_cast<int>(attributes.u32(RTA_OIF)),
                                                 attributes.u32(RTA_PRIORITY),
                                                 info->rtm_protocol,
-                                                Ip::of(attributes.bytes(RTA_GATEWAY))});
+                                                Ip::of(attributes.bytes(RTA_GATEWAY)),
+                                                attributes.nested(RTA_METRICS).u32(RTAX_MTU)});
   return MNL_CB_OK;
 }
 
@@ -234,8 +235,9 @@ Result<> delete_address(Netlink& netlink, int index, const Cidr& address) {
   return netlink.talk(message, join({"delete address ", address.text()}));
 }
 
-Result<> add_address(Netlink& netlink, int index, const Cidr& address) {
+Result<> add_address(Netlink& netlink, int index, const Cidr& address, uint8_t scope) {
   Message message = address_message(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, index, address);
+  static_cast<ifaddrmsg*>(mnl_nlmsg_get_payload(message.get()))->ifa_scope = scope;
   return accept(netlink.talk(message, join({"add address ", address.text()})),
                 Code::kAlreadyExists);
 }
@@ -253,6 +255,11 @@ Result<> put_route(Netlink& netlink, const Route& route) {
   if (route.destination.prefix > 0) put_ip(message, RTA_DST, route.destination.network());
   if (route.gateway) put_ip(message, RTA_GATEWAY, *route.gateway);
   if (route.link != 0) mnl_attr_put_u32(message.get(), RTA_OIF, static_cast<uint32_t>(route.link));
+  if (route.mtu != 0) {
+    nlattr* metrics = mnl_attr_nest_start(message.get(), RTA_METRICS);
+    mnl_attr_put_u32(message.get(), RTAX_MTU, route.mtu);
+    mnl_attr_nest_end(message.get(), metrics);
+  }
   return netlink.talk(message, join({"add route ", route.destination.text()}));
 }
 

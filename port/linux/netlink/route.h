@@ -21,6 +21,7 @@ struct LinkRow {
   bool has_hairpin = false;
   bool is_ethernet = false;
   std::string settings = {};  // the attributes that are specific to its kind
+  std::string alias = {};
 };
 
 // Of IPv6, only those that are good for new connections.
@@ -36,6 +37,7 @@ struct RouteRow {
   uint32_t metric = 0;
   unsigned char protocol = 0;  // who made it
   std::optional<Ip> gateway = {};
+  uint32_t mtu = 0;
 };
 
 // What marks the routes to pods of other nodes as ours (any number that no routing daemon uses).
@@ -50,8 +52,11 @@ inline bool is_our_route(const RouteRow& route) {
 inline constexpr std::string_view kMacPrefix = "\x0a\x58";
 std::string mac_for(const Ip& address);
 
+inline constexpr const char* kWireGuardAlias = "coracle-wireguard";
+
 inline bool is_our_tunnel(const LinkRow& link) {
-  return link.kind == "vxlan" && link.mac.starts_with(kMacPrefix);
+  return link.alias == kWireGuardAlias ||
+         (link.kind == "vxlan" && link.mac.starts_with(kMacPrefix));
 }
 
 struct Route {
@@ -59,6 +64,7 @@ struct Route {
   int link = 0;               // 0: the one that leads to the gateway
   std::optional<Ip> gateway;  // none: scope link
   bool is_on_link = false;  // the gateway is a neighbour, although no network of the link holds it
+  uint32_t mtu = 0;         // 0: that of the link
 };
 
 Result<std::vector<LinkRow>> list_links(Netlink& netlink);
@@ -80,7 +86,7 @@ Result<> set_link_mac(Netlink& netlink, int index, std::string_view mac);
 Result<> set_master(Netlink& netlink, int index, int bridge);
 Result<> set_hairpin(Netlink& netlink, int index);
 // Existing is fine. Nobody is asked whether an IPv6 address is taken: that would take a second.
-Result<> add_address(Netlink& netlink, int index, const Cidr& address);
+Result<> add_address(Netlink& netlink, int index, const Cidr& address, uint8_t scope = 0);
 Result<> delete_address(Netlink& netlink, int index, const Cidr& address);
 Result<> put_route(Netlink& netlink, const Route& route);
 Result<> delete_route(Netlink& netlink, const RouteRow& route);

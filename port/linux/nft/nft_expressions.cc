@@ -196,14 +196,23 @@ NftRuleText& NftRuleText::dnat_by(const char* map) {
   return *this;
 }
 
-NftRuleText& NftRuleText::remember(const char* map, uint32_t seconds) {
-  const uint32_t data = kFirst + loaded_ - registers(family_.address_bytes) - 1;
+nftnl_expr* NftRuleText::update(const char* set, uint32_t seconds) {
   nftnl_expr* e = add("dynset");
-  nftnl_expr_set_str(e, NFTNL_EXPR_DYNSET_SET_NAME, map);
+  nftnl_expr_set_str(e, NFTNL_EXPR_DYNSET_SET_NAME, set);
   nftnl_expr_set_u32(e, NFTNL_EXPR_DYNSET_OP, NFT_DYNSET_OP_UPDATE);
   nftnl_expr_set_u32(e, NFTNL_EXPR_DYNSET_SREG_KEY, use());
-  nftnl_expr_set_u32(e, NFTNL_EXPR_DYNSET_SREG_DATA, data);
   nftnl_expr_set_u64(e, NFTNL_EXPR_DYNSET_TIMEOUT, uint64_t{seconds} * 1000);
+  return e;
+}
+
+NftRuleText& NftRuleText::remember(const char* map, uint32_t seconds) {
+  const uint32_t data = kFirst + loaded_ - registers(family_.address_bytes) - 1;
+  nftnl_expr_set_u32(update(map, seconds), NFTNL_EXPR_DYNSET_SREG_DATA, data);
+  return *this;
+}
+
+NftRuleText& NftRuleText::note_in(const char* set, uint32_t seconds) {
+  update(set, seconds);
   return *this;
 }
 
@@ -272,12 +281,15 @@ NftRuleText& NftRuleText::if_dnat() {
   return if_any_of(IPS_DST_NAT, NFT_CT_STATUS);
 }
 
-NftRuleText& NftRuleText::compare_network(uint32_t how, const Cidr& network) {
+NftRuleText& NftRuleText::to_network(uint8_t prefix) {
   const Ip all = *Ip::of(kOnes.substr(0, family_.address_bytes));
-  const Ip ones = Cidr(all, network.prefix).network();
+  const Ip ones = Cidr(all, prefix).network();
+  return mask(ones.bytes().data(), family_.address_bytes);
+}
+
+NftRuleText& NftRuleText::compare_network(uint32_t how, const Cidr& network) {
   const Ip wanted = network.network();
-  return mask(ones.bytes().data(), family_.address_bytes)
-      .compare(how, wanted.bytes().data(), family_.address_bytes);
+  return to_network(network.prefix).compare(how, wanted.bytes().data(), family_.address_bytes);
 }
 
 NftRuleText& NftRuleText::not_in(const Cidr& network) {
@@ -309,16 +321,23 @@ NftRuleText& NftRuleText::if_leaving() {
   return if_not_loopback(NFT_META_OIF);
 }
 
-NftRuleText& NftRuleText::if_entering_by(std::string_view link) {
+NftRuleText& NftRuleText::if_link_named(uint32_t key, std::string_view link) {
   std::array<char, IFNAMSIZ> name{};
   link.copy(name.data(), name.size() - 1);
-  return meta(NFT_META_IIFNAME).compare(NFT_CMP_EQ, name.data(), name.size());
+  return meta(key).compare(NFT_CMP_EQ, name.data(), name.size());
+}
+
+NftRuleText& NftRuleText::if_entering_by(std::string_view link) {
+  return if_link_named(NFT_META_IIFNAME, link);
 }
 
 NftRuleText& NftRuleText::if_leaving_by(std::string_view link) {
-  std::array<char, IFNAMSIZ> name{};
-  link.copy(name.data(), name.size() - 1);
-  return meta(NFT_META_OIFNAME).compare(NFT_CMP_EQ, name.data(), name.size());
+  return if_link_named(NFT_META_OIFNAME, link);
+}
+
+NftRuleText& NftRuleText::do_not_track() {
+  add("notrack");
+  return *this;
 }
 
 NftRuleText& NftRuleText::if_of_this_node(uint32_t address) {

@@ -38,6 +38,8 @@ class NftRuleText {
   // NftSet::by_rules, for so long. A key that is there keeps its data and starts anew. The rule
   // ends if the map is full.
   NftRuleText& remember(const char* map, uint32_t seconds);
+  NftRuleText& note_in(const char* set, uint32_t seconds);  // likewise, into a set
+  NftRuleText& to_network(uint8_t prefix);  // clears the host bits of the one loaded address
 
   // --- With nothing loaded.
   NftRuleText& if_tcp();
@@ -58,6 +60,7 @@ class NftRuleText {
   NftRuleText& if_destination_in(const Cidr& network);
   NftRuleText& if_destination_not_in(const Cidr& network);
   NftRuleText& masquerade();
+  NftRuleText& do_not_track();
   // These change one IPv4 packet and its checksums, without connection tracking.
   NftRuleText& set_source(const Ip& address);
   NftRuleText& set_destination(const Ip& address);
@@ -77,6 +80,8 @@ class NftRuleText {
   nftnl_expr* connection(uint32_t key, uint32_t bytes);
   nftnl_expr* look_up(const char* set);
   NftRuleText& store_mss();  // of the first register
+  nftnl_expr* update(const char* set, uint32_t seconds);
+  NftRuleText& if_link_named(uint32_t key, std::string_view link);
   NftRuleText& constant(const Ip& address);
   NftRuleText& set_address(uint32_t offset, const Ip& address);
   NftRuleText& meta(uint32_t key, uint32_t bytes = 4);

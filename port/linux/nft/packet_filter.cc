@@ -383,6 +383,7 @@ bool NftPacketFilter::update(const port::ServiceChanges& changes) {
 Result<> NftPacketFilter::remove() {
   TRY(tunnel_filter_.remove());
   TRY(replication_filter_.apply({}, {}));
+  TRY(encryption_filter_.remove());
   TRY(redirect_.remove());
   TRY(policies_.remove());
   TRY(four_.remove());

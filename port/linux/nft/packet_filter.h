@@ -7,6 +7,7 @@
 #include <optional>
 #include <unordered_map>
 
+#include "port/linux/nft/encryption_filter.h"
 #include "port/linux/nft/nft_session.h"
 #include "port/linux/nft/policy_filter.h"
 #include "port/linux/nft/redirect.h"
@@ -67,6 +68,7 @@ class NftPacketFilter : public port::PacketFilter {
   Result<> remove() override;
   port::PolicyFilter& policies() { return policies_; }
   TunnelFilter& tunnel_filter() { return tunnel_filter_; }
+  port::EncryptionFilter& encryption_filter() { return encryption_filter_; }
   port::Redirect& redirect() { return redirect_; }
   NftReplicationFilter& replication_filter() { return replication_filter_; }
   NftSession& session() { return session_; }
@@ -78,6 +80,7 @@ class NftPacketFilter : public port::PacketFilter {
   NftPolicyFilter policies_{session_};
   TunnelFilter tunnel_filter_{session_};
   NftReplicationFilter replication_filter_{session_};
+  NftEncryptionFilter encryption_filter_{session_};
   NftRedirect redirect_{session_};
 };
 

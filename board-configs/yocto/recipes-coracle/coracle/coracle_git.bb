@@ -12,6 +12,7 @@ RRECOMMENDS:${PN} = " \
     kernel-module-nf-conntrack-netlink kernel-module-nf-nat kernel-module-nf-tables kernel-module-nft-chain-nat \
     kernel-module-nft-ct kernel-module-nft-fib-ipv4 kernel-module-nft-fib-ipv6 kernel-module-nft-masq kernel-module-nft-nat \
     kernel-module-nft-numgen kernel-module-nft-reject kernel-module-nft-reject-ipv4 kernel-module-nft-reject-ipv6 \
+    kernel-module-wireguard \
     kernel-module-overlay kernel-module-tun kernel-module-veth kernel-module-vxlan \
 "
 
