@@ -5,6 +5,7 @@
 
 #include "api/device/kinds.h"
 #include "api/network/attachments.h"
+#include "api/network/pod_encryption.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "client/memory.h"
@@ -34,7 +35,8 @@ void RemoteClient::plan_save(const api::Change& change) {
   const bool soon = &kind == &api::kPod || &kind == &api::kSecret || &kind == &api::kConfigMap ||
                     &kind == &api::kPersistentVolumeClaim || &kind == &api::kNetworkPolicy ||
                     &kind == &api::kResourceClaimKind || api::is_attachment_kind(kind) ||
-                    (&kind == &api::kNode && change.after->name() == options_.node_name);
+                    (&kind == &api::kNode && (change.after->name() == options_.node_name ||
+                                              api::changes_encryption(change)));
   if (&kind == &api::kPod || &kind == &api::kNode) {
     if (is_same_work(change)) return;
   }

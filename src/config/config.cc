@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "config/config_files.h"
 #include "config/ip6_defaults.h"
+#include "config/k3s_options.h"
 #include "config/option_source.h"
 
 namespace coracle {
@@ -201,6 +202,7 @@ Result<Arguments> read_arguments(std::span<const std::string> arguments,
     TRY(assign_environment(read.config, environment));
   }
   TRY(assign_flags(read.config, parsed.flags));
+  apply_flannel_backend(read.config);
   fill_derived(read.config, command);
   if (named_family(read.config) == NamedFamily::kIp6) use_ip6_defaults(read.config);
   read.positional = std::move(parsed.positional);

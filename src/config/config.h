@@ -39,6 +39,9 @@ struct Config : ClusterNetworks {
   std::string node_interface;
   int64_t pod_mtu = 0;
   int64_t vxlan_port = 0;
+  std::string pod_encryption;
+  std::string flannel_backend;
+  int64_t wireguard_port = 0;
   std::string resolv_conf;
   std::vector<std::string> dns_stub;
   std::vector<std::string> dns_host;

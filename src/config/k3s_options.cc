@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "config/k3s_options.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
 
 namespace coracle {
@@ -49,9 +51,7 @@ constexpr K3sAnswer kK3sAnswers[] = {
     {"etcd-* datastore-* kine-*",
      "remove it; the store is built in, and `timing` and `max-store-size` tune it"},
     {"secrets-encryption*", "remove it; Secrets are always encrypted, see `coracle secrets`"},
-    {"flannel-backend vpn-auth*",
-     "remove it; Pod traffic is routed directly or in VXLAN, and is NOT encrypted. To keep "
-     "encryption, connect the hosts by a VPN and name its interface in `node-interface`"},
+    {"vpn-auth*", "use `pod-encryption: wireguard`; without it Pod traffic is NOT encrypted"},
     {"flannel-*", "remove it; Pod traffic is routed directly on a link, and uses VXLAN beyond it"},
     {"egress-selector-mode", "remove it; servers reach agents over the agents' own connections"},
     {"lb-server-port disable-apiserver-lb", "remove it; agents fail over between all servers"},
@@ -88,6 +88,19 @@ bool matches_k3s_name(std::string_view pattern, std::string_view name) {
 }
 
 }  // namespace
+
+void apply_flannel_backend(Config& config) {
+  const std::string& backend = config.flannel_backend;
+  if (backend.empty()) return;
+  if (!has_word("wireguard-native vxlan host-gw", ' ', backend)) {
+    config.skipped.push_back(
+        join({"flannel-backend: \"", backend,
+              "\" is not supported; use wireguard-native, or vxlan, which is NOT encrypted"}));
+  } else if (std::ranges::count(config.given, "pod-encryption") == 0) {
+    config.pod_encryption = backend == "wireguard-native" ? "wireguard" : "none";
+    config.given.emplace_back("pod-encryption");
+  }
+}
 
 std::string_view answer_to_k3s_option(std::string_view name) {
   for (const K3sAnswer& answer : kK3sAnswers) {

@@ -366,6 +366,18 @@ constexpr Option kOptions[] = {
         .range(0, 65535)
         .help("UDP port of the tunnel to nodes in other subnets; a cluster setting, but 0 turns "
               "this node's tunnel off"),
+    OptionRow("pod-encryption", "none|wireguard", &Config::pod_encryption)
+        .of(kServer)
+        .default_value("none")
+        .help("encryption of Pod traffic between nodes; a cluster setting"),
+    OptionRow("flannel-backend", "NAME", &Config::flannel_backend)
+        .of(kServer)
+        .help("as in k3s: wireguard-native turns pod-encryption on, vxlan and host-gw off"),
+    OptionRow("wireguard-port", "PORT", &Config::wireguard_port)
+        .of(kDaemons)
+        .default_value("51820")
+        .range(1, 65535)
+        .help("UDP port of this node's WireGuard"),
     OptionRow("load-balancer", "nodes|none", &Config::load_balancer)
         .of(kServer)
         .default_value("nodes")

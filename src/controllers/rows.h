@@ -29,6 +29,7 @@ extern const Controller kPodGarbageCollector;
 extern const Controller kNodeIpamController;
 extern const Controller kServiceCidrController;
 extern const Controller kNodeTtlController;
+extern const Controller kPodEncryptionController;
 extern const Controller kClusterRoleAggregationController;
 extern const Controller kCustomResourceCleanupController;
 extern const Controller kTokenCleaner;

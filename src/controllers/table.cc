@@ -24,6 +24,7 @@ constexpr const Controller* kControllers[] = {
     &kNodeIpamController,
     &kServiceCidrController,
     &kNodeTtlController,
+    &kPodEncryptionController,
     &kTaintEvictionController,
     &kPodGarbageCollector,
     &kReplicationControllerController,

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/network/pod_encryption.h"
 #include "api/object.h"
 #include "api/pod/failover.h"
 #include "base/bytes.h"
@@ -54,6 +55,10 @@ std::string node_view(std::string_view text) {
   metadata.set("uid", from["metadata"]["uid"]);
   if (is_behind_nat(from))
     metadata.object("annotations").set(kSeenAddress, from["metadata"]["annotations"][kSeenAddress]);
+  for (const std::string_view key : {kEncryptionAnnotation, kWireGuardAnnotation}) {
+    if (const json::Node value = from["metadata"]["annotations"][key])
+      metadata.object("annotations").set(key, value);
+  }
   view.object("spec").set("podCIDR", from["spec"]["podCIDR"]);
   const json::Node parts = from["spec"]["podCIDRs"];
   if (parts.size() > 1) view.object("spec").set("podCIDRs", parts);

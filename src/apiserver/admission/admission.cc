@@ -8,6 +8,7 @@
 #include "apiserver/admission/certificate_requests.h"
 #include "apiserver/admission/limit_ranger.h"
 #include "apiserver/admission/network_warnings.h"
+#include "apiserver/admission/node_encryption.h"
 #include "apiserver/admission/node_restriction.h"
 #include "apiserver/admission/pod_admission.h"
 #include "apiserver/admission/pod_security.h"
@@ -145,6 +146,7 @@ constexpr AdmissionRule kRules[] = {
     {"PodTopologyLabels", &api::kPod, true, false, admit_topology},
     {"DefaultIngressClass", &api::kIngress, true, false, admit_ingress_class},
     {"NodeRestriction", nullptr, true, true, admit_node_write},
+    {"NodeEncryption", &api::kNode, true, true, admit_node_encryption},
     {"CustomResource", nullptr, true, true, admit_custom},
     {"CustomResourceDefinition", &api::kCustomResourceDefinition, true, true, admit_definition},
     {"TimeZone", &api::kCronJob, true, true, check_time_zone},

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/credential_records.h"
+#include "api/network/pod_encryption.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "config/option_source.h"
@@ -15,7 +16,8 @@ namespace {
 constexpr std::string_view kSettings[] = {
     "api-vip",        "certificate-life",  "load-balancer", "load-balancer-pool",
     "max-store-size", "scheduler-profile", "timing",        kVxlanPort};
-constexpr std::string_view kLiveSettings[] = {kClusterBackupInterval, kS3ConfigSecret};
+constexpr std::string_view kLiveSettings[] = {kClusterBackupInterval, kS3ConfigSecret,
+                                              api::kPodEncryptionSetting};
 
 bool is_default_setting(const std::string& name, const std::vector<std::string>& words) {
   return name == kClusterBackupInterval && words.size() == 1 && words[0] == kDefaultSetting;

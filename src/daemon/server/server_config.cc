@@ -48,6 +48,9 @@ Result<ServerSettings> ServerSettings::of(const Config& config) {
   if (config.load_balancer != "nodes" && config.load_balancer != "none")
     return fail(Code::kBadRequest, join({"load-balancer: invalid value \"", config.load_balancer,
                                          "\": expected nodes or none"}));
+  if (config.pod_encryption != "none" && config.pod_encryption != "wireguard")
+    return fail(Code::kBadRequest, join({"pod-encryption: invalid value \"", config.pod_encryption,
+                                         "\": expected none or wireguard"}));
   TRY(read_address_pool(config, nullptr));
   return settings;
 }

@@ -18,8 +18,6 @@ struct ConfigTest : ::testing::Test {
 };
 
 TEST_F(ConfigTest, K3sHintsSayWhatIsLostAndWhatIsBuiltIn) {
-  EXPECT_NE(refusal({"--flannel-backend=wireguard-native"}, kServer).find("NOT encrypted"),
-            std::string::npos);
   EXPECT_NE(refusal({"--vpn-auth-file=x"}, kServer).find("NOT encrypted"), std::string::npos);
   EXPECT_NE(refusal({"--embedded-registry"}, kServer).find("nodes share images"),
             std::string::npos);
@@ -197,8 +195,7 @@ TEST_F(ConfigFilesTest, TheProvisionedRoleIsNotThatOfNewTokens) {
 }
 
 TEST_F(ConfigFilesTest, KeysThatCannotBeUsedAreCollected) {
-  write(main,
-        "prot: 1\ncluster-reset: true\netcd-snapshot-dir: /x\nflannel-backend: vxlan\nmax-pods: 3");
+  write(main, "prot: 1\ncluster-reset: true\netcd-snapshot-dir: /x\nflannel-conf: /x\nmax-pods: 3");
   write("/boot/coracle.yaml.txt", "role: agent");
   const Config config = read(kServer);
   EXPECT_EQ(config.max_pods, 3);
@@ -208,6 +205,17 @@ TEST_F(ConfigFilesTest, KeysThatCannotBeUsedAreCollected) {
   EXPECT_NE(config.skipped[3].find("VXLAN"), std::string::npos);
   EXPECT_EQ(config.skipped[4], boot + ".txt is not read: rename it to " + boot);
   EXPECT_TRUE(refusal({"--https-listen-port=1"}, kServer).ends_with("use `port`"));
+}
+
+TEST_F(ConfigFilesTest, FlannelBackendSelectsEncryptionButNeverOverridesIt) {
+  write(main, "flannel-backend: wireguard-native");
+  EXPECT_EQ(read(kServer).pod_encryption, "wireguard");
+  write(main, "pod-encryption: wireguard\nflannel-backend: vxlan");
+  EXPECT_EQ(read(kServer).pod_encryption, "wireguard");
+  write(main, "flannel-backend: ipsec");
+  const Config config = read(kServer);
+  ASSERT_EQ(config.skipped.size(), 1u);
+  EXPECT_NE(config.skipped[0].find("NOT encrypted"), std::string::npos);
 }
 
 TEST_F(ConfigFilesTest, StatusAndStopOutliveBrokenFiles) {
