@@ -155,6 +155,7 @@ void remove_cgroups(port::Disk& disk, const std::string& parent) {
 
 Result<> clean_kernel(port_linux::Machine& machine, const Config& config) {
   TRY(machine.links().remove_link(node::tunnel_link_name(config.bridge)));  // before its filter
+  TRY(machine.links().remove_link(node::wireguard_link_name(config.bridge)));
   TRY(machine.packet_filter().remove().with("nftables"));
   if (const auto services = parse_networks(config.service_cidr)) {
     for (const Cidr& range : ranges_of(*services))

@@ -24,4 +24,16 @@ bool has_other_pod_range(const api::State& state, const Layout& layout) {
   return true;
 }
 
+bool is_network_command(const std::vector<std::string>& words) {
+  return words.size() == 2 && words[0] == "network";
+}
+
+Result<std::string> answer_network_command(LocalNode* node, const std::vector<std::string>& words) {
+  if (node == nullptr || node->agent() == nullptr)
+    return fail(
+        Code::kUnavailable,
+        "this device has no Pod network: it runs with disable-agent, or has not joined yet");
+  return node->report_network(words[1] == "probe");
+}
+
 }  // namespace coracle::daemon

@@ -42,6 +42,12 @@ class LocalNode {
   virtual void on_links_changed() = 0;
   virtual Result<> check_runtime() const = 0;  // fails until a container is known to start
   virtual node::Agent* agent() = 0;            // null before start()
+  // After start(): the paths to the other nodes, in JSON. With `probes` they are all tested anew.
+  virtual Result<std::string> report_network(bool probes) = 0;
 };
+
+// The words "network probe" and "network paths" of the control socket. `node` may be null.
+bool is_network_command(const std::vector<std::string>& words);
+Result<std::string> answer_network_command(LocalNode* node, const std::vector<std::string>& words);
 
 }  // namespace coracle::daemon

@@ -4,6 +4,7 @@
 #include "api/network/vip_annotations.h"
 #include "base/bytes.h"
 #include "node/runtime/links.h"
+#include "port/linux/wireguard/wireguard.h"
 
 namespace coracle::daemon {
 
@@ -82,8 +83,15 @@ Result<> NodeNetwork::start(api::Client& node_client,
                               machine_.queues()};
   dns_ =
       std::make_unique<proxy::DnsServer>(proxy_client, proxy_->slices(), ports, std::move(names));
-  routes_ = std::make_unique<node::PeerRoutes>(node_client, clock, machine_.links(),
-                                               layout_.node_name, layout_.cluster_cidr, &tunnel_);
+  encryption_ = std::make_unique<node::PodEncryption>(
+      node::WireGuardContext{node_client, clock, machine_.disk(), machine_.random(),
+                             machine_.queues(), machine_.datagrams(), port_linux::wireguard(),
+                             machine_.encryption_filter(), pods},
+      node::WireGuardOptions{layout_.node_name, config_.data_dir, config_.bridge, layout_.node_cidr,
+                             static_cast<uint16_t>(config_.wireguard_port), config_.metered});
+  routes_ =
+      std::make_unique<node::PeerRoutes>(node_client, clock, machine_.links(), layout_.node_name,
+                                         layout_.cluster_cidr, &tunnel_, encryption_.get());
   policies_ = std::make_unique<proxy::PolicyEnforcer>(
       proxy::PolicyEnforcer::Context{proxy_client, policy_peers, *this, clock,
                                      machine_.policy_filter(), events_.get()},
@@ -141,8 +149,27 @@ std::vector<proxy::LocalPod> NodeNetwork::local_pods() const {
 Result<> NodeNetwork::prepare_for_pod() {
   const std::string& failure = reconciler_.status().failure;
   if (!failure.empty()) return fail(Code::kUnavailable, failure);
+  if (!encryption_->filter_failure().empty())
+    return fail(Code::kUnavailable, encryption_->filter_failure());
   proxy_->on_local_pods_changed(local_pods());
   return policies_->sync();
+}
+
+Result<std::string> NodeNetwork::report(bool probes) {
+  if (probes && encryption_->link() != nullptr) encryption_->link()->check();
+  json::Tree tree;
+  const auto root = tree.make_object();
+  const node::NetworkStatus now = status();
+  root.set("problem", now.failure.empty() ? now.message : now.failure);
+  for (const Cidr& range : ranges_of(layout_.node_cidr))
+    root.array("gateways").append(range.nth(1).text());
+  root.set("service", layout_.service_cidr.primary().nth(1).text());
+  root.set("dns", layout_.cluster_dns.text());
+  root.set("domain", config_.cluster_domain);
+  root.set("wireguardPort", config_.wireguard_port);
+  root.set("wireguardLink", node::wireguard_link_name(config_.bridge));
+  TRY(routes_->report(root));
+  return json::write(root);
 }
 
 node::NetworkStatus NodeNetwork::status() const {
@@ -152,6 +179,7 @@ node::NetworkStatus NodeNetwork::status() const {
     node::add_warning(status, "ServiceRulesFailed", problem);
   if (!policies_->problem().empty())
     node::add_warning(status, "PolicyRulesFailed", policies_->problem());
+  encryption_->add_warnings(status);
   if (const std::string problem = routes_->problem(); !problem.empty())
     node::add_warning(status, "NoRouteToNode", problem);
   if (!pool_->problem().empty()) node::add_warning(status, "AddressNotAnnounced", pool_->problem());

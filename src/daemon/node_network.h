@@ -11,6 +11,7 @@
 #include "config/layout.h"
 #include "node/network/network_reconciler.h"
 #include "node/peer_routes.h"
+#include "node/wireguard/pod_encryption.h"
 #include "port/linux/machine.h"
 #include "proxy/dns_server.h"
 #include "proxy/health_server.h"
@@ -38,6 +39,7 @@ class NodeNetwork final : public node::PodNetwork,
                  proxy::ClusterHealth& health,
                  node::NetworkedPods& pods);
   void on_host_changed();
+  Result<std::string> report(bool probes);  // see LocalNode::report_network()
 
   Result<> prepare_for_pod() override;
   node::NetworkStatus status() const override;
@@ -58,6 +60,7 @@ class NodeNetwork final : public node::PodNetwork,
   std::unique_ptr<proxy::VipReporter> pool_reporter_;
   std::unique_ptr<proxy::PoolAnnouncer> pool_;
   node::PeerTunnel tunnel_;
+  std::unique_ptr<node::PodEncryption> encryption_;
   std::unique_ptr<node::PeerRoutes> routes_;
   std::unique_ptr<proxy::PolicyEnforcer> policies_;
 };

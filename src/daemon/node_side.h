@@ -34,6 +34,7 @@ class NodeSide final : public LocalNode, node::StaticPods::Listener {
   void on_links_changed() override;
   Result<> check_runtime() const override;
   node::Agent* agent() override { return agent_.get(); }
+  Result<std::string> report_network(bool probes) override { return network_->report(probes); }
 
  private:
   Result<> choose_runtime();

@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "api/network/agent_link.h"
-#include "api/pod_cidrs.h"
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/network/path_report.h"
+#include "node/wireguard/pod_encryption.h"
 
 namespace coracle::node {
 
@@ -21,13 +21,16 @@ PeerRoutes::PeerRoutes(api::Client& client,
                        port::Links& links,
                        std::string own_name,
                        const Networks& pods,
-                       PeerTunnel* tunnel)
+                       PeerTunnel* tunnel,
+                       PodEncryption* encryption)
     : client_(client),
       clock_(clock),
       links_(links),
-      own_name_(std::move(own_name)),
+      self_{std::move(own_name)},
       pods_(pods),
       tunnel_(tunnel),
+      encryption_(encryption),
+      vxlan_(tunnel != nullptr ? tunnel->options() : TunnelOptions()),
       retry_(clock.timer(*this)) {}
 
 PeerRoutes::~PeerRoutes() {
@@ -47,45 +50,20 @@ void PeerRoutes::start() {
   clock_.at_turn_end(*this);
 }
 
-// A node tells itself where its pods are: one that lies may not draw other traffic to it.
-PeerRoutes::Peer PeerRoutes::read_peer(const api::Object& object) const {
-  Peer peer;
-  json::Tree tree;
-  const json::Node node = object.parse(tree);
-  peer.is_behind_nat = api::is_behind_nat(node);
-  const std::optional<Networks> part = api::pod_cidrs(node);
-  if (!part) return peer;
-  for (const Cidr& range : ranges_of(*part)) {
-    const std::optional<Cidr>& whole = pods_.of_family(range.is_ip6());
-    if (whole && whole->contains(range)) peer.pods.set(range);
-  }
-  for (const json::Node each : node["status"]["addresses"]) {
-    const std::optional<Ip> address = parse_ip(each["address"].string());
-    if (each["type"].string() != "InternalIP" || !address || is_loopback(*address)) continue;
-    if (!peer.address4 && !address->is_ip6()) peer.address4 = address;  // the first of several
-    if (!peer.address6 && address->is_ip6() && !is_link_local(*address)) peer.address6 = address;
-  }
-  return peer;
-}
-
-// Most changes of a Node are none of its addresses.
+// Most changes of a Node are none of its addresses. A node whose own Node is deleted goes on as it
+// was.
 void PeerRoutes::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   if (&object.kind() != &api::kNode) return;
-  const Peer peer = change.type == api::ChangeType::kDeleted ? Peer() : read_peer(object);
-  if (object.name() == own_name_) {
-    if (std::exchange(is_behind_nat_, peer.is_behind_nat) != peer.is_behind_nat)
-      clock_.at_turn_end(*this);
+  ClusterNode node = read_cluster_node(object, pods_);
+  if (change.type == api::ChangeType::kDeleted) {
+    if (peers_.erase(node.name) > 0) clock_.at_turn_end(*this);
     return;
   }
-  const auto known = peers_.try_emplace(std::string(object.name())).first;
-  if (known->second != peer) clock_.at_turn_end(*this);
-  known->second = peer;
-  if (peer == Peer()) peers_.erase(known);
-}
-
-bool PeerRoutes::is_of_host(const Cidr& part) const {
-  return std::ranges::any_of(host_addresses_, [&](const Ip& each) { return part.contains(each); });
+  ClusterNode& known = node.name == self_.name ? self_ : peers_[node.name];
+  if (&known == &self_) node.pods = vxlan_.self.pods;
+  if (known != node) clock_.at_turn_end(*this);
+  known = std::move(node);
 }
 
 std::string PeerRoutes::problem() const {
@@ -107,27 +85,66 @@ void PeerRoutes::look(std::vector<Ip> host_addresses) {
   clock_.at_turn_end(*this);
 }
 
-// The address of a node behind NAT is no way to it, and may be a stranger's.
-std::vector<port::TunnelPeer> PeerRoutes::tunnel_candidates() const {
-  std::vector<port::TunnelPeer> candidates;
+// WireGuard has several routes for each peer, and no choice depends on them.
+Result<port::NetworkState> PeerRoutes::read_host() const {
+  if (tunnel_ == nullptr || (peers_.empty() && self_.role == api::EncryptionRole::kNone))
+    return port::NetworkState();
+  port::NetworkState host = TRY(tunnel_->read_host());
+  const std::string link = wireguard_link_name(vxlan_.bridge);
+  std::erase_if(host.routes, [&](const port::RouteState& route) { return route.link == link; });
+  return host;
+}
+
+// A relay with an outside address is the likeliest to be in reach of all.
+PathInputs PeerRoutes::path_inputs(const port::NetworkState& host) const {
+  const ClusterNode* relay = nullptr;
   for (const auto& [name, peer] : peers_) {
-    const std::optional<Cidr>& range = peer.pods.of_family(pods_.is_ip6_only());
-    const std::optional<Ip>& address = pods_.is_ip6_only() ? peer.address6 : peer.address4;
-    if (is_behind_nat_ || peer.is_behind_nat || !range || !address) continue;
-    if (is_of_host(*range) || pods_.around(*address)) continue;
-    candidates.push_back({*address, peer.pods});
-    if (peer.pods.six && is_of_host(*peer.pods.six)) candidates.back().pods.six.reset();
+    if (peer.is_relay() &&
+        (relay == nullptr || (relay->external.empty() && !peer.external.empty())))
+      relay = &peer;
   }
-  return candidates;
+  return {self_, pods_, host, host_addresses_, vxlan_, relay};
+}
+
+std::vector<ChosenPath> PeerRoutes::choose_paths(const PathInputs& inputs) const {
+  std::vector<ChosenPath> paths;
+  paths.reserve(peers_.size());
+  for (const auto& [name, peer] : peers_)
+    paths.push_back(choose_path(inputs, peer));
+  return paths;
+}
+
+Result<> PeerRoutes::report(json::Node out) const {
+  const port::NetworkState host = TRY(read_host());
+  const PathInputs inputs = path_inputs(host);
+  const WireGuardLink* const link = encryption_ != nullptr ? encryption_->link() : nullptr;
+  out.set("behindNAT", self_.is_behind_nat);
+  out.set("isRelay", self_.is_relay());
+  report_paths(inputs, choose_paths(inputs), link != nullptr ? &link->mesh() : nullptr,
+               out.array("nodes"));
+  return {};
+}
+
+std::vector<port::TunnelPeer> PeerRoutes::tunnel_peers(const std::vector<ChosenPath>& paths) const {
+  std::vector<port::TunnelPeer> peers;
+  for (const ChosenPath& path : paths) {
+    const ClusterNode& node = *path.node;
+    if (path.kind != PathKind::kVxlan) continue;
+    peers.push_back({node.address(pods_.is_ip6_only()).value_or(Ip()), node.pods});
+    if (node.pods.six && is_of_host(*node.pods.six)) peers.back().pods.six.reset();
+  }
+  return peers;
 }
 
 std::map<Cidr, PeerRoutes::Direct> PeerRoutes::direct_routes(
-    const std::vector<port::TunnelPeer>& in_tunnel) const {
+    const std::vector<ChosenPath>& paths, const std::vector<port::TunnelPeer>& in_tunnel) const {
   std::map<Cidr, Direct> routes;
-  for (const auto& [name, peer] : peers_) {
-    const bool crosses_nat = is_behind_nat_ || peer.is_behind_nat;
-    if (peer.pods.four && peer.address4) routes[*peer.pods.four] = {*peer.address4, crosses_nat};
-    if (peer.pods.six && peer.address6) routes[*peer.pods.six] = {*peer.address6, crosses_nat};
+  for (const ChosenPath& path : paths) {
+    if (path.kind != PathKind::kRoute && path.kind != PathKind::kVxlan) continue;
+    for (const Cidr& range : ranges_of(path.node->pods)) {
+      if (const std::optional<Ip>& gateway = path.node->address(range.is_ip6()))
+        routes[range] = {*gateway, self_.is_behind_nat || path.node->is_behind_nat};
+    }
   }
   for (const port::TunnelPeer& peer : in_tunnel) {
     for (const Cidr& range : ranges_of(peer.pods))
@@ -138,13 +155,17 @@ std::map<Cidr, PeerRoutes::Direct> PeerRoutes::direct_routes(
 
 // A range leaves its old way before it gets the new one.
 void PeerRoutes::on_turn_end() {
-  const Result<port::TunnelPlan> plan =
-      tunnel_ != nullptr ? tunnel_->plan(tunnel_candidates()) : port::TunnelPlan();
-  if (!plan) return note_tunnel(plan.error());
-  const std::map<Cidr, Direct> wanted = direct_routes(plan->peers);
+  const Result<port::NetworkState> host = read_host();
+  if (!host) return note_tunnel(host.error());
+  const PathInputs inputs = path_inputs(*host);
+  const std::vector<ChosenPath> paths = choose_paths(inputs);
+  const bool is_filtered = encryption_ == nullptr || encryption_->update(inputs, paths);
+  const port::TunnelPlan plan = plan_tunnel(vxlan_, *host, tunnel_peers(paths));
+  const std::map<Cidr, Direct> wanted = direct_routes(paths, plan.peers);
   remove_stale(wanted);
-  if (tunnel_ != nullptr) note_tunnel(tunnel_->apply(*plan));
+  if (tunnel_ != nullptr) note_tunnel(tunnel_->apply(plan));
   add_missing(wanted);
+  if (!is_filtered) retry_->arm(clock_.now() + kTunnelAgain);
 }
 
 void PeerRoutes::note_tunnel(const Result<>& outcome) {
@@ -184,7 +205,8 @@ void PeerRoutes::add_missing(const std::map<Cidr, Direct>& wanted) {
     }
     const std::string error =
         join({"cannot route the Pod range ", part.text(), " to the node at ", gateway.text(), ": ",
-              made.error().message, direct.crosses_nat ? "; VXLAN does not cross NAT" : ""});
+              made.error().message,
+              direct.crosses_nat ? "; VXLAN does not cross NAT, but pod-encryption does" : ""});
     if (failures_.insert_or_assign(part, error).second) {
       LOG(kWarn, "node: cannot add the route to another node's Pod CIDR", kv("pods", part.text()),
           kv("via", gateway.text()), kv("error", made.error().message));

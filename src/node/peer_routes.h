@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // Routes to the pods of the other nodes: spec.podCIDRs of each by way of its InternalIPs, directly
-// or through the tunnel. They stay when the agent ends, as pods do; the next one takes away what no
+// or through a tunnel. They stay when the agent ends, as pods do; the next one takes away what no
 // Node stands for any more.
 #pragma once
 
@@ -9,11 +9,13 @@
 #include <vector>
 
 #include "api/client.h"
-#include "node/network/peer_tunnel.h"
+#include "node/network/path_choice.h"
 #include "port/clock.h"
 #include "port/links.h"
 
 namespace coracle::node {
+
+class PodEncryption;
 
 class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
  public:
@@ -23,7 +25,8 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
              port::Links& links,
              std::string own_name,
              const Networks& pods,
-             PeerTunnel* tunnel = nullptr);
+             PeerTunnel* tunnel = nullptr,
+             PodEncryption* encryption = nullptr);
   ~PeerRoutes();
   PeerRoutes(const PeerRoutes&) = delete;
   PeerRoutes& operator=(const PeerRoutes&) = delete;
@@ -32,17 +35,11 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   // Links, addresses or routes have changed: makes those routes that are missing. A Pod range that
   // holds one of `host_addresses` gets none.
   void look(std::vector<Ip> host_addresses = {});
-  std::string problem()
-      const;  // with the tunnel or a route of the primary family; empty: there is none
+  // With the tunnel or a route of the primary family; empty: there is none.
+  std::string problem() const;
+  Result<> report(json::Node out) const;  // for `coracle network check`
 
  private:
-  struct Peer {
-    Networks pods;
-    std::optional<Ip> address4;
-    std::optional<Ip> address6;
-    bool is_behind_nat = false;
-    friend bool operator==(const Peer&, const Peer&) = default;
-  };
   struct Direct {
     Ip gateway;
     bool crosses_nat = false;
@@ -51,22 +48,26 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   void on_change(const api::Change& change) override;
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { on_turn_end(); }
-  Peer read_peer(const api::Object& object) const;
-  std::vector<port::TunnelPeer> tunnel_candidates() const;
-  std::map<Cidr, Direct> direct_routes(const std::vector<port::TunnelPeer>& in_tunnel) const;
+  Result<port::NetworkState> read_host() const;
+  PathInputs path_inputs(const port::NetworkState& host) const;
+  std::vector<ChosenPath> choose_paths(const PathInputs& inputs) const;
+  std::vector<port::TunnelPeer> tunnel_peers(const std::vector<ChosenPath>& paths) const;
+  std::map<Cidr, Direct> direct_routes(const std::vector<ChosenPath>& paths,
+                                       const std::vector<port::TunnelPeer>& in_tunnel) const;
   void note_tunnel(const Result<>& outcome);
   void remove_stale(const std::map<Cidr, Direct>& wanted);
   void add_missing(const std::map<Cidr, Direct>& wanted);
-  bool is_of_host(const Cidr& part) const;
+  bool is_of_host(const Cidr& part) const { return holds_any(part, host_addresses_); }
 
   api::Client& client_;
   port::Clock& clock_;
   port::Links& links_;
-  const std::string own_name_;
+  ClusterNode self_;
   const Networks pods_;
   PeerTunnel* const tunnel_;
-  std::map<std::string, Peer> peers_;
-  bool is_behind_nat_ = false;
+  PodEncryption* const encryption_;
+  const TunnelOptions vxlan_;
+  std::map<std::string, ClusterNode> peers_;
   std::map<Cidr, Ip> routes_;             // the direct ones, as they are
   std::map<Cidr, std::string> failures_;  // logged once: a node may have no IPv6 address for long
   std::string tunnel_failure_;

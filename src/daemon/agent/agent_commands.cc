@@ -21,6 +21,7 @@ Result<std::string> AgentCommands::answer(const std::vector<std::string>& words)
   const std::string_view word = words.size() == 1 ? words[0] : std::string_view();
   if (word == control::kHealthCommand) return health();
   if (word == control::kAgentStatusCommand) return status();
+  if (is_network_command(words)) return answer_network_command(&node_.local(), words);
   if (word == "clock") return connection_.clock_status();
   return fail(Code::kBadRequest, std::string(control::kUnknownToAgent));
 }

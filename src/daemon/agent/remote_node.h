@@ -35,6 +35,7 @@ class RemoteNode final : public ApiConnection::Node,
   node::Agent* agent_with_pods() {
     return options_.standalone ? options_.standalone->agent() : agent();
   }
+  LocalNode& local() { return *node_; }
   Result<> check_runtime() const { return node_->check_runtime(); }
   void on_links_changed();
 

@@ -47,6 +47,7 @@ void ServerCommands::on_command(uint64_t token, const std::vector<std::string>& 
 Result<std::string> ServerCommands::answer(const std::vector<std::string>& words) {
   const std::string_view word = words.size() == 1 ? words[0] : std::string_view();
   if (word == control::kHealthCommand) return health();
+  if (is_network_command(words)) return answer_network_command(node_, words);
   if (word == "api-vip") return api_vip_url(state_.options());
   if (word == "settings") {
     const std::string text = cluster::settings_text(

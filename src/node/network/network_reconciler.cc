@@ -177,8 +177,11 @@ Result<> NetworkReconciler::repair_bridge(const port::NetworkState& state) {
   uint32_t mtu = options_.mtu != 0 ? options_.mtu : uplink_mtu(state, options_.node_ip);
   if (mtu == 0 && bridge == nullptr) return made;
   if (mtu == 0) mtu = bridge->mtu;
-  const port::LinkState* tunnel = link_named(state, tunnel_link_name(options_.bridge));
-  if (tunnel != nullptr && options_.mtu == 0) mtu = std::min(mtu, tunnel->mtu);
+  for (const std::string& name :
+       {tunnel_link_name(options_.bridge), wireguard_link_name(options_.bridge)}) {
+    const port::LinkState* tunnel = link_named(state, name);
+    if (tunnel != nullptr && options_.mtu == 0) mtu = std::min(mtu, tunnel->mtu);
+  }
   mtu = std::clamp(mtu, smallest_mtu(options_.node_cidr), kMtuMax);
   if (bridge == nullptr || bridge->mtu != mtu) TRY(ports_.host.set_mtu(options_.bridge, mtu));
   return made;

@@ -44,6 +44,22 @@ std::string tunnel_link_name(std::string_view bridge) {
   return join({"vx.", bridge.substr(bridge.size() - std::min(bridge.size(), kBridgePartMax))});
 }
 
+std::string wireguard_link_name(std::string_view bridge) {
+  return tunnel_link_name(bridge).replace(0, 2, "wg");
+}
+
+bool needs_vxlan(const TunnelOptions& options,
+                 const port::NetworkState& state,
+                 const port::TunnelPeer& node) {
+  if (options.port == 0 || state.link_beside(node.address) != nullptr ||
+      has_address(state, node.address))
+    return false;
+  const port::RouteState* present = route_for_range(state, node.pods.primary());
+  if (present != nullptr && !present->is_ours) return false;
+  if (present != nullptr && present->link == tunnel_link_name(options.bridge)) return true;
+  return host_route_to(state, node.address) != nullptr && has_address(state, options.self.address);
+}
+
 port::TunnelPlan plan_tunnel(const TunnelOptions& options,
                              const port::NetworkState& state,
                              const std::vector<port::TunnelPeer>& nodes) {
@@ -51,12 +67,7 @@ port::TunnelPlan plan_tunnel(const TunnelOptions& options,
                         options.self};
   uint32_t path_mtu = uplink_mtu(state, options.self.address);
   for (const port::TunnelPeer& node : nodes) {
-    if (state.link_beside(node.address) != nullptr || has_address(state, node.address)) continue;
-    const port::RouteState* present = route_for_range(state, node.pods.primary());
     const port::RouteState* way = host_route_to(state, node.address);
-    if (present != nullptr && !present->is_ours) continue;
-    const bool is_in_tunnel = present != nullptr && present->link == plan.link;
-    if (!is_in_tunnel && (way == nullptr || !has_address(state, options.self.address))) continue;
     port::TunnelPeer& peer = plan.peers.emplace_back(node);
     const port::RouteState* six = peer.pods.six ? route_for_range(state, *peer.pods.six) : nullptr;
     if (!options.self.pods.six || (six != nullptr && !six->is_ours)) peer.pods.six.reset();
@@ -68,11 +79,6 @@ port::TunnelPlan plan_tunnel(const TunnelOptions& options,
   if (options.pod_mtu != 0) plan.mtu = std::min(plan.mtu, options.pod_mtu);
   plan.mtu = std::max(plan.mtu, smallest_mtu(options.self.pods));
   return plan;
-}
-
-Result<port::TunnelPlan> PeerTunnel::plan(const std::vector<port::TunnelPeer>& nodes) {
-  if (options_.port == 0 || nodes.empty()) return plan_tunnel(options_, {}, {});
-  return plan_tunnel(options_, TRY(host_.read_state()), nodes);
 }
 
 Result<> PeerTunnel::apply(const port::TunnelPlan& plan) {

@@ -11,6 +11,7 @@
 namespace coracle::node {
 
 std::string tunnel_link_name(std::string_view bridge);
+std::string wireguard_link_name(std::string_view bridge);
 
 struct TunnelOptions {
   std::string bridge;
@@ -21,6 +22,9 @@ struct TunnelOptions {
 
 // A peer stays in the tunnel while this node's address or the route to the peer is missing, and a
 // neighbour does not enter it then: Pods would get another MTU at each flap of a link.
+bool needs_vxlan(const TunnelOptions& options,
+                 const port::NetworkState& state,
+                 const port::TunnelPeer& node);
 port::TunnelPlan plan_tunnel(const TunnelOptions& options,
                              const port::NetworkState& state,
                              const std::vector<port::TunnelPeer>& nodes);
@@ -32,7 +36,8 @@ class PeerTunnel {
         tunnel_(tunnel),
         options_(std::move(options)) {}
 
-  Result<port::TunnelPlan> plan(const std::vector<port::TunnelPeer>& nodes);
+  const TunnelOptions& options() const { return options_; }
+  Result<port::NetworkState> read_host() { return host_.read_state(); }
   Result<> apply(const port::TunnelPlan& plan);
 
  private:

@@ -28,6 +28,9 @@ class SimulatedNode final : public LocalNode {
     return agent_->start();
   }
   void on_links_changed() override {}
+  Result<std::string> report_network(bool) override {
+    return fail(Code::kUnavailable, "no links are simulated");
+  }
   Result<> check_runtime() const override { return {}; }
   node::Agent* agent() override { return agent_.get(); }
 

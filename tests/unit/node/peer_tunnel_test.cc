@@ -20,9 +20,8 @@ class PeerTunnelTest : public ::testing::Test {
   }
   // The tunnel's MTU for a node at this address; 0: it is not in the tunnel.
   uint32_t mtu_for(const char* address) {
-    const port::TunnelPlan plan =
-        plan_tunnel(options_, state_, {{*parse_ip4(address), *parse_networks("10.42.2.0/24")}});
-    return plan.peers.empty() ? 0 : plan.mtu;
+    const port::TunnelPeer node{*parse_ip4(address), *parse_networks("10.42.2.0/24")};
+    return needs_vxlan(options_, state_, node) ? plan_tunnel(options_, state_, {node}).mtu : 0;
   }
 
   TunnelOptions options_{
