@@ -27,6 +27,7 @@ Result<int> run_image(const Arguments& arguments);
 Result<int> run_volume(const Arguments& arguments);
 Result<int> run_status(const Arguments& arguments);
 Result<int> run_check(const Arguments& arguments);
+Result<int> run_network(const Arguments& arguments);
 Result<int> run_stop(const Arguments& arguments);
 Result<int> run_token(const Arguments& arguments);
 Result<int> run_node(const Arguments& arguments);

@@ -31,6 +31,8 @@ constexpr Form kCheckForms[] = {
     {"", "", "test the kernel, the data disk and the container runtime", kHasJson},
     {"container", "", "only start a container, as the daemon does before it is healthy"},
 };
+constexpr Form kNetworkForms[] = {
+    {"check", "", "test the paths to all other nodes, a Service and DNS", kHasJson}};
 constexpr Form kRestoreForms[] = {{"", "FILE"}};
 constexpr Form kTokenForms[] = {
     {"create", "", "create a join token and print it"},
@@ -95,6 +97,8 @@ constexpr Verb kVerbs[] = {
     {"member", kMemberForms, "list, remove and promote the servers of the cluster",
      "Run it on any server. Changes are forwarded to the leader.", kMember | kListingCommand,
      run_member},
+    {"network", kNetworkForms, "test the Pod network with real packets",
+     "Run it as root on any node.", kMember | kListingCommand, run_network},
     {"leader", kLeaderForms, "transfer leadership to another server", "Run it on any server.",
      kMember, run_leader},
     {"secrets", kSecretsForms, "rotate the key that encrypts Secrets",
