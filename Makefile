@@ -47,6 +47,7 @@
 #   make chaos-test        a whole cluster with workloads under faults; four minutes a seed (SEEDS="1 2 3", JOBS=2 at once)
 #   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
+#   make sites-test        WireGuard through NAT, narrow links and failures (CASES="a b": those cases; FAMILY=6: without IPv4)
 #   make growth-test       grow each field and request part tenfold, and compare the cost (SEED=n, SAMPLE=n, ONLY=regex, BLOCKS=1)
 #   make foreign-test      run two agents under upstream's control plane (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
@@ -61,6 +62,7 @@
 #   make bench-images      only the benchmarks that pull images
 #   make bench-traffic     what an idle agent sends and receives, by default and with --metered (TRAFFIC_SECONDS=3600)
 #   make bench-replication a replicated claim beside DRBD that is set up by hand: memory, synced writes and flash writes
+#   make bench-wireguard   Pod throughput beside a tunnel set up with wg, and the idle traffic of agents (TRAFFIC_SECONDS=1200)
 #   make flash             what three idle servers write to their flash; takes four minutes
 
 BUILD ?= build/release
@@ -156,6 +158,15 @@ large-store-test: coracle
 
 field-test: coracle
 	@SUITE=field tests/cluster/run.sh $(BUILD) $(CASES)
+
+.PHONY: sites-test bench-wireguard
+sites-test: coracle
+	@SUITE=sites SERVERS=1 AGENTS= tests/cluster/run.sh $(BUILD) $(CASES)
+
+bench-wireguard: coracle
+	@SUITE=wireguard-board-bench tests/boot/run.sh $(BUILD)
+	@SUITE=wireguard-bench SERVERS=1 AGENTS= tests/cluster/run.sh $(BUILD)
+	@cat build/test-wireguard-board-bench/report.txt build/test-wireguard-bench/report.txt
 
 # It resumes an earlier run from $(GROWTH_RESULTS). BLOCKS=1 also counts basic blocks, which needs a build of its own.
 GROWTH_BUILD = $(if $(BLOCKS),build/blocks,$(BUILD))

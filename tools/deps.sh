@@ -48,4 +48,4 @@ install_missing() {
 [ "${1:-}" = --tests ] || exec tools/clients.sh kubectl
 tools/clients.sh
 tools/client_node.sh > /dev/null
-[ "$(id -u)" != 0 ] || tools/image_tools.sh peers cni
+[ "$(id -u)" != 0 ] || tools/image_tools.sh peers cni wireguard

@@ -6,6 +6,7 @@
 #                         rootfs/: nginx and mosquitto with all that they depend on
 #   image_tools.sh peers  bin/: also containerd, ctr and runc
 #   image_tools.sh peers cni  also host/usr/lib/cni, for second interfaces and containerd's CRI service
+#   image_tools.sh wireguard  bin/: also wg, tcpdump and iperf3; wireguard/: wireguard-go, apart so that a test can leave it out
 set -euo pipefail
 cd "$(dirname "$0")/.."
 top=$PWD/build/image-tools
@@ -55,6 +56,13 @@ obtain_peers() {
 }
 
 obtain_cni() { unpack "$top/host" /var/lib/dpkg/status containernetworking-plugins; }
+
+obtain_wireguard() {
+  unpack "$top/host" /var/lib/dpkg/status wireguard-go wireguard-tools tcpdump iperf3
+  wrap wg tcpdump iperf3
+  mkdir -p "$top/wireguard"
+  ln -sf ../host/usr/bin/wireguard-go "$top/wireguard"
+}
 
 for part in tools "$@"; do
   [ ! -e "$top/$part.complete" ] || continue

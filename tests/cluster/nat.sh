@@ -7,7 +7,7 @@ PRIVATE_ADDRESS=$(either 192.168.1.10 fd68::10) PRIVATE_ROUTER=$(either 192.168.
 
 enable_forwarding() { host "$1" sh -c "echo 1 > /proc/sys/net/$(either ipv4 ipv6)/conf/all/forwarding"; }
 
-make_site() {  # make_site ROUTER HOST: both have just booted
+make_site() {  # make_site ROUTER HOST: both have just booted. With NAT=persistent it keeps source ports.
   ip link set "p$2" netns "$(cat "$WORK/h$1/init")"
   add_address "$1" "$PRIVATE_ROUTER" "p$2"
   host "$1" ip link set "p$2" up
@@ -17,7 +17,7 @@ make_site() {  # make_site ROUTER HOST: both have just booted
 table $(either ip ip6) site {
   chain out {
     type nat hook postrouting priority srcnat;
-    oifname eth0 masquerade fully-random
+    oifname eth0 masquerade ${NAT:-fully-random}
   }
   chain through {
     type filter hook forward priority filter;
