@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/network/attachments.h"
 #include "apiserver/rest/managed_entries.h"
 #include "base/limits.h"
 #include "base/sort.h"
@@ -139,6 +140,17 @@ bool differs_but_for_times(const Entries& entries, Request& request) {
                              });
 }
 
+// The writer owns what differs from this. Of the definition that the server creates for second
+// interfaces it owns only the scope, so that Multus's form can be applied without a conflict.
+json::Node unowned_part(const Request& request, json::Tree& tree) {
+  if (!request.creating() || request.kind != &api::kCustomResourceDefinition ||
+      request.user.name != "system:apiserver" ||
+      request.object["metadata"]["name"].string() != api::kAttachmentCrdName)
+    return request.old;
+  tree.make_root(request.object)["spec"].remove("scope");
+  return tree.root();
+}
+
 }  // namespace
 
 void track_update(Parts& parts, Request& request) {
@@ -149,8 +161,9 @@ void track_update(Parts& parts, Request& request) {
   const bool starts = request.creating() && request.kind->write_class != api::WriteClass::kLazy;
   if (entries.empty() && !starts) return;
   Arena& arena = request.owners;
-  api::FieldSet changed =
-      api::fields_changed(arena, api::object_type(*request.kind), request.object, request.old);
+  json::Tree tree;
+  api::FieldSet changed = api::fields_changed(arena, api::object_type(*request.kind),
+                                              request.object, unowned_part(request, tree));
   // The status of a new Node is not its creator's.
   if (request.creating() && request.kind->has_status) changed = without_status(arena, changed);
   const api::FieldSet removed =

@@ -135,7 +135,7 @@ kn delete pod full
 echo "another form of the CRD keeps its objects, and stays; a deleted one comes back once a policy lets it"
 crd=network-attachment-definitions.k8s.cni.cncf.io
 for how in --server-side=true --server-side=false; do
-  k apply $how --force-conflicts="${how#*=}" -f - <<< "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: $crd},
+  k apply $how -f - <<< "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: $crd},
     spec: {group: k8s.cni.cncf.io, scope: Namespaced, names: {plural: ${crd%%.*}, kind: NetworkAttachmentDefinition}, versions: [{name: v1,
       served: true, storage: true, schema: {openAPIV3Schema: {description: theirs, type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}"
 done
