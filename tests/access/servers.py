@@ -90,7 +90,8 @@ class Server:
         wait_for("the custom resource is served", lambda: self.root.send("GET", "/apis/example.com/v1/widgets")[0] == 200)
 
     def discover(self):
-        groups = self.root.must("GET", "/apis")["groups"]
+        # Upstream has no NetworkAttachmentDefinitions. tests/cluster/pods-get-second-interfaces checks the access to them.
+        groups = [each for each in self.root.must("GET", "/apis")["groups"] if each["name"] != "k8s.cni.cncf.io"]
         resources = []
         for prefix in ["/api/v1"] + [f"/apis/{version['groupVersion']}" for group in groups for version in group["versions"]]:
             listed = self.root.must("GET", prefix)["resources"]

@@ -38,7 +38,7 @@ for pod in fixed leased; do eventually 10 kn exec $pod -- nslookup -type=a kuber
 contains "default-route" "$(kn exec fixed -- ip route get 203.0.113.1)" "via 192.0.2.1 dev plant0"
 lacks "a plugin's default route" "$(kn exec fixed -- ip -6 route)" "via 2001:db8::1"
 equal "NetworkDegraded" "$(grep -c degraded "$WORK/h6/log" || true)" 0
-contains "beside DHCP's router" "$(kn exec leased -- ip route get 203.0.113.1)" "dev eth0"
+contains "beside DHCP's router" "$(kn exec leased -- ip route get 203.0.113.1)" "dev $(either eth0 net1)"  # eth0 may have no IPv4
 
 echo 'who may write, read and use a definition'
 kn create rolebinding tenant --clusterrole admin --user tenant
