@@ -92,6 +92,7 @@ Result<> read_external_addresses(const Config& config, Layout& layout) {
     }
   }
   if (config.role == "agent") return {};
+  if (!outside && !all.empty()) outside = all.front();
   if (!config.advertise_address.empty()) {
     outside = TRY(external_address("advertise-address", config.advertise_address, layout));
     if (outside != layout.node_ip && std::ranges::count(all, *outside) == 0)

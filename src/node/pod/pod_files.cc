@@ -87,10 +87,11 @@ Resolver of_cluster(json::Node pod, const Resolver& node, const ClusterNames& na
 // In a Pod, loopback is the Pod itself. The cluster DNS runs on the node and forwards to whatever
 // the node uses, also if the node learns its name servers later.
 void replace_unreachable(std::vector<std::string>& servers, const ClusterNames& names) {
-  const size_t removed = std::erase_if(servers, [](const std::string& server) {
+  const bool lacks_ip4 = ip_family(names.dns_ip) == "IPv6";
+  const size_t removed = std::erase_if(servers, [lacks_ip4](const std::string& server) {
     const std::optional<Ip> address = parse_ip(server.substr(0, server.find('%')));
     return address && (is_loopback(*address) || address->is_any() ||
-                       (address->is_ip6() && is_link_local(*address)));
+                       (address->is_ip6() ? is_link_local(*address) : lacks_ip4));
   });
   if ((removed > 0 || servers.empty()) && !names.dns_ip.empty())
     servers.insert(servers.begin(), names.dns_ip);
