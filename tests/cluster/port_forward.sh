@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # Sourced by cases with servers behind a port forward. The router 10 forwards port 700N of $PUBLIC to the API of host N, without
-# hairpin NAT, and drops all else from outside. Host 11 is outside.
+# hairpin NAT, and drops all else from outside. Host 20 is outside.
 . "$TOP/tests/cluster/nat.sh"
 . "$TOP/tests/cluster/static_pods.sh"
-PUBLIC=$(either 198.51.100.1 2001:db8::1) OUTSIDER=$(either 198.51.100.11 2001:db8::11)
+PUBLIC=$(either 198.51.100.1 2001:db8::1) OUTSIDER=$(either 198.51.100.20 2001:db8::20)
 
 forward_of() { echo "$(in_url "$PUBLIC"):700$1"; }
 use_router() { host "$1" ip route add default via "$(address 10)"; }
-move_outside() {  # after each boot of host 11
-  ip link set p11 netns "$(cat "$WORK/h10/init")"
-  host 10 ip link set p11 master wan up
-  host 11 ip addr flush dev eth0 scope global
-  add_address 11 "$OUTSIDER"
-  host 11 ip route add default via "$PUBLIC"
+move_outside() {  # after each boot of host 20
+  ip link set p20 netns "$(cat "$WORK/h10/init")"
+  host 10 ip link set p20 master wan up
+  host 20 ip addr flush dev eth0 scope global
+  add_address 20 "$OUTSIDER"
+  host 20 ip route add default via "$PUBLIC"
 }
 make_router() {  # make_router SERVER...
   local n ip

@@ -13,6 +13,7 @@ import collections
 import http.server
 import json
 import os
+import socket
 import ssl
 import subprocess
 import sys
@@ -311,6 +312,7 @@ class Request(http.server.BaseHTTPRequestHandler):
 def main():
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(f"{WORK}/pki/server.crt", f"{WORK}/pki/server.key")
+    http.server.ThreadingHTTPServer.address_family = socket.AF_INET6 if ":" in ADDRESS else socket.AF_INET
     server = http.server.ThreadingHTTPServer((ADDRESS, 443), Request)
     server.socket = context.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
     server.serve_forever()

@@ -27,7 +27,7 @@ make_certificate() {
     -out "$PKI/$1.crt" 2> /dev/null
 }
 
-is_listening() { (exec 3<> "/dev/tcp/${1%:*}/${1##*:}") 2> /dev/null; }
+is_listening() { local at=${1%:*}; (exec 3<> "/dev/tcp/${at//[][]/}/${1##*:}") 2> /dev/null; }
 
 # start_registry NAME ADDRESS:PORT HTTP_KEYS [MORE_YAML]: all registries serve the same images.
 start_registry() {

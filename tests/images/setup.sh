@@ -9,7 +9,8 @@
 #   front.test            front.py, which adds the quirks of public registries and faults to the last one
 . "$TOP/tests/images/registry.sh"
 HERE=$TOP/tests/images
-PUSH=172.30.0.254:5000
+REGISTRY=$(url_host 254)
+PUSH=$(either "$REGISTRY" plain.test):5000  # skopeo takes no IPv6 address
 LAYOUT=$WORK/layout
 POLICY=$WORK/policy.json
 echo '{"default": [{"type": "insecureAcceptAnything"}]}' > "$POLICY"
@@ -80,10 +81,11 @@ fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, struct.pack("I", 2))'
 start_registries() {
   local tls="tls: {certificate: $PKI/server.crt, key: $PKI/server.key}"
   ip addr add 172.30.0.253/24 dev br0
+  ip addr add fd30::253/64 dev br0 nodad preferred_lft 0
   cat >> /etc/hosts << HOSTS
 
-172.30.0.254 registry-1.docker.io basic.test mutual.test plain.test proxy.test misnamed.test
-172.30.0.253 auth.test front.test cdn.test upstream.test
+$(address 254) registry-1.docker.io basic.test mutual.test plain.test proxy.test misnamed.test
+$(address 253) auth.test front.test cdn.test upstream.test
 HOSTS
   make_ca public
   make_ca private
@@ -95,13 +97,13 @@ HOSTS
   # shellcheck disable=SC2016  # bcrypt of "wonderland"
   echo 'alice:$2b$04$qJ3YiTlZxt5IBOHrjC5l1.wdT1oRzsNgopjlLIKzTdlQe.Je.uzSa' > "$WORK/htpasswd"
   start_registry plain "$PUSH" ""
-  start_registry hub 172.30.0.254:443 "$tls" \
+  start_registry hub "$REGISTRY:443" "$tls" \
     "auth: {token: {realm: 'https://auth.test/token', service: hub, issuer: tests, rootcertbundle: $PKI/tokens.crt}}"
-  start_registry basic 172.30.0.254:5001 "$tls" "auth: {htpasswd: {realm: tests, path: $WORK/htpasswd}}"
-  start_registry mutual 172.30.0.254:5002 "tls: {certificate: $PKI/mutual.crt, key: $PKI/mutual.key, clientcas: [$PKI/private.crt]}"
-  python3 "$HERE/front.py" 172.30.0.253 "$PUSH" "$WORK" > "$WORK/front.log" 2>&1 &
+  start_registry basic "$REGISTRY:5001" "$tls" "auth: {htpasswd: {realm: tests, path: $WORK/htpasswd}}"
+  start_registry mutual "$REGISTRY:5002" "tls: {certificate: $PKI/mutual.crt, key: $PKI/mutual.key, clientcas: [$PKI/private.crt]}"
+  python3 "$HERE/front.py" "$(address 253)" "$PUSH" "$WORK" > "$WORK/front.log" 2>&1 &
   disown $!
-  eventually 10 is_listening 172.30.0.253:443
+  eventually 10 is_listening "$(url_host 253):443"
 }
 
 # The packages are only unpacked, so this does what their installation scripts would.

@@ -42,7 +42,7 @@ make_page_image() {
 }
 load_page_image() { host "$1" "$CORACLE" image load "$WORK/page.tar" --data-dir "$WORK/h$1/data" > /dev/null; }
 
-fetch() { timeout 2 busybox wget -qO- "http://$(address "$1"):$2"; }  # fetch N PORT/PATH
+fetch() { timeout 2 busybox wget -qO- "http://$(url_host "$1"):$2"; }  # fetch N PORT/PATH
 serves_page() {  # serves_page N: its Pod of the DaemonSet shows the image, the ConfigMap and the Secret
   [ "$(fetch "$1" 8080/text) $(fetch "$1" 8080/config/text) $(fetch "$1" 8080/secret/text)" = \
     "from-the-image from-the-configmap from-the-secret" ]

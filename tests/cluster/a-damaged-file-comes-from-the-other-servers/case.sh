@@ -28,7 +28,7 @@ whole() {  # whole N SECRET
     cmp "$WORK/h$1/data/pki/$file" "$WORK/h8/data/pki/$file" || return 1
   done
   [ "$(ks "$1" get secrets first "$2" -o 'jsonpath={.items[*].data.a}')" = "$(printf first | base64) $(printf %s "$2" | base64)" ] &&
-    ks "$1" create service clusterip "new-$RANDOM" --tcp=80 -o 'jsonpath={.spec.clusterIP}' | grep -q '^10\.77\.'
+    ks "$1" create service clusterip "new-$RANDOM" --tcp=80 -o 'jsonpath={.spec.clusterIP}' | grep -q "^${OTHER_DNS:0:5}"
 }
 whole_or_ended() { has_exited "$1" || whole "$@"; }
 power_cycle() {  # power_cycle N COMMAND...: runs it while the power is off

@@ -22,7 +22,7 @@ for story in 8-online 9-online 9-offline; do  # An agent that reaches no server 
   taken=$(range "h$n")
   stop_daemon "$n"
   k delete node "h$n"
-  printf 'apiVersion: v1\nkind: Node\nmetadata: {name: new%s}\nspec: {podCIDR: %s}\n' "$story" "$taken" | k create -f -
+  printf 'apiVersion: v1\nkind: Node\nmetadata: {name: new%s}\nspec: {podCIDR: "%s"}\n' "$story" "$taken" | k create -f -
   before=$(offline_starts)
   [ "$story" != 9-offline ] || cut_off 9 6 7 8
   if [ "$n" = 8 ]; then start_server 8; else start_agent 9; fi
@@ -32,9 +32,9 @@ for story in 8-online 9-online 9-offline; do  # An agent that reaches no server 
   eventually 30 has_range
   own=$(range "h$n")
   [ "$own" != "$taken" ] || fail "h$n shares $taken"
-  is_in_range() { kn get pod "web$n" -o 'jsonpath={.status.podIP}' | grep "^${own%.*}\\."; }
+  is_in_range() { kn get pod "web$n" -o 'jsonpath={.status.podIP}' | grep "^${own%[.:]*}[.:]"; }
   eventually 30 is_in_range
-  eventually_equal 30 page fetch 6 "$(is_in_range):8080"
+  eventually_equal 30 page fetch 6 "$(in_url "$(is_in_range)"):8080"
   lacks "the bridge of h$n" "$(host "$n" ip -4 addr show coracle0)" "inet ${taken%.*}."
   eventually 20 has_warning DaemonWarning "restart in a new one old=$taken new=$own"
 done

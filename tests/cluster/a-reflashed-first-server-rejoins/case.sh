@@ -44,7 +44,7 @@ for _ in 1 2; do
   # shellcheck disable=SC2046
   refuses "no new cluster is created" host 6 timeout 60 "$CORACLE" server $(common_options 6)
 done
-refuses "run \`coracle server --join 172.30.0." status
+refuses "run \`coracle server --join $(either 172.30.0. '[fd30::')" status
 put_card
 rejoins after-the-blank-card --token $token
 

@@ -2,6 +2,7 @@
 """An admission webhook, a conversion webhook and an aggregated API on port 8443. Usage: extension.py CERTIFICATE KEY"""
 import http.server
 import json
+import socket
 import ssl
 import sys
 
@@ -34,6 +35,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 context.load_cert_chain(sys.argv[1], sys.argv[2])
+http.server.ThreadingHTTPServer.address_family = socket.AF_INET6  # which serves IPv4 too
 server = http.server.ThreadingHTTPServer(("", 8443), Handler)
 server.socket = context.wrap_socket(server.socket, server_side=True)
 server.serve_forever()

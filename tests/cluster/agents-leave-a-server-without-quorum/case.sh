@@ -4,7 +4,7 @@
 agent=${AGENTS##* }
 server_of_agent() {  # fails while the agent has not found the servers' present addresses
   local connected n
-  connected=$(sed -n 's/.*client: connected.*\(172\.30\.0\.[0-9]*\):6443.*/\1/p' "$WORK/h$agent/log" | tail -n 1)
+  connected=$(sed -n 's/.*client: connected server=\[*\([^]]*\)]*:6443.*/\1/p' "$WORK/h$agent/log" | tail -n 1)
   for n in $SERVERS; do [ "$(address "$n")" != "$connected" ] || { echo "$n"; return 0; }; done
   return 1
 }

@@ -16,6 +16,6 @@ start_agent 7 --join "$(address 6)" --token $token --pod-manifest-path "$WORK/h7
 eventually_equal 15 one fetch 6 "$(url_host 7):8080"
 
 k delete node other
-is_in_range() { kn get pod web-h7 -o 'jsonpath={.status.podIP}' | grep '^10\.42\.1\.'; }
+is_in_range() { kn get pod web-h7 -o 'jsonpath={.status.podIP}' | grep "^$(either '10\.42\.1\.' fd42:0:0:1:)"; }
 eventually 30 is_in_range
-eventually_equal 15 one fetch 6 "$(is_in_range):8080"
+eventually_equal 15 one fetch 6 "$(in_url "$(is_in_range)"):8080"

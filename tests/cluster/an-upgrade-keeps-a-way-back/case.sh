@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 # The first start on data of release 0.1.0 keeps a copy in that release's format, for 30 days of running. Data of a newer
 # format are refused by name and stay as they are. `make upgrade-test` goes back with the release's own binary.
+# needs IPv4: the data of earlier releases has it
 . "$TOP/tests/upgrade/setup.sh"
 . "$TOP/tests/cluster/damage.sh"
 make_clock

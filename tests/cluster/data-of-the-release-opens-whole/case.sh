@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 # The data directories of a server and an agent, and a backup, all written by release 0.1.0, open whole. No workload rolls,
 # and the credentials of that release work. tests/upgrade/the-release-writes-the-fixture made them.
+# needs IPv4: the data of earlier releases has it
 . "$TOP/tests/upgrade/setup.sh"
 . "$TOP/tests/upgrade/open_fixture.sh"
 

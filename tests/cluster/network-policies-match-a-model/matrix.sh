@@ -5,9 +5,10 @@
 ks 1 create namespace "$NS-b"
 for n in $server $agent; do
   ranges=$(ks 1 get node "h$n" -o 'jsonpath={.spec.podCIDRs[*]}')
+  six=$(either "fd30::$n" "$(address "$n")")
   ip route replace "${ranges% *}" via "$(address "$n")" proto 99
-  ip route replace "${ranges#* }" via "fd30::$n" proto 99
-  eventually_equal 15 "fd30::$n" ks 1 get node "h$n" -o "jsonpath={.status.addresses[$(either 1 0)].address}"
+  ip route replace "${ranges#* }" via "$six" proto 99
+  eventually_equal 15 "$six" ks 1 get node "h$n" -o "jsonpath={.status.addresses[$(either 1 0)].address}"
 done
 pod() {  # pod NAME NAMESPACE NODE PORT_NAMED_WEB [SCRIPT]
   cat << YAML

@@ -21,7 +21,8 @@ in_pod() { k exec "web$1" -- "${@:2}"; }
 get() { in_pod "$1" timeout 3 wget -qO- "http://$2"; }
 field() { k get "$1" -o "jsonpath={$2}"; }
 
-start_server 6 --api-vip fd30::100 --load-balancer-pool fd30::101
+printf 'nameserver %s\n' 172.30.0.9 fd30::9 > "$WORK/h6/resolv.conf"
+start_server 6 --resolv-conf "$WORK/h6/resolv.conf" --api-vip fd30::100 --load-balancer-pool fd30::101
 eventually 20 is_ready 6
 token=$(token_on 6 create --role server --uses 3)
 host 7 ip addr add 172.30.0.7/24 dev eth0  # which it must not give to the others
@@ -46,9 +47,11 @@ spec:
     readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1}
 END
 done
+k run web0 --image coracle.local/demo:1 --overrides '{"spec":{"nodeName":"h6","dnsPolicy":"Default"}}' -- sleep 9999
 k expose pod web8 --port 80 --target-port 8080 --type LoadBalancer
 k wait --for=condition=Ready pod --all --timeout=60s
 equal "a Pod's addresses" "$(field pod/web6 '.status.podIPs[*].ip')" fd42::2
+equal "name servers that a Pod can reach" "$(in_pod 0 cat /etc/resolv.conf | xargs)" "nameserver fd43::a nameserver fd30::9"
 equal "the API's variable" "$(in_pod 8 env | grep ^KUBERNETES_PORT=)" "KUBERNETES_PORT=tcp://[fd43::1]:443"
 eventually_equal 10 web8 get 6 web8
 eventually_equal 10 web8 curl -s -m 2 "http://[fd30::101]"

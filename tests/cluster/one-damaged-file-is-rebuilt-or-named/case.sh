@@ -30,7 +30,7 @@ done
 whole() {
   serves_page 6 && serves_page 7 && serves_claim 7 && host 6 "$CORACLE" status --data-dir "$WORK/h6/data" --run-dir /run/coracle &&
     ks 6 -n shop exec db-0 -- /busybox grep -q "$OTHER_DNS" /etc/resolv.conf && objects_are_as_in 6 "$WORK/objects.before" &&
-    ks 6 create service clusterip "new-$RANDOM" --tcp=80 -o 'jsonpath={.spec.clusterIP}' | grep -q '^10\.77\.'
+    ks 6 create service clusterip "new-$RANDOM" --tcp=80 -o 'jsonpath={.spec.clusterIP}' | grep -q "^${OTHER_DNS:0:5}"
 }
 # What the daemon must say about a file that it cannot rebuild. Empty: it must rebuild it.
 complaint() {

@@ -26,12 +26,12 @@ echo "ro coracle.role=agent coracle.join=$(address 1),$(url_host 7):1,first.exam
   "coracle.node-label=site=roof coracle.node-taint=site=roof:NoExecute" > "$WORK/h8/cmdline"
 
 # The second server has no address at first.
-host 7 ip addr del "$(address 7)/24" dev eth0
+host 7 ip addr del "$(address 7)/$(either 24 64)" dev eth0
 for n in 8 7; do
   device $n run_daemon $n start
   eventually 10 grep -q "cannot join the cluster yet" "$WORK/h$n/log"
 done
-host 7 ip addr add "$(address 7)/24" dev eth0
+add_address 7 "$(address 7)"
 device 6 run_daemon 6 start
 eventually_equal 30 3 ready_nodes
 equal "members" "$(device 6 host 6 "$CORACLE" member list | grep -c '^buildroot-[0-9a-f]\{8\} ')" 2

@@ -41,6 +41,7 @@ print(*sorted(each["metric"][sys.argv[1]] if sys.argv[1] else each["value"][1] f
 nodes=$(for n in $SERVERS $AGENTS; do echo "h$n"; done | xargs)
 servers=$(for n in $SERVERS; do echo "$(url_host "$n"):6443"; done | sort | xargs)
 ours="instance=~\"${nodes// /|}|${servers// /|}\""
+ours=${ours//[][]/.}  # the brackets of IPv6
 eventually_equal 60 "$servers" query "up{job=\"apiserver\",$ours} == 1" instance
 for job in kubelet cadvisor probes; do eventually_equal 30 "$nodes" query "up{job=\"$job\",$ours} == 1" instance; done
 # With the selectors of kube-prometheus's recording rules.

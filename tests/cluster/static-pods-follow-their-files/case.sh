@@ -16,7 +16,7 @@ eventually 10 is_ready_mirror
 equal "owner" "$(mirror '.metadata.ownerReferences[0].uid')" "$(k get node h6 -o 'jsonpath={.metadata.uid}')"
 equal "logs" "$(kn logs web-h6)" one
 equal "exec" "$(kn exec web-h6 -- cat /www/index.html)" one
-equal "page from another node" "$(fetch 1 "$(mirror .status.podIP):8080")" one
+equal "page from another node" "$(fetch 1 "$(in_url "$(mirror .status.podIP)"):8080")" one
 process=$(web_pids 6)
 
 # Deleting the mirror or draining the node does not touch it.

@@ -112,7 +112,7 @@ eventually 20 is_ready 10
 for n in 6 7; do eventually 20 said "$n" "this server is a former member"; eventually 20 daemon_gone "$n"; done
 equal Secret "$(ks 10 get secret password -o 'jsonpath={.data.a}' | base64 -d)" secret
 [ "$(write 10 after-restore)" -gt "$before" ] || fail "versions went back"
-contains networks "$(ks 10 create service clusterip web --tcp=80 -o 'jsonpath={.spec.clusterIP}')" 10.77.
+contains networks "$(ks 10 create service clusterip web --tcp=80 -o 'jsonpath={.spec.clusterIP}')" "${OTHER_DNS:0:5}"
 agent_works 10 after-restore
 eventually 20 ks 10 wait --for=condition=Ready node/h10 --timeout=1s
 equal "Pod networks that two Nodes share" "$(ks 10 get nodes -o 'jsonpath={range .items[*]}{.spec.podCIDR}{"\n"}{end}' | sort | uniq -d)" ""

@@ -2,7 +2,7 @@
 last=${AGENTS##* }
 # join VERB TOKEN [:PORT]: as a stranger on the last agent's host; a device that is admitted would not come back
 join() {
-  host "$last" timeout 10 "$CORACLE" "$1" --join "$(address 1)${3:-}" --token "$2" --node-name stranger --data-dir "$WORK/stranger" \
+  host "$last" timeout 10 "$CORACLE" "$1" --join "$(url_host 1)${3:-}" --token "$2" --node-name stranger --data-dir "$WORK/stranger" \
     --run-dir /run/stranger --pid-file /run/stranger.pid --shim "$BUILD_DIR/coracle-shim" --cgroup-parent stranger
 }
 token() { host 1 "$CORACLE" token "$@" --data-dir "$WORK/h1/data" --kubeconfig "$WORK/h1/kubeconfig"; }

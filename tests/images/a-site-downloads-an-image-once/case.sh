@@ -12,7 +12,7 @@ clean_up() {
 trap 'clean_up $?' EXIT
 start_agent 6 --join "$(address 1)" --token "$(new_token agent)"
 nft 'add table inet uplink; add chain inet uplink out { type filter hook output priority 0; }
-  add rule inet uplink out ip saddr 172.30.0.254 tcp sport 443 counter'
+  add rule inet uplink out tcp sport 443 counter'
 uplink_bytes() { nft list table inet uplink | sed -n 's/.* bytes \([0-9]*\).*/\1/p'; }
 
 # build TAG KILOBYTES: box with two more layers of that size, each with a long name, a hard link and a sparse file
@@ -98,7 +98,7 @@ import json, sys
 identity = json.load(open(sys.argv[1]))
 print(identity["certificate"], identity["key"], sep="\n")
 END
-ask() { curl -sk -o /dev/null -w '%{http_code}' "${@:3}" "https://$(address "$1"):10250/coracle/v1/images/$2"; }  # ask HOST REQUEST...
+ask() { curl -sk -o /dev/null -w '%{http_code}' "${@:3}" "https://$(url_host "$1"):10250/coracle/v1/images/$2"; }  # ask HOST REQUEST...
 layer_of() { basename "$(dirname "$(echo "$WORK/h6/data/images/layers"/*/"$1")")"; }
 for n in 1 6; do
   equal "own image" "$(ask $n "layer?image=site-first:1&name=$(layer_of first-a)" --cert "$WORK/h4.pem")" 200

@@ -7,7 +7,7 @@ export VIA
 kn create deployment web --image=nginx
 kn expose deployment web --port=80
 vip=$(kn get service web -o 'jsonpath={.spec.clusterIP}')
-page() { host "$1" curl -sS --max-time 2 "http://$vip/" | grep -o -m1 'Welcome to nginx!'; }
+page() { host "$1" curl -sS --max-time 2 "http://$(in_url "$vip")/" | grep -o -m1 'Welcome to nginx!'; }
 for n in $SERVERS $AGENTS; do eventually_equal 30 'Welcome to nginx!' page "$n"; done
 
 first=$(kn get pods -o 'jsonpath={.items[0].metadata.name}')

@@ -87,10 +87,33 @@ TEST(Networks, HoldAddressesOfTheirFamilies) {
 TEST(Networks, HaveIpv4First) {
   EXPECT_EQ(parse_networks("10.42.0.0/16")->text(), "10.42.0.0/16");
   EXPECT_EQ(parse_networks("10.42.0.0/16,fd42::/48")->text(), "10.42.0.0/16,fd42::/48");
-  for (const char* text : {"", "fd42::/48", "fd42::/48,10.42.0.0/16", "10.42.0.0/16,",
+  for (const char* text : {"", "fd42::/48,fd43::/48", "fd42::/48,10.42.0.0/16", "10.42.0.0/16,",
                            "10.42.0.0/16,10.43.0.0/16", "10.42.0.0/16,fd42::/48,fd43::/48"}) {
     EXPECT_FALSE(parse_networks(text)) << text;
   }
+}
+
+TEST(Networks, MayLackIpv4) {
+  const Networks only = *parse_networks("fd42::/48");
+  EXPECT_TRUE(only.is_ip6_only());
+  EXPECT_EQ(only.text(), "fd42::/48");
+  EXPECT_EQ(ranges_of(only), std::vector{only.primary()});
+  EXPECT_FALSE(only.around(Ip()));
+}
+
+TEST(HostPort, TakesBothFamiliesAndNames) {
+  const auto read = [](std::string_view text) {
+    const std::optional<HostPort> parsed = parse_host_port(text, 443);
+    return parsed ? host_and_port(parsed->host, parsed->port) : "";
+  };
+  EXPECT_EQ(read("192.0.2.1:80"), "192.0.2.1:80");
+  EXPECT_EQ(read("gw1"), "gw1:443");
+  EXPECT_EQ(read("[2001:DB8:0::1]:80"), "[2001:db8::1]:80");
+  EXPECT_EQ(read("[::1]"), "[::1]:443");
+  EXPECT_EQ(read("2001:db8::1:80"), "[2001:db8::1:80]:443");
+  for (const char* text : {"[", "]", "[]", "[::1", "[::1]80", "[::1]:", "[::1]:65536", "gw1:0",
+                           "[gw1]", "[192.0.2.1]", "a:b:80", "[fe80::1%eth0]"})
+    EXPECT_EQ(read(text), "") << text;
 }
 
 }  // namespace

@@ -24,6 +24,11 @@ struct LayoutTest : ::testing::Test {
     config.service_cidr = "10.43.0.0/16,fd43::/112";
   }
   Result<Layout> make() { return make_layout(config, world.machine().disk(), links); }
+  std::string answer_to(std::vector<std::string> flags) {
+    flags.emplace_back("--node-name=gw-1");
+    config = read_arguments(flags, kServer, {}, world.machine().disk())->config;
+    return answer();
+  }
   // What is said to people, or "fits".
   std::string answer() {
     const Result<Layout> made = make();
@@ -66,11 +71,11 @@ TEST_F(LayoutTest, RefusesNetworksThatDoNotFitTogether) {
             "service-cidr lacks an IPv6 network: add one after a comma, or remove IPv6 from all "
             "networks");
   EXPECT_TRUE(answer("10.42.0.0/16", services).starts_with("cluster-cidr lacks an IPv6 network"));
-  for (const char* wrong : {"fd42::/48,10.42.0.0/16", "fd42::/48", "10.42.0.0/16,10.44.0.0/16", "x",
+  for (const char* wrong : {"fd42::/48,10.42.0.0/16", "10.42.0.0/16,10.44.0.0/16", "x",
                             "10.42.0.0/16,fd42::/48,fd44::/48"})
     EXPECT_EQ(answer(wrong, services),
               std::string("cluster-cidr: invalid value \"") + wrong +
-                  "\": expected an IPv4 CIDR, optionally followed by an IPv6 CIDR, such as "
+                  "\": expected one CIDR, or an IPv4 and then an IPv6 CIDR, such as "
                   "10.42.0.0/16,fd42::/48");
   EXPECT_EQ(
       answer("10.42.0.0/16,fd42::/72", services),
@@ -119,9 +124,59 @@ TEST_F(LayoutTest, TakesAnAddressOfEachFamilyAsAKubeletDoes) {
   EXPECT_EQ(make()->node_ip.text(), "192.0.2.1");
   EXPECT_EQ(make()->node_ip6->text(), "2001:db8::1");
   config.node_ip = "192.0.2.1,192.0.2.2";
-  EXPECT_EQ(answer(), "node-ip: the second address must be IPv6");
+  EXPECT_EQ(answer(), "node-ip: the second address must be IPv6, and the first IPv4");
   config.node_ip = "2001:db8::1,192.0.2.1";
-  EXPECT_EQ(answer(), "node-ip: \"2001:db8::1\" is not an IPv4 address");
+  EXPECT_EQ(answer(), "node-ip: the second address must be IPv6, and the first IPv4");
+}
+
+TEST_F(LayoutTest, OneIpv6OptionChangesTheOtherDefaults) {
+  for (const char* flag : {"--cluster-cidr=fd42::/48", "--service-cidr=fd43::/112",
+                           "--api-vip=2001:db8::9", "--node-ip=2001:db8::1"}) {
+    ASSERT_EQ(answer_to({flag}), "fits") << flag;
+    EXPECT_EQ(make()->gateway().text(), "fd42::1");
+    EXPECT_EQ(make()->cluster_dns.text(), "fd43::a");
+    EXPECT_EQ(make()->bind_address.text(), "::");
+  }
+  EXPECT_EQ(make()->local_url, "https://[2001:db8::1]:6443");
+  ASSERT_EQ(answer_to({"--service-cidr=fd77::/112"}), "fits");
+  EXPECT_EQ(make()->cluster_dns.text(), "fd77::a");
+  ASSERT_EQ(answer_to({"--bind-address=::"}), "fits");
+  EXPECT_EQ(make()->gateway().text(), "10.42.0.1");
+}
+
+TEST_F(LayoutTest, RefusesAddressesOfTheOtherFamily) {
+  for (const std::string option : {"node-ip", "bind-address", "api-vip"}) {
+    EXPECT_EQ(answer_to({"--cluster-cidr=fd42::/48", "--" + option, "192.0.2.1"}),
+              option + ": 192.0.2.1 must be an IPv6 address, because cluster-cidr is fd42::/48");
+  }
+  EXPECT_TRUE(answer_to({"--cluster-cidr=fd42::/48", "--service-cidr=10.43.0.0/16"})
+                  .starts_with("cluster-cidr lacks an IPv4 network"));
+  EXPECT_EQ(answer_to({"--node-ip=fe80::1"}),
+            "node-ip: an IPv6 address must be global or unique local");
+}
+
+TEST_F(LayoutTest, AdvertisesAnOutsideAddressBesideItsOwn) {
+  ASSERT_EQ(answer_to({"--node-external-ip=2001:db8::1,198.51.100.1"}), "fits");
+  EXPECT_EQ(make()->forwarded, "198.51.100.1:6443");
+  // Before it has joined, a server does not know that its cluster has only IPv6.
+  EXPECT_EQ(answer_to({"--node-external-ip=2001:db8::1", "--advertise-port=7001"}), "fits");
+  ASSERT_EQ(answer_to({"--node-external-ip=198.51.100.1", "--advertise-address=198.51.100.2",
+                       "--advertise-port=7001"}),
+            "fits");
+  const Layout layout = *make();
+  EXPECT_EQ(layout.forwarded, "198.51.100.2:7001");
+  EXPECT_EQ(layout.advertised, "192.168.7.2:6443");
+  EXPECT_EQ(layout.external_ips.size(), 2u);
+  for (const Ip& each : layout.external_ips)
+    EXPECT_EQ(std::ranges::count(layout.server_addresses, each), 1);
+  ASSERT_EQ(answer_to({"--advertise-address=192.168.7.2"}), "fits");
+  EXPECT_TRUE(make()->external_ips.empty());
+  for (const char* wrong :
+       {"gw.example", "0.0.0.0", "127.0.0.1", "10.43.0.1", "ff02::1", "198.51.100.1:6443"})
+    EXPECT_TRUE(answer_to({"--advertise-address", wrong}).starts_with("advertise-address: "))
+        << wrong;
+  EXPECT_EQ(answer_to({"--advertise-port=7001"}),
+            "advertise-port: needs advertise-address or node-external-ip");
 }
 
 }  // namespace

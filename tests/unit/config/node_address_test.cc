@@ -165,5 +165,18 @@ TEST_F(NodeAddressTest, NodeInterfaceAdmitsNoOther) {
   EXPECT_EQ(change({router_, lan_}, seconds(30)), "198.51.100.9");
 }
 
+TEST_F(NodeAddressTest, ChoosesTheSameIpv6AddressInAnyOrder) {
+  config_.cluster_cidr = "fd42::/48";
+  const port::HostAddress global = held("eth0", "2001:db8::5/64", true);
+  const port::HostAddress local = held("eth0", "fd30::5/64", true);
+  const port::HostAddress leased = held("eth0", "fd30::77/128", true);
+  EXPECT_EQ(boot({router_}), "::1");
+  EXPECT_EQ(boot({router_, global, leased, local}), "fd30::5");
+  EXPECT_EQ(boot({local, leased, global}), "fd30::5");
+  config_.join = "https://[2001:db8:1::1]:6443";
+  EXPECT_EQ(boot({local, global}), "2001:db8::5");
+  EXPECT_EQ(change({local, held("eth0", "2001:db8:2::5/64", true)}), "2001:db8:2::5");
+}
+
 }  // namespace
 }  // namespace coracle
