@@ -17,7 +17,7 @@ std::string forward_of(std::string_view host, std::string_view annotation) {
   const std::string key = join({host, "="});
   for (const std::string_view entry : split(annotation, ',')) {
     if (!entry.starts_with(key)) continue;
-    const std::optional<HostPort> to = parse_host_port(entry.substr(key.size()), 0);
+    const std::optional<coracle::HostPort> to = parse_host_port(entry.substr(key.size()), 0);
     if (to && to->port != 0 && parse_ip(to->host)) return host_and_port(to->host, to->port);
   }
   return {};

@@ -120,7 +120,7 @@ eventually 10 grep -q tick "$WORK/ticks"
 on 1 node revoke h7 > /dev/null
 eventually 10 eval "! kill -0 $ticks"
 
-host 8 nft insert rule ip site through drop
+host 8 nft insert rule "$(either ip ip6)" site through drop
 began=$(milliseconds)
 refuses 'no tunnel to node "h9" answered' via 1 exec on-h9 -- true
 timed "the error for an unreachable node" $(($(milliseconds) - began)) 5000

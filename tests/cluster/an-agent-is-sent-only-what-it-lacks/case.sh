@@ -54,7 +54,7 @@ eventually 10 is_ready 6
 before=$(uplink_bytes 7)
 mend 7
 eventually 20 has_rule "$(cluster_ip 2 2)"
-eventually 10 eval '! has_rule "$(cluster_ip 1 1)"'
+eventually 10 eval "! has_rule $(cluster_ip 1 1)"
 has_rule "$(cluster_ip 1 2)" > /dev/null
 used=$(($(uplink_bytes 7) - before))
 echo "the return after an outage, with 200,000 bytes of Services: $used bytes"

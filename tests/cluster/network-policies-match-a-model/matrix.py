@@ -123,7 +123,8 @@ def random_peer(dice, ends):
     spaces = {"namespaceSelector": random_selector(dice, "tier", list("xyz"))}
     family = dice.randrange(FAMILIES)
     addresses = [end.addresses[family] for end in ends]
-    block = ipaddress.ip_network((dice.choice(addresses), dice.choice([[0, 16, 24, 31], [0, 16, 64, 127]][family - FAMILIES])), strict=False)
+    lengths = [[0, 16, 24, 31], [0, 16, 64, 127]][family - FAMILIES]
+    block = ipaddress.ip_network((dice.choice(addresses), dice.choice(lengths)), strict=False)
     holes = [ipaddress.ip_network((each, block.max_prefixlen - dice.choice([0, 0, 1, 8])), strict=False)
              for each in dice.sample(addresses, 3)]
     ip_block = {"ipBlock": {"cidr": str(block), "except": [str(hole) for hole in holes if hole.subnet_of(block) and hole != block]}}
