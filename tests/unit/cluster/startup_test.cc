@@ -228,14 +228,15 @@ TEST(NodeTaints, AreWrittenAsForTheKubelet) {
 }
 
 TEST(JoinAddresses, AreAddressesNamesAndUrls) {
-  const auto servers = parse_join_addresses("192.0.2.1, GW2.example.net:7443,https://gw3/");
+  const auto servers = parse_join_addresses(
+      "192.0.2.1, GW2.example.net:7443,https://gw3/,fd00::1,https://[FD00::2]:7");
   ASSERT_TRUE(servers);
   std::string text;
   for (const port::Endpoint& server : *servers)
     text += endpoint_text(server) + " ";
-  EXPECT_EQ(text, "192.0.2.1:6443 gw2.example.net:7443 gw3:6443 ");
+  EXPECT_EQ(text, "192.0.2.1:6443 gw2.example.net:7443 gw3:6443 [fd00::1]:6443 [fd00::2]:7 ");
   for (const char* bad :
-       {"", "gw1,", "192.0.2", "192.0.2.300", "gw1:0", "http://gw1", "gw 1", "fd00::1"})
+       {"", "gw1,", "192.0.2", "192.0.2.300", "gw1:0", "http://gw1", "gw 1", "[fd00::1"})
     EXPECT_FALSE(parse_join_addresses(bad)) << bad;
 }
 
