@@ -90,12 +90,10 @@ Result<> forward_ip4(const std::string& bridge) {
 }
 
 // A node that forwards ignores routers unless told not to, and may have its address and its way out
-// from them. The bridge asks nobody whether its own addresses are taken: for that second it could
-// not look for pods.
+// from them.
 Result<> forward_ip6(Netlink& netlink, const std::string& bridge) {
   const std::string own = join({"ipv6/conf/", bridge});
   TRY(set_sysctl(own + "/disable_ipv6", "0"));
-  TRY(set_sysctl(own + "/accept_dad", "0"));
   const std::string forwarding = "ipv6/conf/all/forwarding";
   if (TRY(read_sysctl(forwarding)) == "1") return set_sysctl(own + "/forwarding", "1");
   std::vector<LinkRow> links = TRY(list_links(netlink));
@@ -169,6 +167,8 @@ Result<> RouteLinks::ensure_bridge(const std::string& name, const std::vector<Ci
   const std::string mac = mac_for(addresses.front().address);
   if (link.mac != mac) TRY(set_link_mac(netlink, bridge, mac));
   TRY(ignore_routers(name));
+  // Before the link is up, or its link-local address would be unusable for up to two seconds.
+  static_cast<void>(set_sysctl(join({"ipv6/conf/", name, "/accept_dad"}), "0"));
   if ((link.flags & IFF_UP) == 0) TRY(set_link_up(netlink, bridge));
 
   for (const Cidr& address : addresses) {
