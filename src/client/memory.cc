@@ -88,7 +88,7 @@ bool is_same_work(const api::Change& change) {
   for (const char* part : {"labels", "annotations", "deletionTimestamp"}) {
     if (!json::equal(before["metadata"][part], after["metadata"][part])) return false;
   }
-  return true;
+  return json::equal(before["status"]["addresses"], after["status"]["addresses"]);  // of a Node
 }
 
 std::string memory_text(const api::State& state, const std::vector<const api::Kind*>& kinds) {

@@ -31,13 +31,13 @@ uint32_t mtu_of(const port::NetworkState& state, std::string_view link) {
   return found == state.links.end() ? 0 : found->mtu;
 }
 
+}  // namespace
+
 bool has_address(const port::NetworkState& state, const Ip& address) {
   return !is_loopback(address) && std::ranges::any_of(state.links, [&](const auto& link) {
     return std::ranges::count(link.addresses, address, &Cidr::address) > 0;
   });
 }
-
-}  // namespace
 
 std::string tunnel_link_name(std::string_view bridge) {
   constexpr size_t kBridgePartMax = 12;  // a name has at most 15 characters

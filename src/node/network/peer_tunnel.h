@@ -13,6 +13,8 @@ namespace coracle::node {
 std::string tunnel_link_name(std::string_view bridge);
 std::string wireguard_link_name(std::string_view bridge);
 
+bool has_address(const port::NetworkState& state, const Ip& address);  // other than loopback
+
 struct TunnelOptions {
   std::string bridge;
   uint16_t port = 0;     // 0: no tunnel

@@ -18,7 +18,7 @@ constexpr uint32_t kEthernetMtu = 1500;
 void add_endpoints(const PathInputs& inputs, const ClusterNode& node, MeshNode& peer) {
   const auto add = [&](const std::optional<Ip>& address) {
     const bool is_usable = address && !inputs.cluster.around(*address) &&
-                           std::ranges::count(inputs.host_addresses, *address) == 0;
+                           !has_address(inputs.host, *address);
     if (is_usable) peer.endpoints.push_back({*address, peer.record.port});
     return is_usable;
   };
