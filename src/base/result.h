@@ -55,14 +55,15 @@ struct Error {
   uint32_t retry_after_s = 0;  // > 0: Retry-After header and details.retryAfterSeconds
 
   // Adds context once, at a room's border: "open store: no space left on device".
-  [[nodiscard]] Error with(std::string_view context) && {
-    message = std::string(context) + ": " + message;
-    return std::move(*this);
-  }
+  [[nodiscard]] Error with(std::string_view context) &&;
 };
 
-inline Error fail(Code code, std::string message) {
-  return Error{code, std::move(message), {}, 0};
+// Not inline: there are thousands of calls.
+Error fail(Code code, std::string message);
+Error fail_with_literal(Code code, const char* message);
+template <size_t N>
+Error fail(Code code, const char (&message)[N]) {
+  return fail_with_literal(code, message);
 }
 
 struct Nothing {};
@@ -73,8 +74,11 @@ class [[nodiscard]] Result {
   Result() requires std::is_same_v<T, Nothing> : state_(std::in_place_index<0>) {}
   Result(T value)  // NOLINT: implicit by design
       : state_(std::in_place_index<0>, std::move(value)) {}
-  Result(Error error)  // NOLINT: implicit by design
+  // Not by value: each TRY would construct and destroy one more Error.
+  Result(Error&& error)  // NOLINT: implicit by design
       : state_(std::in_place_index<1>, std::move(error)) {}
+  Result(const Error& error)  // NOLINT: implicit by design
+      : state_(std::in_place_index<1>, error) {}
 
   bool has_value() const { return state_.index() == 0; }
   explicit operator bool() const { return has_value(); }
