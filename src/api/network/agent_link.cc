@@ -66,8 +66,12 @@ std::string node_view(std::string_view text) {
   return normal_text(kNode, view);
 }
 
+std::string_view seen_address(json::Node node) {
+  return node["metadata"]["annotations"][kSeenAddress].string();
+}
+
 bool is_behind_nat(json::Node node) {
-  const std::string_view seen = node["metadata"]["annotations"][kSeenAddress].string();
+  const std::string_view seen = seen_address(node);
   for (const json::Node each : node["status"]["addresses"]) {
     if (each["address"].string() == seen && each["type"].string() != "ExternalIP") return false;
   }

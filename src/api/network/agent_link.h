@@ -51,5 +51,6 @@ std::string node_view(std::string_view text);
 
 // Whether the servers saw an agent's connection come from another address than its own.
 bool is_behind_nat(json::Node node);
+std::string_view seen_address(json::Node node);  // when the agent last started
 
 }  // namespace coracle::api

@@ -50,6 +50,9 @@ ClusterNode read_cluster_node(const api::Object& object, const Networks& cluster
     if (each["type"].string() == "InternalIP" && !node.address(address->is_ip6()))
       (address->is_ip6() ? node.address6 : node.address4) = address;
   }
+  // Through a router that keeps ports, this address works even while no relay does.
+  const std::optional<Ip> seen = parse_ip(api::seen_address(root));
+  if (node.is_behind_nat && seen && !is_loopback(*seen)) node.external.push_back(*seen);
   return node;
 }
 

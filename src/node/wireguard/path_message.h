@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // What two daemons send each other inside WireGuard, to test a path and to agree on it. WireGuard
-// vouches for the source address. The format is in docs/formats.md.
+// vouches for the source address. The format is in README.md.
 #pragma once
 
 #include <optional>

@@ -68,8 +68,11 @@ void WireGuardLink::carry_out() {
       static_cast<void>(
           socket_->send(each.message.encode(), {Ip4{each.next_hop}.text(), kPathMessagePort}));
   }
-  const auto key = key_.private_key();
-  if (key && (mesh_.needs_sync() || *key != key_in_use_) && !job_.is_pending() && !sync_->armed())
+  // While the disk fails the link keeps its key, and still follows its peers.
+  const port::WireGuardKey key = key_.private_key().value_or(key_in_use_);
+  const bool has_work =
+      !is_adopted_ || (key != port::WireGuardKey{} && (mesh_.needs_sync() || key != key_in_use_));
+  if (has_work && !job_.is_pending() && !sync_->armed())
     sync_->arm(context_.clock.now() + kSyncDelay);
 }
 

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# Two agents rotate their keys, lose their server, and then their power.
-own_hosts 6 7 8
+# Two agents rotate their keys, lose their server, and then their power. The agents 11 and 13 are behind routers that keep ports.
+own_hosts 6 7 8 10 11 12 13
+for n in 10 12; do NAT=persistent make_site $n $((n + 1)); done
 found_cluster --pod-encryption wireguard
-for n in 7 8; do join_as agent $n; done
-run_pods 7 8
+for n in 7 8 11 13; do join_as agent $n; done
+run_pods 7 8 11 13
 eventually 10 reaches 7 8
 old=$(published_key 8)
 kw annotate node h8 coracle.io/rotate-wireguard-key=1
@@ -21,6 +22,16 @@ for hosts in 7 '7 8'; do
   gets_large_file 7 8
   capture_is_encrypted 7
 done
+
+for n in 11 10; do crash $n; done
+for n in 10 11; do boot $n; done
+NAT=persistent make_site 10 11
+start_agent 11
+eventually 30 host 11 pgrep -x httpd
+heals "a reboot behind NAT" 11 7
+heals "two sites that both call" 13 11 &
+heals "two sites that both call" 11 13
+wait $!
 
 # A damaged key is replaced, once a server can publish the new one.
 stop_daemon 8
