@@ -3,7 +3,6 @@
 # Sourced by cases with WireGuard. They make a cluster of their own hosts, whose first server is host 6. Where the kernel has no
 # WireGuard, the daemons use wireguard-go.
 . "$TOP/tests/cluster/nat.sh"
-"$TOP/tools/image_tools.sh" wireguard
 PATH_WITHOUT_WIREGUARD=$PATH:$TOP/build/image-tools/bin
 PATH=$PATH_WITHOUT_WIREGUARD:$TOP/build/image-tools/wireguard
 # shellcheck disable=SC2034

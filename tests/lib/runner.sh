@@ -24,6 +24,7 @@ fetch_tools_of_cases() {
   ! cases_need weed || "$TOP/tools/seaweedfs.sh" || echo "SeaweedFS is missing" >&2
   ! cases_need containerd || "$TOP/tools/image_tools.sh" peers cni || echo "containerd is missing" >&2
   ! cases_need cni-plugins || "$TOP/tools/image_tools.sh" cni || echo "the CNI plugins are missing" >&2
+  ! cases_need wireguard || "$TOP/tools/image_tools.sh" wireguard || echo "WireGuard's tools are missing" >&2
   ! cases_need client-node || CLIENT_NODE=$("$TOP/tools/client_node.sh")
   export CLIENT_NODE
 }

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 # Three neighbours turn encryption on and off, with one connection open throughout. tests/sites has the cases with NAT.
 . "$TOP/tests/cluster/wireguard.sh"
 own_hosts 6 7 8

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
-# needs: cni-plugins curl
+# needs: wireguard cni-plugins curl
 # Three servers, and two agents behind different NATs. A Pod on 11 reads a device on its field network through macvlan, and
 # publishes what it reads to Mosquitto on 13, through a Service.
 . "$TOP/tests/cluster/networks.sh"

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 # The metered agent 9 is the servers' neighbour, and 11 is behind NAT.
 own_hosts 6 7 8 9 10 11
 make_site 10 11

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 # The link behind the router 10 carries 1,280 bytes, and passes neither fragments nor ICMP. No node's own link shows that.
 own_hosts 6 10 11 12 13
 for n in 10 12; do make_site $n $((n + 1)); done

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 # Servers 6, 7 and 8. The routers 10 and 12 of the agents 11 and 13 keep ports, and the router 14 of the agent 15 draws them at random.
 own_hosts 6 7 8 10 11 12 13 14 15
 NAT=persistent make_site 10 11

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 own_hosts 6 7 10 11
 make_site 10 11
 found_cluster

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 # Two agents rotate their keys, lose their server, and then their power. The agents 11 and 13 are behind routers that keep ports.
 own_hosts 6 7 8 10 11 12 13
 for n in 10 12; do NAT=persistent make_site $n $((n + 1)); done

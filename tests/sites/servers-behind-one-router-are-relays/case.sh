@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 # The router forwards a UDP port to the servers 7 and 8, but none to 6. The agent 9 is beside them, and 11 is outside.
 . "$TOP/tests/cluster/port_forward.sh"
 own_hosts 6 7 8 9 10 11

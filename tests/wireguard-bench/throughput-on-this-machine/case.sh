@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 . "$TOP/tests/wireguard-bench/compare.sh"
 own_hosts 6 7
 found_cluster

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
+# needs: wireguard curl
 # WireGuard's IP packets at a default and a metered agent, both behind NAT and each with one idle Pod, under three servers.
 duration=${TRAFFIC_SECONDS:-1200}
 own_hosts 6 7 8 10 11 12 13
