@@ -151,7 +151,7 @@ std::optional<TimeZone::Rule> TimeZone::parse_rule(std::string_view text) {
 }
 
 Result<TimeZone> TimeZone::parse(std::string_view tzif) {
-  const Error bad = fail(Code::kInvalid, "not a time zone file");
+  Error bad = fail(Code::kInvalid, "not a time zone file");
   auto counts = read_counts(tzif);
   if (!counts) return bad;
   size_t width = 4;

@@ -106,7 +106,7 @@ Result<> CsiVolume::set_up(const VolumeMount& mount,
     }
   }
   const bool is_staging = requests.needs_staging() && staging_ != State::kMounted;
-  const Error pending =
+  Error pending =
       retry.error.value_or(waiting_for(is_staging ? "NodeStageVolume" : "NodePublishVolume"));
   if (!may_start(retry)) return pending;
   State& state = is_staging ? staging_ : target.state;
@@ -158,7 +158,7 @@ Result<> CsiVolume::tear_down(const VolumeMount& mount, CsiPlugin* plugin, bool 
   target.released_at = target.released_at.value_or(now);
   const bool is_staging = target.state == State::kAbsent;
   const std::string_view method = is_staging ? "NodeUnstageVolume" : "NodeUnpublishVolume";
-  const Error pending = retry.error.value_or(waiting_for(method));
+  Error pending = retry.error.value_or(waiting_for(method));
   if (is_staging && retry.error && !std::exchange(target.has_failed_to_unstage, true))
     LOG(kWarn, "node: cannot unstage a CSI volume", kv("volume", mount.name),
         kv("error", pending.message));

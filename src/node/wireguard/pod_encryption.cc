@@ -17,8 +17,8 @@ constexpr uint32_t kEthernetMtu = 1500;
 // Several sites may use the same private network, so a neighbour's address is only a first guess.
 void add_endpoints(const PathInputs& inputs, const ClusterNode& node, MeshNode& peer) {
   const auto add = [&](const std::optional<Ip>& address) {
-    const bool is_usable = address && !inputs.cluster.around(*address) &&
-                           !has_address(inputs.host, *address);
+    const bool is_usable =
+        address && !inputs.cluster.around(*address) && !has_address(inputs.host, *address);
     if (is_usable) peer.endpoints.push_back({*address, peer.record.port});
     return is_usable;
   };

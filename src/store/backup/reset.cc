@@ -147,7 +147,7 @@ struct StateFacts {
 };
 
 Result<StateFacts> read_state(const std::string& directory, port::Disk& disk) {
-  const Error none = fail(Code::kNotFound, join({directory, " contains no cluster state"}));
+  Error none = fail(Code::kNotFound, join({directory, " contains no cluster state"}));
   const std::string path = TRY(current_state(directory, disk));
   if (!disk.stat(path)) return none;
   const auto writer = TRY(Writer::open(path, disk.sqlite_vfs()));

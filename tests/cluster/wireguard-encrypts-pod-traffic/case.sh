@@ -7,7 +7,7 @@ own_hosts 6 7 8
 label=node-restriction.kubernetes.io/pod-encryption
 traces() { host "$1" sh -c 'ip -o link; nft list tables' | grep -c 'wg.coracle0\|coracle_wireguard' || true; }
 host 7 ip route add default via "$(address 6)"  # where packets without a route would go
-found_cluster
+found_cluster --pod-encryption none
 for n in 7 8; do join_as agent $n; done
 run_pods 6 7 8
 start_capture 7

@@ -252,7 +252,7 @@ Result<std::string> ImageFetch::fetch_layer(const ResolvedImage& image,
   Result<> unpacked = download.open();
   if (unpacked) unpacked = import.unpack({download, blob.digest, unpacked_bytes_max(blob)}, lower);
   if (!unpacked) {
-    const Error error = download.failure().value_or(unpacked.error());
+    Error error = download.failure().value_or(unpacked.error());
     if (is_registry_unreachable(error) || depends_on_credential(error))
       download.keep();
     else
