@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// The payloads of the frames that VIPs need: our advertisements (docs/formats.md), ARP (RFC 826,
+// The payloads of the frames that VIPs need: our advertisements (../README.md), ARP (RFC 826,
 // RFC 5227) and neighbour discovery (RFC 4861). The parsers accept any bytes.
 #pragma once
 
