@@ -53,6 +53,10 @@ class PluginHost {
   virtual Result<> pin_namespace(const std::string& network_namespace, const std::string& file) = 0;
   virtual bool is_pinned(const std::string& file) = 0;
   virtual void unpin_namespace(const std::string& file) = 0;
+  // True only if no link has this name or this hardware address: a Pod may change either.
+  virtual bool lacks_link(const std::string& network_namespace,
+                          std::string_view name,
+                          std::string_view mac) = 0;
   // Makes eth0's gateways the only default routes of their families again.
   virtual Result<> restore_default_routes(const std::string& network_namespace) = 0;
   // Replaces the default route of the gateway's family. `kept` still takes the former one's path.

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "port/linux/plugin_host.h"
 
+#include <algorithm>
 #include <cerrno>
 
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "port/linux/netlink/namespace.h"
 #include "port/linux/netlink/route.h"
 #include "port/linux/plugin_runner.h"
@@ -26,7 +28,8 @@ Result<> replace_default_route(Netlink& inside,
     }
     TRY(delete_route(inside, route));
   }
-  return put_route(inside, {Cidr(gateway, 0), index, gateway});
+  return put_route(inside, {Cidr(any_address(gateway.is_ip6()), 0), index, gateway})
+      .with("gateway " + gateway.text());
 }
 
 class LinuxPluginHost final : public port::PluginHost {
@@ -49,6 +52,19 @@ class LinuxPluginHost final : public port::PluginHost {
   void unpin_namespace(const std::string& file) override {
     ::umount2(file.c_str(), MNT_DETACH | UMOUNT_NOFOLLOW);
     ::unlink(file.c_str());
+  }
+
+  bool lacks_link(const std::string& network_namespace,
+                  std::string_view name,
+                  std::string_view mac) override {
+    const Result<NetworkVisit> visit = NetworkVisit::enter(network_namespace);
+    Result<Netlink> inside = visit ? Netlink::open(NETLINK_ROUTE) : visit.error();
+    const Result<std::vector<LinkRow>> links = inside ? list_links(*inside) : inside.error();
+    std::string digits = lower_case(mac);
+    std::erase(digits, ':');
+    return links && std::ranges::none_of(*links, [&](const LinkRow& link) {
+             return link.name == name || hex(link.mac) == digits;
+           });
   }
 
   // Our only routes without a gateway are those that lead to the gateways.

@@ -102,7 +102,7 @@ void Agent::on_change(const api::Change& change) {
 
 void Agent::on_lease_tick() {
   node_.health.probe();
-  if (node_.options.attachments != nullptr) node_.options.attachments->check_dhcp_daemons();
+  if (node_.options.attachments != nullptr) node_.options.attachments->check_attached();
   if (!node_.health.disk_blocks_callers()) {
     if (!node_.health.has_disk_problem()) node_.images.tick();
     evictor_.look();

@@ -25,9 +25,8 @@ void AttachmentEvents::on_detach_failed(const std::string& uid, const std::strin
                        join({"CNI DEL failed for Pod ", uid, ": ", shorten_message(message)}));
 }
 
-// Nothing renews the lease now, so the server would give the Pod's address to another device.
-void AttachmentEvents::on_dhcp_daemon_lost(const std::string& uid) {
-  if (PodActor* pod = node_.pods.find(uid)) pod->restart_sandbox("The DHCP daemon has exited");
+void AttachmentEvents::on_attachment_lost(const std::string& uid, const std::string& reason) {
+  if (PodActor* pod = node_.pods.find(uid)) pod->restart_sandbox(reason);
 }
 
 }  // namespace coracle::node

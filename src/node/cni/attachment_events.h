@@ -15,7 +15,7 @@ class AttachmentEvents final : public Attachments::Listener {
   bool has_pod(const std::string& uid) const override;
   void on_attachment_changed(const std::string& uid) override;
   void on_detach_failed(const std::string& uid, const std::string& message) override;
-  void on_dhcp_daemon_lost(const std::string& uid) override;
+  void on_attachment_lost(const std::string& uid, const std::string& reason) override;
 
  private:
   Surroundings& node_;

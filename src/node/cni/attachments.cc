@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/backoff.h"
+#include "base/bytes.h"
 #include "base/search.h"
 #include "node/cni/cni_config.h"
 
@@ -22,6 +23,24 @@ constexpr int kDeletesMax = 16;           // about an hour
 AfterFailure after_failed_delete(int attempt) {
   if (attempt < kDeletesWithNamespace) return AfterFailure::kKeepNamespace;
   return attempt < kDeletesMax ? AfterFailure::kKeepRecord : AfterFailure::kKeepNothing;
+}
+
+// Without its DHCP daemon nothing renews the Pod's lease. An interface goes with its adapter, as at
+// a USB reset, and does not return with it.
+std::string find_attachment_loss(const CniNode& node,
+                                 const std::string& uid,
+                                 const std::string& record) {
+  if (contains(record, kDhcpSocket) && !node.host.is_running(node.dhcp_lock(uid)))
+    return "The DHCP daemon has exited";
+  json::Tree tree;
+  if (!tree.parse(record)) return {};
+  for (const json::Node network : tree.root()["networks"]) {
+    const json::Node link = interface_in_pod(network);
+    if (link &&
+        node.host.lacks_link(node.namespace_path(uid), link["name"].string(), link["mac"].string()))
+      return join({"The interface ", link["name"].string(), " is gone"});
+  }
+  return {};
 }
 
 }  // namespace
@@ -79,11 +98,11 @@ void Attachments::start(Listener& listener) {
   }
 }
 
-void Attachments::check_dhcp_daemons() {
+void Attachments::check_attached() {
   for (const auto& [uid, entry] : entries_) {
-    if (entry.outcome && *entry.outcome && contains(**entry.outcome, kDhcpSocket) &&
-        !node_.host.is_running(node_.dhcp_lock(uid)))
-      listener_->on_dhcp_daemon_lost(uid);
+    if (!entry.outcome || !*entry.outcome) continue;
+    if (const std::string loss = find_attachment_loss(node_, uid, **entry.outcome); !loss.empty())
+      listener_->on_attachment_lost(uid, loss);
   }
 }
 

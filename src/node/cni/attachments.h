@@ -21,7 +21,7 @@ class Attachments final : port::Alarm {
     virtual bool has_pod(const std::string& uid) const = 0;
     virtual void on_attachment_changed(const std::string& uid) = 0;
     virtual void on_detach_failed(const std::string& uid, const std::string& message) = 0;
-    virtual void on_dhcp_daemon_lost(const std::string& uid) = 0;
+    virtual void on_attachment_lost(const std::string& uid, const std::string& reason) = 0;
 
    protected:
     ~Listener() = default;
@@ -34,7 +34,7 @@ class Attachments final : port::Alarm {
 
   const CniNode& node() const { return node_; }
   void start(Listener& listener);  // reads the records, once the Pods are adopted
-  void check_dhcp_daemons();
+  void check_attached();           // for lost interfaces and DHCP daemons
 
   void attach(const std::string& uid, std::string record, std::string network_namespace);
   void adopt(const std::string& uid, const std::string& network_namespace);

@@ -91,6 +91,8 @@ std::optional<Ip> result_address(json::Node ip) {
   return without_prefix(ip["address"].string(ip["ip"].string()));
 }
 
+}  // namespace
+
 json::Node interface_in_pod(json::Node network) {
   for (const json::Node interface : network["result"]["interfaces"]) {
     if (!interface["sandbox"].string().empty() &&
@@ -99,8 +101,6 @@ json::Node interface_in_pod(json::Node network) {
   }
   return {};
 }
-
-}  // namespace
 
 Result<std::string> make_attachment_record(json::Node pod,
                                            const api::State& state,

@@ -25,7 +25,8 @@ Result<std::string> make_attachment_record(json::Node pod,
                                            const api::State& state,
                                            std::string_view lease_directory);
 
-std::string network_name(json::Node network);  // "plant/field"
+std::string network_name(json::Node network);     // "plant/field"
+json::Node interface_in_pod(json::Node network);  // of its result; null if that lists none
 bool uses_own_dhcp_daemon(json::Node network);
 std::string cni_arguments(json::Node record, json::Node network, std::string_view uid);
 

@@ -86,7 +86,8 @@ class AttachmentsTest : public ::testing::Test, port::PluginHost, Attachments::L
   void on_detach_failed(const std::string&, const std::string& message) override {
     warning_ = message;
   }
-  void on_dhcp_daemon_lost(const std::string&) override {}
+  bool lacks_link(const std::string&, std::string_view, std::string_view) override { return false; }
+  void on_attachment_lost(const std::string&, const std::string&) override {}
 
   port_sim::World world_{3};
   port_sim::Machine& machine_ = world_.machine();
