@@ -26,6 +26,7 @@ struct Choice {
   std::string_view node;            // empty: all nodes
   std::string_view hints = {};      // "forNodes", "forZones"; empty: they do not count
   std::string_view hinted_at = {};  // this node or its zone
+  const Place* here = nullptr;
 };
 
 bool has_hint(json::Node endpoint, std::string_view hints, std::string_view at) {
@@ -55,6 +56,12 @@ int64_t slice_port(json::Node slice, std::string_view name, std::string_view pro
   return -1;
 }
 
+// Sites behind NAT may use the same address, which here leads to this node and not to that Pod.
+bool is_at_another_site(json::Node endpoint, const Ip& address, const Place* here) {
+  return here != nullptr && std::ranges::count(here->addresses, address) > 0 &&
+         endpoint["targetRef"] && endpoint["nodeName"].string(here->node) != here->node;
+}
+
 void collect(json::Node slice,
              int64_t port,
              const Choice& choice,
@@ -64,7 +71,8 @@ void collect(json::Node slice,
     // All addresses of an endpoint are the same pod; only the first is used (upstream does the
     // same).
     const auto address = parse_ip(endpoint["addresses"].at(0).string());
-    if (address) backends.push_back({*address, static_cast<uint16_t>(port)});
+    if (address && !is_at_another_site(endpoint, *address, choice.here))
+      backends.push_back({*address, static_cast<uint16_t>(port)});
   }
 }
 
@@ -107,7 +115,8 @@ std::vector<port::Backend> backends_of(json::Node service_port,
   std::vector<port::Backend> ready = chosen(service_port, slices, choice);
   if (!ready.empty()) return ready;
   // Hints are for those that are ready.
-  return chosen(service_port, slices, {Wanted::kServingWhileTerminating, choice.node});
+  return chosen(service_port, slices,
+                {Wanted::kServingWhileTerminating, choice.node, {}, {}, choice.here});
 }
 
 uint32_t affinity_seconds(json::Node spec) {
@@ -255,7 +264,8 @@ void plan_family(const Ip& address,
   const bool inside_local = spec["internalTrafficPolicy"].string() == "Local";
   const bool outside_local = spec["externalTrafficPolicy"].string() == "Local";
   const Choice local{Wanted::kReady, here.node};
-  const Choice any = near(slices, here);
+  Choice any = near(slices, here);
+  any.here = &here;
   const uint64_t cost_per_port = search_cost(slices);
   const std::optional<std::vector<Cidr>> sources = source_ranges(service, address.is_ip6());
   for (const json::Node port : spec["ports"]) {

@@ -34,7 +34,8 @@ kw create -f - << 'YAML'
     'echo root:x:0:0::/: > /etc/passwd; printf "listener 1883\nallow_anonymous true\nuser root\n" > /conf;
      mosquitto -d -c /conf; until mosquitto_sub -h 127.0.0.1 -t plant; do sleep 1; done']}]}}
 ---
-{apiVersion: v1, kind: Pod, metadata: {name: reader, annotations: {k8s.v1.cni.cncf.io/networks: field}}, spec: {nodeName: h11, containers: [
+{apiVersion: v1, kind: Pod, metadata: {name: reader, annotations: {k8s.v1.cni.cncf.io/networks: field}}, spec: {nodeName: h11,
+  terminationGracePeriodSeconds: 1, containers: [
   {name: main, image: "coracle.local/mosquitto:2", command: [/bin/busybox, sh, -c,
     'until mosquitto_pub -h broker -t ready -n; do sleep 1; done;
      while sleep 0.5; do wget -qO- http://192.0.2.1/value; done | mosquitto_pub -h broker -t plant -l']}]}}
@@ -57,3 +58,14 @@ capture_is_encrypted 12
 change_public_address 12 112
 is_published "to a new address"
 equal "restarts" "$(kw get pods -o 'jsonpath={..restartCount}')" "0 0"
+equip 11
+is_published "through an adapter that was plugged in again"
+
+# Both sites have the same address, which must not lead a Service to the wrong one.
+kw run remote --image coracle.local/demo:1 --overrides '{"spec":{"nodeName":"h13","hostNetwork":true}}' -- httpd -f -p 8080 -h /www
+kw wait --for=condition=Ready pod/remote --timeout=60s
+kw expose pod remote --port 8080
+host 11 busybox httpd -p 8080 -h "$FIELD"
+url=http://$(in_url "$(kw get service remote -o 'jsonpath={.spec.clusterIP}')"):8080/value
+eventually 10 host 13 curl -s -m 1 --noproxy '*' "$url"
+for _ in 1 2 3; do sleep 1; lacks "the answer at the other site" "$(host 11 curl -s -m 1 --noproxy '*' "$url" || true)" pod-payload; done
