@@ -99,6 +99,9 @@ void apply_flannel_backend(Config& config) {
   } else if (std::ranges::count(config.given, "pod-encryption") == 0) {
     config.pod_encryption = backend == "wireguard-native" ? "wireguard" : "none";
     config.given.emplace_back("pod-encryption");
+  } else if (backend == "wireguard-native" && config.pod_encryption == "none") {
+    config.skipped.emplace_back(
+        "flannel-backend: wireguard-native contradicts pod-encryption: none; remove one of them");
   }
 }
 

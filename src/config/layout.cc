@@ -100,7 +100,8 @@ Result<> read_external_addresses(const Config& config, Layout& layout) {
   }
   const auto port =
       config.advertise_port != 0 ? static_cast<uint16_t>(config.advertise_port) : layout.port;
-  if (!outside && port != layout.port)
+  // A server that is about to join does not know the cluster's family yet.
+  if (!outside && port != layout.port && (all.empty() || config.join.empty()))
     return fail(Code::kBadRequest, "advertise-port: needs advertise-address or node-external-ip");
   if (outside) layout.forwarded = host_and_port(outside->text(), port);
   return {};

@@ -212,6 +212,8 @@ TEST_F(ConfigFilesTest, FlannelBackendSelectsEncryptionButNeverOverridesIt) {
   EXPECT_EQ(read(kServer).pod_encryption, "wireguard");
   write(main, "pod-encryption: wireguard\nflannel-backend: vxlan");
   EXPECT_EQ(read(kServer).pod_encryption, "wireguard");
+  write(main, "pod-encryption: none\nflannel-backend: wireguard-native");
+  EXPECT_EQ(read(kServer).skipped.size(), 1u);
   write(main, "flannel-backend: ipsec");
   const Config config = read(kServer);
   ASSERT_EQ(config.skipped.size(), 1u);
