@@ -20,6 +20,8 @@ using port_linux::Echo;
 constexpr int kSettleSecondsMax = 15;
 constexpr int kProbeTries = 3;
 constexpr Duration kProbeTimeout = milliseconds(1500);
+constexpr Duration kConnectTimeout = seconds(10);
+constexpr size_t kFullSizeCopies = 8;
 constexpr uint32_t kSmallEcho = 64;
 constexpr uint32_t kSizesPerRound = 12;
 
@@ -46,7 +48,7 @@ Result<json::Node> read_settled_paths(port_linux::Machine& machine,
 
 Result<> exchange_with_retries(std::vector<Echo>& echoes, int tries) {
   for (int i = 0; i < tries; ++i)
-    TRY(port_linux::exchange_echoes(echoes, kProbeTimeout));
+    TRY(port_linux::exchange_echoes(echoes, kProbeTimeout * (i + 1)));
   return {};
 }
 
@@ -55,6 +57,20 @@ struct MtuBounds {
   uint32_t passes = 0;
   uint32_t fails = 0;
 };
+
+// On a link that loses packets, a few lost ones say nothing about their size.
+Result<> retry_full_sizes(const Ip& from, std::vector<MtuBounds>& all) {
+  std::vector<Echo> echoes;
+  for (const MtuBounds& each : all) {
+    for (size_t i = 0; i < kFullSizeCopies && each.passes < each.fails; ++i)
+      echoes.push_back({from, each.to, each.fails});
+  }
+  TRY(exchange_with_retries(echoes, 2));
+  for (const Echo& echo : echoes) {
+    if (echo.is_answered) std::ranges::find(all, echo.to, &MtuBounds::to)->passes = echo.size;
+  }
+  return {};
+}
 
 // Narrows all bounds at once, with several sizes in each round.
 Result<> narrow_mtu_bounds(const Ip& from, std::vector<MtuBounds>& all) {
@@ -109,6 +125,7 @@ Result<std::vector<PathMeasurement>> measure_paths(json::Node report) {
                          ? MtuBounds{full.to, passes(kFullSize) ? full.size : kSmallEcho, full.size}
                          : MtuBounds());
   }
+  TRY(retry_full_sizes(from, bounds));
   TRY(narrow_mtu_bounds(from, bounds));
   for (size_t i = 0; i < measured.size(); ++i)
     measured[i].mtu = bounds[i].passes;
@@ -117,12 +134,9 @@ Result<std::vector<PathMeasurement>> measure_paths(json::Node report) {
 
 std::string check_service(json::Node report) {
   const port::Endpoint at{std::string(report["service"].string()), 443};
-  Result<> connected;
-  for (int i = 0; i < kProbeTries; ++i) {
-    connected =
-        port_linux::try_connection(address_in(report["gateways"].first()), at, kProbeTimeout * 2);
-    if (connected) return {};
-  }
+  const Result<> connected =
+      port_linux::try_connection(address_in(report["gateways"].first()), at, kConnectTimeout);
+  if (connected) return {};
   return join({host_and_port(at.host, at.port), ": ", connected.error().message,
                ": open the API's TCP port (6443) on the servers; behind a port forward, set their "
                "advertise-address"});

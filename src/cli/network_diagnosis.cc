@@ -16,10 +16,13 @@ std::string no_handshake(json::Node node) {
   for (const json::Node each : node["endpoints"])
     tried += join({tried.empty() ? " at " : " or ", each.string()});
   return join({"WireGuard does not answer", tried, ": ", open_port_advice(node),
-               "; behind NAT, forward that port and set its node-external-ip"});
+               " and on the way there; behind NAT, forward that port and set its node-external-ip. "
+               "If it is open, run `coracle status` on both nodes: one that is revoked or reaches "
+               "no server has outdated keys"});
 }
 
 std::string diagnose_wireguard(json::Node report, json::Node node, std::string_view may_be_off) {
+  if (report["wireguardFailed"].boolean()) return "WireGuard has failed on this node";
   if (node["handshake"].boolean())
     return join(
         {"WireGuard answers, but the packets in it are dropped: let both hosts' firewalls accept "

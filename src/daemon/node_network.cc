@@ -85,8 +85,8 @@ Result<> NodeNetwork::start(api::Client& node_client,
       std::make_unique<proxy::DnsServer>(proxy_client, proxy_->slices(), ports, std::move(names));
   encryption_ = std::make_unique<node::PodEncryption>(
       node::WireGuardContext{node_client, clock, machine_.disk(), machine_.random(),
-                             machine_.queues(), machine_.datagrams(), port_linux::wireguard(),
-                             machine_.encryption_filter(), pods},
+                             machine_.queues(), machine_.datagrams(), machine_.host_network(),
+                             port_linux::wireguard(), machine_.encryption_filter(), pods},
       node::WireGuardOptions{layout_.node_name, config_.data_dir, config_.bridge, layout_.node_cidr,
                              static_cast<uint16_t>(config_.wireguard_port), config_.metered});
   routes_ =
@@ -179,7 +179,7 @@ node::NetworkStatus NodeNetwork::status() const {
     node::add_warning(status, "ServiceRulesFailed", problem);
   if (!policies_->problem().empty())
     node::add_warning(status, "PolicyRulesFailed", policies_->problem());
-  encryption_->add_warnings(status);
+  encryption_->add_to(status);
   if (const std::string problem = routes_->problem(); !problem.empty())
     node::add_warning(status, "NoRouteToNode", problem);
   if (!pool_->problem().empty()) node::add_warning(status, "AddressNotAnnounced", pool_->problem());

@@ -119,6 +119,7 @@ Result<> PeerRoutes::report(json::Node out) const {
   const PathInputs inputs = path_inputs(host);
   const WireGuardLink* const link = encryption_ != nullptr ? encryption_->link() : nullptr;
   out.set("behindNAT", self_.is_behind_nat);
+  out.set("wireguardFailed", link != nullptr && !link->failure().empty());
   out.set("isRelay", self_.is_relay());
   report_paths(inputs, choose_paths(inputs), link != nullptr ? &link->mesh() : nullptr,
                out.array("nodes"));

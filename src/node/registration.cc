@@ -5,6 +5,7 @@
 
 #include "api/credential_records.h"
 #include "api/network/agent_link.h"
+#include "api/network/pod_encryption.h"
 #include "api/pod/claims.h"
 #include "api/pod/failover.h"
 #include "api/pod_cidrs.h"
@@ -180,6 +181,8 @@ void Registration::create_node() {
     meta.object("annotations").set(api::kReplication, options_.replication);
   if (!options_.hardware_digest.empty())
     meta.object("annotations").set(api::kHardwareAnnotation, options_.hardware_digest);
+  if (options_.network != nullptr && options_.network->status().is_encrypted)
+    api::request_encryption(node);
   if (!is_range_taken_) api::put_pod_cidrs(node.object("spec"), options_.pod_cidr);
   json::Tree taints;
   if (const Result<json::Node> parsed = taints.parse(options_.taints))

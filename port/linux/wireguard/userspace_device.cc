@@ -3,12 +3,15 @@
 
 #include <cerrno>
 
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
 
 #include "base/blocking.h"
 #include "base/bytes.h"
+#include "port/linux/disk.h"
+#include "port/linux/netlink/namespace.h"
 #include "port/linux/os_error.h"
 #include "port/linux/socket_address.h"
 
@@ -16,6 +19,7 @@ namespace coracle::port_linux {
 namespace {
 
 constexpr timeval kUserspaceTimeout{10, 0};
+constexpr size_t kCommandLineBytesMax = 4096;
 
 Error userspace_failure(int error) {
   return error == EAGAIN ? fail(Code::kTimeout, "wireguard-go does not answer")
@@ -79,6 +83,21 @@ void read_peer_line(std::string_view name, std::string_view value, port::WireGua
 }
 
 }  // namespace
+
+// The socket's credentials are those of a parent that has exited, so the process is found by its
+// arguments. Pods may run the same program in their own network namespaces.
+void kill_userspace_device(const std::string& link) {
+  RealDisk disk;
+  const std::string arguments = kUserspaceProgram + ('\0' + link) + '\0';
+  const Result<std::vector<std::string>> names = disk.list("/proc");
+  for (const std::string& name : names ? *names : std::vector<std::string>()) {
+    const uint64_t pid = parse_unsigned(name).value_or(0);
+    if (pid <= 1 || is_other_network_namespace(join({"/proc/", name, "/ns/net"}))) continue;
+    const Result<std::string> line =
+        disk.read_file(join({"/proc/", name, "/cmdline"}), kCommandLineBytesMax);
+    if (line && line->ends_with(arguments)) ::kill(static_cast<pid_t>(pid), SIGKILL);
+  }
+}
 
 Result<port::WireGuardState> read_userspace_device(const std::string& link) {
   const std::string answer = TRY(ask_userspace_device(link, "get=1\n\n"));

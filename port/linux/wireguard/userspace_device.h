@@ -6,6 +6,10 @@
 
 namespace coracle::port_linux {
 
+inline constexpr const char* kUserspaceProgram = "wireguard-go";
+
+void kill_userspace_device(const std::string& link);  // which removes the link
+
 // kUnavailable: no process listens. kTimeout: it has not answered for 10 s.
 Result<port::WireGuardState> read_userspace_device(const std::string& link);
 Result<> change_userspace_device(const std::string& link, const port::WireGuardChange& change);

@@ -18,8 +18,6 @@
 namespace coracle::port_linux {
 namespace {
 
-constexpr const char* kUserspaceProgram = "wireguard-go";
-
 // wireguard-go puts itself in the background once its socket listens, and ends with its link.
 Result<> add_wireguard_link(const std::string& name) {
   Result<> added = add_kernel_device(name).with(
@@ -96,6 +94,7 @@ class LinuxWireGuard final : public port::WireGuard {
         link.kind == kKernelKind ? read_kernel_device(name) : read_userspace_device(name);
     if (!state && state.error().code == Code::kUnavailable && is_our_tunnel(link))
       TRY(delete_link(netlink, name));
+    if (!state && state.error().code == Code::kTimeout) kill_userspace_device(name);
     if (!state) return state;
     for (port::WireGuardPeer& peer : state->peers)
       sort(peer.allowed);

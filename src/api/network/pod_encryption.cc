@@ -44,6 +44,12 @@ std::string_view annotation_value(EncryptionRole role) {
   return kRoleValues[static_cast<size_t>(role)];
 }
 
+void request_encryption(json::Node node) {
+  node.object("metadata")
+      .object("annotations")
+      .set(kEncryptionAnnotation, annotation_value(EncryptionRole::kPeer));
+}
+
 Result<EncryptionRole> wanted_encryption_role(const State& state, json::Node node) {
   const json::Node labels = node["metadata"]["labels"];
   const bool by_setting = TRY(cluster_encrypts(state));

@@ -28,6 +28,8 @@ enum class EncryptionRole : uint8_t { kNone, kPeer, kRelay, kRevoked };
 
 EncryptionRole encryption_role(json::Node node);
 std::string_view annotation_value(EncryptionRole role);  // empty for kNone
+// For the body of a Node that is created again. It has lost its labels, and must go on encrypting.
+void request_encryption(json::Node node);
 // From the setting, the Node's labels and its credential record. It fails if one cannot be read.
 Result<EncryptionRole> wanted_encryption_role(const State& state, json::Node node);
 

@@ -41,20 +41,30 @@ Result<> check_published_key(const api::State& state,
   return is_taken ? forbidden(request, "another node has this WireGuard key") : Result<>();
 }
 
+// A node can ask for encryption, but not for clear text.
+Result<> assign_first_role(const api::State& state, json::Node node) {
+  using Role = api::EncryptionRole;
+  const json::Node metadata = node["metadata"];
+  Role role = TRY(api::wanted_encryption_role(state, node));
+  if (role == Role::kNone && api::encryption_role(node) != Role::kNone &&
+      !metadata["labels"][api::kEncryptionLabel]) {
+    metadata.object("labels").set(api::kEncryptionLabel, "wireguard");
+    role = TRY(api::wanted_encryption_role(state, node));
+  }
+  metadata["annotations"].remove(api::kWireGuardAnnotation);
+  metadata["annotations"].remove(api::kEncryptionAnnotation);
+  if (role != Role::kNone)
+    metadata.object("annotations").set(api::kEncryptionAnnotation, api::annotation_value(role));
+  return {};
+}
+
 }  // namespace
 
 Result<> admit_node_encryption(Parts& parts, Request& request) {
   TRY(check_choice_label(request, api::kEncryptionLabel, "wireguard|none"));
   TRY(check_choice_label(request, api::kRelayLabel, "true|false"));
   const json::Node metadata = request.object["metadata"];
-  if (request.creating()) {
-    const api::EncryptionRole role = TRY(api::wanted_encryption_role(parts.store, request.object));
-    metadata["annotations"].remove(api::kWireGuardAnnotation);
-    metadata["annotations"].remove(api::kEncryptionAnnotation);
-    if (role != api::EncryptionRole::kNone)
-      metadata.object("annotations").set(api::kEncryptionAnnotation, api::annotation_value(role));
-    return {};
-  }
+  if (request.creating()) return assign_first_role(parts.store, request.object);
   const bool is_controller =
       request.http.path.empty() && request.user.name == "system:kube-controller-manager";
   if (is_controller) return {};

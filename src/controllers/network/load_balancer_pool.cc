@@ -137,6 +137,8 @@ Result<Ip> PoolAllocator::choose(json::Node service,
   if (other == nullptr) return *requested;
   std::string message = join({"loadBalancerIP ", requested->text(), " is used by ", other->title});
   if (user.sharing.is_wanted()) message += join({": ", user.sharing.obstacle(other->sharing)});
+  if (!user.sharing.is_wanted() && !service["spec"]["loadBalancerIP"])
+    message += "; see the annotation metallb.io/allow-shared-ip";
   return fail(Code::kConflict, std::move(message));
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "daemon/agent/remote_node.h"
 
+#include "api/network/pod_encryption.h"
 #include "base/blocking.h"
 #include "base/log.h"
 #include "base/log_problems.h"
@@ -14,6 +15,12 @@ namespace {
 constexpr Duration kWaitForServers = seconds(2);
 constexpr Duration kCreateRetryAfter = seconds(2);
 
+bool has_encryption_role(const api::State& state, std::string_view name) {
+  const api::ObjectRef node = state.get(api::kNode, {}, name);
+  json::Tree tree;
+  return node && api::encryption_role(node->parse(tree)) != api::EncryptionRole::kNone;
+}
+
 }  // namespace
 
 RemoteNode::RemoteNode(AgentState& state, ApiConnection& connection, Options options)
@@ -22,6 +29,7 @@ RemoteNode::RemoteNode(AgentState& state, ApiConnection& connection, Options opt
       client_(connection.client()),
       options_(std::move(options)),
       cached_range_(own_pod_range(client_.state(), state.layout.node_name)),
+      was_encrypted_(has_encryption_role(client_.state(), state.layout.node_name)),
       wait_for_servers_(state.platform.clock().timer(*this)),
       create_retry_(state.platform.clock().timer(*this)),
       node_(state.platform.make_node(state.config)),
@@ -85,6 +93,10 @@ void RemoteNode::create_node_object() {
   call.key = {&api::kNode, {}, state_.layout.node_name};
   call.body = cluster::new_node_body(state_.layout.node_name, {},
                                      *node_taints_json(state_.config.node_taint));
+  if (json::Tree tree; was_encrypted_ && tree.parse(call.body)) {
+    api::request_encryption(tree.root());
+    call.body = json::write(tree.root());
+  }
   client_.submit(std::move(call), *this, 0);
   create_retry_->arm(state_.platform.clock().now() + kCreateRetryAfter);
 }

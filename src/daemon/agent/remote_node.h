@@ -58,6 +58,7 @@ class RemoteNode final : public ApiConnection::Node,
   client::RemoteClient& client_;
   Options options_;
   const std::optional<Networks> cached_range_;
+  const bool was_encrypted_;  // by the cache
   Stage stage_ = Stage::kWaitingForState;
   std::unique_ptr<port::Timer> wait_for_servers_;  // The cache is not used while it is armed.
   std::unique_ptr<port::Timer> create_retry_;

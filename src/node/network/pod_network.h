@@ -33,6 +33,7 @@ struct NetworkStatus {
   // Not empty: some traffic is affected. They are shown as the condition NetworkDegraded.
   std::string reason;
   std::string message;
+  bool is_encrypted = false;
 };
 
 class PodNetwork {

@@ -33,6 +33,7 @@ bool DirectSession::step(Mono now, const std::vector<port::UdpAddress>& endpoint
   if (--steps_left_ == 0) {
     failures_ = std::min(failures_ + 1, 100);
     is_answered_ = false;
+    is_unreachable_ = !endpoint_ || now - received_at_ > kHeardFor * 2;
     return false;
   }
   next_step_ = now + seconds(2 + std::min(failures_, 3));
@@ -50,6 +51,7 @@ bool DirectSession::is_heard(Mono now) const {
 void DirectSession::on_reply() {
   steps_left_ = failures_ = 0;
   is_answered_ = true;
+  is_unreachable_ = false;
 }
 
 void DirectSession::on_state(const port::WireGuardPeer& state, Mono now) {

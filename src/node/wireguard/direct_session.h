@@ -30,6 +30,7 @@ class DirectSession {
   bool exists() const { return received_bytes_ > 0 || is_answered_; }
   bool is_answered() const { return is_answered_; }  // No attempt has failed since the last reply.
   bool is_heard(Mono now) const;  // by WireGuard, even if a firewall drops what it decrypts
+  bool is_unreachable() const { return is_unreachable_; }  // The last attempt had no handshake.
   int failures() const { return failures_; }
   const port::UdpAddress& endpoint() const { return endpoint_; }  // the last one that worked
 
@@ -43,6 +44,7 @@ class DirectSession {
   int failures_ = 0;
   size_t next_endpoint_ = 0;
   bool is_answered_ = false;
+  bool is_unreachable_ = false;
 };
 
 }  // namespace coracle::node

@@ -124,7 +124,8 @@ void Mesh::on_message(Mono now, PeerId source, const PathMessage& message) {
   if (hop->path.mtu() == 0) hop->measure_until = now + kMeasureFor;
   if (message.to != context_.self.id) {
     Entry* const to = find(message.to);
-    if (context_.self.is_relay && hop == from && to != nullptr) forward(*from, *to, message);
+    if (context_.self.is_relay && may_forward_ && hop == from && to != nullptr)
+      forward(*from, *to, message);
   } else if (hop == from || hop->path.node().is_relay) {
     from->path.on_message(message, hop == from ? kDirect : source);
   }
@@ -200,7 +201,7 @@ void Mesh::take_plan(DevicePlan& plan) {
 bool Mesh::reaches_no_relay() const {
   return !context_.self.is_relay && !context_.relays.empty() &&
          std::ranges::all_of(context_.relays, [&](PeerId id) {
-           return peers_.find(id)->second.has_keepalive && path(id)->session().failures() > 0;
+           return peers_.find(id)->second.has_keepalive && path(id)->session().is_unreachable();
          });
 }
 

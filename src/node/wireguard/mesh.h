@@ -18,6 +18,8 @@ class Mesh {
 
   // `mtu` is that of the uplink, less the overhead.
   void configure(Mono now, MeshNode self, std::vector<MeshNode> peers, uint16_t mtu);
+  // A relay whose firewall drops the Pods' packets must not pass the probes for them.
+  void allow_forwarding(bool allowed) { may_forward_ = allowed; }
   void adopt(const port::WireGuardState& state);  // as an earlier daemon left it
 
   // Each second. A metered node without Pods has no reason to be reachable.
@@ -56,6 +58,7 @@ class Mesh {
   std::map<PeerId, Entry> peers_;
   std::vector<std::pair<Cidr, PeerId>> ranges_;  // sorted
   Mono next_read_;
+  bool may_forward_ = true;
 };
 
 }  // namespace coracle::node

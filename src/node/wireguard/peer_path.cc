@@ -168,7 +168,7 @@ void PeerPath::step_verification() {
 // keep-alive that shows the peer's new address.
 std::vector<port::UdpAddress> PeerPath::endpoints() const {
   std::vector<port::UdpAddress> all;
-  if (context_.self.is_relay && node_.is_behind_nat) return all;
+  if (context_.self.is_relay && node_.is_behind_nat && !node_.is_relay) return all;
   const auto add = [&](const port::UdpAddress& each) {
     if (each && std::ranges::count(all, each) == 0) all.push_back(each);
   };

@@ -96,6 +96,7 @@ Result<> PodEncryption::update(const PathInputs& inputs, const std::vector<Chose
                     inputs.self.role == api::EncryptionRole::kRelay,
                     inputs.self.is_behind_nat},
                    mesh_peers(inputs, paths), wireguard_mtu(inputs));
+  check_forwarding(inputs);
   note_obstacles(inputs, paths);
   return filtered;
 }
@@ -113,6 +114,15 @@ Result<> PodEncryption::apply_filter(const PathInputs& inputs,
     }
   }
   return context_.filter.apply(rules);
+}
+
+void PodEncryption::check_forwarding(const PathInputs& inputs) {
+  Result<std::string> chain = std::string();
+  if (inputs.self.role == api::EncryptionRole::kRelay)
+    chain = context_.host.find_forward_drop(inputs.cluster.primary(),
+                                            wireguard_link_name(options_.bridge));
+  if (chain && std::exchange(dropping_chain_, *chain) != *chain) context_.pods.on_network_status();
+  link_->allow_forwarding(dropping_chain_.empty());
 }
 
 // A node of an older release cannot report that it has no key, so the relays do.
@@ -153,8 +163,14 @@ Result<> PodEncryption::turn_off(const port::NetworkState& host) {
   return {};
 }
 
-void PodEncryption::add_warnings(NetworkStatus& status) const {
+void PodEncryption::add_to(NetworkStatus& status) const {
   if (!link_) return;
+  status.is_encrypted = true;
+  if (!dropping_chain_.empty())
+    add_warning(
+        status, "ForwardingBlocked",
+        join({"the firewall's chain \"", dropping_chain_, "\" drops what this node relays; ",
+              forward_drop_remedy(wireguard_link_name(options_.bridge))}));
   if (const std::string& failure = filter_failure_.empty() ? link_->failure() : filter_failure_;
       !failure.empty())
     add_warning(status, "WireGuardFailed", "cannot set up WireGuard: " + failure);

@@ -22,12 +22,13 @@ class PodEncryption final : port::Alarm {
   Result<> update(const PathInputs& inputs, const std::vector<ChosenPath>& paths);
   // Not empty: clear text could leave the node, so no Pod may start.
   const std::string& filter_failure() const { return filter_failure_; }
-  void add_warnings(NetworkStatus& status) const;
+  void add_to(NetworkStatus& status) const;
   WireGuardLink* link() { return link_.get(); }  // null: encryption is off
 
  private:
   void on_alarm(port::Timer&) override { context_.pods.on_network_status(); }
   Result<> apply_filter(const PathInputs& inputs, const std::vector<ChosenPath>& paths);
+  void check_forwarding(const PathInputs& inputs);
   void note_obstacles(const PathInputs& inputs, const std::vector<ChosenPath>& paths);
   Result<> turn_off(const port::NetworkState& host);
   port::JobQueue& queue();
@@ -35,8 +36,9 @@ class PodEncryption final : port::Alarm {
   const WireGuardContext context_;
   const WireGuardOptions options_;
   std::string filter_failure_;
-  std::string obstacle_;  // reported once the timer has run out
-  bool is_off_ = false;   // known to be
+  std::string dropping_chain_;  // of a relay's firewall
+  std::string obstacle_;        // reported once the timer has run out
+  bool is_off_ = false;         // known to be
   std::unique_ptr<port::Timer> obstacle_grace_;
   std::unique_ptr<port::JobQueue> queue_;
   std::unique_ptr<WireGuardLink> link_;

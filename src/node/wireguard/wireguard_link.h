@@ -9,6 +9,7 @@
 #include "node/wireguard/mesh.h"
 #include "node/wireguard/node_key.h"
 #include "port/datagrams.h"
+#include "port/host_network.h"
 
 namespace coracle::node {
 
@@ -19,6 +20,7 @@ struct WireGuardContext {
   port::Random& random;
   port::JobQueues& queues;
   port::DatagramNetwork& datagrams;
+  port::HostNetwork& host;
   port::WireGuard& wireguard;
   port::EncryptionFilter& filter;
   NetworkedPods& pods;
@@ -40,6 +42,7 @@ class WireGuardLink final : port::Alarm, port::DatagramEvents, NodeKey::Listener
                 port::JobQueue& queue);
 
   void configure(MeshNode self, std::vector<MeshNode> peers, uint16_t mtu);
+  void allow_forwarding(bool allowed) { mesh_.allow_forwarding(allowed); }
   void check() { mesh_.check(); }
   const Mesh& mesh() const { return mesh_; }
   const std::string& failure() const { return failure_.empty() ? key_.problem() : failure_; }

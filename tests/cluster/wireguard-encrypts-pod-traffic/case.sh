@@ -23,6 +23,13 @@ stream_goes_on 7
 reaches 7 6
 equal "traces on the node without the label" "$(traces 6)" 0
 
+# A Node that is deleted, while its daemon runs or not, returns with its label.
+kw delete node h8
+stop_daemon 7
+kw delete node h7
+start_agent 7
+for n in 7 8; do eventually 20 published_key $n; done
+
 stop_daemon 6
 start_server 6 --flannel-backend wireguard-native
 eventually_equal 20 6 next_hop 7 6

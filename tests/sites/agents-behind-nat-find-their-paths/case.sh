@@ -77,6 +77,17 @@ eventually 20 network_check 11
 equal "the paths after a restart" "$(next_hop 11 13) $(next_hop 11 15)" "13 6"
 echo "longest stalls so far: $(longest_stall 11) and $(longest_stall 15) ms"
 
+host 6 nft 'add table inet host; add chain inet host through { type filter hook forward priority 0; policy drop; }
+  add rule inet host through iifname coracle0 accept; add rule inet host through oifname coracle0 accept'
+eventually 10 is_degraded 6 "the interface wg.coracle0"
+heals "a relay that does not forward" 13 15
+host 6 nft delete table inet host
+relay=node-restriction.kubernetes.io/wireguard-relay
+kw label node h7 h8 $relay=false
+for n in 11 13; do eventually_equal 10 6 next_hop $n 15; done
+kw label node h7 h8 $relay-
+stream_goes_on 15
+
 crash 6
 # shellcheck disable=SC2034
 API=7

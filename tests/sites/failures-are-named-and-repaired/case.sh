@@ -43,7 +43,7 @@ mend 7
 # shellcheck disable=SC2016
 for damage in 'ip link del wg.coracle0' 'ip link set wg.coracle0 down' 'ip route flush dev wg.coracle0; ip addr flush dev wg.coracle0' \
   'nft flush ruleset' 'for key in $(wg show wg.coracle0 peers); do wg set wg.coracle0 peer $key remove; done' \
-  'for pid in $(pgrep -x wireguard-go); do kill -9 $pid; done'; do
+  'for pid in $(pgrep -x wireguard-go); do kill -9 $pid; done' 'for pid in $(pgrep -x wireguard-go); do kill -STOP $pid; done'; do
   host 7 sh -ec "$damage"
   heals "$damage" 7 11
   eventually 5 host 7 nft list table ip coracle_wireguard
