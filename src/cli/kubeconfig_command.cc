@@ -20,6 +20,11 @@ namespace {
 constexpr Duration kLongestLife = seconds(int64_t{30} * 365 * 86'400);
 
 Result<std::string> server_url(const Config& config, port_linux::Machine& machine) {
+  const std::string_view host =
+      std::string_view(config.server).substr(config.server.rfind('/') + 1);
+  if (const std::optional<Ip> bare = parse_ip(host); bare && bare->is_ip6())
+    return fail(Code::kBadRequest,
+                "server: write an IPv6 address in brackets, as in https://[2001:db8::1]:6443");
   if (!config.server.empty()) return config.server;
   Result<std::string> vip =
       control::ask_daemon(machine, control::control_path(config.run_dir), {"api-vip"});

@@ -60,6 +60,9 @@ std::string diagnose_path(json::Node report, json::Node node, const PathMeasurem
     return join({"packets of ", std::to_string(node["routeMtu"].integer()),
                  " bytes are lost: set pod-mtu to ", std::to_string(measured.mtu),
                  " on both nodes"});
+  if (!node["address"] || !report["hasAddress"].boolean())
+    return join(
+        {node["address"] ? "this node" : "it", " has no address of the cluster's IP family"});
   const std::string_view may_be_off = measured.reaches_host ? "" : "it is off, or ";
   if (is_encrypted) return diagnose_wireguard(report, node, may_be_off);
   if (report["behindNAT"].boolean() || node["behindNAT"].boolean())

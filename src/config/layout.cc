@@ -7,6 +7,7 @@
 #include "api/pod_cidrs.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
+#include "base/log.h"
 #include "base/sort.h"
 #include "config/device_settings.h"
 #include "node/cri/runtime_choice.h"
@@ -241,7 +242,7 @@ void name_server(const Config& config, Layout& layout) {
   if (layout.api_vip) layout.server_addresses.push_back(*layout.api_vip);
   for (const std::string& extra : config.tls_san) {
     for (const std::string_view each : split(extra, ',')) {
-      if (const auto ip = parse_ip(each))
+      if (const auto ip = parse_ip(each.starts_with('[') ? host_of(each) : std::string(each)))
         layout.server_addresses.push_back(*ip);
       else
         layout.server_names.emplace_back(each);
@@ -334,6 +335,11 @@ Result<> check_new_ranges(const Config& config,
   const bool is_new =
       !disk.stat(config.data_dir + "/store") && !disk.stat(config.data_dir + "/pki");
   if (!is_new) return {};
+  if (config.join.empty() && layout.cluster_cidr.six &&
+      layout.cluster_cidr.six == layout.node_cidr.six)
+    LOG(kWarn,
+        "daemon: cluster-cidr has room for only one node, since each takes a /64; for more, create "
+        "the cluster with a /48");
   const port::NetworkState state = TRY(host.read_state());
   for (const auto& [option, networks] : {std::pair{"cluster-cidr", &layout.cluster_cidr},
                                          std::pair{"service-cidr", &layout.service_cidr}}) {

@@ -54,6 +54,9 @@ void PeerRoutes::start() {
 // was.
 void PeerRoutes::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
+  if (&object.kind() == &api::kEndpointSlice && object.name() == "kubernetes" &&
+      !client_.forwarded_server().empty())
+    clock_.at_turn_end(*this);
   if (&object.kind() != &api::kNode) return;
   ClusterNode node = read_cluster_node(object, pods_);
   if (change.type == api::ChangeType::kDeleted) {
@@ -67,6 +70,9 @@ void PeerRoutes::on_change(const api::Change& change) {
 }
 
 std::string PeerRoutes::problem() const {
+  if (self_.is_behind_nat && is_loopback(vxlan_.self.address))
+    return join({"this node has no ", pods_.is_ip6_only() ? "IPv6" : "IPv4",
+                 " address, which the cluster needs"});
   if (!tunnel_failure_.empty()) return tunnel_failure_;
   for (const auto& [part, error] : failures_) {
     if (part.is_ip6() == pods_.is_ip6_only()) return error;
@@ -103,7 +109,13 @@ PathInputs PeerRoutes::path_inputs(const port::NetworkState& host) const {
         (relay == nullptr || (relay->external.empty() && !peer.external.empty())))
       relay = &peer;
   }
-  return {self_, pods_, host, host_addresses_, vxlan_, relay};
+  return {self_,
+          pods_,
+          host,
+          host_addresses_,
+          vxlan_,
+          relay,
+          parse_ip(host_of(client_.forwarded_server()))};
 }
 
 std::vector<ChosenPath> PeerRoutes::choose_paths(const PathInputs& inputs) const {
@@ -118,7 +130,8 @@ Result<> PeerRoutes::report(json::Node out) const {
   const port::NetworkState host = TRY(read_host());
   const PathInputs inputs = path_inputs(host);
   const WireGuardLink* const link = encryption_ != nullptr ? encryption_->link() : nullptr;
-  out.set("behindNAT", self_.is_behind_nat);
+  out.set("behindNAT", self_.is_behind_nat || inputs.forward);
+  out.set("hasAddress", !is_loopback(vxlan_.self.address));
   out.set("wireguardFailed", link != nullptr && !link->failure().empty());
   out.set("isRelay", self_.is_relay());
   report_paths(inputs, choose_paths(inputs), link != nullptr ? &link->mesh() : nullptr,

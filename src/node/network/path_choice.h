@@ -39,6 +39,7 @@ struct PathInputs {
   const std::vector<Ip>& host_addresses;
   const TunnelOptions& vxlan;
   const ClusterNode* relay = nullptr;  // the same on all nodes
+  std::optional<Ip> forward = {};      // the router through which this node reaches the API
 };
 
 // The two WireGuard kinds are where a pair starts. Probes move it between them:

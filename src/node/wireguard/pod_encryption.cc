@@ -26,6 +26,9 @@ void add_endpoints(const PathInputs& inputs, const ClusterNode& node, MeshNode& 
   peer.is_beside = own && inputs.host.link_beside(*own) != nullptr && add(own);
   for (const Ip& address : node.external)
     add(address);
+  // It follows a DNS name in `join`, so it is still right when that router's address has changed.
+  if (node.is_relay() && inputs.forward && std::ranges::count(node.external, *inputs.forward) == 0)
+    add(inputs.forward);
   if (!peer.is_beside && !node.is_behind_nat) add(own);
 }
 
