@@ -48,6 +48,12 @@ bool DirectSession::is_heard(Mono now) const {
   return (is_answered_ && !is_attempting()) || (endpoint_ && now - received_at_ < kHeardFor);
 }
 
+void DirectSession::on_new_endpoint(const port::UdpAddress& endpoint, Mono now) {
+  if (!is_attempting() || is_heard(now)) return;
+  reset_ = SessionReset{endpoint, received_bytes_};
+  next_step_ = now + kSilentAfter;
+}
+
 void DirectSession::on_reply() {
   steps_left_ = failures_ = 0;
   is_answered_ = true;

@@ -23,6 +23,8 @@ class DirectSession {
 
   void on_reply();
   void on_state(const port::WireGuardPeer& state, Mono now);
+  void on_new_endpoint(const port::UdpAddress& endpoint,
+                       Mono now);  // A failing session tries it at once.
   void on_peer_restarted() { reset_ = SessionReset(); }
 
   bool needs_reset() const { return reset_.has_value(); }

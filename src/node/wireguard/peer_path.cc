@@ -44,12 +44,15 @@ bool PeerPath::is_usable(PeerId relay) const {
 
 void PeerPath::update(MeshNode node) {
   const bool has_restarted = node.record != node_.record;
-  const bool has_moved = node.endpoints != node_.endpoints;
-  node_ = std::move(node);
+  const std::vector<port::UdpAddress> before = std::exchange(node_, std::move(node)).endpoints;
   if ((path_.generation == 0 && !is_adopted_) || !is_usable(path_.relay))
     path_.relay = node_.first_relay;
   if (has_restarted && session_.exists()) session_.on_peer_restarted();
-  if (has_restarted || has_moved) reconnect();
+  if (has_restarted || before != node_.endpoints) reconnect();
+  for (const port::UdpAddress& each : node_.endpoints) {
+    if (!has_restarted && std::ranges::count(before, each) == 0 && !endpoints().empty())
+      session_.on_new_endpoint(each, context_.now);
+  }
 }
 
 void PeerPath::adopt(PeerId relay) {
