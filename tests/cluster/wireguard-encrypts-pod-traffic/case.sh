@@ -24,6 +24,7 @@ reaches 7 6
 equal "traces on the node without the label" "$(traces 6)" 0
 
 # A Node that is deleted, while its daemon runs or not, returns with its label.
+eventually 5 grep -qF "$label" "$WORK/h7/data/memory"
 kw delete node h8
 stop_daemon 7
 kw delete node h7
