@@ -42,7 +42,7 @@ class LocalNode {
   virtual void on_links_changed() = 0;
   virtual Result<> check_runtime() const = 0;  // fails until a container is known to start
   virtual node::Agent* agent() = 0;            // null before start()
-  // After start(): the paths to the other nodes, in JSON. With `probes` they are all tested anew.
+  // After start(): the paths to the other nodes, in JSON. With `probes` each is tested again.
   virtual Result<std::string> report_network(bool probes) = 0;
 };
 
