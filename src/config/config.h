@@ -49,6 +49,7 @@ struct Config : ClusterNetworks {
   std::string cgroup_parent;
   std::vector<std::string> device;
   std::string device_plugin_dir;
+  std::vector<std::string> cdi_spec_dir;
   std::string kubelet_dir;
   std::vector<std::string> node_label;
   std::vector<std::string> node_taint;
@@ -69,6 +70,8 @@ struct Config : ClusterNetworks {
   std::string log_level;
   std::string server;
   std::string kubeconfig;
+  std::string context;
+  std::string node;  // that a command is for
   std::string join;  // separated by commas
   std::string token;
   std::string token_file;
@@ -80,6 +83,16 @@ struct Config : ClusterNetworks {
   std::string max_store_size;
   std::string memory_budget;
   int64_t audit_log_maxsize = 0;
+  std::string authentication_config;
+  std::string oidc_issuer_url;
+  std::string oidc_client_id;
+  std::string oidc_ca_file;
+  std::string oidc_username_claim;
+  std::string oidc_username_prefix;
+  std::string oidc_groups_claim;
+  std::string oidc_groups_prefix;
+  std::vector<std::string> oidc_required_claim;
+  std::string oidc_signing_algs;
   std::string load_balancer;
   std::vector<std::string> load_balancer_pool;
   std::string api_vip;
@@ -122,6 +135,10 @@ struct Config : ClusterNetworks {
   std::string timeout;
   bool finish = false;
   bool force = false;
+  bool follow = false;
+  bool previous = false;
+  int64_t ui_port = 0;
+  bool no_browser = false;
   std::string claim_namespace;
   std::string target_node;
   std::string output;
@@ -157,12 +174,16 @@ enum Commands : uint32_t {
   kBackupCommand = 512,  // backup and restore
   kNodeCommand = 1024,
   kCertificateCommand = 2048,
-  kAllCommands = 4095 | 32768 | 65536,  // that read the configuration
+  kAllCommands = 4095 | 32768 | 65536 | 131072,  // that read the configuration
   kListingCommand = 4096,
   kHelpCommand = 8192,
   kWaitingCommand = 16384,
   kSupervisorCommand = 32768,
   kVolumeCommand = 65536,
+  kApiCommand = 131072,     // works with a kubeconfig
+  kDeviceCommand = 262144,  // and takes --node
+  kLogsCommand = 524288,
+  kUiCommand = 1048576,
 };
 
 struct Option {
