@@ -19,8 +19,8 @@ case $board in
   *) die "cannot build an image for BOARD=$board; use qemu-aarch64, qemu-armv7 or qemu-x86_64 (other boards: board-configs/README.md)" ;;
 esac
 case ${UPDATES:-}:$board in
-  :* | rauc:qemu-armv7) ;;
-  rauc:*) die "UPDATES=rauc is available only with BOARD=qemu-armv7" ;;
+  :* | rauc:qemu-armv7 | rauc:qemu-x86_64) ;;
+  rauc:*) die "UPDATES=rauc is available only with BOARD=qemu-armv7 or qemu-x86_64" ;;
   *) die "unknown UPDATES=$UPDATES; the only value is rauc" ;;
 esac
 read -ra archives <<< "${IMAGES:-}"

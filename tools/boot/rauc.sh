@@ -6,6 +6,19 @@ ROOT_MODULES+=(dm_verity sha256_generic)
 SLOT_ROOT_SIZE=63
 certificate=${RAUC_CERT:-build/boot/development.crt} key=${RAUC_KEY:-build/boot/development.key}
 
+# shellcheck disable=SC2016  # U-Boot expands these variables.
+case $arch in
+  armhf)
+    boot_loader=qemu_arm/u-boot.bin
+    boot_variables=('state 0x42000000' 'kernel_at 0x43000000' 'initrd_at 0x44000000' 'board_args console=ttyAMA0')
+    start_kernel='bootm ${kernel_at} ${initrd_at}:${filesize} ${fdt_addr}' ;;
+  amd64)
+    boot_loader=qemu-x86/u-boot.rom
+    boot_variables=('state 0x1f00000' 'kernel_at 0x2000000' 'initrd_at 0x6000000'
+      'board_args console=ttyS0 mitigations=off nokaslr swiotlb=noforce no_timer_check')
+    start_kernel='zboot ${kernel_at} 0 ${initrd_at} ${filesize}' ;;
+esac
+
 obtain_rauc() {
   tools/debian_unpack.sh trixie "$arch" "$userland-rauc" rauc libubootenv-tool 'u-boot-qemu!'
   tools/boot/host_rauc.sh --obtain
@@ -18,6 +31,7 @@ obtain_rauc() {
 add_rauc() {
   add_programs "$userland-rauc"/usr/bin/{rauc,dbus-daemon,fw_printenv,fw_setenv}
   copy_tree tools/boot/rauc
+  sed -i "s/@BOARD@/$board/" "$root/etc/rauc/system.conf"
   install -m 644 "$certificate" "$root/etc/rauc/keyring.pem"
 }
 
@@ -57,12 +71,13 @@ make_rauc_disk() {
   } | sfdisk --quiet --label dos --no-reread --no-tell-kernel "$work/disk.img"
   printf '%s\n' 'BOOT_ORDER=A B' BOOT_A_LEFT=9 BOOT_B_LEFT=0 | mkenvimage -s 512 -o "$work/environment" -
   dd if="$work/environment" of="$work/disk.img" bs=512 seek=1024 conv=notrunc status=none
-  mkimage -A arm -T script -C none -d tools/boot/select_slot.cmd "$work/boot.scr" > /dev/null
+  printf 'setenv %s\n' "${boot_variables[@]}" "start_kernel '$start_kernel'" | cat - tools/boot/select_slot.cmd > "$work/boot.cmd"
+  mkimage -A arm -T script -C none -d "$work/boot.cmd" "$work/boot.scr" > /dev/null
   make_fat "$work/boot.fat" BOOT "$BOOT_SIZE" "$work/boot.scr"
   make_fat "$work/kernel.fat" KERNEL "$BOOT_SIZE" "$work"/{vmlinuz,initrd}
   write_at 1 "$work/boot.fat"
   write_at $((first + 1)) "$work/kernel.fat"
   write_at $((first + BOOT_SIZE + 2)) "$work/root.squashfs"
-  cp "$userland-rauc/usr/lib/u-boot/qemu_arm/u-boot.bin" "$out"
+  cp "$userland-rauc/usr/lib/u-boot/$boot_loader" "$out/u-boot.bin"
   make_bundle
 }

@@ -3,7 +3,7 @@
 # No update replaces this script, so it keeps the format that disks of release 0.1.0 have, unlike the Buildroot boards'.
 # BOOT_x_LEFT is 9 for a slot that is marked good, 1 for one that is newly installed, and 0 for one that must not be started.
 # A new slot is set to 0 before it starts, so it is left again unless the system marks it good.
-setenv state 0x42000000
+# It follows the lines of rauc.sh that set the addresses, board_args and start_kernel.
 virtio read ${state} 0x400 1
 env import -c ${state} 0x200 BOOT_ORDER BOOT_A_LEFT BOOT_B_LEFT
 
@@ -22,8 +22,8 @@ for slot in ${BOOT_ORDER}; do
   fi
   if test ${left} != 0; then
     echo "Starting slot ${slot} ${trial}"
-    setenv bootargs console=ttyAMA0 quiet panic=5 cgroup_no_v1=all cryptomgr.notests cma=0 root=/dev/vda${root} rauc.slot=${slot} ${trial}
-    load virtio 0:${kernel} 0x43000000 vmlinuz && load virtio 0:${kernel} 0x44000000 initrd && bootm 0x43000000 0x44000000:${filesize} ${fdt_addr}
+    setenv bootargs ${board_args} quiet panic=5 cgroup_no_v1=all cryptomgr.notests cma=0 root=/dev/vda${root} rauc.slot=${slot} ${trial}
+    load virtio 0:${kernel} ${kernel_at} vmlinuz && load virtio 0:${kernel} ${initrd_at} initrd && run start_kernel
   fi
 done
 echo "No slot can be started"
