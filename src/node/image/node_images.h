@@ -47,6 +47,7 @@ class NodeImages final : PullerHost, ImportHost {
   void tick();  // every few seconds: garbage collection and the import directory
 
   const Images& store() const { return store_; }
+  FetchSettings fetch_settings() const override;
   void mark_used(std::string_view id) { store_.mark_used(id); }
 
   void load(LoadRequest request, ImageTask& task) { load(std::move(request), task, {}); }
@@ -64,7 +65,6 @@ class NodeImages final : PullerHost, ImportHost {
 
  private:
   void load(LoadRequest request, ImageTask& task, std::string import_mark);
-  FetchSettings fetch_settings() const override;
   void on_out_of_space() override { collector_.free_all(); }
   std::vector<std::string>& import_marks() override { return store_.imports(); }
   void import_archive(const std::string& path, const std::string& mark, ImageTask& task) override {

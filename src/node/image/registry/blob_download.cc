@@ -99,7 +99,7 @@ Result<> BlobDownload::receive_record() {
     offset_ += *got;
   }
   record_.resize(kHeaderBytes + length);
-  if (length > 0) TRY(append_record());
+  if (length > 0 && file_ != nullptr) TRY(append_record());
   TRY(std::move(got));
   return offset_ == size_ ? check_end() : Result<>();
 }
@@ -151,6 +151,10 @@ Result<size_t> BlobDownload::receive_once(char* out, size_t bytes) {
 Result<> BlobDownload::request_rest() {
   std::vector<http::Header> headers = {{"Accept-Encoding", "identity"}};
   if (offset_ > 0) headers.push_back({"Range", join({"bytes=", std::to_string(offset_), "-"})});
+  if (blob_.digest.empty()) {
+    RegistrySession& session = *sessions_.front();
+    return begin_response(session, TRY(session.request_foreign(blob_.urls.front(), headers)));
+  }
   std::optional<Error> first;
   for (RegistrySession* session : sessions_) {
     Result<http::ResponseHead> head = session->request("GET", "blobs/" + blob_.digest, headers);

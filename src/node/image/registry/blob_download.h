@@ -22,13 +22,18 @@ namespace coracle::node {
 class BlobDownload final : public ByteSource {
  public:
   // `sessions` are tried in order, then the blob's own URLs. The blob's size is known. Progress
-  // counts from `progress_base`.
+  // counts from `progress_base`. A blob without a digest comes only from its first URL.
   BlobDownload(const ImportContext& context,
                std::vector<RegistrySession*> sessions,
                Descriptor blob,
                uint64_t progress_base);
 
   Result<> open();
+  // Instead of open(), for a reader that keeps the bytes itself and has those before `offset`.
+  void start_at(uint64_t offset) {
+    offset_ = offset;
+    replaying_ = false;
+  }
   Result<size_t> read(char* out, size_t bytes) override;
 
   // Set when the download itself has failed, as opposed to whoever reads it.
