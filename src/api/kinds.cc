@@ -9,6 +9,7 @@
 #include "api/kind.h"
 #include "api/kinds/admissionregistration/admission_policy.h"
 #include "api/kinds/admissionregistration/webhook_configuration.h"
+#include "api/update/update_plan.h"
 #include "base/limits.h"
 
 namespace coracle::api {
@@ -73,6 +74,7 @@ constexpr const Kind* kKinds[] = {
     &kResourceClaimKind,
     &kResourceClaimTemplate,
     &kResourceSlice,
+    &kUpdatePlan,
 };
 
 constexpr const Kind* kTwins[] = {&kHorizontalPodAutoscalerV1, &kEventsEvent};

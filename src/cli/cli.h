@@ -25,6 +25,7 @@ int run_command_line(std::span<const std::string> arguments,
 Result<int> run_kubeconfig(const Arguments& arguments);
 Result<int> run_image(const Arguments& arguments);
 Result<int> run_volume(const Arguments& arguments);
+Result<int> run_update(const Arguments& arguments);
 Result<int> run_status(const Arguments& arguments);
 Result<int> run_check(const Arguments& arguments);
 Result<int> run_network(const Arguments& arguments);

@@ -67,6 +67,8 @@ constexpr Form kVolumeForms[] = {
     {"import", "CLAIM FILE", "replace the files of a claim with those of an archive"},
     {"move", "CLAIM", "move a claim and its Pods to the node that --to names"},
 };
+constexpr Form kUpdateForms[] = {
+    {"status", "[PLAN]", "show the progress of firmware updates", kHasJson}};
 constexpr Form kSupervisorForms[] = {
     {"start", "[ROLE]", "run the daemon in the background, and wait up to 10 s until it is ready"},
     {"stop", "", "stop the daemon and the supervisor; Pods keep running"},
@@ -151,6 +153,8 @@ constexpr Verb kVerbs[] = {
      "`import` and `move` delete the claim's Pods once the new copy is nearly ready. A move "
      "continues without the command; to cancel it, move the claim to its present node.",
      kVolumeCommand | kListingCommand, run_volume},
+    {"update", kUpdateForms, "follow UpdatePlans", "", kApiCommand | kListingCommand | kStatus,
+     run_update},
     {"status", kReportForms, "show the leader, quorum, servers, nodes and Pods",
      "Queries the server on this machine; kubectl is not needed. On another machine, --kubeconfig "
      "shows only the nodes and Pods.",

@@ -48,5 +48,6 @@ extern const Controller kCertificateController;
 extern const Controller kLoadBalancerController;
 extern const Controller kLoadBalancerPoolController;
 extern const Controller kLoadBalancerHolderController;
+extern const Controller kUpdateController;
 
 }  // namespace coracle::controllers

@@ -7,6 +7,7 @@
 #include "api/turn_budget.h"
 #include "base/backoff.h"
 #include "base/bytes.h"
+#include "base/error_reason.h"
 #include "base/log.h"
 #include "base/log_problems.h"
 #include "base/metrics.h"
@@ -407,7 +408,9 @@ void Runner::note_failure(Run& run, size_t call, const Error& error) {
   if (error.code == Code::kConflict || error.code == Code::kNotFound ||
       error.code == Code::kAlreadyExists || is_ending_namespace(error))
     return;
-  if (!failures_.contains(run.task)) {  // once, not at every try
+  // A drain expects to wait for a disruption budget.
+  if (!failures_.contains(run.task) &&
+      !has_reason(error, "DisruptionBudget")) {  // once, not at every try
     log_api_error("controllers: API request failed", error,
                   {kv("controller", run.task.controller->name), kv("key", run.task.key.name)});
   }

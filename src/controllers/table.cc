@@ -51,6 +51,7 @@ constexpr const Controller* kControllers[] = {
     &kLoadBalancerController,
     &kLoadBalancerPoolController,
     &kLoadBalancerHolderController,
+    &kUpdateController,
 };
 
 }  // namespace

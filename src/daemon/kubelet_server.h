@@ -30,6 +30,7 @@ class KubeletServer {
     return {};
   }
 
+  void share_bundles(node::Updater* updater) { updater_ = updater; }  // before share_images()
   // Before serve(). `ca_pem` and `certificate`, which are for calls to other nodes, outlive this.
   void share_images(api::Client& client,
                     node::Agent& agent,
@@ -42,7 +43,8 @@ class KubeletServer {
         agent.images(),
         node_name_,
         ca_pem,
-        certificate}));
+        certificate,
+        updater_}));
   }
   // Likewise.
   void serve_volumes(node::Agent& agent,
@@ -56,6 +58,7 @@ class KubeletServer {
  private:
   Platform& platform_;
   const std::string node_name_;
+  node::Updater* updater_ = nullptr;
   nodeapi::LogSite handler_;
   http::Server http_;
 };

@@ -10,6 +10,10 @@
 #include "node/agent.h"
 #include "proxy/vip/announcer.h"
 
+namespace coracle::node {
+class Updater;
+}
+
 namespace coracle::daemon {
 
 struct NodeClients {
@@ -23,6 +27,7 @@ struct NodeRole {
   bool is_server = false;
   bool is_confirmed = true;  // the state is not only remembered; see node::AgentOptions
   bool has_foreign_server = false;
+  bool is_standalone = false;  // The clients reach no server.
 };
 
 std::optional<Networks> own_pod_range(const api::State& state, std::string_view node_name);
@@ -42,6 +47,7 @@ class LocalNode {
   virtual void on_links_changed() = 0;
   virtual Result<> check_runtime() const = 0;  // fails until a container is known to start
   virtual node::Agent* agent() = 0;            // null before start()
+  virtual node::Updater* updater() { return nullptr; }
   // After start(): the paths to the other nodes, in JSON. With `probes` each is tested again.
   virtual Result<std::string> report_network(bool probes) = 0;
 };

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "config/device_settings.h"
+#include "config/environment.h"
 #include "config/image_settings.h"
 #include "config/node_taints.h"
 #include "config/pod_settings.h"
@@ -17,6 +18,7 @@
 #include "node/device/devices.h"
 #include "node/network/connman.h"
 #include "node/replication/replicated_volumes.h"
+#include "node/update/updater.h"
 #include "port/linux/block_devices.h"
 #include "port/linux/plugin_host.h"
 #include "port/linux/sandbox/sandbox.h"
@@ -131,7 +133,19 @@ Result<> NodeSide::start(const Layout& whole, NodeClients clients, NodeRole role
                       agent_->networked_pods()));
   TRY(agent_->start().with("cannot start the node agent"));
   if (!cri_) runtime_check_ = std::make_unique<RuntimeCheck>(machine_, config_, *agent_);
+  // A foreign server would not protect the order.
+  if (!role.has_foreign_server && !role.is_standalone) start_updater();
   return {};
+}
+
+void NodeSide::start_updater() {
+  updater_ = std::make_unique<node::Updater>(
+      *client_,
+      node::ImagePorts{machine_.clock(), machine_.disk(), machine_.random(), machine_.queues()},
+      port_linux::plugin_host(), agent_->images(),
+      node::UpdateOptions{node_name_, agent_->surroundings().machine.boot_id,
+                          config_.data_dir + "/update", config_.run_dir,
+                          environment_variable("PATH")});
 }
 
 Result<> NodeSide::check_runtime() const {

@@ -34,6 +34,7 @@ class NodeSide final : public LocalNode, node::StaticPods::Listener {
   void on_links_changed() override;
   Result<> check_runtime() const override;
   node::Agent* agent() override { return agent_.get(); }
+  node::Updater* updater() override { return updater_.get(); }
   Result<std::string> report_network(bool probes) override { return network_->report(probes); }
 
  private:
@@ -41,6 +42,7 @@ class NodeSide final : public LocalNode, node::StaticPods::Listener {
   Layout as_served(const Layout& layout) const;
   Result<node::AgentOptions> options(const Layout& layout, NodeRole role) const;
   void start_static_pods(const Layout& layout, api::Client& client);
+  void start_updater();
   void on_static_pod_problem(std::string_view reason, const std::string& message) override;
 
   port_linux::Machine& machine_;
@@ -56,6 +58,7 @@ class NodeSide final : public LocalNode, node::StaticPods::Listener {
   std::unique_ptr<node::Attachments> attachments_;
   std::unique_ptr<node::Agent> agent_;
   std::unique_ptr<RuntimeCheck> runtime_check_;
+  std::unique_ptr<node::Updater> updater_;
 };
 
 }  // namespace coracle::daemon

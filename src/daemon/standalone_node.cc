@@ -112,7 +112,8 @@ void StandaloneNode::on_alarm(port::Timer&) {
 Result<> StandaloneNode::start_node() {
   const Layout layout = TRY(make_layout(config_, machine_.disk(), machine_.links()));
   TRY(node_->set_up_links(layout));
-  return node_->start(layout, {*this, *this, *this, *this}, {false, false});
+  return node_->start(layout, {*this, *this, *this, *this},
+                      {.is_confirmed = false, .is_standalone = true});
 }
 
 }  // namespace coracle::daemon

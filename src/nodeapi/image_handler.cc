@@ -11,6 +11,7 @@
 #include "cluster/status_answer.h"
 #include "node/image/peer/tar_headers.h"
 #include "node/image/string_list.h"
+#include "node/update/updater.h"
 
 namespace coracle::nodeapi {
 namespace {
@@ -43,10 +44,12 @@ ImageHandler::ImageHandler(Context context)
     : context_(std::move(context)),
       job_queue_(context_.ports.queues.create("image-send", port::Priority::kLow)) {
   context_.images.use_peers(*this);
+  if (context_.updater != nullptr) context_.updater->use_peers(this);
 }
 
 ImageHandler::~ImageHandler() {
   context_.client.forget(*this);
+  if (context_.updater != nullptr) context_.updater->use_peers(nullptr);
 }
 
 node::PeerAccess ImageHandler::peer_access() {
@@ -81,6 +84,8 @@ Result<> ImageHandler::authorize(const http::Request& request, http::Response& r
   Question question;
   question.response = &response;
   question.request = request.path.substr(node::kPeerImagesPath.size());
+  if (question.request == node::kBundleRequest || question.request == node::kBundleOfferRequest)
+    return answer_bundle(request, response);
   for (const auto& [name, value] : http::parse_query(request.query)) {
     if (name == "image") question.reference = TRY(api::parse_image_reference(value));
     if (name == "id") question.id = value;
@@ -152,6 +157,34 @@ Result<> ImageHandler::answer(const Question& question) {
   };
   job_queue_->submit(lookups_[question.response],
                      port::make_job(port::IfCancelled::kSkip, find, reply));
+  return {};
+}
+
+Result<> ImageHandler::answer_bundle(const http::Request& request, http::Response& response) {
+  node::SharedBundle bundle;
+  bool is_shared = false;
+  uint64_t offset = 0;
+  for (const auto& [name, value] : http::parse_query(request.query)) {
+    if (name == "image")
+      is_shared = context_.updater != nullptr && context_.updater->share(value, bundle);
+    if (name == "offset") offset = parse_unsigned(value).value_or(0);
+  }
+  if (!is_shared) return fail(Code::kNotFound, "this node does not offer that");
+  auto find = [&disk = context_.ports.disk, shared = std::move(bundle), offset]() mutable {
+    Found found;
+    if (auto content = shared.open(disk, offset)) found.layer = std::move(content);
+    found.offer = std::move(shared.offer);
+    return found;
+  };
+  const bool is_offer = request.path.ends_with(node::kBundleOfferRequest);
+  const auto done = [this, &response, is_offer](Found found) {
+    lookups_.erase(&response);
+    const Result<> sent =
+        send(response, is_offer ? node::kOfferRequest : node::kLayerRequest, std::move(found));
+    if (!sent) cluster::answer_status(response, sent.error());
+  };
+  job_queue_->submit(lookups_[&response],
+                     port::make_job(port::IfCancelled::kSkip, std::move(find), done));
   return {};
 }
 

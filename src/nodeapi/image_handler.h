@@ -16,6 +16,10 @@
 #include "port/host_network.h"
 #include "port/jobs.h"
 
+namespace coracle::node {
+class Updater;
+}
+
 namespace coracle::nodeapi {
 
 class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
@@ -28,6 +32,7 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
     std::string node_name;
     const std::string& ca_pem;  // these two may be renewed in place
     const pki::KeyAndCertificate& certificate;
+    node::Updater* updater = nullptr;  // Its bundle goes to any node that knows the digest.
   };
 
   explicit ImageHandler(Context context);
@@ -55,6 +60,7 @@ class ImageHandler final : public http::Site, node::PeerDirectory, api::Caller {
   void on_answer(uint64_t token, Result<api::ObjectRef> answer) override;
   Result<> authorize(const http::Request& request, http::Response& response);
   Result<> answer(const Question& question);
+  Result<> answer_bundle(const http::Request& request, http::Response& response);
   Result<> send(http::Response& response, std::string_view request, Found found);
 
   const Context context_;

@@ -91,7 +91,8 @@ class Server:
 
     def discover(self):
         # Upstream has no NetworkAttachmentDefinitions. tests/cluster/pods-get-second-interfaces checks the access to them.
-        groups = [each for each in self.root.must("GET", "/apis")["groups"] if each["name"] != "k8s.cni.cncf.io"]
+        # tests/cluster/an-update-plan-updates-a-site does so for UpdatePlans.
+        groups = [each for each in self.root.must("GET", "/apis")["groups"] if each["name"] not in ("k8s.cni.cncf.io", "coracle.io")]
         resources = []
         for prefix in ["/api/v1"] + [f"/apis/{version['groupVersion']}" for group in groups for version in group["versions"]]:
             listed = self.root.must("GET", prefix)["resources"]

@@ -80,6 +80,7 @@ OBJECTS = {
     "HorizontalPodAutoscaler": {"spec": {"scaleTargetRef": SCALED, "maxReplicas": 1}},
     "IPAddress": {"metadata": {"name": "10.99.0.1"}, "spec": {"parentRef": {"resource": "services", "name": "a"}}},
     "ServiceCIDR": {"spec": {"cidrs": ["10.98.0.0/24"]}}, "RuntimeClass": {"handler": "h"},
+    "UpdatePlan": {"spec": {"bundle": {"url": "http://127.0.0.1:1/a", "digest": "sha256:" + "a" * 64}, "paused": True}},
     "FlowSchema": {"spec": {"priorityLevelConfiguration": {"name": "a"}}},
     "PriorityLevelConfiguration": {"spec": {"type": "Limited", "limited": {"limitResponse": {"type": "Reject"}}}},
     "DeviceClass": {"spec": {}}, "ResourceClaim": {"spec": DEVICES}, "ResourceClaimTemplate": {"spec": {"spec": DEVICES}},

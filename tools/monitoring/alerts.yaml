@@ -118,3 +118,12 @@ groups:
     for: 1m
     labels: {severity: critical}
     annotations: {summary: "Writes to the claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} are suspended."}
+  - alert: CoracleUpdateStopped
+    expr: max by (plan) (coracle_update_plan_phase{phase="Stopped"}) == 1
+    labels: {severity: warning}
+    annotations: {summary: "The update {{ $labels.plan }} has stopped; `coracle update status` says why."}
+  - alert: CoracleUpdateWaiting
+    expr: max by (plan) (coracle_update_plan_phase{phase=~"Pending|Waiting"}) == 1
+    for: 1d
+    labels: {severity: info}
+    annotations: {summary: "The update {{ $labels.plan }} has waited for a day; `coracle update status` says why."}

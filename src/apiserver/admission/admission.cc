@@ -4,7 +4,9 @@
 #include <span>
 
 #include "api/cron.h"
+#include "api/kinds/cells.h"
 #include "api/pod/list_limits.h"
+#include "api/update/update_plan.h"
 #include "apiserver/admission/certificate_requests.h"
 #include "apiserver/admission/limit_ranger.h"
 #include "apiserver/admission/network_warnings.h"
@@ -15,6 +17,7 @@
 #include "apiserver/admission/quotas.h"
 #include "apiserver/admission/rbac_admission.h"
 #include "apiserver/admission/record_protection.h"
+#include "apiserver/admission/update_annotations.h"
 #include "apiserver/extension/custom_resources.h"
 #include "apiserver/resources/network_claims.h"
 #include "base/bytes.h"
@@ -95,10 +98,12 @@ Result<> refuse_ephemeral(Parts&, Request& request) {
 
 // apis/batch/validation validateTimeZone. UTC needs no file.
 Result<> check_time_zone(Parts& parts, Request& request) {
-  const json::Node zone = request.object["spec"]["timeZone"];
+  const std::string_view path =
+      request.kind == &api::kCronJob ? "spec.timeZone" : "spec.window.timeZone";
+  const json::Node zone = api::at_path(request.object, path);
   const std::string_view name = zone.string();
   const bool well_formed = !name.empty() && name.find('.') == std::string_view::npos;
-  if (parts.disk == nullptr || !well_formed || json::equal(zone, request.old["spec"]["timeZone"]))
+  if (parts.disk == nullptr || !well_formed || json::equal(zone, api::at_path(request.old, path)))
     return {};
   const auto has = [&parts](std::string_view each) {
     const Result<std::string> file = parts.disk->read_file(join({kZoneFolder, each}));
@@ -109,8 +114,8 @@ Result<> check_time_zone(Parts& parts, Request& request) {
       has("UTC") ? ""
                  : ": the server has no time zone database in /usr/share/zoneinfo; install tzdata";
   api::Errors errors;
-  errors.invalid("spec.timeZone", zone, join({"unknown time zone ", name, hint}));
-  return errors.to_error("CronJob.batch", request.name);
+  errors.invalid(path, zone, join({"unknown time zone ", name, hint}));
+  return errors.to_error(api::group_kind(*request.kind), request.name);
 }
 
 // Deleting its Node does not end the membership of a server: one that runs registers it again.
@@ -147,9 +152,11 @@ constexpr AdmissionRule kRules[] = {
     {"DefaultIngressClass", &api::kIngress, true, false, admit_ingress_class},
     {"NodeRestriction", nullptr, true, true, admit_node_write},
     {"NodeEncryption", &api::kNode, true, true, admit_node_encryption},
+    {"UpdateAnnotations", &api::kNode, true, true, admit_update_annotations},
     {"CustomResource", nullptr, true, true, admit_custom},
     {"CustomResourceDefinition", &api::kCustomResourceDefinition, true, true, admit_definition},
     {"TimeZone", &api::kCronJob, true, true, check_time_zone},
+    {"TimeZone", &api::kUpdatePlan, true, true, check_time_zone},
     {"Certificates", &api::kCertificateSigningRequest, true, true, admit_certificate_request},
     {"RoleEscalation", &api::kRole, true, true, admit_role},
     {"RoleEscalation", &api::kClusterRole, true, true, admit_role},

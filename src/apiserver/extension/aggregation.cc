@@ -44,7 +44,8 @@ constexpr Priority kPriorities[] = {{"", 18000},
                                     {"node.k8s.io", 16300},
                                     {"discovery.k8s.io", 16200},
                                     {"resource.k8s.io", 16200},
-                                    {"flowcontrol.apiserver.k8s.io", 16100}};
+                                    {"flowcontrol.apiserver.k8s.io", 16100},
+                                    {"coracle.io", 16000}};
 
 std::vector<http::Header> identity_of(const User& user) {
   std::vector<http::Header> headers = {{"x-remote-user", user.name}};

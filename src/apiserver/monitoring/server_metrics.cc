@@ -5,6 +5,8 @@
 
 #include "api/monitoring/certificate_metrics.h"
 #include "api/monitoring/process_metrics.h"
+#include "api/skim.h"
+#include "api/update/update_plan.h"
 #include "apiserver/meter.h"
 #include "apiserver/rest/watch.h"
 #include "apiserver/server.h"
@@ -77,6 +79,14 @@ void write_raft_metrics(const store::Membership& membership, metrics::Text& out)
     out.sample(metrics::labels({{"name", name}}), standing.leading);
 }
 
+void write_update_metrics(const api::State& state, metrics::Text& out) {
+  out.family("coracle_update_plan_phase", metrics::Type::kGauge, "1 for an UpdatePlan's phase.");
+  api::for_each(state, api::kUpdatePlan, {}, [&](const api::ObjectRef& plan) {
+    const std::string_view phase = api::skim(plan->text(), {"status", "phase"});
+    out.sample(metrics::labels({{"phase", phase}, {"plan", plan->name()}}), 1);
+  });
+}
+
 }  // namespace
 
 std::string server_metrics(Parts& parts) {
@@ -87,6 +97,7 @@ std::string server_metrics(Parts& parts) {
   api::write_certificate_metrics(out);
   write_store_metrics(parts.store, out);
   write_raft_metrics(parts.store.membership(), out);
+  write_update_metrics(parts.store, out);
   metrics::Family::write_all(metrics::Endpoint::kServer, out);
   parts.budget.write_metrics(out);
   return parts.meter.text(parts.budget) + out.take();

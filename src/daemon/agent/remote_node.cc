@@ -121,6 +121,7 @@ Result<> RemoteNode::start(const Networks& pods) {
   TRY(node_->start(
       state_.layout, {client_, client_, connection_.policy_peers(), connection_},
       {.is_confirmed = client_.complete(), .has_foreign_server = connection_.is_foreign()}));
+  kubelet_.share_bundles(node_->updater());
   connection_.on_node_started(*agent());
   kubelet_.serve(*agent());
   LOG(kInfo, "daemon: node started", kv("pods", pods.text()),

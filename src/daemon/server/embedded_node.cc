@@ -51,6 +51,7 @@ Result<> EmbeddedNode::start() {
   node::Agent& agent = *node_->agent();
   confirmation_.tell(agent);
   control_plane_.use_local_node(agent);
+  kubelet_.share_bundles(node_->updater());
   if (!state_.options().disable_image_sharing)
     kubelet_.share_images(node_client_, agent, state_.identity.ca_bundle,
                           state_.identity.kubelet_client);

@@ -265,3 +265,19 @@ tests:
     exp_alerts:
     - exp_labels: {namespace: d, persistentvolumeclaim: db, severity: critical}
       exp_annotations: {summary: "Writes to the claim d/db are suspended."}
+- interval: 1m
+  input_series:
+  - {series: 'coracle_update_plan_phase{plan="a",phase="Stopped"}', values: 1x10}
+  - {series: 'coracle_update_plan_phase{plan="b",phase="Waiting"}', values: 1x1500}
+  alert_rule_test:
+  - {eval_time: 23h, alertname: CoracleUpdateWaiting}
+  - eval_time: 5m
+    alertname: CoracleUpdateStopped
+    exp_alerts:
+    - exp_labels: {plan: a, severity: warning}
+      exp_annotations: {summary: "The update a has stopped; `coracle update status` says why."}
+  - eval_time: 25h
+    alertname: CoracleUpdateWaiting
+    exp_alerts:
+    - exp_labels: {plan: b, severity: info}
+      exp_annotations: {summary: "The update b has waited for a day; `coracle update status` says why."}

@@ -79,6 +79,7 @@ def check_rules_name_our_metrics() -> None:
     # These need other servers, a failing controller, a block device and a logged problem.
     absent = {"coracle_raft_member_active", "workqueue_retries_total", "coracle_data_disk_written_bytes_total", "coracle_problems_total"}
     absent |= {"coracle_replica_in_sync", "coracle_replica_suspended"}  # tests/replication has DRBD
+    absent.add("coracle_update_plan_phase")  # tests/cluster has an UpdatePlan
     served = set(re.findall(r"^\w+", (FOLDER / "server").read_text() + (FOLDER / "metrics").read_text(), re.MULTILINE))
     expressions = "\n".join(re.findall("expr: (.*)", Path(sys.argv[4]).read_text()))
     named = set(re.findall(r"\b[a-z]+_\w+\b(?!\()", expressions))

@@ -44,6 +44,7 @@ constexpr GroupVersion kServed[] = {
     {"batch", "v1"},
     {"certificates.k8s.io", "v1"},
     {"coordination.k8s.io", "v1"},
+    {"coracle.io", "v1"},
     {"discovery.k8s.io", "v1"},
     {"events.k8s.io", "v1"},
     {"flowcontrol.apiserver.k8s.io", "v1"},
@@ -57,6 +58,10 @@ constexpr GroupVersion kServed[] = {
     {"storage.k8s.io", "v1"},
 };
 
+bool is_upstream_group(std::string_view group) {
+  return group != "metrics.k8s.io" && group != "coracle.io";
+}
+
 std::string path_of(GroupVersion gv) {
   return gv.group.empty() ? join({"api/", gv.version}) : join({"apis/", gv.group, "/", gv.version});
 }
@@ -69,7 +74,7 @@ std::string file_of(GroupVersion gv) {
 TEST(Discovery, ListsResourcesAsUpstream) {
   Documents documents;
   for (GroupVersion gv : kServed) {
-    if (gv.group == "metrics.k8s.io") continue;
+    if (!is_upstream_group(gv.group)) continue;
     const auto text = read_oracle(file_of(gv));
     if (!text) GTEST_SKIP() << "skipped: no oracle";
     json::Tree theirs;
@@ -117,7 +122,7 @@ TEST(Discovery, AggregatesAsUpstream) {
       ++versions;
       const json::Node theirs_of = find(their_versions, "version", version["version"].string());
       EXPECT_EQ(version["freshness"].string(), "Current");
-      if (name == "metrics.k8s.io") continue;
+      if (!is_upstream_group(name)) continue;
       for (json::Node resource : version["resources"]) {
         const json::Node twin =
             find(theirs_of["resources"], "resource", resource["resource"].string());
@@ -154,7 +159,7 @@ TEST(Discovery, ListsGroupsAsUpstream) {
   }
   EXPECT_TRUE(std::equal(listed.begin(), listed.end(), std::begin(kServed), std::end(kServed)));
   for (json::Node group : ours.root()["groups"]) {
-    if (group["name"].string() == "metrics.k8s.io") continue;
+    if (!is_upstream_group(group["name"].string())) continue;
     const auto text = read_oracle(join({"discovery/apis__", group["name"].string(), ".json"}));
     if (!text) GTEST_SKIP() << "skipped: no oracle";
     json::Tree theirs;

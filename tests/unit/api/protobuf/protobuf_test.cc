@@ -50,6 +50,7 @@ TEST(Protobuf, DecodesUpstreamsVectorsToTheirJson) {
   for (const Kind* kind : all_kinds()) {
     if (kind == &kCustomResourceDefinition) continue;  // JSON only: upstream has no vector of it
     if (kind == &kAPIService) continue;                // nor of the aggregator's
+    if (kind->group == "coracle.io") continue;
     expect_twin(kind->group, kind->version, kind->name, *kind->message);
   }
   for (const Kind* kind : twin_kinds())

@@ -202,8 +202,9 @@ TEST(Schema, IsUpstreamsForEveryServedKind) {
   const auto document = tree.parse(*text);
   ASSERT_TRUE(document) << document.error().message;
   std::set<const Message*> messages;
-  for (const Kind* kind : all_kinds())
-    reach(*kind->message, messages);
+  for (const Kind* kind : all_kinds()) {
+    if (kind->group != "coracle.io") reach(*kind->message, messages);
+  }
   for (const Kind* kind : twin_kinds())
     reach(*kind->message, messages);
   for (const Body& body : all_bodies())

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// The node's side of an update: from the order and the stored report, it takes one step on the
+// device and gives the next report. The caller stores that before it calls again.
+#pragma once
+
+#include <string>
+
+#include "api/update/node_update.h"
+
+namespace coracle::node {
+
+struct BootSlots {
+  std::string booted;
+  std::string primary;   // that the next boot starts; empty: not known
+  bool is_good = false;  // of the booted one
+};
+
+enum class DeviceAction : uint8_t {
+  kDownload,  // kInvalid: another attempt would fail too
+  kRemoveBundles,
+  kInstall,
+  kDeactivate,  // the slot that is not booted
+  kLock,
+  kUnlock,
+  kReboot,
+  kCheckHealth,
+};
+
+// All calls block.
+class UpdateDevice {
+ public:
+  virtual Result<BootSlots> read_slots() = 0;
+  virtual Result<> perform(DeviceAction action) = 0;
+  virtual std::string read_trial_log() = 0;  // what the firmware says about a roll-back
+
+ protected:
+  ~UpdateDevice() = default;
+};
+
+struct UpdateProgress {
+  api::UpdateReport report;
+  std::string boot_id;
+  // RAUC's service may still be busy with the installation of a daemon that was restarted.
+  int install_retries = 0;
+};
+
+// What the caller does if the state has stayed the same.
+enum class UpdateWait : uint8_t { kForOrder, kRetrySoon, kRetryLater };
+
+UpdateWait take_update_step(const api::UpdateOrder& order,
+                            UpdateProgress& progress,
+                            UpdateDevice& device);
+
+}  // namespace coracle::node
