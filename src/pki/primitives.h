@@ -25,6 +25,11 @@ int sign_sha256(mbedtls_pk_context& key,
                 std::span<unsigned char> out,
                 size_t& length,
                 port::Random& random);
+// With MGF1 of the same hash, and a salt of any length.
+int verify_rsa_pss(mbedtls_pk_context& key,
+                   mbedtls_md_type_t hash,
+                   std::span<const unsigned char> digest,
+                   std::string_view signature);
 // ECDH of two P-256 keys.
 int agree_on_secret(const mbedtls_pk_context& own,
                     const mbedtls_pk_context& other,

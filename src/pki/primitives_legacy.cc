@@ -71,6 +71,15 @@ int sign_sha256(mbedtls_pk_context& key,
 #endif
 }
 
+int verify_rsa_pss(mbedtls_pk_context& key,
+                   mbedtls_md_type_t hash,
+                   std::span<const unsigned char> digest,
+                   std::string_view signature) {
+  const mbedtls_pk_rsassa_pss_options options{hash, MBEDTLS_RSA_SALT_LEN_ANY};
+  return mbedtls_pk_verify_ext(MBEDTLS_PK_RSASSA_PSS, &options, &key, hash, digest.data(),
+                               digest.size(), raw(signature), signature.size());
+}
+
 int agree_on_secret(const mbedtls_pk_context& own,
                     const mbedtls_pk_context& other,
                     std::span<unsigned char, 32> secret,

@@ -90,6 +90,14 @@ int sign_sha256(mbedtls_pk_context& key,
                          out.size(), &length);
 }
 
+int verify_rsa_pss(mbedtls_pk_context& key,
+                   mbedtls_md_type_t hash,
+                   std::span<const unsigned char> digest,
+                   std::string_view signature) {
+  return mbedtls_pk_verify_ext(MBEDTLS_PK_SIGALG_RSA_PSS, &key, hash, digest.data(), digest.size(),
+                               raw(signature), signature.size());
+}
+
 int agree_on_secret(const mbedtls_pk_context& own,
                     const mbedtls_pk_context& other,
                     std::span<unsigned char, 32> secret,
