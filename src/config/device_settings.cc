@@ -15,6 +15,12 @@ Result<node::DeviceOptions> device_options(const Config& config) {
     node::DevicePattern pattern = TRY(node::parse_device_pattern(option));
     options.patterns.push_back(std::move(pattern));
   }
+  for (const std::string& each : config.cdi_spec_dir) {
+    if (!each.starts_with('/'))
+      return fail(Code::kBadRequest,
+                  join({"cdi-spec-dir: \"", each, "\" is not an absolute path"}));
+  }
+  if (!config.cdi_spec_dir.empty()) options.cdi_directories = config.cdi_spec_dir;
   std::string_view directory = config.device_plugin_dir;
   if (directory == "none") return options;
   // The kubelet's path exists once on a machine, and a daemon with another cgroup is not alone.

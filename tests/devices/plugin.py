@@ -3,7 +3,7 @@
 """A device plugin on Debian's gRPC and protobuf libraries: plugin.py DIRECTORY RESOURCE DEVICES [VERSION [ENDPOINT]]
 
 The file DEVICES has a line "ID HEALTH PATH" for each device, and is followed. Allocate fails while DEVICES.fail exists, and answers
-with a CDI device while DEVICES.cdi does. The plugin prefers the last IDs, prints each call, and registers again when its socket is
+with CDI devices while DEVICES.cdi does. The plugin prefers the last IDs, prints each call, and registers again when its socket is
 removed, as generic-device-plugin does."""
 import concurrent.futures
 import os
@@ -66,7 +66,9 @@ def allocate(request: Any, context: Any) -> Any:
     if os.path.exists(DEVICES + ".fail"):
         context.abort(grpc.StatusCode.INTERNAL, "the firmware is not loaded")
     if os.path.exists(DEVICES + ".cdi"):
-        return TYPES["Responses"](containers=[{"cdi_devices": [{"name": "example.com/camera=0"}]}])
+        return TYPES["Responses"](containers=[{
+            "cdi_devices": [{"name": "example.com/camera=0"}],
+            "annotations": [{"key": "cdi.k8s.io/camera", "value": "example.com/camera=0,example.com/lens=wide"}]}])
     return TYPES["Responses"](containers=[{
         "envs": [{"key": "CAMERAS", "value": ",".join(ids)}],
         "mounts": [{"container_path": "/etc/cameras", "host_path": DEVICES, "read_only": True}],

@@ -22,6 +22,10 @@ fetch_tools_of_cases() {
   ! cases_need 'prom\(tool\|etheus\)' || "$TOP/tools/prometheus.sh" || echo "Prometheus is missing" >&2
   ! cases_need traefik || "$TOP/tools/traefik.sh" || echo "Traefik is missing" >&2
   ! cases_need weed || "$TOP/tools/seaweedfs.sh" || echo "SeaweedFS is missing" >&2
+  ! cases_need cosign || "$TOP/tools/cosign.sh" || echo "cosign is missing" >&2
+  ! cases_need oidc-provider || "$TOP/tools/oidc_provider.sh" || echo "oidc-provider is missing" >&2
+  ! cases_need trixie-containerd || "$TOP/tools/debian_unpack.sh" trixie "$(dpkg --print-architecture)" "$TOP/build/containerd-13" 'containerd!' ||
+    echo "Debian 13's containerd is missing" >&2
   ! cases_need containerd || "$TOP/tools/image_tools.sh" peers cni || echo "containerd is missing" >&2
   ! cases_need cni-plugins || "$TOP/tools/image_tools.sh" cni || echo "the CNI plugins are missing" >&2
   ! cases_need wireguard || "$TOP/tools/image_tools.sh" wireguard || echo "WireGuard's tools are missing" >&2
@@ -47,6 +51,7 @@ begin_suite() {
     prepare_suite
     enter_world "${RUNNER[@]}"
   fi
+  PATH=$TOP/build/cosign/bin:$PATH
   PATH=$TOP/build/prometheus/usr/bin:$TOP/build/traefik/bin:$TOP/build/seaweedfs/bin:$TOP/build/image-tools/bin:$PATH  # The machine may have other versions.
   find_helm
   enter_world "test-${WORK_NAME:-$1}"

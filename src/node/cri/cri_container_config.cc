@@ -174,6 +174,9 @@ void CriContainerConfig::add_devices() {
                         .text(cri::Device::kHostPath, node.host_path)
                         .text(cri::Device::kPermissions, node.permissions));
   }
+  for (const std::string& name : devices_.cdi.names)
+    config_.message(cri::ContainerConfig::kCdiDevices,
+                    grpc::Writer().text(cri::CdiDevice::kName, name));
   for (const auto& [key, value] : devices_.annotations)
     config_.entry(cri::ContainerConfig::kAnnotations, key, value);
 }
@@ -268,6 +271,9 @@ Result<std::string> CriContainerConfig::target_id() const {
 }  // namespace
 
 Result<PreparedContainer> PendingCriContainer::prepare(const ContainerConfig& config) {
+  if (ignores_cdi_ && !config.facts.devices.cdi.names.empty())
+    return fail(Code::kBadRequest,
+                "CDI devices need containerd 1.7 or later with enable_cdi = true");
   request_ = TRY(CriContainerConfig(config, sub_path_directory_).prepare());
   return PreparedContainer{};
 }

@@ -25,9 +25,10 @@ struct CriContainerRequest {
 
 class PendingCriContainer final : public PendingContainer {
  public:
-  PendingCriContainer(int64_t daemon_pid, std::string sub_path_directory)
+  PendingCriContainer(int64_t daemon_pid, std::string sub_path_directory, bool ignores_cdi)
       : daemon_pid_(daemon_pid),
-        sub_path_directory_(std::move(sub_path_directory)) {}
+        sub_path_directory_(std::move(sub_path_directory)),
+        ignores_cdi_(ignores_cdi) {}
 
   int64_t volume_pid() const override { return daemon_pid_; }
   Result<PreparedContainer> prepare(const ContainerConfig& config) override;
@@ -36,6 +37,7 @@ class PendingCriContainer final : public PendingContainer {
  private:
   const int64_t daemon_pid_;
   const std::string sub_path_directory_;
+  const bool ignores_cdi_;
   CriContainerRequest request_;
 };
 

@@ -52,8 +52,8 @@ std::string CriSandbox::sub_paths(const std::string& id) const {
 // --- Requests of the Pod
 
 std::unique_ptr<PendingContainer> CriSandbox::new_container() const {
-  return std::make_unique<PendingCriContainer>(runtime_.ports().host.own_pid(),
-                                               runtime_.sub_path_directory(uid_));
+  return std::make_unique<PendingCriContainer>(
+      runtime_.ports().host.own_pid(), runtime_.sub_path_directory(uid_), runtime_.ignores_cdi());
 }
 
 void CriSandbox::start(PendingContainer& pending) {

@@ -118,8 +118,12 @@ struct ContainerConfig {
     kStdin = 12,
     kStdinOnce = 13,
     kTty = 14,
-    kLinux = 15
+    kLinux = 15,
+    kCdiDevices = 17
   };
+};
+struct CdiDevice {
+  enum : uint8_t { kName = 1 };
 };
 struct ContainerMetadata {
   enum : uint8_t { kName = 1, kAttempt = 2 };

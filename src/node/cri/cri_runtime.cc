@@ -202,6 +202,7 @@ void CriRuntime::prepare_runtime(grpc::Message status) {
   json::Tree tree;
   const Result<json::Node> parsed = tree.parse(status.lookup(cri::StatusResponse::kInfo, "config"));
   const json::Node config = parsed ? *parsed : json::Node();
+  ignores_cdi_ = !config["enableCDI"].boolean(!version_.starts_with("containerd://1."));
   images_->keep(config["sandboxImage"].string());
   const json::Node handlers = config["containerd"];
   if (handlers["runtimes"][handlers["defaultRuntimeName"].string()]["options"]["SystemdCgroup"]

@@ -24,6 +24,7 @@ class CriRuntime final : public Runtime, grpc::ChannelListener, port::Alarm {
   void serve_node(CriImages& images, NetworkedPods& node);
 
   std::string version() const override { return version_; }
+  bool ignores_cdi() const { return ignores_cdi_; }  // It would start without the devices.
   std::string problem() const override { return problem_; }
   bool is_connected() const override { return is_connected_; }
   std::optional<int> live_containers_max() const override { return std::nullopt; }
@@ -80,6 +81,7 @@ class CriRuntime final : public Runtime, grpc::ChannelListener, port::Alarm {
   std::string problem_;
   bool is_connected_ = false;
   bool has_groups_policy_ = false;
+  bool ignores_cdi_ = false;
 };
 
 }  // namespace coracle::node

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "base/bytes.h"
+#include "node/device/cdi.h"
 #include "node/device/devices.h"
 
 namespace coracle::node {
@@ -25,6 +27,53 @@ void add_device_mounts(const ContainerDevices& devices, std::vector<BindMount>& 
     if (std::ranges::count(mounts, mount.container_path, &BindMount::target) == 0)
       mounts.push_back({mount.host_path, mount.container_path, mount.read_only});
   }
+  for (const ContainerDevices::Mount& mount : devices.cdi.mounts) {
+    BindMount bind{mount.host_path, mount.container_path};
+    bind.cdi_type = mount.type;
+    bind.restrictions = join({mount.type == "bind" ? "bind," : "", mount.options});
+    for (const std::string_view option : split(mount.options, ',')) {
+      if (option == "rslave" || option == "rshared") bind.propagation = option;
+    }
+    std::erase_if(mounts, [&](const BindMount& other) { return other.target == bind.target; });
+    mounts.push_back(std::move(bind));
+  }
+}
+
+Result<> add_cdi_devices(port::Disk& disk, ContainerDevices& devices, ProcessUser& user) {
+  devices.cdi.uid = user.uid;
+  devices.cdi.gid = user.gid;
+  TRY(resolve_cdi_devices(disk, devices));
+  for (const uint32_t group : devices.cdi.groups) {
+    const auto at = std::ranges::lower_bound(user.groups, group);
+    if (group != user.gid && (at == user.groups.end() || *at != group))
+      user.groups.insert(at, group);
+  }
+  return {};
+}
+
+void add_cdi_environment(const ContainerDevices& devices, std::vector<std::string>& environment) {
+  for (const std::string& line : devices.cdi.environment) {
+    const std::string name = line.substr(0, line.find('=') + 1);
+    std::erase_if(environment, [&](const std::string& other) { return other.starts_with(name); });
+    environment.push_back(line);
+  }
+}
+
+std::string oci_hooks(const ContainerDevices& devices) {
+  std::string text;
+  if (devices.cdi.hooks.empty()) return text;
+  json::Writer out(text);
+  out.begin_object();
+  for (const std::string_view stage : split(kOciHookStages, ' ')) {
+    out.key(stage);
+    out.begin_array();
+    for (const auto& [its_stage, hook] : devices.cdi.hooks) {
+      if (its_stage == stage) out.raw(hook);
+    }
+    out.end_array();
+  }
+  out.end_object();
+  return text;
 }
 
 std::vector<Device> device_files(const ContainerDevices& devices,

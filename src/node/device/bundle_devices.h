@@ -28,6 +28,10 @@ std::vector<Device> device_files(const ContainerDevices& devices,
                                  port::Disk& disk,
                                  json::Node container,
                                  const ProcessUser& user);
+// Resolves the CDI devices, and gives the user their groups. It blocks.
+Result<> add_cdi_devices(port::Disk& disk, ContainerDevices& devices, ProcessUser& user);
+void add_cdi_environment(const ContainerDevices& devices, std::vector<std::string>& environment);
+std::string oci_hooks(const ContainerDevices& devices);  // in JSON; empty if there are none
 // Items of linux.resources.devices.
 void write_device_rules(const std::vector<Device>& files, json::Writer& out);
 

@@ -16,6 +16,7 @@ struct DeviceOptions {
   std::vector<DevicePattern> patterns;
   std::string plugin_directory;   // empty: no plugins
   bool listens_at_start = false;  // otherwise from the first Pod that mounts that directory
+  std::vector<std::string> cdi_directories = {"/etc/cdi", "/var/run/cdi"};
 };
 
 }  // namespace coracle::node

@@ -6,7 +6,9 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "node/device/cdi.h"
 #include "node/device/plugin_fields.h"
+#include "node/image/string_list.h"
 
 namespace coracle::node {
 namespace {
@@ -14,6 +16,7 @@ namespace {
 constexpr Duration kPluginConnectWithin = seconds(10);  // it may register before it listens
 constexpr Duration kPluginConnectAgain = milliseconds(250);
 constexpr size_t kPluginMessageBytesMax = size_t{4} << 20;  // as gRPC's default
+constexpr size_t kCdiDevicesMax = 256;
 constexpr int kDeviceDirectoryDepthMax = 4;
 
 // An ID is stored as JSON, which must give it back unchanged.
@@ -51,6 +54,15 @@ void add_device_nodes(port::Disk& disk,
 
 Error invalid_response(std::initializer_list<std::string_view> why) {
   return fail(Code::kBadRequest, join(why));
+}
+
+Result<> add_cdi_name(std::string_view name, ContainerDevices& out) {
+  if (!is_cdi_device_name(name))
+    return invalid_response(
+        {"invalid CDI device \"", name.substr(0, 256), "\": expected VENDOR/CLASS=NAME"});
+  add_once(out.cdi.names, name);
+  if (out.cdi.names.size() <= kCdiDevicesMax) return {};
+  return invalid_response({"the limit is 256 CDI devices for a container"});
 }
 
 Result<> add_device_spec(port::Disk& disk, grpc::Message spec, ContainerDevices& out) {
@@ -138,13 +150,16 @@ void DevicePlugin::on_stream_end(const grpc::Status& status) {
 }
 
 Result<> add_plugin_response(port::Disk& disk, grpc::Message response, ContainerDevices& out) {
-  bool uses_cdi = response.has(plugin_api::ContainerAllocateResponse::kCdiDevices);
+  for (const grpc::Message& device :
+       response.messages(plugin_api::ContainerAllocateResponse::kCdiDevices))
+    TRY(add_cdi_name(device.text(plugin_api::CdiDevice::kName), out));
   for (const auto& [key, value] :
        response.entries(plugin_api::ContainerAllocateResponse::kAnnotations)) {
-    uses_cdi = uses_cdi || key.starts_with("cdi.k8s.io/");
     out.annotations.emplace_back(key, value);
+    if (!key.starts_with("cdi.k8s.io/")) continue;
+    for (const std::string_view name : split(value, ','))
+      TRY(add_cdi_name(name, out));
   }
-  if (uses_cdi) return invalid_response({"CDI devices are not supported by Coracle"});
   for (const auto& [name, value] : response.entries(plugin_api::ContainerAllocateResponse::kEnvs)) {
     if (name.empty() || name.find('=') != name.npos)
       return invalid_response({"invalid name of an environment variable: \"", name, "\""});

@@ -60,7 +60,7 @@ class DevicePlugin final : grpc::StreamListener, port::Alarm {
   bool has_preferences_ = false;
 };
 
-// Adds a ContainerAllocateResponse. It fails if a device file is missing, and for CDI devices.
+// Adds a ContainerAllocateResponse. It fails if a device file is missing.
 Result<> add_plugin_response(port::Disk& disk, grpc::Message response, ContainerDevices& out);
 
 }  // namespace coracle::node

@@ -47,6 +47,7 @@ Result<bool> Devices::add_plugin(const Request& request, const std::string& id) 
   if (plugin == nullptr && allocation->needs_pre_start) return no_plugin();
   Result<> added =
       add_plugin_response(ports_.disk, grpc::Message(*allocation->response), prepared_);
+  if (!prepared_.cdi.names.empty()) prepared_.cdi.directories = options_.cdi_directories;
   if (added) return true;
   allocation->response.reset();  // the next attempt asks again
   fail_call(request, added.error().message);

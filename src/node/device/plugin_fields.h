@@ -33,6 +33,9 @@ struct PreferredAllocationRequest {
 struct ContainerAllocateResponse {
   enum : uint8_t { kEnvs = 1, kMounts = 2, kDevices = 3, kAnnotations = 4, kCdiDevices = 5 };
 };
+struct CdiDevice {
+  enum : uint8_t { kName = 1 };
+};
 struct Mount {
   enum : uint8_t { kContainerPath = 1, kHostPath = 2, kReadOnly = 3 };
 };

@@ -93,6 +93,10 @@ std::string Config::write() {
   out_.member("readonly", confinement_.read_only_root);
   out_.end_object();
   mounts();
+  if (!b_.hooks.empty()) {
+    out_.key("hooks");
+    out_.raw(b_.hooks);
+  }
   linux_part();
   out_.end_object();
   return std::move(text_);
@@ -188,10 +192,11 @@ void Config::mounts() {
     if (is_pod_file && bind.target == "/dev/shm" && !b_.pod["spec"]["hostIPC"].boolean())
       options.insert(options.end(), {"nosuid", "nodev", "noexec"});
     if (bind.recursive_read_only) options.emplace_back("rro");
+    if (!bind.cdi_type.empty()) options.clear();
     for (const std::string_view flag : split(bind.restrictions, ',')) {
       if (!flag.empty()) options.emplace_back(flag);
     }
-    mount(bind.target, "bind", bind.source, options);
+    mount(bind.target, bind.cdi_type.empty() ? "bind" : bind.cdi_type, bind.source, options);
   }
   out_.end_array();
 }

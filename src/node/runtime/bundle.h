@@ -37,6 +37,7 @@ struct Bundle {
   std::string app_armor = {};  // the name of a loaded profile
   std::string root = "rootfs";
   uint32_t first_host_id = 0;  // of the Pod's user namespace; 0: it has none
+  std::string hooks = {};      // in JSON
 };
 
 std::string oci_config(const Bundle& bundle);

@@ -91,7 +91,7 @@ class Starter {
   const std::string layer_;
   const std::string directory_;  // the name of the bundle
   std::string bundle_;           // in the run directory
-  const ContainerDevices& devices_ = c_.facts.devices;
+  ContainerDevices devices_ = c_.facts.devices;
   LayerStack root_;
   std::vector<port::SandboxMount> pins_;  // what the sandbox mounts for the container, in order
   bool recursive_read_only_ = false;
@@ -102,7 +102,8 @@ Result<PreparedBundle> Starter::run() {
   port::Disk& disk = files_.disk;
   root_ = TRY(open_image(c_.image));
   const AccountFiles accounts = read_accounts(root_);
-  const ProcessUser user = TRY(process_user(c_.pod, container, c_.image, accounts));
+  ProcessUser user = TRY(process_user(c_.pod, container, c_.image, accounts));
+  TRY(add_cdi_devices(disk, devices_, user));
   if (port::Runtime* runtime = shim_.crun.get()) {
     const port::RuntimeFeatures features = TRY(runtime->features());
     TRY(check_isolation(features, c_.pod, container, user));
@@ -229,7 +230,7 @@ Result<std::vector<BindMount>> Starter::binds() {
   TRY(add_image_volumes(all));
   TRY(check_recursive_read_only(all));
   for (BindMount& bind : all) {
-    if (first_host_id_ > 0)
+    if (first_host_id_ > 0 && (bind.cdi_type.empty() || bind.cdi_type == "bind"))
       bind.source =
           stage(bind.source, bind.is_mapped ? IdMapping::kAlreadyApplied : IdMapping::kApply);
   }
@@ -322,6 +323,7 @@ Result<> Starter::write_bundle(const std::string& directory, const ProcessUser& 
   if (arguments.empty())
     return fail(Code::kBadRequest, "no command specified in the image or the container");
   std::vector<std::string> environment = process_environment(c_.image, c_.variables);
+  add_cdi_environment(devices_, environment);
   const auto add_default = [&](const std::string& name, const std::string& value) {
     const bool known = std::ranges::any_of(
         environment, [&](const std::string& line) { return line.starts_with(name + "="); });
@@ -353,7 +355,8 @@ Result<> Starter::write_bundle(const std::string& directory, const ProcessUser& 
                       .root = first_host_id_ > 0
                                   ? stage(directory + "/rootfs", IdMapping::kAlreadyApplied)
                                   : "rootfs",
-                      .first_host_id = first_host_id_};
+                      .first_host_id = first_host_id_,
+                      .hooks = oci_hooks(devices_)};
   const std::string config = oci_config(bundle);
   TRY(charge_container_config(files_.disk, directories().run, c_.record.ns, c_.container.name(),
                               config.size()));

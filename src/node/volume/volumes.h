@@ -101,6 +101,8 @@ struct BindMount {
   bool is_mapped = false;  // its owners are already those of the Pod's user namespace
   // Some of nosuid, nodev and noexec, comma-separated. crun clears those that a bind does not name.
   std::string restrictions = {};
+  std::string cdi_type =
+      {};  // If set, the mount has this type, and `restrictions` are all its options.
 };
 // A container's volumeMounts. The error is the message of CreateContainerConfigError.
 Result<std::vector<BindMount>> container_volumes(const VolumeContext& context,

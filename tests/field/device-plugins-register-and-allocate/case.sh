@@ -86,7 +86,7 @@ touch "$list.fail" "$list.cdi"
 camera_pod three 1
 eventually 20 pod_says three 'Allocate failed: rpc error: code = Internal desc = the firmware is not loaded'
 rm "$list.fail"
-eventually 20 pod_says three 'CDI devices are not supported'
+eventually 20 pod_says three 'defines the CDI device example.com/camera=0'
 rm "$list.cdi"
 kd delete pod three
 
