@@ -63,7 +63,13 @@ Result<Next> route_stage(Parts& parts, Exchange& exchange) {
 }
 
 Result<Next> authenticate_stage(Parts& parts, Exchange& exchange) {
-  TRY(parts.authenticator.authenticate(exchange.request));
+  if (Result<> known = parts.authenticator.authenticate(exchange.request); !known) {
+    const std::string_view token = Authenticator::token_of(exchange.request.http);
+    if (known.error().code == Code::kUnauthorized &&
+        parts.authenticator.await_keys(token, parts.pipeline, exchange))
+      return Next::kDone;
+    return std::move(known).error();
+  }
   Charges* charges = exchange.charges();
   return charges != nullptr ? charges->admit() : Next::kGoOn;
 }

@@ -374,6 +374,10 @@ void ApiServer::use_zones_of(port::Disk& disk) {
 void ApiServer::use_system_cas(port::Disk& disk, std::vector<std::string> bundles) {
   state_->outbound.use_system_cas({&disk, std::move(bundles)});
 }
+void ApiServer::use_id_tokens(api::IdTokens& id_tokens) {
+  state_->authenticator.use_id_tokens(id_tokens);
+}
+
 void ApiServer::use_audit(AuditSink* audit) {
   state_->audit = audit;
 }

@@ -18,6 +18,10 @@
 #include "port/random.h"
 #include "store/store.h"
 
+namespace coracle::api {
+class IdTokens;
+}
+
 namespace coracle::streams {
 class Agents;
 }
@@ -69,6 +73,7 @@ class ApiServer final : public http::Site {
   void use_pod_streams(api::PodStreams* streams);
   void use_agents(streams::Agents* agents);
   void use_usages(api::Usages* usages);
+  void use_id_tokens(api::IdTokens& id_tokens);
   void use_audit(AuditSink* audit);
   void use_zones_of(port::Disk& disk);  // to refuse time zones that nobody knows
   // For webhooks and APIServices without a caBundle, besides the cluster's CA.

@@ -62,7 +62,9 @@ constexpr K3sAnswer kK3sAnswers[] = {
      "`image-gc-low-threshold`, `node-label` and `node-taint`"},
     {"kube-scheduler-arg", "there is no kube-scheduler; use `scheduler-profile`"},
     {"kube-apiserver-arg",
-     "there is no kube-apiserver; use `audit-log-maxsize`, `certificate-life` and `tls-san`"},
+     "there is no kube-apiserver; write `oidc-NAME=VALUE` as the key `oidc-NAME: VALUE`, and "
+     "likewise `authentication-config`; for others, use `audit-log-maxsize`, `certificate-life` "
+     "and `tls-san`"},
     {"kube-controller-* kube-proxy-arg", "remove it; the component is built in and has no flags"},
     {"docker image-service-endpoint default-runtime",
      "containers run with crun, or in the CRI runtime at `container-runtime-endpoint`"},

@@ -434,6 +434,10 @@ constexpr Option kOptions[] = {
     OptionRow("device", "NAME=PATTERN", &Config::device)
         .of(kDaemons)
         .help("device files that Pods can request, such as serial=/dev/ttyUSB*"),
+    OptionRow("cdi-spec-dir", "DIR", &Config::cdi_spec_dir)
+        .computed_default("/etc/cdi, /var/run/cdi")
+        .of(kDaemons)
+        .help("CDI specifications; later directories win"),
     OptionRow("device-plugin-dir", "DIR", &Config::device_plugin_dir)
         .of(kDaemons)
         .computed_default("/var/lib/kubelet/device-plugins")
@@ -458,6 +462,39 @@ constexpr Option kOptions[] = {
         .of(kDaemons | kCheck | kStop)
         .computed_default("next to this program, then in PATH")
         .help("path of coracle-shim"),
+
+    OptionRow("authentication-config", "FILE", &Config::authentication_config)
+        .begins_group("OIDC")
+        .of(kServer)
+        .help("AuthenticationConfiguration, instead of the options below; a cluster setting"),
+    OptionRow("oidc-issuer-url", "URL", &Config::oidc_issuer_url).of(kServer).help("provider"),
+    OptionRow("oidc-client-id", "ID", &Config::oidc_client_id)
+        .of(kServer)
+        .help("required audience"),
+    OptionRow("oidc-ca-file", "FILE", &Config::oidc_ca_file)
+        .computed_default("the system's")
+        .of(kServer)
+        .help("provider's CA"),
+    OptionRow("oidc-username-claim", "CLAIM", &Config::oidc_username_claim)
+        .computed_default("sub")
+        .of(kServer)
+        .help("user name"),
+    OptionRow("oidc-username-prefix", "TEXT", &Config::oidc_username_prefix)
+        .computed_default("URL#, except for email")
+        .of(kServer)
+        .help("its prefix; - for none"),
+    OptionRow("oidc-groups-claim", "CLAIM", &Config::oidc_groups_claim).of(kServer).help("groups"),
+    OptionRow("oidc-groups-prefix", "TEXT", &Config::oidc_groups_prefix)
+        .of(kServer)
+        .help("their prefix"),
+    OptionRow("oidc-required-claim", "CLAIM=VALUE", &Config::oidc_required_claim)
+        .of(kServer)
+        .help("required claim"),
+    OptionRow("oidc-signing-algs", "LIST", &Config::oidc_signing_algs)
+        .accumulates()
+        .computed_default("RS256")
+        .of(kServer)
+        .help("accepted algorithms"),
 
     OptionRow("private-registry", "FILE", &Config::private_registry)
         .begins_group("Images and firmware")

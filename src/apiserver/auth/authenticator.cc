@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/credential_records.h"
+#include "apiserver/pipeline.h"
 #include "base/bytes.h"
 #include "budget/refusals.h"
 
@@ -30,6 +31,20 @@ bool below(std::string_view path, std::string_view root) {
   return path.size() == root.size() || path[root.size()] == '/';
 }
 
+class KeyWait final : public Pending, public api::IdTokens::KeyWaiter {
+ public:
+  KeyWait(Pipeline& pipeline, Exchange& exchange) : pipeline_(pipeline), exchange_(exchange) {}
+
+ private:
+  void on_key_wait_over() override {
+    const std::unique_ptr<Pending> self = std::move(exchange_.pending);
+    pipeline_.restart(exchange_);
+  }
+
+  Pipeline& pipeline_;
+  Exchange& exchange_;
+};
+
 }  // namespace
 
 bool is_public_path(std::string_view path) {
@@ -54,6 +69,9 @@ bool Authenticator::is_still_valid(const http::Request& request) {
   const http::PeerIdentity& peer = request.peer;
   if (peer.verified && !peer.common_name.empty()) return check_certificate(peer).has_value();
   const std::string_view token = bearer_of(request.header("authorization"));
+  // As upstream, a stream outlasts its ID token, which may be good for only minutes.
+  if (is_id_token(token))
+    return id_tokens_->verify(token, api::IdTokens::Lifetime::kIgnore).has_value();
   return token.empty() || tokens_.verify(token, {}).has_value();
 }
 
@@ -84,15 +102,51 @@ Result<User> Authenticator::user_of(const http::Request& request) {
 Result<User> Authenticator::bearer_of_token(std::string_view token, std::string_view address) {
   // What is not a JWT has no signature to check, and so needs no limit.
   if (std::ranges::count(token, '.') != 2) return fail(Code::kUnauthorized, "Unauthorized");
-  if (!forged_tokens_.allows(address, clock_.now()) && !tokens_.has_checked_signature(token)) {
+  if (!forged_tokens_.allows(address, clock_.now()) && !has_checked_signature(token)) {
     budget::count_refusal("invalid_tokens", budget::Tier::kUnauthenticated, address);
     return fail(Code::kTooManyRequests,
                 "this address has reached the limit of 5 invalid tokens a second");
   }
-  Result<Tokens::Bearer> bearer = tokens_.verify(token, {});
+  Result<Tokens::Bearer> bearer = verify_token(token, {});
   if (bearer) return std::move(bearer->user);
-  if (!tokens_.has_checked_signature(token)) forged_tokens_.spend(address, clock_.now());
+  if (!has_checked_signature(token)) forged_tokens_.spend(address, clock_.now());
   return std::move(bearer).error();
+}
+
+std::string_view Authenticator::token_of(const http::Request& request) {
+  return bearer_of(request.header("authorization"));
+}
+
+bool Authenticator::is_id_token(std::string_view token) const {
+  return id_tokens_ != nullptr && id_tokens_->knows_issuer(token);
+}
+
+bool Authenticator::has_checked_signature(std::string_view token) const {
+  return tokens_.has_checked_signature(token) ||
+         (id_tokens_ != nullptr && id_tokens_->has_checked_signature(token));
+}
+
+// As upstream, an ID token is good for this server's audience and no other.
+Result<Tokens::Bearer> Authenticator::verify_token(std::string_view token,
+                                                   const std::vector<std::string>& audiences) {
+  if (!is_id_token(token)) return tokens_.verify(token, audiences);
+  if (!audiences.empty() && std::ranges::count(audiences, kIssuer) == 0)
+    return fail(Code::kUnauthorized, "Unauthorized");
+  api::OidcUser user =
+      TRY(id_tokens_->verify(token, api::IdTokens::Lifetime::kCheck).with("invalid ID token"));
+  Tokens::Bearer bearer{
+      {std::move(user.name), std::move(user.uid), std::move(user.groups), std::move(user.extra)},
+      {std::string(kIssuer)}};
+  if (!bearer.user.in(kAuthenticated)) bearer.user.groups.emplace_back(kAuthenticated);
+  return bearer;
+}
+
+bool Authenticator::await_keys(std::string_view token, Pipeline& pipeline, Exchange& exchange) {
+  if (!is_id_token(token)) return false;
+  auto wait = std::make_unique<KeyWait>(pipeline, exchange);
+  if (!id_tokens_->await_keys(token, *wait)) return false;
+  exchange.pending = std::move(wait);
+  return true;
 }
 
 std::string Authenticator::extra_key(std::string_view encoded) {

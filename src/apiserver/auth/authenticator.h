@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "api/oidc/id_tokens.h"
 #include "apiserver/auth/tokens.h"
 #include "apiserver/request.h"
 #include "base/result.h"
@@ -13,17 +14,29 @@
 
 namespace coracle::apiserver {
 
+class Exchange;
+class Pipeline;
+
 class Authenticator {
  public:
   Authenticator(Tokens& tokens, const api::State& state, port::Clock& clock)
       : tokens_(tokens),
         state_(state),
         clock_(clock) {}
+  void use_id_tokens(api::IdTokens& id_tokens) { id_tokens_ = &id_tokens; }
+
   // Sets request.user; 401 otherwise.
   Result<> authenticate(Request& request);
   Result<User> user_of(const http::Request& request);  // The same for a head alone.
   // Whether the credential of a request that was authenticated earlier still holds.
   bool is_still_valid(const http::Request& request);
+  // A ServiceAccount's token or an ID token, as in Tokens::verify().
+  Result<Tokens::Bearer> verify_token(std::string_view token,
+                                      const std::vector<std::string>& audiences);
+  // For a refused token. True: the request starts again when its issuer's keys have been
+  // downloaded.
+  bool await_keys(std::string_view token, Pipeline& pipeline, Exchange& exchange);
+  static std::string_view token_of(const http::Request& request);
   // Applies Impersonate-* headers; the caller has checked that the user may.
   static bool wants_impersonation(const Request& request);
   static Result<> impersonate(Request& request);
@@ -32,8 +45,11 @@ class Authenticator {
  private:
   Result<> check_certificate(const http::PeerIdentity& peer);
   Result<User> bearer_of_token(std::string_view token, std::string_view address);
+  bool is_id_token(std::string_view token) const;
+  bool has_checked_signature(std::string_view token) const;
 
   Tokens& tokens_;
+  api::IdTokens* id_tokens_ = nullptr;
   const api::State& state_;
   port::Clock& clock_;
   // Certificates that no record spoke against at this version of the state.

@@ -2,6 +2,7 @@
 #include "apiserver/auth/reviews.h"
 
 #include "api/schema/errors.h"
+#include "apiserver/auth/authenticator.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/auth/rbac.h"
 #include "apiserver/auth/tokens.h"
@@ -139,7 +140,7 @@ void answer_token(Parts& parts, const Request& request, json::Node status) {
     audiences.emplace_back(audience.string());
   }
   const Result<Tokens::Bearer> bearer =
-      parts.tokens.verify(request.body["spec"]["token"].string(), audiences);
+      parts.authenticator.verify_token(request.body["spec"]["token"].string(), audiences);
   if (!bearer) {
     status.set("error", "invalid bearer token");
     return;
@@ -183,6 +184,9 @@ Result<Next> answer_review(Parts& parts, Exchange& exchange) {
       break;
     case Review::kToken:
       answer_token(parts, request, status);
+      if (status["error"] && parts.authenticator.await_keys(request.body["spec"]["token"].string(),
+                                                            parts.pipeline, exchange))
+        return Next::kDone;
       break;
   }
   Reply reply;

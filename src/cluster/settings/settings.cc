@@ -8,6 +8,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "config/option_source.h"
+#include "pki/digest.h"
 
 namespace coracle::cluster {
 
@@ -16,8 +17,8 @@ namespace {
 constexpr std::string_view kSettings[] = {
     "api-vip",        "certificate-life",  "load-balancer", "load-balancer-pool",
     "max-store-size", "scheduler-profile", "timing",        kVxlanPort};
-constexpr std::string_view kLiveSettings[] = {kClusterBackupInterval, kS3ConfigSecret,
-                                              api::kPodEncryptionSetting};
+constexpr std::string_view kLiveSettings[] = {kAuthenticationConfig, kClusterBackupInterval,
+                                              kS3ConfigSecret, api::kPodEncryptionSetting};
 
 bool is_default_setting(const std::string& name, const std::vector<std::string>& words) {
   return name == kClusterBackupInterval && words.size() == 1 && words[0] == kDefaultSetting;
@@ -155,6 +156,10 @@ std::string settings_text(const SettingValues& values) {
   for (const auto& [name, words] : values) {
     if (is_default_setting(name, words)) continue;
     text += join({text.empty() ? "" : " ", name, "="});
+    if (name == kAuthenticationConfig && !words.empty()) {  // a whole document
+      text += "sha256:" + hex(pki::sha256(words[0])).substr(0, 12);
+      continue;
+    }
     for (const std::string& word : words)
       text += join({&word == words.data() ? "" : ",", word});
   }

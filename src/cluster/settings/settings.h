@@ -28,7 +28,8 @@ struct SettingsRecord {
 inline constexpr std::string_view kVxlanPortAnnotation = "coracle.io/vxlan-port";
 inline constexpr const char* kVxlanPort = "vxlan-port";
 
-// These two are read from the record when they are needed, so a change restarts no daemon.
+// These are read from the record when they are needed, so a change restarts no daemon.
+inline constexpr const char* kAuthenticationConfig = "authentication-config";
 inline constexpr const char* kS3ConfigSecret = "etcd-s3-config-secret";
 inline constexpr const char* kClusterBackupInterval = "cluster-backup-interval";
 // The value of the latter that a new cluster starts with. Any server's option replaces it.

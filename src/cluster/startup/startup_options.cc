@@ -8,6 +8,7 @@
 #include "cluster/join/join_addresses.h"
 #include "cluster/network_files.h"
 #include "cluster/offsite/s3_options.h"
+#include "cluster/oidc/oidc_options.h"
 #include "cluster/startup/admin_kubeconfig.h"
 #include "cluster/startup/node_name.h"
 #include "config/node_taints.h"
@@ -132,6 +133,7 @@ Result<> resolve_startup_options(std::string_view command, Config& config, port:
   if (config.join.empty() && !config.server.empty())
     skip_on_error(join_by_server_option(config, disk));
   if (config.role == "server") skip_on_error(resolve_s3_options(config, disk));
+  if (config.role == "server") skip_on_error(resolve_oidc_options(config, disk));
   warn_about_unused_keys(config, disk);
   if (is_first_start) warn_about_token_without_join(config);
   return is_first_start ? refuse_skipped_keys(config) : Result<>();

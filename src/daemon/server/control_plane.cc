@@ -39,6 +39,7 @@ nodeapi::LogRouterOptions router_options(const ServerState& state) {
 
 ControlPlane::ControlPlane(ServerState& state)
     : state_(state),
+      oidc_(state.platform, *state.store),
       api_(state.platform.clock(),
            state.platform.random(),
            state.platform.budget(),
@@ -59,6 +60,7 @@ ControlPlane::ControlPlane(ServerState& state)
         config.data_dir + "/audit.log", static_cast<size_t>(config.audit_log_maxsize) << 20);
     api_.use_audit(audit_.get());
   }
+  api_.use_id_tokens(oidc_);
   api_.use_zones_of(platform.disk());
   api_.use_system_cas(platform.disk(), system_ca_bundles());
   api_.start();

@@ -8,6 +8,7 @@
 #include "apiserver/audit_log.h"
 #include "apiserver/local_client.h"
 #include "apiserver/server.h"
+#include "cluster/oidc/oidc_providers.h"
 #include "cluster/time/kubeconfig_expiry.h"
 #include "daemon/server/leader_side.h"
 #include "daemon/server/server_state.h"
@@ -38,6 +39,7 @@ class ControlPlane {
  private:
   ServerState& state_;
   std::unique_ptr<apiserver::AuditLog> audit_;
+  cluster::OidcProviders oidc_;
   apiserver::ApiServer api_;
   apiserver::LocalClient client_;
   std::unique_ptr<cluster::KubeconfigExpiry> kubeconfigs_;
