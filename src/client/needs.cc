@@ -5,6 +5,7 @@
 #include "api/device/kinds.h"
 #include "api/network/attachments.h"
 #include "api/pod/claims.h"
+#include "api/pod/image_policy.h"
 
 namespace coracle::client {
 
@@ -36,6 +37,7 @@ class Collector {
   }
   void claim(const std::string& name) { needs_.insert({&api::kPersistentVolumeClaim, ns_, name}); }
   void add(const api::Kind& kind, json::Node name) {
+    if (api::is_image_policy(kind, ns_, name.string())) return;  // Every node has it anyway.
     if (!name.string().empty()) needs_.insert({&kind, ns_, std::string(name.string())});
   }
 

@@ -62,6 +62,7 @@ class Reflector final : http::ClientEvents {
   void forget(http::Channel& channel) { channel.forget(*this); }
   const Selection& selection() const { return selection_; }
   bool is_fetching() const { return running() && (listing_ || polled()); }  // not only watching
+  bool is_listing() const { return listing_; }
   bool running() const { return running_; }
   Mono due() const { return due_; }
   bool complete() const { return complete_; }  // the list was seen whole at least once

@@ -5,6 +5,7 @@
 
 #include "api/device/kinds.h"
 #include "api/network/agent_link.h"
+#include "api/pod/image_policy.h"
 #include "base/bytes.h"
 #include "base/ip.h"
 #include "base/log.h"
@@ -33,7 +34,8 @@ constexpr std::string_view kLeases = "kube-node-lease";
 // A server of release 0.1.0 does not let nodes watch these.
 bool is_optional(const Selection& selection) {
   return selection.kind == &api::kNetworkPolicy || selection.kind == &api::kServiceCIDR ||
-         selection.kind == &api::kResourceSlice || selection.kind == &api::kCSIDriver;
+         selection.kind == &api::kResourceSlice || selection.kind == &api::kCSIDriver ||
+         api::is_image_policy(*selection.kind, selection.ns, selection.name);
 }
 
 bool is_server_list(const api::Object& object) {
@@ -64,6 +66,8 @@ RemoteClient::RemoteClient(const RemotePorts& ports, RemoteOptions options)
   if (!options_.servers.empty()) routes_.on_connected(options_.servers.front());
   link_.use_mark(options_.mark);
   if (options_.heartbeat.ns > 0) link_.ping_after(options_.heartbeat + kPingAfterHeartbeat);
+  if (!options_.is_foreign)
+    follow({&api::kConfigMap, api::kImagePolicyNamespace, api::kImagePolicyName, {}, {}});
   follow({&api::kNetworkPolicy, {}, {}, {}, {}});  // first, so that they come before the Pods
   Selection nodes{&api::kNode, {}, {}, {}, {}};
   nodes.own_node = options_.node_name;
@@ -426,6 +430,10 @@ void RemoteClient::take_pod(api::ObjectRef pod) {
 }
 
 bool RemoteClient::may_show(const std::set<api::Key>& needs) const {
+  // After an outage, a new Pod must not overtake the image policy, which is followed first.
+  if (const Reflector& policy = base_.front()->reflector;
+      !options_.is_foreign && policy.is_listing() && !policy.is_forbidden())
+    return false;
   // They are asked for in their order, so the last one is the likeliest to be missing.
   return std::all_of(needs.rbegin(), needs.rend(), [this](const api::Key& key) {
     const auto found = needed_.find(key);

@@ -6,6 +6,7 @@
 #include "api/device/kinds.h"
 #include "api/network/attachments.h"
 #include "api/network/pod_encryption.h"
+#include "api/pod/image_policy.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "client/memory.h"
@@ -46,6 +47,7 @@ void RemoteClient::plan_save(const api::Change& change) {
 
 // For a Pod that is still held, the object is saved when that Pod is.
 bool RemoteClient::is_needed_offline(const api::Object& object) const {
+  if (api::is_image_policy(object)) return true;
   const api::Key key{&object.kind(), std::string(object.ns()), std::string(object.name())};
   return std::ranges::any_of(needs_, [&](const auto& pod) {
     return pod.second.contains(key) && !unsaved_pods_.contains(pod.first) &&

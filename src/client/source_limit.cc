@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/network/omitted_source.h"
+#include "api/pod/image_policy.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 
@@ -17,6 +18,7 @@ size_t charged_bytes(const api::Object& object) {
 }
 
 bool is_source(const api::Object& object) {
+  if (api::is_image_policy(object)) return false;  // It must never be left out.
   return &object.kind() == &api::kSecret || &object.kind() == &api::kConfigMap;
 }
 

@@ -5,6 +5,7 @@
 
 #include "api/network/attachments.h"
 #include "api/pod/failover.h"
+#include "api/pod/image_policy.h"
 #include "base/bytes.h"
 #include "base/log.h"
 #include "node/adoption.h"
@@ -82,6 +83,10 @@ void Agent::set_runtime_problem(std::string problem) {
 void Agent::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   node_.volumes.on_change(change);
+  if (api::is_image_policy(object)) {
+    for (const auto& [uid, actor] : node_.pods.all())
+      actor->image_policy_changed();
+  }
   if (&object.kind() == &api::kPod) {
     if (change.type == api::ChangeType::kDeleted) return intake_.end_deleted(object);
     intake_.take_changed(change.after);

@@ -31,6 +31,9 @@ class PodImageView final : public ImageHost {
  private:
   std::set<std::string> images_in_use() const override;
   void on_images_changed() override;
+  Result<api::ImagePolicy> image_policy() const override {
+    return api::ImagePolicy::of(client_.state());
+  }
   void on_image_warning(std::string_view reason, const std::string& message) override;
 
   const PodActors& pods_;

@@ -128,23 +128,26 @@ void ImageHandler::on_answer(uint64_t token, Result<api::ObjectRef> review) {
 // What a job finds on the disk for one question.
 struct ImageHandler::Found {
   node::ImageOffer offer;
-  Result<std::string> config{fail(Code::kNotFound, "this node does not offer that")};
-  Result<std::unique_ptr<node::ByteSource>> layer{config.error()};
+  Result<std::string> document{fail(Code::kNotFound, "this node does not offer that")};
+  Result<std::unique_ptr<node::ByteSource>> layer{document.error()};
 };
 
 Result<> ImageHandler::answer(const Question& question) {
   const node::Images& store = context_.images.store();
   const node::ImageOffer offer = context_.images.offer(question.reference, question.id);
-  const bool has_config =
-      question.request == node::kConfigRequest && (offer.is_loaded || !offer.pulled_id.empty());
-  const auto find = [&disk = context_.ports.disk, paths = store.paths(), offer,
-                     id = has_config ? store.find(question.reference.name())->id : "",
+  std::string path;
+  if (offer.is_loaded || !offer.pulled_id.empty()) {
+    const std::string& id = store.find(question.reference.name())->id;
+    if (question.request == node::kConfigRequest) path = store.paths().config(id);
+    if (question.request == node::kSignaturesRequest) path = store.paths().signatures(id);
+  }
+  const auto find = [&disk = context_.ports.disk, paths = store.paths(), offer, path,
                      layer = question.request == node::kLayerRequest ? question.layer : ""] {
     Found found{offer};
     // Without its tar headers, a layer cannot be sent.
     std::erase_if(found.offer.layers,
                   [&](const std::string& each) { return !disk.stat(paths.header_file(each)); });
-    if (!id.empty()) found.config = disk.read_file(paths.config(id));
+    if (!path.empty()) found.document = disk.read_file(path);
     if (node::has_string(found.offer.layers, layer))
       found.layer = node::RebuiltLayer::open(disk, paths.layer(layer), paths.header_file(layer));
     return found;
@@ -189,12 +192,12 @@ Result<> ImageHandler::answer_bundle(const http::Request& request, http::Respons
 }
 
 Result<> ImageHandler::send(http::Response& response, std::string_view request, Found found) {
-  if (request == node::kOfferRequest || found.config) {
+  if (request == node::kOfferRequest || found.document) {
     response.answer(200, "application/json",
-                    found.config ? *found.config : node::offer_text(found.offer));
+                    found.document ? *found.document : node::offer_text(found.offer));
     return {};
   }
-  if (request == node::kConfigRequest) return found.config.error();
+  if (request == node::kConfigRequest) return found.document.error();
   std::unique_ptr<node::ByteSource> stream = TRY(std::move(found.layer));
   if (transfers_.size() >= kTransfersMax)
     return fail(Code::kTooManyRequests, "too many layers are being sent; try again later");

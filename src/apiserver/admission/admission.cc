@@ -5,6 +5,7 @@
 
 #include "api/cron.h"
 #include "api/kinds/cells.h"
+#include "api/pod/image_policy.h"
 #include "api/pod/list_limits.h"
 #include "api/update/update_plan.h"
 #include "apiserver/admission/certificate_requests.h"
@@ -184,11 +185,23 @@ Result<> claim_containers(Parts& parts, Request& request) {
   return {};
 }
 
+// Nodes start no container under a policy that they cannot read.
+Result<> admit_image_policy(Parts&, Request& request) {
+  const std::string_view name = request.object["metadata"]["name"].string();
+  if (!api::is_image_policy(*request.kind, request.ns, name)) return {};
+  const Result<api::ImagePolicy> policy = api::ImagePolicy::parse(request.object);
+  if (policy) return {};
+  api::Errors errors;
+  errors.forbidden("data", policy.error().message);
+  return errors.to_error("ConfigMap", name);
+}
+
 constexpr AdmissionRule kWholeRules[] = {
     {"PodSecurity", &api::kNamespace, true, true, admit_security_labels},
     {"PodSecurity", nullptr, true, true, admit_pod_security},
     {"PodResizeValidator", &api::kPod, false, true, admit_resize},
     {"CredentialRecords", &api::kConfigMap, true, true, protect_records},
+    {"ImagePolicy", &api::kConfigMap, true, true, admit_image_policy},
     {"NamespaceLifecycle", nullptr, true, false, claim_containers},
     {"PodNetworks", &api::kNode, true, true, claim_pod_networks},
     {"PoolAddresses", &api::kService, true, true, claim_pool_addresses},

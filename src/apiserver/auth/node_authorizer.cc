@@ -9,6 +9,7 @@
 #include "api/network/image_access.h"
 #include "api/pod/claims.h"
 #include "api/pod/image_name.h"
+#include "api/pod/image_policy.h"
 #include "api/selector.h"
 #include "api/skim.h"
 #include "api/storage/replication.h"
@@ -117,6 +118,7 @@ bool is_own_secret(const Question& question) {
 }
 
 bool is_own_config_map(const Question& question) {
+  if (api::is_image_policy(api::kConfigMap, question.asked.ns, question.asked.name)) return true;
   return !question.asked.ns.empty() && is_named_by_pod(question, api::kConfigMap);
 }
 

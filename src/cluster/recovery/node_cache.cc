@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/network/agent_link.h"
+#include "api/pod/image_policy.h"
 #include "api/skim.h"
 #include "base/log.h"
 #include "client/cache.h"
@@ -116,7 +117,7 @@ void NodeCache::on_change(const api::Change& change) {
   } else if (is_network_kind(kind)) {
     if (&kind == &api::kNode && client::is_same_work(change)) return;
     if (&kind != &api::kNode || object.name() != node_name_) delay = kCacheRestWithin;
-  } else if (&kind != &api::kNetworkPolicy &&
+  } else if (&kind != &api::kNetworkPolicy && !api::is_image_policy(object) &&
              (needs_.empty() || !needs_.contains(cache_key(object)))) {
     return;
   }
@@ -131,6 +132,7 @@ std::string NodeCache::contents() {
   if (const api::ObjectRef node = store.get(api::kNode, {}, node_name_)) cache.put(node);
   needs_.clear();
   CacheFiller own(cache, kCachedPodBytesMax);
+  own.visit(store.get(api::kConfigMap, api::kImagePolicyNamespace, api::kImagePolicyName));
   std::string_view ns;
   for (const api::Key& key : pods_) {
     const api::ObjectRef pod = store.get(api::kPod, key.ns, key.name);

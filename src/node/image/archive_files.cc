@@ -97,6 +97,19 @@ Result<ArchiveFiles::Member> ArchiveFiles::member(const std::string& name) const
   return lacks(name);
 }
 
+std::vector<std::string> ArchiveFiles::list(const std::string& directory) const {
+  std::vector<std::string> names;
+  if (directory_ != nullptr) {
+    if (Result<std::vector<std::string>> listed = directory_->list(directory))
+      names = std::move(*listed);
+  }
+  const std::string prefix = directory + "/";
+  for (const auto& [path, part] : parts_) {
+    if (path.starts_with(prefix)) names.push_back(path.substr(prefix.size()));
+  }
+  return names;
+}
+
 Result<std::string> ArchiveFiles::text(const std::string& name) const {
   const Member found = TRY(member(name));
   FileSource source = found.content();

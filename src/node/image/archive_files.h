@@ -30,6 +30,7 @@ class ArchiveFiles {
 
   Result<> open(const std::string& path);
   Result<Member> member(const std::string& name) const;
+  std::vector<std::string> list(const std::string& directory) const;
   bool has(const std::string& name) const { return member(name).has_value(); }
   Result<std::string> text(const std::string& name) const;
 

@@ -58,7 +58,8 @@ struct Image {
 // An image whose layers are in the store, and which is about to be listed.
 struct NewImage {
   Image image;
-  std::string config;  // empty if the store has the image already
+  std::string config;           // empty if the store has the image already
+  std::string signatures = {};  // ImageSignatures::text(), to add to the stored ones
 };
 
 bool is_digest_name(std::string_view name);

@@ -4,6 +4,7 @@
 #include "api/pod/image_name.h"
 #include "base/bytes.h"
 #include "node/image/archive_catalog.h"
+#include "node/image/signature/signature_search.h"
 #include "node/image/string_list.h"
 
 namespace coracle::node {
@@ -93,6 +94,7 @@ Result<LoadedArchive> load_archive(const ImportContext& context, const LoadReque
     return fail(Code::kBadRequest, join({"--name needs an archive with one image; this one has ",
                                          std::to_string(catalog.images.size())}));
   LoadedArchive loaded{{}, std::move(catalog.warnings)};
+  const std::vector<Signature> signatures = find_archive_signatures(files);
   for (ArchivedImage& archived : catalog.images) {
     Image image;
     image.id = digest_of(archived.config);
@@ -100,7 +102,8 @@ Result<LoadedArchive> load_archive(const ImportContext& context, const LoadReque
     TRY(request.name.empty() ? name_by_archive(image, archived, loaded.warnings)
                              : name_by_request(image, archived, request.name));
     TRY(import_layers(context, files, archived, image));
-    loaded.images.push_back({std::move(image), std::move(archived.config)});
+    loaded.images.push_back({std::move(image), std::move(archived.config),
+                             archived_signatures(files, signatures, archived.digests)});
   }
   return loaded;
 }

@@ -10,6 +10,7 @@
 #include "base/sort.h"
 #include "node/cri/runtime_images.h"
 #include "node/image/image_table.h"
+#include "node/image/signature/signatures.h"
 #include "node/image/string_list.h"
 #include "node/private_directory.h"
 #include "node/remove_later.h"
@@ -65,10 +66,26 @@ class Images::SaveJob final : public port::Job {
   void run() override { result_ = write(); }
 
  private:
+  // An image may be in several repositories, each with its own signatures. The oldest make way.
+  void add_signatures(const std::string& id, port::FileSet& set) {
+    const std::string path = paths_.signatures(id);
+    for (const auto& file : set.files) {
+      if (file.path == path) return;
+    }
+    ImageSignatures all;
+    for (const NewImage& each : configs_) {
+      if (each.image.id == id) all.add_text(each.signatures);
+    }
+    all.add_file(disk_, path);
+    set.files.push_back({path, all.text()});
+  }
+
   Result<> write() {
     port::FileSet set{paths_.root, {}};
-    for (const NewImage& each : configs_)
-      set.files.push_back({paths_.config(each.image.id), each.config});
+    for (const NewImage& each : configs_) {
+      if (!each.config.empty()) set.files.push_back({paths_.config(each.image.id), each.config});
+      if (!each.signatures.empty()) add_signatures(each.image.id, set);
+    }
     set.files.push_back({paths_.table(), text_});
     set.files.push_back({paths_.table_copy(), text_});
     return port::save(disk_, set);
@@ -284,12 +301,15 @@ void Images::add(std::vector<NewImage> added, ImageOutcome outcome, ImageTasks& 
       if (image.source == ImageSource::kPulled) image.pulled_at = ports_.clock.now();
       static_cast<void>(read_image_config(each.config, image));  // it was parsed before
       unsaved_.push_back(each);
+    } else if (!each.signatures.empty()) {
+      unsaved_.push_back({each.image, {}, each.signatures});
     }
     merge(each, *find_stored(each.image.id));
   }
   // A pull that confirms what the table says, as with the policy Always, writes nothing to flash.
   const bool is_pull = !outcome.image_id.empty();
-  if (is_pull && is_stored_ && before == table_text(images_, {})) return finish_all(tasks, outcome);
+  if (is_pull && is_stored_ && unsaved_.empty() && before == table_text(images_, {}))
+    return finish_all(tasks, outcome);
   save(std::move(outcome), tasks);
 }
 
@@ -420,6 +440,7 @@ std::set<std::string> Images::needed_files() const {
     if (image.source == ImageSource::kFirmware) continue;
     needed.insert(image.layers.begin(), image.layers.end());
     needed.insert(paths_.config(image.id));
+    needed.insert(paths_.signatures(image.id));
     // Until the table is on disk, the record of the pull protects the layers from a power cut.
     if (saves_ > 0 || !is_stored_) needed.insert(paths_.unfinished_pull(image.id));
   }

@@ -114,7 +114,7 @@ class Images {
   ImageObserver* observer_ = nullptr;
   RuntimeImages* runtime_ = nullptr;
   std::vector<Image> images_;      // in the order in which they were added
-  std::vector<NewImage> unsaved_;  // whose configs are not on disk yet
+  std::vector<NewImage> unsaved_;  // whose configs or signatures are not on disk yet
   std::vector<std::string> imports_;
   std::map<std::string, Unfinished> unfinished_;  // by image ID
   size_t loads_ = 0;

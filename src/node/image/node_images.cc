@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/sort.h"
 #include "node/cri/runtime_images.h"
+#include "node/image/signature/signature_check.h"
 
 namespace coracle::node {
 namespace {
@@ -62,6 +63,8 @@ void NodeImages::use_runtime(RuntimeImages& runtime) {
 }
 
 void NodeImages::pull(PullRequest request, ImageTask& task) {
+  if (store_.runtime() != nullptr && !request.keys.empty())
+    return task.finish(signatures_need_crun());
   if (RuntimeImages* runtime = store_.runtime()) return runtime->pull(std::move(request), task);
   puller_.pull(std::move(request), task);
 }
@@ -99,7 +102,9 @@ void NodeImages::pull_by_hand(const std::string& name, ImageTask& task) {
                        ? "is part of the firmware, which Pods use instead of the registry"
                        : "was loaded from an archive; remove it with `coracle image rm` first"})));
   puller_.forget_refusals();
-  pull({std::move(*reference), {}, false}, task);
+  const Result<api::ImagePolicy> policy = host_.image_policy();
+  if (!policy) return task.finish(policy.error());
+  pull({std::move(*reference), {}, false, false, policy->keys_for(name)}, task);
 }
 
 void NodeImages::remove(const std::string& name, ImageTask& task) {

@@ -31,6 +31,7 @@ SpaceReserve space_reserve(port::Disk& disk, const ImageOptions& options);
 class ImageHost : public ImageUsers, public ImageObserver {
  public:
   virtual void on_image_warning(std::string_view reason, const std::string& message) = 0;
+  virtual Result<api::ImagePolicy> image_policy() const { return api::ImagePolicy(); }
 
  protected:
   ~ImageHost() = default;
@@ -48,6 +49,7 @@ class NodeImages final : PullerHost, ImportHost {
 
   const Images& store() const { return store_; }
   FetchSettings fetch_settings() const override;
+  port::Disk& disk() const { return disk_; }
   void mark_used(std::string_view id) { store_.mark_used(id); }
 
   void load(LoadRequest request, ImageTask& task) { load(std::move(request), task, {}); }

@@ -33,6 +33,9 @@ struct StorePaths {
   std::string config(std::string_view id) const {
     return join({configs(), "/", digest_hex(id), ".json"});
   }
+  std::string signatures(std::string_view id) const {
+    return join({configs(), "/", digest_hex(id), ".sig"});
+  }
   std::string layer(std::string_view name) const { return join({layers(), "/", name}); }
   std::string header_file(std::string_view layer) const {
     return join({header_files(), "/", layer});

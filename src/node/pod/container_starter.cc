@@ -23,7 +23,7 @@ constexpr std::string_view kDeviceUnavailable = "DeviceUnavailable";
 
 bool waits_for_image(const ContainerState& state) {
   return state.waiting_reason == "ErrImagePull" || state.waiting_reason == "ImagePullBackOff" ||
-         state.waiting_reason == "ErrImageNeverPull";
+         state.waiting_reason == "ErrImageNeverPull" || state.waiting_reason == kSignatureFailure;
 }
 
 std::string back_off_text(int64_t pause) {
@@ -269,7 +269,7 @@ void ContainerStarter::show_crash_loop(size_t index, json::Node pod) {
                 state.name);
 }
 
-void ContainerStarter::on_pull_secret_changed() {
+void ContainerStarter::retry_images() {
   for (ContainerState& state : record_.containers) {
     if (waits_for_image(state)) state.not_before = context_.now();
   }

@@ -40,7 +40,7 @@ class ContainerStarter final : StartJobListener, PodImagesListener {
   void on_sandbox_lost();
 
   // These end the back-off of the containers that wait for such a change.
-  void on_pull_secret_changed();
+  void retry_images();  // A pull Secret or the image policy has changed.
   void on_source_changed();
   void on_images_changed();
   void on_devices_changed();

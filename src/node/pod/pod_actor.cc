@@ -104,7 +104,7 @@ void PodActor::object_changed(const api::Kind& kind, std::string_view name) {
   if (!context_.object) return;
   const auto tree = context_.tree();
   const json::Node pod = tree->root;
-  if (&kind == &api::kSecret && names_pull_secret(pod, name)) starter_.on_pull_secret_changed();
+  if (&kind == &api::kSecret && names_pull_secret(pod, name)) starter_.retry_images();
   if (!refers_to(pod, kind, name)) return;
   starter_.on_source_changed();
   volumes_.on_source_changed();

@@ -40,6 +40,7 @@ class PodActor final : public StoppablePod, StepQueue::Member, SandboxListener {
   void wake_if_blocked();  // what kept it from starting or stopping may be over
   void adopt();            // the sandbox of an earlier daemon, if the record speaks of one
   void object_changed(const api::Kind& kind, std::string_view name);  // one that it may refer to
+  void image_policy_changed() { starter_.retry_images(); }
   void images_changed() { starter_.on_images_changed(); }
   void devices_changed() { starter_.on_devices_changed(); }
   void node_changed() { context_.schedule(); }  // it has another address, or its disk another state

@@ -5,6 +5,7 @@
 
 #include "api/kind.h"
 #include "base/bytes.h"
+#include "node/image/signature/signature_check.h"
 #include "node/pod/source_objects.h"
 #include "node/pod/spec.h"
 
@@ -19,6 +20,10 @@ EnsuredImages ready(std::string_view reference, const Image* image) {
 
 EnsuredImages failed(std::string_view reason, std::string message) {
   return {.state = State::kFailed, .reason = reason, .message = std::move(message)};
+}
+
+EnsuredImages untrusted(std::string_view reference, const Error& error) {
+  return failed(kSignatureFailure, join({"Image \"", reference, "\" is refused: ", error.message}));
 }
 
 // As Go prints a duration that was truncated to milliseconds: "312ms", "1m4.25s".
@@ -98,27 +103,70 @@ EnsuredImages PodImages::ensure(json::Node pod, json::Node container) {
     EnsuredImages one = ensure_one(pod, need);
     if (one.state == State::kPulling) return one;
     if (one.state == State::kFailed) {
+      if (one.reason == kSignatureFailure) warn(need, kSignatureFailure, one.message);
       all = std::move(one);
       break;
     }
     all.images.merge(one.images);
   }
   std::erase_if(pulls_, [&](const auto& pull) { return pull->container == name; });
+  forget_checks(name);
   return all;
 }
 
 EnsuredImages PodImages::ensure_one(json::Node pod, const Need& need) {
   for (const std::unique_ptr<Pull>& pull : pulls_) {
-    if (pull->container == need.container && pull->reference == need.reference)
-      return pull->task.result() ? finish_pull(need, *pull) : EnsuredImages{State::kPulling};
+    if (pull->container != need.container || pull->reference != need.reference) continue;
+    if (!pull->task.result()) return {State::kPulling};
+    if (!pull->is_reported) forget_checks(need.container);  // It may have brought signatures.
+    EnsuredImages pulled = finish_pull(need, *pull);
+    if (pulled.state != State::kReady) return pulled;
+    return check_signatures(need, *pulled.images.begin()->second);
   }
-  if (const Image* image = local_image(pod, need)) {
+  const Image* image = local_image(pod, need);
+  if (image == nullptr) return start_pull(pod, need);
+  EnsuredImages checked = check_signatures(need, *image);
+  if (checked.state == State::kReady)
     report(need, "Pulled",
            join({"Container image \"", need.reference,
                  "\" already present on machine and can be accessed by the pod"}));
-    return ready(need.reference, image);
-  }
+  if (checked.state != State::kFailed || need.policy == "Never") return checked;
+  // The registry may have signatures that the node lacks.
+  const Result<std::string> name = api::normal_image_name(need.reference);
+  if (!name || !image->is_pulled_as(*name)) return checked;
+  report(need, "SignatureMissing", checked.message);
   return start_pull(pod, need);
+}
+
+EnsuredImages PodImages::check_signatures(const Need& need, const Image& image) {
+  if (image.source == ImageSource::kFirmware) return ready(need.reference, &image);
+  const Result<api::ImagePolicy> policy = api::ImagePolicy::of(client_.state());
+  if (!policy) return untrusted(need.reference, policy.error());
+  const Images& store = images_.store();
+  std::vector<api::SigningKeys> required =
+      required_signatures(*policy, store, image, need.reference);
+  if (required.empty()) return ready(need.reference, &image);
+  if (store.runtime() != nullptr) return untrusted(need.reference, signatures_need_crun());
+  for (const std::unique_ptr<SignatureCheck>& check : checks_) {
+    if (check->container != need.container || check->image_id != image.id ||
+        check->required != required)
+      continue;
+    const std::optional<Result<ImageOutcome>>& verdict = check->task.result();
+    if (!verdict) return {State::kPulling};
+    return *verdict ? ready(need.reference, &image) : untrusted(need.reference, verdict->error());
+  }
+  ImageTaskListener& listener = *this;
+  SignatureCheck& check = *checks_.emplace_back(std::make_unique<SignatureCheck>(listener));
+  check.container = need.container;
+  check.image_id = image.id;
+  check.required = required;
+  start_signature_check(images_.disk(), store, image.id, std::move(required), check.job,
+                        check.task);
+  return {State::kPulling};
+}
+
+void PodImages::forget_checks(std::string_view container) {
+  std::erase_if(checks_, [&](const auto& check) { return check->container == container; });
 }
 
 const Image* PodImages::local_image(json::Node pod, const Need& need) const {
@@ -155,6 +203,11 @@ EnsuredImages PodImages::start_pull(json::Node pod, const Need& need) {
     warn(need, "ErrImageNeverPull", message);
     return failed("ErrImageNeverPull", std::move(message));
   }
+  const Result<api::ImagePolicy> policy = api::ImagePolicy::of(client_.state());
+  if (!policy) return untrusted(need.reference, policy.error());
+  api::SigningKeys keys = policy->keys_for(need.reference);
+  if (!keys.empty() && images_.store().runtime() != nullptr)
+    return untrusted(need.reference, signatures_need_crun());
   std::string problems;
   std::vector<PullSecret> secrets = secrets_of(pod, problems);
   if (!problems.empty())
@@ -166,8 +219,9 @@ EnsuredImages PodImages::start_pull(json::Node pod, const Need& need) {
   report(need, "Pulling", join({"Pulling image \"", need.reference, "\""}));
   ImageTaskListener& listener = *this;
   pulls_.push_back(std::make_unique<Pull>(need, clock_.now(), listener));
-  images_.pull({std::move(*reference), std::move(secrets), true, need.policy == "Always"},
-               pulls_.back()->task);
+  images_.pull(
+      {std::move(*reference), std::move(secrets), true, need.policy == "Always", std::move(keys)},
+      pulls_.back()->task);
   return {State::kPulling};
 }
 
@@ -194,6 +248,7 @@ EnsuredImages PodImages::finish_pull(const Need& need, Pull& pull) {
                  "\"; starting the image that this container ran before: ", error.message}));
     return ready(need.reference, cached);
   }
+  if (is_signature_failure(error)) return untrusted(need.reference, error);
   error.message += digest_hint(store, need.reference);
   EnsuredImages failure = failed(
       "ErrImagePull", join({"failed to pull and unpack image \"",
@@ -235,6 +290,9 @@ void PodImages::record_start(json::Node pod, json::Node container, const Contain
 }
 
 bool PodImages::is_pulling(std::string_view container) const {
+  for (const std::unique_ptr<SignatureCheck>& check : checks_) {
+    if (check->container == container && !check->task.result()) return true;
+  }
   return std::ranges::any_of(pulls_, [&](const auto& pull) {
     return pull->container == container && !pull->task.result();
   });

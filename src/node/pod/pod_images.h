@@ -2,7 +2,7 @@
 // Gets the images that a Pod's containers need, with the kubelet's pull policies, access rules and
 // events (pkg/kubelet/images). There are two differences. An image that was loaded or is part of
 // the firmware is never pulled. And a container that has run before starts from the same image when
-// the registry is unreachable.
+// the registry is unreachable. However an image was found, the image policy has the last word.
 #pragma once
 
 #include <map>
@@ -61,7 +61,10 @@ class PodImages final : ImageTaskListener {
   // Whether ensure() would succeed without a registry.
   bool is_available(json::Node pod, json::Node container) const;
   void cancel_pulls_of_loaded_images();
-  void cancel_pulls() { pulls_.clear(); }
+  void cancel_pulls() {
+    pulls_.clear();
+    checks_.clear();
+  }
   void add_images_in_use(json::Node pod, std::set<std::string>& ids) const;
 
  private:
@@ -82,9 +85,19 @@ class PodImages final : ImageTaskListener {
     ImageTask task;
     bool is_reported = false;
   };
+  struct SignatureCheck {
+    explicit SignatureCheck(ImageTaskListener& listener) : task(listener) {}
+    std::string container;
+    std::string image_id;
+    std::vector<api::SigningKeys> required;
+    ImageTask task;
+    port::JobHandle job;
+  };
   static std::vector<Need> needs_of(json::Node pod, json::Node container);
   void on_image_task_done(ImageTask&) override { listener_.on_pull_ended(); }
   EnsuredImages ensure_one(json::Node pod, const Need& need);
+  EnsuredImages check_signatures(const Need& need, const Image& image);
+  void forget_checks(std::string_view container);
   const Image* local_image(json::Node pod, const Need& need) const;
   EnsuredImages start_pull(json::Node pod, const Need& need);
   EnsuredImages finish_pull(const Need& need, Pull& pull);
@@ -99,6 +112,7 @@ class PodImages final : ImageTaskListener {
   UsedImages used_;
   PodImagesListener& listener_;
   std::vector<std::unique_ptr<Pull>> pulls_;
+  std::vector<std::unique_ptr<SignatureCheck>> checks_;
   bool offline_ = false;
 };
 

@@ -16,6 +16,7 @@ inline constexpr std::string_view kPeerImagesPath = "/coracle/v1/images/";
 inline constexpr std::string_view kOfferRequest = "offer";    // with `id`, once that is known
 inline constexpr std::string_view kLayerRequest = "layer";    // with `name`: its tar stream
 inline constexpr std::string_view kConfigRequest = "config";  // of the image with that name
+inline constexpr std::string_view kSignaturesRequest = "signatures";  // likewise
 
 // Of the nodes that pull an image at the same time, only the leader asks the registry for layers.
 enum class PullRole : uint8_t { kNone, kCandidate, kLeader };

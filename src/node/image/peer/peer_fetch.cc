@@ -76,7 +76,8 @@ PullStep PeerFetch::next_step(const ResolvedImage& image, size_t index) {
   return election_.next_step(peers_, image.layers[index], index);
 }
 
-std::optional<ResolvedImage> PeerFetch::resolve(const std::vector<std::string>& grant_keys) {
+std::optional<ResolvedImage> PeerFetch::resolve(const std::vector<std::string>& grant_keys,
+                                                const api::SigningKeys& signers) {
   asks_remote_nodes_ = true;
   ask_all({});
   for (const bool loaded : {true, false}) {
@@ -88,6 +89,7 @@ std::optional<ResolvedImage> PeerFetch::resolve(const std::vector<std::string>& 
       });
       if (keys.empty()) continue;
       Result<ResolvedImage> image = request_config(known, keys);
+      if (image && !signers.empty()) image = request_signatures(known, std::move(*image), signers);
       if (image) return std::move(*image);
       LOG(kWarn, "node: cannot use the image of another node", kv("image", reference_),
           kv("node", known.peer.name), kv("error", image.error().message));
@@ -173,6 +175,18 @@ Result<ResolvedImage> PeerFetch::request_config(const KnownPeer& known,
   const uint64_t bytes = std::min(known.offer.image_bytes, uint64_t{1} << 40);
   for (const std::string& diff_id : root.diff_ids)
     image.blobs.push_back({diff_id, bytes / root.diff_ids.size(), {}, {}});
+  return image;
+}
+
+Result<ResolvedImage> PeerFetch::request_signatures(const KnownPeer& known,
+                                                    ResolvedImage image,
+                                                    const api::SigningKeys& signers) {
+  ImageSignatures signatures;
+  const Result<> asked = client_.get(known.peer, kSignaturesRequest, {});
+  if (!asked && asked.error().code != Code::kNotFound) return asked.error();
+  if (asked) signatures.add_text(TRY(read_document(client_, worker_, kSignatureFileBytesMax)));
+  TRY(signatures.verify(image.id, signers));
+  image.signatures = signatures.text();
   return image;
 }
 

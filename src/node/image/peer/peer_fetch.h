@@ -28,8 +28,9 @@ class PeerFetch {
 
   // --- On the pull's worker
   // The image that some node has loaded under this name, or else one that a node has pulled and
-  // that one of `grant_keys` may run. It has no digest.
-  std::optional<ResolvedImage> resolve(const std::vector<std::string>& grant_keys);
+  // that one of `grant_keys` may run. It has no digest. If there are `signers`, one has signed it.
+  std::optional<ResolvedImage> resolve(const std::vector<std::string>& grant_keys,
+                                       const api::SigningKeys& signers);
   // Any step but kFromRegistry. Returns the name of the layer above `lower` once that is stored.
   std::optional<std::string> take_step(PullStep step,
                                        const ResolvedImage& image,
@@ -41,6 +42,9 @@ class PeerFetch {
   Result<ImageOffer> request_offer(const KnownPeer& known, const std::string& id);
   Result<ResolvedImage> request_config(const KnownPeer& known,
                                        const std::vector<std::string>& grant_keys);
+  Result<ResolvedImage> request_signatures(const KnownPeer& known,
+                                           ResolvedImage image,
+                                           const api::SigningKeys& signers);
   Result<std::string> request_layer(const KnownPeer& known,
                                     const ResolvedImage& image,
                                     const std::vector<std::string>& lower);

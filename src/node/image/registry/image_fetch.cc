@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "node/image/image.h"
 #include "node/image/registry/blob_download.h"
+#include "node/image/signature/signature_search.h"
 #include "node/image/string_list.h"
 
 namespace coracle::node {
@@ -15,14 +16,6 @@ namespace {
 constexpr uint64_t kBombRatio = 200;
 constexpr uint64_t kBombBytesMin = uint64_t{1} << 30;
 constexpr uint64_t kBlobBytesMax = uint64_t{1} << 40;
-
-// ghcr.io answers 404 to a client that does not accept the OCI types.
-std::vector<http::Header> accept_manifests() {
-  return {{"Accept",
-           "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json, "
-           "application/vnd.docker.distribution.manifest.list.v2+json, "
-           "application/vnd.docker.distribution.manifest.v2+json, */*"}};
-}
 
 Result<std::string> fetch_verified(RegistrySession& session,
                                    std::string_view directory,
@@ -53,6 +46,7 @@ class Failures {
       all_.message += " (the repository does not exist, or it needs other credentials)";
     if (std::ranges::count(error.causes, http::kPlainHttpCause, &Cause::reason) > 0)
       all_.message += " (to allow that, list it as an http:// endpoint in registries.yaml)";
+    if (is_signature_failure(error)) all_.causes = error.causes;
     if (!is_registry_unreachable(all_)) all_.code = error.code;
     // A timeout makes waiting pulls fail too, which is right only if no endpoint has answered.
     if (all_.code == Code::kTimeout && (has_answer_ || error.code != Code::kTimeout))
@@ -171,12 +165,35 @@ Result<ResolvedImage> ImageFetch::resolve_at(RegistrySession& session,
       reference.digest.empty() ? head.header("docker-content-digest") : reference.digest;
   if (api::is_sha256_digest(stated))
     TRY(verify_content({std::string(stated), {}, {}, {}}, text).with("manifest"));
-  if (!has_string(known, image.digest)) TRY(read_image(session, std::move(manifest), image));
+  if (has_string(known, image.digest)) return image;
+  ImageSignatures signatures;
+  signatures.add_manifest(text);
+  TRY(read_image(session, std::move(manifest), image, signatures));
+  if (!request_.keys.empty()) TRY(read_signatures(session, image, signatures));
   return image;
 }
 
+// Before any layer, so an unsigned image is neither unpacked nor takes the tag of a signed one. All
+// signatures are kept, because the policy may name other keys while the registry is away.
+Result<> ImageFetch::read_signatures(RegistrySession& session,
+                                     ResolvedImage& image,
+                                     ImageSignatures& signatures) const {
+  std::vector<Signature> found;
+  Result<> searched = find_registry_signatures(session, image.digest, found);
+  if (searched && image.manifest_digest != image.digest)
+    searched = find_registry_signatures(session, image.manifest_digest, found);
+  for (Signature& each : found)
+    signatures.add(std::move(each));
+  image.signatures = signatures.text();
+  const Result<> verified = signatures.verify(image.id, request_.keys);
+  return verified || searched ? verified : searched;
+}
+
 // The config is fetched even if the store has it: an ID alone must not give access to an image.
-Result<> ImageFetch::read_image(RegistrySession& session, Manifest manifest, ResolvedImage& image) {
+Result<> ImageFetch::read_image(RegistrySession& session,
+                                Manifest manifest,
+                                ResolvedImage& image,
+                                ImageSignatures& signatures) {
   image.manifest_digest = image.digest;
   bool platform_is_known = false;
   for (size_t depth = 1; manifest.is_index; ++depth) {
@@ -185,6 +202,7 @@ Result<> ImageFetch::read_image(RegistrySession& session, Manifest manifest, Res
     platform_is_known = chosen.platform.has_value();
     const std::string text = TRY(fetch_verified(session, "manifests", chosen));
     manifest = TRY(parse_manifest(text));
+    signatures.add_manifest(text);
     image.manifest_digest = chosen.digest;
   }
   image.id = manifest.config.digest;

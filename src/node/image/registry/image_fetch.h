@@ -10,6 +10,7 @@
 #include "node/image/layer_import.h"
 #include "node/image/manifest.h"
 #include "node/image/registry/registry_session.h"
+#include "node/image/signature/signatures.h"
 
 namespace coracle::node {
 
@@ -18,6 +19,7 @@ struct PullRequest {
   std::vector<PullSecret> secrets = {};  // all that the Pod has; the matching ones are tried
   bool is_for_pod = true;                // other nodes give layers only then
   bool needs_registry = false;           // imagePullPolicy: Always; no node's earlier pull will do
+  api::SigningKeys keys = {};            // if any, one of them must have signed the image
 };
 
 struct FetchSettings {
@@ -39,6 +41,7 @@ struct ResolvedImage {
   std::vector<Descriptor> blobs;
   std::vector<LayerIdentity> layers;
   std::vector<std::string> warnings;
+  std::string signatures = {};  // ImageSignatures::text(), if the request has keys
 
   // The layers and downloads that the pull may create in the store.
   std::vector<std::string> files() const;
@@ -70,7 +73,13 @@ class ImageFetch {
   };
   Result<> list_sources(Wall now);
   Result<ResolvedImage> resolve_at(RegistrySession& session, const std::vector<std::string>& known);
-  Result<> read_image(RegistrySession& session, Manifest manifest, ResolvedImage& image);
+  Result<> read_image(RegistrySession& session,
+                      Manifest manifest,
+                      ResolvedImage& image,
+                      ImageSignatures& signatures);
+  Result<> read_signatures(RegistrySession& session,
+                           ResolvedImage& image,
+                           ImageSignatures& signatures) const;
   std::vector<RegistrySession*> blob_sessions() const;
 
   port::Disk& disk_;

@@ -32,6 +32,8 @@ std::string sharing_key(const PullRequest& request) {
   std::string key = request.reference.name() + (request.needs_registry ? " always" : "");
   for (const PullSecret& secret : request.secrets)
     key += join({" ", secret.registry, " ", secret.secret_uid, " ", secret.credential.hash()});
+  for (const pki::PublicKey& signer : request.keys)
+    key += signer.der;
   return key;
 }
 
@@ -84,18 +86,31 @@ struct Puller::Pull : std::enable_shared_from_this<Pull> {
 
 class Puller::ResolveJob final : public port::Job {
  public:
-  ResolveJob(Puller& puller, Pull& pull, std::vector<std::string> known)
+  ResolveJob(Puller& puller, Pull& pull, std::vector<std::string> known, std::string signed_id)
       : puller_(puller),
         pull_(pull.shared_from_this()),
         known_(std::move(known)),
+        disk_(puller.ports_.disk),
+        signed_id_(std::move(signed_id)),
+        signatures_path_(puller.images_.paths().signatures(signed_id_)),
         now_(puller.ports_.clock.trusted()) {}
-  void run() override { result_ = pull_->fetch->resolve(known_, now_); }
+  void run() override {
+    if (!signed_id_.empty()) {
+      ImageSignatures stored;
+      stored.add_file(disk_, signatures_path_);
+      if (!stored.verify(signed_id_, pull_->request.keys)) known_.clear();
+    }
+    result_ = pull_->fetch->resolve(known_, now_);
+  }
   void done() override { puller_.resolved(*pull_, std::move(result_)); }
 
  private:
   Puller& puller_;
   const std::shared_ptr<Pull> pull_;
   std::vector<std::string> known_;
+  port::Disk& disk_;
+  const std::string signed_id_;  // If set, `known_` counts only if this image has a good signature.
+  const std::string signatures_path_;
   Wall now_;
   Result<ResolvedImage> result_{fail(Code::kInternal, "the operation was not started")};
 };
@@ -141,7 +156,8 @@ class Puller::PeerResolveJob final : public port::Job {
         pull_(pull.shared_from_this()),
         registry_error_(std::move(registry_error)) {}
   void run() override {
-    image_ = pull_->peers->resolve(peer_grant_keys(pull_->request, registry_error_));
+    image_ = pull_->peers->resolve(peer_grant_keys(pull_->request, registry_error_),
+                                   pull_->request.keys);
   }
   void done() override {
     puller_.ports_.clock.at_turn_end(puller_);
@@ -248,11 +264,18 @@ void Puller::start_resolving(Pull& pull) {
   if (recent >= kResolvingMax || recent + slow >= kSlowResolvingMax) return;
   size_t config_bytes = 0;
   for (const std::shared_ptr<Pull>& other : pulls_)
-    config_bytes += other->phase == Pull::Phase::kEnded ? 0 : other->image.config.size();
+    config_bytes += other->phase == Pull::Phase::kEnded
+                        ? 0
+                        : other->image.config.size() + other->image.signatures.size();
   if (config_bytes > kHeldConfigBytesMax) return;
   const std::string prefix = pull.request.reference.repository() + "@";
   std::vector<std::string> known;
+  std::string signed_id;
   for (const Image& image : images_.all()) {
+    if (!pull.request.keys.empty()) {
+      if (!image.is_pulled_as(pull.request.reference.name())) continue;
+      signed_id = image.id;
+    }
     for (const std::string& name : image.pulled_names) {
       if (name.starts_with(prefix)) known.push_back(name.substr(prefix.size()));
     }
@@ -262,7 +285,8 @@ void Puller::start_resolving(Pull& pull) {
   pull.job_queue = ports_.queues.create_interruptible("image-pull");
   pull.fetch = std::make_unique<ImageFetch>(ports_.disk, pull.job_queue->context(),
                                             host_.fetch_settings(), pull.request);
-  pull.job_queue->submit(std::make_unique<ResolveJob>(*this, pull, std::move(known)));
+  pull.job_queue->submit(
+      std::make_unique<ResolveJob>(*this, pull, std::move(known), std::move(signed_id)));
 }
 
 void Puller::resolved(Pull& pull, Result<ResolvedImage> image) {
@@ -405,7 +429,7 @@ void Puller::commit(Pull& pull) {
   const api::ImageReference& reference = pull.request.reference;
   const ResolvedImage& resolved = pull.image;
   const std::string digest_name = join({reference.repository(), "@", resolved.digest});
-  NewImage added{{}, resolved.config};
+  NewImage added{{}, resolved.config, resolved.signatures};
   Image& image = added.image;
   image.id = resolved.id;
   if (image.id.empty()) {

@@ -73,6 +73,14 @@ Error insecure_url(const http::Url& url) {
 
 }  // namespace
 
+// ghcr.io answers 404 to a client that does not accept the OCI types.
+std::vector<http::Header> accept_manifests() {
+  return {{"Accept",
+           "application/vnd.oci.image.index.v1+json, application/vnd.oci.image.manifest.v1+json, "
+           "application/vnd.docker.distribution.manifest.list.v2+json, "
+           "application/vnd.docker.distribution.manifest.v2+json, */*"}};
+}
+
 bool is_registry_unreachable(const Error& error) {
   return error.code == Code::kUnavailable || error.code == Code::kTimeout ||
          error.code == Code::kTooManyRequests;

@@ -36,6 +36,8 @@ struct RegistryContext {
   Mono at;  // the worker's time at `now`
 };
 
+std::vector<http::Header> accept_manifests();
+
 // Whether the error says nothing about the image: the network or the registry is at fault.
 bool is_registry_unreachable(const Error& error);
 
