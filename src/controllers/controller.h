@@ -99,6 +99,7 @@ struct Memory {
 
   std::string hints;   // what was last told of a Service's hints by topology
   std::string doomed;  // uids of the pods that a Node's taints will evict, one after the other
+  Mono next_pass;      // over all Nodes, for the UpdatePlans
 };
 
 // The one thing that plans write to: it is not worth a write to flash every few seconds.

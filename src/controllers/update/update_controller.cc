@@ -15,6 +15,8 @@ namespace coracle::controllers {
 namespace {
 
 constexpr size_t kUpdateCallsMax = 256;  // of orders, and of evictions
+constexpr size_t kUnpacedNodesMax = 32;
+constexpr Duration kPausePerNode = milliseconds(2);
 constexpr Duration kDrainPoll = seconds(2);
 
 std::string_view agentless_notice(const api::State& state) {
@@ -91,7 +93,20 @@ void evict_for_update(const Now& now, const FleetNode& node, api::Plan& plan) {
   }
 }
 
-Result<api::Plan> plan_updates(const Now& now, const api::Key&) {
+// A pass reads all Nodes, and each of them causes passes, so a large fleet gets pauses between
+// them. A refusal is known only to the pass that follows it, which therefore does not wait.
+Duration until_next_pass(const Now& now, const api::Key& key) {
+  const size_t nodes = now.census.nodes().size();
+  if (nodes <= kUnpacedNodesMax || now.memories == nullptr || now.refusal != nullptr) return {};
+  Mono& next = now.memories->of(key).next_pass;
+  if (now.mono < next) return next - now.mono;
+  next = now.mono + kPausePerNode * static_cast<int64_t>(nodes);
+  return {};
+}
+
+Result<api::Plan> plan_updates(const Now& now, const api::Key& key) {
+  if (const Duration pause = until_next_pass(now, key); pause.ns > 0)
+    return api::Plan{{}, {}, pause};
   const Fleet fleet = read_fleet(now);
   const FleetDecision decisions = plan_fleet_update(fleet);
   api::Plan plan;
