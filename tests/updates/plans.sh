@@ -14,11 +14,12 @@ take_downloads() { xargs < "$BUNDLES/downloads" && : > "$BUNDLES/downloads"; }  
 
 digest_of() { echo "sha256:$(sha256sum < "$BUNDLES/$1.raucb" | cut -d ' ' -f 1)"; }
 apply_plan() {  # apply_plan VERSION [FIELDS], with $SOURCE in place of the URL
+  local url="url: '$BUNDLE_URL/$1.raucb'"
   k apply -f - << END
 apiVersion: coracle.io/v1
 kind: UpdatePlan
 metadata: {name: firmware}
-spec: {bundle: {${SOURCE:-url: "$BUNDLE_URL/$1.raucb"}, digest: "$(digest_of "$1")"}, ${2:-}}
+spec: {bundle: {${SOURCE:-$url}, digest: "$(digest_of "$1")"}, ${2:-}}
 END
 }
 edit_plan() { k patch updateplan firmware --type merge -p "spec: {$1}"; }
