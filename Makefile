@@ -48,6 +48,7 @@
 #   make large-store-test  three slow servers with 640 MiB of Secrets, or 100 new agents; needs 5 GiB of disk
 #   make field-test        mishaps of devices in the field: clocks, disks, replacements and networks (CASES="a b": those cases)
 #   make sites-test        WireGuard through NAT, narrow links and failures (CASES="a b": those cases; FAMILY=6: without IPv4)
+#   make laptop-test       repair a site with only a kubeconfig, and open the status page in Chromium
 #   make growth-test       grow each field and request part tenfold, and compare the cost (SEED=n, SAMPLE=n, ONLY=regex, BLOCKS=1)
 #   make foreign-test      run two agents under upstream's control plane (CASES="a b": those cases)
 #   make damage-test       damage every file of a server's and an agent's data directory in four ways (SEED=n)
@@ -158,6 +159,12 @@ large-store-test: coracle
 
 field-test: coracle
 	@SUITE=field tests/cluster/run.sh $(BUILD) $(CASES)
+
+.PHONY: laptop-test
+laptop-test: coracle
+	@command -v chromium > /dev/null || tools/deps.sh --only chromium fonts-dejavu-core
+	@tools/node_tools.sh
+	@SUITE=laptop AGENTS=4 tests/cluster/run.sh $(BUILD) $(CASES)
 
 .PHONY: sites-test bench-wireguard
 sites-test: coracle

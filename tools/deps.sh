@@ -48,4 +48,5 @@ install_missing() {
 [ "${1:-}" = --tests ] || exec tools/clients.sh kubectl
 tools/clients.sh
 tools/client_node.sh > /dev/null
+tools/node_tools.sh
 [ "$(id -u)" != 0 ] || tools/image_tools.sh peers cni wireguard

@@ -36,8 +36,8 @@ MAY_INCLUDE = {module: set(allowed.split()) for module, allowed in {
     "cluster": "base port budget json http pki api store client config",
     "nodeapi": "base port budget json http pki api client streams node config cluster store/replication/membership.h",
     "control": "base port port/linux json api store node config cluster",
-    "cli": "base port port/linux json http/client.h pki api store node config cluster control",
-    "daemon": "base port port/linux budget http pki api store client peer apiserver controllers scheduler proxy node config cluster "
+    "cli": "base port port/linux json http pki api store node config cluster nodeapi/volume/tar_header.h control",
+    "daemon": "base port port/linux budget http pki api store client streams peer apiserver controllers scheduler proxy node config cluster "
               "nodeapi control cli",
 }.items()}
 

@@ -22,6 +22,7 @@ each_file() {
   local file
   "$1" 755 bin/coracle cat "$build/coracle"
   "$1" 755 bin/coracle-shim cat "$build/coracle-shim"
+  "$1" 755 bin/kubectl_complete-coracle cat tools/packaging/kubectl_complete-coracle
   "$1" 644 "$unit" sed "s|^ExecStart=/usr/|ExecStart=$prefix/|" "rootfs-overlay/usr/$unit"
   "$1" 644 "$pods_unit" sed "s|^ExecStop=/usr/|ExecStop=$prefix/|" "rootfs-overlay/usr/$pods_unit"
   for file in lib/systemd/network/05-coracle.network lib/NetworkManager/conf.d/50-coracle.conf share/coracle/network/{connman,dhcpcd}.conf; do
@@ -29,6 +30,7 @@ each_file() {
   done
   "$1" 644 share/man/man1/coracle.1 coracle help --format man
   "$1" 644 share/man/man1/coracle-shim.1 cat tools/packaging/coracle-shim.1
+  for file in kubectl-coracle kubectl_complete-coracle; do "$1" 644 "share/man/man1/$file.1" echo .so man1/coracle.1; done
   "$1" 644 share/bash-completion/completions/coracle coracle completion bash
   "$1" 644 share/fish/vendor_completions.d/coracle.fish coracle completion fish
   if [ "$prefix" = /usr ] && [ -e /etc/debian_version ]; then  # Debian's zsh does not search /usr/share/zsh/site-functions
@@ -70,6 +72,7 @@ remove_file() { rm -fv "$destdir$prefix/$2"; }
 if [ "${1:?usage: install.sh BUILD [RUNNER...] | --uninstall}" = --uninstall ]; then
   build=
   each_file remove_file
+  rm -fv "$destdir$prefix/bin/kubectl-coracle"
   for folder in "$destdir$prefix"/share/{coracle/monitoring,coracle/network,coracle,doc/coracle}; do
     [ ! -d "$folder" ] || rmdir --ignore-fail-on-non-empty "$folder"
   done
@@ -79,6 +82,7 @@ fi
 
 build=$1 runner=("${@:2}")
 each_file install_file
+ln -sfn coracle "$destdir$prefix/bin/kubectl-coracle"
 install_configuration rootfs-overlay/etc/coracle/config.yaml /etc/coracle/config.yaml
 install_configuration tools/packaging/coracle.default /etc/default/coracle
 if [ -z "$destdir" ]; then

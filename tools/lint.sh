@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# lint.sh [CHECK...]: part of `make check`. Runs shellcheck, flake8, mypy (on tools/) and tidy (clang-tidy on C++ tests and the
+# lint.sh [CHECK...]: part of `make check`. Runs shellcheck, flake8, mypy (on tools/), eslint, tsc (on src/) and tidy (clang-tidy on C++ tests and the
 # shim) on every file that is not listed in tools/lint_exempt.txt. That list names the files that are older than these checks:
 # an entry follows its file when that moves, and no new file is added. The check "assertions" covers all test scripts.
 set -euo pipefail
@@ -28,6 +28,12 @@ check_flake8() { scripts py python3 | xargs /usr/bin/flake8 --max-line-length 14
 check_mypy() {
   scripts py python3 | grep ^tools/ | xargs /usr/bin/mypy --strict --follow-imports=silent --no-error-summary --cache-dir build/mypy
 }
+check_eslint() {
+  tools/node_tools.sh && grep -E '\.[cm]?js$' <<< "$checked" | xargs build/node-tools/node_modules/.bin/eslint --no-eslintrc -c tools/eslint.yaml
+}
+check_tsc() {
+  tools/node_tools.sh && grep '^src/.*\.js$' <<< "$checked" | xargs build/node-tools/node_modules/.bin/tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022
+}
 check_tidy() { grep -E '^(tests|port/linux/shim)/.*\.(cc|h)$' <<< "$checked" | xargs tools/tidy_tests.py; }
 
 # `set -e` ignores the failure of `! command` and of all but the last part of `[ a ] && [ b ]`. As a statement of its own,
@@ -43,7 +49,7 @@ check_assertions() {
     END { report(); exit found }'
 }
 
-[ $# -gt 0 ] || set -- exempt shellcheck flake8 mypy assertions tidy
+[ $# -gt 0 ] || set -- exempt shellcheck flake8 mypy eslint tsc assertions tidy
 status=0
 for check; do
   if "check_$check"; then echo "lint: $check ok"; else echo "lint: $check FAILED"; status=1; fi

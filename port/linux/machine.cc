@@ -194,6 +194,11 @@ void Machine::measure_turns() {
   parts_->loop.measure_turns();
 }
 
+Result<PipedProcess> Machine::spawn_piped(const port::SpawnOptions& options,
+                                          port::ProcessEvents& events) {
+  return parts_->processes.spawn_piped(options, events);
+}
+
 void Machine::run() {
   parts_->loop.run();
 }

@@ -4,6 +4,7 @@
 // before it.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <string>
 
@@ -58,6 +59,11 @@ struct MachineOptions {
   std::string runtime_path;  // of crun; empty: found in PATH when it is first needed
 };
 
+struct PipedProcess {
+  std::unique_ptr<port::Process> process;
+  std::array<std::unique_ptr<port::Stream>, 3> streams;  // its standard input, output and error
+};
+
 class Machine {
  public:
   explicit Machine(const MachineOptions& options = {});
@@ -85,6 +91,8 @@ class Machine {
   port::JobQueues& queues();
   budget::Budget& budget();
   void set_memory_budget(size_t bytes);  // before budget() is used
+
+  Result<PipedProcess> spawn_piped(const port::SpawnOptions& options, port::ProcessEvents& events);
 
   void watch_signals(SignalEvents& events);  // once; without it signals have their usual effect
   Result<> watch_links(LinkEvents& events);  // once

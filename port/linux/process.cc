@@ -10,8 +10,10 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "port/linux/machine.h"
 #include "port/linux/os_error.h"
 #include "port/linux/process_stat.h"
+#include "port/linux/stream.h"
 
 namespace coracle::port_linux {
 
@@ -221,6 +223,29 @@ Result<std::unique_ptr<port::Process>> LoopProcesses::spawn_with(const port::Spa
   auto process = std::make_unique<LoopProcess>(loop_, events);
   TRY(process->start(options, fds, children_));
   return std::unique_ptr<port::Process>(std::move(process));
+}
+
+Result<PipedProcess> LoopProcesses::spawn_piped(const port::SpawnOptions& options,
+                                                port::ProcessEvents& events) {
+  PipedProcess piped;
+  std::array<Fd, 3> of_child;
+  for (size_t i = 0; i < of_child.size(); ++i) {
+    int ends[2];
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+      return os_error(errno, "socketpair");
+    Fd own(ends[0]);
+    of_child[i] = Fd(ends[1]);
+    OwnedCore core = new_pipe_core(loop_);
+    if (const int error = uv_pipe_open(&core->pipe, own.get()); error != 0)
+      return os_error(-error, "socketpair");
+    own.release();
+    auto stream = std::make_unique<LoopStream>(loop_, std::move(core), port::Endpoint());
+    stream->accepted();
+    piped.streams[i] = std::move(stream);
+  }
+  piped.process = TRY(
+      spawn_with(options, {of_child[0].get(), of_child[1].get(), of_child[2].get(), -1}, events));
+  return piped;
 }
 
 Result<> LoopProcesses::signal(int64_t pid, int signal) {

@@ -10,6 +10,7 @@
 namespace coracle::port_linux {
 
 struct Child;
+struct PipedProcess;
 
 // When it is destroyed its children go on, and the next one in this process reaps them.
 class LoopProcesses : public port::Processes {
@@ -26,6 +27,7 @@ class LoopProcesses : public port::Processes {
   Result<std::unique_ptr<port::Process>> spawn_with(const port::SpawnOptions& options,
                                                     const std::array<int, 4>& fds,
                                                     port::ProcessEvents& events);
+  Result<PipedProcess> spawn_piped(const port::SpawnOptions& options, port::ProcessEvents& events);
   Result<> signal(int64_t pid, int signal) override;
   Result<uint64_t> start_time(int64_t pid) override;
 

@@ -6,6 +6,7 @@
 #include "api/monitoring/component_status.h"
 #include "apiserver/auth/authenticator.h"
 #include "apiserver/exchange.h"
+#include "apiserver/resources/commands.h"
 #include "apiserver/resources/subresources.h"
 #include "apiserver/rest/watch.h"
 #include "base/bytes.h"
@@ -19,7 +20,7 @@ bool asks_for_cached_state(const Parts& parts, const Request& request) {
   if (request.foreign) return false;
   if (request.target == Target::kPage)
     return request.http.path == "/metrics" || request.http.path == "/metrics/slis";
-  if (request.kind == &api::kComponentStatus) return true;
+  if (request.kind == &api::kComponentStatus || is_read_only_command(request)) return true;
   const bool reads =
       request.verb == Verb::kGet || request.verb == Verb::kList || request.verb == Verb::kWatch;
   const Options& options = request.options;

@@ -27,6 +27,7 @@ class Usages;
 
 namespace coracle::streams {
 class Agents;
+class CommandRunner;
 class DetachedSessions;
 }  // namespace coracle::streams
 
@@ -78,6 +79,7 @@ struct Parts {
   streams::Agents* agents = nullptr;   // of the others
   api::Usages* usages = nullptr;       // what nodes use
   port::Disk* disk = nullptr;          // that may have a database of time zones
+  streams::CommandRunner* commands = nullptr;
 };
 
 struct Reply {

@@ -31,6 +31,7 @@
 #include "apiserver/options.h"
 #include "apiserver/pages.h"
 #include "apiserver/request_memory.h"
+#include "apiserver/resources/commands.h"
 #include "apiserver/resources/service_addresses.h"
 #include "apiserver/resources/subresources.h"
 #include "apiserver/resources/usage_answer.h"
@@ -56,7 +57,8 @@ Result<Next> route_stage(Parts& parts, Exchange& exchange) {
   exchange.consistency.judged_at = parts.store.delivered_version();
   Result<> options = read_options(request);
   route(request);
-  request.foreign = parts.aggregation.serves(request.http.path);
+  request.foreign =
+      request.target != Target::kCommand && parts.aggregation.serves(request.http.path);
   // Told only to who may know.
   if (!options) request.bad_options = std::move(options).error();
   return Next::kGoOn;
@@ -77,7 +79,7 @@ Result<Next> authenticate_stage(Parts& parts, Exchange& exchange) {
 Result<Next> authorize_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   TRY(impersonate(parts, request));
-  TRY(parts.authorizer.authorize(request));
+  if (!is_relayed_command(request)) TRY(parts.authorizer.authorize(request));
   return Next::kGoOn;
 }
 
@@ -138,6 +140,7 @@ void start_warnings(Request& request) {
 Result<Next> read_stage(Parts& parts, Exchange& exchange) {
   Request& request = exchange.request;
   start_warnings(request);
+  if (request.target == Target::kCommand) return run_command(parts, exchange);
   if (request.foreign) return parts.aggregation.forward(parts, exchange);
   if (request.http.path == "/metrics") {
     exchange.reply({200, {}, server_metrics(parts), metrics::kContentType});

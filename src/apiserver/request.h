@@ -35,7 +35,7 @@ enum class Verb : uint8_t {
 std::string_view verb_name(Verb verb);  // as RBAC spells it
 
 // kNowhere is answered 404 only after authentication and authorization, as upstream does.
-enum class Target : uint8_t { kNowhere, kObjects, kReview, kUsage, kPage, kProxy };
+enum class Target : uint8_t { kNowhere, kObjects, kReview, kUsage, kPage, kProxy, kCommand };
 
 struct User {
   std::string name;
@@ -185,10 +185,10 @@ struct Request {
   bool writes_status() const {
     return subresource == api::Subresource::kStatus || subresource == api::Subresource::kApproval;
   }
-  // Exec, attach, port-forward and proxies: CONNECT to admission.
+  // Exec, attach, port-forward and proxies: CONNECT to admission. Remote commands are streams too.
   bool connects() const {
-    return target == Target::kProxy || subresource == api::Subresource::kExec ||
-           subresource == api::Subresource::kAttach ||
+    return target == Target::kProxy || target == Target::kCommand ||
+           subresource == api::Subresource::kExec || subresource == api::Subresource::kAttach ||
            subresource == api::Subresource::kPortForward;
   }
   std::string& annotation(std::string_view key);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <span>
 
+#include "api/commands/remote_commands.h"
 #include "api/metrics.h"
 #include "api/monitoring/component_status.h"
 #include "base/bytes.h"
@@ -70,6 +71,11 @@ void route_resource(Request& request, Parts rest) {
     request.name.clear();
   }
   if (too_deep) return;
+  if (request.http.path.starts_with(api::kCommandsPath)) {
+    if (api::find_remote_command(request.subresource_text) != nullptr)
+      request.target = Target::kCommand;
+    return;
+  }
   if (find_review(request.group, request.version, request.resource) != nullptr) {
     if (request.name.empty()) request.target = Target::kReview;
     return;
@@ -163,7 +169,8 @@ Result<> check_method(const Request& request) {
     return refused();
   }
   if (request.target == Target::kUsage) return method == "GET" ? Result<>() : refused();
-  if (request.target == Target::kReview) return method == "POST" ? Result<>() : refused();
+  if (request.target == Target::kReview || request.target == Target::kCommand)
+    return method == "POST" ? Result<>() : refused();
   if (request.subresource != api::Subresource::kNone) return {};  // subresources.cc knows its verbs
   const bool named = !request.name.empty();
   if (named && method == "POST") return refused();

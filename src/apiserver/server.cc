@@ -61,7 +61,7 @@ bool passes_soon(const Error& error) {
 bool leads_to_revoked_node(const api::State& state, const Request& request) {
   if (!request.connects() && request.subresource != api::Subresource::kLog) return false;
   std::string_view node = request.old["spec"]["nodeName"].string();
-  if (request.kind == &api::kNode)
+  if (request.kind == &api::kNode || request.target == Target::kCommand)
     node = std::string_view(request.name).substr(0, request.name.find(':'));
   if (node.empty()) return false;
   const Result<api::NodeRecord> record = api::find_node_record(state, node);
@@ -364,6 +364,10 @@ void ApiServer::use_agents(streams::Agents* agents) {
   state_->parts.agents = agents;
   state_->outbound.use_agents(*agents);
 }
+void ApiServer::use_commands(streams::CommandRunner* commands) {
+  state_->parts.commands = commands;
+}
+
 void ApiServer::use_usages(api::Usages* usages) {
   state_->parts.usages = usages;
 }

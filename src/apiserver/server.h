@@ -24,7 +24,8 @@ class IdTokens;
 
 namespace coracle::streams {
 class Agents;
-}
+class CommandRunner;
+}  // namespace coracle::streams
 
 namespace coracle::apiserver {
 
@@ -72,6 +73,7 @@ class ApiServer final : public http::Site {
   // Those of this node, and the way to those of the others.
   void use_pod_streams(api::PodStreams* streams);
   void use_agents(streams::Agents* agents);
+  void use_commands(streams::CommandRunner* commands);
   void use_usages(api::Usages* usages);
   void use_id_tokens(api::IdTokens& id_tokens);
   void use_audit(AuditSink* audit);

@@ -4,10 +4,26 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "base/assertion_sink.h"
+
 namespace coracle {
 
+namespace {
+
+void (*assertion_sink)(std::string_view line) = nullptr;
+
+}  // namespace
+
+void set_assertion_sink(void (*sink)(std::string_view line)) {
+  assertion_sink = sink;
+}
+
 void assertion_failed(const char* expression, const char* file, int line) {
-  static_cast<void>(std::fprintf(stderr, "%s:%d: assertion failed: %s\n", file, line, expression));
+  char text[512];
+  static_cast<void>(std::snprintf(text, sizeof text, "%.150s:%d: assertion failed: %.300s\n", file,
+                                  line, expression));
+  static_cast<void>(std::fputs(text, stderr));
+  if (assertion_sink != nullptr) assertion_sink(text);
   std::abort();
 }
 

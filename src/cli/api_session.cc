@@ -3,6 +3,8 @@
 
 #include "base/bytes.h"
 #include "base/ip.h"
+#include "cli/pause.h"
+#include "cli/remote/user_kubeconfig.h"
 #include "json/tree.h"
 
 namespace coracle::cli {
@@ -11,23 +13,6 @@ namespace {
 
 constexpr size_t kAnswerBytesMax = 64 * 1024 * 1024;
 
-Result<std::string> inline_pem(json::Node holder, std::string_view name) {
-  auto pem = from_base64(holder[name].string());
-  if (!pem || pem->empty()) return fail(Code::kBadRequest, join({"kubeconfig: missing ", name}));
-  return std::move(*pem);
-}
-
-Result<port::Endpoint> server_endpoint(std::string_view url) {
-  constexpr std::string_view kScheme = "https://";
-  if (!url.starts_with(kScheme))
-    return fail(Code::kBadRequest, "kubeconfig: server is not an https:// URL");
-  url.remove_prefix(kScheme.size());
-  url = url.substr(0, url.find('/'));
-  const std::optional<HostPort> server = parse_host_port(url, 443);
-  if (!server) return fail(Code::kBadRequest, "kubeconfig: invalid host or port in the server URL");
-  return port::Endpoint{server->host, server->port};
-}
-
 }  // namespace
 
 ApiSession::ApiSession(port_linux::Machine& machine)
@@ -35,24 +20,17 @@ ApiSession::ApiSession(port_linux::Machine& machine)
       call_(machine, kAnswerBytesMax) {}
 
 Result<std::unique_ptr<ApiSession>> ApiSession::open(port_linux::Machine& machine,
-                                                     const std::string& kubeconfig_path) {
-  const Result<std::string> text = machine.disk().read_file(kubeconfig_path);
-  if (!text)
-    return fail(
-        text.error().code,
-        join({text.error().message,
-              "; a server writes this file when it starts; use --kubeconfig for another one"}));
-  json::Tree tree;
-  const json::Node root = TRY(tree.parse_yaml(*text).with(kubeconfig_path));
-  const json::Node cluster = root["clusters"].at(0)["cluster"];
-  const json::Node user = root["users"].at(0)["user"];
-  const port::Endpoint server = TRY(server_endpoint(cluster["server"].string()));
+                                                     const Config& config) {
+  const UserKubeconfig kubeconfig = TRY(read_user_kubeconfig(machine.disk(), config));
   http::TlsClientOptions options;
-  options.ca_pem = TRY(inline_pem(cluster, "certificate-authority-data"));
-  options.certificate_pem = TRY(inline_pem(user, "client-certificate-data"));
-  options.key_pem = TRY(inline_pem(user, "client-key-data"));
-  options.server_name = server.host;
-  return open(machine, server, options);
+  options.ca_pem = kubeconfig.ca_pem;
+  options.certificate_pem = kubeconfig.client.certificate_pem;
+  options.key_pem = kubeconfig.client.key_pem;
+  options.server_name = kubeconfig.server_name;
+  std::unique_ptr<ApiSession> session = TRY(open(machine, kubeconfig.server, options));
+  if (!kubeconfig.token.empty()) session->authorization_ = "Bearer " + kubeconfig.token;
+  session->default_namespace_ = kubeconfig.default_namespace;
+  return session;
 }
 
 Result<std::unique_ptr<ApiSession>> ApiSession::open(port_linux::Machine& machine,
@@ -61,15 +39,27 @@ Result<std::unique_ptr<ApiSession>> ApiSession::open(port_linux::Machine& machin
   std::unique_ptr<ApiSession> session(new ApiSession(machine));
   TRY(session->call_.connect(server, options));
   session->server_ = server;
-  session->tls_ = options;
-  session->tls_.ignore_dates = true;  // as in ApiCall
+  http::TlsClientOptions for_streams = options;
+  for_streams.ignore_dates = true;  // as in ApiCall
+  session->tls_ = TRY(http::make_tls_client(for_streams, machine.random()));
   return session;
 }
 
-Result<std::unique_ptr<http::Client>> ApiSession::new_client() {
-  auto context = TRY(http::make_tls_client(tls_, machine_.random()));
-  return std::make_unique<http::Client>(machine_.clock(), machine_.network(), server_,
-                                        std::move(context));
+std::unique_ptr<http::Client> ApiSession::new_client() {
+  return std::make_unique<http::Client>(machine_.clock(), machine_.network(), server_, tls_);
+}
+
+http::Request ApiSession::new_request(std::string_view method, std::string path) const {
+  http::Request request;
+  request.method = method;
+  request.path = std::move(path);
+  request.headers = {{"accept", "application/json, */*"}, {"content-type", "application/json"}};
+  if (!authorization_.empty()) request.headers.push_back({"authorization", authorization_});
+  return request;
+}
+
+std::string ApiSession::url() const {
+  return "https://" + host_and_port(server_.host, server_.port);
 }
 
 Result<std::string> ApiSession::get(const std::string& path,
@@ -83,7 +73,10 @@ Result<std::string> ApiSession::get(const std::string& path,
   return ask(request);
 }
 
-Result<std::string> ApiSession::ask(const http::Request& request) {
+Result<std::string> ApiSession::ask(http::Request request) {
+  if (!authorization_.empty() && request.header("authorization").empty())
+    request.headers.push_back({"authorization", authorization_});
+  pause(machine_, {});  // The loop's time has stood still since it last ran.
   cluster::ApiResponse response;
   call_.send(request, [&](cluster::ApiResponse received) {
     response = std::move(received);

@@ -8,16 +8,16 @@
 
 #include "base/result.h"
 #include "cluster/api_call.h"
+#include "config/config.h"
 #include "port/linux/machine.h"
 
 namespace coracle::cli {
 
 class ApiSession {
  public:
-  // `kubeconfig_path`: the first cluster and user in it count; certificates must be inline.
+  // With the kubeconfig and the context that `config` names; see remote/user_kubeconfig.h.
   static Result<std::unique_ptr<ApiSession>> open(port_linux::Machine& machine,
-                                                  const std::string& kubeconfig_path);
-
+                                                  const Config& config);
   // Without a kubeconfig: `tls` says whom to believe and who asks.
   static Result<std::unique_ptr<ApiSession>> open(port_linux::Machine& machine,
                                                   const port::Endpoint& server,
@@ -27,9 +27,12 @@ class ApiSession {
   Result<std::string> get(const std::string& path,
                           const std::string& query = {},
                           const std::string& accept = "application/json");
-  Result<std::string> ask(const http::Request& request);
-  int status() const { return status_; }               // of the last answer
-  Result<std::unique_ptr<http::Client>> new_client();  // another connection, for a stream
+  Result<std::string> ask(http::Request request);
+  int status() const { return status_; }       // of the last answer
+  std::unique_ptr<http::Client> new_client();  // another connection, for a stream
+  http::Request new_request(std::string_view method, std::string path) const;  // with credentials
+  std::string url() const;
+  const std::string& default_namespace() const { return default_namespace_; }  // may be empty
 
  private:
   explicit ApiSession(port_linux::Machine& machine);
@@ -37,7 +40,9 @@ class ApiSession {
   port_linux::Machine& machine_;
   cluster::ApiCall call_;
   port::Endpoint server_;
-  http::TlsClientOptions tls_;
+  std::shared_ptr<const http::TlsClientContext> tls_;
+  std::string authorization_;
+  std::string default_namespace_;
   int status_ = 0;
 };
 

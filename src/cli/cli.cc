@@ -11,6 +11,11 @@
 #include "cli/command_table.h"
 #include "cli/daemon_start.h"
 #include "cli/help_text.h"
+#include "cli/remote/command_target.h"
+#include "cli/remote/remote_run.h"
+#include "cli/remote/user_kubeconfig.h"
+#include "config/option_values.h"
+#include "port/linux/disk.h"
 #include "port/linux/machine.h"
 
 namespace coracle::cli {
@@ -41,6 +46,27 @@ Result<> check_invocation(const Verb& verb, const Arguments& arguments) {
               join({"flag --output (-o) is not supported by `", synopsis(verb, *form), "`"}));
 }
 
+// `words` are the arguments as the user wrote them.
+Result<int> run_api_command(const Verb& verb,
+                            Arguments arguments,
+                            std::span<const std::string> words) {
+  Config& config = arguments.config;
+  const Form& form = *find_form(verb, arguments.positional);
+  const api::RemoteCommand* command =
+      api::find_remote_command(api::RemoteCommand{verb.name, form.subcommand, {}}.name());
+  if (is_given(config, "node") && config.node.empty())
+    return fail(Code::kBadRequest, "flag --node needs the name of a node");
+  if (form.is_local && (!config.node.empty() || !config.context.empty()))
+    return fail(Code::kBadRequest,
+                join({"`", synopsis(verb, form), "` works only on this machine's files"}));
+  port_linux::RealDisk disk;
+  if (form.is_local || !uses_user_kubeconfig(disk, config, command)) return verb.run(arguments);
+  if (!is_given(config, "kubeconfig") && !default_kubeconfigs(disk).empty())
+    config.kubeconfig.clear();
+  if (command == nullptr) return verb.run(arguments);
+  return run_remotely(verb, *command, std::move(arguments), words);
+}
+
 Result<int> run_verb(const Verb& verb,
                      std::span<const std::string> rest,
                      Environment environment,
@@ -59,6 +85,7 @@ Result<int> run_verb(const Verb& verb,
   TRY(check_invocation(verb, arguments));
   if (verb.run == nullptr) return start_daemon(verb.name, std::move(arguments.config), run_daemon);
   TRY(report_configuration(verb.name, arguments.config));
+  if ((verb.options & kApiCommand) != 0) return run_api_command(verb, std::move(arguments), rest);
   return verb.run(arguments);
 }
 

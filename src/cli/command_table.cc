@@ -12,6 +12,8 @@ namespace coracle::cli {
 namespace {
 
 constexpr bool kHasJson = true;
+constexpr bool kIsLocal = true;
+constexpr uint32_t kRemote = kApiCommand | kDeviceCommand;
 
 constexpr Form kNoOperands[] = {{}};
 constexpr Form kReportForms[] = {{.has_json = true}};
@@ -22,10 +24,13 @@ constexpr Form kMemberForms[] = {
 };
 constexpr Form kLeaderForms[] = {
     {"transfer", "[NAME]", "make NAME, or any other voter, the leader"}};
-constexpr Form kSecretsForms[] = {{"rotate", "", "create a new key and encrypt Secrets with it"}};
+constexpr Form kSecretsForms[] = {
+    {"rotate", "", "create a new key and encrypt Secrets with it"},
+    {"export", "", "print secrets.key, which decrypts backups"},
+};
 constexpr Form kBackupForms[] = {
     {"", "FILE", "save a snapshot of the cluster state to FILE; - is standard output"},
-    {"verify", "FILE", "check that a backup is intact and can be decrypted", kHasJson},
+    {"verify", "FILE", "check that a backup is intact and can be decrypted", kHasJson, kIsLocal},
 };
 constexpr Form kCheckForms[] = {
     {"", "", "test the kernel, the data disk and the container runtime", kHasJson},
@@ -33,6 +38,7 @@ constexpr Form kCheckForms[] = {
 };
 constexpr Form kNetworkForms[] = {
     {"check", "", "test the paths to all other nodes, a Service and DNS", kHasJson}};
+constexpr Form kSupportBundleForms[] = {{"", "[FILE]"}};
 constexpr Form kRestoreForms[] = {{"", "FILE"}};
 constexpr Form kTokenForms[] = {
     {"create", "", "create a join token and print it"},
@@ -59,7 +65,7 @@ constexpr Form kImageForms[] = {
     {"ls", "", "list name, ID, size, source and digest of each image", kHasJson},
     {"rm", "NAME", "remove a name, and the image if it has no other"},
     {"prune", "", "remove unused pulled images and unfinished downloads"},
-    {"unpack", "FILE", "import into --firmware-dir, for a root file system"},
+    {"unpack", "FILE", "import into --firmware-dir, for a root file system", !kHasJson, kIsLocal},
 };
 constexpr Form kVolumeForms[] = {
     {"ls", "", "list the claims with their nodes and state", kHasJson},
@@ -97,20 +103,19 @@ constexpr Verb kVerbs[] = {
      "no server is reachable.",
      kAgent, nullptr},
     {"member", kMemberForms, "list, remove and promote the servers of the cluster",
-     "Run it on any server. Changes are forwarded to the leader.", kMember | kListingCommand,
-     run_member},
-    {"network", kNetworkForms, "test the Pod network with real packets",
-     "Run it as root on any node.", kMember | kListingCommand, run_network},
-    {"leader", kLeaderForms, "transfer leadership to another server", "Run it on any server.",
-     kMember, run_leader},
-    {"secrets", kSecretsForms, "rotate the key that encrypts Secrets",
-     "The keys are in <data-dir>/pki/secrets.key. Run it on a server.", kMember, run_secrets},
+     "Changes are forwarded to the leader.", kMember | kListingCommand | kRemote, run_member},
+    {"network", kNetworkForms, "test the Pod network with real packets", "",
+     kMember | kListingCommand | kRemote, run_network},
+    {"leader", kLeaderForms, "transfer leadership to another server", "", kMember | kRemote,
+     run_leader},
+    {"secrets", kSecretsForms, "rotate or export the key that encrypts Secrets",
+     "The keys are in <data-dir>/pki/secrets.key.", kMember | kRemote, run_secrets},
     {"backup", kBackupForms, "save a snapshot of the cluster state, or verify one",
-     "The server on this machine writes the backup while it keeps serving requests, with or "
+     "A server writes the backup while it keeps serving requests, with or "
      "without quorum. Secrets, CAs and signing keys in the backup are encrypted with "
      "<data-dir>/pki/secrets.key: keep a copy of that file elsewhere. `verify` needs no running "
      "server.",
-     kMember | kBackupCommand | kListingCommand, run_backup},
+     kMember | kBackupCommand | kListingCommand | kRemote, run_backup},
     {"restore", kRestoreForms, "create a one-server cluster from a backup",
      "The server must be stopped and its data directory must contain no store. Only the backup and "
      "its secrets.key are needed. Former servers stop when they connect to the restored one; while "
@@ -118,58 +123,61 @@ constexpr Verb kVerbs[] = {
      "FILE may be s3://BUCKET/FOLDER for the newest backup there, or the URL of one backup.",
      kServer | kBackupCommand, run_restore},
     {"token", kTokenForms, "create, list and revoke join tokens",
-     "`create` prints one line, the value for --token. Run it on a server.",
-     kToken | kListingCommand, run_token},
+     "`create` prints one line, the value for --token.", kToken | kListingCommand | kRemote,
+     run_token},
     {"kubeconfig", kKubeconfigForms, "print a kubeconfig with a new client certificate",
      "Name the user and groups with --user and --group, or as operands. Without a user, the "
      "kubeconfig is for the administrator. The CA in the data directory signs the certificate; "
      "`coracle credential` lists and revokes it.",
-     kKubeconfig, run_kubeconfig},
+     kKubeconfig | kRemote, run_kubeconfig},
     {"credential", kCredentialForms, "list and revoke the client certificates of users",
      "`revoke USER` also revokes certificates that are not listed, such as those issued by an "
      "older release. After `revoke admin`, each server writes a new admin kubeconfig.",
-     kMember | kNodeCommand | kListingCommand, run_credential},
+     kMember | kNodeCommand | kListingCommand | kRemote, run_credential},
     {"node", kNodeForms, "revoke the access of a node, or prepare its reboot",
      "`revoke` revokes the node's certificate, the tokens of its Pods and the token that it joined "
      "with, "
-     "and closes its connections. Run it on a server.\n"
+     "and closes its connections.\n"
      "`prepare-reboot` exits with 1 while another server is down or rebooting. Otherwise it takes "
      "the cluster's reboot lock, "
      "which is released when this server is healthy after its next boot. Agents need no lock.",
-     kMember | kNodeCommand | kWaitingCommand, run_node},
+     kMember | kNodeCommand | kWaitingCommand | kRemote, run_node},
     {"certificate", kCertificateForms, "rotate the CAs and the ServiceAccount signing key",
      "`rotate-ca` deletes all join tokens and starts an overlap in which both old and new "
-     "credentials are valid. --finish ends the overlap. No Pod restarts. Run it on a server.",
-     kMember | kCertificateCommand | kListingCommand, run_certificate},
-    {"image", kImageForms, "manage the container images of this node",
+     "credentials are valid. --finish ends the overlap. No Pod restarts.",
+     kMember | kCertificateCommand | kListingCommand | kRemote, run_certificate},
+    {"image", kImageForms, "manage the container images of a node",
      "FILE is a tar archive (plain, gzip or zstd), a directory, or - for standard input.\n"
      "`rm` and `prune` need the running daemon; the other subcommands also work without it. While "
      "the daemon runs, its options apply, such as --private-registry.",
-     kImage | kListingCommand, run_image},
+     kImage | kListingCommand | kRemote, run_image},
     {"volume", kVolumeForms, "list, export, import and move claims",
-     "FILE may be - for standard input or output, and `import` takes an s3:// URL. Run it on a "
-     "server, or with the --kubeconfig of "
-     "an administrator.\n"
+     "FILE may be - for standard input or output, and `import` takes an s3:// URL.\n"
      "`import` and `move` delete the claim's Pods once the new copy is nearly ready. A move "
      "continues without the command; to cancel it, move the claim to its present node.",
-     kVolumeCommand | kListingCommand, run_volume},
+     kVolumeCommand | kListingCommand | kApiCommand, run_volume},
     {"update", kUpdateForms, "follow UpdatePlans", "", kApiCommand | kListingCommand | kStatus,
      run_update},
     {"status", kReportForms, "show the leader, quorum, servers, nodes and Pods",
-     "Queries the server on this machine; kubectl is not needed. On another machine, --kubeconfig "
-     "shows only the nodes and Pods.",
-     kStatus | kListingCommand, run_status},
-    {"health", kNoOperands, "exit with 0 if the daemon on this device is healthy",
+     "An agent shows only itself.", kStatus | kListingCommand | kRemote, run_status},
+    {"health", kNoOperands, "exit with 0 if the daemon of a device is healthy",
      "A server must have a quorum, have caught up and be able to write. An agent must be connected "
      "to a server. "
      "The Node must have become Ready since this boot. Use it with --wait before marking a "
      "firmware update good.",
-     kMember | kWaitingCommand, run_health},
+     kMember | kWaitingCommand | kRemote, run_health},
     {"check", kCheckForms, "test the kernel, the data disk and the container runtime",
      "Tests each feature by using it, and prints the Kconfig symbol of each missing one. If "
      "nothing is missing, it ends by starting a container. Exits "
-     "with 1 if a required feature is missing. Needs root.",
-     kCheck | kListingCommand, run_check},
+     "with 1 if a required feature is missing. On the device, it needs root.",
+     kCheck | kListingCommand | kRemote, run_check},
+    {"logs", kNoOperands, "print the daemon's log", "", kMember | kLogsCommand | kRemote, run_logs},
+    {"diagnostics", kNoOperands, "print a device's options, memory, network and disks", "",
+     kMember | kRemote, run_diagnostics},
+    {"support-bundle", kSupportBundleForms, "write an archive of the cluster's diagnostics",
+     "With --node, it asks only that device.", kRemote, run_support_bundle},
+    {"ui", kNoOperands, "show the cluster's status in a browser", "", kUiCommand | kApiCommand,
+     run_ui},
     {"stop", kNoOperands, "stop the daemon and all Pods on this node",
      "Pods get their preStop hook, their stop signal and their grace period, up to "
      "shutdown-grace-period; critical Pods stop last. Then their mounts, network interfaces, "

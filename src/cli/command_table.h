@@ -21,6 +21,7 @@ struct Form {
   std::string_view operands = {};
   std::string_view summary = {};  // empty if the command has no other form
   bool has_json = false;
+  bool is_local = false;  // although the command's other forms work through the API
 };
 
 struct Verb {

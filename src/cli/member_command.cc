@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "cli/json_output.h"
+#include "cli/status_device.h"
 #include "control/control.h"
 
 namespace coracle::cli {
@@ -30,7 +31,11 @@ Result<int> run_leader(const Arguments& arguments) {
 }
 
 Result<int> run_secrets(const Arguments& arguments) {
-  return order(arguments, "secrets");
+  if (arguments.positional[0] != "export") return order(arguments, "secrets");
+  port_linux::Machine machine;
+  TRY(refuse_on_agent(machine.disk(), arguments.config));
+  print(TRY(machine.disk().read_file(arguments.config.data_dir + "/pki/secrets.key")));
+  return 0;
 }
 
 }  // namespace coracle::cli

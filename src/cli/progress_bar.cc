@@ -2,9 +2,11 @@
 #include "cli/progress_bar.h"
 
 #include <algorithm>
+#include <cstdlib>
 
 #include <unistd.h>
 
+#include "api/commands/remote_commands.h"
 #include "base/bytes.h"
 #include "cli/cli.h"
 #include "node/image/space_guard.h"
@@ -26,7 +28,9 @@ std::string bar(uint64_t done, uint64_t total) {
 
 }  // namespace
 
-ProgressBar::ProgressBar() : is_terminal_(::isatty(STDERR_FILENO) == 1) {}
+ProgressBar::ProgressBar()
+    : is_terminal_(::isatty(STDERR_FILENO) == 1 ||
+                   std::getenv(api::kShowProgressVariable) != nullptr) {}
 
 void ProgressBar::on_notice(const control::Notice& notice) {
   if (!notice.warning.empty()) {

@@ -135,7 +135,7 @@ std::string without_quorum(port::Disk& disk, const Config& config) {
 }
 
 Result<> show_objects(port_linux::Machine& machine, const Config& config) {
-  const auto session = TRY(ApiSession::open(machine, config.kubeconfig));
+  const auto session = TRY(ApiSession::open(machine, config));
   TRY(session->get("/api/v1/nodes", "limit=1"));  // no heading above nothing
   print("Nodes\n");
   TRY(show(*session, "/api/v1/nodes", false));

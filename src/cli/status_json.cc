@@ -101,7 +101,7 @@ Result<> append_summaries(ApiSession& session,
 }
 
 Result<> add_objects(port_linux::Machine& machine, const Config& config, json::Node report) {
-  const auto session = TRY(ApiSession::open(machine, config.kubeconfig));
+  const auto session = TRY(ApiSession::open(machine, config));
   json::Tree tree;
   const json::Node lists = tree.make_object();
   TRY(append_summaries(*session, "/api/v1/nodes", summarize_node, lists.array("nodes")));

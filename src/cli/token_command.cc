@@ -15,14 +15,6 @@ namespace {
 
 constexpr std::string_view kSecrets = "/api/v1/namespaces/kube-system/secrets";
 
-http::Request request_to(std::string_view method, std::string path) {
-  http::Request request;
-  request.method = std::string(method);
-  request.path = std::move(path);
-  request.headers = {{"accept", "application/json"}, {"content-type", "application/json"}};
-  return request;
-}
-
 // A server of release 0.1.0 does not tell it.
 Wall cluster_time(json::Node authority_answer, port_linux::Machine& machine) {
   return parse_rfc3339(authority_answer["time"].string()).value_or(machine.clock().trusted());
@@ -46,7 +38,7 @@ Result<> create(const Config& config, port_linux::Machine& machine, ApiSession& 
   if (ttl) token.expires = *token.issued + *ttl;
   if (config.uses > 0) token.uses = config.uses;
   token.description = "created by coracle token create";
-  http::Request request = request_to("POST", std::string(kSecrets));
+  http::Request request = session.new_request("POST", std::string(kSecrets));
   request.body = cluster::token_secret_body(token);
   TRY(session.ask(request));
   print(made.text() + "\n");
@@ -109,7 +101,8 @@ Result<> revoke(ApiSession& session, std::string_view id) {
   const Result<pki::JoinToken> token = pki::parse_join_token(id);
   const std::string name =
       http::percent_encode(cluster::token_secret_name(token ? std::string_view(token->id) : id));
-  const Result<std::string> done = session.ask(request_to("DELETE", join({kSecrets, "/", name})));
+  const Result<std::string> done =
+      session.ask(session.new_request("DELETE", join({kSecrets, "/", name})));
   if (!done && session.status() == 404)
     return fail(Code::kNotFound, "no such token; see `coracle token list`");
   TRY(done);
@@ -125,7 +118,7 @@ Result<int> run_token(const Arguments& arguments) {
   const Config& config = arguments.config;
   if (config.kubeconfig == config.write_kubeconfig && !machine.disk().stat(config.kubeconfig))
     TRY(refuse_on_agent(machine.disk(), config));
-  const auto session = TRY(ApiSession::open(machine, config.kubeconfig));
+  const auto session = TRY(ApiSession::open(machine, config));
   if (what == "create") TRY(create(config, machine, *session));
   if (what == "list") TRY(list(config, machine, *session));
   if (what == "revoke") TRY(revoke(*session, arguments.positional[1]));

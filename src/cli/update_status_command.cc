@@ -36,7 +36,7 @@ void print_update_plan(json::Node status) {
 
 Result<int> run_update(const Arguments& arguments) {
   port_linux::Machine machine;
-  const auto session = TRY(ApiSession::open(machine, arguments.config.kubeconfig));
+  const auto session = TRY(ApiSession::open(machine, arguments.config));
   const Result<std::string> text = session->get("/apis/coracle.io/v1/updateplans");
   if (session->status() == 404)
     return fail(Code::kUnavailable, "this server's release has no update plans");

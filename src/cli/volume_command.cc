@@ -1,47 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 // `coracle volume`: checks the usage, and opens what the subcommands in volume/ work on.
-#include <cerrno>
-
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include "cli/cli.h"
 #include "cli/command_table.h"
 #include "cli/printable.h"
 #include "cli/s3_source.h"
 #include "cli/status_device.h"
 #include "cli/volume/commands.h"
-#include "port/linux/os_error.h"
 
 namespace coracle::cli {
 namespace {
-
-class DescriptorSource final : public node::ByteSource {
- public:
-  explicit DescriptorSource(port_linux::Fd fd) : fd_(std::move(fd)) {}
-  Result<size_t> read(char* out, size_t bytes) override {
-    while (true) {
-      const ssize_t got = ::read(fd_.get(), out, bytes);
-      if (got >= 0) return static_cast<size_t>(got);
-      if (errno != EINTR) return port_linux::os_error(errno, "read the archive");
-    }
-  }
-
- private:
-  port_linux::Fd fd_;
-};
-
-Result<ArchiveInput> open_archive_file(const std::string& path) {
-  port_linux::Fd fd(path == "-" ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
-                                : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat found {};
-  if (!fd.valid() || ::fstat(fd.get(), &found) != 0) return port_linux::os_error(errno, path);
-  if (S_ISDIR(found.st_mode) || ::isatty(fd.get()) != 0)
-    return fail(Code::kBadRequest, "the input must be a tar archive, as from `tar -c -C DIR .`");
-  return ArchiveInput{std::make_unique<DescriptorSource>(std::move(fd)),
-                      S_ISREG(found.st_mode) ? static_cast<uint64_t>(found.st_size) : 0};
-}
 
 Result<> run_on_claim(VolumeApi& api, const std::vector<std::string>& words, const Config& config) {
   const std::string_view ns =
@@ -73,7 +40,7 @@ Result<int> run_volume(const Arguments& arguments) {
   port_linux::Machine machine;
   if (config.kubeconfig == config.write_kubeconfig && !machine.disk().stat(config.kubeconfig))
     TRY(refuse_on_agent(machine.disk(), config));
-  const std::unique_ptr<ApiSession> session = TRY(ApiSession::open(machine, config.kubeconfig));
+  const std::unique_ptr<ApiSession> session = TRY(ApiSession::open(machine, config));
   VolumeApi api(machine, *session);
   const Result<> done =
       words[0] == "ls"

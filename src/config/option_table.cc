@@ -156,9 +156,8 @@ constexpr Option kOptions[] = {
         .persistent()
         .help("save traffic on a metered uplink; a dead agent turns NotReady after 5 minutes"),
     OptionRow("kubeconfig", "FILE", &Config::kubeconfig)
-        .of(kAgent | kToken | kKubeconfig | kStatus | kVolumeCommand)
-        .ignored_by(kMember)
-        .computed_default("<data-dir>/admin.kubeconfig")
+        .of(kAgent | kApiCommand)
+        .computed_default("as in kubectl; on a server, <data-dir>/admin.kubeconfig")
         .help("kubeconfig for requests to the API; an agent joins an ordinary Kubernetes with it, "
               "and only then reads cluster-cidr, service-cidr, cluster-dns and cluster-domain"),
     OptionRow("rotate-server-certificates", &Config::rotate_server_certificates)
@@ -592,6 +591,29 @@ constexpr Option kOptions[] = {
         .of(kVolumeCommand)
         .flag_only()
         .help("with move and import: node that gets the data"),
+    OptionRow("context", "NAME", &Config::context)
+        .of(kApiCommand)
+        .flag_only()
+        .help("context of the kubeconfig"),
+    OptionRow("node", "NAME", &Config::node)
+        .of(kDeviceCommand)
+        .flag_only()
+        .help("device to run the command on"),
+    OptionRow("follow", &Config::follow)
+        .of(kLogsCommand)
+        .letter('f')
+        .help("keep printing new lines"),
+    OptionRow("previous", &Config::previous)
+        .of(kLogsCommand)
+        .letter('p')
+        .help("print the last lines of earlier runs"),
+    OptionRow("ui-port", "PORT", &Config::ui_port)
+        .of(kUiCommand)
+        .flag_only()
+        .range(0, 65535)
+        .computed_default("any")
+        .help("port on loopback"),
+    OptionRow("no-browser", &Config::no_browser).of(kUiCommand).help("only print the address"),
     OptionRow("now", &Config::now).of(kStop).help("kill the Pods at once, without hook or signal"),
     OptionRow("wait", &Config::wait)
         .of(kWaitingCommand)

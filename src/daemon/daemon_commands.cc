@@ -15,6 +15,7 @@
 #include "control/stop_control.h"
 #include "daemon/daemon_run.h"
 #include "daemon/linux_platform.h"
+#include "daemon/log_saver.h"
 #include "node/memory_limit.h"
 #include "port/linux/problem_log.h"
 #include "port/linux/service/fatal_signals.h"
@@ -32,7 +33,11 @@ void start_quarantine(port::Disk& disk, const Config& config) {
     return;
   }
   api::attach_quarantine(*memory, control::read_boot_id(disk), node::count_oom_kills(disk));
-  port_linux::on_fatal_signal(api::note_crash);
+}
+
+void note_fatal_signal(int signal) {
+  api::note_crash();
+  port_linux::end_daemon_log_in_signal_handler(signal);
 }
 
 Result<Level> log_level(const std::string& text) {
@@ -65,15 +70,21 @@ Result<int> run_daemon(const Config& given) {
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) {
       pid_file = TRY(port_linux::PidFile::take(config.pid_file));
+      port_linux::start_daemon_log(config.run_dir, config.data_dir);
       start_quarantine(machine.disk(), config);
+      port_linux::on_fatal_signal(note_fatal_signal);
     }
+    LogSaver log_saver(machine);
     const DaemonRun run(lifecycle, platform, config);
     platform.run();
     is_restart = lifecycle.outcome().has_value();
     if (!is_restart && cluster::use_fallback_node_name(config, lifecycle.outcome().error()))
       lifecycle = {};
   }
-  TRY(lifecycle.outcome());
+  const Result<>& outcome = lifecycle.outcome();
+  port_linux::end_daemon_log(outcome ? "I daemon: stopped"
+                                     : "E daemon: failed: " + outcome.error().message);
+  TRY(outcome);
   return 0;
 }
 

@@ -22,7 +22,10 @@ class KubeletServer {
       : platform_(platform),
         node_name_(auth.node_name),
         handler_(client, platform.clock(), platform.budget(), auth),
-        http_(platform.clock(), platform.budget(), handler_) {}
+        http_(platform.clock(), platform.budget(), handler_) {
+    if (auth.certificates != nodeapi::ClientCertificates::kAllReviewed)
+      handler_.serve_commands(platform.commands(), node_name_);
+  }
 
   http::Server& http() { return http_; }
   Result<> listen(const std::string& address) {

@@ -7,6 +7,7 @@
 
 #include "base/blocking.h"
 #include "control/runtime_version.h"
+#include "daemon/commands/command_processes.h"
 #include "daemon/platform.h"
 #include "port/linux/machine.h"
 #include "port/linux/service/watchdog.h"
@@ -25,6 +26,7 @@ class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linu
   port::FrameNetwork& frames() override { return machine_.frames(); }
   port::HostNetwork& host_network() override { return machine_.host_network(); }
   port::Redirect& redirect() override { return machine_.redirect(); }
+  streams::CommandRunner* commands() override { return &commands_; }
   void query_runtime(cluster::Completion<> done) override;
   std::unique_ptr<LocalNode> make_node(const Config& config) override;
   void on_phase(Phase phase) override;
@@ -40,6 +42,7 @@ class LinuxPlatform final : public Platform, port_linux::SignalEvents, port_linu
   const Config& config_;
   port_linux::Watchdog watchdog_;
   control::RuntimeVersionQuery runtime_query_;
+  CommandProcesses commands_{machine_, config_};
   std::string runtime_version_ = "unknown";
   PlatformEvents* events_ = nullptr;
   std::optional<RunningLoop> running_;

@@ -15,6 +15,7 @@
 #include "port/frames.h"
 #include "port/host_network.h"
 #include "port/redirect.h"
+#include "streams/command_runner.h"
 
 namespace coracle::daemon {
 
@@ -37,6 +38,7 @@ class Platform : public cluster::Host {
   virtual port::FrameNetwork& frames() = 0;
   virtual port::HostNetwork& host_network() = 0;
   virtual port::Redirect& redirect() = 0;
+  virtual streams::CommandRunner* commands() { return nullptr; }
 
   // Finds the version of the container runtime, for the nodes that are made afterwards.
   virtual void query_runtime(cluster::Completion<> done) = 0;

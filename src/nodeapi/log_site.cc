@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "nodeapi/log_site.h"
 
+#include "api/commands/remote_commands.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "budget/budget.h"
@@ -130,6 +131,8 @@ void LogSite::on_decision(const http::Request& request,
 
 Result<> LogSite::begin(const http::Request& request, http::Response& response) {
   if (streams::AgentSessions::takes(request.path)) return begin_session(request, response);
+  if (commands_ != nullptr && request.path.starts_with(api::kCommandsPath))
+    return sessions_.begin_command(*commands_, node_name_, request, response);
   if (SystemLogs::takes(request.path)) return begin_system_log(request, response);
   if (request.path == "/healthz") {
     response.answer(200, "text/plain; charset=utf-8", "ok");

@@ -35,6 +35,10 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   LogSite& operator=(const LogSite&) = delete;
 
   void open(node::Agent& agent) { agent_ = &agent; }
+  void serve_commands(streams::CommandRunner* runner, std::string_view node_name) {
+    commands_ = runner;
+    node_name_ = node_name;
+  }
   void share_images(std::unique_ptr<ImageHandler> images);
   void serve_volumes(std::unique_ptr<VolumeHandler> volumes);
   void on_request(http::Request&& request, http::Response& response) override;
@@ -58,6 +62,8 @@ class LogSite final : public http::Site, KubeletAuth::Listener {
   Result<> begin_system_log(const http::Request& request, http::Response& response);
 
   node::Agent* agent_ = nullptr;
+  streams::CommandRunner* commands_ = nullptr;
+  std::string node_name_;
   KubeletAuth auth_;
   std::map<http::Response*, http::Request> waiting_;  // for the memory of a page
   std::unique_ptr<NodePages> pages_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "streams/agent_sessions.h"
 
+#include "api/certificate_signers.h"
 #include "base/bytes.h"
 #include "budget/budget.h"
 
@@ -104,6 +105,22 @@ Result<> AgentSessions::begin(api::PodStreams& pods,
     if (parts[1] == "attach") command.words.clear();
     open->keep(TRY(open_command(place, std::move(command))));
   }
+  open_[&response] = std::move(open);
+  return {};
+}
+
+Result<> AgentSessions::begin_command(CommandRunner& runner,
+                                      std::string_view node_name,
+                                      const http::Request& request,
+                                      http::Response& response) {
+  // The node proxy of every release adds headers of this kind, and a client cannot remove them.
+  const bool is_proxied =
+      std::ranges::count(request.headers, "x-forwarded-for", &http::Header::name) > 0;
+  if (!request.peer.verified || request.peer.common_name != api::kServersAsClient || is_proxied)
+    return fail(Code::kForbidden, "commands are run only through the API's resource commands");
+  auto open = std::make_unique<Open>(*this, response);
+  TRY(open->reserve(budget::reserved_owner(request.peer.common_name)));
+  open->keep(TRY(runner.open(request, node_name, response, open->owner())));
   open_[&response] = std::move(open);
   return {};
 }

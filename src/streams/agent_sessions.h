@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "streams/command_runner.h"
 #include "streams/detached_sessions.h"
 #include "streams/session.h"
 
@@ -31,6 +32,11 @@ class AgentSessions {
                  api::ObjectRef pod,
                  const http::Request& request,
                  http::Response& response);
+  // Only a server's own request is admitted, which the server has authorized.
+  Result<> begin_command(CommandRunner& runner,
+                         std::string_view node_name,
+                         const http::Request& request,
+                         http::Response& response);
   void on_drained(http::Response& response);
   void on_gone(http::Response& response);
 

@@ -61,7 +61,7 @@ class Relay final : public Session, http::Upgraded, http::DuplexEvents, port::Tu
   void on_end() override;
   void on_failed(std::string_view why) override {
     if (upgraded_) return end();
-    give_up(fail(Code::kUnavailable, join({"cannot reach the node of this pod: ", why})));
+    give_up(fail(Code::kUnavailable, join({"cannot reach ", place_.peer_name, ": ", why})));
   }
   void on_sent() override {
     if (!upgraded_ || over_) return;
@@ -111,7 +111,7 @@ void Relay::on_body(std::string_view bytes) {
   }
   answer_ += bytes;
   if (answer_.size() > kAnswerBytesMax)
-    give_up(fail(Code::kUnavailable, "the node of this pod sent an invalid response"));
+    give_up(fail(Code::kUnavailable, join({place_.peer_name, " sent an invalid response"})));
 }
 
 // The node has refused, with a Status in the body.
@@ -119,7 +119,7 @@ void Relay::on_end() {
   json::Tree tree;
   const Result<json::Node> status = tree.parse(answer_);
   const std::string_view message = status ? (*status)["message"].string() : std::string_view();
-  give_up(fail(code_of(status_), message.empty() ? "the node of this pod rejected the request"
+  give_up(fail(code_of(status_), message.empty() ? join({place_.peer_name, " rejected the request"})
                                                  : std::string(message)));
 }
 

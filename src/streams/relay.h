@@ -35,6 +35,8 @@ class Agents {
   ~Agents() = default;
 };
 
+inline constexpr std::string_view kNodeOfPod = "the node of this pod";
+
 struct RelayPlace {
   port::Clock& clock;
   port::Network& network;
@@ -42,6 +44,7 @@ struct RelayPlace {
   http::Response& response;
   SessionOwner& owner;
   const std::vector<http::Header>* headers = nullptr;  // instead of what exec and its kin need
+  std::string_view peer_name = kNodeOfPod;             // in errors
 };
 
 // `target`: path and query at the agent. What goes wrong comes by on_session_failed() until the

@@ -8,11 +8,11 @@ namespace {
 
 constexpr size_t kSignalStackBytes = 64 * 1024;  // Its pages are not touched before a signal.
 
-void (*fatal_signal_note)() = nullptr;
+void (*fatal_signal_note)(int signal) = nullptr;
 struct sigaction earlier_actions[std::size(kFatalSignals)];
 
 void handle_fatal_signal(int signal, siginfo_t* info, void*) {
-  fatal_signal_note();
+  fatal_signal_note(signal);
   for (size_t at = 0; at < std::size(kFatalSignals); ++at)
     ::sigaction(kFatalSignals[at], &earlier_actions[at], nullptr);
   // A fault recurs when the handler returns, with its address for the core dump.
@@ -21,7 +21,7 @@ void handle_fatal_signal(int signal, siginfo_t* info, void*) {
 
 }  // namespace
 
-void on_fatal_signal(void (*note)()) {
+void on_fatal_signal(void (*note)(int signal)) {
   fatal_signal_note = note;
   static char stack[kSignalStackBytes];  // The fault may be a stack overflow.
   stack_t alternate{};

@@ -11,6 +11,6 @@ inline constexpr int kFatalSignals[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV
 
 // `note` must be async-signal-safe. After it, the signal has the effect that it had before. Call it
 // once, on the main thread.
-void on_fatal_signal(void (*note)());
+void on_fatal_signal(void (*note)(int signal));
 
 }  // namespace coracle::port_linux

@@ -73,6 +73,13 @@ void write_raft_metrics(const store::Membership& membership, metrics::Text& out)
   out.gauge("coracle_raft_term", "The current term.", standing.term);
   out.gauge("coracle_raft_voters", "Members that vote.", voters);
   out.gauge("coracle_store_stalled", "1 if a write has taken several seconds.", standing.stalled);
+  out.family("coracle_raft_member", metrics::Type::kGauge,
+             "The members and their roles, in labels.");
+  for (const store::Member& member : membership.members()) {
+    std::string_view role = member.role == store::MemberRole::kVoter ? "voter" : "learner";
+    if (member.id == standing.leader) role = "leader";
+    out.sample(metrics::labels({{"member", member.name}, {"role", role}}), 1);
+  }
   write_member_metrics(membership.members(), standing, out);
   out.family("leader_election_master_status", metrics::Type::kGauge, "1 where a component runs.");
   for (const std::string_view name : {"kube-controller-manager", "kube-scheduler"})

@@ -5,6 +5,7 @@
 #include "apiserver/admission/connect_options.h"
 #include "apiserver/auth/authorizer.h"
 #include "apiserver/resources/pod_log.h"
+#include "apiserver/resources/session_stream.h"
 #include "apiserver/rest/decode.h"
 #include "base/bytes.h"
 #include "streams/agent_sessions.h"
@@ -13,23 +14,6 @@
 
 namespace coracle::apiserver {
 namespace {
-
-class PodSession final : public Stream, streams::SessionOwner {
- public:
-  PodSession(Parts& parts, Exchange& exchange) : detached_(parts.detached), exchange_(exchange) {}
-  ~PodSession() override { detached_.adopt(std::move(session_)); }
-  streams::SessionOwner& owner() { return *this; }
-  void keep(std::unique_ptr<streams::Session> session) { session_ = std::move(session); }
-  void on_drained() override { session_->on_drained(); }
-
- private:
-  void on_session_over() override { exchange_.close(); }
-  void on_session_failed(const Error& why) override { exchange_.fail(why); }
-
-  streams::DetachedSessions& detached_;
-  Exchange& exchange_;
-  std::unique_ptr<streams::Session> session_;
-};
 
 // kubelet pkg/cri/streaming remotecommand NewOptions
 Result<api::PodCommand> checked_command(const Request& request) {
@@ -77,10 +61,11 @@ Result<std::optional<streams::Agent>> remote_agent(Parts& parts, const Request& 
 }  // namespace
 
 Result<Next> relay(Parts& parts, Exchange& exchange, const Relayed& to) {
-  auto stream = std::make_unique<PodSession>(parts, exchange);
+  auto stream = std::make_unique<SessionStream>(parts, exchange);
   const streams::RelayPlace place{parts.clock,           parts.agents->network_to(to.agent.node),
                                   exchange.request.http, *exchange.response(),
-                                  stream->owner(),       &to.headers};
+                                  stream->owner(),       &to.headers,
+                                  to.peer_name};
   stream->keep(streams::open_relay(place, to.agent, to.target));
   exchange.stream = std::move(stream);
   exchange.lasts();
@@ -99,7 +84,7 @@ Result<Next> stream_pod(Parts& parts, Exchange& exchange) {
   api::PodCommand command;
   if (!forwards) command = TRY(checked_command(request));
   const std::vector<uint16_t> ports = TRY(streams::read_ports(stream_query(request)));
-  auto stream = std::make_unique<PodSession>(parts, exchange);
+  auto stream = std::make_unique<SessionStream>(parts, exchange);
   if (const auto agent = TRY(remote_agent(parts, request))) {
     const streams::RelayPlace place{parts.clock, parts.agents->network_to(agent->node),
                                     request.http, *exchange.response(), stream->owner()};

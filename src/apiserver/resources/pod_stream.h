@@ -14,6 +14,7 @@ struct Relayed {
   const streams::Agent& agent;
   const std::string& target;  // path and query there
   const std::vector<http::Header>& headers;
+  std::string_view peer_name = streams::kNodeOfPod;
 };
 Result<Next> relay(Parts& parts, Exchange& exchange, const Relayed& to);
 

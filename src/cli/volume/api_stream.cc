@@ -16,10 +16,8 @@ constexpr size_t kRefusalBytesMax = 64 * 1024;
 }  // namespace
 
 Result<> ApiStream::open(const std::string& path, std::string_view upgrade) {
-  client_ = TRY(api_.session().new_client());
-  http::Request request;
-  request.method = upgrade.empty() ? "GET" : "POST";
-  request.path = path;
+  client_ = api_.session().new_client();
+  http::Request request = api_.session().new_request(upgrade.empty() ? "GET" : "POST", path);
   if (upgrade.empty()) {
     client_->send(request, *this);
   } else {

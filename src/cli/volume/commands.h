@@ -5,16 +5,11 @@
 #include <memory>
 #include <string>
 
+#include "cli/archive_file.h"
 #include "cli/volume/claim.h"
 #include "config/config.h"
-#include "node/image/source.h"
 
 namespace coracle::cli {
-
-struct ArchiveInput {
-  std::unique_ptr<node::ByteSource> bytes;  // An error, even at the very end, fails the import.
-  uint64_t size = 0;                        // 0: unknown
-};
 
 Result<> list_claims(VolumeApi& api, const Config& config);
 Result<> export_claim(VolumeApi& api, Claim& claim, const std::string& path);

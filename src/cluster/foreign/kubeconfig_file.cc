@@ -65,15 +65,24 @@ Result<> refuse_fields(json::Node holder, std::string_view fields) {
   return {};
 }
 
-Result<Kubeconfig> parse_kubeconfig(const KubeconfigReader& reader, std::string_view text) {
-  json::Tree tree;
-  const json::Node root = TRY(tree.parse_yaml_as_text(text));
+}  // namespace
+
+Result<KubeconfigEntries> find_current_context(json::Node root) {
   const json::Node context = TRY(named_entry(root, "contexts", root["current-context"]));
   const json::Node cluster = TRY(named_entry(root, "clusters", context["cluster"]));
   // A node that has its certificate needs no user.
   const bool has_user = root["users"].size() > 0 || !context["user"].string().empty();
   const json::Node user =
       has_user ? TRY(named_entry(root, "users", context["user"])) : json::Node();
+  return KubeconfigEntries{context, cluster, user};
+}
+
+Result<Kubeconfig> read_kubeconfig_entries(port::Disk& disk,
+                                           const std::string& directory,
+                                           const KubeconfigEntries& entries) {
+  const KubeconfigReader reader{disk, directory};
+  const json::Node cluster = entries.cluster;
+  const json::Node user = entries.user;
   TRY(refuse_fields(cluster, "insecure-skip-tls-verify proxy-url"));
   TRY(refuse_fields(user, "exec auth-provider username password as as-uid as-groups"));
   Kubeconfig config;
@@ -94,12 +103,13 @@ Result<Kubeconfig> parse_kubeconfig(const KubeconfigReader& reader, std::string_
   return config;
 }
 
-}  // namespace
-
 Result<Kubeconfig> read_kubeconfig(port::Disk& disk, const std::string& path) {
   const std::string text = TRY(disk.read_file(path).with("kubeconfig"));
-  return parse_kubeconfig({disk, path.substr(0, path.rfind('/') + 1)}, text)
-      .with("kubeconfig " + path);
+  const std::string name = "kubeconfig " + path;
+  json::Tree tree;
+  const json::Node root = TRY(tree.parse_yaml_as_text(text).with(name));
+  const KubeconfigEntries entries = TRY(find_current_context(root).with(name));
+  return read_kubeconfig_entries(disk, path.substr(0, path.rfind('/') + 1), entries).with(name);
 }
 
 }  // namespace coracle::cluster

@@ -66,6 +66,7 @@ ControlPlane::ControlPlane(ServerState& state)
   api_.start();
   api_.use_pod_logs(&nodes_);
   api_.use_usages(&usages_);
+  api_.use_commands(platform.commands());
   api_.use_agents(&nodes_);
   kubeconfigs_ = std::make_unique<cluster::KubeconfigExpiry>(
       state.record_context(), *state.time, state.identity,

@@ -83,6 +83,27 @@ void write_data_disk_metrics(const node::Surroundings& around, metrics::Text& ou
   out.gauge("coracle_data_disk_available_bytes", "Free space of the data disk.", space->available);
 }
 
+// Only the processor's sensors are read. Those of radios and batteries can take seconds.
+void write_temperature_metrics(port::Disk& disk, metrics::Text& out) {
+  out.family("coracle_temperature_celsius", metrics::Type::kGauge, "Temperature of the processor.");
+  const Result<std::vector<std::string>> zones = disk.list("/sys/class/thermal");
+  if (!zones) return;
+  for (const std::string& zone : *zones) {
+    const Result<std::string> text = disk.read_file(join({"/sys/class/thermal/", zone, "/type"}));
+    const std::string type = text ? lower_case(*text) : "";
+    const auto is_named = [&](std::string_view word) {
+      return type.find(word) != std::string::npos;
+    };
+    if (std::ranges::none_of(split(std::string_view("cpu soc core pkg imx main bcm"), ' '),
+                             is_named))
+      continue;
+    const Result<std::string> value = disk.read_file(join({"/sys/class/thermal/", zone, "/temp"}));
+    // A Duration is written as a signed decimal fraction.
+    if (const std::optional<int64_t> millis = value ? parse_signed(trim(*value)) : std::nullopt)
+      out.sample(metrics::labels({{"zone", zone}}), milliseconds(*millis));
+  }
+}
+
 }  // namespace
 
 std::string kubelet_metrics(const node::Surroundings& around,
@@ -100,6 +121,13 @@ std::string kubelet_metrics(const node::Surroundings& around,
   write_pod_counts(pods, out);
   write_volume_metrics(pods, claims, out);
   write_data_disk_metrics(around, out);
+  write_temperature_metrics(around.ports.disk, out);
+  if (const int64_t available = node::memory_available(around.ports.disk); available >= 0) {
+    out.gauge("coracle_memory_size_bytes", "Memory of the device.",
+              static_cast<uint64_t>(node::memory_total(around.ports.disk)));
+    out.gauge("coracle_memory_available_bytes", "Available memory of the device.",
+              static_cast<uint64_t>(available));
+  }
   around.volumes.write_metrics(out);
   around.ports.budget.write_metrics(out);
   metrics::Family::write_all(metrics::Endpoint::kNode, out);

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/archive_file.h"
+
+#include <cerrno>
+#include <cstdlib>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace coracle::cli {
+
+namespace {
+
+class DescriptorSource final : public node::ByteSource {
+ public:
+  explicit DescriptorSource(port_linux::Fd fd) : fd_(std::move(fd)) {}
+  Result<size_t> read(char* out, size_t bytes) override {
+    while (true) {
+      const ssize_t got = ::read(fd_.get(), out, bytes);
+      if (got >= 0) return static_cast<size_t>(got);
+      if (errno != EINTR) return port_linux::os_error(errno, "read the archive");
+    }
+  }
+
+ private:
+  port_linux::Fd fd_;
+};
+
+}  // namespace
+
+Result<ArchiveInput> open_archive_file(const std::string& path) {
+  port_linux::Fd fd(path == "-" ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                                : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  struct stat found {};
+  if (!fd.valid() || ::fstat(fd.get(), &found) != 0) return port_linux::os_error(errno, path);
+  if (S_ISDIR(found.st_mode) || ::isatty(fd.get()) != 0)
+    return fail(Code::kBadRequest, "the input must be a tar archive, as from `tar -c -C DIR .`");
+  return ArchiveInput{std::make_unique<DescriptorSource>(std::move(fd)),
+                      S_ISREG(found.st_mode) ? static_cast<uint64_t>(found.st_size) : 0};
+}
+
+ArchiveOutput::~ArchiveOutput() {
+  if (!partial_.empty()) ::unlink(partial_.c_str());
+}
+
+Result<> ArchiveOutput::open() {
+  struct stat found {};
+  if (path_ == "-") {
+    fd_ = port_linux::Fd(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0));
+  } else if (::lstat(path_.c_str(), &found) == 0 && !S_ISREG(found.st_mode)) {
+    fd_ = port_linux::Fd(::open(path_.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC));
+  } else {
+    partial_ = path_ + ".partial-XXXXXX";
+    fd_ = port_linux::Fd(::mkostemp(partial_.data(), O_CLOEXEC));
+  }
+  if (!fd_.valid()) return failure();
+  if (::isatty(fd_.get()) == 0) return {};
+  return fail(Code::kBadRequest, "an archive is binary: redirect it to a file or pipe");
+}
+
+Result<> ArchiveOutput::write(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = ::write(fd_.get(), bytes.data(), bytes.size());
+    if (written < 0 && errno != EINTR) return failure();
+    if (written > 0) bytes.remove_prefix(static_cast<size_t>(written));
+  }
+  return {};
+}
+
+Result<> ArchiveOutput::commit(port::Disk& disk) {
+  if (partial_.empty()) return {};
+  if (::fsync(fd_.get()) != 0) return failure();
+  TRY(disk.rename(partial_, path_));
+  return disk.sync_directory(path_.substr(0, path_.rfind('/') + 1) + ".");
+}
+
+Error ArchiveOutput::failure() const {
+  return port_linux::os_error(errno, path_ == "-" ? std::string_view("standard output") : path_);
+}
+
+}  // namespace coracle::cli

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/remote/command_target.h"
+
+#include <unistd.h>
+
+#include "cli/remote/user_kubeconfig.h"
+#include "config/option_values.h"
+
+namespace coracle::cli {
+
+namespace {
+
+bool has_entries(port::Disk& disk, const std::string& directory) {
+  const Result<std::vector<std::string>> names = disk.list(directory);
+  return names ? !names->empty() : names.error().code != Code::kNotFound && ::geteuid() == 0;
+}
+
+// Whether this user could work on a daemon of this machine. The run directory comes first, because
+// the data disk may hang.
+bool is_own_device(port::Disk& disk, const Config& config) {
+  return (::access(config.run_dir.c_str(), W_OK) == 0 && has_entries(disk, config.run_dir)) ||
+         has_entries(disk, config.data_dir);
+}
+
+// These also prepare a machine on which no daemon has run yet.
+bool prepares_device(const Config& config, const api::RemoteCommand& command) {
+  return (::geteuid() == 0 || config.disable_agent) &&
+         (command.verb == "check" || command.subcommand == "load" || command.subcommand == "pull");
+}
+
+}  // namespace
+
+bool uses_user_kubeconfig(port::Disk& disk,
+                          const Config& config,
+                          const api::RemoteCommand* command) {
+  if (command == nullptr || !config.node.empty() || !config.context.empty()) return true;
+  if (is_own_device(disk, config)) return false;
+  const bool names_device = is_given(config, "data-dir") || is_given(config, "run-dir") ||
+                            is_given(config, "write-kubeconfig");
+  if (is_given(config, "kubeconfig")) return !names_device || disk.stat(config.kubeconfig);
+  return !names_device && !prepares_device(config, *command) && !default_kubeconfigs(disk).empty();
+}
+
+}  // namespace coracle::cli

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+// Decides whether a command concerns this machine, or the cluster of the user's kubeconfig.
+#pragma once
+
+#include "api/commands/remote_commands.h"
+#include "config/config.h"
+
+namespace coracle::cli {
+
+// On a device, only --node and --context reach out: `coracle health` must never pass because
+// another device is healthy. `command` is null for those that consist of API requests.
+bool uses_user_kubeconfig(port::Disk& disk,
+                          const Config& config,
+                          const api::RemoteCommand* command);
+
+}  // namespace coracle::cli

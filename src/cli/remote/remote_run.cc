@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+#include "cli/remote/remote_run.h"
+
+#include <cstdio>
+
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "cli/archive_file.h"
+#include "cli/cli.h"
+#include "cli/pause.h"
+#include "cli/progress_bar.h"
+#include "cli/remote/command_call.h"
+#include "cli/remote/terminal_text.h"
+#include "cli/s3_source.h"
+#include "config/option_values.h"
+#include "json/tree.h"
+#include "pki/join_token.h"
+
+namespace coracle::cli {
+
+namespace {
+
+using api::RemoteCommand;
+
+constexpr std::string_view kClientFlags =
+    "kubeconfig context node config boot-config kernel-cmdline data-dir run-dir pid-file";
+
+bool has_client_file(const RemoteCommand& command) {
+  return command.is(RemoteCommand::kUploads) || command.is(RemoteCommand::kDownloads);
+}
+
+Result<> refuse_device_flags(const RemoteCommand& command, std::span<const std::string> words) {
+  for (const std::string_view word : words) {
+    if (!word.starts_with("--")) continue;
+    const std::string_view name = word.substr(0, word.find('=')).substr(2);
+    if (!has_word(kClientFlags, ' ', name) && !has_word(command.flags, ' ', name))
+      return fail(Code::kBadRequest,
+                  join({"flag --", name, " is not supported by this command through the API"}));
+  }
+  return {};
+}
+
+CommandRequest command_request(const RemoteCommand& command, const Arguments& arguments) {
+  const Config& config = arguments.config;
+  CommandRequest request{config.node, command.name()};
+  request.shows_progress = ::isatty(STDERR_FILENO) != 0 && !has_client_file(command);
+  request.arguments.assign(arguments.positional.begin() + (command.subcommand.empty() ? 0 : 1),
+                           arguments.positional.end() - (has_client_file(command) ? 1 : 0));
+  if (request.command == "token-revoke") {  // The audit log has the arguments.
+    if (const auto token = pki::parse_join_token(request.arguments[0]))
+      request.arguments[0] = token->id;
+  }
+  for (const Option& option : options()) {
+    if (!has_word(command.flags, ' ', option.name) || !is_given(config, option.name)) continue;
+    for (const std::string& value : option_values(config, option))
+      request.arguments.push_back(join({"--", option.name, "=", value}));
+  }
+  return request;
+}
+
+void use_kubeconfig_defaults(const ApiSession& session,
+                             const RemoteCommand& command,
+                             Config& config) {
+  if (config.server.empty()) {
+    config.server = session.url();
+    config.given.emplace_back("server");
+  }
+  if (config.claim_namespace.empty() && command.subcommand != "ls") {
+    config.claim_namespace = session.default_namespace();
+    config.given.emplace_back("namespace");
+  }
+}
+
+// Released versions carry out `status` and `token` as ordinary requests. That still serves older
+// servers, and users who were given just those rights. A right to the Secrets of all namespaces,
+// as in the role edit, was not given for join tokens.
+bool runs_as_requests(ApiSession& session, const RemoteCommand& command, int status) {
+  if (command.is(RemoteCommand::kDirect)) return status == 200 || status == 404;
+  if (command.verb != "status" && command.verb != "token") return false;
+  if (status != 403) return status == 404;
+  const auto may = [&](std::string_view attributes) {
+    http::Request review =
+        session.new_request("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews");
+    review.body = join({R"({"spec":{"resourceAttributes":{)", attributes, "}}}"});
+    const Result<std::string> answer = session.ask(review);
+    json::Tree tree;
+    return answer && tree.parse(*answer) && tree.root()["status"]["allowed"].boolean();
+  };
+  if (command.verb == "status") return may(R"("resource":"nodes","verb":"list")");
+  const std::string secrets =
+      join({R"("resource":"secrets","verb":")",
+            command.subcommand == "revoke" ? "delete" : command.subcommand, "\""});
+  return may(secrets + R"(,"namespace":"kube-system")") && !may(secrets);
+}
+
+// Moves the bytes of a call that has started, until it is over.
+Result<int> exchange_streams(port_linux::Machine& machine,
+                             CommandCall& call,
+                             ArchiveInput& input,
+                             ArchiveOutput* output) {
+  ProgressBar progress;
+  std::string buffer(input.bytes != nullptr ? 64 * 1024 : 0, '\0');
+  for (uint64_t bytes = 0;; machine.run()) {
+    if (output != nullptr) {
+      TRY(output->write(call.output));
+      progress.show_bytes(bytes += std::exchange(call.output, {}).size(), 0);
+    }
+    if (!call.output.empty() || !call.errors.empty()) progress.erase();
+    print(take_terminal_text(call.output));
+    if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) return 1;  // the caller reports why
+    print_error(take_terminal_text(call.errors, true));
+    if (call.is_over()) return call.exit_status();
+    while (input.bytes != nullptr && call.takes_input()) {
+      const size_t got = TRY(input.bytes->read(buffer.data(), buffer.size()));
+      call.send_input({buffer.data(), got});
+      progress.show_bytes(bytes += got, input.size);
+      if (got == 0) input.bytes.reset();
+    }
+  }
+}
+
+Result<int> follow_call(port_linux::Machine& machine,
+                        CommandCall& call,
+                        const RemoteCommand& command,
+                        const std::string& file) {
+  if (is_s3_url(file))
+    return fail(Code::kBadRequest, "an s3:// URL is not supported here; name a file");
+  ArchiveInput input;
+  if (command.is(RemoteCommand::kUploads)) input = TRY(open_archive_file(file));
+  if (!command.is(RemoteCommand::kDownloads))
+    return exchange_streams(machine, call, input, nullptr);
+  ArchiveOutput output(file);
+  TRY(output.open());
+  const int status = TRY(exchange_streams(machine, call, input, &output));
+  if (status != 0) return status;
+  TRY(output.commit(machine.disk()));
+  if (file != "-") print_error(join({"wrote ", file, "\n"}));
+  return 0;
+}
+
+// No value: the command is to run in this process.
+Result<std::optional<int>> call_device(const RemoteCommand& command, Arguments& arguments) {
+  Config& config = arguments.config;
+  port_linux::Machine machine;
+  const std::unique_ptr<ApiSession> session = TRY(ApiSession::open(machine, config));
+  pause(machine, {});  // The loop's time has stood still while a credential plugin ran.
+  use_kubeconfig_defaults(*session, command, config);
+  CommandCall call(machine, *session, command_request(command, arguments));
+  while (!call.has_started() && !call.is_over())
+    machine.run();
+  if (!call.has_started()) {
+    if (config.node.empty() && runs_as_requests(*session, command, call.status()))
+      return std::optional<int>();
+    return call.exit_status().error();
+  }
+  if (command.is(RemoteCommand::kPerDevice) && config.node.empty())
+    print_error(join({"on server ", call.node(), "; --node chooses another device\n"}));
+  Result<int> status = follow_call(machine, call, command,
+                                   has_client_file(command) ? arguments.positional.back() : "");
+  if (!status && !call.exit_status() && !command.is(RemoteCommand::kReadOnly))
+    status.error().message += "; the command may have taken effect";
+  return std::optional(TRY(std::move(status)));
+}
+
+}  // namespace
+
+Result<int> run_remotely(const Verb& verb,
+                         const RemoteCommand& command,
+                         Arguments arguments,
+                         std::span<const std::string> words) {
+  if (!command.is(RemoteCommand::kDirect)) TRY(refuse_device_flags(command, words));
+  if (has_client_file(command) && arguments.positional.back().empty())
+    return usage_error(verb, arguments.positional);
+  const std::optional<int> status = TRY(call_device(command, arguments));
+  if (status) return *status;
+  // The cluster of the kubeconfig need not be that of a daemon on this machine.
+  arguments.config.run_dir = "/dev/null";
+  return verb.run(arguments);
+}
+
+}  // namespace coracle::cli

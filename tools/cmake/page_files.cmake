@@ -1,0 +1,15 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Adds the files of the status page to the module cli, as find_page_file() of src/cli/ui/page_files.h.
+file(GLOB page_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cli/ui/page/*)
+list(FILTER page_files INCLUDE REGEX "[.](html|css|js)$")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page_files})
+set(page_rows "")
+foreach(file ${page_files})
+  get_filename_component(name ${file} NAME)
+  string(REGEX MATCH "[a-z]+$" type ${name})
+  string(REPLACE js javascript type ${type})
+  file(READ ${file} content)
+  string(APPEND page_rows "    {\"${name}\", \"text/${type}\", R\"page(${content})page\"},\n")
+endforeach()
+configure_file(${CMAKE_CURRENT_LIST_DIR}/page_files.cc.in page_files.cc @ONLY)
+target_sources(cli PRIVATE ${PROJECT_BINARY_DIR}/page_files.cc)
