@@ -118,13 +118,33 @@ std::string scope_of(const Option& option) {
   const bool for_servers = option.is_used_by(kServer);
   const bool for_agents = option.is_used_by(kAgent);
   if (for_servers) return for_agents || option.flag_only ? "" : " Servers only.";
-  return option.commands == kAgent ? " Agents only."
-                                   : join({" Commands: ", command_names(option), "."});
+  if (option.commands == kAgent) return " Agents only.";
+  const bool is_common = option.is_used_by(kApiCommand | kDeviceCommand | kListingCommand);
+  return is_common ? "" : join({" Commands: ", command_names(option), "."});
 }
 
-std::string markdown_row(const Option& option) {
-  return join({"|", markdown_cell(join({"`", flag_synopsis(option), "`"})),
-               markdown_cell(option_description(option) + scope_of(option)), "\n"});
+// A remark that all options of a group share is written once, above their table.
+std::string markdown_group(std::string_view heading) {
+  std::vector<std::string> rows;
+  for (const Option& option : options()) {
+    if (group_of(option) != heading) continue;
+    rows.push_back(join({"|", markdown_cell(join({"`", flag_synopsis(option), "`"})),
+                         markdown_cell(option_description(option) + scope_of(option)), "\n"}));
+  }
+  std::string out = join({"\n## ", heading, "\n\n"});
+  for (const std::string_view remark : {" Servers only.", " Flag only."}) {
+    const auto lacks_it = [&](const std::string& row) {
+      return row.find(remark) == std::string::npos;
+    };
+    if (std::ranges::any_of(rows, lacks_it)) continue;
+    out += join({remark.substr(1), "\n\n"});
+    for (std::string& row : rows)
+      row.erase(row.find(remark), remark.size());
+  }
+  out += "| Option | Description |\n|---|---|\n";
+  for (const std::string& row : rows)
+    out += row;
+  return out;
 }
 
 }  // namespace
@@ -172,9 +192,7 @@ std::string configuration_page() {
       "A *flag only* cannot be set in a file or the environment. A\n"
       "[cluster setting](nodes.md#cluster-settings) is given to one server and applies to all.\n";
   for (const Option& option : options()) {
-    if (!option.heading.empty())
-      out += join({"\n## ", option.heading, "\n\n| Option | Description |\n|---|---|\n"});
-    out += markdown_row(option);
+    if (!option.heading.empty()) out += markdown_group(option.heading);
   }
   out += join({"\n## Commands\n\n", wrap("", kExitStatus, 0), "\n", wrap("", kJsonOutput, 0),
                "\n| Command | Description | `-o json` |\n|---|---|---|\n"});

@@ -73,8 +73,8 @@ void use_kubeconfig_defaults(const ApiSession& session,
 }
 
 // Released versions carry out `status` and `token` as ordinary requests. That still serves older
-// servers, and users who were given just those rights. A right to the Secrets of all namespaces,
-// as in the role edit, was not given for join tokens.
+// servers, and users who were given just those rights. Whoever may use Secrets in order to run
+// Pods, as with the role edit, was not given that right for join tokens.
 bool runs_as_requests(ApiSession& session, const RemoteCommand& command, int status) {
   if (command.is(RemoteCommand::kDirect)) return status == 200 || status == 404;
   if (command.verb != "status" && command.verb != "token") return false;
@@ -88,10 +88,9 @@ bool runs_as_requests(ApiSession& session, const RemoteCommand& command, int sta
     return answer && tree.parse(*answer) && tree.root()["status"]["allowed"].boolean();
   };
   if (command.verb == "status") return may(R"("resource":"nodes","verb":"list")");
-  const std::string secrets =
-      join({R"("resource":"secrets","verb":")",
-            command.subcommand == "revoke" ? "delete" : command.subcommand, "\""});
-  return may(secrets + R"(,"namespace":"kube-system")") && !may(secrets);
+  const std::string_view verb = command.subcommand == "revoke" ? "delete" : command.subcommand;
+  return may(join({R"("namespace":"kube-system","resource":"secrets","verb":")", verb, "\""})) &&
+         !may(R"("namespace":"kube-system","resource":"pods","verb":"create")");
 }
 
 // Moves the bytes of a call that has started, until it is over.

@@ -112,7 +112,7 @@ std::set<std::string> collect_objects(ApiSession& session, Bundle& bundle) {
                                                          bundle.redactor(), resources.back())
                                          : fail(Code::kUnavailable, "the server does not answer");
       timeouts = session.status() == 0 ? timeouts + 1 : 0;
-      if (!read)
+      if (!read && session.status() != 404)  // An older release lacks some kinds.
         bundle.report(
             Bundle::kNotCollected,
             name == "secrets" ? "messages were not searched for the values of Secrets" : name,

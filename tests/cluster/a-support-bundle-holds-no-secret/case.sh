@@ -74,7 +74,7 @@ has_leaked() { k get events,pods -o json | grep "$1"; }
 for text in PLANTED-computed "failed: PLANTED-probe" /PLANTED-password/; do eventually 30 has_leaked "$text"; done
 
 laptop support-bundle bundle.tar.gz
-equal "the first file" "$(tar -tzf bundle.tar.gz | sed -n 1p)" coracle-support/summary.txt
+equal "the first file" "$(tar -tzf bundle.tar.gz | sed -n 1p)" ./coracle-support/summary.txt
 tar -xzf bundle.tar.gz
 cd coracle-support || exit
 contains "the summary" "$(cat summary.txt)" "- pod default/leaky-"

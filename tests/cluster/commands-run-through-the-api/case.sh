@@ -90,8 +90,10 @@ followers() { host 17 pgrep -cf 'exe logs' || [ $? = 1 ]; }
 for n in 1 2 3 4; do laptop logs -f --node h17 > "followed.$n" & done
 eventually_equal 10 4 followers
 refuses "too many commands" laptop logs --node h17
-laptop image load - --name example.com/later:1 --node h17 < "$WORK/demo.tar"
-eventually 10 grep example.com/later followed.4
+laptop health --node h17
+k -n "$NS" run later --image 127.0.0.1:1/later --overrides '{"spec": {"nodeName": "h17"}}'
+eventually 10 grep later followed.4
+k -n "$NS" delete pod later --now
 stop_laptop_commands
 eventually_equal 10 0 followers
 
@@ -105,8 +107,8 @@ for n in 16 17; do boot "$n"; done
 make_site 16 17
 start_agent 17
 eventually 30 laptop logs --node h17
-lacks "this run" "$(laptop logs --node h17)" example.com/later
-contains "the run before" "$(laptop logs --node h17 --previous)" example.com/later
+lacks "this run" "$(laptop logs --node h17)" crashed
+contains "the run before" "$(laptop logs --node h17 --previous)" later
 contains "its end" "$(laptop logs --node h17 --previous | tail -n 1)" "crashed signal=6"
 crash 17
 k delete node h17

@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 # Builds the recommended cluster, and then uses it for the two pages about repairs.
 power_on 1 2 3 4 5 9
-install_on 1 2 3 4 5
+install_on 1 2 3 4 5 9
 run_page docs/three-node-cluster.md
 laptop=$WORK/h9/home
 export KUBECONFIG=$laptop/coracle.kubeconfig
@@ -12,9 +12,10 @@ equal "warnings about peers after joins and a restart" "$(grep -h '^[WE] peer: '
 # gw3 dies with a Pod on it, and a blank device is ready to replace it.
 ssh laptop "kubectl run stranded --image=busybox:1.36 --overrides '{\"spec\": {\"nodeName\": \"gw3\"}}' -- sleep 1000"
 ssh laptop kubectl wait --for=condition=Ready pod/stranded --timeout=120s
+run_page docs/remote.md
 run_page docs/troubleshooting.md
-contains "what was collected" "$(cat "$WORK/h1/home/device.txt")" "quorum: yes"
-debug_output() { ssh laptop 'kubectl get pods -o name | grep node-debugger | xargs kubectl logs' | grep "agent: gw4"; }
+contains "what was collected" "$(tar -xzOf "$laptop/support.tar.gz" ./coracle-support/cluster/status.txt)" "quorum: yes"
+debug_output() { ssh laptop 'kubectl get pods -o name | grep node-debugger | xargs kubectl logs' | grep /var/lib/coracle; }
 eventually 20 debug_output
 crash 3
 BOARD=2 power_on 3

@@ -13,7 +13,7 @@ mandoc -Tlint -Wwarning "$WORK/coracle.1"
 equal "warnings of groff" "$(groff -man -Tutf8 -ww -z "$WORK/coracle.1" 2>&1)" ""
 mandoc -Tascii -Owidth=400 "$WORK/coracle.1" | sed 's/.\x08//g' > "$WORK/coracle.txt"
 
-commands=$("$CORACLE" help | sed -n 's/^  \([a-z]\+\) .*/\1/p')
+commands=$("$CORACLE" help | sed -n 's/^  \([a-z][a-z-]\+\) .*/\1/p')
 contains "commands" "$commands" completion
 flags=$(for command in $commands; do "$CORACLE" "$command" --help; done | sed -n 's/^  \(-o, \)\?\(--[a-z0-9-]\+\).*/\2/p' | sort -u)
 contains "flags" "$flags" --secrets-key
@@ -26,7 +26,6 @@ refuses 'omit the command name' "$CORACLE" help server --format man
 CORACLE_PORT=broken "$CORACLE" help --format man | cmp - "$WORK/coracle.1"
 
 contains "the groups of options" "$("$CORACLE" server --help)" $'\nStore and backups:\n  --timing'
-# Commands that ask the local daemon cannot use a kubeconfig, but still accept the flag.
-for command in backup member certificate health; do lacks "the help of $command" "$("$CORACLE" $command --help)" --kubeconfig; done
-contains "the help of token" "$("$CORACLE" token --help)" --kubeconfig
+for command in backup member certificate health token; do contains "the help of $command" "$("$CORACLE" $command --help)" --kubeconfig; done
+# On a device, the local daemon is asked in spite of the flag.
 "$CORACLE" member list --run-dir "$WORK/run" --kubeconfig /absent

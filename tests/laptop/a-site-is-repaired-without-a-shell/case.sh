@@ -11,6 +11,7 @@ set_up_laptop
 aim_laptop_at "$vip"
 KUBECONFIG=$PWD/.kube/config
 eventually 20 laptop status
+fails_with() (refuses "$@")
 voters() { laptop member list | grep -c ' voter'; }
 start_server 7 --join "$vip" --token "$(laptop token create --role server)"
 start_server 8 --join "$vip" --token "$(laptop token create --role server)" --disable-agent
@@ -22,7 +23,7 @@ eventually 20 laptop network check --node h7
 # A gateway behind NAT whose container runtime is broken.
 make_site 9 10
 start_agent 10 --join "$vip" --token "$(laptop token create)" --crun /bin/false
-eventually 30 refuses "cannot start a container" laptop health --node h10
+eventually 30 fails_with "cannot start a container" laptop health --node h10
 refuses "crun " laptop check --node h10
 contains "the summary" "$(laptop support-bundle --node h10)" "nodes/h10/health.txt"
 
@@ -79,7 +80,7 @@ contains "the rotation" "$(laptop certificate status)" complete
 # Without a quorum, a server still explains itself and gives a backup.
 aim_laptop_at "$(address 11)"
 for n in 6 7 8; do crash "$n"; done
-eventually 30 refuses "no quorum" laptop status
+eventually 30 fails_with "no quorum" laptop status
 laptop backup state.backup
 contains "the summary" "$(laptop support-bundle bundle.tar.gz --node h11)" "no quorum"
 contains "the bundle" "$(tar -tzf bundle.tar.gz)" objects/nodes.yaml

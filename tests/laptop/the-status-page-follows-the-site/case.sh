@@ -2,13 +2,13 @@
 # shellcheck shell=bash
 # needs: node chromium
 # The screenshots are left in $WORK.
-own_hosts 9 10
+own_hosts 5 9 10
 make_site 9 10
-for n in 1 2 3 4 10; do
+for n in 1 2 3 4 5; do
   host "$n" sh -ec "cd /sys/class; mount -t tmpfs tmpfs thermal; mkdir thermal/thermal_zone0; cd thermal/thermal_zone0
-    echo cpu-thermal > type; echo $((n == 10 ? -7500 : 44000 + n * 2100)) > temp"
+    echo cpu-thermal > type; echo $((n == 5 ? -7500 : 44000 + n * 2100)) > temp"
 done
-start_agent 10 --join "$(address 1)" --token "$(new_token agent)" --metered
+start_agent 5 --join "$(address 1)" --token "$(new_token agent)" --metered
 eventually 30 nodes_ready 1 5
 "$CORACLE" image load "$WORK/demo.tar" --node h4
 k apply -f - << END
@@ -34,14 +34,14 @@ page_server=$!
 eventually 10 test -s "$WORK/url"
 coproc BROWSER { NODE_PATH=$TOP/build/node-tools/node_modules node "$TOP/tests/laptop/$CASE/browser.cjs" "$(cat "$WORK/url")" "$WORK"; }
 browser() {  # browser STEP ARGUMENTS...: a function of browser.cjs
-  local IFS=$'\t' answer
-  echo "$*" >&"${BROWSER[1]}"
+  local answer
+  printf '%s\t%s\t%s\n' "$@" >&"${BROWSER[1]}"
   read -r answer <&"${BROWSER[0]}"
   equal "$*" "$answer" ok
 }
 
 browser shows '#workloads' "1 of 1 Pods ready"
-browser shows '#nodes' "behind NAT, metered"
+browser shows '#nodes' "direct, metered"
 browser shows '#nodes' "-7 °C"
 browser shows '#volumes' "default/data-broker-0"
 browser shows '#backups' "just now"
@@ -87,7 +87,9 @@ browser photograph unreachable
 for n in 1 2 3; do boot "$n"; start_server "$n"; done
 settle
 k get nodes -o name | grep gateway | xargs "$KUBECTL" delete --wait=false > /dev/null
-browser shows '#nodes' "5 of 5 ready"
+start_agent 10 --join "$(address 1)" --token "$(new_token agent)"
+browser shows '#nodes' "6 of 6 ready"
+browser shows '#nodes' "behind NAT"
 kill $page_server
 browser shows header "has ended"
 browser close

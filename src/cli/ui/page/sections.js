@@ -61,7 +61,9 @@ function backups() {
   for (const node of all('Node')) {
     for (const each of problems(node, /^Backup/)) rows.push([node.metadata.name, cell(BAD, cause(each))]);
   }
-  return {title: 'Backups', summary: rows.length ? '' : 'no scheduled backup is known', columns: ['Where', 'Last'], rows, kinds: []};
+  const isNew = all('Node').every(node => age(Date.parse(node.metadata.creationTimestamp) / 1000) < DAY);
+  const summary = rows.length ? '' : cell(isNew ? OK : WARN, 'this server has no scheduled backup yet');
+  return {title: 'Backups', summary, columns: ['Where', 'Last'], rows, kinds: []};
 }
 
 /** @type {() => Section} */

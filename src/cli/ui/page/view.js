@@ -23,6 +23,7 @@ function append(parent, tag, cell = '') {
   const text = String(typeof cell === 'string' ? cell : cell.text).replace(/[\p{Cc}\p{Cf}]/gu, ' ');
   element.textContent = text.length > TEXT_SHOWN ? text.slice(0, TEXT_SHOWN) + '…' : text;
   if (levelOf([cell])) element.className = CLASSES[levelOf([cell])];
+  if (text.length <= 22) element.classList.add('short');
   return element;
 }
 
