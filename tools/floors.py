@@ -85,7 +85,7 @@ COLUMNS = 120
 
 def room_of(path):
     parts = path.split("/")
-    if parts[0] == "src":
+    if parts[0] == "src" and path != "src/README.md":
         return parts[1]
     if parts[0] == "port":
         return "port" if len(parts) == 2 else "port/" + parts[1]

@@ -60,7 +60,8 @@ Result<int> run_api_command(const Verb& verb,
     return fail(Code::kBadRequest,
                 join({"`", synopsis(verb, form), "` works only on this machine's files"}));
   port_linux::RealDisk disk;
-  if (form.is_local || !uses_user_kubeconfig(disk, config, command)) return verb.run(arguments);
+  if (form.is_local || !uses_user_kubeconfig(disk, config, command, words))
+    return verb.run(arguments);
   if (!is_given(config, "kubeconfig") && !default_kubeconfigs(disk).empty())
     config.kubeconfig.clear();
   if (command == nullptr) return verb.run(arguments);

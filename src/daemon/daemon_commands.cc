@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "budget/budget.h"
+#include "cluster/recovery/data_format.h"
 #include "cluster/startup/node_name.h"
 #include "config/image_settings.h"
 #include "config/memory_budget.h"
@@ -70,7 +71,8 @@ Result<int> run_daemon(const Config& given) {
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) {
       pid_file = TRY(port_linux::PidFile::take(config.pid_file));
-      port_linux::start_daemon_log(config.run_dir, config.data_dir);
+      port_linux::start_daemon_log(config.run_dir, config.data_dir,
+                                   join({config.data_dir, cluster::kFormatFile}));
       start_quarantine(machine.disk(), config);
       port_linux::on_fatal_signal(note_fatal_signal);
     }

@@ -40,7 +40,7 @@ def help_text(*command):
 
 @functools.cache
 def commands():
-    return re.findall(r"^  ([a-z]+)  ", help_text(), re.M)
+    return re.findall(r"^  ([a-z][a-z-]+)  ", help_text(), re.M)
 
 
 @functools.cache

@@ -35,6 +35,7 @@ constexpr int kLogSavesPerReason = 3;               // at once
 struct DaemonLog {
   const std::string run_dir;
   const std::string data_dir;
+  const std::string marker;
   const std::string current = run_dir + kDaemonLogFile;
   const std::string rotated = current + ".1";
   const std::string earlier = run_dir + kEarlierLogFile;
@@ -120,8 +121,10 @@ void save_log_in_child() {
 
 }  // namespace
 
-void start_daemon_log(const std::string& run_dir, const std::string& data_dir) {
-  daemon_log = new DaemonLog{run_dir, data_dir};
+void start_daemon_log(const std::string& run_dir,
+                      const std::string& data_dir,
+                      const std::string& marker) {
+  daemon_log = new DaemonLog{run_dir, data_dir, marker};
   const std::string next = daemon_log->earlier + ".tmp";
   const Fd to = open_log_file(next, O_WRONLY | O_CREAT | O_TRUNC);
   if (::access(daemon_log->current.c_str(), F_OK) == 0) {
@@ -161,6 +164,7 @@ Duration take_log_save_allowance(LogSaveReason reason) {
 }
 
 void save_daemon_log() {
+  if (::access(daemon_log->marker.c_str(), F_OK) != 0) return;
   ::unlink(daemon_log->saving.c_str());
   const Fd file = open_log_file(daemon_log->saving, O_WRONLY | O_CREAT | O_EXCL);
   if (!file.valid()) return;

@@ -15,8 +15,11 @@ namespace coracle::port_linux {
 inline constexpr const char* kDaemonLogFile = "/daemon.log";  // in both directories
 inline constexpr const char* kEarlierLogFile = "/daemon.earlier.log";
 
-// Once, by the process that holds the pid file. It becomes the log's sink.
-void start_daemon_log(const std::string& run_dir, const std::string& data_dir);
+// Once, by the process that holds the pid file. It becomes the log's sink. Nothing is saved
+// unless the file `marker` exists, so that a refused first start leaves the directory empty.
+void start_daemon_log(const std::string& run_dir,
+                      const std::string& data_dir,
+                      const std::string& marker);
 
 class DaemonLogListener {
  public:

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/remote/command_target.h"
 
+#include <algorithm>
+
 #include <unistd.h>
 
 #include "cli/remote/user_kubeconfig.h"
@@ -23,22 +25,29 @@ bool is_own_device(port::Disk& disk, const Config& config) {
 }
 
 // These also prepare a machine on which no daemon has run yet.
-bool prepares_device(const Config& config, const api::RemoteCommand& command) {
-  return (::geteuid() == 0 || config.disable_agent) &&
-         (command.verb == "check" || command.subcommand == "load" || command.subcommand == "pull");
+bool prepares_device(const api::RemoteCommand& command) {
+  return command.verb == "check" || command.subcommand == "load" || command.subcommand == "pull";
 }
 
 }  // namespace
 
 bool uses_user_kubeconfig(port::Disk& disk,
                           const Config& config,
-                          const api::RemoteCommand* command) {
+                          const api::RemoteCommand* command,
+                          std::span<const std::string> words) {
   if (command == nullptr || !config.node.empty() || !config.context.empty()) return true;
   if (is_own_device(disk, config)) return false;
   const bool names_device = is_given(config, "data-dir") || is_given(config, "run-dir") ||
                             is_given(config, "write-kubeconfig");
-  if (is_given(config, "kubeconfig")) return !names_device || disk.stat(config.kubeconfig);
-  return !names_device && !prepares_device(config, *command) && !default_kubeconfigs(disk).empty();
+  const std::vector<std::string> files =
+      is_given(config, "kubeconfig") ? std::vector{config.kubeconfig} : default_kubeconfigs(disk);
+  const bool has_file = std::ranges::any_of(
+      files, [&](const std::string& file) { return disk.stat(file).has_value(); });
+  if (std::ranges::any_of(words,
+                          [](const std::string& word) { return word.starts_with("--kubeconfig"); }))
+    return !names_device || has_file;
+  if (names_device || files.empty()) return false;
+  return !prepares_device(*command) || (has_file && ::geteuid() != 0 && !config.disable_agent);
 }
 
 }  // namespace coracle::cli

@@ -8,9 +8,11 @@
 namespace coracle::cli {
 
 // On a device, only --node and --context reach out: `coracle health` must never pass because
-// another device is healthy. `command` is null for those that consist of API requests.
+// another device is healthy. `command` is null for those that consist of API requests, and
+// `words` are the arguments as the user wrote them.
 bool uses_user_kubeconfig(port::Disk& disk,
                           const Config& config,
-                          const api::RemoteCommand* command);
+                          const api::RemoteCommand* command,
+                          std::span<const std::string> words);
 
 }  // namespace coracle::cli

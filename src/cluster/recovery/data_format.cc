@@ -13,7 +13,6 @@ namespace coracle::cluster {
 namespace {
 
 constexpr int64_t kDataFormat = 2;  // 1 is that of release 0.1.0, which has no record
-constexpr std::string_view kFormatFile = "/format.json";
 
 // Release 0.1.0 leaves the record alone, but rewrites the saved time after ten minutes.
 bool was_rolled_back(port::Disk& disk, const std::string& data_dir) {

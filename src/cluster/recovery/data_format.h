@@ -10,6 +10,8 @@
 
 namespace coracle::cluster {
 
+inline constexpr std::string_view kFormatFile = "/format.json";
+
 enum class DataFormat : uint8_t {
   kCurrent,
   kUnrecorded,  // a new directory, or a damaged record
