@@ -231,7 +231,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/src/daemon/main.cc)
     unset(CMAKE_REQUIRED_FLAGS)
     unset(CMAKE_REQUIRED_LINK_OPTIONS)
     if(HAS_STATIC_CXX_RUNTIME)
-      target_link_options(coracle PRIVATE -static-libstdc++ -static-libgcc)
+      target_link_options(coracle PRIVATE -static-libstdc++ -static-libgcc -Wl,--wrap=__cxa_demangle)  # see main.cc
     endif()
   endif()
   target_precompile_headers(daemon_objects REUSE_FROM base)

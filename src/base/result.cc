@@ -16,4 +16,16 @@ Error fail_with_literal(Code code, const char* message) {
   return fail(code, std::string(message));
 }
 
+Error* box_error(Error&& error) {
+  return new Error(std::move(error));
+}
+
+Error* box_error(const Error& error) {
+  return new Error(error);
+}
+
+void free_error(Error* boxed) {
+  delete boxed;
+}
+
 }  // namespace coracle

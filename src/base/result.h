@@ -9,10 +9,10 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "base/assert.h"
@@ -68,31 +68,63 @@ Error fail(Code code, const char (&message)[N]) {
 
 struct Nothing {};
 
+// An Error on the heap, which its receiver owns. It keeps a Result small, and lets TRY pass an
+// error on by copying one pointer.
+struct BoxedError {
+  Error* error;
+};
+[[gnu::returns_nonnull]] Error* box_error(Error&& error);
+[[gnu::returns_nonnull]] Error* box_error(const Error& error);
+void free_error(Error* boxed);
+
 template <class T = Nothing>
 class [[nodiscard]] Result {
  public:
-  Result() requires std::is_same_v<T, Nothing> : state_(std::in_place_index<0>) {}
-  Result(T value)  // NOLINT: implicit by design
-      : state_(std::in_place_index<0>, std::move(value)) {}
-  // Not by value: each TRY would construct and destroy one more Error.
-  Result(Error&& error)  // NOLINT: implicit by design
-      : state_(std::in_place_index<1>, std::move(error)) {}
-  Result(const Error& error)  // NOLINT: implicit by design
-      : state_(std::in_place_index<1>, error) {}
+  Result() requires std::is_same_v<T, Nothing> : value_() {}
+  Result(T value) : value_(std::move(value)) {}                   // NOLINT: implicit by design
+  Result(BoxedError boxed) : error_(boxed.error) {}               // NOLINT: implicit by design
+  Result(Error&& error) : error_(box_error(std::move(error))) {}  // NOLINT: implicit by design
+  Result(const Error& error) : error_(box_error(error)) {}        // NOLINT: implicit by design
 
-  bool has_value() const { return state_.index() == 0; }
+  // A Result that was moved from still says whether it has failed.
+  Result(Result&& other) noexcept {
+    if (other)
+      std::construct_at(&value_, std::move(other.value_));
+    else
+      error_ = box_error(std::move(*other.error_));
+  }
+  Result(const Result& other) requires std::is_copy_constructible_v<T> {
+    if (other)
+      std::construct_at(&value_, other.value_);
+    else
+      error_ = box_error(*other.error_);
+  }
+  Result& operator=(Result other) noexcept {
+    std::destroy_at(this);
+    std::construct_at(this, std::move(other));
+    return *this;
+  }
+  ~Result() {
+    if (has_value())
+      std::destroy_at(&value_);
+    else
+      free_error(error_);
+  }
+
+  bool has_value() const { return error_ == nullptr; }
   explicit operator bool() const { return has_value(); }
+
   T& value() & {
     ASSERT(has_value());
-    return *std::get_if<0>(&state_);
+    return value_;
   }
   const T& value() const& {
     ASSERT(has_value());
-    return *std::get_if<0>(&state_);
+    return value_;
   }
   T&& value() && {
     ASSERT(has_value());
-    return std::move(*std::get_if<0>(&state_));
+    return std::move(value_);
   }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
@@ -100,15 +132,15 @@ class [[nodiscard]] Result {
   const T* operator->() const { return &value(); }
   Error& error() & {
     ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
+    return *error_;
   }
   const Error& error() const& {
     ASSERT(!has_value());
-    return *std::get_if<1>(&state_);
+    return *error_;
   }
   Error&& error() && {
     ASSERT(!has_value());
-    return std::move(*std::get_if<1>(&state_));
+    return std::move(*error_);
   }
 
   [[nodiscard]] Result with(std::string_view context) && {
@@ -117,15 +149,38 @@ class [[nodiscard]] Result {
   }
 
  private:
-  std::variant<T, Error> state_;
+  template <class>
+  friend union TriedResult;
+
+  Error* error_ = nullptr;
+  union {
+    T value_;
+  };
 };
+
+// For TRY, which takes either the error or the value. Nothing is then left to destroy, which saves
+// two calls at each of thousands of places.
+template <class Tried>
+union TriedResult {
+  ~TriedResult() {}  // NOLINT(modernize-use-equals-default): that one would be deleted
+  BoxedError take_error() { return {result.error_}; }
+  auto take_value() {
+    auto value = std::move(result.value_);
+    std::destroy_at(&result.value_);
+    return value;
+  }
+
+  Tried result;
+};
+template <class Tried>
+TriedResult(Tried) -> TriedResult<Tried>;
 
 }  // namespace coracle
 
 // Evaluates to the value, or returns the error from the calling function.
-#define TRY(expression)                                      \
-  __extension__({                                            \
-    auto try_result_ = (expression);                         \
-    if (!try_result_) return std::move(try_result_).error(); \
-    std::move(try_result_).value();                          \
+#define TRY(expression)                                       \
+  __extension__({                                             \
+    ::coracle::TriedResult try_result_{(expression)};         \
+    if (!try_result_.result) return try_result_.take_error(); \
+    try_result_.take_value();                                 \
   })
