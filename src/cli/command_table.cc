@@ -156,8 +156,7 @@ constexpr Verb kVerbs[] = {
      "`import` and `move` delete the claim's Pods once the new copy is nearly ready. A move "
      "continues without the command; to cancel it, move the claim to its present node.",
      kVolumeCommand | kListingCommand | kApiCommand, run_volume},
-    {"update", kUpdateForms, "follow UpdatePlans", "", kApiCommand | kListingCommand | kStatus,
-     run_update},
+    {"update", kUpdateForms, "follow UpdatePlans", "", kApiCommand | kListingCommand, run_update},
     {"status", kReportForms, "show the leader, quorum, servers, nodes and Pods",
      "An agent shows only itself.", kStatus | kListingCommand | kRemote, run_status},
     {"health", kNoOperands, "exit with 0 if the daemon of a device is healthy",

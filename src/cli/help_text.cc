@@ -8,7 +8,7 @@ namespace coracle::cli {
 namespace {
 
 constexpr size_t kHelpColumns = 79;
-constexpr size_t kCommandColumn = 15;
+constexpr size_t kCommandColumn = 18;
 constexpr size_t kFormColumn = 20;
 constexpr size_t kOptionColumn = 28;
 

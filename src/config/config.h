@@ -204,10 +204,9 @@ struct Option {
   int64_t most = 0;
   bool accumulates = false;  // a repeatable text, whose values are joined with commas
   bool flag_only = false;  // it concerns one invocation, so files and the environment cannot set it
-  uint32_t ignored_by = 0;  // These commands accept it without effect, and their help omits it.
   std::string_view heading = {};  // Only the first option of a group has one.
 
-  bool is_used_by(uint32_t command) const { return (commands & ~ignored_by & command) != 0; }
+  bool is_used_by(uint32_t command) const { return (commands & command) != 0; }
 };
 
 std::span<const Option> options();

@@ -34,11 +34,6 @@ class OptionRow {
     option_.commands |= commands;
     return *this;
   }
-  constexpr OptionRow& ignored_by(uint32_t commands) {
-    option_.commands |= commands;
-    option_.ignored_by = commands;
-    return *this;
-  }
   constexpr OptionRow& begins_group(std::string_view heading) {
     option_.heading = heading;
     return *this;

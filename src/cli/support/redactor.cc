@@ -79,7 +79,7 @@ void Redactor::remove_values(std::string_view resource, json::Node object) {
 void Redactor::visit(json::Node parent, json::Node node, Treatment treatment) {
   const std::string_view key = node.key();
   if (resource_ == "nodes" && parent.key() == "annotations" && key.starts_with("coracle.io/"))
-    return;
+    treatment = Treatment::kKeep;
   // A name with a value is a variable, a header or an option.
   const bool is_searched =
       has_word(kSearchedMembers, ' ', key) || (key == "value" && parent["name"]);

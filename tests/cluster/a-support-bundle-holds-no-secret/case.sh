@@ -27,6 +27,11 @@ metadata: {name: settings}
 data: {file: "first line\nPLANTED-setting\n"}
 binaryData: {blob: $(echo PLANTED-blob | base64)}
 ---
+apiVersion: coracle.io/v1
+kind: UpdatePlan
+metadata: {name: signed-url}
+spec: {bundle: {url: "http://127.0.0.1:1/update.raucb?a=b&signature=PLANTED-signature", digest: "sha256:$(printf %064d 0)"}}
+---
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: {name: shares}
