@@ -35,6 +35,8 @@ endif()
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   add_compile_options($<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<STREQUAL:$<TARGET_PROPERTY:NAME>,coracle-shim>>>:-mstringop-strategy=libcall>)
 endif()
+# At -Os g++ calls a constructor for most literals that become a string_view. Inline it is a constant.
+add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=max-inline-insns-size=1>)
 # No allocator here asks how large a block was that comes back; every std::string would tell.
 add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-fno-sized-deallocation>)
 # Nothing throws: unwind tables would only be a seventh of the binary (debuggers have .debug_frame).
@@ -175,11 +177,6 @@ target_link_libraries(http PRIVATE ${mbedtls_target})
 target_link_options(http INTERFACE $<TARGET_PROPERTY:${mbedtls_target},INTERFACE_HANDSHAKE_OPTIONS>)
 room(cel src/cel json base)
 room(api src/api cel pki json base)
-# At -Os g++ calls a constructor for most literals that become a string_view: a tenth of the code where rules name one field after
-# the other. Inline it is a constant.
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  target_compile_options(api PRIVATE --param=max-inline-insns-size=1)
-endif()
 room(grpc src/grpc api http base)
 room(client src/client api http pki json base)
 room(streams src/streams api http json base)
