@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Puts conda-forge's cosign into build/cosign/bin for the tests, since Debian has none. Nothing is installed.
+# Puts conda-forge's cosign into build/cosign/bin for the tests, since Debian 12 has none. Nothing is installed.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 [ ! -x build/cosign/bin/cosign ] || exit 0

@@ -22,7 +22,7 @@ void print_update_plan(json::Node status) {
               std::to_string(updated), " of ", std::to_string(nodes), " nodes updated\n"}));
   if (status["message"]) print_update_row(status["message"].string(), {}, {});
   if (status["phase"].string() == api::kUpdateStopped)
-    print("  To continue, name another bundle or raise spec.retry.\n");
+    print("  To continue, raise spec.retry, or name a bundle with another digest.\n");
   const json::Node pending = status["pending"];
   if (pending.size() == 0) return;
   print_update_row("NODE", "STATE", "MESSAGE");

@@ -70,6 +70,10 @@ Result<> resolve_oidc_options(Config& config, port::Disk& disk) {
   const bool names_flag = std::ranges::any_of(
       config.given, [](std::string_view name) { return name.starts_with("oidc-"); });
   if (!names_file && !names_flag) return {};
+  for (const std::string& skipped : config.skipped) {  // It may have been a restriction.
+    if (names_flag && skipped.find("\"oidc") != std::string::npos)
+      return fail(Code::kBadRequest, "the oidc-* options are not applied while one is misspelled");
+  }
   const bool clears_flags =
       config.oidc_issuer_url.empty() && std::ranges::count(config.given, "oidc-issuer-url") > 0;
   if (names_flag && !clears_flags) {

@@ -200,7 +200,10 @@ void FleetPlanner::describe(size_t n) {
   if (!node.is_ready) return set(Rank::kProblem, "Offline", "it updates when it is Ready");
   if (order.step == UpdateStep::kHold) return set(Rank::kQueued, "Held", {});
   if (state == UpdateState::kNone)
-    return set(Rank::kProblem, "Pending", "no answer yet; an older release never answers");
+    return set(Rank::kProblem, "Pending",
+               node.report.state == UpdateState::kNone
+                   ? "no answer yet; an older release never answers"
+                   : "it is ending its previous attempt");
   if (!node.report.problem.empty()) return set(Rank::kProblem, name, node.report.problem);
   if (state != UpdateState::kDownloading) return set(Rank::kQueued, name, {});
   set(Rank::kDownloading, name, join({std::to_string(node.report.received_mib), " MiB"}));

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "api/pod/image_policy.h"
 #include "node/image/image.h"
 #include "node/image/layer_import.h"
 #include "node/image/platform.h"
@@ -16,6 +17,7 @@ struct LoadRequest {
   // Replaces the name of the archive's only image. It may add a digest, which is then believed.
   std::string name = {};
   std::optional<Platform> platform = {};  // instead of the node's
+  api::ImagePolicy policy = {};
 };
 
 struct LoadedArchive {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "node/image/loader.h"
 
+#include "node/image/signature/signatures.h"
 #include "node/image/string_list.h"
 #include "port/jobs.h"
 
@@ -15,12 +16,37 @@ class Loader::LoadJob final : public port::Job {
         context_{loader.disk_, loader.job_queue_->context(), paths_, space_},
         request_(std::move(request)),
         import_mark_(std::move(import_mark)) {}
-  void run() override { result_ = load_archive(context_, request_); }
+  void run() override {
+    result_ = load_archive(context_, request_);
+    if (result_) find_unsigned_names();
+  }
 
   ImageTasks tasks;
 
  private:
+  void find_unsigned_names() {
+    for (const NewImage& each : result_->images) {
+      for (const std::string& name : each.image.names) {
+        const api::SigningKeys keys = request_.policy.keys_for(name);
+        if (keys.empty()) continue;
+        ImageSignatures signatures;
+        signatures.add_text(each.signatures);
+        signatures.add_file(context_.disk, paths_.signatures(each.image.id));
+        const Result<> verified = signatures.verify(each.image.id, keys);
+        if (verified) continue;
+        result_->warnings.push_back(join({name, " cannot run: ", verified.error().message}));
+        unsigned_names_.push_back(name);
+      }
+    }
+  }
   void done() override {
+    // The Pods of the present image would not return after the next reboot.
+    for (const std::string& name : unsigned_names_) {
+      if (images_.find(name) != nullptr)
+        result_ = fail(Code::kConflict, join({"image \"", name,
+                                              "\" is not replaced: the archive lacks a signature "
+                                              "that the image policy accepts"}));
+    }
     if (result_) list_images();
     images_.end_load();
     if (!result_) finish_all(tasks, result_.error());
@@ -43,6 +69,7 @@ class Loader::LoadJob final : public port::Job {
   ImportContext context_;
   LoadRequest request_;
   std::string import_mark_;
+  std::vector<std::string> unsigned_names_;
   Result<LoadedArchive> result_{fail(Code::kInternal, "the operation was not started")};
 };
 

@@ -86,6 +86,7 @@ void NodeImages::load(LoadRequest request, ImageTask& task, std::string import_m
                             "CRI cannot load an archive; import it with the runtime's own tool, "
                             "such as `ctr --namespace k8s.io images import FILE`"));
   if (!request.platform) request.platform = options_.platform;
+  if (Result<api::ImagePolicy> policy = host_.image_policy()) request.policy = std::move(*policy);
   loader_.load(std::move(request), space_reserve(disk_, options_), task, std::move(import_mark));
 }
 

@@ -249,6 +249,10 @@ EnsuredImages PodImages::finish_pull(const Need& need, Pull& pull) {
     return ready(need.reference, cached);
   }
   if (is_signature_failure(error)) return untrusted(need.reference, error);
+  if (const auto policy = api::ImagePolicy::of(client_.state());
+      policy && need.policy != "Always" && store.find(need.reference) != nullptr &&
+      !policy->keys_for(need.reference).empty())
+    error.message += "; the node's copy may lack a signature that the image policy requires";
   error.message += digest_hint(store, need.reference);
   EnsuredImages failure = failed(
       "ErrImagePull", join({"failed to pull and unpack image \"",

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # shellcheck shell=bash
 # Builds the recommended cluster, and then uses it for the two pages about repairs.
-power_on 1 2 3 4 5
+power_on 1 2 3 4 5 9
+install_on 1 2 3 4 5
 START_IN=$TOP ssh laptop make install > /dev/null
-install_on 1 2 3 4 5 9
 run_page docs/three-node-cluster.md
 laptop=$WORK/h9/home
 export KUBECONFIG=$laptop/coracle.kubeconfig

@@ -37,6 +37,12 @@ eventually 20 is_ready 7
 token=$(sign_in ann RS256) ann="$issuer#ann oidc:staff system:authenticated"
 eventually_equal 20 "$ann" who 7 "$token"
 
+echo 'a misspelled option removes no restriction'
+echo 'oidc-group-prefix: "oidc:"' > "$WORK/misspelled.yaml"
+restart 7 --config "$WORK/misspelled.yaml" --oidc-issuer-url "$issuer" --oidc-client-id RS256 --oidc-ca-file "$PKI/login.crt" --oidc-groups-claim groups
+contains 'the log' "$(cat "$WORK/h7/log")" 'one is misspelled'
+equal 'the user' "$(who 7 "$token")" "$ann"
+
 echo 'a server joins, and both lose power, while the provider is away'
 stop_provider
 start_server 8 --join "$(address 7)" --token "$(token_on 7 create --role server)"

@@ -82,10 +82,17 @@ for name in tag bundle none; do
 done
 runs {loaded,shared}-{tag,bundle}
 is_refused loaded-none
+refuses 'is not replaced' image 4 load "$dir/none" --name $repo/loaded-tag:1
 eventually_equal 40 PullFailed state shared-none
 contains 'log of h3' "$(grep 'cannot use the image of another node' "$WORK/h3/log")" 'requires a signature'
 
 echo 'a key is withdrawn; after a power cut without any network, only the others return'
+publish rotated
+sign rotated:1 other
+pod rotated $repo/rotated:1
+runs rotated
+sign rotated:1 ours
+image 6 pull $repo/rotated:1
 cached() { grep -rqsF "$(sed -n 3p "$1")" "$WORK/h6/data" --exclude-dir={images,pods}; }
 not_cached() { ! cached "$1"; }
 running_offline() { host 6 sh -c 'cat /proc/[0-9]*/environ 2> /dev/null; true' | tr '\0' '\n' | sed -n 's/^NAME=//p' | grep -vx before | sort -u | xargs; }
@@ -96,7 +103,7 @@ host 6 sync -f "$WORK/h6/data"
 power_cut 6
 cut_off 6 1 2 3 4 254
 start_agent 6
-eventually_equal 60 'bundle tag' running_offline
+eventually_equal 60 'bundle rotated tag' running_offline
 mend 6
 eventually_equal 90 SignatureValidationFailed state foreign
-equal 'containers' "$(running_offline)" 'bundle tag'
+equal 'containers' "$(running_offline)" 'bundle rotated tag'

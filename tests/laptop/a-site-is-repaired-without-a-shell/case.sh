@@ -36,7 +36,7 @@ if wait $following; then fail "the log of a revoked node ended without an error"
 refuses "is revoked" laptop logs --node h10
 
 # A user who may only export and import claims.
-laptop kubeconfig --user archivist > archivist
+laptop kubeconfig --user archivist > limited
 laptop image load - --node h7 < "$WORK/demo.tar"
 k apply -f - << END
 apiVersion: rbac.authorization.k8s.io/v1
@@ -51,11 +51,11 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 END
 k create clusterrolebinding archivist --clusterrole archivist --user archivist
 head -c 40M /dev/urandom > large
-tar -c large | CONFIGS=archivist laptop volume import data - --to h7
-CONFIGS=archivist laptop volume export data - | { sleep 3; tar -xO; } | cmp - large
-CONFIGS=archivist refuses commands/volume-move laptop volume move data --to h6
+tar -c large | CONFIGS=limited laptop volume import data - --to h7
+CONFIGS=limited laptop volume export data - | { sleep 3; tar -xO; } | cmp - large
+CONFIGS=limited refuses commands/volume-move laptop volume move data --to h6
 laptop credential revoke archivist
-CONFIGS=archivist refuses "revoked" laptop volume export data data.tar
+CONFIGS=limited refuses "revoked" laptop volume export data data.tar
 
 # The server that the laptop talks to is replaced.
 laptop leader transfer

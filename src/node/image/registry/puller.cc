@@ -98,7 +98,9 @@ class Puller::ResolveJob final : public port::Job {
     if (!signed_id_.empty()) {
       ImageSignatures stored;
       stored.add_file(disk_, signatures_path_);
-      if (!stored.verify(signed_id_, pull_->request.keys)) known_.clear();
+      for (const pki::PublicKey& key : pull_->request.keys) {  // One may soon replace the other.
+        if (!known_.empty() && !stored.verify(signed_id_, {key})) known_.clear();
+      }
     }
     result_ = pull_->fetch->resolve(known_, now_);
   }
@@ -109,7 +111,7 @@ class Puller::ResolveJob final : public port::Job {
   const std::shared_ptr<Pull> pull_;
   std::vector<std::string> known_;
   port::Disk& disk_;
-  const std::string signed_id_;  // If set, `known_` counts only if this image has a good signature.
+  const std::string signed_id_;  // If set, `known_` counts only if each key has signed this image.
   const std::string signatures_path_;
   Wall now_;
   Result<ResolvedImage> result_{fail(Code::kInternal, "the operation was not started")};
