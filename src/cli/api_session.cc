@@ -29,6 +29,7 @@ Result<std::unique_ptr<ApiSession>> ApiSession::open(port_linux::Machine& machin
   options.server_name = kubeconfig.server_name;
   std::unique_ptr<ApiSession> session = TRY(open(machine, kubeconfig.server, options));
   if (!kubeconfig.token.empty()) session->authorization_ = "Bearer " + kubeconfig.token;
+  session->certificate_pem_ = options.certificate_pem;
   session->default_namespace_ = kubeconfig.default_namespace;
   return session;
 }

@@ -15,7 +15,7 @@ namespace coracle::cli {
 
 class ApiSession {
  public:
-  // With the kubeconfig and the context that `config` names; see remote/user_kubeconfig.h.
+  // With the kubeconfig, context and server that `config` names; see remote/user_kubeconfig.h.
   static Result<std::unique_ptr<ApiSession>> open(port_linux::Machine& machine,
                                                   const Config& config);
   // Without a kubeconfig: `tls` says whom to believe and who asks.
@@ -32,6 +32,7 @@ class ApiSession {
   std::unique_ptr<http::Client> new_client();  // another connection, for a stream
   http::Request new_request(std::string_view method, std::string path) const;  // with credentials
   std::string url() const;
+  const std::string& certificate_pem() const { return certificate_pem_; }      // may be empty
   const std::string& default_namespace() const { return default_namespace_; }  // may be empty
 
  private:
@@ -41,6 +42,7 @@ class ApiSession {
   cluster::ApiCall call_;
   port::Endpoint server_;
   std::shared_ptr<const http::TlsClientContext> tls_;
+  std::string certificate_pem_;
   std::string authorization_;
   std::string default_namespace_;
   int status_ = 0;

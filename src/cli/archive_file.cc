@@ -2,6 +2,7 @@
 #include "cli/archive_file.h"
 
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 
 #include <fcntl.h>
@@ -27,6 +28,21 @@ class DescriptorSource final : public node::ByteSource {
   port_linux::Fd fd_;
 };
 
+const char* volatile partial_output = nullptr;
+
+void remove_partial_output(int signal) {
+  if (const char* path = partial_output) ::unlink(path);
+  ::signal(signal, SIG_DFL);
+  static_cast<void>(::raise(signal));
+}
+
+void remove_if_interrupted(const std::string& path) {
+  partial_output = path.c_str();
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+    if (::signal(signal, remove_partial_output) == SIG_IGN) ::signal(signal, SIG_IGN);
+  }
+}
+
 }  // namespace
 
 Result<ArchiveInput> open_archive_file(const std::string& path) {
@@ -41,6 +57,7 @@ Result<ArchiveInput> open_archive_file(const std::string& path) {
 }
 
 ArchiveOutput::~ArchiveOutput() {
+  partial_output = nullptr;
   if (!partial_.empty()) ::unlink(partial_.c_str());
 }
 
@@ -53,6 +70,7 @@ Result<> ArchiveOutput::open() {
   } else {
     partial_ = path_ + ".partial-XXXXXX";
     fd_ = port_linux::Fd(::mkostemp(partial_.data(), O_CLOEXEC));
+    if (fd_.valid()) remove_if_interrupted(partial_);
   }
   if (!fd_.valid()) return failure();
   if (::isatty(fd_.get()) == 0) return {};

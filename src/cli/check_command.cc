@@ -95,10 +95,11 @@ void check_container(const Config& config,
     if (finding.feature == port_linux::kSystemCallFilter) has_seccomp = finding.present;
   }
   const Result<> ran = run_trial_container(config, directory, has_seccomp);
-  findings.push_back(
-      {"container", "", true, ran.has_value(),
-       ran ? "started, without root or capabilities" : ran.error().message,
-       ran ? "" : "check coracle-shim and crun, and that data-dir is not mounted with noexec"});
+  findings.push_back({"container", "", true, ran.has_value(),
+                      ran ? "started, without root or capabilities" : ran.error().message,
+                      ran ? ""
+                          : "check coracle-shim and crun, and that data-dir is neither full nor "
+                            "mounted with noexec"});
 }
 
 Finding check_cri_socket(port::Disk& disk, const std::string& endpoint) {

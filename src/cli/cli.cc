@@ -59,6 +59,11 @@ Result<int> run_api_command(const Verb& verb,
   if (form.is_local && (!config.node.empty() || !config.context.empty()))
     return fail(Code::kBadRequest,
                 join({"`", synopsis(verb, form), "` works only on this machine's files"}));
+  // In a device's configuration, `server` is the one to join.
+  if (!has_flag(words, "--server") && verb.name != "kubeconfig") {
+    config.server.clear();
+    std::erase(config.given, "server");
+  }
   port_linux::RealDisk disk;
   if (form.is_local || !uses_user_kubeconfig(disk, config, command, words))
     return verb.run(arguments);
@@ -90,6 +95,18 @@ Result<int> run_verb(const Verb& verb,
   return verb.run(arguments);
 }
 
+// As in kubectl, the flags that choose the cluster may precede the command.
+std::vector<std::string> with_command_first(std::span<const std::string> given) {
+  std::vector<std::string> words(given.begin(), given.end());
+  size_t at = 0;
+  while (at < words.size() && has_word("--context --kubeconfig --node --server", ' ',
+                                       words[at].substr(0, words[at].find('='))))
+    at += words[at].find('=') == std::string::npos ? 2U : 1U;
+  for (; at > 0 && at < words.size(); --at)
+    std::swap(words[at], words[at - 1]);
+  return words;
+}
+
 // Why standard output has not taken all that was printed; 0: it has.
 int output_error() {
   if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return 0;
@@ -105,9 +122,10 @@ Result<std::string> absolute_path(port::Disk& disk, const std::string& path) {
   return join({TRY(self->read_link("cwd")), "/", path});
 }
 
-int run_command_line(std::span<const std::string> arguments,
+int run_command_line(std::span<const std::string> given,
                      Environment environment,
                      RunDaemon run_daemon) {
+  const std::vector<std::string> arguments = with_command_first(given);
   if (arguments.empty() || arguments[0] == "--help" || arguments[0] == "-h") {
     print(command_overview());
     return arguments.empty() ? 2 : 0;
@@ -118,7 +136,7 @@ int run_command_line(std::span<const std::string> arguments,
     print_error(join({"coracle: ", unknown_command(arguments[0]).message, "\n"}));
     return 2;
   }
-  Result<int> code = run_verb(*verb, arguments.subspan(1), environment, run_daemon);
+  Result<int> code = run_verb(*verb, std::span(arguments).subspan(1), environment, run_daemon);
   // A kubeconfig or token that a full disk cut off must not pass for a whole one. `head`, which has
   // seen enough, is told nothing: SIGPIPE would end us so, but machines ignore it for their
   // sockets.

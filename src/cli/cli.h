@@ -17,7 +17,7 @@ namespace coracle::cli {
 using RunDaemon = Result<int> (*)(const Config& config);
 
 // Returns the exit code: 0 done, 1 failed, 2 used wrongly.
-int run_command_line(std::span<const std::string> arguments,
+int run_command_line(std::span<const std::string> given,
                      Environment environment,
                      RunDaemon run_daemon);
 

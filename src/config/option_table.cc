@@ -132,9 +132,10 @@ constexpr Option kOptions[] = {
         .accumulates()
         .help("addresses or DNS names of servers of the cluster to join, tried in turn"),
     OptionRow("server", "URL", &Config::server)
-        .of(kDaemons | kKubeconfig)
+        .of(kDaemons | kApiCommand)
         .computed_default("for a kubeconfig, the api-vip or https://<node-ip>:<port>")
-        .help("URL of a server: the one to join if `join` is not set, and the one to put into a "
+        .help("URL of a server: the one to join if `join` is not set, the one that a command asks, "
+              "or the one to put into a "
               "kubeconfig"),
     OptionRow("token", "TOKEN", &Config::token)
         .of(kDaemons)
@@ -561,7 +562,8 @@ constexpr Option kOptions[] = {
         .help("key file that decrypts the backup"),
     OptionRow("force", &Config::force)
         .of(kServer | kNodeCommand | kCertificateCommand | kVolumeCommand)
-        .help("with revoke: accept a name that is not listed; with --finish: proceed although some "
+        .help("with revoke: accept your own name or an unlisted one; with --finish: proceed "
+              "although some "
               "nodes lack the new CA; with server and restore: replace former servers that still "
               "have a quorum, or create a cluster although another one expects this device; with "
               "volume: give up the present data of the claim, and delete Pods that cannot return"),

@@ -12,7 +12,10 @@
 namespace coracle::api {
 
 // The payload of kExit is the exit status in one byte, and that of kInputEnd any one byte.
-enum class CommandChannel : uint8_t { kInput, kOutput, kError, kExit, kInputEnd };
+enum class CommandChannel : uint8_t { kInput, kOutput, kError, kExit, kInputEnd, kInputReceipt };
+
+// Each byte of kInputReceipt stands for this much input that has reached the device.
+inline constexpr size_t kInputReceiptBytes = 4096;
 
 // A device that has nothing to send sends an empty frame this often.
 inline constexpr Duration kCommandKeepalive = seconds(10);

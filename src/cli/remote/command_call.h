@@ -30,7 +30,7 @@ class CommandCall final : http::DuplexEvents, port::Alarm {
   const std::string& node() const { return node_; }                // once it has started
   const Result<int>& exit_status() const { return exit_status_; }  // once it is over
 
-  bool takes_input() const { return has_started() && !is_over_ && client_->backlog() == 0; }
+  bool takes_input() const;
   void send_input(std::string_view bytes);  // empty: the end
 
   // What has arrived; the user removes what it has handled.
@@ -46,6 +46,7 @@ class CommandCall final : http::DuplexEvents, port::Alarm {
   void on_alarm(port::Timer& timer) override;
   void end(Result<int> exit_status);
   void wake();
+  void count_receipts(size_t count);
 
   port_linux::Machine& machine_;
   const std::string server_;
@@ -58,6 +59,10 @@ class CommandCall final : http::DuplexEvents, port::Alarm {
   Result<int> exit_status_{0};
   bool is_over_ = false;
   int silent_periods_ = 0;
+  size_t input_in_flight_ = 0;
+  Mono second_began_;
+  size_t received_this_second_ = 0;
+  size_t received_last_second_ = 0;
 };
 
 }  // namespace coracle::cli

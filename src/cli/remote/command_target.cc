@@ -31,11 +31,17 @@ bool prepares_device(const api::RemoteCommand& command) {
 
 }  // namespace
 
+bool has_flag(std::span<const std::string> words, std::string_view flag) {
+  return std::ranges::any_of(
+      words, [&](std::string_view word) { return word.substr(0, word.find('=')) == flag; });
+}
+
 bool uses_user_kubeconfig(port::Disk& disk,
                           const Config& config,
                           const api::RemoteCommand* command,
                           std::span<const std::string> words) {
   if (command == nullptr || !config.node.empty() || !config.context.empty()) return true;
+  if (command->verb != "kubeconfig" && has_flag(words, "--server")) return true;
   if (is_own_device(disk, config)) return false;
   const bool names_device = is_given(config, "data-dir") || is_given(config, "run-dir") ||
                             is_given(config, "write-kubeconfig");
@@ -43,9 +49,7 @@ bool uses_user_kubeconfig(port::Disk& disk,
       is_given(config, "kubeconfig") ? std::vector{config.kubeconfig} : default_kubeconfigs(disk);
   const bool has_file = std::ranges::any_of(
       files, [&](const std::string& file) { return disk.stat(file).has_value(); });
-  if (std::ranges::any_of(words,
-                          [](const std::string& word) { return word.starts_with("--kubeconfig"); }))
-    return !names_device || has_file;
+  if (has_flag(words, "--kubeconfig")) return !names_device || has_file;
   if (names_device || files.empty()) return false;
   return !prepares_device(*command) || (has_file && ::geteuid() != 0 && !config.disable_agent);
 }

@@ -7,8 +7,11 @@
 
 namespace coracle::cli {
 
-// On a device, only --node and --context reach out: `coracle health` must never pass because
-// another device is healthy. `command` is null for those that consist of API requests, and
+// As opposed to an option from a file or the environment.
+bool has_flag(std::span<const std::string> words, std::string_view flag);
+
+// On a device, only --node, --context and --server reach out: `coracle health` must never pass
+// because another device is healthy. `command` is null for those that consist of API requests, and
 // `words` are the arguments as the user wrote them.
 bool uses_user_kubeconfig(port::Disk& disk,
                           const Config& config,

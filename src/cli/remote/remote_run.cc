@@ -15,6 +15,8 @@
 #include "cli/s3_source.h"
 #include "config/option_values.h"
 #include "json/tree.h"
+#include "pki/certificate.h"
+#include "pki/integrity.h"
 #include "pki/join_token.h"
 
 namespace coracle::cli {
@@ -24,7 +26,9 @@ namespace {
 using api::RemoteCommand;
 
 constexpr std::string_view kClientFlags =
-    "kubeconfig context node config boot-config kernel-cmdline data-dir run-dir pid-file";
+    "kubeconfig context node server config boot-config kernel-cmdline data-dir run-dir pid-file";
+
+constexpr Duration kMentionSilenceAfter = seconds(25);
 
 bool has_client_file(const RemoteCommand& command) {
   return command.is(RemoteCommand::kUploads) || command.is(RemoteCommand::kDownloads);
@@ -99,8 +103,15 @@ Result<int> exchange_streams(port_linux::Machine& machine,
                              ArchiveInput& input,
                              ArchiveOutput* output) {
   ProgressBar progress;
-  std::string buffer(input.bytes != nullptr ? 64 * 1024 : 0, '\0');
+  std::string buffer(input.bytes != nullptr ? 16 * 1024 : 0, '\0');
+  Mono active = machine.clock().now();
+  bool has_spoken = false;
   for (uint64_t bytes = 0;; machine.run()) {
+    has_spoken = has_spoken || call.is_over() || !call.output.empty() || !call.errors.empty();
+    if (input.bytes != nullptr && call.takes_input()) active = machine.clock().now();
+    if (machine.clock().now() - active > kMentionSilenceAfter && !std::exchange(has_spoken, true))
+      call.errors = join({"still running on ", call.node(),
+                          "; `coracle health` there shows whether its disk hangs\n"});
     if (output != nullptr) {
       TRY(output->write(call.output));
       progress.show_bytes(bytes += std::exchange(call.output, {}).size(), 0);
@@ -138,11 +149,30 @@ Result<int> follow_call(port_linux::Machine& machine,
   return 0;
 }
 
+// The new administrator's kubeconfig would exist only on the servers.
+Result<> refuse_own_revocation(const ApiSession& session,
+                               const RemoteCommand& command,
+                               const Arguments& arguments) {
+  if (command.name() != "credential-revoke" || arguments.config.force) return {};
+  const std::string& subject = arguments.positional[1];
+  const Result<pki::CertificateFacts> own = pki::read_certificate(session.certificate_pem());
+  const Result<std::string> serial = pki::serial_number(session.certificate_pem());
+  constexpr size_t kIdLength = 12;
+  if (!own || !serial || (subject != own->common_name && subject != serial->substr(0, kIdLength)))
+    return {};
+  return fail(Code::kConflict,
+              "this would revoke the kubeconfig in use; first switch to one from `coracle "
+              "kubeconfig --user NAME --group system:masters`, or add --force");
+}
+
 // No value: the command is to run in this process.
 Result<std::optional<int>> call_device(const RemoteCommand& command, Arguments& arguments) {
   Config& config = arguments.config;
   port_linux::Machine machine;
-  const std::unique_ptr<ApiSession> session = TRY(ApiSession::open(machine, config));
+  Config connection = config;
+  if (command.verb == "kubeconfig") connection.server.clear();  // It is for the new file.
+  const std::unique_ptr<ApiSession> session = TRY(ApiSession::open(machine, connection));
+  TRY(refuse_own_revocation(*session, command, arguments));
   pause(machine, {});  // The loop's time has stood still while a credential plugin ran.
   use_kubeconfig_defaults(*session, command, config);
   CommandCall call(machine, *session, command_request(command, arguments));

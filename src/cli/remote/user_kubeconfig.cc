@@ -38,11 +38,14 @@ Result<> merge_kubeconfig(const std::string& path, std::string_view text, json::
   return {};
 }
 
-Result<UserKubeconfig> read_merged_kubeconfig(port::Disk& disk, json::Node root) {
+Result<UserKubeconfig> read_merged_kubeconfig(port::Disk& disk,
+                                              json::Node root,
+                                              std::string_view server) {
   if (root["contexts"].size() == 0) root.array("contexts").append_object().object("context");
   if (root["contexts"].size() > 1 && root["current-context"].string().empty())
     return fail(Code::kBadRequest, "it has no current-context; choose one with --context");
   const cluster::KubeconfigEntries entries = TRY(cluster::find_current_context(root));
+  if (!server.empty()) entries.cluster.set("server", server);
   const json::Node user = entries.user;
   if (user["exec"].is_object()) TRY(run_credential_plugin(entries.cluster, user));
   if (user["auth-provider"]["name"].string() == "oidc") {  // kubectl renews this token.
@@ -85,7 +88,7 @@ Result<UserKubeconfig> read_user_kubeconfig(port::Disk& disk, const Config& conf
     TRY(merge_kubeconfig(path, *text, merged).with(path));
     files += " " + path;
   }
-  return read_merged_kubeconfig(disk, merged).with("kubeconfig" + files);
+  return read_merged_kubeconfig(disk, merged, config.server).with("kubeconfig" + files);
 }
 
 }  // namespace coracle::cli

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "cli/support/bundle.h"
 
+#include <algorithm>
+#include <span>
+
 #include "base/bytes.h"
 #include "cli/printable.h"
 #include "http/gzip.h"
@@ -29,15 +32,21 @@ void Bundle::report(Section section, std::string_view subject, std::string_view 
 
 std::string Bundle::summary() const {
   constexpr std::string_view kHeadings[] = {"Problems", "Nodes that could not be reached",
+                                            "Workloads and volumes that are not ready",
                                             "Not collected"};
   constexpr size_t kLineBytesMax = 500;
+  constexpr size_t kWorkloadsShownMax = 30;
   std::string out = join({"Support bundle of ", rfc3339(created_), "\n"});
   for (size_t at = 0; at < kSections; ++at) {
     out += join({"\n", kHeadings[at], sections_[at].empty() ? ": none\n" : ":\n"});
-    for (const auto& [subject, text] : sections_[at])
+    const size_t count = sections_[at].size();
+    const size_t shown = at == kWorkloads ? std::min(count, kWorkloadsShownMax) : count;
+    for (const auto& [subject, text] : std::span(sections_[at]).first(shown))
       out +=
           printable(join({"- ", subject, ": ", redactor_.scrub(text).substr(0, kLineBytesMax)})) +
           "\n";
+    if (shown < count)
+      out += join({"- and ", std::to_string(count - shown), " more; see objects/\n"});
   }
   return out;
 }

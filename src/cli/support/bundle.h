@@ -18,7 +18,7 @@ class Bundle {
   Redactor& redactor() { return redactor_; }
   void add_file(std::string_view name, std::string_view redacted_content);
 
-  enum Section : uint8_t { kProblems, kUnreachable, kNotCollected, kSections };
+  enum Section : uint8_t { kProblems, kUnreachable, kWorkloads, kNotCollected, kSections };
   void report(Section section, std::string_view subject, std::string_view text);
 
   std::string summary() const;

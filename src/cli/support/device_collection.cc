@@ -14,6 +14,7 @@ namespace {
 
 constexpr size_t kDevicesAtOnce = 8;
 constexpr size_t kCollectedBytesMax = 8 * 1024 * 1024;  // of one command
+constexpr int kCollectRetriesMax = 2;
 constexpr Duration kCollectWithin = seconds(90);
 // Each node tests its path to every other one.
 constexpr size_t kNetworkCheckedNodesMax = 20;
@@ -62,8 +63,12 @@ class DeviceCollector {
       if (!call_->is_over() && now < deadline_ &&
           call_->output.size() + call_->errors.size() < kCollectedBytesMax)
         return true;
-      if (!record(commands_.front())) return false;
-      commands_ = commands_.subspan(1);
+      // The server in between may have failed, and another one have taken its address.
+      const bool was_cut = !call_->exit_status() && call_->status() < 200;
+      if (!was_cut || ++retries_ > kCollectRetriesMax) {
+        if (!record(commands_.front())) return false;
+        commands_ = commands_.subspan(1);
+      }
     }
     if (commands_.empty()) return false;
     CommandRequest request{node_, std::string(commands_.front().command)};
@@ -84,6 +89,7 @@ class DeviceCollector {
   std::span<const BundleCommand> commands_;
   std::unique_ptr<CommandCall> call_;
   Mono deadline_;
+  int retries_ = 0;
 };
 
 bool DeviceCollector::record(const BundleCommand& command) {
@@ -92,8 +98,7 @@ bool DeviceCollector::record(const BundleCommand& command) {
   const Result<int> status =
       call_->is_over() ? call_->exit_status() : fail(Code::kTimeout, "the command did not finish");
   if (!status) {
-    const bool is_unreachable = call_->status() == 0 || call_->status() >= 500;
-    if (is_unreachable && !node_.empty())
+    if (call_->status() >= 500 && !node_.empty())
       bundle.report(Bundle::kUnreachable, node_, status.error().message);
     else
       bundle.report(Bundle::kNotCollected, file, status.error().message);

@@ -96,7 +96,7 @@ void report_object(Bundle& bundle, std::string_view resource, json::Node object)
                   object["message"].string());
   } else if (const std::string problem = status_problem(resource, object["status"]);
              !problem.empty()) {
-    bundle.report(Bundle::kProblems, subject, problem);
+    bundle.report(ns.empty() ? Bundle::kProblems : Bundle::kWorkloads, subject, problem);
   }
 }
 

@@ -44,7 +44,16 @@ void CommandSession::on_bytes(std::string_view bytes) {
     if (frames_.channel() == api::CommandChannel::kInput) input_.stream->send(std::string(piece));
     if (frames_.channel() == api::CommandChannel::kInputEnd) input_.stream->end_sending();
     if (input_.stream->queued() > 0) response_.pause(true);
+    unreported_input_ += piece.size();
+    report_input();
   }
+}
+
+void CommandSession::report_input() {
+  const size_t receipts = unreported_input_ / api::kInputReceiptBytes;
+  if (receipts == 0 || is_paused_) return;
+  unreported_input_ %= api::kInputReceiptBytes;
+  send(api::CommandChannel::kInputReceipt, std::string(receipts, '.'));
 }
 
 void CommandSession::send(api::CommandChannel channel, std::string_view bytes) {
@@ -55,6 +64,7 @@ void CommandSession::send(api::CommandChannel channel, std::string_view bytes) {
 
 void CommandSession::on_drained() {
   pause_output(false);
+  report_input();
   arm_timer();
 }
 

@@ -49,6 +49,7 @@ class CommandSession final : public streams::Session, http::Upgraded, port::Alar
   void on_bytes(std::string_view bytes) override;  // of the client
   void on_alarm(port::Timer& timer) override;
   void send(api::CommandChannel channel, std::string_view bytes);
+  void report_input();
   void pause_output(bool paused);
   void arm_timer();
 
@@ -61,6 +62,7 @@ class CommandSession final : public streams::Session, http::Upgraded, port::Alar
   Pipe output_{*this, api::CommandChannel::kOutput};
   Pipe error_{*this, api::CommandChannel::kError};
   api::CommandFrameReader frames_;
+  size_t unreported_input_ = 0;
   char exit_status_ = 0;
   bool is_paused_ = false;
 };

@@ -18,6 +18,8 @@ equal "members" "$(laptop member list -o json | grep -c '"voter"')" 3
 contains "another server's log" "$(laptop logs --node "h$(leader)")" "node=h$(leader)"
 contains "check" "$(laptop check --node h17)" " 0 missing"
 contains "certificates" "$(laptop certificate status)" "rotation:"
+contains "another server" "$(laptop --server "https://$(url_host "$(leader)"):6443" status)" "server: h$(leader)"
+refuses "the kubeconfig in use" laptop credential revoke admin
 refuses 'node "nowhere" not found' laptop logs --node nowhere
 refuses 'member "nobody" not found' laptop member remove nobody
 refuses "--crun is not supported" laptop check --node h17 --crun /bin/false

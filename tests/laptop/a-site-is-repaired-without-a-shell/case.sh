@@ -27,6 +27,17 @@ eventually 30 fails_with "cannot start a container" laptop health --node h10
 refuses "crun " laptop check --node h10
 contains "the summary" "$(laptop support-bundle --node h10)" "nodes/h10/health.txt"
 
+# An upload over a narrow link leaves it reachable, and an interrupted command leaves no file.
+host 9 tc qdisc replace dev p10 root tbf rate 256kbit burst 16kb latency 400ms
+laptop image load - --node h10 < "$WORK/demo.tar" &
+for _ in 1 2 3 4; do laptop logs --node h10 > /dev/null; done
+laptop support-bundle interrupted --node h10 &
+partial_files() { find . -name 'interrupted*' | wc -l; }
+eventually_equal 10 1 partial_files
+stop_laptop_commands
+eventually_equal 10 0 partial_files
+host 9 tc qdisc del dev p10 root
+
 # It is stolen.
 laptop logs -f --node h10 > followed &
 following=$!

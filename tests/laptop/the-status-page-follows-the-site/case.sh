@@ -82,7 +82,7 @@ browser shows '#servers' "no quorum"
 browser reload
 browser shows '#servers' "no quorum"
 crash 1
-browser shows h1 "cannot be read"
+browser shows h1 "The cluster cannot be read"
 browser photograph unreachable
 for n in 1 2 3; do boot "$n"; start_server "$n"; done
 settle

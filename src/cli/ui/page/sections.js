@@ -49,8 +49,8 @@ function servers() {
   const voters = members.filter(each => each.role !== 'learner').length;
   let summary = hasQuorum ? `quorum holds; it needs ${(voters >> 1) + 1} of ${voters}` : cell(BAD, 'no quorum: nothing can change');
   if (samples(cluster.server, 'coracle_store_read_only')[0]?.value) summary = cell(BAD, 'the store is full, or its disk has failed');
-  if (!members.length) summary = cell(WARN, cluster.server.error || 'this release does not report them');
-  return {title: 'Servers', summary, columns: ['Name', 'Role', 'State'], rows, kinds: []};
+  if (!members.length) summary = cell(WARN, 'this release does not report them');
+  return {title: 'Servers', summary, columns: ['Name', 'Role', 'State'], rows, kinds: ['metrics']};
 }
 
 /** @type {() => Section} */
@@ -63,7 +63,7 @@ function backups() {
   }
   const isNew = all('Node').every(node => age(Date.parse(node.metadata.creationTimestamp) / 1000) < DAY);
   const summary = rows.length ? '' : cell(isNew ? OK : WARN, 'this server has no scheduled backup yet');
-  return {title: 'Backups', summary, columns: ['Where', 'Last'], rows, kinds: []};
+  return {title: 'Backups', summary, columns: ['Where', 'Last'], rows, kinds: ['metrics']};
 }
 
 /** @type {() => Section} */
@@ -76,7 +76,7 @@ function certificates() {
     sorted('Node').flatMap(({metadata}) => samples(cluster.nodes.get(metadata.name), metric).map(({value}) => ({name: 'node ' + metadata.name, value}))),
   ].flatMap(group => group.sort((a, b) => a.value - b.value).slice(0, 1))
     .map(({name, value}) => [name, cell(age(value) > 0 ? BAD : age(value) > -7 * DAY ? WARN : OK, relative(value))]);
-  return {title: 'Certificates', summary: 'the first to expire', columns: ['Of', 'Expires'], rows, kinds: []};
+  return {title: 'Certificates', summary: 'the first to expire', columns: ['Of', 'Expires'], rows, kinds: ['metrics']};
 }
 
 /** @type {(node: ApiObject) => Cell} */

@@ -23,7 +23,7 @@ function append(parent, tag, cell = '') {
   const text = String(typeof cell === 'string' ? cell : cell.text).replace(/[\p{Cc}\p{Cf}]/gu, ' ');
   element.textContent = text.length > TEXT_SHOWN ? text.slice(0, TEXT_SHOWN) + '…' : text;
   if (levelOf([cell])) element.className = CLASSES[levelOf([cell])];
-  if (text.length <= 22) element.classList.add('short');
+  if (tag === 'td' && text.length <= 22) element.classList.add('short');
   return element;
 }
 
@@ -45,7 +45,7 @@ function appendTable(parent, {title, columns, rows}) {
   };
 }
 
-/** @type {(describe: () => Section, at: number) => {text: string, level: number}} */
+/** @type {(describe: () => Section, at: number) => {text: string, level: number, isUnknown: boolean}} */
 function drawSection(describe, at) {
   /** @type {Section} */
   let section;
@@ -54,7 +54,7 @@ function drawSection(describe, at) {
   } catch (error) {  // One malformed object must not freeze the page.
     section = {title: describe.name, summary: {level: WARN, text: String(error)}, columns: [], rows: [], kinds: []};
   }
-  const unread = section.kinds.map(kind => cluster.lists[kind].error).find(Boolean);
+  const unread = section.kinds.map(kind => (cluster.lists[kind] ?? cluster.server).error).find(Boolean);
   const summary = unread ? {level: WARN, text: unread} : section.summary;
   const level = levelOf([summary, ...section.rows.flat()]);
   const element = Object.assign(document.createElement('section'), {id: describe.name, className: CLASSES[level]});
@@ -67,7 +67,7 @@ function drawSection(describe, at) {
     old.replaceWith(element);
     if (hasFocus) element.querySelector('button')?.focus({preventScroll: true});
   }
-  return {text: section.title, level};
+  return {text: section.title, level, isUnknown: Boolean(unread) && !levelOf(section.rows.flat())};
 }
 
 /** @type {() => void} */
@@ -75,7 +75,9 @@ function draw() {
   if (!cluster.isLoaded && !cluster.outage) return;
   const unwell = cluster.isLoaded ? sections.map(drawSection).filter(each => each.level) : [];
   const level = cluster.outage ? BAD : levelOf(unwell);
-  const text = cluster.outage ? 'The cluster cannot be read' : ['The site is healthy', 'The site needs attention', 'The site has failures'][level];
+  let text = ['The site is healthy', 'The site needs attention', 'The site has failures'][level];
+  if (level && unwell.every(each => each.isUnknown)) text = 'Parts of the site cannot be read';
+  if (cluster.outage) text = 'The cluster cannot be read';
   header.className = CLASSES[level];
   main.className = cluster.outage ? 'stale' : '';
   if (verdict.textContent !== text) verdict.textContent = text;
