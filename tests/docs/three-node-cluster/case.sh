@@ -14,6 +14,8 @@ equal "warnings about peers after joins and a restart" "$(grep -h '^[WE] peer: '
 ssh laptop "kubectl run stranded --image=busybox:1.36 --overrides '{\"spec\": {\"nodeName\": \"gw3\"}}' -- sleep 1000"
 ssh laptop kubectl wait --for=condition=Ready pod/stranded --timeout=120s
 run_page docs/remote.md
+contains "the plugin" "$(ssh laptop kubectl coracle member list)" gw3
+contains "its completion" "$(ssh laptop kubectl_complete-coracle member re)" remove
 run_page docs/troubleshooting.md
 contains "what was collected" "$(tar -xzOf "$laptop/support.tar.gz" ./coracle-support/cluster/status.txt)" "quorum: yes"
 debug_output() { ssh laptop 'kubectl get pods -o name | grep node-debugger | xargs kubectl logs' | grep /var/lib/coracle; }
