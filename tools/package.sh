@@ -29,7 +29,7 @@ root=$work/debian/coracle doc=$work/debian/coracle/usr/share/doc/coracle
 
 stage_files() {
   DESTDIR=$root PREFIX=/usr tools/install.sh "$build" "${runner[@]}" > /dev/null
-  "$strip" --remove-section=.comment --remove-section=.note "$root"/usr/bin/*
+  "$strip" --remove-section=.comment --remove-section=.note "$root"/usr/bin/coracle{,-shim}
   rm "$doc/LICENSE"  # Debian keeps one copy, in /usr/share/common-licenses
   install -m 644 tools/packaging/debian/copyright "$doc"
   install -D -m 644 tools/packaging/debian/lintian-overrides "$root/usr/share/lintian/overrides/coracle"
