@@ -46,7 +46,7 @@ Result<int> run_update(const Arguments& arguments) {
   const std::string_view wanted =
       arguments.positional.size() > 1 ? std::string_view(arguments.positional[1]) : "";
   const json::Node report = tree.detached_object();
-  const json::Node plans = report.array("plans");
+  const json::Node plans = report.array("items");
   for (const json::Node plan : list["items"]) {
     const json::Node name = plan["metadata"]["name"];
     if (wanted.empty() || name.string() == wanted)

@@ -48,6 +48,7 @@ equal "the versions" "$(version_of 6 7)" "2 2"
 equal "the site's downloads" "$(take_downloads)" 0
 eventually_equal 10 h6 cordoned_nodes
 contains "the JSON" "$(status firmware -o json)" '"updated": 2'
+contains "its list" "$(status -o json)" '"items": ['
 contains "the table" "$(k get updateplans | xargs)" "NAME PHASE UPDATED NODES AGE MESSAGE firmware Complete 2 2"
 for n in 6 7; do eventually 10 test ! -e "$WORK/h$n/data/update"; done
 
