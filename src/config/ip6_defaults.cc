@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "config/option_values.h"
 
 namespace coracle {
 
@@ -12,10 +13,6 @@ namespace {
 constexpr std::string_view kPodRange6 = "fd42::/48";
 constexpr std::string_view kServiceRange6 = "fd43::/112";
 constexpr std::string_view kClusterDns6 = "fd43::a";
-
-bool was_given(const Config& config, std::string_view option) {
-  return std::ranges::count(config.given, option) > 0;
-}
 
 }  // namespace
 
@@ -31,17 +28,17 @@ NamedFamily named_family(const Config& config) {
   for (const auto& [option, member] : kOptions) {
     const std::string_view text = config.*member;
     const Ip first = parse_ip(text.substr(0, text.find_first_of(",/"))).value_or(Ip());
-    if (was_given(config, option) && !first.is_any())
+    if (is_given(config, option) && !first.is_any())
       return first.is_ip6() ? NamedFamily::kIp6 : NamedFamily::kIp4;
   }
   return NamedFamily::kNone;
 }
 
 void use_ip6_defaults(Config& config) {
-  if (!was_given(config, "cluster-cidr")) config.cluster_cidr = kPodRange6;
-  if (!was_given(config, "service-cidr")) config.service_cidr = kServiceRange6;
+  if (!is_given(config, "cluster-cidr")) config.cluster_cidr = kPodRange6;
+  if (!is_given(config, "service-cidr")) config.service_cidr = kServiceRange6;
   const std::optional<Networks> services = parse_networks(config.service_cidr);
-  if (services && !was_given(config, "cluster-dns"))
+  if (services && !is_given(config, "cluster-dns"))
     config.cluster_dns = services->primary().nth(10).text();
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "config/option_values.h"
 
 namespace coracle {
 
@@ -98,7 +99,7 @@ void apply_flannel_backend(Config& config) {
     config.skipped.push_back(
         join({"flannel-backend: \"", backend,
               "\" is not supported; use wireguard-native, or vxlan, which is NOT encrypted"}));
-  } else if (std::ranges::count(config.given, "pod-encryption") == 0) {
+  } else if (!is_given(config, "pod-encryption")) {
     config.pod_encryption = backend == "wireguard-native" ? "wireguard" : "none";
     config.given.emplace_back("pod-encryption");
   } else if (backend == "wireguard-native" && config.pod_encryption == "none") {

@@ -16,8 +16,6 @@ namespace coracle::control {
 
 namespace {
 
-constexpr size_t kIdLetters = 12;  // of a serial number
-
 std::vector<api::UserRecord> list_users(const api::State& state) {
   std::vector<api::UserRecord> users;
   for (const api::ObjectRef& each : api::list_by_prefix(
@@ -94,7 +92,7 @@ std::string CredentialHandler::Command::record_name() {
   }
   for (const api::UserRecord& user : list_users(context_.store)) {
     for (const api::UserRecord::Certificate& each : user.certificates) {
-      if (!serial_.empty() || each.serial.substr(0, kIdLetters) != subject_) continue;
+      if (!serial_.empty() || each.serial.substr(0, kCredentialIdLength) != subject_) continue;
       serial_ = each.serial;
       subject_ = user.name;
     }
@@ -198,7 +196,7 @@ std::string CredentialHandler::Command::credentials_json() const {
   for (const api::UserRecord& user : list_users(context_.store)) {
     for (const api::UserRecord::Certificate& each : user.certificates) {
       const json::Node item = items.append_object();
-      item.set("id", each.serial.substr(0, kIdLetters));
+      item.set("id", each.serial.substr(0, kCredentialIdLength));
       item.set("serial", each.serial);
       item.set("user", user.name);
       set_strings(item, "groups", each.groups);
@@ -219,7 +217,7 @@ std::string CredentialHandler::Command::credential_table() const {
   const std::string pins = cluster::bundle_pins(context_.identity.ca_bundle);
   for (const api::UserRecord& user : list_users(context_.store)) {
     for (const api::UserRecord::Certificate& each : user.certificates) {
-      text += row(each.serial.substr(0, kIdLetters), user.name,
+      text += row(each.serial.substr(0, kCredentialIdLength), user.name,
                   each.groups.empty() ? "-" : listed(each.groups), rfc3339(each.expires),
                   state_of(each, pins));
     }

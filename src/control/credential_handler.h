@@ -12,6 +12,8 @@
 
 namespace coracle::control {
 
+inline constexpr size_t kCredentialIdLength = 12;  // the first digits of a serial number
+
 class CredentialHandler final {
  public:
   CredentialHandler(const cluster::CredentialContext& context, ControlReplies& replies);

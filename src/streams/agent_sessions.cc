@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "streams/agent_sessions.h"
 
-#include "api/certificate_signers.h"
 #include "base/bytes.h"
 #include "budget/budget.h"
 
@@ -113,10 +112,7 @@ Result<> AgentSessions::begin_command(CommandRunner& runner,
                                       std::string_view node_name,
                                       const http::Request& request,
                                       http::Response& response) {
-  // The node proxy of every release adds headers of this kind, and a client cannot remove them.
-  const bool is_proxied =
-      std::ranges::count(request.headers, "x-forwarded-for", &http::Header::name) > 0;
-  if (!request.peer.verified || request.peer.common_name != api::kServersAsClient || is_proxied)
+  if (!is_servers_own_request(request))
     return fail(Code::kForbidden, "commands are run only through the API's resource commands");
   auto open = std::make_unique<Open>(*this, response);
   TRY(open->reserve(budget::reserved_owner(request.peer.common_name)));

@@ -193,6 +193,12 @@ Decision Authorizer::decide(const User& user, const Attributes& attributes) cons
   return {true, {}};
 }
 
+bool Authorizer::allows_everything(const User& user) const {
+  Attributes everything;
+  everything.verb = everything.group = everything.resource = "*";
+  return decide(user, everything).allowed;
+}
+
 Result<> Authorizer::authorize(const Request& request) const {
   Attributes asked = attributes_of(request);
   const std::string selected = selected_name(request, asked);

@@ -55,6 +55,7 @@ class Authorizer {
         node_pods_(node_pods),
         rbac_(rbac) {}
   Decision decide(const User& user, const Attributes& attributes) const;
+  bool allows_everything(const User& user) const;
   Result<> authorize(const Request& request) const;  // 403 in upstream's words
   // All that a user may do in a namespace, but for what a node's Pods justify.
   std::vector<PolicyRule> rules_for(const User& user, std::string_view ns) const;

@@ -73,9 +73,7 @@ Result<> find_node(Parts& parts, const Named& named, Callee& callee) {
 
 // Monitoring often has nodes/proxy, which must not give it the files of every claim.
 Result<> authorize_volume_access(Parts& parts, const Request& request) {
-  Attributes everything;
-  everything.verb = everything.group = everything.resource = "*";
-  if (parts.authorizer.decide(request.user, everything).allowed) return {};
+  if (parts.authorizer.allows_everything(request.user)) return {};
   return fail(Code::kForbidden,
               "only a cluster administrator may read or write the files of a claim");
 }

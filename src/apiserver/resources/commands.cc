@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "api/certificate_signers.h"
 #include "api/commands/remote_commands.h"
 #include "api/kind.h"
 #include "apiserver/auth/authorizer.h"
@@ -40,19 +39,10 @@ Result<streams::Agent> find_command_device(Parts& parts, const std::string& name
   return streams::Agent{{url.host, url.port}, std::move(tls), {}};
 }
 
-bool may_do_everything(const Parts& parts, const User& user) {
-  Attributes everything;
-  everything.verb = everything.group = everything.resource = "*";
-  return parts.authorizer.decide(user, everything).allowed;
-}
-
 }  // namespace
 
 bool is_relayed_command(const Request& request) {
-  const http::Request& http = request.http;
-  return request.target == Target::kCommand && http.peer.verified &&
-         http.peer.common_name == api::kServersAsClient &&
-         std::ranges::count(http.headers, "x-forwarded-for", &http::Header::name) == 0;
+  return request.target == Target::kCommand && streams::is_servers_own_request(request.http);
 }
 
 bool is_read_only_command(const Request& request) {
@@ -67,7 +57,7 @@ Result<Next> run_command(Parts& parts, Exchange& exchange) {
   if (request.http.header("upgrade") != api::kCommandProtocol || request.options.dry_run)
     return fail(Code::kBadRequest, "this route serves only the program coracle");
   if (api::find_remote_command(request.subresource_text)->is(api::RemoteCommand::kDirect) &&
-      may_do_everything(parts, request.user)) {
+      parts.authorizer.allows_everything(request.user)) {
     exchange.reply({200, {}, "{}\n"});
     return Next::kDone;
   }

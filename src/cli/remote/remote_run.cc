@@ -14,6 +14,7 @@
 #include "cli/remote/terminal_text.h"
 #include "cli/s3_source.h"
 #include "config/option_values.h"
+#include "control/credential_handler.h"
 #include "json/tree.h"
 #include "pki/certificate.h"
 #include "pki/integrity.h"
@@ -105,11 +106,11 @@ Result<int> exchange_streams(port_linux::Machine& machine,
   ProgressBar progress;
   std::string buffer(input.bytes != nullptr ? 16 * 1024 : 0, '\0');
   Mono active = machine.clock().now();
-  bool has_spoken = false;
+  bool has_printed = false;
   for (uint64_t bytes = 0;; machine.run()) {
-    has_spoken = has_spoken || call.is_over() || !call.output.empty() || !call.errors.empty();
+    has_printed = has_printed || call.is_over() || !call.output.empty() || !call.errors.empty();
     if (input.bytes != nullptr && call.takes_input()) active = machine.clock().now();
-    if (machine.clock().now() - active > kMentionSilenceAfter && !std::exchange(has_spoken, true))
+    if (machine.clock().now() - active > kMentionSilenceAfter && !std::exchange(has_printed, true))
       call.errors = join({"still running on ", call.node(),
                           "; `coracle health` there shows whether its disk hangs\n"});
     if (output != nullptr) {
@@ -157,8 +158,8 @@ Result<> refuse_own_revocation(const ApiSession& session,
   const std::string& subject = arguments.positional[1];
   const Result<pki::CertificateFacts> own = pki::read_certificate(session.certificate_pem());
   const Result<std::string> serial = pki::serial_number(session.certificate_pem());
-  constexpr size_t kIdLength = 12;
-  if (!own || !serial || (subject != own->common_name && subject != serial->substr(0, kIdLength)))
+  if (!own || !serial ||
+      (subject != own->common_name && subject != serial->substr(0, control::kCredentialIdLength)))
     return {};
   return fail(Code::kConflict,
               "this would revoke the kubeconfig in use; first switch to one from `coracle "

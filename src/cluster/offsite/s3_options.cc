@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "cluster/settings/settings.h"
 #include "config/environment.h"
+#include "config/option_values.h"
 #include "json/tree.h"
 #include "pki/digest.h"
 
@@ -63,7 +64,7 @@ Result<S3Values> s3_values_of(const Config& config, port::Disk& disk) {
 }
 
 Result<> resolve_s3_options(Config& config, port::Disk& disk) {
-  if (!config.s3 && std::ranges::count(config.given, "etcd-s3") != 0) {
+  if (!config.s3 && is_given(config, "etcd-s3")) {
     config.s3_config_secret.clear();
     config.given.emplace_back(kS3ConfigSecret);
     return {};
@@ -73,7 +74,7 @@ Result<> resolve_s3_options(Config& config, port::Disk& disk) {
   if (!config.s3 && !config.s3_bucket.empty())
     return fail(Code::kBadRequest, "etcd-s3-bucket has no effect without `etcd-s3: true`");
   if (!config.s3_config_secret.empty() && config.s3_options_secret.empty() &&
-      (!config.s3_retention.empty() || std::ranges::count(config.given, "backup-retention") != 0))
+      (!config.s3_retention.empty() || is_given(config, "backup-retention")))
     config.warnings.emplace_back(
         "with etcd-s3-config-secret, only the Secret's etcd-s3-retention says how many uploads are "
         "kept (default: 5)");

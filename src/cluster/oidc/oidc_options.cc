@@ -7,6 +7,7 @@
 #include "api/oidc/authentication_config.h"
 #include "base/bytes.h"
 #include "cluster/settings/settings.h"
+#include "config/option_values.h"
 
 namespace coracle::cluster {
 
@@ -74,8 +75,7 @@ Result<> resolve_oidc_options(Config& config, port::Disk& disk) {
     if (names_flag && skipped.find("\"oidc") != std::string::npos)
       return fail(Code::kBadRequest, "the oidc-* options are not applied while one is misspelled");
   }
-  const bool clears_flags =
-      config.oidc_issuer_url.empty() && std::ranges::count(config.given, "oidc-issuer-url") > 0;
+  const bool clears_flags = config.oidc_issuer_url.empty() && is_given(config, "oidc-issuer-url");
   if (names_flag && !clears_flags) {
     if (!path.empty())
       return fail(Code::kBadRequest,

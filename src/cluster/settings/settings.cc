@@ -8,6 +8,7 @@
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "config/option_source.h"
+#include "config/option_values.h"
 #include "pki/digest.h"
 
 namespace coracle::cluster {
@@ -25,11 +26,7 @@ bool is_default_setting(const std::string& name, const std::vector<std::string>&
 }
 
 std::vector<std::string> setting_value(const Config& config, std::string_view name) {
-  const Option& option = *find_option(name);
-  std::vector<std::string> words;
-  if (option.type == OptionType::kList) words = config.*option.list;
-  if (option.type == OptionType::kText) words = {config.*option.text};
-  if (option.type == OptionType::kNumber) words = {std::to_string(config.*option.number)};
+  std::vector<std::string> words = option_values(config, *find_option(name));
   std::erase(words, "");
   return words;
 }
@@ -107,8 +104,7 @@ SettingValues given_settings(const Config& config) {
   SettingValues values = settings_in_force(config);
   for (const std::string_view name : kLiveSettings)
     values.emplace(name, setting_value(config, name));
-  std::erase_if(
-      values, [&](const auto& each) { return std::ranges::count(config.given, each.first) == 0; });
+  std::erase_if(values, [&](const auto& each) { return !is_given(config, each.first); });
   if (config.vxlan_port == 0) values.erase(kVxlanPort);
   return values;
 }
