@@ -39,7 +39,7 @@ prepare() {
   # The compiler links its own, older C library, which lacks some symbols that Debian 13's libraries find at run time.
   [ $suite = bookworm ] || link_flags=-Wl,--allow-shlib-undefined
   cmake -S . -B "$build" -G Ninja -DCORACLE_TESTS="${TESTS:-OFF}" -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=$processor \
-    -DCMAKE_C_COMPILER=$triplet-gcc -DCMAKE_CXX_COMPILER=$triplet-g++ -DCMAKE_CXX_COMPILER_LAUNCHER=$launcher \
+    -DCMAKE_C_COMPILER=$triplet-gcc -DCMAKE_CXX_COMPILER=$triplet-g++ -DCMAKE_{C,CXX}_COMPILER_LAUNCHER=$launcher \
     -DCMAKE_SYSROOT="$sysroot" -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER -DCMAKE_FIND_ROOT_PATH_MODE_LIBRARY=ONLY \
     -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_PACKAGE=ONLY -DCMAKE_EXE_LINKER_FLAGS=$link_flags \
     -DCORACLE_MBEDTLS_PREFIX="$mbedtls" -DGTest_DIR="$gtest/usr/lib/$triplet/cmake/GTest"

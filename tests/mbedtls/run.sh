@@ -16,7 +16,7 @@ modules=(http pki peer)
 provide_library() {
   case $major in
     2) grep -q 'MBEDTLS_VERSION_STRING  *"2\.28' /usr/include/mbedtls/version.h ;;
-    3) MBEDTLS=static tools/mbedtls.sh > /dev/null ;;
+    3) tools/debian_unpack.sh trixie "$(dpkg --print-architecture)" build/mbedtls/native 'libmbedtls-dev!' > /dev/null ;;
     4) [ -e build/mbedtls/4/lib/libtfpsacrypto.so ] ||
       timeout 600 micromamba create -q -y -p "$TOP/build/mbedtls/4" -c conda-forge --no-deps mbedtls=4.1 ;;
   esac

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Defines the target mbedtls_default: the system's mbedTLS, or the static one below CORACLE_MBEDTLS_PREFIX.
-set(CORACLE_MBEDTLS_PREFIX "" CACHE PATH "link the static mbedTLS below this prefix instead of the system's")
+set(CORACLE_MBEDTLS_PREFIX "" CACHE PATH "link the static mbedTLS below this prefix, or compile this source tree, instead of the system's")
+include(${CMAKE_CURRENT_LIST_DIR}/mbedtls_source.cmake)
 
 # add_mbedtls(<target> <include directory> <libraries...>)
 function(add_mbedtls target headers)
   add_library(${target} INTERFACE)
   target_include_directories(${target} SYSTEM INTERFACE ${headers})
   target_link_libraries(${target} INTERFACE ${ARGN})
-  if(ARGV2 MATCHES "[.]a$")  # src/http/tls/critical_extensions.cc
+  if(ARGV2 MATCHES "[.]a$" OR TARGET ${ARGV2})  # src/http/tls/critical_extensions.cc
     set_property(TARGET ${target} PROPERTY INTERFACE_HANDSHAKE_OPTIONS -Wl,-wrap,mbedtls_x509_crt_parse_der)  # zig rejects --wrap
   endif()
 endfunction()
@@ -46,6 +47,11 @@ if(mbedtls_version VERSION_GREATER_EQUAL 4)
   set(mbedtls_names mbedtls mbedx509 tfpsacrypto)
 endif()
 set(mbedtls_libraries "")
+if(CORACLE_MBEDTLS_PREFIX AND EXISTS ${CORACLE_MBEDTLS_PREFIX}/library/aes.c)
+  compile_mbedtls(mbedtls_compiled ${CORACLE_MBEDTLS_PREFIX})
+  set(mbedtls_libraries mbedtls_compiled)
+  set(mbedtls_names "")
+endif()
 foreach(name ${mbedtls_names})
   if(CORACLE_MBEDTLS_PREFIX)
     file(GLOB library ${CORACLE_MBEDTLS_PREFIX}/lib*/lib${name}.a ${CORACLE_MBEDTLS_PREFIX}/lib/${CMAKE_LIBRARY_ARCHITECTURE}/lib${name}.a)
