@@ -9,9 +9,11 @@
 #include "api/crd/schema_cache.h"
 #include "api/crd/structural.h"
 #include "api/pod/network_view.h"
+#include "api/protobuf/protobuf_answer.h"
 #include "api/schema/processing.h"
 #include "api/skim.h"
 #include "base/bytes.h"
+#include "base/log.h"
 #include "base/sort.h"
 #include "json/writer.h"
 
@@ -80,11 +82,6 @@ Error refuse() {
               "application/vnd.kubernetes.protobuf");
 }
 
-// Nothing that a custom resource says has a number.
-bool has_protobuf(const Request& request) {
-  return request.kind == nullptr || !request.kind->is_custom;
-}
-
 bool read_shape(const Clause& clause, Format& format) {
   if (clause.as.empty()) {
     format = {};
@@ -103,14 +100,22 @@ bool read_shape(const Clause& clause, Format& format) {
   return true;
 }
 
-// Items of a JSON list have a kind and an apiVersion, which client-go's metadata client clears in
-// an object that it gets. Only in protobuf do both come out equal.
-bool asks_for_protobuf_metadata(const Request& request, const Clause& clause) {
+bool has_protobuf(const Request& request, Shape shape) {
+  if (shape == Shape::kObject) return request.kind == nullptr || api::has_protobuf(*request.kind);
   const bool shows_object = request.subresource == api::Subresource::kNone ||
                             request.subresource == api::Subresource::kStatus;
-  Format format;
-  return clause.type == kProtobuf && request.target == Target::kObjects && shows_object &&
-         read_shape(clause, format) && format.shape == Shape::kPartial;
+  return shape == Shape::kPartial && request.target == Target::kObjects && shows_object;
+}
+
+std::optional<Format> preferred_format(const Request& request, bool offers_protobuf = true) {
+  for (const Clause& clause : read_accept(request.http.header("accept"))) {
+    Format format;
+    if (!read_shape(clause, format)) continue;
+    format.protobuf =
+        offers_protobuf && clause.type == kProtobuf && has_protobuf(request, format.shape);
+    if (format.protobuf || is_json(clause.type)) return format;
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -120,31 +125,22 @@ bool watches_network_view(const Request& request) {
          (request.kind == &api::kPod || request.kind == &api::kNamespace);
 }
 
-Result<Format> negotiate(const Request& request) {
+Result<Format> negotiate(const Request& request, bool offers_protobuf) {
   if (watches_network_view(request)) return Format{Shape::kNetworkView};
-  for (const Clause& clause : read_accept(request.http.header("accept"))) {
-    Format format;
-    const bool is_served = is_json(clause.type) || asks_for_protobuf_metadata(request, clause);
-    if (!is_served || !read_shape(clause, format)) continue;
-    format.managers = request.user.node().empty();
-    if (format.shape != Shape::kTable) return format;
-    const std::string& include = request.options.include_object;
-    if (include == "Object") {
-      format.include = Include::kObject;
-    } else if (include == "None") {
-      format.include = Include::kNone;
-    } else if (!include.empty() && include != "Metadata") {
-      return fail(Code::kBadRequest, "unrecognized includeObject value: " + include);
-    }
-    return format;
+  const std::optional<Format> preferred = preferred_format(request, offers_protobuf);
+  if (!preferred) return refuse();
+  Format format = *preferred;
+  format.managers = request.user.node().empty();
+  if (format.shape != Shape::kTable) return format;
+  const std::string& include = request.options.include_object;
+  if (include == "Object") {
+    format.include = Include::kObject;
+  } else if (include == "None") {
+    format.include = Include::kNone;
+  } else if (!include.empty() && include != "Metadata") {
+    return fail(Code::kBadRequest, "unrecognized includeObject value: " + include);
   }
-  if (!has_protobuf(request)) return refuse();
-  for (const Clause& clause : read_accept(request.http.header("accept"))) {
-    Format format;
-    if (clause.type == kProtobuf && read_shape(clause, format) && format.shape != Shape::kTable)
-      return format;
-  }
-  return refuse();
+  return format;
 }
 
 Result<> accept_json(const Request& request) {
@@ -157,11 +153,7 @@ Result<> accept_json(const Request& request) {
 bool wants_protobuf(const Request& request) {
   const std::string_view accept = request.http.header("accept");
   if (accept.find(kProtobuf) == std::string_view::npos) return false;
-  for (const Clause& clause : read_accept(accept)) {
-    if (asks_for_protobuf_metadata(request, clause)) return true;
-    if (is_json(clause.type)) return false;
-  }
-  return true;
+  return preferred_format(request).value_or(Format()).protobuf;
 }
 
 std::string_view text_type(const Request& request) {
@@ -181,16 +173,6 @@ bool accepts_aggregated_discovery(const Request& request) {
     }
   }
   return false;
-}
-
-std::string without_managers(std::string_view text) {
-  constexpr std::string_view kKey = ",\"managedFields\":";
-  api::Skimmer skimmer(text);
-  if (!skimmer.enter("metadata") || !skimmer.enter("managedFields")) return {};
-  const std::string_view value = skimmer.take_value();
-  const auto begin = static_cast<size_t>(value.data() - text.data());
-  if (value.empty() || !text.substr(0, begin).ends_with(kKey)) return {};
-  return join({text.substr(0, begin - kKey.size()), text.substr(begin + value.size())});
 }
 
 std::string_view metadata_text(std::string_view text) {
@@ -326,6 +308,17 @@ void append_formatted(std::string& out, const View& view, Format format, Wall no
       out.append("]}");
       return;
   }
+}
+
+std::string watch_event(std::string_view type, std::string_view object_json, Format format) {
+  if (!format.protobuf) return join({R"({"type":")", type, R"(","object":)", object_json, "}\n"});
+  std::string frame;
+  const std::string_view omitted = api::append_protobuf_event(frame, type, object_json);
+  if (!omitted.empty()) {
+    LOG(kWarn, "apiserver: a watch in protobuf omits a field that this release does not know",
+        kv("kind", api::skim(object_json, {"kind"})), kv("field", omitted.substr(0, 100)));
+  }
+  return frame;
 }
 
 }  // namespace coracle::apiserver

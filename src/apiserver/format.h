@@ -21,20 +21,20 @@ enum class Include : uint8_t { kMetadata, kObject, kNone };  // of a Table row
 struct Format {
   Shape shape = Shape::kObject;
   Include include = Include::kMetadata;
-  bool beta = false;     // meta.k8s.io/v1beta1 was asked for
-  bool managers = true;  // metadata.managedFields; nodes, whose uplink may be metered, get none
+  bool beta = false;      // meta.k8s.io/v1beta1 was asked for
+  bool managers = true;   // metadata.managedFields; nodes, whose uplink may be metered, get none
+  bool protobuf = false;  // The functions below write JSON, which the caller then encodes.
   friend bool operator==(Format, Format) = default;
   uint32_t number() const {  // small and distinct, for caches
     return static_cast<uint32_t>(shape) * 6 + static_cast<uint32_t>(include) * 2 +
-           (beta ? 1u : 0u) + (managers ? 0u : 24u);
+           (beta ? 1u : 0u) + (managers ? 0u : 24u) + (protobuf ? 48u : 0u);
   }
-  static constexpr uint32_t kNumbers = 48;
+  static constexpr uint32_t kNumbers = 96;
 };
 
-// By the Accept header: 406 if nothing that it takes is served. Who takes JSON gets it; who takes
-// protobuf alone, or prefers it for metadata, gets what JSON would say, as protobuf
-// (api/protobuf/protobuf_answer.h).
-Result<Format> negotiate(const Request& request);
+// The first choice of the Accept header that is served, or 406. Tables and custom resources have no
+// protobuf, but the metadata of any object has.
+Result<Format> negotiate(const Request& request, bool offers_protobuf = true);
 // A watch that asks for nothing but api::network_view(), which negotiate() then chooses.
 bool watches_network_view(const Request& request);
 // Where only plain JSON is served (reviews, subresources without objects).
@@ -72,8 +72,9 @@ std::string_view meta_version(bool beta);     // "meta.k8s.io/v1"
 // A whole answer, or the object of one watch event.
 void append_formatted(
     std::string& out, const View& view, Format format, Wall now, bool columns = true);
+// One event of a watch, as a line of JSON or a frame of protobuf.
+std::string watch_event(std::string_view type, std::string_view object_json, Format format);
 
-std::string without_managers(std::string_view normal_text);    // empty if it has no managedFields
 std::string_view metadata_text(std::string_view normal_text);  // {...} of metadata
 std::string_view version_in(std::string_view normal_text);     // its apiVersion
 // As another version of a custom resource that differs by its name only.

@@ -32,6 +32,15 @@ std::string quoted_warning(std::string_view text) {
 
 }  // namespace
 
+void add_warning_headers(const Request& request, std::vector<http::Header>& headers) {
+  size_t bytes = 0;
+  for (const std::string& warning : request.warnings) {
+    bytes += warning.size();
+    if (bytes > kWarningBytesMax) break;
+    headers.push_back({"warning", quoted_warning(warning)});
+  }
+}
+
 void send_response(const Request& request,
                    http::Response& response,
                    int status,
@@ -42,24 +51,19 @@ void send_response(const Request& request,
   for (const http::Header& header : headers)
     cached = cached || header.name == "cache-control";
   if (!cached) headers.push_back({"cache-control", "no-cache, private"});
-  size_t bytes = 0;
-  for (const std::string& warning : request.warnings) {
-    bytes += warning.size();
-    if (bytes > kWarningBytesMax) break;
-    headers.push_back({"warning", quoted_warning(warning)});
-  }
+  add_warning_headers(request, headers);
   Result<std::string> encoded = std::string();
   const bool is_object = type == kJson && request.target != Target::kPage;
   if (is_object) type = text_type(request);
+  if (is_object && wants_protobuf(request)) {
+    encoded = api::protobuf_answer(body);  // What protobuf cannot carry whole stays JSON.
+    if (encoded) type = kProtobuf;
+  }
   json::Tree tree;
   const bool is_short = body.size() <= limits::kListChunkBytes;  // the rest is JSON as it comes
   if (type == kYaml && is_short && tree.parse(body)) encoded = json::write_yaml(tree.root());
   if (type == kJson && is_short && is_for_people(request.http) && tree.parse(body))
     encoded = json::write_pretty(tree.root()) + "\n";
-  if (is_object && wants_protobuf(request)) {
-    encoded = api::protobuf_answer(body);
-    if (encoded && !encoded->empty()) type = kProtobuf;
-  }
   if (encoded && !encoded->empty()) body = *encoded;
   std::string compressed;
   if (body.size() > http::kGzipBytesMin &&

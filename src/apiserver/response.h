@@ -11,6 +11,8 @@
 
 namespace coracle::apiserver {
 
+void add_warning_headers(const Request& request, std::vector<http::Header>& headers);
+
 void send_response(const Request& request,
                    http::Response& response,
                    int status,

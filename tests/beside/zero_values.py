@@ -141,6 +141,22 @@ def variant(example, path, field, value):
     return changed
 
 
+def wire_field(number, content):
+    head, size = [number << 3 | 2], len(content)
+    while size >= 128:
+        head.append(size & 127 | 128)
+        size >>= 7
+    return bytes([*head, size]) + content
+
+
+def with_identity(envelope, uid, version):
+    """Protobuf's readers merge a second metadata into the first."""
+    type_end = 6 + envelope[5]
+    length_end = next(at for at in range(type_end + 1, len(envelope)) if envelope[at] < 128)
+    metadata = wire_field(1, wire_field(5, uid.encode()) + wire_field(6, version.encode()))
+    return envelope[:type_end] + wire_field(2, envelope[length_end + 1:] + metadata)
+
+
 class Trial:
     """Varies one part of an example: all but its status by a create, or `part` by an update of a subresource."""
 
@@ -159,12 +175,13 @@ class Trial:
         answer = send("upstream", "POST", self.path + "?dryRun=All", body, JSON, PROTOBUF)
         return answer.body if answer.status == 201 else b""
 
-    def update(self, server, body, sends):
+    def update(self, server, body, sends, accepts=JSON):
         while True:
             if server not in self.metadata:
                 self.metadata[server] = send(server, "GET", self.path.rpartition("/")[0]).json()["metadata"]
                 self.metadata[server].pop("managedFields", None)
-            answer = send(server, "PUT", self.path + "?dryRun=All", self.encode({**body, "metadata": self.metadata[server]}, sends), sends)
+            encoded = self.encode({**body, "metadata": self.metadata[server]}, sends)
+            answer = send(server, "PUT", self.path + "?dryRun=All", encoded, sends, accepts)
             if answer.status != 409:
                 return answer
             del self.metadata[server]
@@ -193,7 +210,24 @@ class Trial:
             return False, [] if own.status >= 300 else [f"only upstream refuses it: {upstream.message.partition(': ')[2][:160]}"]
         if own.status >= 300:
             return True, [f"only Coracle refuses it: {own.message[:200]}"]
+        for line in self.compare_answers(body, own.json()) if sends == JSON else []:
+            print(f"{self.example['kind']}, Coracle's answer in protobuf: {line}", flush=True)
+            self.run.counts["unexpected"] += 1
         return True, self.run.types.differences(self.schema, self.stored(upstream), self.stored(own))
+
+    def compare_answers(self, body, text):
+        """Upstream must read the same object from Coracle's answers in JSON and in protobuf."""
+        method, path = "PUT" if self.part else "POST", self.path + "?dryRun=All"
+        binary = self.update("Coracle", body, JSON, PROTOBUF) if self.part else send("Coracle", method, path, body, JSON, PROTOBUF)
+        if not binary.body.startswith(b"k8s\0"):
+            return [f"it is {binary.body[:2000]}"]
+        identity = {key: self.metadata["upstream"][key] if self.part else "" for key in ("uid", "resourceVersion")}
+        text["metadata"].update(identity)
+        read = [send("upstream", method, path, text), send("upstream", method, path, with_identity(binary.body, *identity.values()), PROTOBUF)]
+        if max(each.status for each in read) >= 300:
+            return [] if read[0].status == read[1].status else [f"upstream refuses only one: {read[0].message}{read[1].message}"]
+        self.run.counts["answers"] += 1
+        return self.run.types.differences(self.schema, *map(self.stored, read))
 
     def vary_all(self):
         title = f"{self.example['kind']}/{self.example['metadata']['name']}"
@@ -291,6 +325,7 @@ def main(encoder, kinds=""):
             run.counts["unexpected"] += 1
     fields, counts = sum(len(run.types.schemas[name]["properties"]) for name in run.varied), run.counts
     print(f"zero-values: {fields} fields of {len(run.varied)} types, {counts[JSON]} objects in JSON and {counts[PROTOBUF]} in protobuf; "
+          f"{counts['answers']} answers in protobuf; "
           f"{len(run.refused - run.varied)} types refused by name, {len(run.laxer)} fields that only upstream refuses, "
           f"{counts['known']} known differences, {counts['unexpected']} others"
           + ("" if counts["unexpected"] else " ok"))

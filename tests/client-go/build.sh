@@ -7,7 +7,9 @@ work=$(realpath -m "$here/../../build/client-go")
 "$here/../../tools/debian_unpack.sh" trixie "$(dpkg --print-architecture)" "$work/root" golang-1.24-go golang-k8s-client-go-dev >&2
 export GOROOT=$work/root/usr/lib/go-1.24 GOPATH=$work/root/usr/share/gocode GOCACHE=$work/cache
 export GO111MODULE=off GOTOOLCHAIN=local GOFLAGS='' CGO_ENABLED=0 GOGC=800
-# Without optimization it builds in half the time.
+# Without optimization it builds in half the time. `build.sh optimized` is for measurements.
+flags='-N -l -dwarf=false' program=$work/client
+[ "${1:-}" != optimized ] || flags=-dwarf=false program+=-optimized
 cd "$here"
-flock "$work/lock" "$GOROOT/bin/go" build -gcflags='all=-N -l -dwarf=false' -ldflags='-s -w' -o "$work/client" . >&2
-echo "$work/client"
+flock "$work/lock" "$GOROOT/bin/go" build -gcflags="all=$flags" -ldflags='-s -w' -o "$program" . >&2
+echo "$program"

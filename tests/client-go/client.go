@@ -81,7 +81,12 @@ func (r resource) query(options metav1.ListOptions) *rest.Request {
 func (r resource) decode(request *rest.Request, suffix string) (runtime.Object, error) {
 	into, err := scheme.New(r.kind.GroupVersion().WithKind(r.kind.Kind + suffix))
 	must(err)
-	return into, request.Do(background).Into(into)
+	var answered string
+	err = request.Do(background).ContentType(&answered).Into(into)
+	if err == nil && answered != r.format.sends {
+		err = fmt.Errorf("the answer is %s", answered)
+	}
+	return into, err
 }
 
 func (r resource) create(object runtime.Object) (runtime.Object, error) {

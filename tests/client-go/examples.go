@@ -92,7 +92,7 @@ func readEveryWay(own, json resource, name string) error {
 	if err != nil {
 		return err
 	}
-	if set, is := fromJSON.(*appsv1.StatefulSet); is && own.format.accepts == runtime.ContentTypeProtobuf {
+	if set, is := fromJSON.(*appsv1.StatefulSet); is && own.format.accepts != runtime.ContentTypeJSON {
 		set.Spec.VolumeClaimTemplates[0].TypeMeta = metav1.TypeMeta{} // which protobuf has no number for
 	}
 	if err := compare("the JSON", fetched, fromJSON, equality.Semantic.DeepEqual); err != nil {

@@ -79,7 +79,9 @@ func main() {
 		encode()
 	case len(os.Args) == 3 && os.Args[1] == "check":
 		os.Exit(check(os.Getenv("KUBECONFIG"), os.Args[2]))
+	case len(os.Args) == 5 && os.Args[1] == "bench":
+		benchList(os.Getenv("KUBECONFIG"), os.Args[2], os.Args[3], os.Args[4])
 	default:
-		must(fmt.Errorf("usage: client encode | client check EXAMPLES"))
+		must(fmt.Errorf("usage: client encode | client check EXAMPLES | client bench ROW PATH json|protobuf"))
 	}
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "api/kind.h"
+#include "api/protobuf/encoder.h"
 #include "api/schema/processing.h"
 #include "json/tree.h"
 
@@ -24,5 +25,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* bytes, size_t size) {
   ASSERT(again.parse(json::write(object)).has_value());
   const auto unknown = api::check_fields(*kind.message, object);
   ASSERT(!unknown || unknown->empty());
+  const std::string written = json::write(object);
+  std::string wire;
+  api::ProtobufEncoder encoder(&wire);
+  encoder.add_fields(*kind.message, written);
+  ASSERT(encoder.omitted().empty());
   return 0;
 }

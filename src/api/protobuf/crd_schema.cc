@@ -72,22 +72,6 @@ constexpr Field kJsonSchemaPropsFields[] = {
     list("x-kubernetes-validations", 44, kValidationRule),
 };
 
-// Calls `convert` for the value, or each value, of every keyword that holds schemas.
-void convert_keywords(json::Node schema,
-                      void (*convert)(const Message& message, json::Node value)) {
-  for (const json::Node value : schema) {
-    const Field* keyword = kJsonSchemaProps.find(value.key());
-    if (keyword == nullptr || keyword->type != Type::kObject) continue;
-    if (keyword->message == &kExternalDocs || keyword->message == &kValidationRule) continue;
-    if (keyword->shape == Shape::kOne) {
-      convert(*keyword->message, value);
-      continue;
-    }
-    for (const json::Node each : value)
-      convert(*keyword->message, each);
-  }
-}
-
 void unwrap_value(const Message& message, json::Node value) {
   if (&message == &kJsonSchemaProps) return unwrap_schema(value);
   if (&message == &kSchemaOrBool && !value["allows"]) value.set("allows", false);
@@ -97,18 +81,6 @@ void unwrap_value(const Message& message, json::Node value) {
   value.replace_with(value["list"]     ? value["list"]
                      : value["schema"] ? value["schema"]
                                        : value["allows"]);
-}
-
-void wrap_value(const Message& message, json::Node value) {
-  if (&message == &kJsonSchemaProps) return wrap_schema(value);
-  if (value.is_object()) wrap_schema(value);
-  for (const json::Node each : value.is_array() ? value : json::Node())
-    wrap_schema(each);
-  json::Tree tree;
-  const json::Node wrapper = tree.make_object();
-  if (&message == &kSchemaOrBool) wrapper.set("allows", value.boolean(true));
-  if (!value.is_boolean()) wrapper.set(value.is_array() ? "list" : "schema", value);
-  value.replace_with(wrapper);
 }
 
 }  // namespace
@@ -122,11 +94,21 @@ const Message* wire_message(const Field& field) {
 }
 
 void unwrap_schema(json::Node schema) {
-  convert_keywords(schema, unwrap_value);
+  for (const json::Node value : schema) {
+    const Field* keyword = kJsonSchemaProps.find(value.key());
+    if (keyword == nullptr || keyword->type != Type::kObject) continue;
+    if (keyword->message == &kExternalDocs || keyword->message == &kValidationRule) continue;
+    if (keyword->shape == Shape::kOne) {
+      unwrap_value(*keyword->message, value);
+      continue;
+    }
+    for (const json::Node each : value)
+      unwrap_value(*keyword->message, each);
+  }
 }
 
-void wrap_schema(json::Node schema) {
-  convert_keywords(schema, wrap_value);
+bool is_schema_union(const Message& message) {
+  return &message == &kSchemaOrArray || &message == &kSchemaOrBool || &message == &kSchemaOrStrings;
 }
 
 }  // namespace coracle::api

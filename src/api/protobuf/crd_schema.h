@@ -10,8 +10,9 @@ namespace coracle::api {
 
 // The message that a free field has on the wire; null if it travels as JSON text.
 const Message* wire_message(const Field& field);
-// Between the JSON form and the tree of that message, in place.
+// From the tree of that message to the JSON form, in place.
 void unwrap_schema(json::Node schema);
-void wrap_schema(json::Node schema);
+// Whether it is such a wrapper. Its fields are named "schema", "list" and "allows".
+bool is_schema_union(const Message& message);
 
 }  // namespace coracle::api

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "api/apply/unmanaged.h"
 #include "api/network/agent_link.h"
 #include "api/pod/network_view.h"
 #include "base/bytes.h"
@@ -12,7 +13,7 @@ namespace coracle::apiserver {
 Result<std::unique_ptr<AgentWatch>> AgentWatch::read(const Request& request, Format format) {
   const std::string_view asked = request.http.header(api::kAgentWatchHeader);
   const bool is_plain = format.shape == Shape::kObject || format.shape == Shape::kNetworkView;
-  if (asked.empty() || request.user.node().empty() || !is_plain || wants_protobuf(request))
+  if (asked.empty() || request.user.node().empty() || !is_plain || format.protobuf)
     return std::unique_ptr<AgentWatch>();
   const std::optional<uint64_t> interval = parse_unsigned(asked);
   if (!interval || *interval > 86'400)
@@ -43,7 +44,7 @@ std::string AgentWatch::view(std::string_view text) const {
 bool AgentWatch::is_known(std::string_view name, std::string_view text, uint64_t version) {
   if (known_.empty()) return false;
   const bool reduced = is_reduced(name);
-  const std::string sent = reduced ? view(text) : without_managers(text);
+  const std::string sent = reduced ? view(text) : api::without_managers(text);
   const std::string digest = api::object_digest(sent.empty() ? text : sent, reduced ? 0 : version);
   const auto found = known_.find(get_u64(digest.data()));
   if (found == known_.end()) return false;

@@ -155,7 +155,6 @@ Result<Next> list_objects(Parts& parts, Exchange& exchange) {
   TRY(check_list_options(request));
   ListPlan plan;
   plan.format = TRY(negotiate(request));
-  plan.protobuf = wants_protobuf(request);
   plan.selection = TRY(Selection::read(request));
   plan.prefix = prefix_of(request);
   plan.server = static_cast<int64_t>(parts.store.membership().standing().self);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/rest/list_stream.h"
 
+#include "api/protobuf/encoder.h"
 #include "api/protobuf/protobuf_answer.h"
+#include "apiserver/response.h"
 #include "apiserver/rest/list.h"
 #include "apiserver/status.h"
 #include "base/bytes.h"
@@ -41,7 +43,7 @@ ListStream::ListStream(Parts& parts,
       plan_(std::move(plan)),
       version_(rows->version()),
       limit_(exchange.request.options.limit),
-      measures_(plan_.protobuf),
+      measures_(plan_.format.protobuf),
       accepts_gzip_(http::accepts_gzip(exchange.request.http.header("accept-encoding"))) {
   read(std::move(rows));
 }
@@ -57,7 +59,7 @@ void ListStream::run() {
 
 // The metadata goes last if it may carry a continue token, which is known only then.
 void ListStream::append_head() {
-  if (plan_.protobuf) return;
+  if (plan_.format.protobuf) return;
   const std::string metadata = limit_ > 0 ? std::string() : list_metadata(version_);
   if (plan_.format.shape == Shape::kTable) {
     return append_table_head(chunk_, {&kind(), plan_.format.beta, metadata, true});
@@ -88,36 +90,49 @@ std::string ListStream::tail_metadata() const {
 }
 
 void ListStream::append_tail() {
-  if (plan_.protobuf) {
-    // Said again as it was measured, whatever was written meanwhile.
-    if (metadata_.empty()) metadata_ = tail_metadata();
-    return api::append_protobuf_list_metadata(chunk_, metadata_);
-  }
+  if (plan_.format.protobuf) return;
   chunk_ += ']';
   if (limit_ > 0) chunk_ += join({",\"metadata\":", tail_metadata()});
   chunk_ += "}\n";
 }
 
-Result<> ListStream::append_item(const store::Rows::Row& row) {
-  const View view{&kind(), row.text, row.version};
+void ListStream::append_item(const store::Rows::Row& row) {
   const bool first = items_++ == 0;
-  if (plan_.protobuf) {
-    std::string text;
-    append_formatted(text, view, plan_.format, {});
-    return api::append_protobuf_item(chunk_, text);
-  }
+  if (plan_.format.protobuf) return encode_item(row);
+  const View view{&kind(), row.text, row.version};
   if (!first) chunk_ += ',';
-  if (plan_.format.shape == Shape::kTable) {
-    append_row(chunk_, view, plan_.format, parts_.clock.wall());
-    return {};
-  }
+  if (plan_.format.shape == Shape::kTable)
+    return append_row(chunk_, view, plan_.format, parts_.clock.wall());
   const size_t begin = chunk_.size();
   append_formatted(chunk_, view, plan_.format, {});
   if (plan_.format.shape == Shape::kObject && !kind().is_custom) remove_type(chunk_, begin);
-  return {};
+}
+
+void ListStream::encode_item(const store::Rows::Row& row) {
+  std::string text;
+  append_formatted(text, {&kind(), row.text, row.version}, plan_.format, {});
+  const size_t begin = chunk_.size();
+  const bool only_counts = measures_ && begin >= chunk_bytes();
+  const bool is_partial = plan_.format.shape == Shape::kPartial;
+  api::ProtobufEncoder encoder(only_counts ? nullptr : &chunk_);
+  const size_t item = encoder.open(api::kProtobufListItems);
+  encoder.add_fields(is_partial ? api::kPartialObjectMetadata : *kind().message, text);
+  encoder.close(item);
+  const size_t end = encoder.finish();
+  if (only_counts) {
+    awaited_bytes_ += static_cast<int64_t>(end);
+  } else if (measures_) {
+    encoded_key_ = row.key;
+  } else {
+    awaited_bytes_ -= static_cast<int64_t>(end - begin);
+  }
+  if (encoder.omitted().empty() || !omission_.empty()) return;
+  omission_ = join({"the field \"", encoder.omitted().substr(0, 100), "\" of ",
+                    api::skim(text, {"metadata", "name"}), " is served as application/json only"});
 }
 
 Result<ShownRows::Read> ListStream::step() {
+  if (plan_.format.protobuf && !measures_ && awaited_bytes_ <= 0) return ShownRows::Read::kEnd;
   store::Rows::Row row;
   const ShownRows::Read read = TRY(rows_->next(row));
   if (read != ShownRows::Read::kRow) return read;
@@ -126,7 +141,7 @@ Result<ShownRows::Read> ListStream::step() {
     return ShownRows::Read::kEnd;
   }
   if (plan_.selection.matches(row.text)) {
-    TRY(append_item(row));
+    append_item(row);
     if (limit_ > 0) last_key_ = std::string(row.key);
   }
   return read;
@@ -134,8 +149,7 @@ Result<ShownRows::Read> ListStream::step() {
 
 // The first chunk decides whether the answer is compressed.
 size_t ListStream::chunk_bytes() const {
-  return accepts_gzip_ && !started_ && !measures_ ? http::kGzipBytesMin + 1
-                                                  : limits::kListChunkBytes;
+  return accepts_gzip_ && !started_ ? http::kGzipBytesMin + 1 : limits::kListChunkBytes;
 }
 
 // A list is a request in progress, and must not keep its place for a client that reads nothing.
@@ -155,13 +169,12 @@ void ListStream::pump() {
   if (stall_) stall_->disarm();
   stalled_backlog_ = 0;
   for (;;) {
-    while (chunk_.size() < chunk_bytes()) {
+    while (measures_ || chunk_.size() < chunk_bytes()) {
       const Result<ShownRows::Read> read = step();
       if (!read) return give_up(read.error());
       if (*read == ShownRows::Read::kWait) return;
       if (*read == ShownRows::Read::kEnd) return finish();
     }
-    if (measures_) return measure();
     send_chunk(false);
     if (exchange_.response()->backlog() >= limits::kSendBufferBytesMax) return await_client();
     if (gzip_) return yield();  // many chunks would fit into the send buffer
@@ -172,13 +185,15 @@ void ListStream::send_chunk(bool last) {
   http::Response& response = *exchange_.response();
   if (!started_) {
     std::vector<http::Header> headers = {
-        {"content-type", std::string(plan_.protobuf ? kProtobuf : text_type(exchange_.request))},
+        {"content-type",
+         std::string(plan_.format.protobuf ? kProtobuf : text_type(exchange_.request))},
         {"cache-control", "no-cache, private"}};
     if (accepts_gzip_) {
       gzip_ = std::make_unique<http::GzipStream>();
       headers.push_back({"content-encoding", "gzip"});
       headers.push_back({"vary", "Accept-Encoding"});
     }
+    add_warning_headers(exchange_.request, headers);
     response.start(200, headers);
     started_ = true;
   }
@@ -192,12 +207,6 @@ void ListStream::clear_chunk() {
   if (chunk_.capacity() > 4 * limits::kListChunkBytes) std::string().swap(chunk_);
 }
 
-void ListStream::measure() {
-  measured_ += chunk_.size();
-  clear_chunk();
-  yield();
-}
-
 // Others have their turn before the next chunk is made.
 void ListStream::yield() {
   if (!timer_) timer_ = parts_.clock.timer(*this);
@@ -207,10 +216,13 @@ void ListStream::yield() {
 void ListStream::finish() {
   append_tail();
   if (measures_) return finish_measuring();
+  // A conversion webhook may have answered differently the second time.
+  if (awaited_bytes_ != 0)
+    return give_up(fail(Code::kInternal, "the list changed its length while it was sent"));
   if (!started_) {
     Reply reply;
     reply.text = std::move(chunk_);
-    if (plan_.protobuf) reply.content_type = kProtobuf;
+    if (plan_.format.protobuf) reply.content_type = kProtobuf;
     return exchange_.reply(std::move(reply));
   }
   send_chunk(true);
@@ -219,23 +231,34 @@ void ListStream::finish() {
 }
 
 void ListStream::finish_measuring() {
-  const ListType type = type_of(kind(), plan_.format);
-  std::string head = api::protobuf_head(type.version, type.name, measured_ + chunk_.size());
-  if (measured_ == 0) {
-    Reply reply;
-    reply.text = head + chunk_;
-    reply.content_type = kProtobuf;
-    return exchange_.reply(std::move(reply));
-  }
-  auto rows = parts_.store.rows(plan_.prefix, plan_.after, version_);
-  if (!rows) return give_up(rows.error());
-  read(std::move(*rows));
-  chunk_ = std::move(head);
-  last_key_.clear();
-  items_ = 0;
-  more_ = false;
   measures_ = false;
+  Result<std::unique_ptr<store::Rows>> rest = std::unique_ptr<store::Rows>();
+  if (awaited_bytes_ > 0) rest = parts_.store.rows(plan_.prefix, encoded_key_, version_);
+  // JSON omits nothing, and needs no history that reaches back to the start of the first pass.
+  if (!rest || !omission_.empty()) {
+    if (const Result<Format> json = negotiate(exchange_.request, false)) return restart(*json);
+    if (!rest) return give_up(rest.error());
+    exchange_.request.warnings.push_back(omission_);
+  }
+  const ListType type = type_of(kind(), plan_.format);
+  const uint64_t items_bytes = chunk_.size() + static_cast<uint64_t>(awaited_bytes_);
+  chunk_.insert(0, api::protobuf_list_head(type.version, type.name, tail_metadata(), items_bytes));
+  if (awaited_bytes_ == 0) return finish();
+  read(std::move(*rest));
+  items_ = 0;
   pump();
+}
+
+void ListStream::restart(Format format) {
+  auto rows = parts_.store.rows(plan_.prefix, plan_.after, plan_.at);
+  if (!rows) return give_up(rows.error());
+  plan_.format = format;
+  version_ = (*rows)->version();
+  read(std::move(*rows));
+  clear_chunk();
+  items_ = awaited_bytes_ = 0;
+  more_ = false;
+  run();
 }
 
 void ListStream::give_up(const Error& error) {

@@ -21,12 +21,11 @@ struct ListPlan {
   std::string after;
   uint64_t at = 0;  // exact version; 0: newest
   bool continued = false;
-  bool protobuf = false;
   int64_t server = 0;  // see ContinueToken
   int64_t began = 0;
 };
 
-// Protobuf says first how long all is: what does not fit into one chunk is read twice, to measure
+// Protobuf says first how long all is: what follows the first chunk is read twice, to measure
 // it and to send it.
 class ListStream final : public Stream, port::Alarm {
  public:
@@ -41,7 +40,8 @@ class ListStream final : public Stream, port::Alarm {
   void read(std::unique_ptr<store::Rows> rows);
   void append_head();
   void append_tail();
-  Result<> append_item(const store::Rows::Row& row);
+  void append_item(const store::Rows::Row& row);
+  void encode_item(const store::Rows::Row& row);
   std::string tail_metadata() const;
   Result<ShownRows::Read> step();
   void pump();
@@ -52,14 +52,14 @@ class ListStream final : public Stream, port::Alarm {
   void send_chunk(bool last);
   void yield();
   void finish();
-  void measure();
   void finish_measuring();
+  void restart(Format format);
   void give_up(const Error& error);
 
   Parts& parts_;
   Exchange& exchange_;
-  const ListPlan plan_;
-  const uint64_t version_;
+  ListPlan plan_;
+  uint64_t version_;
   const int64_t limit_;
   std::unique_ptr<ShownRows> rows_;
   std::string chunk_;
@@ -67,9 +67,10 @@ class ListStream final : public Stream, port::Alarm {
   int64_t items_ = 0;
   bool more_ = false;  // the limit cut the list short
   bool started_ = false;
-  bool measures_;         // nothing is sent yet
-  size_t measured_ = 0;   // bytes
-  std::string metadata_;  // at the end of a protobuf list
+  bool measures_;              // nothing is sent yet
+  int64_t awaited_bytes_ = 0;  // of items that were measured and are yet to be encoded
+  std::string encoded_key_;    // of the last item in the first chunk
+  std::string omission_;       // a warning about the first member that protobuf has no field for
   const bool accepts_gzip_;
   std::unique_ptr<http::GzipStream> gzip_;
   std::unique_ptr<port::Timer> timer_;

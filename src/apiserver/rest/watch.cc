@@ -80,7 +80,6 @@ Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
   if (snapshots_seen_ != store_.snapshots_installed()) expire_all();
   WatchTerms terms = start_of(request.options, store_.version());
   terms.format = TRY(negotiate(request));
-  terms.protobuf = wants_protobuf(request);
   terms.selection = TRY(Selection::read(request));
   terms.agent = TRY(AgentWatch::read(request, terms.format));
   if (request.options.send_initial_events.value_or(false)) {

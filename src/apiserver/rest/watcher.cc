@@ -5,7 +5,6 @@
 
 #include "api/crd/custom_kinds.h"
 #include "api/network/agent_link.h"
-#include "api/protobuf/protobuf_answer.h"
 #include "apiserver/charges.h"
 #include "apiserver/rest/list.h"
 #include "apiserver/status.h"
@@ -18,15 +17,11 @@ namespace {
 
 constexpr std::string_view kEventNames[] = {"ADDED", "MODIFIED", "DELETED"};
 
-void append_event(std::string& out,
-                  std::string_view type,
-                  const View& view,
-                  Format format,
-                  Wall now,
-                  bool columns) {
-  out += join({"{\"type\":\"", type, "\",\"object\":"});
-  append_formatted(out, view, format, now, columns);
-  out += "}\n";
+std::string object_event(
+    std::string_view type, const View& view, Format format, Wall now, bool columns) {
+  std::string object;
+  append_formatted(object, view, format, now, columns);
+  return watch_event(type, object, format);
 }
 
 std::string bookmark_object(const api::Kind& kind,
@@ -79,8 +74,9 @@ std::string_view SharedChange::encoded(Event event,
   }
   const api::ObjectRef& object = left_selection ? change_.before : change_.after;
   Encoded made{key, &spoken, {}};
-  append_event(made.text, kEventNames[static_cast<size_t>(event)],
-               {&spoken, object->text(), change_.version}, look.format, now_, look.columns);
+  made.text =
+      object_event(kEventNames[static_cast<size_t>(event)],
+                   {&spoken, object->text(), change_.version}, look.format, now_, look.columns);
   encoded_.push_back(std::move(made));
   return encoded_.back().text;
 }
@@ -111,8 +107,9 @@ Result<> Watcher::take_place() {
 
 void Watcher::start() {
   const std::string protobuf = join({kProtobuf, ";stream=watch"});
-  const http::Header headers[] = {{"content-type", terms_.protobuf ? protobuf : "application/json"},
-                                  {"cache-control", "no-cache, private"}};
+  const http::Header headers[] = {
+      {"content-type", terms_.format.protobuf ? protobuf : "application/json"},
+      {"cache-control", "no-cache, private"}};
   exchange_.response()->start(200, headers);
   const Request& request = exchange_.request;
   if (terms_.initial_events) {
@@ -179,17 +176,15 @@ bool Watcher::send_row(const store::Rows::Row& row) {
     if (agent->is_known(name, row.text, row.version)) return true;
     if (agent->is_reduced(name)) return send_view("ADDED", agent->view(row.text), row.version);
   }
-  std::string event;
   const View view{&exchange_.request.spoken(), row.text, row.version};
-  append_event(event, "ADDED", view, terms_.format, watches_.clock_.wall(), !columns_sent_);
+  const std::string event =
+      object_event("ADDED", view, terms_.format, watches_.clock_.wall(), !columns_sent_);
   columns_sent_ = true;
   return send(event);
 }
 
 bool Watcher::send_view(std::string_view type, std::string_view view, uint64_t version) {
-  std::string event;
-  append_event(event, type, {exchange_.request.kind, view, version}, {}, {}, false);
-  return send(event);
+  return send(object_event(type, {exchange_.request.kind, view, version}, {}, {}, false));
 }
 
 bool Watcher::catch_up() {
@@ -281,19 +276,12 @@ bool Watcher::tell(SharedChange& shared) {
   return has_room;
 }
 
-void Watcher::write(std::string_view event) {
-  if (!terms_.protobuf) return exchange_.response()->write(event);
-  // What is served always has a message: negotiate() has seen to it.
-  if (const Result<std::string> frame = api::protobuf_event(event); frame)
-    exchange_.response()->write(*frame);
-}
-
 bool Watcher::send(std::string_view event) {
   http::Response& response = *exchange_.response();
   const bool is_row = phase_ == Phase::kInitial;  // which rows_ has reserved
   is_deferred_ = !is_row && !response.reserve(event.size());
   if (is_deferred_) return false;
-  write(event);
+  response.write(event);
   if (!is_row) response.hold(0);
   return response.backlog() < limits::kSendBufferBytesMax;
 }
@@ -303,23 +291,19 @@ void Watcher::send_bookmark(uint64_t version, bool initial_end) {
   std::string annotations;
   if (initial_end)
     annotations = initial_end_annotations(terms_.agent ? terms_.agent->take_unchanged() : "");
-  const std::string object = bookmark_object(kind, version, annotations, terms_.format);
-  std::string event = "{\"type\":\"BOOKMARK\",\"object\":";
+  std::string object = bookmark_object(kind, version, annotations, terms_.format);
   if (terms_.format.shape == Shape::kTable) {
-    const std::string metadata = list_metadata(version);
-    append_table_head(event, {&kind, terms_.format.beta, metadata, !columns_sent_});
+    std::string head;
+    append_table_head(head, {&kind, terms_.format.beta, list_metadata(version), !columns_sent_});
     columns_sent_ = true;
-    event += join({"{\"cells\":[],\"object\":", object, "}]}"});
-  } else {
-    event += object;
+    object = join({head, "{\"cells\":[],\"object\":", object, "}]}"});
   }
-  event += "}\n";
-  write(event);
+  exchange_.response()->write(watch_event("BOOKMARK", object, terms_.format));
 }
 
 void Watcher::send_error(const Error& error) {
   const std::string status = failure_status(exchange_.request, error);
-  write(join({"{\"type\":\"ERROR\",\"object\":", status, "}\n"}));
+  exchange_.response()->write(watch_event("ERROR", status, terms_.format));
   end();
 }
 

@@ -46,7 +46,6 @@ class SharedChange {
 
 struct WatchTerms {
   Format format;
-  bool protobuf = false;
   Selection selection;
   bool initial_events = false;       // start with what is there as ADDED
   bool mark_end_of_initial = false;  // ... and say when that is over
@@ -85,7 +84,6 @@ class Watcher final : public Stream, public Link<Watcher> {
   bool send_row(const store::Rows::Row& row);
   bool send_view(std::string_view type, std::string_view view, uint64_t version);
   Mono bookmark_after(Mono now) const;
-  void write(std::string_view event);
   bool send(std::string_view event);  // false: the buffer is full, or it waits for memory
   void send_bookmark(uint64_t version, bool initial_end);
   void send_error(const Error& error);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// Clients that accept nothing but protobuf.
+// Clients that prefer protobuf.
 #include <gtest/gtest.h>
 
+#include "api/protobuf/wire.h"
 #include "api/schema/processing.h"
 #include "tests/unit/apiserver/bench.h"
 
@@ -9,6 +10,18 @@ namespace coracle::apiserver {
 namespace {
 
 constexpr std::string_view kAccept = "application/vnd.kubernetes.protobuf";
+constexpr std::string_view kProtobufOrJson = "application/vnd.kubernetes.protobuf,application/json";
+
+// -1 if the list is malformed.
+int count_protobuf_items(std::string_view body) {
+  const auto envelope = api::open_protobuf(body);
+  if (!envelope) return -1;
+  api::WireReader reader(envelope->raw);
+  int items = 0;
+  for (api::WireField field; reader.next(field);)
+    items += field.number == 2 ? 1 : 0;
+  return reader.failed() ? -1 : items;
+}
 
 // The answer's object as JSON.
 std::string read(std::string_view body, std::string_view kind) {
@@ -24,12 +37,12 @@ std::string read(std::string_view body, std::string_view kind) {
   return json::write(object);
 }
 
-TEST(ProtobufAnswers, AreForThoseWhoTakeNothingElse) {
+TEST(ProtobufAnswers, AreForThoseWhoPreferThem) {
   Bench bench;
   constexpr std::string_view kPath = "/api/v1/namespaces/default";
-  auto plain = bench.call({.path = kPath, .accept = "application/vnd.kubernetes.protobuf, */*"});
+  auto plain = bench.call({.path = kPath, .accept = "*/*, application/vnd.kubernetes.protobuf"});
   EXPECT_EQ(plain->header("content-type"), "application/json");
-  auto answer = bench.call({.path = kPath, .accept = kAccept});
+  auto answer = bench.call({.path = kPath, .accept = kProtobufOrJson});
   EXPECT_EQ(answer->status, 200);
   EXPECT_EQ(answer->header("content-type"), kAccept);
   const std::string object = read(answer->body, "Namespace");
@@ -99,17 +112,88 @@ TEST(ProtobufAnswers, OfLongListsAreSentAsTheClientReads) {
   const auto envelope = api::open_protobuf(answer.body);
   ASSERT_TRUE(envelope);
   EXPECT_EQ(envelope->kind, "ConfigMapList");
-  std::string_view rest = envelope->raw;
-  int items = 0;
-  for (; rest.starts_with('\x12'); ++items) {
-    const size_t length = (static_cast<uint8_t>(rest[1]) & 0x7f) | static_cast<size_t>(rest[2])
-                                                                       << 7;
-    ASSERT_LE(length + 3, rest.size());
-    rest.remove_prefix(length + 3);
+  EXPECT_EQ(count_protobuf_items(answer.body), kMany);
+  for (const int limit : {1, 12, 13, 14, 500}) {  // The first chunk has 13.
+    auto page =
+        bench.call({.path = join({kMaps, "?limit=", std::to_string(limit)}), .accept = kAccept});
+    EXPECT_EQ(count_protobuf_items(page->body), limit);
   }
-  EXPECT_EQ(items, kMany);
-  EXPECT_TRUE(rest.starts_with('\x0a'));  // its metadata
-  EXPECT_EQ(rest.size(), 2u + static_cast<uint8_t>(rest[1]));
+}
+
+TEST(ProtobufAnswers, AreNotForTablesOrCoraclesOwnKinds) {
+  Bench bench;
+  constexpr std::string_view kPlans = "/apis/coracle.io/v1/updateplans";
+  EXPECT_EQ(bench.call({.path = kPlans, .accept = kProtobufOrJson})->json()["kind"].string(),
+            "UpdatePlanList");
+  EXPECT_EQ(bench.call({.path = kPlans, .accept = kAccept})->status, 406);
+  constexpr std::string_view kAsTable = ";as=Table;g=meta.k8s.io;v=v1";
+  auto table = bench.call(
+      {.path = kMaps, .accept = join({kAccept, kAsTable, ",application/json", kAsTable})});
+  EXPECT_EQ(table->json()["kind"].string(), "Table");
+}
+
+struct DirectWriter final : store::Waiter {
+  void on_outcome(Result<api::Change> outcome) override { EXPECT_TRUE(outcome); }
+  void put(Bench& bench, const std::string& name, std::string_view members) {
+    store::Proposal proposal;
+    proposal.operation = store::Operation::kPut;
+    proposal.kind = &api::kConfigMap;
+    proposal.ns = "default";
+    proposal.name = name;
+    proposal.text = join({R"({"kind":"ConfigMap","apiVersion":"v1","metadata":{"name":")", name,
+                          R"(","namespace":"default","uid":"1"},)", members, "}"});
+    bench.store->propose(std::move(proposal), *this);
+    bench.settle();
+  }
+};
+
+TEST(ProtobufAnswers, DoNotLoseAFieldOfALaterReleaseSilently) {
+  DirectWriter writer;
+  Bench bench;
+  writer.put(bench, "a", R"("later":1)");
+  EXPECT_TRUE(
+      bench.call({.path = join({kMaps, "/a"}), .accept = kProtobufOrJson})->json()["later"]);
+  EXPECT_EQ(bench.call({.path = kMaps, .accept = kProtobufOrJson})->body, bench.get(kMaps)->body);
+  auto list = bench.call({.path = kMaps, .accept = kAccept});
+  EXPECT_EQ(count_protobuf_items(list->body), 1);
+  EXPECT_NE(list->header("warning").find("later"), std::string_view::npos);
+}
+
+TEST(ProtobufAnswers, BecomeJsonIfTheHistoryEndsWhileAListIsMeasured) {
+  Bench bench;
+  const std::string value(500'000, 'x');
+  for (int i = 0; i < 12; ++i)
+    bench.create(kMaps, config_map("old" + std::to_string(i), value));
+  Answer answer;
+  answer.has_memory = false;
+  bench.begin({.path = kMaps, .accept = kProtobufOrJson}, answer);
+  for (int i = 0; i < 8; ++i) {  // one slice of the list for each write
+    bench.create(kMaps, config_map("new" + std::to_string(i), value));
+    answer.has_memory = true;
+    bench.drain(answer);
+    answer.has_memory = false;
+  }
+  bench.settle();
+  answer.has_memory = true;
+  bench.drain(answer);
+  bench.world.run_until([&] { return answer.finished; }, seconds(30));
+  EXPECT_EQ(answer.header("content-type"), "application/json");
+  EXPECT_TRUE(answer.body == bench.get(kMaps)->body);
+}
+
+TEST(ProtobufAnswers, AndJsonEventsAreNotMixedUp) {
+  Bench bench;
+  const std::string path = join({kMaps, "?watch=true"});
+  auto binary = bench.begin({.path = path, .accept = kProtobufOrJson});
+  auto text = bench.begin({.path = path});
+  bench.settle();
+  auto made =
+      bench.call({.method = "POST", .path = kMaps, .body = config_map("a"), .accept = kAccept});
+  bench.settle();
+  EXPECT_TRUE(binary->body.ends_with(made->body));
+  EXPECT_EQ(text->json()["type"].string(), "ADDED");
+  bench.server->on_gone(*binary);
+  bench.server->on_gone(*text);
 }
 
 TEST(ProtobufAnswers, AreWhatTheMetadataClientPrefers) {

@@ -2,6 +2,7 @@
 #include "api/kinds/client_rules/client_rules.h"
 
 #include <set>
+#include <utility>
 
 #include "api/kinds/client_rules/members.h"
 #include "api/schema/field_cursor.h"
@@ -33,18 +34,25 @@ void visit_objects(const Message& message, json::Node object, const Place* place
   }
 }
 
+const TypeRule* find_type_rule(const Message& message) {
+  const std::string_view definition = message.definition;
+  const std::string_view type = definition.substr(definition.rfind('.') + 1);
+  for (const auto rules : {workload_rules(), storage_rules(), cluster_rules(), extension_rules()}) {
+    for (const TypeRule& rule : rules) {
+      if (rule.type == type) return &rule;
+    }
+  }
+  return nullptr;
+}
+
 Errors broken_rules(const Kind& kind, json::Node root) {
   Errors errors;
-  auto visit = [&errors](const Message& message, json::Node object, const Place* place) {
-    const std::string_view definition = message.definition;
-    const std::string_view type = definition.substr(definition.rfind('.') + 1);
-    for (const auto rules :
-         {workload_rules(), storage_rules(), cluster_rules(), extension_rules()}) {
-      for (const TypeRule& rule : rules) {
-        if (rule.type == type)
-          return rule.check({object, place == nullptr ? std::string() : place->path(), errors});
-      }
-    }
+  const Message* last = nullptr;  // The items of a list need one search.
+  const TypeRule* rule = nullptr;
+  auto visit = [&](const Message& message, json::Node object, const Place* place) {
+    if (std::exchange(last, &message) != &message) rule = find_type_rule(message);
+    if (rule != nullptr)
+      rule->check({object, place == nullptr ? std::string() : place->path(), errors});
   };
   visit_objects(*kind.message, root, nullptr, visit);
   return errors;

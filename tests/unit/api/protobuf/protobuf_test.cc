@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "api/bodies.h"
+#include "api/protobuf/encoder.h"
 #include "api/protobuf/protobuf_answer.h"
 #include "api/schema/processing.h"
 #include "base/bytes.h"
@@ -9,6 +10,15 @@
 
 namespace coracle::api {
 namespace {
+
+std::string wire_of(const Message& message, std::string_view json) {
+  std::string out;
+  ProtobufEncoder encoder(&out);
+  encoder.add_fields(message, json);
+  encoder.finish();
+  EXPECT_EQ(encoder.omitted(), "");
+  return out;
+}
 
 // Upstream's golden pairs "group.version.Kind.pb" and ".json" (api/testdata/HEAD).
 void expect_twin(std::string_view group,
@@ -35,8 +45,7 @@ void expect_twin(std::string_view group,
                                                      << json::write(decoded) << "\n"
                                                      << json::write(expected.root());
   // And back again: what is written reads as the same object.
-  std::string encoded;
-  encode_protobuf(message, expected.root(), encoded);
+  const std::string encoded = wire_of(message, json::write(expected.root()));
   json::Tree again;
   const json::Node back = again.make_object();
   back.set("kind", envelope->kind);
@@ -67,24 +76,17 @@ TEST(Protobuf, AnswersWithListsStatusesAndEvents) {
   };
   const std::string status = shown(R"({"kind":"Status","apiVersion":"v1","code":404})");
   EXPECT_EQ(status, std::string("k8s\0\x0a\x0c\x0a\x02v1\x12\x06Status\x12\x03\x30\x94\x03", 23));
-  std::string list;
-  ASSERT_TRUE(append_protobuf_item(list, R"({"kind":"Secret","apiVersion":"v1","type":"a"})"));
-  append_protobuf_list_metadata(list, R"({"resourceVersion":"7"})");
-  list = protobuf_head("v1", "SecretList", list.size()) + list;
-  EXPECT_EQ(list, std::string_view("k8s\0\x0a\x10\x0a\x02v1\x12\x0aSecretList"
-                                   "\x12\x0a\x12\x03\x1a\x01"
-                                   "a\x0a\x03\x12\x01"
-                                   "7",
-                                   34));
+  EXPECT_EQ(protobuf_list_head("v1", "SecretList", R"({"resourceVersion":"7"})", 5),
+            std::string_view(
+                "k8s\0\x0a\x10\x0a\x02v1\x12\x0aSecretList\x12\x0a\x0a\x03\x12\x01\x37", 29));
   EXPECT_EQ(shown(R"({"kind":"Cat","apiVersion":"example.com/v1"})"),
             "Cat is served as application/json only");
-  const Result<std::string> event =
-      protobuf_event(R"({"type":"ADDED","object":{"kind":"Namespace","apiVersion":"v1"}})");
-  ASSERT_TRUE(event);
-  EXPECT_EQ(event->size(), 4U + static_cast<uint8_t>((*event)[3]));
+  std::string event;
+  EXPECT_EQ(append_protobuf_event(event, "ADDED", R"({"kind":"Namespace","apiVersion":"v1"})"), "");
+  EXPECT_EQ(event.size(), 4U + static_cast<uint8_t>(event[3]));
   EXPECT_TRUE(
-      event->substr(4).starts_with("\x0a\x05"
-                                   "ADDED\x12"));
+      event.substr(4).starts_with("\x0a\x05"
+                                  "ADDED\x12"));
 }
 
 TEST(Protobuf, SurvivesEveryTruncationAndBitFlip) {
@@ -153,10 +155,7 @@ TEST(Protobuf, KeepsWhatNeeds64Bits) {
   constexpr std::string_view kEarly("\x4a\x0d\x08\x82\x92\xb8\xc3\x98\xfe\xff\xff\xff\x01\x10\x00",
                                     15);
   EXPECT_EQ(decoded(kEarly), R"({"at":"0001-01-01T00:00:02Z"})");
-  json::Tree tree;
-  std::string again;
-  encode_protobuf(kTree, *tree.parse(R"({"at":"0001-01-01T00:00:02Z"})"), again);
-  EXPECT_NE(again.find(kEarly), std::string::npos);
+  EXPECT_EQ(wire_of(kTree, R"({"at":"0001-01-01T00:00:02Z"})"), kEarly);
 }
 
 TEST(Protobuf, LeavesOutZerosThatGoHoldsByValue) {

@@ -58,12 +58,10 @@ TEST(Schemas, ThatWouldNestTooDeeplyToBeReadAgainAreRefused) {
   const json::Node crd = *tree.parse(gauge_definition(nested));
   crd["spec"]["versions"].first()["schema"]["openAPIV3Schema"].set(
       "example", *deep.parse(std::string(255, '[') + std::string(255, ']')));
-  std::string raw;
-  api::encode_protobuf(*api::kCustomResourceDefinition.message, crd, raw);
   Bench bench;
   auto made = bench.call({.method = "POST",
                           .path = kCrds,
-                          .body = api::protobuf_head("", "", raw.size()) + raw,
+                          .body = *api::protobuf_answer(json::write(crd)),
                           .type = "application/vnd.kubernetes.protobuf"});
   EXPECT_NE(made->message().find("nested too deeply"), std::string_view::npos);
 }
