@@ -314,7 +314,8 @@ std::string watch_event(std::string_view type, std::string_view object_json, For
   if (!format.protobuf) return join({R"({"type":")", type, R"(","object":)", object_json, "}\n"});
   std::string frame;
   const std::string_view omitted = api::append_protobuf_event(frame, type, object_json);
-  if (!omitted.empty()) {
+  static bool has_warned = false;  // or each event would write a line
+  if (!omitted.empty() && !std::exchange(has_warned, true)) {
     LOG(kWarn, "apiserver: a watch in protobuf omits a field that this release does not know",
         kv("kind", api::skim(object_json, {"kind"})), kv("field", omitted.substr(0, 100)));
   }

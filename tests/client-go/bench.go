@@ -4,6 +4,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"slices"
 	"time"
@@ -19,6 +20,7 @@ func printMedian(name string, times []time.Duration) {
 }
 
 // benchList prints rows for `make bench`: the time until a list is decoded, with and without gzip, and that of decoding alone.
+// The name has a %s for which of these a row is.
 func benchList(kubeconfig, name, path, encoding string) {
 	config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	must(err)
@@ -31,13 +33,13 @@ func benchList(kubeconfig, name, path, encoding string) {
 		var whole []time.Duration
 		for i := 0; i < 5; i++ {
 			began := time.Now()
-			result := group.Get().AbsPath(path).Do(background)
+			result := group.Get().RequestURI(path).Do(background)
 			received := time.Now()
 			_, err := result.Get()
 			must(err)
 			whole, decoding = append(whole, time.Since(began)), append(decoding, time.Since(received))
 		}
-		printMedian(name+"."+compression, whole)
+		printMedian(fmt.Sprintf(name, compression), whole)
 	}
-	printMedian(name+".decode", decoding)
+	printMedian(fmt.Sprintf(name, "decode"), decoding)
 }

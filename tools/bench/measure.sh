@@ -26,9 +26,9 @@ core_percent() {  # core_percent TICKS SECONDS
 }
 
 # measure NAME WORKLOAD CLIENTS OPERATIONS [FLAGS...]: one line of JSON into $RESULTS, under $PEER NAME if it is another's
-# figure. A failure is part of the report.
+# figure, and with $VARIANT behind it. A failure is part of the report.
 measure() {
-  local name=${PEER:-}$1 workload=$2 clients=$3 operations=$4; shift 4
+  local name=${PEER:-}$1${VARIANT:-} workload=$2 clients=$3 operations=$4; shift 4
   "$BUILD_DIR/coracle_bench" --kubeconfig "$TARGET" --server-pid "$TARGET_PID" --device "$DEVICE" --name "$name" --workload "$workload" \
     --clients "$clients" --operations "$operations" "$@" >> "$RESULTS" || echo "bench: $name: see $RESULTS" >&2
 }

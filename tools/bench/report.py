@@ -65,7 +65,7 @@ def figure_table(rows: list[Json]) -> list[str]:
 
 def chart(rows: list[Json]) -> str:
     """One bar for each comparison, on a logarithmic axis. Of the numbers of clients, only 1 and 64 are shown."""
-    rows = [row for row in rows if not row["name"].endswith((".c16", ".c256"))] or rows
+    rows = [row for row in rows if not {"c16", "c256"} & set(row["name"].split("."))] or rows
     left, width, step = 520, 330, 22
     values = [row["better_by"] for row in rows] + [1, 10]
     low, high = math.floor(math.log10(min(values))), math.ceil(math.log10(max(values)))
@@ -92,6 +92,7 @@ def chart(rows: list[Json]) -> str:
 
 def check_rows(wanted: list[str]) -> None:
     names = ["release", *(row.name for row in COMPARISONS + OWN_COMPARISONS), *(row.name for row in FIGURES)]
+    names = [name.removesuffix(".protobuf") for name in names]  # A row is always measured in both encodings.
     for prefix in wanted:
         if not any(f"{name}.".startswith(f"{prefix}.") for name in names):
             sys.exit(f"bench: there is no row {prefix}; rows begin with {', '.join(sorted({name.split('.')[0] for name in names}))}")
@@ -128,7 +129,7 @@ def main() -> None:
     text += comparison_table("Beside itself with less load:", own) + figure_table(figures)
     text += comparison_table("Beside the last release:", release)
     text += ["", "Failures:", *(f"- {failure}" for failure in failures)] if failures else []
-    svg = chart(headline + others or peers)
+    svg = chart([row for row in headline if row["name"].endswith(".protobuf")] + others or peers)
     for name, content in (("json", json.dumps(report, indent=1)), ("md", "\n".join(text) + "\n"), ("svg", svg)):
         (options.folder / f"report.{name}").write_text(content, encoding="utf-8")
 

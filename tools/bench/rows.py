@@ -31,7 +31,8 @@ class Figure:
 
 
 def beside_upstream(name: str, what: str, more: bool, target: float | None = None, field: str = "value") -> list[Comparison]:
-    return [Comparison(name, what, f"protobuf.{name}", PROTOBUF, more, None, field),
+    return [Comparison(f"{name}.protobuf", what, f"protobuf.{name}", PROTOBUF, more, target, field),
+            Comparison(name, f"{what}; Coracle in JSON", f"protobuf.{name}", PROTOBUF, more, None, field),
             Comparison(name, what, f"upstream.{name}", JSON, more, target, field)]
 
 
@@ -50,7 +51,10 @@ COMPARISONS = [
       for row in beside_upstream(f"{name}.c{n}", f"{what}, {clients(n)}", True, targets.get(n))),
     *beside_upstream("write.status.c1", "patches/s of a Pod's status, 1 client", True),
     *beside_upstream("list.10k", "ms for a list of 10,000 ConfigMaps of 1 KiB", False, 3, "p50_ms"),
-    *beside_upstream("list.four", "ms for each of four such lists at once", False, 1.5, "p50_ms"),
+    *beside_upstream("list.four", "ms for each of four such lists at once", False, 2, "p50_ms"),
+    *(row for name, what in (("maps", "10,000 ConfigMaps"), ("pods", "500 Pods"))
+      for part, how in (("gzip", "list {} with gzip"), ("plain", "list {} without gzip"), ("decode", "decode {}"))
+      for row in beside_upstream(f"list.go.{name}.{part}", "ms for client-go to " + how.format(what), False)),
     *beside_upstream("watch.fan1k", "events/s to 1,000 watchers", True, 3),
     *(Comparison(f"write.configmap.c{n}", f"creates/s of 1 KiB ConfigMaps, {clients(n)}", f"etcd.write.configmap.c{n}", "etcd alone", True)
       for n in CLIENTS),

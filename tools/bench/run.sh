@@ -25,6 +25,10 @@ idle_percent() {  # over three seconds
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   [ -n "${BENCH_NO_BUILD:-}" ] || ninja -C "$BUILD_DIR" coracle_bench coracle_sched_bench coracle_herd > /dev/null
   "$TOP/tools/image_tools.sh" peers cni
+  if [[ $# = 1 || $* == *" list"* ]]; then
+    GO_CLIENT=$("$TOP/tests/client-go/build.sh" optimized)
+    export GO_CLIENT
+  fi
   if [[ $# = 1 || $* == *" release"* ]]; then
     RELEASED=$("$TOP/tools/released.sh")
     export RELEASED
@@ -80,6 +84,12 @@ bench_scrape() {
   k delete namespace bench-scrape > /dev/null
 }
 
+list_with_client_go() {  # list_with_client_go ROW PATH
+  is_wanted "$1" || return 0
+  "$GO_CLIENT" bench "${PEER:-}$1.%s${VARIANT:-}" "$2" "${ENCODING:-json}" >> "$RESULTS" ||
+    echo "{\"name\":\"${PEER:-}$1\",\"failed\":1,\"failure\":\"client-go could not list\"}" >> "$RESULTS"
+}
+
 bench_api() {
   k create namespace bench > /dev/null
   [ -z "${PEER:-}" ] || k -n bench create serviceaccount default > /dev/null  # upstream runs without controllers here
@@ -93,6 +103,7 @@ bench_api() {
     measure list.fill create-configmaps 64 "$(scaled 10000)" --bytes 1024
     row list.10k get 1 5 --path $listed "${as[@]}"
     row list.four get 4 8 --path $listed "${as[@]}"
+    list_with_client_go list.go.maps $listed
   fi
   if is_wanted write.{apply,update,merge}; then measure write.fill apply 16 100; fi  # what those change
   for clients in $CLIENTS; do
@@ -103,6 +114,8 @@ bench_api() {
   done
   row write.status.c1 patch-status 1 "$(scaled 1000)" "${as[@]}"
   [ -n "${ENCODING:-}" ] || row watch.fan1k watch 1000 "$(scaled 50)"
+  if is_wanted list.go.pods; then measure list.fill.pods create-pods 64 500; fi
+  list_with_client_go list.go.pods "/api/v1/namespaces/bench/pods?limit=500"
 }
 
 # 100 kinds of others with 1,000 objects each; then what a client asks first of a server that just started with them.
@@ -187,6 +200,8 @@ start_upstream_alone() {
 bench_api_of_both() {
   start_anew
   bench_api
+  start_anew
+  VARIANT=.protobuf ENCODING=protobuf bench_api
   stop_server
   start_upstream_alone
   PEER=upstream. bench_api

@@ -34,9 +34,13 @@ size_t utf8_tail(uint8_t lead) {
 bool is_text(std::string_view text) {
   for (size_t i = 0; i < text.size();) {
     const auto lead = static_cast<uint8_t>(text[i]);
+    if (lead > 0 && lead < 0x80) {
+      ++i;
+      continue;
+    }
     const size_t tail = utf8_tail(lead);
     if (lead == 0 || tail >= text.size() - i) return false;
-    uint32_t code = tail == 0 ? lead : lead & (0x3Fu >> tail);
+    uint32_t code = lead & (0x3Fu >> tail);
     for (size_t k = 1; k <= tail; k++) {
       const auto byte = static_cast<uint8_t>(text[i + k]);
       if ((byte & 0xC0) != 0x80) return false;
