@@ -22,7 +22,7 @@ bool accepts_gzip(std::string_view accept_encoding) {
 }
 
 GzipStream::GzipStream() : stream_(std::make_unique<z_stream>()) {
-  constexpr int kGzipWindowBits = 13 + 16;
+  constexpr int kGzipWindowBits = 14 + 16;  // 16 KiB reach back to the previous Pod of a list
   constexpr int kMemoryLevel = 6;
   // Fails only without memory or with another zlib than the header's.
   ASSERT(deflateInit2(stream_.get(), Z_BEST_SPEED, Z_DEFLATED, kGzipWindowBits, kMemoryLevel,

@@ -17,9 +17,11 @@ inline constexpr size_t kGzipBytesMin = 128 * 1024;
 bool accepts_gzip(std::string_view accept_encoding);  // the header's value
 std::string gzip(std::string_view bytes);             // RFC 1952, level 1
 
-// Compresses a body piece by piece, in about 70 KiB of memory.
+// Compresses a body piece by piece.
 class GzipStream {
  public:
+  static constexpr size_t kMemoryBytes = size_t{104} * 1024;
+
   GzipStream();
   ~GzipStream();
   GzipStream(const GzipStream&) = delete;

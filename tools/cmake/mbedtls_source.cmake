@@ -5,7 +5,7 @@ function(compile_mbedtls target tree)
   add_library(${target} STATIC EXCLUDE_FROM_ALL ${sources})
   target_include_directories(${target} SYSTEM PUBLIC ${tree}/include ${CMAKE_CURRENT_FUNCTION_LIST_DIR})
   target_compile_definitions(${target} PUBLIC MBEDTLS_USER_CONFIG_FILE="mbedtls_options.h")
-  # Debian's archives have these two protections, too.
+  # The protections of the stack and of branches are those of Debian's archives.
   target_compile_options(${target} PRIVATE -Os -Wno-error -fno-sanitize=all $<$<C_COMPILER_ID:GNU>:-fstack-clash-protection>)
   if(CMAKE_SYSTEM_PROCESSOR MATCHES "aarch64")
     target_compile_options(${target} PRIVATE -mbranch-protection=standard)
@@ -17,7 +17,7 @@ function(compile_mbedtls target tree)
   # With intrinsics AES-GCM is a third faster than with the library's assembly. This file checks for AES-NI at run time, and every
   # processor with AES-NI has SSSE3. aes.c aligns the round keys only if it is also told of the intrinsics.
   if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
-    target_compile_options(${target} PRIVATE -maes -mpclmul)
+    target_compile_options(${target} PRIVATE -fcf-protection -maes -mpclmul)
     set_source_files_properties(${tree}/library/aesni.c PROPERTIES COMPILE_OPTIONS "-O3;-mssse3")
   endif()
 endfunction()

@@ -38,7 +38,7 @@ void ShownRows::on_turn_end() {
 
 // The store keeps a row packed and unpacked, and a conversion keeps what was read ahead.
 size_t ShownRows::held_bytes() const {
-  return kListBytes + 2 * largest_bytes_ + (converts_ ? 2 * kAheadBytesMax : 0);
+  return kListBytes + reader_bytes_ + 2 * largest_bytes_ + (converts_ ? 2 * kAheadBytesMax : 0);
 }
 
 // The next row may be larger than any before it, so a slice begins only while the share has room.

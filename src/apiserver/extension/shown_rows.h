@@ -25,6 +25,7 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
   enum class Read : uint8_t { kRow, kEnd, kWait };
   Result<Read> next(store::Rows::Row& row);
   uint64_t version() const { return rows_->version(); }
+  void charge_also(size_t bytes) { reader_bytes_ = bytes; }  // from the next slice on
 
   ~ShownRows();
 
@@ -36,6 +37,7 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
   bool reserve_slice();
   size_t held_bytes() const;
 
+  size_t reader_bytes_ = 0;
   size_t slice_bytes_ = 0;
   size_t largest_bytes_ = 0;  // of a row
   bool is_reserved_ = true;   // for this slice

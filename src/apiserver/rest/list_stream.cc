@@ -190,6 +190,7 @@ void ListStream::send_chunk(bool last) {
         {"cache-control", "no-cache, private"}};
     if (accepts_gzip_) {
       gzip_ = std::make_unique<http::GzipStream>();
+      rows_->charge_also(http::GzipStream::kMemoryBytes);
       headers.push_back({"content-encoding", "gzip"});
       headers.push_back({"vary", "Accept-Encoding"});
     }
