@@ -22,6 +22,16 @@ const char* find_flat_array_end(const char* at, const char* end) {
   return is_outside ? at + content.size() : nullptr;
 }
 
+// Not before `stop` if there is none. Escapes have a loop of their own, so that the address of a
+// byte does not depend on the value of the one before it.
+const char* find_closing_quote(const char* at, const char* stop) {
+  for (;; at += 2) {
+    while (at < stop && *at != '"' && *at != '\\')
+      ++at;
+    if (at >= stop || *at == '"') return at;
+  }
+}
+
 }  // namespace
 
 bool Skimmer::take(std::string_view literal) {
@@ -69,8 +79,7 @@ bool Skimmer::skip_value() {
     if (c == '"') {
       const char* const quote = at - 1;
       const char* const stop = at + std::min(kShortStringMax, end - at - 1);
-      while (at < stop && *at != '"')
-        at += *at == '\\' ? 2 : 1;
+      at = find_closing_quote(at, stop);
       if (at < stop) {
         ++at;
         continue;

@@ -223,7 +223,8 @@ class Trial:
             return [f"it is {binary.body[:2000]}"]
         identity = {key: self.metadata["upstream"][key] if self.part else "" for key in ("uid", "resourceVersion")}
         text["metadata"].update(identity)
-        read = [send("upstream", method, path, text), send("upstream", method, path, with_identity(binary.body, *identity.values()), PROTOBUF)]
+        read = [send("upstream", method, path, text),
+                send("upstream", method, path, with_identity(binary.body, *identity.values()), PROTOBUF)]
         if max(each.status for each in read) >= 300:
             return [] if read[0].status == read[1].status else [f"upstream refuses only one: {read[0].message}{read[1].message}"]
         self.run.counts["answers"] += 1
