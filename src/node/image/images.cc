@@ -272,11 +272,11 @@ Image* Images::find_stored(std::string_view id) {
 }
 
 std::vector<std::string> Images::layer_paths(const Image& image) const {
-  return (image.source == ImageSource::kFirmware ? firmware_ : paths_).layers(image.layers);
+  return paths_of(image).layers(image.layers);
 }
 
 std::string Images::config_path(const Image& image) const {
-  return (image.source == ImageSource::kFirmware ? firmware_ : paths_).config(image.id);
+  return paths_of(image).config(image.id);
 }
 
 void Images::mark_used(std::string_view id) {

@@ -56,6 +56,9 @@ class Images {
   std::vector<std::string> layer_paths(const Image& image) const;  // lowest first
   std::string config_path(const Image& image) const;
   const StorePaths& paths() const { return paths_; }
+  const StorePaths& paths_of(const Image& image) const {
+    return image.source == ImageSource::kFirmware ? firmware_ : paths_;
+  }
   uint64_t version() const { return version_; }  // moves with every change of the table
   void mark_used(std::string_view id);
 

@@ -65,13 +65,19 @@ Result<> LayerImport::unpack(const LayerBlob& blob, const std::vector<std::strin
 Result<> LayerImport::unpack_verified(ByteSource& compressed,
                                       uint64_t bytes_max,
                                       const std::vector<std::string>& lower) {
+  DecompressedSource decompressed(compressed, &context_.worker);
+  return unpack_tar(decompressed, bytes_max, lower);
+}
+
+Result<> LayerImport::unpack_tar(ByteSource& tar,
+                                 uint64_t bytes_max,
+                                 const std::vector<std::string>& lower) {
   port::Disk& disk = context_.disk;
   const LayerStack stack = TRY(LayerStack::open(disk, context_.paths.layers(lower)));
   TRY(disk.make_directories(directory_, 0755));
   const std::unique_ptr<port::Tree> tree = TRY(disk.tree(directory_));
   TRY(tree->set_mode(".", 0755));
-  DecompressedSource decompressed(compressed, &context_.worker);
-  BoundedSource bounded(decompressed, context_.worker, bytes_max);
+  BoundedSource bounded(tar, context_.worker, bytes_max);
   HashedSource plain(bounded);
   const std::unique_ptr<port::File> headers =
       TRY(disk.open(directory_ + ".headers", port::OpenMode::kTruncate));

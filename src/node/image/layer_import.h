@@ -68,6 +68,8 @@ class LayerImport {
 
   // `lower` holds the names of the layers beneath this one, the lowest first.
   Result<> unpack(const LayerBlob& blob, const std::vector<std::string>& lower);
+  // The same for a stream that is not compressed.
+  Result<> unpack_tar(ByteSource& tar, uint64_t bytes_max, const std::vector<std::string>& lower);
   Result<std::string> commit();  // returns the layer's name
 
  private:

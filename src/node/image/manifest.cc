@@ -24,6 +24,29 @@ Platform read_platform(json::Node node) {
                        go_field(node, "variant").string());
 }
 
+// "offset:length:...". The extent is empty unless it lies within the blob.
+port::Extent read_table_position(std::string_view text, uint64_t blob_size) {
+  const std::vector<std::string_view> fields = split(text.substr(0, 100), ':');
+  if (fields.size() < 3) return {};
+  const uint64_t offset = parse_unsigned(fields[0]).value_or(UINT64_MAX);
+  const uint64_t size = parse_unsigned(fields[1]).value_or(0);
+  if (offset > blob_size || size > blob_size - offset) return {};
+  return {offset, size};
+}
+
+ChunkedTables read_chunked_tables(json::Node annotations, uint64_t blob_size) {
+  const auto annotation = [&](std::string_view name) {
+    return annotations[join({"io.github.containers.zstd-chunked.", name})].string();
+  };
+  ChunkedTables tables;
+  const std::string_view digest = annotation("manifest-checksum");
+  tables.toc = read_table_position(annotation("manifest-position"), blob_size);
+  tables.tar_split = read_table_position(annotation("tarsplit-position"), blob_size);
+  if (api::is_sha256_digest(digest) && tables.toc.size > 0 && tables.tar_split.size > 0)
+    tables.toc_digest = digest;
+  return tables;
+}
+
 Result<Descriptor> read_descriptor(json::Node node) {
   Descriptor descriptor;
   descriptor.digest = TRY(read_digest(go_field(node, "digest")));
@@ -38,6 +61,7 @@ Result<Descriptor> read_descriptor(json::Node node) {
   descriptor.name = annotations["io.containerd.image.name"].string();
   if (descriptor.name.empty())
     descriptor.name = annotations["org.opencontainers.image.ref.name"].string();
+  descriptor.tables = read_chunked_tables(annotations, descriptor.size.value_or(0));
   for (const json::Node url : go_field(node, "urls")) {
     if (descriptor.urls.size() < kUrlsMax && url.string().size() <= kUrlBytesMax)
       descriptor.urls.emplace_back(url.string());

@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "node/image/platform.h"
+#include "port/disk.h"
 
 namespace coracle::node {
 
@@ -17,12 +18,20 @@ inline constexpr size_t kImageLayersMax = 200;
 inline constexpr size_t kImageMetaBytesMax = 4 * 1024 * 1024;  // of a manifest or a config
 inline constexpr size_t kIndexDepthMax = 4;
 
+// Where a zstd:chunked layer has its tables. They lie within the blob.
+struct ChunkedTables {
+  std::string toc_digest;  // empty: the layer has none that can be used
+  port::Extent toc;
+  port::Extent tar_split;
+};
+
 struct Descriptor {
   std::string digest;  // a valid sha256 digest
   std::optional<uint64_t> size;
   std::optional<Platform> platform;
   std::string name;                    // from the annotations of an OCI layout
   std::vector<std::string> urls = {};  // of a layer that registries need not have
+  ChunkedTables tables = {};
 };
 
 struct Manifest {

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "base/sort.h"
 #include "node/cri/runtime_images.h"
 #include "node/image/signature/signature_check.h"
 
@@ -139,12 +138,14 @@ ImageOffer NodeImages::offer(const api::ImageReference& reference, const std::st
   const std::string repository = reference.repository();
   ImageOffer offer;
   puller_.add_to_offer(repository, id, offer);
-  for (const Image& image : store_.all()) {
-    if (is_of_repository(image, repository))
-      offer.layers.insert(offer.layers.end(), image.layers.begin(), image.layers.end());
+  std::set<std::string> listed;
+  for (size_t i = store_.all().size(); i-- > 0 && offer.layers.size() < kOfferedLayersMax;) {
+    const Image& image = store_.all()[i];
+    if (!is_of_repository(image, repository)) continue;
+    for (const std::string& layer : image.layers) {
+      if (listed.insert(layer).second) offer.layers.push_back(layer);
+    }
   }
-  sort(offer.layers, [](const std::string& a, const std::string& b) { return a < b; });
-  offer.layers.erase(std::unique(offer.layers.begin(), offer.layers.end()), offer.layers.end());
   offer.layers.resize(std::min(offer.layers.size(), kOfferedLayersMax));
   const std::string name = reference.name();
   const Image* named = store_.find(name);

@@ -22,7 +22,8 @@ inline constexpr std::string_view kSignaturesRequest = "signatures";  // likewis
 enum class PullRole : uint8_t { kNone, kCandidate, kLeader };
 
 struct ImageOffer {
-  // Those of the image's repository that the node can send, by their names in its store.
+  // Those of the image's repository that the node can send, by their names in its store. The
+  // newest come first.
   std::vector<std::string> layers;
   bool is_loaded = false;      // it has loaded an archive under this name
   std::string pulled_id = {};  // of the image that it has pulled under this name, if any

@@ -75,12 +75,17 @@ class PeerClient::ImpatientWorker final : public port::JobContext {
 PeerClient::PeerClient(port::JobContext& worker, http::TlsClientOptions tls, std::string reference)
     : tls_(std::move(tls)),
       reference_(std::move(reference)),
-      worker_(std::make_unique<ImpatientWorker>(worker)),
-      client_(*worker_, {}, *this, {}) {
+      worker_(std::make_unique<ImpatientWorker>(worker)) {
+  disconnect();
   tls_.ignore_dates = true;  // as all of a node's connections: its clock may be wrong
 }
 
 PeerClient::~PeerClient() = default;
+
+void PeerClient::disconnect() {
+  http::TlsPolicy& tls = *this;
+  client_.emplace(*worker_, http::ProxySettings(), tls, Wall());
+}
 
 Result<> PeerClient::get(const ImagePeer& peer,
                          std::string_view request,
@@ -92,9 +97,9 @@ Result<> PeerClient::get(const ImagePeer& peer,
   message.url.target =
       join({kPeerImagesPath, request, "?image=", http::percent_encode(reference_), parameter});
   for (size_t retries = 0;; ++retries) {
-    const int status = TRY(client_.send(message)).status;
+    const int status = TRY(client_->send(message)).status;
     if (status == 200) return {};
-    TRY(client_.read_whole(4096));
+    TRY(client_->read_whole(4096));
     if (status == 404) return fail(Code::kNotFound, "it does not have the image");
     // 409: no such Pod. Nodes that do not share images answer 401 or 403.
     const size_t limit = status == 429   ? kPeerBusyRetriesMax

@@ -49,7 +49,8 @@ class PeerClient final : public ByteSource, http::TlsPolicy {
   // `request` is one of offer.h; `parameter` is empty or "&name=value". kNotFound: the peer has
   // nothing of the image's repository. It waits for a peer that is busy.
   Result<> get(const ImagePeer& peer, std::string_view request, std::string_view parameter);
-  Result<size_t> read(char* out, size_t bytes) override { return client_.read(out, bytes); }
+  Result<size_t> read(char* out, size_t bytes) override { return client_->read(out, bytes); }
+  void disconnect();
 
  private:
   class ImpatientWorker;
@@ -58,7 +59,7 @@ class PeerClient final : public ByteSource, http::TlsPolicy {
   http::TlsClientOptions tls_;
   std::string reference_;
   std::unique_ptr<ImpatientWorker> worker_;
-  http::BlockingClient client_;
+  std::optional<http::BlockingClient> client_;
 };
 
 }  // namespace coracle::node

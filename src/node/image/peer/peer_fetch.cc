@@ -197,13 +197,26 @@ Result<std::string> PeerFetch::request_layer(const KnownPeer& known,
   const LayerIdentity& layer = image.layers[index];
   TRY(space_.require(1));
   TRY(record_pull(disk_, paths_, image));
-  TRY(client_.get(known.peer, kLayerRequest, join({"&name=", known.offered_name(layer)})));
+  TRY(open_layer(known, known.offered_name(layer)));
   ProgressSource content(client_, worker_, image.blob_bytes(index), image.blob_bytes(index + 1));
   LayerImport import({disk_, worker_, paths_, space_}, layer);
   TRY(import.unpack({content, {}, unpacked_bytes_max(image.blobs[index])}, lower));
   LOG(kInfo, "node: got a layer from another node", kv("image", reference_),
       kv("layer", layer.diff_id), kv("node", known.peer.name));
   return import.commit();
+}
+
+bool PeerFetch::offers_other_than(const std::vector<std::string>& layers) const {
+  for (const KnownPeer& known : peers_) {
+    for (const std::string& name : known.offer.layers) {
+      if (!known.has_failed && !has_string(layers, name)) return true;
+    }
+  }
+  return false;
+}
+
+Result<> PeerFetch::open_layer(const KnownPeer& known, std::string_view name) {
+  return client_.get(known.peer, kLayerRequest, "&name=" + http::percent_encode(name));
 }
 
 void PeerFetch::drop(KnownPeer& known, const Error& error) {

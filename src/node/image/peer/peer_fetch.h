@@ -36,6 +36,13 @@ class PeerFetch {
                                        const ResolvedImage& image,
                                        const std::vector<std::string>& lower);
 
+  // For a partial pull, which reads other layers than the one that it lacks:
+  bool offers_other_than(const std::vector<std::string>& layers) const;
+  std::vector<KnownPeer>& peers() { return peers_; }
+  Result<> open_layer(const KnownPeer& known, std::string_view name);
+  ByteSource& opened_layer() { return client_; }
+  void close_layer() { client_.disconnect(); }
+
  private:
   void ask_all(const std::string& id);
   void ask(KnownPeer& known, const std::string& id);

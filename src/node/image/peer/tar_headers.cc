@@ -116,6 +116,7 @@ RebuiltLayer::RebuiltLayer(std::unique_ptr<port::Tree> layer,
       records_(compressed_) {}
 
 Result<size_t> RebuiltLayer::read(char* out, size_t bytes) {
+  last_path_ = {};
   while (unread_.empty() && extent_.size == 0) {
     if (!TRY(next_record())) return size_t{0};
   }
@@ -126,6 +127,7 @@ Result<size_t> RebuiltLayer::read(char* out, size_t bytes) {
   }
   const auto wanted = static_cast<size_t>(std::min<uint64_t>(bytes, extent_.size));
   if (TRY(file_->read_at(extent_.offset, out, wanted)) != wanted) return damaged_headers();
+  last_path_ = path_;
   extent_.offset += wanted;
   extent_.size -= wanted;
   return wanted;
@@ -144,10 +146,10 @@ Result<bool> RebuiltLayer::next_record() {
   TRY(read_all(records_, literal_.data(), literal_.size()));
   unread_ = std::string_view(literal_).substr(0, literal_bytes);
   if (extent_.size == 0) return true;
-  const std::string path = literal_.substr(literal_bytes);
+  path_ = literal_.substr(literal_bytes);
   // Opening a FIFO that has replaced the file would block.
-  if (TRY(layer_->stat(path)).type != port::FileType::kFile) return damaged_headers();
-  file_ = TRY(layer_->open(path, port::OpenMode::kRead, 0));
+  if (TRY(layer_->stat(path_)).type != port::FileType::kFile) return damaged_headers();
+  file_ = TRY(layer_->open(path_, port::OpenMode::kRead, 0));
   return true;
 }
 

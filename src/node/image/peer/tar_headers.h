@@ -53,6 +53,8 @@ class RebuiltLayer final : public ByteSource {
                std::unique_ptr<port::File> headers,
                uint64_t headers_bytes);
   Result<size_t> read(char* out, size_t bytes) override;
+  // The layer's file from which the last read came. Empty if it came from the headers.
+  std::string_view last_path() const { return last_path_; }
 
  private:
   Result<bool> next_record();
@@ -63,6 +65,8 @@ class RebuiltLayer final : public ByteSource {
   DecompressedSource records_;
   std::string literal_;
   std::string_view unread_;  // of literal_
+  std::string path_;
+  std::string_view last_path_;
   std::unique_ptr<port::File> file_;
   TarExtent extent_;  // what is left of it
 };

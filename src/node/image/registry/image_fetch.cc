@@ -4,7 +4,10 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/log.h"
 #include "node/image/image.h"
+#include "node/image/partial/partial_pull.h"
+#include "node/image/peer/peer_fetch.h"
 #include "node/image/registry/blob_download.h"
 #include "node/image/signature/signature_search.h"
 #include "node/image/string_list.h"
@@ -16,6 +19,7 @@ namespace {
 constexpr uint64_t kBombRatio = 200;
 constexpr uint64_t kBombBytesMin = uint64_t{1} << 30;
 constexpr uint64_t kBlobBytesMax = uint64_t{1} << 40;
+constexpr uint64_t kPartialBlobBytesMin = 64 * 1024;
 
 Result<std::string> fetch_verified(RegistrySession& session,
                                    std::string_view directory,
@@ -63,12 +67,23 @@ class Failures {
 
 }  // namespace
 
+bool ResolvedImage::may_pull_in_part(size_t layer) const {
+  return !blobs[layer].tables.toc_digest.empty() && *blobs[layer].size >= kPartialBlobBytesMin;
+}
+
+std::string ResolvedImage::partial_file(size_t layer, std::string_view suffix) const {
+  return join({hex(pki::sha256(join({repository, "@", blobs[layer].digest}))), suffix});
+}
+
 std::vector<std::string> ResolvedImage::files() const {
   std::vector<std::string> all;
   for (size_t i = 0; i < layers.size(); ++i) {
     all.push_back(layers[i].name);
     all.push_back(layers[i].chained_name);
     all.emplace_back(digest_hex(blobs[i].digest));
+    if (!may_pull_in_part(i)) continue;
+    for (const std::string_view suffix : {kTocSuffix, kTarSplitSuffix, kChunksSuffix})
+      all.push_back(partial_file(i, suffix));
   }
   return all;
 }
@@ -221,6 +236,7 @@ Result<> ImageFetch::read_image(RegistrySession& session,
     if (blob.size.value_or(UINT64_MAX) > kBlobBytesMax)
       return fail(Code::kBadRequest, join({"layer ", blob.digest, " has an invalid size"}));
   }
+  image.repository = request_.reference.repository();
   image.blobs = std::move(manifest.layers);
   image.layers = layer_identities(root.diff_ids);
   return {};
@@ -259,11 +275,46 @@ Result<> record_pull(port::Disk& disk, const StorePaths& paths, const ResolvedIm
   return disk.replace_file(path, record, 0600);
 }
 
+// A download of the whole layer that has begun is resumed.
+bool ImageFetch::should_pull_in_part(const ResolvedImage& image,
+                                     const std::vector<std::string>& lower,
+                                     const ChunkSources& sources) const {
+  if (!image.may_pull_in_part(lower.size())) return false;
+  const auto begun = disk_.stat(settings_.paths.download(image.blobs[lower.size()].digest));
+  if (begun && begun->size > 0) return false;
+  return !sources.names.empty() ||
+         (sources.site != nullptr && sources.site->offers_other_than(lower)) ||
+         disk_.stat(settings_.paths.download(image.partial_file(lower.size(), kChunksSuffix)));
+}
+
 Result<std::string> ImageFetch::fetch_layer(const ResolvedImage& image,
-                                            const std::vector<std::string>& lower) {
-  const Descriptor& blob = image.blobs[lower.size()];
+                                            const std::vector<std::string>& lower,
+                                            const ChunkSources& sources,
+                                            PartialOutcome& partial) {
   TRY(space_.require(1));
   TRY(record_pull(disk_, settings_.paths, image));
+  if (should_pull_in_part(image, lower, sources)) {
+    SpaceGuard space = space_;  // The whole layer may fit where this attempt does not.
+    const ImportContext context{disk_, worker_, settings_.paths, space};
+    LayerImport import(context, image.layers[lower.size()]);
+    const Result<uint64_t> saved =
+        PartialPull(context, blob_sessions(), image, lower, sources).unpack(import);
+    if (saved) {
+      partial.saved_bytes = *saved;
+      return import.commit();
+    }
+    if (is_registry_unreachable(saved.error())) return saved.error();
+    partial.has_fallen_back = true;
+    LOG(kInfo, "node: cannot pull a layer in part; downloading all of it",
+        kv("image", request_.reference.name()), kv("layer", image.blobs[lower.size()].digest),
+        kv("error", saved.error().message));
+  }
+  return fetch_whole_layer(image, lower);
+}
+
+Result<std::string> ImageFetch::fetch_whole_layer(const ResolvedImage& image,
+                                                  const std::vector<std::string>& lower) {
+  const Descriptor& blob = image.blobs[lower.size()];
   const ImportContext context{disk_, worker_, settings_.paths, space_};
   BlobDownload download(context, blob_sessions(), blob, image.blob_bytes(lower.size()));
   LayerImport import(context, image.layers[lower.size()]);

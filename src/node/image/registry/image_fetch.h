@@ -14,6 +14,18 @@
 
 namespace coracle::node {
 
+struct ChunkSources;
+
+inline constexpr std::string_view kTocSuffix = ".toc";
+inline constexpr std::string_view kTarSplitSuffix = ".split";
+inline constexpr std::string_view kChunksSuffix = ".chunks";
+
+// What became of the attempt to pull a layer in part.
+struct PartialOutcome {
+  uint64_t saved_bytes = 0;
+  bool has_fallen_back = false;
+};
+
 struct PullRequest {
   api::ImageReference reference;
   std::vector<PullSecret> secrets = {};  // all that the Pod has; the matching ones are tried
@@ -42,7 +54,11 @@ struct ResolvedImage {
   std::vector<LayerIdentity> layers;
   std::vector<std::string> warnings;
   std::string signatures = {};  // ImageSignatures::text(), if the request has keys
+  std::string repository = {};
 
+  bool may_pull_in_part(size_t layer) const;
+  // The name of a file in downloads/. Pulls from other repositories never get the same one.
+  std::string partial_file(size_t layer, std::string_view suffix) const;
   // The layers and downloads that the pull may create in the store.
   std::vector<std::string> files() const;
   uint64_t blob_bytes(size_t count) const;  // of the lowest `count` layers
@@ -63,7 +79,9 @@ class ImageFetch {
   Result<ResolvedImage> resolve(const std::vector<std::string>& known_digests, Wall now);
   // Fetches the layer above `lower`, and returns its name.
   Result<std::string> fetch_layer(const ResolvedImage& image,
-                                  const std::vector<std::string>& lower);
+                                  const std::vector<std::string>& lower,
+                                  const ChunkSources& sources,
+                                  PartialOutcome& partial);
   bool has_run_out_of_space() const { return space_.has_refused(); }
 
  private:
@@ -81,6 +99,11 @@ class ImageFetch {
                            ResolvedImage& image,
                            ImageSignatures& signatures) const;
   std::vector<RegistrySession*> blob_sessions() const;
+  bool should_pull_in_part(const ResolvedImage& image,
+                           const std::vector<std::string>& lower,
+                           const ChunkSources& sources) const;
+  Result<std::string> fetch_whole_layer(const ResolvedImage& image,
+                                        const std::vector<std::string>& lower);
 
   port::Disk& disk_;
   port::JobContext& worker_;

@@ -6,6 +6,8 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "base/log_problems.h"
+#include "base/metrics.h"
+#include "node/image/partial/reusable_layers.h"
 #include "node/image/peer/peer_fetch.h"
 #include "node/image/string_list.h"
 #include "port/jobs.h"
@@ -27,6 +29,13 @@ constexpr size_t kHeldConfigBytesMax = size_t{1} << 20;  // of pulls that wait f
 constexpr Duration kTick = milliseconds(250);
 constexpr Duration kRefusalLifetime = minutes(60);
 constexpr uint64_t kNoticeableBytes = 1024 * 1024;
+
+constinit metrics::Family partial_saved_bytes(
+    {metrics::Endpoint::kNode, metrics::Type::kCounter, "coracle_image_pull_saved_bytes_total",
+     "Bytes of zstd:chunked layers that were not downloaded."});
+constinit metrics::Family partial_fallbacks({metrics::Endpoint::kNode, metrics::Type::kCounter,
+                                             "coracle_image_pull_fallbacks_total",
+                                             "Partial pulls that fell back to the whole layer."});
 
 std::string sharing_key(const PullRequest& request) {
   std::string key = request.reference.name() + (request.needs_registry ? " always" : "");
@@ -119,13 +128,32 @@ class Puller::ResolveJob final : public port::Job {
 
 class Puller::LayerJob final : public port::Job {
  public:
-  LayerJob(Puller& puller, Pull& pull) : puller_(puller), pull_(pull.shared_from_this()) {}
-  void run() override { result_ = pull_->fetch->fetch_layer(pull_->image, pull_->layers); }
-  void done() override { puller_.fetched(*pull_, std::move(result_)); }
+  LayerJob(Puller& puller, Pull& pull) : puller_(puller), pull_(pull.shared_from_this()) {
+    if (!pull.image.may_pull_in_part(pull.layers.size())) return;
+    sources_ =
+        reusable_layers(puller.images_, pull.request.reference, pull.image.layers, pull.layers);
+    sources_.site = pull.peers.get();
+    if (!sources_.names.empty()) puller.images_.begin_pull(sources_id(), sources_.names);
+  }
+  void run() override {
+    result_ = pull_->fetch->fetch_layer(pull_->image, pull_->layers, sources_, partial_);
+  }
+  void done() override {
+    if (!sources_.names.empty())
+      puller_.images_.end_pull(sources_id(), Images::Leftovers::kDiscard);
+    if (result_ && partial_.saved_bytes > 0) partial_saved_bytes.add({}, partial_.saved_bytes);
+    if (partial_.has_fallen_back) partial_fallbacks.add();
+    puller_.fetched(*pull_, std::move(result_));
+  }
 
  private:
+  // The store keeps the sources under this ID while the job runs, even if their images are removed.
+  std::string sources_id() const { return pull_->image.id + "-sources"; }
+
   Puller& puller_;
   const std::shared_ptr<Pull> pull_;
+  ChunkSources sources_;
+  PartialOutcome partial_;
   Result<std::string> result_{fail(Code::kInternal, "the operation was not started")};
 };
 

@@ -227,6 +227,8 @@ Result<http::ResponseHead> RegistrySession::send(const http::ClientRequest& requ
   http::ClientRequest sent = request;
   sent.headers.push_back({"User-Agent", context_.access.user_agent});
   Result<http::ResponseHead> head = client().send(sent);
+  last_location_ = request.url.origin() + request.url.target;
+  last_status_ = head ? head->status : 0;
   has_response_ = has_response_ || head;
   // Whatever prevents a connection, such as a missing ca_file, says nothing about the image.
   if (!head && head.error().code != Code::kTimeout) head.error().code = Code::kUnavailable;

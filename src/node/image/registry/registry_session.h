@@ -49,7 +49,7 @@ class RegistrySession final : http::TlsPolicy {
   Result<http::ResponseHead> request(std::string_view method,
                                      std::string_view path,
                                      const std::vector<http::Header>& headers);
-  // A GET of one of a foreign layer's URLs.
+  // A GET of one of a foreign layer's URLs, or of last_location().
   Result<http::ResponseHead> request_foreign(std::string_view url,
                                              const std::vector<http::Header>& headers);
   Result<std::string> read_document(const http::ResponseHead& head, size_t bytes_max);
@@ -57,6 +57,9 @@ class RegistrySession final : http::TlsPolicy {
   void disconnect() { client_.reset(); }
   const RegistryEndpoint& endpoint() const { return endpoint_; }
   bool has_sent_credential() const { return sent_credential_; }
+  // Of the last request that was sent, after redirects. The status is 0 if it got no response.
+  const std::string& last_location() const { return last_location_; }
+  int last_status() const { return last_status_; }
 
  private:
   struct Authorization {
@@ -84,6 +87,8 @@ class RegistrySession final : http::TlsPolicy {
   Credential credential_;
   std::unique_ptr<http::BlockingClient> client_;
   std::map<std::string, Authorization> authorizations_;  // by origin
+  std::string last_location_;
+  int last_status_ = 0;
   bool sent_credential_ = false;
   bool has_response_ = false;
 };

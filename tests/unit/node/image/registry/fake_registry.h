@@ -99,8 +99,11 @@ class FakeRegistry final : public port_sim::SocketPeer {
       body = compressed;
     } else if (const size_t at = request.find("Range: bytes="); at != request.npos) {
       const std::string_view from = split(request.substr(at + 13), '-')[0];
-      head = join({"HTTP/1.1 206 Part\r\nContent-Range: bytes ", from, "-",
-                   std::to_string(body.size() - 1), "/", std::to_string(body.size())});
+      const std::string_view to = split(request.substr(at + 14 + from.size()), '\r')[0];
+      const auto last = static_cast<size_t>(parse_unsigned(to).value_or(body.size() - 1));
+      head = join({"HTTP/1.1 206 Part\r\nContent-Range: bytes ", from, "-", std::to_string(last),
+                   "/", std::to_string(body.size())});
+      body = body.substr(0, last + 1);
       body.remove_prefix(static_cast<size_t>(*parse_unsigned(from)));
     }
     return join({head, "\r\nContent-Length: ", std::to_string(body.size()), "\r\n\r\n",
