@@ -2,10 +2,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Unpacks the Debian packages that the image tests and benchmarks need below build/image-tools. Nothing is installed.
 #
-#   image_tools.sh        bin/: docker-registry, skopeo, umoci, buildah, tinyproxy, zstd
+#   image_tools.sh        bin/: docker-registry, skopeo, umoci, buildah, tinyproxy, zstd, and Debian 13's skopeo as skopeo-chunked
 #                         rootfs/: nginx and mosquitto with all that they depend on
 #   image_tools.sh peers  bin/: also containerd, ctr and runc
 #   image_tools.sh peers cni  also host/usr/lib/cni, for second interfaces and containerd's CRI service
+#   image_tools.sh podman  podman/: a root directory with Debian 13's podman
 #   image_tools.sh wireguard  bin/: also wg, tcpdump and iperf3; wireguard/: wireguard-go, apart so that a test can leave it out
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -50,6 +51,23 @@ obtain_tools() {
   unpack "$top/rootfs/mosquitto" /dev/null mosquitto mosquitto-clients
 }
 
+# Debian 12's skopeo writes zstd:chunked layers without a tar-split.
+obtain_chunked() {
+  local libraries
+  tools/debian_unpack.sh trixie "$(dpkg --print-architecture)" "$top/chunked" skopeo
+  libraries=$(echo "$top"/chunked/usr/lib/*-linux-gnu*)
+  printf '#!/bin/sh\nexec %q --library-path %q %q "$@"\n' "$libraries"/ld-linux* "$libraries" "$top/chunked/usr/bin/skopeo" \
+    > "$top/bin/skopeo-chunked"
+  chmod +x "$top/bin/skopeo-chunked"
+}
+
+obtain_podman() {
+  tools/debian_unpack.sh trixie "$(dpkg --print-architecture)" "$top/podman" podman
+  ln -sfn usr/lib64 "$top/podman/lib64"
+  mkdir -p "$top"/podman/{dev,proc,sys,run,tmp,var/tmp,var/lib/containers}
+  echo root:x:0:0::/tmp:/bin/false > "$top/podman/etc/passwd"
+}
+
 obtain_peers() {
   unpack "$top/host" /var/lib/dpkg/status containerd runc
   wrap containerd containerd-shim-runc-v2 ctr runc
@@ -64,7 +82,7 @@ obtain_wireguard() {
   ln -sf ../host/usr/bin/wireguard-go "$top/wireguard"
 }
 
-for part in tools "$@"; do
+for part in tools chunked "$@"; do
   [ ! -e "$top/$part.complete" ] || continue
   echo "image tools: obtaining $part"
   trap 'tail -n 20 "$top/log" >&8' EXIT

@@ -206,6 +206,54 @@ class NoRange(Plain):
         self.send_part(status, headers, body, len(body) // 2 if self.is_first() else len(body))
 
 
+class SingleRange(Plain):
+    """Answers a request for several ranges with the whole blob, as S3 does. 200 kB are under way when the client notices."""
+
+    def serve(self):
+        if "," not in self.request.headers.get("Range", ""):
+            return super().serve()
+        return self.send_part(*self.fetch(()), 200_000)
+
+
+class JoinRanges(Plain):
+    """Answers it with one range that covers them all."""
+
+    def serve(self):
+        asked = self.request.headers.get("Range", "")
+        if "," not in asked:
+            return super().serve()
+        self.request.headers.replace_header("Range", asked.split("-")[0] + "-" + asked.split("-")[-1])
+        return self.send_part(*self.fetch(), 200_000)
+
+
+class FirstRange(Plain):
+    def serve(self):
+        if "Range" in self.request.headers:
+            self.request.headers.replace_header("Range", self.request.headers["Range"].split(",")[0])
+        super().serve()
+
+
+class RefuseMany(Plain):
+    def serve(self):
+        return self.request.refuse(416, "one range only") if "," in self.request.headers.get("Range", "") else super().serve()
+
+
+class Flaky(Plain):
+    def send_layer(self, status, headers, body):
+        self.send_part(status, headers, body, 30_000)
+
+
+class HeldChunks(Plain):
+    """Creates the file WORK/held before it sends a large range, and waits until that is removed."""
+
+    def send_layer(self, status, headers, body):
+        if len(body) > 50_000 and self.is_first():
+            open(f"{WORK}/held", "w").close()
+        while os.path.exists(f"{WORK}/held"):
+            time.sleep(0.05)
+        super().send_layer(status, headers, body)
+
+
 class Slow(Plain):
     """Sends half of a layer, and then trickles until the file WORK/release exists."""
 

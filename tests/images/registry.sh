@@ -52,3 +52,20 @@ add_layer() {
   umoci repack --image "$1" "$WORK/bundle"
   rm -rf "$WORK/bundle"
 }
+
+# publish_version LAYOUT:TAG REFERENCE ARGUMENTS...: pushes that image with a layer of versions.py as zstd:chunked.
+# This skopeo lacks the flag to force that format, which matters only for layers that the registry already has.
+publish_version() {
+  python3 "$TOP/tests/images/versions.py" "${@:3}" > "$WORK/version.tar"
+  umoci raw add-layer --image "$1" --tag version "$WORK/version.tar"
+  skopeo-chunked --insecure-policy --tmpdir "$WORK" copy -q --dest-tls-verify=false \
+    --all --format oci --dest-compress-format zstd:chunked "oci:${1%:*}:version" "docker://$2"
+}
+
+# count_uplink PORT: from now on, uplink_bytes prints the size of all IP packets from and to this port.
+count_uplink() {
+  nft "add table inet uplink; add counter inet uplink both
+    add chain inet uplink out { type filter hook output priority 0; }; add rule inet uplink out tcp sport $1 counter name both
+    add chain inet uplink in { type filter hook input priority 0; }; add rule inet uplink in tcp dport $1 counter name both"
+}
+uplink_bytes() { nft list table inet uplink | sed -n 's/.* bytes \([0-9]*\).*/\1/p'; }

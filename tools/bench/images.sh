@@ -3,12 +3,13 @@
 # Pulls beside Debian's containerd, from one docker-registry over TLS, each onto a fresh ext4 file system. Coracle's time is
 # from the creation of a Pod until it is Running, with the image synced. containerd's is that of `ctr images pull` and `ctr run`,
 # without a Pod sandbox or a sync. Usage: bench/images.sh BUILD; from bench/run.sh with RESULTS set.
+# Updates of zstd:chunked layers are measured beside Debian 13's podman. ONLY_UPDATES=1 leaves out the rest.
 set -euo pipefail
 . "$(dirname "$0")/../../tests/lib/runner.sh"
 use_build "$1"
 if [ -z "${CORACLE_INSIDE:-}" ]; then
   ninja -C "$BUILD_DIR" coracle_bench > /dev/null
-  "$TOP/tools/image_tools.sh" peers
+  "$TOP/tools/image_tools.sh" peers podman
   enter_world "$0" "$@"
 fi
 enter_world bench-images
@@ -16,6 +17,7 @@ enter_world bench-images
 . "$TOP/tests/images/registry.sh"
 RESULTS=${RESULTS:-/dev/stdout}
 REGISTRY=172.30.0.1:5000
+PODMAN=$TOP/build/image-tools/podman
 
 ratio() { awk -v a="$1" -v b="$2" 'BEGIN {printf "%.3f", a / b}'; }
 field() { python3 -c 'import json, sys; print(json.load(sys.stdin)[sys.argv[1]])' "$1"; }
@@ -129,11 +131,74 @@ api_during_pulls() {
   rm -r "$WORK/data"
 }
 
+# podman runs itself again, so it needs its own libraries at their usual paths.
+prepare_podman() {
+  local name
+  mount --bind "$PODMAN" "$PODMAN"
+  for name in dev proc sys; do mount --rbind "/$name" "$PODMAN/$name"; done
+  for name in run tmp dev/shm; do mount -t tmpfs tmpfs "$PODMAN/$name"; done
+  echo '[storage]
+driver = "overlay"
+graphroot = "/var/lib/containers/storage"
+runroot = "/var/lib/containers/run"
+options.pull_options = {enable_partial_images = "true"}' > "$PODMAN/etc/containers/storage.conf"
+}
+podman_pull() {
+  HOME=/tmp chroot "$PODMAN" podman --log-level error --cgroup-manager cgroupfs --events-backend none pull -q --tls-verify=false "$1"
+}
+
+# measure_update ROW COMMAND...: the bytes are those of IP packets in both directions.
+measure_update() {
+  local before begin
+  before=$(uplink_bytes)
+  begin=$(now_ms)
+  "${@:2}" > /dev/null
+  note "$1.time" $(($(now_ms) - begin)) ms
+  note "$1.uplink" "$(ratio $(($(uplink_bytes) - before)) 1000000)" MB
+}
+
+# update NAME FILES FILE_BYTES LARGE_BYTES: 1 MB of a layer changes.
+update() {
+  local version resident name=$REGISTRY/update-$1
+  umoci init --layout "$WORK/versions"
+  umoci new --image "$WORK/versions:empty"
+  for version in 1 2; do publish_version "$WORK/versions:empty" "$name:$version" $version "${@:2}" 1000000; done
+  rm -r "$WORK/versions" "$WORK/version.tar"
+  fresh_disk
+  start_server
+  measure_update "image.whole.$1" image pull "$name:1"
+  resident=$(rss "$SERVER_PID")
+  echo 5 > "/proc/$SERVER_PID/clear_refs"
+  measure_update "image.update.$1" image pull "$name:2"
+  note "image.update.$1.rss" "$(mebibytes $(($(awk '/^VmHWM/ {print $2}' "/proc/$SERVER_PID/status") - resident)))" MiB
+  stop_server
+  drop_disk
+  fresh_disk
+  mount --bind "$WORK/data" "$PODMAN/var/lib/containers"
+  if podman_pull "$name:1" > /dev/null; then measure_update "podman.update.$1" podman_pull "$name:2"; fi
+  umount -l "$PODMAN/var/lib/containers"
+  drop_disk
+}
+
+updates() {
+  local mtu
+  mtu=$(ip -o link show lo | sed 's/.* mtu \([0-9]*\).*/\1/')
+  prepare_podman
+  ip link set lo mtu 1500 gso_max_segs 1  # Each packet's headers count, as on a real link.
+  count_uplink "${REGISTRY#*:}"
+  update large 0 0 199000000
+  update files 15000 13333 0
+  nft delete table inet uplink
+  ip link set lo mtu "$mtu" gso_max_segs 65535
+}
+
 private_etc
 make_ca public
 cat "$PKI/public.crt" >> /etc/ssl/certs/ca-certificates.crt
 make_certificate server public "IP:${REGISTRY%:*}"
 start_registry registry "$REGISTRY" "tls: {certificate: $PKI/server.crt, key: $PKI/server.key}"
+updates
+[ -z "${ONLY_UPDATES:-}" ] || exit 0
 build_images
 for name in large files; do
   pull_with_containerd $name

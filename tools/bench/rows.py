@@ -44,6 +44,7 @@ REQUESTS: list[tuple[str, str, dict[int, float]]] = [
     ("write.create", "Pod creates/s", {1: 10, 64: 10}), ("write.configmap", "creates/s of 1 KiB ConfigMaps", {}),
     ("write.apply", "server-side applies/s of 2.6 KB", {}), ("write.update", "updates/s of 2.6 KB", {}),
     ("write.merge", "merge patches/s of 2.6 KB", {}), ("read.get", "gets/s of a 6.7 KB Pod", {64: 5})]
+UPDATED_LAYERS = (("large", "one file of 200 MB"), ("files", "15,000 files of 200 MB in all"))
 KUBELET = "kubelet and containerd"
 
 COMPARISONS = [
@@ -74,6 +75,8 @@ COMPARISONS = [
       for n in (0, 30, 110)),
     Comparison("node.whole.memory", "MiB of an idle control plane and node", "upstream.node.whole.memory", "all of upstream", False),
     Comparison("node.whole.cpu", "% of a core for them", "upstream.node.whole.cpu", "all of upstream", False),
+    *(Comparison(f"image.update.{layer}.{name}", f"{unit} to update 1 MB in {what}", f"podman.update.{layer}.{name}", "podman", False, None)
+      for layer, what in UPDATED_LAYERS for name, unit in (("uplink", "MB"), ("time", "ms"))),
     *(Comparison(f"image.{name}.time", f"ms to pull and run an image of {what}", f"containerd.{name}.time", "containerd", False, 1.25)
       for name, what in (("large", "200 MB"), ("files", "10,000 files"))),
     *(Comparison(f"services.{size}.{name}", f"{what}, {count} Services", f"kube-proxy.services.{size}.{name}", "kube-proxy", False, target)
@@ -134,6 +137,8 @@ FIGURES = [
       for name, text, limit in (("written.ratio", "device bytes over containerd's", 1), ("rss", "MiB of growth", 4),
                                 ("read.ratio", "p99 of a get over that at rest", 2), ("write.ratio", "the same for a create", 2))),
     Figure("image.zstd.rss", "pull of 200 MB in zstd, whose window is 8 MiB: MiB of growth", 12),
+    *(Figure(f"image.update.{layer}.{name}", f"update of 1 MB in {what}: {text}", limit)
+      for layer, what in UPDATED_LAYERS for name, text, limit in (("uplink", "MB on the uplink", 3), ("rss", "MiB of growth", 12))),
     Figure("policies.change", "ms until a change of one of 1,000 policies is in force"),
     Figure("policies.throughput.ratio", "TCP throughput with them over that without (target: at least 0.95)"),
     *(Figure(f"sched.{name}.n{nodes}", f"Pods/s of the scheduler alone, {what}, {nodes} nodes")

@@ -11,9 +11,7 @@ clean_up() {
 }
 trap 'clean_up $?' EXIT
 start_agent 6 --join "$(address 1)" --token "$(new_token agent)"
-nft 'add table inet uplink; add chain inet uplink out { type filter hook output priority 0; }
-  add rule inet uplink out tcp sport 443 counter'
-uplink_bytes() { nft list table inet uplink | sed -n 's/.* bytes \([0-9]*\).*/\1/p'; }
+count_uplink 443
 
 # build TAG KILOBYTES: box with two more layers of that size, each with a long name, a hard link and a sparse file
 build() {
