@@ -15,7 +15,7 @@ class TurnBudget {
   bool is_spent() const { return clock_.wall() > end_; }
 
  private:
-  static constexpr Duration kLength = milliseconds(20);
+  static constexpr Duration kLength = milliseconds(2);
 
   const port::Clock& clock_;
   Wall end_;

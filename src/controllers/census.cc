@@ -25,6 +25,16 @@ std::string group_of(const api::Object& pod) {
   return join({pod.ns(), "/", api::skim_value(pod.text(), {"metadata", "labels"})});
 }
 
+std::string placement_of(const api::Object& node) {
+  constexpr size_t kBytesMax = 2048;
+  const std::string_view labels = api::skim_value(node.text(), {"metadata", "labels"});
+  const std::string_view taints = api::skim_value(node.text(), {"spec", "taints"});
+  if (labels.size() + taints.size() > kBytesMax) return {};
+  return join({R"({"metadata":{"name":")", node.name(), R"(","labels":)",
+               labels.empty() ? "{}" : labels, R"(},"spec":{"taints":)",
+               taints.empty() ? "[]" : taints, "}}"});
+}
+
 size_t mark_of(std::string_view ns, json::Node label) {
   return std::hash<std::string>{}(join({ns, "/", label.key(), "=", label.string()}));
 }
@@ -135,6 +145,7 @@ void Census::see_node(const api::Change& change) {
   Node& node = nodes_[std::string(change.after->name())];
   api::PodNames pods = std::move(node.pods);
   node = read_after(change);
+  if (node.exists) node.placement = placement_of(*change.after);
   node.pods = std::move(pods);
   if (!node.exists && node.pods.empty()) nodes_.erase(nodes_.find(change.after->name()));
 }

@@ -37,6 +37,7 @@ class Census {
     std::optional<Networks> part;     // of the cluster's pod addresses
     Ip4 address;                      // InternalIP
     std::optional<Ip> address6;       // the one of IPv6
+    std::string placement;  // a Node with only its name, labels and taints; empty if that is large
     api::PodNames pods;
     std::string_view zone_name() const {  // without its region; empty: not known
       return std::string_view(zone).substr(zone.find('/') + 1);

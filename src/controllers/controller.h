@@ -97,9 +97,11 @@ struct Memory {
   };
   std::map<std::string, Failures, std::less<>> failures;
 
-  std::string hints;   // what was last told of a Service's hints by topology
-  std::string doomed;  // uids of the pods that a Node's taints will evict, one after the other
-  Mono next_pass;      // over all Nodes, for the UpdatePlans
+  std::string hints;      // what was last told of a Service's hints by topology
+  std::string doomed;     // uids of the pods that a Node's taints will evict, one after the other
+  std::string last_node;  // of a sweep over Nodes, or that a zone has given up
+  Mono last_node_at;
+  Mono next_pass;  // over all Nodes, for the UpdatePlans
 };
 
 // The one thing that plans write to: it is not worth a write to flash every few seconds.
@@ -163,6 +165,8 @@ struct Controller {
   void (*first_keys)(const api::State& state, Keys& keys) = nullptr;
   // Names the Pods that the plan will read, so that the runner can read many of them in slices.
   void (*read_ahead)(const Now& now, const api::Key& key, ReadAhead& pods) = nullptr;
+  // It makes calls for all nodes at once, so in a large cluster they are spread over time.
+  bool is_rate_limited = false;
 };
 
 // --- Wake functions that several controllers use.

@@ -19,6 +19,9 @@ namespace coracle::controllers {
 namespace {
 
 constexpr size_t kCallsMax = 256;
+constexpr size_t kNodesPerPlan = 16;
+constexpr Duration kSweepPause = milliseconds(100);
+constexpr Duration kSweepInterval = seconds(10);
 constexpr Duration kStartGrace =
     seconds(60);  // --node-startup-grace-period: nodes that never had a Lease
 constexpr std::string_view kLeaseNamespace = "kube-node-lease";
@@ -98,10 +101,12 @@ Duration silence(const Now& now, json::Node node, const api::Object& object) {
 
 // Gives and takes the taints that the node deserves; those that evict only when it is its turn.
 bool fix_taints(const Now& now, const Parsed& node, json::Node next, api::Plan& plan) {
+  const bool evicting = has_evicting_taint(next);
+  const bool is_candidate = !evicting && (deserves(next, {kNotReady, "NoExecute"}) ||
+                                          deserves(next, {kUnreachable, "NoExecute"}));
   EvictionTurn turn;
   if (status_of(next, "Ready") != "True")
-    turn = eviction_turn(now, node, silence(now, next, *node.ref));
-  const bool evicting = has_evicting_taint(next);
+    turn = eviction_turn(now, node, silence(now, next, *node.ref), is_candidate);
   bool changed = false;
   for (const Taint& taint : kOwnTaints) {
     const json::Node have = find_taint(next, taint);
@@ -200,12 +205,17 @@ api::Plan plan_one(const Now& now, const std::string& name) {
 Result<api::Plan> plan_node(const Now& now, const api::Key& key) {
   if (!key.name.empty()) return plan_one(now, key.name);
   api::Plan all;
+  std::string unsaved;
+  std::string& after = now.memories != nullptr ? now.memories->of(key).last_node : unsaved;
+  const bool is_continued = !after.empty();
+  size_t planned = 0;
   for (const auto& [name, node] : now.census.nodes()) {
-    if (!node.exists || node.ready) continue;
-    if (all.calls.size() >= kCallsMax) {
-      all.again_after = milliseconds(1);
-      break;
+    if (!node.exists || node.ready || name <= after) continue;
+    if (all.calls.size() >= kCallsMax || planned++ == kNodesPerPlan) {
+      look_again(all, kSweepPause);
+      return all;
     }
+    after = name;
     api::Plan one = plan_one(now, name);
     for (api::Note& note : one.notes) {
       if (note.call) *note.call += all.calls.size();
@@ -214,6 +224,9 @@ Result<api::Plan> plan_node(const Now& now, const api::Key& key) {
     std::move(one.calls.begin(), one.calls.end(), std::back_inserter(all.calls));
     if (one.again_after) look_again(all, *one.again_after);
   }
+  after.clear();
+  // The Nodes of earlier slices may wait, or have been planned before the last change.
+  if (is_continued) look_again(all, kSweepInterval);
   return all;
 }
 

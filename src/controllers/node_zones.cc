@@ -47,7 +47,7 @@ std::map<std::string, Zone> count_zones(const Now& now) {
 
 }  // namespace
 
-EvictionTurn eviction_turn(const Now& now, const Parsed& node, Duration silent) {
+EvictionTurn eviction_turn(const Now& now, const Parsed& node, Duration silent, bool is_candidate) {
   const std::string_view after = node.node["metadata"]["annotations"][kEvictAfter].string();
   if (after == "never") return {EvictionRule::kClear, {}};
   if (const auto given = parse_unsigned(after); given && *given < 1'000'000'000) {
@@ -67,6 +67,20 @@ EvictionTurn eviction_turn(const Now& now, const Parsed& node, Duration silent) 
     between = kBetweenNodesDisrupted;
   }
   if (zone.last && *zone.last < between) return {EvictionRule::kWait, between - *zone.last};
+
+  // Nodes that fail together are planned before the taint of the first one is stored.
+  if (now.memories == nullptr) return {};
+  Memory& memory = now.memories->of({&api::kNode, found->first, {}});
+  const Duration left = memory.last_node_at + between - now.mono;
+  const auto last = now.census.nodes().find(memory.last_node);
+  const bool is_unstored = last != now.census.nodes().end() && !last->second.ready &&
+                           !last->second.not_ready_evicts && !last->second.unreachable_evicts;
+  if (is_unstored && memory.last_node != node.ref->name() && left.ns > 0)
+    return {EvictionRule::kWait, left};
+  if (is_candidate) {
+    memory.last_node = node.ref->name();
+    memory.last_node_at = now.mono;
+  }
   return {};
 }
 

@@ -27,6 +27,7 @@ struct EvictionTurn {
 inline constexpr std::string_view kEvictAfter = "coracle.io/evict-after";
 
 // `silent` is how long the node has not been ready.
-EvictionTurn eviction_turn(const Now& now, const Parsed& node, Duration silent);
+// A candidate gets an evicting taint if the rule is kNow, and so uses up its zone's turn.
+EvictionTurn eviction_turn(const Now& now, const Parsed& node, Duration silent, bool is_candidate);
 
 }  // namespace coracle::controllers

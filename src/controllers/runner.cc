@@ -24,6 +24,12 @@ constexpr size_t kKeysPerTurn = 64;  // other inputs get their share of the loop
 constexpr size_t kCallsMax = 64;
 // Likewise for the bodies of its plans, and of one round.
 constexpr size_t kBodyBytesMax = size_t{1024} * 1024;
+// Every node may have to learn of each new Pod, so a rate-limited controller makes fewer calls the
+// more nodes there are: down to 20 a second, which is kube-controller-manager's limit.
+constexpr size_t kUnlimitedNodesMax = 128;
+constexpr size_t kNodeCallsPerInterval = 1000;  // calls times nodes
+constexpr Duration kCallInterval = milliseconds(50);
+constexpr Duration kPausePerPod = nanoseconds(300'000);
 constexpr Duration kRetryDelayMax = seconds(60);
 constexpr Backoff kRetryBackoff(milliseconds(10), kRetryDelayMax);
 
@@ -128,6 +134,7 @@ void Runner::stop() {
   queue_.clear();
   queued_.clear();
   loads_.clear();
+  submitting_.clear();
   reading_.reset();
   waiting_to_read_.clear();
   answered_version_ = seen_version_ = 0;
@@ -192,6 +199,8 @@ void Runner::on_turn_end() {
   // What a plan would not know yet, it would do once more.
   if (!informer_.synced() || overdue_ > 0) return;
   const api::TurnBudget budget(clock_);
+  for (const uint64_t number : std::exchange(submitting_, {}))
+    submit_calls(number, budget);
   if (reading_) read_slice();
   for (size_t i = 0; i < kKeysPerTurn; ++i) {
     std::optional<Task> task = take_task();
@@ -273,8 +282,10 @@ bool Runner::needs_many_pods(const Task& task) {
 void Runner::read_slice() {
   // An answer can come before its change, and a Pod that is overlooked would be created twice.
   if (seen_version_ < reading_->own_writes) return;
-  clock_.at_turn_end(*this);
-  if (!reading_->pods) reading_->pods = pods_of(reading_->task);
+  read_pacer_.request();
+  if (read_pacer_.is_pausing()) return;
+  if (!reading_->pods)
+    reading_->pod_count = reading_->pods.emplace(pods_of(reading_->task)).unread();
   if (reading_->pods->unread() > 0 && !reading_->memory.is_exceeded()) {
     const api::ObjectWork work(reading_->task.controller->name, client_.state(),
                                reading_->task.key);
@@ -283,6 +294,11 @@ void Runner::read_slice() {
   Reading done = std::move(*reading_);
   reading_.reset();
   run(done.task, &*done.pods, done.memory);
+  // While many Pods start, plans that only count them would take all the time there is.
+  const auto running = running_tasks_.find(done.task);
+  if (done.woken && (running == running_tasks_.end() ||
+                     running_.find(running->second)->second.plan.calls.size() == 1))
+    read_pacer_.pause(kPausePerPod * static_cast<int64_t>(done.pod_count));
   if (done.woken) enqueue(std::move(done.task));
 }
 
@@ -349,14 +365,33 @@ void Runner::send_round(uint64_t number) {
     bytes += run.plan.calls[end].body.size();
   run.batch = std::min(run.batch * 2, kCallsMax);
   loads_[run.task.controller].calls += end - run.sent;
-  // The verb and name stay behind for the answer; only the body travels.
-  while (run.sent < end) {
+  run.round_end = end;
+  submit_calls(number, api::TurnBudget(clock_));
+}
+
+// The verb and name stay behind for the answer; only the body travels.
+void Runner::submit_calls(uint64_t number, const api::TurnBudget& budget) {
+  Run& run = running_.find(number)->second;
+  const size_t nodes = census_.nodes().size();
+  const bool is_limited = run.task.controller->is_rate_limited && nodes > kUnlimitedNodesMax;
+  size_t end = run.round_end;
+  if (is_limited && call_pacer_.is_pausing()) {
+    submitting_.push_back(number);
+    return call_pacer_.request();
+  }
+  if (is_limited) {
+    end = std::min(end, run.sent + std::max<size_t>(1, kNodeCallsPerInterval / nodes));
+    call_pacer_.pause(kCallInterval);
+  }
+  do {
     api::Call& call = run.plan.calls[run.sent];
     std::string body = std::exchange(call.body, {});
     api::Call out = call;
     out.body = std::move(body);
     client_.submit(std::move(out), *this, number + run.sent++);
-  }
+  } while (run.sent < end && !budget.is_spent());
+  if (run.sent < run.round_end) submitting_.push_back(number);
+  if (!submitting_.empty()) clock_.at_turn_end(*this);
 }
 
 void Runner::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
@@ -378,7 +413,7 @@ void Runner::on_answer(uint64_t token, Result<api::ObjectRef> answer) {
     note_success(run, call);
   else
     note_failure(run, call, answer.error());
-  if (++run.answered < run.sent) return;
+  if (++run.answered < run.round_end) return;
   if (!(run.failed && run.plan.slow_start) && run.sent < run.plan.calls.size()) {
     send_round(found->first);
     return;

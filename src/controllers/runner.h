@@ -14,6 +14,8 @@
 #include "api/client.h"
 #include "api/event_recorder.h"
 #include "api/informer.h"
+#include "api/pacer.h"
+#include "api/turn_budget.h"
 #include "base/time_zone.h"
 #include "controllers/census.h"
 #include "controllers/chronicle.h"
@@ -64,6 +66,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
     Task task;
     api::Plan plan;
     size_t batch = 0;  // calls of the next round
+    size_t round_end = 0;
     size_t sent = 0;
     size_t answered = 0;
     size_t bytes = 0;  // of the bodies of its calls
@@ -77,6 +80,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
     uint64_t own_writes = 0;  // the version that the census must have reached to name the Pods
     PlanMemory memory;
     std::optional<ReadAhead> pods = {};
+    size_t pod_count = 0;
     bool woken = false;
   };
   struct Load {  // of one controller
@@ -110,6 +114,7 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   void report_exceeded(const Task& task);
   void apply(Task task, api::Plan plan);
   void send_round(uint64_t number);
+  void submit_calls(uint64_t number, const api::TurnBudget& budget);
   void note_success(Run& run, size_t call);
   void note_failure(Run& run, size_t call, const Error& error);
   void finish(Run run);
@@ -128,6 +133,9 @@ class Runner final : api::Informed, api::Caller, port::TurnEnd, port::Alarm, Tim
   std::set<Task> queued_;  // also those that are held
   std::map<const Controller*, Load> loads_;
   // One task reads at a time, as its Pods take much memory. The others stay in queued_.
+  std::list<uint64_t> submitting_;  // runs whose round did not fit into one turn
+  api::Pacer call_pacer_{clock_, *this};
+  api::Pacer read_pacer_{clock_, *this};
   std::optional<Reading> reading_;
   std::list<Task> waiting_to_read_;
   uint64_t answered_version_ = 0;  // the newest that a call was answered with

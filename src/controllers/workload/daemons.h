@@ -20,7 +20,7 @@ class Daemons {
 
  private:
   struct Place {  // a node, and the set's pods there, oldest first
-    api::ObjectRef node;
+    std::string_view node;
     bool should_run = false;
     bool may_stay = false;  // pods that are there already
     std::vector<const Parsed*> pods;

@@ -11,6 +11,7 @@
 #include "controllers/rows.h"
 #include "controllers/workload/daemons.h"
 #include "controllers/workload/pod_limit.h"
+#include "json/stored.h"
 
 namespace coracle::controllers {
 
@@ -109,20 +110,24 @@ void Daemons::find_places() {
   std::map<std::string_view, std::vector<const Parsed*>> pods_by_node;
   for (const Parsed& pod : pods_)
     pods_by_node[node_of(pod.node)].push_back(&pod);
-  api::for_each(now_.state, api::kNode, {}, [&](const api::ObjectRef& object) {
+  for (const auto& [name, known] : now_.census.nodes()) {
+    const api::ObjectRef whole =
+        known.placement.empty() ? now_.state.get(api::kNode, {}, name) : api::ObjectRef();
+    if (known.placement.empty() && !whole) continue;
     json::Tree tree;
-    const json::Node node = object->parse(tree);
-    Place place{object, false, false, {}};
+    const json::Node node =
+        whole ? whole->parse(tree) : json::parse_stored(tree, known.placement).value();
+    Place place{name, false, false, {}};
     const std::string_view fixed = model["nodeName"].string();
-    if ((fixed.empty() || fixed == object->name()) && api::node_suits(model, node)) {
+    if ((fixed.empty() || fixed == name) && api::node_suits(model, node)) {
       place.should_run = api::tolerates_node(model, node, "NoSchedule|NoExecute");
       place.may_stay = api::tolerates_node(model, node, "NoExecute");
     }
-    if (const auto there = pods_by_node.find(object->name()); there != pods_by_node.end())
+    if (const auto there = pods_by_node.find(name); there != pods_by_node.end())
       place.pods = std::move(there->second);
     sort(place.pods, is_older);
     places_.push_back(std::move(place));
-  });
+  }
 }
 
 void Daemons::manage() {
@@ -183,13 +188,13 @@ void Daemons::prune(std::vector<const Parsed*> running) {
 void Daemons::replace_ended(const Place& place, const Parsed& pod) {
   if (deleted_ >= kBurst) return;
   const bool failed = pod.node["status"]["phase"].string() == "Failed";
-  if (const Duration rest = rest_after_failure(now_, set_, pod, place.node->name()); rest.ns > 0) {
+  if (const Duration rest = rest_after_failure(now_, set_, pod, place.node); rest.ns > 0) {
     look_again(plan_, rest);
     return;
   }
   plan_.notes.push_back({set_.ref, failed, failed ? "FailedDaemonPod" : "SucceededDaemonPod",
                          join({"Found ", failed ? "failed" : "succeeded", " daemon pod ",
-                               pod.ref->ns(), "/", pod.ref->name(), " on node ", place.node->name(),
+                               pod.ref->ns(), "/", pod.ref->name(), " on node ", place.node,
                                ", will try to ", failed ? "kill" : "delete", " it"}),
                          plan_.calls.size()});
   remove(pod);
@@ -215,7 +220,7 @@ void Daemons::create(const Place& place) {
       required["nodeSelectorTerms"].append_object().array("matchFields").append_object();
   field.set("key", "metadata.name");
   field.set("operator", "In");
-  field.array("values").append(place.node->name());
+  field.array("values").append(place.node);
   plan_.add(create_call(api::kPod, pod),
             {set_.ref, false, "SuccessfulCreate", join({"Created pod: ", name}), {}});
 }
@@ -304,6 +309,6 @@ constexpr Watch kWatches[] = {
 }  // namespace
 
 const Controller kDaemonSetController{"daemonset-controller", kWatches, plan_daemonset, nullptr,
-                                      read_controlled_pods};
+                                      read_controlled_pods,   true};
 
 }  // namespace coracle::controllers

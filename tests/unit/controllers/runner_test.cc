@@ -35,14 +35,14 @@ class RunnerRuns : public ::testing::Test {
     cluster_.now = machine_.clock().wall();
   }
   // Like settle(). Returns the most Pods that were read in one turn, or by the changes before it.
-  size_t settle_counting_reads() {
+  size_t settle_counting_reads(Duration time = milliseconds(100)) {
     size_t most = 0;
     world_.run_until(
         [&] {
           most = std::max(most, std::exchange(cluster_.pods_read, 0));
           return false;
         },
-        milliseconds(100));
+        time);
     return most;
   }
   void remove(const api::Kind& kind, const char* name) {
@@ -492,7 +492,7 @@ TEST_F(RunnerWithLargeNamespace, AQuotaCountsItsPodsInSlices) {
   put("pod d/b labels=app:other");
   ASSERT_TRUE(world_.run_until([&] { return cluster_.pods_read >= 128; }, seconds(1)));
   put("pod d/a labels=app:other");  // Its place in the order has been passed.
-  EXPECT_LE(settle_counting_reads(), kPodsReadMax);
+  EXPECT_LE(settle_counting_reads(seconds(1)), kPodsReadMax);
   EXPECT_EQ(status_of(api::kResourceQuota)["used"]["pods"].string(), "702");
 }
 
@@ -594,6 +594,33 @@ TEST_F(RunnerRuns, RollsOutThroughAllControllers) {
   EXPECT_EQ(count(api::kNamespace), 0u);
   EXPECT_EQ(count(api::kPod), 0u);
   EXPECT_EQ(count(api::kDeployment), 0u);
+}
+
+TEST_F(RunnerRuns, ADaemonSetOfALargeClusterIsSpreadOverTime) {
+  for (int i = 0; i < 200; ++i)
+    put("node n" + std::to_string(i) + " ready=True");
+  runner_.start();
+  settle();
+  put("daemonset d/log");
+  settle(seconds(1));
+  EXPECT_GT(count(api::kPod), 50u);
+  EXPECT_LT(count(api::kPod), 110u);
+  settle(seconds(2));
+  EXPECT_EQ(count(api::kPod), 200u);
+}
+
+TEST_F(RunnerRuns, NodesThatFailTogetherAreGivenUpOneAtATime) {
+  for (int i = 0; i < 100; ++i)
+    put("node n" + std::to_string(i) + (i < 40 ? " ready=False" : " ready=True"));
+  runner_.start();
+  for (const size_t expected : {1u, 2u, 3u}) {
+    settle(seconds(expected == 1 ? 5 : 10));
+    size_t tainted = 0;
+    api::for_each(cluster_, api::kNode, {}, [&](const api::ObjectRef& node) {
+      tainted += node->text().find("NoExecute") == std::string_view::npos ? 0 : 1;
+    });
+    EXPECT_EQ(tainted, expected);
+  }
 }
 
 }  // namespace
