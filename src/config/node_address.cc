@@ -120,26 +120,6 @@ std::string_view addresses_text(const api::Object& node) {
   return api::skim_value(node.text(), {"status", "addresses"});
 }
 
-struct Peer {
-  Ip address;
-  bool is_earlier = false;  // by name, than this node
-};
-
-std::vector<Peer> peers_of(const api::State& state, std::string_view own_name) {
-  std::vector<Peer> peers;
-  api::for_each(state, api::kNode, {}, [&](const api::ObjectRef& node) {
-    json::Tree tree;
-    const Result<json::Node> addresses = tree.parse(addresses_text(*node));
-    if (!addresses || node->name() == own_name) return;
-    for (const json::Node each : *addresses) {
-      const std::optional<Ip> address = parse_ip(each["address"].string());
-      if (address && !is_loopback(*address) && each["type"].string() == "InternalIP")
-        peers.push_back({*address, node->name() < own_name});
-    }
-  });
-  return peers;
-}
-
 NodeAddress best_address(const Config& config,
                          port::Disk& disk,
                          std::string_view remembered,
@@ -185,8 +165,24 @@ AddressWatch::AddressWatch(const Context& context, std::string node_name, NodeAd
 
 void AddressWatch::observe(const api::Change& change) {
   if (&change.after->kind() != &api::kNode || change.after->name() == node_name_) return;
-  if (!change.before || addresses_text(*change.before) != addresses_text(*change.after))
-    timer_->arm(context_.clock.now());
+  const std::string_view before = change.before ? addresses_text(*change.before) : "";
+  const bool is_deleted = change.type == api::ChangeType::kDeleted;
+  if (!is_deleted && before == addresses_text(*change.after)) return;
+  if (!before.empty()) peers_.clear();
+  if (is_deleted) return;
+  if (!peers_.empty()) add_peer(*change.after);
+  timer_->arm(context_.clock.now());
+}
+
+void AddressWatch::add_peer(const api::Object& node) {
+  json::Tree tree;
+  const Result<json::Node> addresses = tree.parse(addresses_text(node));
+  if (!addresses || node.name() == node_name_) return;
+  for (const json::Node each : *addresses) {
+    const std::optional<Ip> address = parse_ip(each["address"].string());
+    if (address && !is_loopback(*address) && each["type"].string() == "InternalIP")
+      peers_.push_back({*address, node.name() < node_name_});
+  }
 }
 
 void AddressWatch::check() {
@@ -222,13 +218,15 @@ void AddressWatch::check() {
 // that share two networks, the later one by name moves first, or they would swap forever.
 bool AddressWatch::follow_peers(const std::vector<port::HostAddress>& addresses, bool is_overdue) {
   const Config& config = context_.config;
-  const std::vector<Peer> peers = peers_of(context_.state, node_name_);
+  if (peers_.empty())
+    api::for_each(context_.state, api::kNode, {},
+                  [this](const api::ObjectRef& node) { add_peer(*node); });
   const port::HostAddress* best = nullptr;
   std::tuple<Reach, bool, bool> best_score{};  // how, whether it is ours now, of an earlier peer
   for (const port::HostAddress& each : addresses) {
     if (!is_candidate(config, each)) continue;
     const bool is_modem = is_modem_link(context_.disk, each.link);
-    for (const Peer& peer : peers) {
+    for (const Peer& peer : peers_) {
       const Reach reach = reach_of(each, is_modem, peer.address);
       // The default route is also what remains while the peers' link is down.
       if (reach == Reach::kNone || (reach == Reach::kByDefaultRoute && !remembered_.empty()))

@@ -71,6 +71,12 @@ class AddressWatch final : port::Alarm {
   void observe(const api::Change& change);  // of any object
 
  private:
+  struct Peer {
+    Ip address;
+    bool is_earlier = false;  // by name, than this node
+  };
+
+  void add_peer(const api::Object& node);
   void on_alarm(port::Timer&) override { check(); }
   bool follow_peers(const std::vector<port::HostAddress>& addresses, bool is_overdue);
 
@@ -79,6 +85,7 @@ class AddressWatch final : port::Alarm {
   Context context_;
   const std::string node_name_;
   const NodeAddress current_;
+  std::vector<Peer> peers_;       // read from the state again while it is empty
   std::optional<Mono> deadline_;  // of a change that waits
   std::string remembered_;        // the contents of the file
   std::unique_ptr<port::Timer> timer_;

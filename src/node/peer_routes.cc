@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/log.h"
+#include "base/sort.h"
 #include "node/network/path_report.h"
 #include "node/wireguard/pod_encryption.h"
 
@@ -12,6 +13,7 @@ namespace coracle::node {
 
 namespace {
 
+constexpr Duration kPausePerPeer = milliseconds(2);
 constexpr Duration kTunnelAgain = seconds(5);
 
 }  // namespace
@@ -60,12 +62,12 @@ void PeerRoutes::on_change(const api::Change& change) {
   if (&object.kind() != &api::kNode) return;
   ClusterNode node = read_cluster_node(object, pods_);
   if (change.type == api::ChangeType::kDeleted) {
-    if (peers_.erase(node.name) > 0) clock_.at_turn_end(*this);
+    if (peers_.erase(node.name) > 0) pacer_.request();
     return;
   }
   ClusterNode& known = node.name == self_.name ? self_ : peers_[node.name];
   if (&known == &self_) node.pods = vxlan_.self.pods;
-  if (known != node) clock_.at_turn_end(*this);
+  if (known != node) pacer_.request();
   known = std::move(node);
 }
 
@@ -83,26 +85,32 @@ std::string PeerRoutes::problem() const {
 // The kernel drops routes with a link that goes down, and does not bring them back with it.
 void PeerRoutes::look(std::vector<Ip> host_addresses) {
   host_addresses_ = std::move(host_addresses);
-  if (const Result<std::vector<Cidr>> present = links_.routes_via_gateways()) {
+  if (Result<std::vector<Cidr>> present = links_.routes_via_gateways()) {
+    sort(*present);
     std::erase_if(routes_, [&](const auto& route) {
-      return std::find(present->begin(), present->end(), route.first) == present->end();
+      return !std::binary_search(present->begin(), present->end(), route.first);
     });
   }
-  clock_.at_turn_end(*this);
+  pacer_.request();
 }
 
-// WireGuard has several routes for each peer, and no choice depends on them.
-Result<port::NetworkState> PeerRoutes::read_host() const {
+// The choice for each peer searches all routes, so those to the peers themselves are set apart.
+Result<PeerRoutes::Host> PeerRoutes::read_host() const {
   if (tunnel_ == nullptr || (peers_.empty() && self_.role == api::EncryptionRole::kNone))
-    return port::NetworkState();
-  port::NetworkState host = TRY(tunnel_->read_host());
-  const std::string link = wireguard_link_name(vxlan_.bridge);
-  std::erase_if(host.routes, [&](const port::RouteState& route) { return route.link == link; });
+    return Host();
+  Host host{TRY(tunnel_->read_host())};
+  const std::string vxlan = tunnel_link_name(vxlan_.bridge);
+  const std::string wireguard = wireguard_link_name(vxlan_.bridge);
+  std::erase_if(host.routes, [&](const port::RouteState& route) {
+    if (route.is_ours && route.link == vxlan) host.tunnelled.push_back(route.destination);
+    return route.is_ours || route.link == wireguard;
+  });
+  sort(host.tunnelled);
   return host;
 }
 
 // A relay with an outside address is the likeliest to be in reach of all.
-PathInputs PeerRoutes::path_inputs(const port::NetworkState& host) const {
+PathInputs PeerRoutes::path_inputs(const Host& host) const {
   const ClusterNode* relay = nullptr;
   for (const auto& [name, peer] : peers_) {
     if (peer.is_relay() &&
@@ -115,7 +123,8 @@ PathInputs PeerRoutes::path_inputs(const port::NetworkState& host) const {
           host_addresses_,
           vxlan_,
           relay,
-          parse_ip(host_of(client_.forwarded_server()))};
+          parse_ip(host_of(client_.forwarded_server())),
+          host.tunnelled};
 }
 
 std::vector<ChosenPath> PeerRoutes::choose_paths(const PathInputs& inputs) const {
@@ -127,7 +136,7 @@ std::vector<ChosenPath> PeerRoutes::choose_paths(const PathInputs& inputs) const
 }
 
 Result<> PeerRoutes::report(json::Node out) const {
-  const port::NetworkState host = TRY(read_host());
+  const Host host = TRY(read_host());
   const PathInputs inputs = path_inputs(host);
   const WireGuardLink* const link = encryption_ != nullptr ? encryption_->link() : nullptr;
   out.set("behindNAT", self_.is_behind_nat || inputs.forward);
@@ -169,7 +178,8 @@ std::map<Cidr, PeerRoutes::Direct> PeerRoutes::direct_routes(
 
 // A range leaves its old way before it gets the new one.
 void PeerRoutes::on_turn_end() {
-  const Result<port::NetworkState> host = read_host();
+  pacer_.pause(kPausePerPeer * static_cast<int64_t>(peers_.size()));
+  const Result<Host> host = read_host();
   if (!host) return note_tunnel(host.error());
   const PathInputs inputs = path_inputs(*host);
   const std::vector<ChosenPath> paths = choose_paths(inputs);

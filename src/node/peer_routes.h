@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "api/client.h"
+#include "api/pacer.h"
 #include "node/network/path_choice.h"
 #include "port/clock.h"
 #include "port/links.h"
@@ -40,6 +41,9 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   Result<> report(json::Node out) const;  // for `coracle network check`
 
  private:
+  struct Host : port::NetworkState {  // without the routes to peers
+    std::vector<Cidr> tunnelled = {};
+  };
   struct Direct {
     Ip gateway;
     bool crosses_nat = false;
@@ -48,8 +52,8 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   void on_change(const api::Change& change) override;
   void on_turn_end() override;
   void on_alarm(port::Timer&) override { on_turn_end(); }
-  Result<port::NetworkState> read_host() const;
-  PathInputs path_inputs(const port::NetworkState& host) const;
+  Result<Host> read_host() const;
+  PathInputs path_inputs(const Host& host) const;
   std::vector<ChosenPath> choose_paths(const PathInputs& inputs) const;
   std::vector<port::TunnelPeer> tunnel_peers(const std::vector<ChosenPath>& paths) const;
   std::map<Cidr, Direct> direct_routes(const std::vector<ChosenPath>& paths,
@@ -72,6 +76,7 @@ class PeerRoutes final : api::Feed, port::TurnEnd, port::Alarm {
   std::map<Cidr, std::string> failures_;  // logged once: a node may have no IPv6 address for long
   std::string tunnel_failure_;
   std::unique_ptr<port::Timer> retry_;
+  api::Pacer pacer_{clock_, *this};
   std::vector<Ip> host_addresses_;
   bool started_ = false;
 };

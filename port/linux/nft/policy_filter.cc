@@ -3,9 +3,12 @@
 
 #include <netinet/in.h>
 // After netinet/in.h, whose types it would otherwise define again.
+#include <algorithm>
+
 #include <linux/netfilter.h>
 
 #include "base/bytes.h"
+#include "base/sort.h"
 #include "port/linux/netlink/route.h"
 #include "port/linux/nft/nft_expressions.h"
 #include "port/linux/nft/slots.h"
@@ -133,10 +136,36 @@ void copy_differences(const Map& before, const Map& after, Map& from, Map& to) {
   }
 }
 
+// A set may hold all Pods of the cluster, of which few have changed.
+template <class Element>
+void drop_common_elements(std::map<std::string, std::vector<Element>>& from,
+                          std::map<std::string, std::vector<Element>>& to) {
+  for (auto& [name, before] : from) {
+    const auto found = to.find(name);
+    if (found == to.end()) continue;
+    std::vector<Element> removed;
+    std::vector<Element> added;
+    std::ranges::set_difference(before, found->second, std::back_inserter(removed));
+    std::ranges::set_difference(found->second, before, std::back_inserter(added));
+    before = std::move(removed);
+    found->second = std::move(added);
+  }
+}
+
+template <class Element>
+void sort_elements(std::map<std::string, std::vector<Element>>& sets) {
+  for (auto& [name, elements] : sets) {
+    sort(elements);
+    elements.erase(std::unique(elements.begin(), elements.end()), elements.end());
+  }
+}
+
 }  // namespace
 
 Result<> NftPolicyFilter::apply(port::PolicyRuleset ruleset, bool is_ip6) {
   Applied& applied = families_[is_ip6];
+  sort_elements(ruleset.address_sets);
+  sort_elements(ruleset.port_sets);
   const bool is_empty = ruleset.ingress.empty() && ruleset.egress.empty();
   if (is_empty || applied.names.empty() || !change(ruleset, applied)) {
     applied.ruleset = {};
@@ -155,6 +184,8 @@ bool NftPolicyFilter::change(const port::PolicyRuleset& ruleset, Applied& applie
   copy_differences(before.chains, ruleset.chains, from.chains, to.chains);
   copy_differences(before.address_sets, ruleset.address_sets, from.address_sets, to.address_sets);
   copy_differences(before.port_sets, ruleset.port_sets, from.port_sets, to.port_sets);
+  drop_common_elements(from.address_sets, to.address_sets);
+  drop_common_elements(from.port_sets, to.port_sets);
   if (!applied.table.change(translate(from, applied), translate(to, applied))) return false;
   const auto forget = [&applied](std::string_view kind, const auto& old_ones, const auto& now) {
     for (const auto& each : old_ones) {

@@ -74,7 +74,9 @@ ChosenPath choose_path(const PathInputs& inputs, const ClusterNode& peer) {
   const std::optional<Ip>& address = peer.address(range->is_ip6());
   const bool may_tunnel = !crosses_nat && address && !holds_any(*range, inputs.host_addresses) &&
                           !inputs.cluster.around(*address);
-  return {&peer, may_tunnel && needs_vxlan(inputs.vxlan, inputs.host, {*address, peer.pods})
+  return {&peer, may_tunnel && needs_vxlan(inputs.vxlan, inputs.host, {*address, peer.pods},
+                                           std::binary_search(inputs.tunnelled.begin(),
+                                                              inputs.tunnelled.end(), *range))
                      ? PathKind::kVxlan
                      : PathKind::kRoute};
 }

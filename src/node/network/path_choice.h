@@ -4,6 +4,7 @@
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -38,8 +39,9 @@ struct PathInputs {
   const port::NetworkState& host;
   const std::vector<Ip>& host_addresses;
   const TunnelOptions& vxlan;
-  const ClusterNode* relay = nullptr;  // the same on all nodes
-  std::optional<Ip> forward = {};      // the router through which this node reaches the API
+  const ClusterNode* relay = nullptr;    // the same on all nodes
+  std::optional<Ip> forward = {};        // the router through which this node reaches the API
+  std::span<const Cidr> tunnelled = {};  // the ranges that are routed into VXLAN now, sorted
 };
 
 // The two WireGuard kinds are where a pair starts. Probes move it between them:

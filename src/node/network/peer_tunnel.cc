@@ -50,13 +50,14 @@ std::string wireguard_link_name(std::string_view bridge) {
 
 bool needs_vxlan(const TunnelOptions& options,
                  const port::NetworkState& state,
-                 const port::TunnelPeer& node) {
+                 const port::TunnelPeer& node,
+                 bool is_in_tunnel) {
   if (options.port == 0 || state.link_beside(node.address) != nullptr ||
       has_address(state, node.address))
     return false;
   const port::RouteState* present = route_for_range(state, node.pods.primary());
   if (present != nullptr && !present->is_ours) return false;
-  if (present != nullptr && present->link == tunnel_link_name(options.bridge)) return true;
+  if (is_in_tunnel) return true;
   return host_route_to(state, node.address) != nullptr && has_address(state, options.self.address);
 }
 

@@ -26,7 +26,8 @@ struct TunnelOptions {
 // neighbour does not enter it then: Pods would get another MTU at each flap of a link.
 bool needs_vxlan(const TunnelOptions& options,
                  const port::NetworkState& state,
-                 const port::TunnelPeer& node);
+                 const port::TunnelPeer& node,
+                 bool is_in_tunnel);
 port::TunnelPlan plan_tunnel(const TunnelOptions& options,
                              const port::NetworkState& state,
                              const std::vector<port::TunnelPeer>& nodes);

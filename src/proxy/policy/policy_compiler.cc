@@ -20,7 +20,8 @@ using Action = PolicyRule::Action;
 
 // The unit of cost is one comparison of a label, or about four bytes at the peak of an update.
 constexpr uint64_t kRuleCost = 256;
-constexpr uint64_t kElementCost = 32;  // of a set
+constexpr uint64_t kElementCost = 32;     // of a set
+constexpr uint64_t kScannedPerCost = 16;  // Pods that a set may or may not hold
 constexpr uint64_t kNameBytesPerCost = 2;
 // The kernel validates a chain once for each path that leads to it.
 constexpr uint64_t kValidationsPerCost = 8;
@@ -83,7 +84,7 @@ class PolicyCompiler {
   void isolate(Direction direction);
   PolicyRule on_ports(const std::string& chain, const std::vector<PolicyPort>& ports);
   std::string address_set(const std::vector<PeerSelector>& selectors);
-  void select(const PeerSelector& selector, const Namespace& ns, std::set<size_t>& selected);
+  void select(const PeerSelector& selector, const Namespace& ns, std::vector<bool>& selected);
   std::string port_set(const PolicyPort& port);
   bool charge(uint64_t cost) { return (spent_ += cost) <= allowed_; }
 
@@ -126,7 +127,7 @@ CompiledPolicies PolicyCompiler::run() {
   }
   sort(by_size, [](const auto& a, const auto& b) { return a.first < b.first; });
   uint64_t left = kPolicyRulesPerNode * kRuleCost +
-                  (input_.local_pods.size() + input_.remote_pods.size()) * kCostPerPod;
+                  (input_.local_pods.size() + input_.remote_pods.members().size()) * kCostPerPod;
   for (size_t i = 0; i < by_size.size(); ++i)
     left -= add_namespace(by_size[i].second, left / (by_size.size() - i));
   for (const Direction direction : kDirections)
@@ -157,8 +158,16 @@ void PolicyCompiler::add_member(const PolicyPod& pod) {
 
 void PolicyCompiler::load_remote_pods() {
   if (std::exchange(has_remote_pods_, true)) return;
-  for (const auto& [name, pod] : input_.remote_pods)
-    add_member(pod);
+  members_.reserve(members_.size() + input_.remote_pods.members().size());
+  std::map<const PolicyPod*, json::Node> labels;
+  for (const RemotePods::Member& each : input_.remote_pods.members()) {
+    if (each.address.is_ip6() != is_ip6_) continue;
+    const PolicyPod& pod = each.group->second.pod;
+    json::Node& parsed = labels[&pod];
+    if (!parsed) parsed = parse_labels(pod.labels.value_or(""));
+    namespace_of(pod.ns).members.push_back(members_.size());
+    members_.push_back({&pod, each.address, parsed});
+  }
 }
 
 // The local Pods that a policy isolates. One whose labels are not known is isolated by every policy
@@ -368,7 +377,7 @@ std::string PolicyCompiler::address_set(const std::vector<PeerSelector>& selecto
   const auto [set, is_new] = added_.address_sets.try_emplace(name);
   if (!is_new || !charge(kRuleCost)) return name;
   load_remote_pods();
-  std::set<size_t> selected;
+  std::vector<bool> selected(members_.size());
   for (const PeerSelector& selector : selectors) {
     if (!selector.ns.empty()) {
       select(selector, namespace_of(selector.ns), selected);
@@ -378,18 +387,21 @@ std::string PolicyCompiler::address_set(const std::vector<PeerSelector>& selecto
       }
     }
   }
-  if (!charge(selected.size() * kElementCost)) return name;
-  for (const size_t member : selected)
-    set->second.push_back(members_[member].address);
+  const auto count = static_cast<size_t>(std::count(selected.begin(), selected.end(), true));
+  if (!charge(count * kElementCost + selected.size() / kScannedPerCost)) return name;
+  set->second.reserve(count);
+  for (size_t member = 0; member < selected.size(); ++member) {
+    if (selected[member]) set->second.push_back(members_[member].address);
+  }
   return name;
 }
 
 void PolicyCompiler::select(const PeerSelector& selector,
                             const Namespace& ns,
-                            std::set<size_t>& selected) {
+                            std::vector<bool>& selected) {
   if (!charge(ns.members.size() * selector.requirements)) return;
   for (const size_t member : ns.members) {
-    if (matches_known(selector.pods, members_[member].labels)) selected.insert(member);
+    if (matches_known(selector.pods, members_[member].labels)) selected[member] = true;
   }
 }
 

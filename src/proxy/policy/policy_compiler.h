@@ -11,6 +11,7 @@
 #include "api/client.h"
 #include "port/policy_filter.h"
 #include "proxy/policy/network_policy.h"
+#include "proxy/policy/remote_pods.h"
 
 namespace coracle::proxy {
 
@@ -26,7 +27,7 @@ struct ClusterDns {
 struct PolicyInput {
   const std::map<NamespacedName, NetworkPolicy>& policies;
   const std::vector<PolicyPod>& local_pods;
-  const std::map<NamespacedName, PolicyPod>& remote_pods;
+  const RemotePods& remote_pods;
   const std::map<std::string, std::string>& namespaces;  // labels as JSON
   ClusterDns dns;
   const api::State* state = nullptr;  // where the policies are, for api::ObjectWork

@@ -3,12 +3,14 @@
 
 #include "api/skim.h"
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "base/log.h"
 #include "base/log_problems.h"
 
 namespace coracle::proxy {
 namespace {
 
+constexpr Duration kPausePerAddress = nanoseconds(200'000);
 constexpr Duration kEnforceAgain = seconds(5);
 
 NamespacedName namespaced_name(const api::Object& object) {
@@ -59,7 +61,8 @@ void PolicyEnforcer::on_change(const api::Change& change) {
   const bool is_relabelled = &object.kind() == &api::kPod && change.before &&
                              api::node_of(object) == options_.node_name &&
                              labels_text(*change.before) != labels_text(object);
-  if (take_peer(object, is_gone) || is_relabelled) context_.clock.at_turn_end(*this);
+  if (take_peer(object, is_gone)) pacer_.request();
+  if (is_relabelled) context_.clock.at_turn_end(*this);
 }
 
 // True if it makes a difference.
@@ -67,17 +70,40 @@ bool PolicyEnforcer::take_peer(const api::Object& object, bool is_gone) {
   if (&object.kind() == &api::kNamespace)
     return assign_or_erase(namespaces_, std::string(object.name()), labels_text(object), is_gone);
   if (&object.kind() != &api::kPod || api::node_of(object) == options_.node_name) return false;
-  PolicyPod pod = parse_policy_pod(object);
-  const bool erases = is_gone || pod.addresses.empty();
-  return assign_or_erase(remote_pods_, namespaced_name(object), std::move(pod), erases);
+  const bool has_address = !is_gone && contains(object.after_metadata(), "\"podIPs\"");
+  return remote_pods_.set(object.key(), has_address ? parse_policy_pod(object) : PolicyPod());
 }
 
-void PolicyEnforcer::load_peers() {
-  if (std::exchange(has_peers_, true)) return;
-  for (const api::Kind* kind : {&api::kNamespace, &api::kPod}) {
-    api::for_each(context_.peers.state(), *kind, {},
+bool PolicyEnforcer::load_peers(size_t bytes) {
+  const api::State& state = context_.peers.state();
+  if (!std::exchange(has_peers_, true)) {
+    api::for_each(state, api::kNamespace, {},
                   [this](const api::ObjectRef& each) { take_peer(*each, false); });
+    loading_after_ = "";
   }
+  if (!loading_after_) return true;
+  bytes_to_load_ = bytes;
+  const std::string after = *loading_after_;
+  if (after.empty())
+    state.list(api::kPod, {}, *this);
+  else
+    state.list_after(api::kPod, after, *this);
+  if (bytes_to_load_ > 0) loading_after_.reset();
+  return !loading_after_;
+}
+
+bool PolicyEnforcer::visit(const api::ObjectRef& pod) {
+  take_peer(*pod, false);
+  loading_after_ = pod->key();
+  bytes_to_load_ -= std::min(bytes_to_load_, pod->bytes());
+  return bytes_to_load_ > 0;
+}
+
+// A server reads whole Pods from its database, which takes too long for one turn.
+void PolicyEnforcer::on_turn_end() {
+  if (&context_.peers == &context_.client && !policies_.empty() && !load_peers(limits::kSliceBytes))
+    return context_.clock.at_turn_end(*this);
+  static_cast<void>(sync());
 }
 
 // A Pod that ends here is noticed by the removal of its link.
@@ -90,6 +116,7 @@ void PolicyEnforcer::repair() {
 Result<> PolicyEnforcer::sync() {
   context_.clock.cancel_turn_end(*this);
   retry_->disarm();
+  pacer_.pause(kPausePerAddress * static_cast<int64_t>(remote_pods_.members().size()));
   std::string problem;
   Result<> applied = apply(problem).with("cannot apply the NetworkPolicies");
   if (!applied) {
@@ -105,11 +132,11 @@ Result<> PolicyEnforcer::sync() {
 Result<> PolicyEnforcer::apply(std::string& warning) {
   if (policies_.empty()) {
     has_peers_ = false;
-    remote_pods_.clear();
+    remote_pods_ = {};
     namespaces_.clear();
     return context_.filter.remove();
   }
-  load_peers();
+  load_peers(SIZE_MAX);
   std::vector<PolicyPod> pods;
   port::PodSources sources{options_.link_prefixes, options_.dns.real.address, {}};
   for (LocalPod& each : context_.local.local_pods()) {

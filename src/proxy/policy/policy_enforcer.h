@@ -11,6 +11,7 @@
 
 #include "api/client.h"
 #include "api/event_recorder.h"
+#include "api/pacer.h"
 #include "port/clock.h"
 #include "proxy/local_pods.h"
 #include "proxy/policy/policy_compiler.h"
@@ -24,7 +25,7 @@ struct EnforcerOptions {
   bool has_ip6 = false;
 };
 
-class PolicyEnforcer final : api::Feed, port::TurnEnd, port::Alarm {
+class PolicyEnforcer final : api::Feed, api::Visitor, port::TurnEnd, port::Alarm {
  public:
   struct Context {
     api::Client& client;  // has the NetworkPolicies and this node's Pods
@@ -48,9 +49,10 @@ class PolicyEnforcer final : api::Feed, port::TurnEnd, port::Alarm {
 
  private:
   void on_change(const api::Change& change) override;
-  void on_turn_end() override { static_cast<void>(sync()); }
+  void on_turn_end() override;
+  bool visit(const api::ObjectRef& pod) override;
   void on_alarm(port::Timer&) override { static_cast<void>(sync()); }
-  void load_peers();
+  bool load_peers(size_t bytes);  // False: more than so many remain to be read.
   bool take_peer(const api::Object& object, bool is_gone);
   Result<> apply(std::string& warning);
   void report(std::set<NamespacedName> refused);
@@ -58,12 +60,15 @@ class PolicyEnforcer final : api::Feed, port::TurnEnd, port::Alarm {
   Context context_;
   const EnforcerOptions options_;
   std::map<NamespacedName, NetworkPolicy> policies_;
-  std::map<NamespacedName, PolicyPod> remote_pods_;
+  RemotePods remote_pods_;
   std::map<std::string, std::string> namespaces_;
-  bool has_peers_ = false;            // the two above are loaded
+  bool has_peers_ = false;                    // the two above follow changes
+  std::optional<std::string> loading_after_;  // the key of the last Pod that was read
+  size_t bytes_to_load_ = 0;
   size_t local_count_ = 0;            // as applied
   std::set<NamespacedName> refused_;  // as reported
   std::string problem_;
+  api::Pacer pacer_{context_.clock, *this};  // for changes of peers
   std::unique_ptr<port::Timer> retry_;
 };
 

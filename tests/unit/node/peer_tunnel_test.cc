@@ -15,13 +15,15 @@ class PeerTunnelTest : public ::testing::Test {
     state_.links.push_back(
         {name, "", true, false, false, mtu, {*parse_cidr(address)}, true, has_neighbours});
   }
-  void add_route(const char* to, const char* link, const char* via, bool is_ours = false) {
-    state_.routes.push_back({*parse_cidr(to), link, parse_ip(via), 0, is_ours});
+  void add_route(const char* to, const char* link, const char* via) {
+    state_.routes.push_back({*parse_cidr(to), link, parse_ip(via), 0, false});
   }
   // The tunnel's MTU for a node at this address; 0: it is not in the tunnel.
-  uint32_t mtu_for(const char* address) {
+  uint32_t mtu_for(const char* address, bool is_in_tunnel = false) {
     const port::TunnelPeer node{*parse_ip4(address), *parse_networks("10.42.2.0/24")};
-    return needs_vxlan(options_, state_, node) ? plan_tunnel(options_, state_, {node}).mtu : 0;
+    return needs_vxlan(options_, state_, node, is_in_tunnel)
+               ? plan_tunnel(options_, state_, {node}).mtu
+               : 0;
   }
 
   TunnelOptions options_{
@@ -59,8 +61,7 @@ TEST_F(PeerTunnelTest, ALostLeaseChangesNothing) {
   EXPECT_EQ(mtu_for("192.0.2.2"), 0u);
   state_.routes.clear();
   state_.links.push_back({"vx.coracle0", "", true, false, false, 1450, {}});
-  add_route("10.42.2.0/24", "vx.coracle0", "10.42.2.0", true);
-  EXPECT_EQ(mtu_for("198.51.100.2"), 1450u);
+  EXPECT_EQ(mtu_for("198.51.100.2", true), 1450u);
 }
 
 }  // namespace
