@@ -63,6 +63,17 @@ Result<> check_node_certificate(const State& state,
                                          "\"; this one may join again under another name"}));
 }
 
+bool may_revoke_credentials(const Change& change) {
+  const Object& object = *change.after;
+  if (!is_record(object.kind(), object.ns(), object.name())) return false;
+  json::Tree tree;
+  const json::Node record = parse_record(change.after, tree);
+  const bool is_first_join = change.type == ChangeType::kAdded &&
+                             !record["identity"].string().empty() &&
+                             record["revocations"].integer() == 0;
+  return !is_first_join;
+}
+
 bool is_record(const Kind& kind, std::string_view ns, std::string_view name) {
   return &kind == &kConfigMap && ns == kRecordNamespace && name.starts_with(kRecordPrefix);
 }

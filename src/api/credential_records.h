@@ -19,6 +19,7 @@ inline constexpr std::string_view kRecordPrefix = "coracle-auth-";
 inline constexpr std::string_view kRecordKey = "record";  // in the data of the ConfigMap
 
 bool is_record(const Kind& kind, std::string_view ns, std::string_view name);
+bool may_revoke_credentials(const Change& change);  // of any object
 // `type` is "node", "user", "server", "token" or "settings". The subject is hashed, since it can be
 // any text.
 std::string record_name(std::string_view type, std::string_view subject);

@@ -16,7 +16,6 @@ namespace {
 
 // A log, an exec session or a proxied request: a connection onwards, and a buffer each way.
 constexpr size_t kStreamBytes = 128 * 1024;
-constexpr size_t kWatchBytes = 1024;
 // A text is there as the new object, in the log and on its way to the other servers.
 constexpr size_t kTextCopies = 3;
 constexpr size_t kNodeBytes = 104;  // in a tree, and as a managed field
@@ -66,7 +65,12 @@ Result<Next> Charges::admit() {
   owner_ = owner_of(parts_, exchange_.request.user, http.peer_address);
   if (owner_.tier != budget::Tier::kUnauthenticated) TRY(exchange_.response()->vouch(owner_));
   const bool is_read = http.method == "GET" || http.method == "HEAD";
-  place_.open(is_read ? parts_.budget.reads : parts_.budget.writes, owner_);
+  const bool is_heartbeat =
+      exchange_.request.kind == &api::kLease && !exchange_.request.user.node().empty();
+  place_.open(is_read        ? parts_.budget.reads
+              : is_heartbeat ? parts_.budget.heartbeats
+                             : parts_.budget.writes,
+              owner_);
   return place_.request(1, *this, limits::kRequestWait) ? Next::kGoOn : Next::kDone;
 }
 
@@ -112,9 +116,9 @@ void Charges::keep_for_stream() {
   place_.close();
   work_.close();
   stream_.open(parts_.budget.memory, owner_);
-  // Selectors are kept as text and parsed. A proxied body is copied on its way.
-  stream_.force(std::max(stream_.amount(), kWatchBytes) + 2 * asked.http.query.size() +
-                2 * asked.http.body.size() + (asked.stored ? asked.stored->text().size() : 0));
+  // The query is kept as text and parsed. A proxied body is copied on its way.
+  stream_.force(stream_.amount() + 2 * asked.http.query.size() + 2 * asked.http.body.size() +
+                (asked.stored ? asked.stored->text().size() : 0));
 }
 
 void Charges::on_granted(budget::Reservation&) {

@@ -40,6 +40,7 @@ class Authorizer;
 class Charges;
 class CustomResources;
 class Meter;
+class NodeRanges;
 class Outbound;
 class Pages;
 class Pipeline;
@@ -47,6 +48,7 @@ class Quotas;
 class ResidentObjects;
 class ServiceAddresses;
 class Tokens;
+class WatchResponse;
 class Watches;
 class Webhooks;
 struct ServerOptions;
@@ -75,6 +77,7 @@ struct Parts {
   const CustomResources& custom_resources;
   streams::DetachedSessions& detached;
   ResidentObjects& resident;
+  NodeRanges& node_ranges;
   api::PodStreams* streams = nullptr;  // of this node
   streams::Agents* agents = nullptr;   // of the others
   api::Usages* usages = nullptr;       // what nodes use
@@ -118,7 +121,11 @@ class Exchange : public store::Waiter {
   virtual void fail(const Error& error, std::string_view continue_token = {}) = 0;
   virtual http::Response* response() { return nullptr; }  // null in process
   virtual void close() = 0;                               // after the stream's last byte
-  virtual void lasts() {}  // watches and followed logs do not count as reads in flight
+  virtual void lasts() {}  // followed logs do not count as reads in flight
+  // Unless it fails, this exchange is gone and the caller must give the result a stream.
+  virtual Result<WatchResponse*> become_watch() {
+    return coracle::fail(Code::kInternal, "only HTTP clients can watch");
+  }
   // What the request takes of the budget; null in process.
   virtual Charges* charges() { return nullptr; }
 

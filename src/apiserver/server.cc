@@ -27,11 +27,13 @@
 #include "apiserver/resources/duplicate_repair.h"
 #include "apiserver/resources/event_expiry.h"
 #include "apiserver/resources/heartbeat.h"
+#include "apiserver/resources/node_ranges.h"
 #include "apiserver/resources/service_addresses.h"
 #include "apiserver/response.h"
 #include "apiserver/rest/watch.h"
 #include "apiserver/rest/write.h"
 #include "apiserver/status.h"
+#include "apiserver/watch_response.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/list.h"
@@ -90,6 +92,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   void note(HttpExchange& exchange);
   void abandon(HttpExchange& exchange);
   void stop();
+  std::shared_ptr<const http::Request> credential_of(const http::Request& request);
   void cut(HttpExchange& exchange, const Error& why);
   void on_change(const api::Change& change) override;
   void on_turn_end() override;  // ends the streams whose credentials were revoked
@@ -112,6 +115,7 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   Meter meter;
   streams::DetachedSessions detached;
   ResidentObjects resident;
+  NodeRanges node_ranges;
   Parts parts;
   Pipeline pipeline;
   CustomResources custom_resources{parts.store, pages, parts.clock};
@@ -119,10 +123,14 @@ class ApiServer::State final : public api::Feed, public port::TurnEnd, public Ti
   EventExpiry event_expiry{parts};
   DuplicateRepair duplicates{parts};
   List<HttpExchange> running;
+  List<WatchResponse> watching;
+  std::weak_ptr<const http::Request> last_credential;
   AuditSink* audit = nullptr;
 };
 
-class ApiServer::State::HttpExchange final : public Exchange, public Link<HttpExchange> {
+class ApiServer::State::HttpExchange final : public Exchange,
+                                             public ResponseHandler,
+                                             public Link<HttpExchange> {
  public:
   HttpExchange(State& state, http::Response& response)
       : Exchange(state.pipeline),
@@ -135,12 +143,15 @@ class ApiServer::State::HttpExchange final : public Exchange, public Link<HttpEx
   http::Response* response() override { return gone ? nullptr : &response_; }
   void close() override { state_.end(*this); }
   void lasts() override;
+  Result<WatchResponse*> become_watch() override;
+  void on_drained() override;
+  void on_gone() override { state_.abandon(*this); }
   // A request whose client has left is only seen through, and waits for nothing.
   Charges* charges() override { return gone ? nullptr : &charges_; }
   const Charges& own_charges() const { return charges_; }
 
-  std::unique_ptr<http::Request> credential;  // of a stream: a watch frees the request itself
-  bool gone = false;                          // nobody is there to be answered
+  std::shared_ptr<const http::Request> credential;  // of a stream
+  bool gone = false;                                // nobody is there to be answered
   bool noted = false;
   int code = 200;
   Mono began;
@@ -156,11 +167,45 @@ class ApiServer::State::HttpExchange final : public Exchange, public Link<HttpEx
   Charges charges_;
 };
 
+std::shared_ptr<const http::Request> ApiServer::State::credential_of(const http::Request& request) {
+  const std::string_view authorization = request.header("authorization");
+  std::shared_ptr<const http::Request> last = last_credential.lock();
+  if (last != nullptr && last->peer.fingerprint == request.peer.fingerprint &&
+      last->peer.common_name == request.peer.common_name &&
+      last->peer.serial == request.peer.serial && last->header("authorization") == authorization)
+    return last;
+  auto credential = std::make_shared<http::Request>();
+  credential->peer = request.peer;
+  credential->headers = {{"authorization", std::string(authorization)}};
+  last_credential = credential;
+  return credential;
+}
+
+Result<WatchResponse*> ApiServer::State::HttpExchange::become_watch() {
+  budget::Budget& budget = state_.parts.budget;
+  auto watch = std::make_unique<WatchResponse>(response_);
+  TRY(watch->place.take(budget.watches, charges_.owner(), 1));
+  watch->credential = state_.credential_of(request.http);
+  watch->memory.open(budget.memory, charges_.owner());
+  // The selectors are kept parsed.
+  watch->memory.force(2 * request.http.query.size() + request.http.path.size() +
+                      request.http.header("authorization").size());
+  response_.release_head();
+  response_.context = static_cast<ResponseHandler*>(watch.get());
+  state_.watching.push_back(*watch);
+  state_.end(*this);
+  return watch.release();
+}
+
+void ApiServer::State::HttpExchange::on_drained() {
+  if (stream) return stream->on_drained();
+  // Nothing was written yet, so it has waited for the memory of its answer.
+  if (!response_.is_started()) state_.pipeline.restart(*this);
+}
+
 void ApiServer::State::HttpExchange::lasts() {
   state_.note(*this);
-  credential = std::make_unique<http::Request>();
-  credential->peer = request.http.peer;
-  credential->headers = {{"authorization", std::string(request.http.header("authorization"))}};
+  credential = state_.credential_of(request.http);
   if (request.old) {  // Of the Pod, only its node is looked at again.
     const std::string node(request.old["spec"]["nodeName"].string());
     std::destroy_at(&request.old_tree);
@@ -236,17 +281,18 @@ ApiServer::State::State(port::Clock& clock,
                 configured_ranges(options.service_cidr),
                 configured_ranges(options.pod_cidr)),
       outbound(clock, random, budget, options.ca_pem),
-      watches(clock, random, store),
+      watches(clock, random, store, budget),
       quotas(store, clock),
       policies(store),
       pages(options, store),
       webhooks(store),
       aggregation(store),
       resident(store),
+      node_ranges(store),
       parts{clock,         drawn,      budget,    store,       nullptr, options,          tokens,
             authenticator, authorizer, addresses, watches,     pages,   pipeline,         quotas,
             policies,      outbound,   webhooks,  aggregation, meter,   custom_resources, detached,
-            resident},
+            resident,      node_ranges},
       pipeline(parts) {
   store.subscribe(*this);
 }
@@ -255,6 +301,8 @@ ApiServer::State::~State() {
   if (parts.disk != nullptr) cel::use_time_zones(nullptr);
   parts.store.unsubscribe(*this);
   parts.clock.cancel_turn_end(*this);
+  while (WatchResponse* watch = watching.front())
+    watch->on_gone();
   while (HttpExchange* exchange = running.front()) {
     if (exchange->waiting) parts.store.forget(*exchange);
     end(*exchange);
@@ -267,7 +315,7 @@ void ApiServer::State::begin(http::Request&& request, http::Response& response) 
   running.push_back(*exchange);
   exchange->began = parts.clock.now();
   exchange->request.http = std::move(request);
-  response.context = exchange;
+  response.context = static_cast<ResponseHandler*>(exchange);
   pipeline.start(*exchange);
 }
 
@@ -309,6 +357,8 @@ void ApiServer::State::cut(HttpExchange& exchange, const Error& why) {
 }
 
 void ApiServer::State::stop() {
+  while (WatchResponse* watch = watching.front())
+    watch->finish();
   for (HttpExchange* exchange = running.front(); exchange != nullptr;) {
     HttpExchange* next = running.next(exchange);
     if (exchange->credential && exchange->stream && !exchange->gone)
@@ -318,17 +368,18 @@ void ApiServer::State::stop() {
 }
 
 void ApiServer::State::on_change(const api::Change& change) {
-  const api::Object& object = *change.after;
-  if (!api::is_record(object.kind(), object.ns(), object.name())) return;
-  json::Tree tree;
-  const json::Node record = api::parse_record(change.after, tree);
-  const bool first_join = change.type == api::ChangeType::kAdded &&
-                          !record["identity"].string().empty() &&
-                          record["revocations"].integer() == 0;
-  if (!first_join) parts.clock.at_turn_end(*this);
+  if (api::may_revoke_credentials(change)) parts.clock.at_turn_end(*this);
 }
 
 void ApiServer::State::on_turn_end() {
+  const http::Request* valid = nullptr;
+  for (WatchResponse* watch = watching.front(); watch != nullptr;) {
+    WatchResponse& each = *std::exchange(watch, watching.next(watch));
+    if (each.credential.get() == valid || authenticator.is_still_valid(*each.credential))
+      valid = each.credential.get();
+    else
+      each.finish();
+  }
   for (HttpExchange* exchange = running.front(); exchange != nullptr;) {
     HttpExchange* next = running.next(exchange);
     const Request& request = exchange->request;
@@ -403,6 +454,10 @@ void ApiServer::stop() {
 
 void ApiServer::start() {
   state_->addresses.load();
+  // An agent will ask, and by then the scan could cost this server its leadership.
+  const Result<uint64_t> nodes = state_->parts.store.count(api::storage_prefix(api::kNode), {});
+  if (nodes && *nodes > state_->parts.store.membership().members().size())
+    state_->node_pods.start();
   state_->rbac.start();
   state_->custom_resources.start();
   state_->quotas.start();
@@ -420,11 +475,7 @@ void ApiServer::on_request(http::Request&& request, http::Response& response) {
 }
 
 void ApiServer::on_drained(http::Response& response) {
-  auto* exchange = static_cast<State::HttpExchange*>(response.context);
-  if (exchange == nullptr) return;
-  if (exchange->stream) return exchange->stream->on_drained();
-  // Nothing was written yet, so it has waited for the memory of its answer.
-  if (!response.is_started()) state_->pipeline.restart(*exchange);
+  if (auto* handler = static_cast<ResponseHandler*>(response.context)) handler->on_drained();
 }
 
 std::optional<budget::Owner> ApiServer::identify(const http::Request& head) {
@@ -448,8 +499,7 @@ std::string ApiServer::refusal(int status, std::string_view why) {
 }
 
 void ApiServer::on_gone(http::Response& response) {
-  auto* exchange = static_cast<State::HttpExchange*>(response.context);
-  if (exchange != nullptr) state_->abandon(*exchange);
+  if (auto* handler = static_cast<ResponseHandler*>(response.context)) handler->on_gone();
 }
 
 ApiServer::Figures ApiServer::figures() const {

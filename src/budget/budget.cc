@@ -9,6 +9,15 @@ namespace {
 // The largest legal request head, and a few dozen connections, fit the part of one address.
 constexpr size_t kUnauthenticatedBytesMin = size_t{3} << 20;
 
+// What an idle agent holds on its server.
+constexpr size_t kAgentBytes = 112 * 1024;
+constexpr size_t kAgentWatches = 16;
+
+// `count` for each 16 MiB.
+size_t scaled(size_t count, size_t memory_bytes) {
+  return count * (memory_bytes >> 20) / (kMemoryBytesMin >> 20);
+}
+
 PoolLimits memory_limits(size_t bytes) {
   ASSERT(bytes >= kMemoryBytesMin);
   const size_t unauthenticated = std::max(kUnauthenticatedBytesMin, bytes / 16);
@@ -30,13 +39,24 @@ size_t request_bytes_max(uint64_t available_bytes) {
   return static_cast<size_t>(std::clamp<uint64_t>(available_bytes / 8 * 5, kMinimum, SIZE_MAX));
 }
 
+size_t default_agent_bytes(uint64_t available_bytes) {
+  constexpr uint64_t kDaemonBytes = uint64_t{16} << 20;
+  return static_cast<size_t>(
+      (std::clamp(available_bytes, kDaemonBytes, uint64_t{2} << 30) - kDaemonBytes) / 2);
+}
+
 // A lone owner gets two thirds of what its tier may use.
 Budget::Budget(port::Clock& clock, size_t memory_bytes)
     : memory(clock, memory_limits(memory_bytes)),
-      connections(clock, {"connections", "connections", 0, 384, 128}),
+      connections(
+          clock,
+          {"connections", "connections", 0, scaled(384, memory_bytes), scaled(128, memory_bytes)}),
       reads(clock, {"reads", "read requests in progress", 24, 72, 24}),
       writes(clock, {"writes", "write requests in progress", 12, 108, 36}),
-      watches(clock, {"watches", "open watches", 0, 3072, 1024}),
+      heartbeats(clock, {"heartbeats", "heartbeats in progress", 0, 0, 128}),
+      watches(
+          clock,
+          {"watches", "open watches", 0, scaled(3072, memory_bytes), scaled(1024, memory_bytes)}),
       outbound_calls(clock, {"outbound_calls", "calls to webhooks in progress", 4, 36, 12}),
       joins(clock, {"joins", "join requests in progress", 48, 0, 0}),
       // All together stay below the limit of an agent's pending API calls, which heartbeats share.
@@ -45,10 +65,21 @@ Budget::Budget(port::Clock& clock, size_t memory_bytes)
       logs(clock, {"logs", "open log requests", 0, 96, 0}),
       dns_queries(clock, {"dns_queries", "DNS queries being forwarded", 192, 0, 0}) {}
 
+// Beyond agent_bytes_max they use the reserve, and then a part of what is meant for users.
+size_t Budget::agents_max() const {
+  return (agent_bytes_max + memory.limits().users) / kAgentBytes;
+}
+
+void Budget::set_agents(size_t count) {
+  memory.set_extra_reserve(std::min(count * kAgentBytes, agent_bytes_max));
+  connections.set_extra_reserve(count);
+  watches.set_extra_reserve(count * kAgentWatches);
+}
+
 void Budget::write_metrics(metrics::Text& out) const {
-  const Pool* const pools[] = {&memory,   &connections,    &reads,      &writes,
-                               &watches,  &outbound_calls, &joins,      &reviews,
-                               &sessions, &logs,           &dns_queries};
+  const Pool* const pools[] = {&memory,     &connections, &reads,          &writes,
+                               &heartbeats, &watches,     &outbound_calls, &joins,
+                               &reviews,    &sessions,    &logs,           &dns_queries};
   out.family("coracle_budget_limit", metrics::Type::kGauge,
              "What the owners of a tier may use together; bytes for memory, otherwise a count.");
   for (const Pool* pool : pools)

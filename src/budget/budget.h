@@ -19,9 +19,16 @@ size_t default_memory_bytes(uint64_t available_bytes);
 // Budget::request_bytes_max of such a daemon.
 size_t request_bytes_max(uint64_t available_bytes);
 
+// Budget::agent_bytes_max of such a daemon, unless its `memory-budget` was set.
+size_t default_agent_bytes(uint64_t available_bytes);
+
 struct Budget {
   explicit Budget(port::Clock& clock, size_t memory_bytes = kDefaultMemoryBytesMax);
   void write_metrics(metrics::Text& out) const;
+
+  size_t agents_max() const;      // that a server takes
+  void set_agents(size_t count);  // The reserves grow by what that many hold while they are idle.
+  size_t agent_bytes_max = 0;     // by which the memory may grow
 
   // The most that one request may take while it is processed. It follows the memory that the daemon
   // really has, because a request may exceed the budget.
@@ -31,6 +38,7 @@ struct Budget {
   Pool connections;  // that have authenticated
   Pool reads;        // API requests in progress
   Pool writes;
+  Pool heartbeats;  // writes of nodes to their Leases, which must not wait behind the others
   Pool watches;
   Pool outbound_calls;  // to webhooks and aggregated APIs
   Pool joins;           // in progress

@@ -23,6 +23,7 @@ constexpr Threshold kUrgent{7, 30};
 constexpr size_t kSmallBytes = 64 * 1024;
 // Enough for a connection and a few small requests. Every owner gets it, whatever others hold.
 constexpr size_t kGuaranteedBytes = 192 * 1024;
+constexpr size_t kHeartbeatBytesMax = 24 * 1024;
 // What the guarantee may add before the end of a turn makes room.
 constexpr size_t kCreditBytes = 1024 * 1024;
 // The largest object as it is stored, unpacked, in a list's chunk and on its way.
@@ -57,6 +58,7 @@ Pool::Share& Pool::share_of(const Owner& owner) {
   share.pool = this;
   share.tier = owner.tier;
   share.name = at->first;
+  share.is_node = owner.tier == Tier::kReserved && owner.name.starts_with("system:node:");
   return share;
 }
 
@@ -64,6 +66,11 @@ void Pool::drop_if_unused(Share& share) {
   auto& shares = shares_[index_of(share.tier)];
   ASSERT(!share.members.empty() || (share.used == 0 && share.waiting == 0));
   if (share.members.empty()) shares.erase(shares.find(share.name));
+}
+
+void Pool::set_extra_reserve(size_t amount) {
+  limits_.reserve = base_reserve_ + amount;
+  if (!waiting_.empty()) schedule();
 }
 
 size_t Pool::used() const {
@@ -92,6 +99,14 @@ size_t Pool::free_in(Tier tier) const {
   return minus(limits_.reserve + minus(limits_.users, users), reserved);
 }
 
+// Nodes can be many, so a quarter of the reserve is kept for administrators and servers.
+size_t Pool::free_for(const Share& share) const {
+  const size_t free = free_in(share.tier);
+  if (share.tier != Tier::kReserved) return free;
+  const size_t kept = minus(base_reserve_ / 4, used_[index_of(Tier::kReserved)] - used_by_nodes_);
+  return share.is_node ? minus(free, kept) : std::max(free, kept);
+}
+
 // Above this, forced charges cost the largest owner its connections.
 size_t Pool::tolerated_in(Tier tier) const {
   return limit_of(tier) + (tier == Tier::kUnauthenticated ? 0 : limits_.users / 4);
@@ -109,7 +124,7 @@ bool Pool::fits(
     const Share& share, Purpose purpose, size_t held, size_t wanted, bool may_wait) const {
   if (wanted <= held) return true;
   const size_t more = wanted - held;
-  const size_t free = free_in(share.tier);
+  const size_t free = free_for(share);
   const bool is_small = limits_.is_memory && wanted <= kSmallBytes;
   const Threshold threshold = purpose == Purpose::kFixed ? kFixed
                               : !is_small                ? kLarge
@@ -118,7 +133,8 @@ bool Pool::fits(
   if (more <= free && uint64_t{share.used} + more <= std::min(threshold.factor * (free - more + 1),
                                                               ceiling(threshold.mebibytes)))
     return true;
-  if (!is_small) return false;
+  // The guarantees of all nodes would add up to more than there is, and leave none for heartbeats.
+  if (!is_small || (share.is_node && may_wait && wanted > kHeartbeatBytesMax)) return false;
   // A client that has not authenticated yet may share its address with one that never will.
   const bool is_guaranteed =
       share.tier == Tier::kUnauthenticated || share.used + more <= kGuaranteedBytes;
@@ -145,6 +161,7 @@ void Pool::charge(Reservation& reservation, size_t amount, bool as_overdraft) {
   ASSERT(before <= share.used && share.used <= used);
   used = used - before + after;
   share.used = share.used - before + after;
+  if (share.is_node) used_by_nodes_ = used_by_nodes_ - before + after;
   const bool may_serve = (after < before || ends_overdraft) && !waiting_.empty();
   const bool may_evict = after > before && limits_.is_memory &&
                          (share.tier == Tier::kUnauthenticated ? share.used > free_in(share.tier)

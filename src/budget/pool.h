@@ -107,6 +107,7 @@ struct Reservation::Share {
   std::string_view name;  // the key in the pool's map
   size_t used = 0;        // without overdrafts
   size_t waiting = 0;
+  bool is_node = false;
   List<Member> members;  // oldest first
 };
 
@@ -121,14 +122,18 @@ struct PoolLimits {
 
 class Pool final : port::TurnEnd, port::Alarm {
  public:
-  Pool(port::Clock& clock, const PoolLimits& limits) : clock_(clock), limits_(limits) {}
+  Pool(port::Clock& clock, const PoolLimits& limits)
+      : clock_(clock),
+        limits_(limits),
+        base_reserve_(limits.reserve) {}
   ~Pool();
   Pool(const Pool&) = delete;
   Pool& operator=(const Pool&) = delete;
 
   const PoolLimits& limits() const { return limits_; }
   size_t capacity() const { return limits_.unauthenticated + limits_.users + limits_.reserve; }
-  size_t used() const;  // with overdrafts
+  void set_extra_reserve(size_t amount);  // on top of the reserve that it was made with
+  size_t used() const;                    // with overdrafts
   size_t used_by(const Owner& owner) const;
   void write_limits(metrics::Text& out) const;
   void write_shares(metrics::Text& out) const;
@@ -146,6 +151,7 @@ class Pool final : port::TurnEnd, port::Alarm {
   void drop_if_unused(Share& share);
   size_t limit_of(Tier tier) const;
   size_t free_in(Tier tier) const;
+  size_t free_for(const Share& share) const;
   size_t tolerated_in(Tier tier) const;
   uint64_t ceiling(uint64_t mebibytes) const;
   bool fits(const Share& share, Purpose purpose, size_t held, size_t wanted, bool may_wait) const;
@@ -170,9 +176,11 @@ class Pool final : port::TurnEnd, port::Alarm {
   void arm_timer();
 
   port::Clock& clock_;
-  const PoolLimits limits_;
+  PoolLimits limits_;
+  const size_t base_reserve_;
   std::array<std::map<std::string, Share, std::less<>>, kTiers> shares_;
   std::array<size_t, kTiers> used_{};
+  size_t used_by_nodes_ = 0;  // of the reserved tier
   std::array<Overdraft, kOverdrafts> overdrafts_{};
   List<Reservation> waiting_;
   std::unique_ptr<port::Timer> timer_;  // made for the first waiter

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "client/policy_peers.h"
 
+#include "api/network/agent_link.h"
 #include "api/pod/network_view.h"
+#include "base/bytes.h"
 #include "base/log.h"
 #include "client/memory.h"
 #include "port/jobs.h"
@@ -48,11 +50,10 @@ PolicyPeers::~PolicyPeers() {
   stop_watching();
 }
 
-// Each connection lists again, because the servers' state may have been restored meanwhile.
-void PolicyPeers::use_channel(http::Channel* channel) {
-  cache_.doubt_all();
-  for (const auto& each : reflectors_)
-    each->list_again();
+void PolicyPeers::use_channel(http::Channel* channel, bool must_list_again) {
+  for (const auto& each : reflectors_) {
+    if (channel != nullptr && must_list_again) each->list_again();
+  }
   channel_ = channel;
   run_->arm(context_.clock.now());
 }
@@ -79,8 +80,11 @@ void PolicyPeers::on_alarm(port::Timer& timer) {
 void PolicyPeers::run() {
   if (policies_ == 0) {
     stop_watching();
-    remove_unseen(api::kNamespace);
-    return remove_unseen(api::kPod);
+    for (const api::Kind* kind : {&api::kNamespace, &api::kPod}) {
+      cache_.set_confirmed(*kind, false);
+      remove_unconfirmed(*kind);
+    }
+    return;
   }
   if (reflectors_.empty()) {
     Reflected& self = *this;
@@ -107,54 +111,61 @@ void PolicyPeers::stop_watching() {
     if (channel_ != nullptr) each->forget(*channel_);
   }
   reflectors_.clear();
-  seen_.clear();
 }
 
 void PolicyPeers::on_list_begins(Reflector& from) {
-  std::erase_if(seen_, [&](const api::Key& key) { return key.kind == from.selection().kind; });
+  cache_.set_confirmed(*from.selection().kind, false);
 }
 
 void PolicyPeers::on_unchanged(Reflector&, const api::Object& object) {
-  seen_.insert(key_of_peer(object));
+  cache_.confirm(object);
 }
 
 // Most changes of a Pod leave its view as it was, and are not worth a write to flash.
 void PolicyPeers::on_object(Reflector&, api::ObjectRef object) {
-  seen_.insert(key_of_peer(*object));
   if (context_.is_foreign) {
     Result<api::ObjectRef> view = api::make_object(
         object->kind(), api::network_view(object->kind(), object->text()), object->version());
     if (view) object = std::move(*view);
   }
-  const api::ObjectRef known = cache_.get(object->kind(), object->ns(), object->name());
-  if (known && known->text() == object->text()) return;
-  publish(cache_.remove_replaced(*object));
-  publish(cache_.put(object));
+  publish(api::is_policy_peer(object->kind(), object->text())
+              ? cache_.put(object)
+              : cache_.remove(key_of_peer(*object)));
 }
 
 void PolicyPeers::on_gone(Reflector&, const api::Object& last) {
-  seen_.erase(key_of_peer(last));
-  publish(cache_.remove(key_of_peer(last), last.version()));
+  publish(cache_.remove(key_of_peer(last)));
+}
+
+uint64_t PolicyPeers::checksum_version(const Reflector& from) const {
+  constexpr size_t kDigestsMax = 256;
+  if (cache_.size(*from.selection().kind) <= kDigestsMax) return 0;
+  return from.version() > 0 ? from.version() : cache_.version();
+}
+
+bool PolicyPeers::confirm_checksum(const Reflector& from, uint64_t sum) {
+  api::for_each(cache_, *from.selection().kind, {}, [&sum](const api::ObjectRef& each) {
+    sum -= get_u64(api::object_digest(each->text(), 0).data());
+  });
+  if (sum == 0) cache_.set_confirmed(*from.selection().kind, true);
+  return sum == 0;
 }
 
 void PolicyPeers::on_list_complete(Reflector& from, uint64_t) {
-  remove_unseen(*from.selection().kind);
+  remove_unconfirmed(*from.selection().kind);
   if (save_.is_armed()) save_.save_within(kSavePeersSoon);
 }
 
-void PolicyPeers::remove_unseen(const api::Kind& kind) {
-  std::vector<api::Key> gone;
-  api::for_each(cache_, kind, {}, [&](const api::ObjectRef& object) {
-    if (!seen_.contains(key_of_peer(*object))) gone.push_back(key_of_peer(*object));
-  });
-  for (const api::Key& key : gone)
-    publish(cache_.remove(key, 0));
+void PolicyPeers::remove_unconfirmed(const api::Kind& kind) {
+  for (const api::Key& key : cache_.unconfirmed(kind))
+    publish(cache_.remove(key));
 }
 
 void PolicyPeers::publish(const std::optional<api::Change>& change) {
   if (!change) return;
   for (api::Feed* feed : feeds_)
     feed->on_change(*change);
+  if (path_.empty()) return;
   save_.save_within(&change->after->kind() == &api::kNamespace ? kSavePeersSoon : kSavePeersLater);
 }
 

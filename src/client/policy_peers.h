@@ -5,11 +5,10 @@
 #pragma once
 
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
-#include "client/cache.h"
+#include "client/peer_cache.h"
 #include "client/reflector.h"
 #include "client/save_timer.h"
 #include "port/disk.h"
@@ -27,12 +26,13 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
     bool is_foreign = false;  // the server sends whole objects
   };
 
-  PolicyPeers(const Context& context, std::string path);
+  PolicyPeers(const Context& context, std::string path);  // An empty path saves nothing.
   ~PolicyPeers();
   PolicyPeers(const PolicyPeers&) = delete;
   PolicyPeers& operator=(const PolicyPeers&) = delete;
 
-  void use_channel(http::Channel* channel);  // null: the connection is down
+  // Null: the connection is down. See RemoteClient::must_list_again().
+  void use_channel(http::Channel* channel, bool must_list_again);
 
   const api::State& state() const override { return cache_; }
   void subscribe(api::Feed& feed) override { feeds_.push_back(&feed); }
@@ -50,19 +50,20 @@ class PolicyPeers final : public api::Client, api::Feed, Reflected, port::Alarm 
   void on_object(Reflector& from, api::ObjectRef object) override;
   void on_gone(Reflector& from, const api::Object& last) override;
   void on_list_complete(Reflector& from, uint64_t version) override;
+  uint64_t checksum_version(const Reflector& from) const override;
+  bool confirm_checksum(const Reflector& from, uint64_t sum) override;
   void on_stopped(Reflector& from) override;
   void on_alarm(port::Timer& timer) override;
   void run();
   void stop_watching();
-  void remove_unseen(const api::Kind& kind);
+  void remove_unconfirmed(const api::Kind& kind);
   void publish(const std::optional<api::Change>& change);
 
   Context context_;
   const std::string path_;
-  Cache cache_;
+  PeerCache cache_;
   std::vector<api::Feed*> feeds_;
   std::vector<std::unique_ptr<Reflector>> reflectors_;  // empty while no policy exists
-  std::set<api::Key> seen_;                             // in the lists under way
   http::Channel* channel_ = nullptr;
   size_t policies_ = 0;
   std::unique_ptr<port::Timer> run_;

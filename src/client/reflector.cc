@@ -65,7 +65,11 @@ void Reflector::run(http::Channel& channel) {
   if (!polled() && !selection_.is_foreign) {
     request.headers.push_back(
         {std::string(api::kAgentWatchHeader), std::to_string(selection_.bookmarks.seconds())});
-    if (listing_) request.headers.push_back({std::string(api::kKnownHeader), offer_known()});
+    const uint64_t since = listing_ && !needs_digests_ ? reflected_.checksum_version(*this) : 0;
+    if (since > 0)
+      request.headers.push_back({std::string(api::kSinceHeader), std::to_string(since)});
+    else if (listing_)
+      request.headers.push_back({std::string(api::kKnownHeader), offer_known()});
   }
   if (listing_ && next_page_.empty()) reflected_.on_list_begins(*this);
   channel.send(std::move(request), *this);
@@ -157,7 +161,7 @@ void Reflector::take_page() {
 
 void Reflector::complete_list(uint64_t version) {
   version_ = version;
-  listing_ = false;
+  listing_ = needs_digests_ = false;
   complete_ = true;
   refused_ = false;
   backoff_.reset();
@@ -218,12 +222,18 @@ void Reflector::take_bookmark(json::Node object) {
     return;
   }
   if (metadata["annotations"]["k8s.io/initial-events-end"].string() != "true") return;
+  if (const std::optional<uint64_t> sum =
+          parse_unsigned(metadata["annotations"][api::kChecksumAnnotation].string())) {
+    needs_digests_ = !reflected_.confirm_checksum(*this, *sum);
+    if (needs_digests_) return;
+  }
   take_unchanged(metadata["annotations"][api::kUnchangedAnnotation].string());
   complete_list(version);
 }
 
 void Reflector::take_error(json::Node status) {
   const int64_t code = status["code"].integer();
+  needs_digests_ = needs_digests_ || (code == 410 && listing_);
   // 504: the version is beyond the server's, whose etcd was restored.
   if (code == 410 || (code == 504 && selection_.is_foreign)) return list_again();
   bad_ = true;

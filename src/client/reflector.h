@@ -42,6 +42,10 @@ class Reflected {
   virtual void on_gone(Reflector& from, const api::Object& last) = 0;
   // What was not told since on_list_begins and is not newer than `version` is gone.
   virtual void on_list_complete(Reflector& from, uint64_t version) = 0;
+  // For a list of so many views that one checksum is cheaper than their digests: the version up to
+  // which they are known, or else 0; and whether they have this sum. If so, all count as unchanged.
+  virtual uint64_t checksum_version(const Reflector&) const { return 0; }
+  virtual bool confirm_checksum(const Reflector&, uint64_t) { return false; }
   // The watch is over; run() it again at due().
   virtual void on_stopped(Reflector& from) = 0;
 
@@ -117,6 +121,7 @@ class Reflector final : http::ClientEvents {
   bool ahead_ = false;
   bool unauthorized_ = false;
   bool bad_ = false;
+  bool needs_digests_ = false;  // A checksum has not sufficed for this list.
   Mono began_;
   Mono due_;
   Backoff backoff_{milliseconds(250), seconds(10)};

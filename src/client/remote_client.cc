@@ -209,8 +209,7 @@ void RemoteClient::on_link_up(http::Channel& channel) {
   channel_ = &channel;
   useful_ = ports_.clock.now();
   alone_ = false;
-  // A metered agent may have slept through a whole outage.
-  if (link_.had_lost_all() || is_metered()) list_all_again();
+  if (must_list_again()) list_all_again();
   for (const auto& each : base_)
     each->reflector.run(channel);
   for (const auto& [key, each] : needed_)
@@ -356,7 +355,8 @@ void RemoteClient::on_unchanged(Reflector& from, const api::Object& object) {
 }
 
 void RemoteClient::on_object(Reflector& from, api::ObjectRef object) {
-  followed_of(from).seen.insert({std::string(object->ns()), std::string(object->name())});
+  if (from.is_listing())
+    followed_of(from).seen.insert({std::string(object->ns()), std::string(object->name())});
   if (options_.is_foreign) object = adapt_foreign(object);
   tell(cache_.remove_replaced(*object));
   if (&object->kind() == &api::kPod) return take_pod(std::move(object));

@@ -84,6 +84,9 @@ class RemoteClient final : public api::Client,
   void reconnect(std::string_view why) { link_.leave(why); }  // only while the link is up
   http::Channel* channel() const { return channel_; }         // null while the link is down
   bool complete() const { return complete_; }
+  // Whether the servers may have been restored since the connection before this one. A metered
+  // agent may have slept through a whole outage.
+  bool must_list_again() const { return link_.had_lost_all() || is_metered(); }
   Connection connection() const;
   bool was_rejected() const { return link_.was_rejected(); }
   bool call(const port::Endpoint& found) { return link_.call(found); }  // as Link does

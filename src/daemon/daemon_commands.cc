@@ -65,8 +65,10 @@ Result<int> run_daemon(const Config& given) {
     port_linux::Machine machine({config.shim, config.crun});
     LinuxPlatform platform(machine, config, is_restart);
     machine.set_memory_budget(TRY(memory_budget_bytes(config, machine.disk())));
-    machine.budget().request_bytes_max =
-        budget::request_bytes_max(node::daemon_memory_limit(machine.disk()));
+    const uint64_t available = node::daemon_memory_limit(machine.disk());
+    machine.budget().request_bytes_max = budget::request_bytes_max(available);
+    if (config.memory_budget.empty())
+      machine.budget().agent_bytes_max = budget::default_agent_bytes(available);
     TRY(check_image_settings(machine.disk(), config));
     TRY(machine.disk().make_directories(config.run_dir, 0755));
     if (pid_file == nullptr) {

@@ -116,6 +116,7 @@ void Connection::start_cleartext() {
 
 void Connection::on_plain(std::string_view bytes) {
   if (is_plain() && (plain_bytes_ += bytes.size()) > kPlainRequestBytesMax) return drop();
+  last_input_ = clock().now();
   protocol_->receive(bytes);
 }
 
@@ -174,7 +175,13 @@ void Connection::expire_after(Duration wait) {
   timer_->arm(deadline);
 }
 void Connection::expire_never() {
+  if (silence_max_.ns > 0) return expire_after(last_input_ + silence_max_ - clock().now());
   timer_->disarm();
+}
+
+void Connection::limit_silence(Duration limit) {
+  if (std::exchange(silence_max_, limit) != limit)
+    secure_->wake();  // The protocol sets its deadline.
 }
 
 void Connection::finish() {
@@ -204,7 +211,8 @@ void Connection::on_alarm(port::Timer&) {
   const Mono now = clock().now();
   const Duration late = now - std::exchange(deadline_, std::nullopt).value_or(now);
   if (late >= kLateTimer) return timer_->arm(now + kDeadlineExtension);
-  if (protocol_ == nullptr) return evict();
+  if (protocol_ == nullptr || (silence_max_.ns > 0 && now - last_input_ >= silence_max_))
+    return evict();
   protocol_->timed_out();
 }
 

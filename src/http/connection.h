@@ -97,7 +97,8 @@ class Connection final : public budget::Evictable,
   void describe_peer(Request& request) const;
   Result<> adopt(const budget::Owner& owner);  // A connection keeps its first owner.
   void expire_after(Duration wait);  // then Protocol::timed_out(); replaces the earlier deadline
-  void expire_never();
+  void expire_never();               // apart from limit_silence()
+  void limit_silence(Duration limit);
   void finish();  // after everything written
 
  private:
@@ -126,6 +127,8 @@ class Connection final : public budget::Evictable,
   std::optional<Mono> deadline_;               // of timer_, while it may be extended
   std::optional<Mono> awaiting_client_since_;  // in the handshake
   Duration earlier_client_time_;
+  Mono last_input_;
+  Duration silence_max_;  // 0: no limit
   uint16_t plain_port_ = 0;
   size_t plain_bytes_ = 0;  // received
   bool greeted_ = false;    // hello_ is whole

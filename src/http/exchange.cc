@@ -11,7 +11,6 @@
 namespace coracle::http {
 namespace {
 
-constexpr size_t kKeptBufferBytes = 1024;
 constexpr int32_t kOpenWindowBytes = 256 * 1024;
 
 }  // namespace
@@ -189,6 +188,10 @@ bool Exchange::upgrade(std::span<const Header> headers, Upgraded& to) {
   return true;
 }
 
+void Exchange::limit_silence(Duration limit) {
+  connection_.limit_silence(limit);
+}
+
 void Exchange::write(std::string_view bytes) {
   if (!has_body_ || bytes.empty()) return;
   if (moved_ > 0 && moved_ >= body_.size() / 2) {
@@ -257,8 +260,7 @@ void Exchange::move_body_to(SecureStream& stream, size_t bytes) {
   moved_ += bytes;
   if (moved_ < body_.size()) return;
   moved_ = 0;
-  body_.clear();
-  if (body_.capacity() > kKeptBufferBytes) std::string().swap(body_);
+  std::string().swap(body_);
   memory_.set_backlog(0);
 }
 

@@ -45,6 +45,8 @@ class Exchange final : public Response, private RequestMemory::Listener {
   Result<> vouch(const budget::Owner& owner) override { return memory_.vouch(owner); }
   bool reserve(size_t bytes) override { return memory_.reserve(bytes, started_); }
   void hold(size_t bytes) override { memory_.hold(bytes); }
+  void limit_silence(Duration limit) override;
+  void release_head() override { static_cast<void>(memory_.hold_head(0, 0)); }
   bool upgrade(std::span<const Header> headers, Upgraded& to) override;  // duplex.h
 
  private:

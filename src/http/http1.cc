@@ -44,6 +44,7 @@ class Http1 final : public Protocol, public Response, private RequestMemory::Lis
   bool reserve(size_t bytes) override { return memory_.reserve(bytes, started_); }
   void wait_for_slow_reader() override { connection_.stream().wait_for_slow_reader(); }
   void hold(size_t bytes) override { memory_.hold(bytes); }
+  void release_head() override { static_cast<void>(memory_.hold_head(0, 0)); }
   bool upgrade(std::span<const Header> headers, Upgraded& to) override;
   void pause(bool paused) override { connection_.stream().pause(paused); }
 

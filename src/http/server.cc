@@ -23,6 +23,7 @@ constexpr Duration kHandshakeTimePerTurnMax = milliseconds(100);
 constexpr Duration kHandshakePauseMax = milliseconds(20);
 // After so long in the queue, a client may give up before its handshake ends.
 constexpr Duration kQueueTimeMax = seconds(1);
+constexpr size_t kPendingConnectionsMax = 512;  // that have not authenticated yet
 constexpr size_t kPlainConnectionsMax = 32;
 constexpr size_t kLocalConnectionsMax = 64;
 
@@ -42,7 +43,10 @@ class Server::State final : public port::Acceptor,
   void on_accept(std::unique_ptr<port::Stream> stream) override;
   void on_handshake_input() override { around_.clock.at_turn_end(*this); }
   void on_handshake_over() override { around_.clock.at_turn_end(*this); }
-  void on_retired() override { around_.clock.at_turn_end(*this); }
+  void on_retired() override {
+    ++retired_;
+    around_.clock.at_turn_end(*this);
+  }
   void on_turn_end() override;
   void on_alarm(port::Timer& timer) override;
   void stop_accepting();
@@ -65,6 +69,8 @@ class Server::State final : public port::Acceptor,
   Connection* oldest_of_busiest(Is is) const;
   static void drop_for_room(Connection& connection);
   void delete_retired();
+  void move_established();
+  std::vector<Connection*> open_connections() const;
   size_t handshakes_of(const std::string& address) const;
   bool drop_unknown(const std::string* address);
   bool drop_surplus(const std::string& newcomer);
@@ -76,6 +82,10 @@ class Server::State final : public port::Acceptor,
   std::unique_ptr<port::Timer> next_turn_;
   std::optional<Wall> resume_at_;  // when handshakes that were interrupted should go on
   std::vector<std::unique_ptr<Connection>> connections_;  // in order of arrival
+  // Authenticated TLS connections move here, so that thousands of them do not slow the searches
+  // above.
+  std::vector<std::unique_ptr<Connection>> established_;
+  size_t retired_ = 0;  // in both
 };
 
 void Server::State::on_accept(std::unique_ptr<port::Stream> stream) {
@@ -98,7 +108,17 @@ Connection& Server::State::add_cleartext(std::unique_ptr<port::Stream> stream,
 }
 
 size_t Server::State::connections() const {
-  return connections_.size() - count(&Connection::is_retired);
+  return connections_.size() + established_.size() - retired_;
+}
+
+std::vector<Connection*> Server::State::open_connections() const {
+  std::vector<Connection*> all;
+  for (const auto* list : {&established_, &connections_}) {
+    for (const auto& each : *list) {
+      if (!each->is_retired()) all.push_back(each.get());
+    }
+  }
+  return all;
 }
 
 // Where there is no room, who is not known yet gives way to who comes now, the oldest first: a
@@ -110,15 +130,16 @@ bool Server::State::make_room_for(const std::string& address) {
     return !each->is_retired() && !each->is_known() && each->peer_address() == address;
   });
   if (static_cast<size_t>(same) >= limits::kConnectionsPerAddressMax) return drop_unknown(&address);
-  return connections() < limits::kConnectionsMax || drop_unknown(nullptr) || drop_surplus(address);
+  if (connections_.size() - count(&Connection::is_retired) >= kPendingConnectionsMax &&
+      drop_unknown(nullptr))
+    return true;
+  return connections() < around_.budget.connections.capacity() || drop_unknown(nullptr) ||
+         drop_surplus(address);
 }
 
 // The newest of the address that has most, if that is more than its share.
 bool Server::State::drop_surplus(const std::string& newcomer) {
-  std::vector<Connection*> held;
-  for (const auto& each : connections_) {
-    if (!each->is_retired()) held.push_back(each.get());
-  }
+  std::vector<Connection*> held = open_connections();
   sort(held, [](const Connection* a, const Connection* b) {
     return a->peer_address() < b->peer_address();
   });
@@ -240,17 +261,29 @@ void Server::State::step_handshakes() {
 
 // The Site may drop further connections while it hears of one.
 void Server::State::delete_retired() {
+  if (std::exchange(retired_, 0) == 0) return;
   std::vector<std::unique_ptr<Connection>> retired;
-  for (auto& each : connections_) {
-    if (each->is_retired()) retired.push_back(std::move(each));
+  for (auto* list : {&established_, &connections_}) {
+    for (auto& each : *list) {
+      if (each->is_retired()) retired.push_back(std::move(each));
+    }
+    std::erase(*list, nullptr);
   }
-  std::erase(connections_, nullptr);
   for (const auto& each : retired)
     each->release();
 }
 
+void Server::State::move_established() {
+  if (tls == nullptr) return;
+  for (auto& each : connections_) {
+    if (each->is_known()) established_.push_back(std::move(each));
+  }
+  std::erase(connections_, nullptr);
+}
+
 void Server::State::on_turn_end() {
   delete_retired();
+  move_established();
   if (!next_turn_->armed()) step_handshakes();
   drop_strangers_above(limits::kStrangersMax);
   if (next_waiting() == nullptr) return patience_->disarm();
@@ -268,13 +301,13 @@ void Server::State::on_alarm(port::Timer& timer) {
 
 void Server::State::stop_accepting() {
   listeners.clear();
-  for (const auto& each : connections_)
+  for (Connection* each : open_connections())
     each->stop();
 }
 
 void Server::State::drop_untrusted() {
-  for (const auto& each : connections_) {
-    if (!each->is_retired() && !each->is_trusted_by(*tls)) each->drop();
+  for (const auto& each : open_connections()) {
+    if (!each->is_trusted_by(*tls)) each->drop();
   }
 }
 

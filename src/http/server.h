@@ -48,6 +48,8 @@ class Response {
   virtual void abort() { finish(); }
   // On HTTP/1.1, keeps a client that reads nothing for a minute. It is only for trusted ones.
   virtual void wait_for_slow_reader() {}
+  // On HTTP/2, closes the whole connection once the client has sent nothing for so long.
+  virtual void limit_silence(Duration) {}
   virtual bool is_started() const { return true; }  // by start() or upgrade(); finish() needs it
   virtual size_t backlog() const = 0;  // body bytes accepted and not yet sent; stay below
                                        // limits::kSendBufferBytesMax and wait for on_drained
@@ -70,6 +72,7 @@ class Response {
   // for an answer that has not started, the client gets 429 and the Site on_gone().
   virtual bool reserve(size_t /*bytes*/) { return true; }
   virtual void hold(size_t /*bytes*/) {}  // The same without waiting, for what exists already.
+  virtual void release_head() {}          // The Site has freed the request's target and headers.
 
   void* context = nullptr;  // the Site's own; never touched by http
 

@@ -61,7 +61,10 @@ class ProposalQueue {
   }
   // When the first batch may wait no longer.
   Mono due() const {
-    return urgent_ > 0 ? Mono{0} : pending_.front().arrived + limits::kLazyWriteDelayMax;
+    constexpr size_t kLazyBatchMax = 64;  // Each holds a place among the writes in progress.
+    return urgent_ > 0 || pending_.size() >= kLazyBatchMax
+               ? Mono{0}
+               : pending_.front().arrived + limits::kLazyWriteDelayMax;
   }
 
  private:

@@ -8,6 +8,14 @@
 
 namespace coracle::store {
 
+namespace {
+
+bool overlap(std::string_view prefix, std::string_view other) {
+  return prefix.starts_with(other) || other.starts_with(prefix);
+}
+
+}  // namespace
+
 void Ring::start(uint64_t version) {
   floor_ = version;
   first_ = end() + 1;
@@ -153,8 +161,7 @@ void Ring::pop_front() {
 
 bool Ring::reaches(uint64_t version, std::string_view prefix) const {
   return version >= floor_ && std::ranges::none_of(resources_, [&](const Resource& resource) {
-           return version < resource.floor &&
-                  (prefix.starts_with(resource.prefix) || resource.prefix.starts_with(prefix));
+           return version < resource.floor && overlap(prefix, resource.prefix);
          });
 }
 
@@ -170,7 +177,7 @@ RingRead Ring::read(Position& position, api::Change& change) const {
   for (position.sequence = std::max(position.sequence, first_); position.sequence < end();) {
     const Kept& kept = changes_[static_cast<size_t>(position.sequence++ - first_)];
     position.version = kept.change.version;
-    if (!kept.change.after) continue;
+    if (!kept.change.after || !overlap(position.prefix, resources_[kept.resource].prefix)) continue;
     change = kept.change;
     return RingRead::kChange;
   }

@@ -66,6 +66,27 @@ std::string node_view(std::string_view text) {
   return normal_text(kNode, view);
 }
 
+std::string slice_view(std::string_view text) {
+  constexpr size_t kUidBytes = 8;  // It only has to tell the Pods of one node apart.
+  json::Tree tree;
+  const Result<json::Node> slice = tree.parse(text);
+  if (!slice) return std::string(text);
+  for (const std::string_view member : {"managedFields", "ownerReferences", "generateName"})
+    (*slice)["metadata"].remove(member);
+  for (const json::Node endpoint : (*slice)["endpoints"]) {
+    const json::Node conditions = endpoint["conditions"];
+    if (conditions["ready"].boolean(true) && conditions["serving"].boolean(true) &&
+        !conditions["terminating"].boolean())
+      endpoint.remove("conditions");
+    if (const std::string uid(endpoint["targetRef"]["uid"].string()); !uid.empty()) {
+      endpoint.remove("targetRef");
+      endpoint.object("targetRef")
+          .set("uid", std::string_view(uid).substr(uid.size() - std::min(uid.size(), kUidBytes)));
+    }
+  }
+  return normal_text(kEndpointSlice, *slice);
+}
+
 std::string_view seen_address(json::Node node) {
   return node["metadata"]["annotations"][kSeenAddress].string();
 }

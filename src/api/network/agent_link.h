@@ -38,6 +38,11 @@ inline constexpr std::string_view kKnownHeader = "coracle-known";
 // On the bookmark that ends the initial events: one bit for each digest, in the request's order and
 // lowest bit first, set if the object is unchanged. In base64url.
 inline constexpr std::string_view kUnchangedAnnotation = "coracle.io/unchanged";
+// Instead of thousands of digests, for a network view: the version up to which the agent has it.
+// The server sends the later changes and ends the watch, or answers 410. Its last bookmark has the
+// sum of all digests modulo 2^64, in decimal. If the agent's differs, it lists with digests.
+inline constexpr std::string_view kSinceHeader = "coracle-since";
+inline constexpr std::string_view kChecksumAnnotation = "coracle.io/checksum";
 inline constexpr size_t kDigestBytes = 8;
 inline constexpr size_t kKnownMax = 4096;  // their header must fit nghttp2's limit of 64 KiB
 
@@ -48,6 +53,8 @@ std::string object_digest(std::string_view normal_text, uint64_t version);
 // What an agent needs of the Nodes of others, from and to the normal form. A change of a Node that
 // leaves this the same is not sent.
 std::string node_view(std::string_view text);
+// Likewise of an EndpointSlice. It is a valid slice that means the same to a proxy.
+std::string slice_view(std::string_view text);
 
 // Whether the servers saw an agent's connection come from another address than its own.
 bool is_behind_nat(json::Node node);

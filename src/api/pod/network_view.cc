@@ -3,6 +3,7 @@
 
 #include "api/object.h"
 #include "api/pod/pod_phase.h"
+#include "api/skim.h"
 
 namespace coracle::api {
 namespace {
@@ -26,7 +27,7 @@ std::string network_view(const Kind& kind, std::string_view text) {
   const json::Node from = parsed ? *parsed : json::Node();
   json::Tree tree;
   const json::Node view = tree.make_object();
-  for (const std::string_view member : {"name", "namespace", "uid", "labels"})
+  for (const std::string_view member : {"name", "namespace", "labels"})
     view.object("metadata").set(member, from["metadata"][member]);
   if (&kind != &kPod) return normal_text(kind, view);
   const json::Node spec = from["spec"];
@@ -40,6 +41,10 @@ std::string network_view(const Kind& kind, std::string_view text) {
   if (!spec["hostNetwork"].boolean() && !has_ended(from))
     view.object("status").set("podIPs", from["status"]["podIPs"]);
   return normal_text(kind, view);
+}
+
+bool is_policy_peer(const Kind& kind, std::string_view view) {
+  return &kind != &kPod || skim_value(view, {"status", "podIPs"}).starts_with("[{");
 }
 
 }  // namespace coracle::api

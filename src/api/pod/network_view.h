@@ -16,5 +16,7 @@ inline constexpr std::string_view kNetworkViewType =
 // From and to the normal form. Of a Pod: labels, node, named ports, and the addresses that it has
 // now. Of any other kind: its labels.
 std::string network_view(const Kind& kind, std::string_view text);
+// False for the view of a Pod without an address, which no policy can concern.
+bool is_policy_peer(const Kind& kind, std::string_view view);
 
 }  // namespace coracle::api

@@ -60,6 +60,7 @@ class Authorizer {
   // All that a user may do in a namespace, but for what a node's Pods justify.
   std::vector<PolicyRule> rules_for(const User& user, std::string_view ns) const;
   const Rbac& rbac() const { return rbac_; }
+  NodePods& node_pods() const { return node_pods_; }
 
  private:
   const api::State& state_;

@@ -14,8 +14,10 @@ void NodePods::start() {
   if (started_) return;
   started_ = true;
   store_.subscribe(*this);
+  const uint64_t damaged = store_.figures().damaged_rows;
   api::for_each(store_, api::kPod, {},
                 [this](const api::ObjectRef& pod) { add(api::node_of(*pod), *pod); });
+  is_complete_ = store_.figures().damaged_rows == damaged;
 }
 
 void NodePods::add(std::string_view node, const api::Object& pod) {
@@ -45,6 +47,29 @@ void NodePods::visit(std::string_view node, std::string_view ns, api::Visitor& v
     const api::ObjectRef pod = store_.get(api::kPod, each->ns, each->name);
     if (pod && !visitor.visit(pod)) return;
   }
+}
+
+std::optional<std::vector<api::ObjectRef>> NodePods::read(std::string_view node) {
+  constexpr size_t kHeldBytesMax = 512 * 1024;
+  start();
+  Result<store::Position> position =
+      store_.position_after(store_.delivered_version(), api::storage_prefix(api::kPod));
+  if (!is_complete_ || !position) return std::nullopt;
+  const auto found = names_.find(node);
+  api::PodNames names = found == names_.end() ? api::PodNames() : found->second;
+  for (api::Change change; store_.read(*position, change) == store::RingRead::kChange;) {
+    if (&change.after->kind() == &api::kPod && api::node_of(*change.after) == node)
+      names.add(*change.after);
+  }
+
+  std::vector<api::ObjectRef> pods;
+  size_t bytes = 0;
+  for (const api::PodNames::Name& each : names.list()) {
+    Result<api::ObjectRef> pod = store_.find(api::kPod, each.ns, each.name);
+    if (!pod || (*pod && (bytes += (*pod)->bytes()) > kHeldBytesMax)) return std::nullopt;
+    if (*pod) pods.push_back(std::move(*pod));
+  }
+  return pods;
 }
 
 void NodePods::cache_references(std::string_view node, json::Node pod) {

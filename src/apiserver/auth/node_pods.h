@@ -21,9 +21,15 @@ class NodePods final : api::Feed {
   NodePods(const NodePods&) = delete;
   NodePods& operator=(const NodePods&) = delete;
 
+  void start();  // Reads all Pods, once.
+
   // Those of a node in a namespace (empty: in all), the newest first, until the visitor has seen
-  // enough. Reads all Pods when it is asked for the first time.
+  // enough. It calls start().
   void visit(std::string_view node, std::string_view ns, api::Visitor& visitor);
+
+  // All Pods of a node at the store's version, in key order. Nothing if they are too large to hold,
+  // or if the index may lack one: the caller must then scan.
+  std::optional<std::vector<api::ObjectRef>> read(std::string_view node);
 
   // A node asks for each Secret and ConfigMap of a Pod in turn. Those of the last Pod with many are
   // kept until it changes, so that it is not read for each.
@@ -38,11 +44,11 @@ class NodePods final : api::Feed {
   };
 
   void on_change(const api::Change& change) override;
-  void start();
   void add(std::string_view node, const api::Object& pod);
 
   store::Store& store_;
   bool started_ = false;
+  bool is_complete_ = false;                                 // No row was unreadable at the start.
   std::map<std::string, api::PodNames, std::less<>> names_;  // by node
   std::optional<References> cached_;
 };

@@ -17,12 +17,12 @@ ShownRows::ShownRows(Parts& parts,
                      const api::Kind& as,
                      std::unique_ptr<store::Rows> rows,
                      Stream& reader,
-                     Exchange& exchange)
+                     http::Response* response)
     : parts_(parts),
       as_(as),
       rows_(std::move(rows)),
       reader_(reader),
-      exchange_(exchange),
+      response_(response),
       converts_(as.is_custom && !api::custom(as)->converter.empty()) {}
 
 ShownRows::~ShownRows() {
@@ -32,7 +32,7 @@ ShownRows::~ShownRows() {
 void ShownRows::on_turn_end() {
   slice_bytes_ = 0;
   is_reserved_ = false;
-  if (http::Response* response = exchange_.response()) response->hold(held_bytes());
+  if (response_ != nullptr) response_->hold(held_bytes());
   reader_.on_drained();
 }
 
@@ -43,9 +43,8 @@ size_t ShownRows::held_bytes() const {
 
 // The next row may be larger than any before it, so a slice begins only while the share has room.
 bool ShownRows::reserve_slice() {
-  http::Response* response = exchange_.response();
-  is_reserved_ =
-      is_reserved_ || response == nullptr || response->reserve(held_bytes() + limits::kSliceBytes);
+  is_reserved_ = is_reserved_ || response_ == nullptr ||
+                 response_->reserve(held_bytes() + limits::kSliceBytes);
   return is_reserved_;
 }
 
@@ -55,7 +54,7 @@ Result<bool> ShownRows::next_stored(store::Rows::Row& row) {
   slice_bytes_ += row.text.size();
   if (row.text.size() <= largest_bytes_) return true;
   largest_bytes_ = row.text.size();
-  if (http::Response* response = exchange_.response()) response->hold(held_bytes());
+  if (response_ != nullptr) response_->hold(held_bytes());
   return true;
 }
 

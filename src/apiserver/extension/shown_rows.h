@@ -20,7 +20,7 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
             const api::Kind& as,
             std::unique_ptr<store::Rows> rows,
             Stream& reader,
-            Exchange& exchange);
+            http::Response* response);
 
   enum class Read : uint8_t { kRow, kEnd, kWait };
   Result<Read> next(store::Rows::Row& row);
@@ -48,7 +48,7 @@ class ShownRows final : public Conversion::Taker, port::TurnEnd {
   const api::Kind& as_;
   const std::unique_ptr<store::Rows> rows_;
   Stream& reader_;
-  Exchange& exchange_;
+  http::Response* const response_;
   const bool converts_;
   std::unique_ptr<Conversion> conversion_;
   // What was read ahead, if it is converted.

@@ -7,6 +7,7 @@
 #include "api/network/balancer_annotations.h"
 #include "api/network/node_addresses.h"
 #include "api/pod_cidrs.h"
+#include "apiserver/resources/node_ranges.h"
 #include "apiserver/server.h"
 #include "base/bytes.h"
 #include "base/error_reason.h"
@@ -39,13 +40,8 @@ Result<> claim_pod_networks(Parts& parts, Request& request) {
   const std::vector<Cidr> wanted = api::pod_ranges(request.object["spec"]);
   if (wanted.empty() || wanted == api::pod_ranges(request.old["spec"])) return {};
   for (const Cidr& range : wanted)
-    claim_range(range, parts.store.version(), request.claims);
-  std::string problem;
-  api::for_each(parts.store, api::kNode, {}, [&](const api::ObjectRef& node) {
-    if (!problem.empty() || node->name() == request.name) return;
-    if (const std::optional<Cidr> taken = api::find_overlap(wanted, api::pod_ranges(*node)))
-      problem = join({taken->text(), " is already allocated to Node ", node->name()});
-  });
+    claim_range(range, parts.store.delivered_version(), request.claims);
+  const std::string problem = parts.node_ranges.find_conflict(request.name, wanted);
   if (problem.empty()) return {};
   return with_reason(conflict("nodes", request.name, problem), api::kRangeTaken);
 }

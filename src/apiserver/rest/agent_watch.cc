@@ -10,7 +10,9 @@
 
 namespace coracle::apiserver {
 
-Result<std::unique_ptr<AgentWatch>> AgentWatch::read(const Request& request, Format format) {
+Result<std::unique_ptr<AgentWatch>> AgentWatch::read(const Request& request,
+                                                     Format format,
+                                                     ConnectedAgents& agents) {
   const std::string_view asked = request.http.header(api::kAgentWatchHeader);
   const bool is_plain = format.shape == Shape::kObject || format.shape == Shape::kNetworkView;
   if (asked.empty() || request.user.node().empty() || !is_plain || format.protobuf)
@@ -22,15 +24,25 @@ Result<std::unique_ptr<AgentWatch>> AgentWatch::read(const Request& request, For
   const size_t count = digests ? digests->size() / api::kDigestBytes : 0;
   if (!digests || digests->size() % api::kDigestBytes != 0 || count > api::kKnownMax)
     return fail(Code::kBadRequest, join({api::kKnownHeader, ": invalid list of digests"}));
+  TRY(agents.add_watch(std::string(request.user.node())));
   auto watch = std::make_unique<AgentWatch>();
+  watch->agents_ = &agents;
   watch->kind_ = request.kind;
   watch->node_ = request.user.node();
   watch->is_network_view_ = format.shape == Shape::kNetworkView;
   watch->bookmark_interval_ = seconds(static_cast<int64_t>(*interval));
+  if (watch->is_network_view_)
+    watch->since_ = parse_unsigned(request.http.header(api::kSinceHeader)).value_or(0);
+  watch->known_.reserve(count);
   for (size_t i = 0; i < count; ++i)
-    watch->known_[get_u64(digests->data() + i * api::kDigestBytes)] = i;
+    watch->known_.emplace_back(get_u64(digests->data() + i * api::kDigestBytes), i);
+  std::ranges::sort(watch->known_);
   watch->unchanged_.resize((count + 7) / 8);
   return watch;
+}
+
+AgentWatch::~AgentWatch() {
+  agents_->remove_watch(node_);
 }
 
 bool AgentWatch::is_reduced(std::string_view name) const {
@@ -46,15 +58,19 @@ bool AgentWatch::is_known(std::string_view name, std::string_view text, uint64_t
   const bool reduced = is_reduced(name);
   const std::string sent = reduced ? view(text) : api::without_managers(text);
   const std::string digest = api::object_digest(sent.empty() ? text : sent, reduced ? 0 : version);
-  const auto found = known_.find(get_u64(digest.data()));
-  if (found == known_.end()) return false;
+  return is_known(get_u64(digest.data()));
+}
+
+bool AgentWatch::is_known(uint64_t digest) {
+  const auto found = std::ranges::lower_bound(known_, std::pair(digest, size_t{0}));
+  if (found == known_.end() || found->first != digest) return false;
   char& bits = unchanged_[found->second / 8];
   bits = static_cast<char>(bits | 1 << found->second % 8);
   return true;
 }
 
 std::string AgentWatch::take_unchanged() {
-  known_.clear();
+  decltype(known_)().swap(known_);
   return base64url(std::exchange(unchanged_, {}));
 }
 

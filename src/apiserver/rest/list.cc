@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 #include "apiserver/rest/list.h"
 
+#include "apiserver/auth/authorizer.h"
+#include "apiserver/auth/node_pods.h"
 #include "apiserver/options.h"
 #include "apiserver/rest/list_stream.h"
 #include "base/bytes.h"
@@ -59,45 +61,56 @@ Result<> plan_version(const Request& request, uint64_t newest, ListPlan& plan) {
   return {};
 }
 
-// A list of one name in one namespace is a read.
-class OneRow final : public store::Rows {
+// A list of a few objects that were read by name.
+class HeldRows final : public store::Rows {
  public:
-  OneRow(api::ObjectRef object, uint64_t version) : object_(std::move(object)), version_(version) {}
+  HeldRows(std::vector<api::ObjectRef> objects, uint64_t version)
+      : objects_(std::move(objects)),
+        version_(version) {}
   Result<bool> next(Row& row) override {
-    if (!object_ || done_) return false;
-    done_ = true;
-    key_ = object_->key();
-    row = {key_, object_->text(), object_->version()};
+    if (next_ == objects_.size()) return false;
+    const api::Object& object = *objects_[next_++];
+    key_ = object.key();
+    row = {key_, object.text(), object.version()};
     return true;
   }
   uint64_t version() const override { return version_; }
 
  private:
-  const api::ObjectRef object_;
+  const std::vector<api::ObjectRef> objects_;
   const uint64_t version_;
   std::string key_;
-  bool done_ = false;
+  size_t next_ = 0;
 };
 
 Result<std::unique_ptr<store::Rows>> open_rows(Parts& parts,
                                                const Request& request,
                                                const ListPlan& plan) {
   if (plan.at == 0 && !plan.continued) {
-    return newest_rows(parts.store, request, plan.selection);
+    return newest_rows(parts, request, plan.selection);
   }
   return parts.store.rows(plan.prefix, plan.after, plan.at);
 }
 
 }  // namespace
 
-Result<std::unique_ptr<store::Rows>> newest_rows(store::Store& store,
+Result<std::unique_ptr<store::Rows>> newest_rows(Parts& parts,
                                                  const Request& request,
                                                  const Selection& selection) {
   const bool placed = !request.kind->namespaced || !request.ns.empty();
+  store::Store& store = parts.store;
+  std::optional<std::vector<api::ObjectRef>> few;
   if (!selection.name().empty() && placed) {
-    return std::unique_ptr<store::Rows>(std::make_unique<OneRow>(
-        store.get(*request.kind, request.ns, selection.name()), store.version()));
+    few.emplace();
+    if (api::ObjectRef object = store.get(*request.kind, request.ns, selection.name()))
+      few->push_back(std::move(object));
+  } else if (!selection.node().empty() && request.ns.empty() &&
+             selection.node() == request.user.node()) {
+    few = parts.authorizer.node_pods().read(selection.node());
   }
+  if (few)
+    return std::unique_ptr<store::Rows>(
+        std::make_unique<HeldRows>(std::move(*few), store.version()));
   return store.rows(prefix_of(request), {}, 0);
 }
 

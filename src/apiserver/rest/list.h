@@ -14,7 +14,7 @@ namespace coracle::apiserver {
 Result<Next> list_objects(Parts& parts, Exchange& exchange);
 
 // The newest state of what a list or watch selects; one name in one namespace is a read of it.
-Result<std::unique_ptr<store::Rows>> newest_rows(store::Store& store,
+Result<std::unique_ptr<store::Rows>> newest_rows(Parts& parts,
                                                  const Request& request,
                                                  const Selection& selection);
 

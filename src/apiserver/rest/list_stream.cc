@@ -49,7 +49,7 @@ ListStream::ListStream(Parts& parts,
 }
 
 void ListStream::read(std::unique_ptr<store::Rows> rows) {
-  rows_ = std::make_unique<ShownRows>(parts_, kind(), std::move(rows), *this, exchange_);
+  rows_ = std::make_unique<ShownRows>(parts_, kind(), std::move(rows), *this, exchange_.response());
 }
 
 void ListStream::run() {

@@ -15,6 +15,7 @@ Result<Selection> Selection::read(const Request& request) {
   if (fields.empty()) return selection;
   selection.fields_ = TRY(api::FieldSelector::parse(request.spoken(), fields));
   selection.name_ = std::string(selection.fields_.required("metadata.name"));
+  if (request.kind == &api::kPod) selection.node_ = selection.fields_.required("spec.nodeName");
   selection.only_name_ = !selection.name_.empty() && selection.labels_.empty() &&
                          (fields == "metadata.name=" + selection.name_ ||
                           fields == "metadata.name==" + selection.name_);

@@ -19,6 +19,7 @@ class Selection {
   // The one name that can match; empty if it is not fixed.
   std::string_view name() const { return name_; }
   bool only_name() const { return only_name_; }      // ... and nothing else is asked
+  std::string_view node() const { return node_; }    // likewise, for Pods
   bool matches(std::string_view normal_text) const;  // parses only as much as it needs
   bool matches_object(json::Node object) const;
   bool needs_object() const { return !fields_.empty() && !only_name_; }
@@ -27,6 +28,7 @@ class Selection {
   api::LabelSelector labels_;
   api::FieldSelector fields_;
   std::string name_;
+  std::string node_;
   bool only_name_ = false;
 };
 

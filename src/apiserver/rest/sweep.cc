@@ -79,7 +79,8 @@ Result<> Sweep::begin() {
   std::string prefix = api::storage_prefix(*request.kind);
   if (!request.ns.empty()) prefix += request.ns + "/";
   std::unique_ptr<store::Rows> stored = TRY(parts_.store.rows(prefix, {}, 0));
-  rows_ = std::make_unique<ShownRows>(parts_, *request.kind, std::move(stored), *this, exchange_);
+  rows_ = std::make_unique<ShownRows>(parts_, *request.kind, std::move(stored), *this,
+                                      exchange_.response());
   version_ = rows_->version();
   return fill();
 }

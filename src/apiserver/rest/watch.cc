@@ -3,7 +3,9 @@
 
 #include "apiserver/options.h"
 #include "apiserver/rest/list.h"
+#include "apiserver/rest/watch_events.h"
 #include "apiserver/rest/watcher.h"
+#include "apiserver/views/view_watcher.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/tooth.h"
@@ -31,13 +33,21 @@ WatchTerms start_of(const Options& options, uint64_t newest) {
 
 }  // namespace
 
-Watches::Watches(port::Clock& clock, port::Random& random, store::Store& store)
+std::string watch_topic(const api::Kind& kind, std::string_view name, std::string_view node) {
+  return join({api::storage_prefix(kind), name, "/", name.empty() ? node : ""});
+}
+
+Watches::Watches(port::Clock& clock,
+                 port::Random& random,
+                 store::Store& store,
+                 budget::Budget& budget)
     : clock_(clock),
       random_(random),
       store_(store),
-      timer_(clock.timer(*this)),
       suspend_timer_(clock.timer(*this)),
       snapshots_seen_(store.snapshots_installed()),
+      views_(clock, store, budget),
+      agents_(clock, budget),
       delivered_(store.version()) {
   store_.subscribe(*this);
   store_.membership().listen(*this);
@@ -61,17 +71,19 @@ void Watches::on_standing() {
   }
 }
 
-void Watches::suspend() {
+void Watches::on_alarm(port::Timer&) {
   suspended_ = true;
-  while (Watcher* watcher = watchers_.front())
-    watcher->end();
+  views_.end_all();
+  while (!watchers_.empty())
+    watchers_.begin()->second->end();
 }
 
 void Watches::expire_all() {
   snapshots_seen_ = store_.snapshots_installed();
   if (bites(Tooth::kWatchGapAfterSnapshot)) return;
-  while (Watcher* watcher = watchers_.front())
-    watcher->expire();
+  views_.end_all();
+  while (!watchers_.empty())
+    watchers_.begin()->second->expire();
 }
 
 Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
@@ -79,9 +91,13 @@ Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
   TRY(check_list_options(request));
   if (snapshots_seen_ != store_.snapshots_installed()) expire_all();
   WatchTerms terms = start_of(request.options, store_.version());
+  terms.kind = request.kind;
+  terms.spoken = &request.spoken();
+  terms.ns = request.ns;
+  terms.bookmarks = request.options.bookmarks;
   terms.format = TRY(negotiate(request));
   terms.selection = TRY(Selection::read(request));
-  terms.agent = TRY(AgentWatch::read(request, terms.format));
+  terms.agent = TRY(AgentWatch::read(request, terms.format, agents_));
   if (request.options.send_initial_events.value_or(false)) {
     const uint64_t wanted = parse_unsigned(request.options.resource_version).value_or(0);
     TRY(check_not_in_future(wanted, store_.version()));
@@ -91,58 +107,48 @@ Result<Next> Watches::open(Parts& parts, Exchange& exchange) {
           ? *request.options.timeout_s
           : kTimeoutSecondsMin + static_cast<int64_t>(random_.next() % kTimeoutSecondsMin);
   terms.deadline = clock_.now() + seconds(std::min(timeout, int64_t{24} * 3600));
-  auto owned = std::make_unique<Watcher>(parts, exchange, std::move(terms));
-  Watcher& watcher = *owned;
-  TRY(watcher.take_place());
-  exchange.stream = std::move(owned);
-  exchange.lasts();
-  // An idle watch keeps nothing that it does not need.
-  static_cast<void>(std::exchange(exchange.request.http, {}));
-  look_again_at(watcher.next_look());
-  watcher.start();
+  const bool is_view = ViewWatcher::can_serve(terms) && views_.serves(*terms.kind);
+  if (!is_view && terms.agent && terms.agent->since() > 0)
+    return too_old(terms.agent->since(), store_.version());
+  std::unique_ptr<store::Rows> rows;
+  if (terms.initial_events && !is_view) rows = TRY(newest_rows(parts, request, terms.selection));
+
+  WatchResponse& out = *TRY(exchange.become_watch());
+  if (is_view) {
+    out.stream = std::make_unique<ViewWatcher>(parts, out, views_, std::move(terms));
+  } else {
+    out.stream = std::make_unique<Watcher>(parts, out, std::move(terms));
+    static_cast<Watcher&>(*out.stream).start(std::move(rows));
+  }
   return Next::kDone;
 }
 
 void Watches::on_change(const api::Change& change) {
   if (snapshots_seen_ != store_.snapshots_installed()) expire_all();
   delivered_ = change.version;
+  views_.on_change(change);
+  if (watchers_.empty()) return;
+
+  const api::Object& object = *change.after;
   SharedChange shared(change, clock_.wall());
-  for (Watcher* watcher = watchers_.front(); watcher != nullptr;) {
-    Watcher* next = watchers_.next(watcher);
-    if (watcher->is_live()) watcher->offer(shared);
-    watcher = next;
+  offer(watch_topic(object.kind(), {}, {}), shared);
+  offer(watch_topic(object.kind(), object.name(), {}), shared);
+  // A Pod never leaves its node.
+  const std::string_view node = &object.kind() == &api::kPod ? api::node_of(object) : "";
+  if (!node.empty()) offer(watch_topic(object.kind(), {}, node), shared);
+}
+
+void Watches::offer(const std::string& topic, SharedChange& shared) {
+  for (auto [at, end] = watchers_.equal_range(topic); at != end;) {
+    Watcher& watcher = *(at++)->second;
+    if (watcher.is_live()) watcher.offer(shared);
   }
 }
 
 void Watches::on_shown(const api::Kind& as, const Error* why) {
-  for (Watcher* watcher = watchers_.front(); watcher != nullptr;) {
-    Watcher* next = watchers_.next(watcher);
-    if (watcher->waits()) watcher->go_on(as, why);
-    watcher = next;
-  }
-}
-
-void Watches::look_again_at(Mono when) {
-  if (timer_->armed() && next_look_ <= when) return;
-  next_look_ = when;
-  timer_->arm(when);
-}
-
-void Watches::on_alarm(port::Timer& timer) {
-  if (&timer == suspend_timer_.get()) return suspend();
-  const Mono now = clock_.now();
-  for (Watcher* watcher = watchers_.front(); watcher != nullptr;) {
-    Watcher* next = watchers_.next(watcher);
-    if (watcher->overdue(now)) {
-      watcher->end();
-    } else {
-      watcher->bookmark_if_due(now, delivered_);
-    }
-    watcher = next;
-  }
-  for (Watcher* watcher = watchers_.front(); watcher != nullptr;
-       watcher = watchers_.next(watcher)) {
-    look_again_at(watcher->next_look());
+  for (auto at = watchers_.begin(); at != watchers_.end();) {
+    Watcher& watcher = *(at++)->second;
+    if (watcher.waits()) watcher.go_on(as, why);
   }
 }
 

@@ -8,6 +8,7 @@
 // this server has been unable to follow the cluster for some seconds.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -16,46 +17,50 @@
 #include "apiserver/exchange.h"
 #include "apiserver/extension/shown_changes.h"
 #include "apiserver/format.h"
+#include "apiserver/rest/connected_agents.h"
 #include "apiserver/rest/selection.h"
-#include "base/list.h"
+#include "apiserver/views/view_watches.h"
 
 namespace coracle::apiserver {
 
+class SharedChange;
 class Watcher;
+
+// Watches are indexed by their resource, and by the name or else the node that they select.
+std::string watch_topic(const api::Kind& kind, std::string_view name, std::string_view node);
 
 class Watches final : public api::Feed, port::Alarm, ShownChanges::Reader, store::StandingListener {
  public:
-  Watches(port::Clock& clock, port::Random& random, store::Store& store);
+  Watches(port::Clock& clock, port::Random& random, store::Store& store, budget::Budget& budget);
   ~Watches();
   Watches(const Watches&) = delete;
   Watches& operator=(const Watches&) = delete;
 
   Result<Next> open(Parts& parts, Exchange& exchange);
-  size_t count() const { return count_; }
+  size_t count() const { return watchers_.size() + views_.count(); }
   // Its watches were ended, and a new one needs a quorum read.
   bool suspended() const { return suspended_; }
 
  private:
   friend class Watcher;
+  using Watchers = std::multimap<std::string, Watcher*>;  // by topic
   void on_change(const api::Change& change) override;
   void on_alarm(port::Timer& timer) override;
   void on_shown(const api::Kind& as, const Error* why) override;
   void on_standing() override;
-  void suspend();
   void expire_all();
-  void look_again_at(Mono when);
+  void offer(const std::string& topic, SharedChange& shared);
 
   port::Clock& clock_;
   port::Random& random_;
   store::Store& store_;
-  std::unique_ptr<port::Timer> timer_;
   std::unique_ptr<port::Timer> suspend_timer_;
   bool suspended_ = false;
   uint64_t snapshots_seen_ = 0;
-  Mono next_look_;
-  List<Watcher> watchers_;
+  Watchers watchers_;
+  ViewWatches views_;
+  ConnectedAgents agents_;
   ShownChanges shown_{*this};
-  size_t count_ = 0;
   uint64_t delivered_ = 0;  // every change up to this version was handed to the live watchers
 };
 

@@ -5,9 +5,7 @@
 
 #include "api/crd/custom_kinds.h"
 #include "api/network/agent_link.h"
-#include "apiserver/charges.h"
-#include "apiserver/rest/list.h"
-#include "apiserver/status.h"
+#include "apiserver/rest/watch_events.h"
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "json/writer.h"
@@ -24,31 +22,6 @@ std::string object_event(
   return watch_event(type, object, format);
 }
 
-std::string bookmark_object(const api::Kind& kind,
-                            uint64_t version,
-                            std::string_view annotations,
-                            Format format) {
-  const bool plain = format.shape == Shape::kObject;
-  const std::string api_version =
-      plain ? api::group_version(kind) : std::string(meta_version(format.beta));
-  const std::string_view name = plain ? kind.name : "PartialObjectMetadata";
-  return join({"{\"kind\":\"", name, "\",\"apiVersion\":\"", api_version,
-               "\",\"metadata\":{\"resourceVersion\":\"", std::to_string(version),
-               "\",\"creationTimestamp\":null", annotations, "}}"});
-}
-
-std::string initial_end_annotations(std::string_view unchanged) {
-  std::string text = R"(,"annotations":{"k8s.io/initial-events-end":"true")";
-  if (!unchanged.empty())
-    text += join({",\"", api::kUnchangedAnnotation, "\":\"", unchanged, "\""});
-  return text + "}";
-}
-
-Error too_old(uint64_t wanted, uint64_t newest) {
-  return fail(Code::kExpired, join({"too old resource version: ", std::to_string(wanted), " (",
-                                    std::to_string(newest), ")"}));
-}
-
 }  // namespace
 
 bool SharedChange::matches(const Selection& selection, bool before) {
@@ -57,6 +30,7 @@ bool SharedChange::matches(const Selection& selection, bool before) {
   if (selection.everything()) return true;
   if (!selection.name().empty() && selection.name() != object->name()) return false;
   if (selection.only_name()) return true;
+  if (!selection.node().empty() && selection.node() != api::node_of(*object)) return false;
   std::optional<json::Node>& parsed = objects_[before ? 0 : 1];
   if (!parsed) parsed = object->parse(trees_[before ? 0 : 1]);
   return selection.matches_object(*parsed);
@@ -87,37 +61,26 @@ const std::string& SharedChange::view(const AgentWatch& agent, bool before) {
   return view;
 }
 
-Watcher::Watcher(Parts& parts, Exchange& exchange, WatchTerms terms)
+Watcher::Watcher(Parts& parts, WatchResponse& out, WatchTerms terms)
     : parts_(parts),
       watches_(parts.watches),
-      exchange_(exchange),
+      out_(out),
       terms_(std::move(terms)),
-      next_bookmark_(bookmark_after(parts.clock.now())) {
-  watches_.watchers_.push_back(*this);
-  ++watches_.count_;
+      timer_(parts.clock.timer(*this)),
+      entry_(watches_.watchers_.emplace(
+          watch_topic(*terms_.kind, terms_.selection.name(), terms_.selection.node()), this)) {
+  arm_timer();
 }
 
 Watcher::~Watcher() {
-  --watches_.count_;
+  watches_.watchers_.erase(entry_);
 }
 
-Result<> Watcher::take_place() {
-  return place_.take(parts_.budget.watches, exchange_.charges()->owner(), 1);
-}
-
-void Watcher::start() {
-  const std::string protobuf = join({kProtobuf, ";stream=watch"});
-  const http::Header headers[] = {
-      {"content-type", terms_.format.protobuf ? protobuf : "application/json"},
-      {"cache-control", "no-cache, private"}};
-  exchange_.response()->start(200, headers);
-  const Request& request = exchange_.request;
-  if (terms_.initial_events) {
-    Result<std::unique_ptr<store::Rows>> rows =
-        newest_rows(watches_.store_, request, terms_.selection);
-    if (!rows) return send_error(rows.error());
-    rows_ = std::make_unique<ShownRows>(parts_, request.spoken(), std::move(rows).value(), *this,
-                                        exchange_);
+void Watcher::start(std::unique_ptr<store::Rows> rows) {
+  start_watch_response(out_.response, terms_.format.protobuf);
+  if (rows != nullptr) {
+    rows_ =
+        std::make_unique<ShownRows>(parts_, *terms_.spoken, std::move(rows), *this, &out_.response);
     seen_ = rows_->version();
   } else {
     seen_ = terms_.from;
@@ -135,7 +98,7 @@ void Watcher::on_drained() {
 
 void Watcher::go_on(const api::Kind& as, const Error* why) {
   waits_ = false;
-  if (why != nullptr && exchange_.request.kind == &as) return send_error(*why);
+  if (why != nullptr && terms_.kind == &as) return send_error(*why);
   run();
 }
 
@@ -158,7 +121,7 @@ bool Watcher::send_initial() {
     if (terms_.selection.matches(row.text) && !send_row(row)) return false;
   }
   rows_.reset();
-  exchange_.response()->hold(0);
+  out_.response.hold(0);
   if (terms_.mark_end_of_initial) send_bookmark(seen_, true);
   const Result<store::Position> position = position_after_seen();
   if (!position) {
@@ -176,7 +139,7 @@ bool Watcher::send_row(const store::Rows::Row& row) {
     if (agent->is_known(name, row.text, row.version)) return true;
     if (agent->is_reduced(name)) return send_view("ADDED", agent->view(row.text), row.version);
   }
-  const View view{&exchange_.request.spoken(), row.text, row.version};
+  const View view{terms_.spoken, row.text, row.version};
   const std::string event =
       object_event("ADDED", view, terms_.format, watches_.clock_.wall(), !columns_sent_);
   columns_sent_ = true;
@@ -184,7 +147,7 @@ bool Watcher::send_row(const store::Rows::Row& row) {
 }
 
 bool Watcher::send_view(std::string_view type, std::string_view view, uint64_t version) {
-  return send(object_event(type, {exchange_.request.kind, view, version}, {}, {}, false));
+  return send(object_event(type, {terms_.kind, view, version}, {}, {}, false));
 }
 
 bool Watcher::catch_up() {
@@ -194,7 +157,7 @@ bool Watcher::catch_up() {
     switch (watches_.store_.read(position_, change)) {
       case store::RingRead::kEnd:
         phase_ = Phase::kLive;
-        exchange_.response()->hold(0);
+        out_.response.hold(0);
         return true;
       case store::RingRead::kLost:
         end();
@@ -210,6 +173,7 @@ bool Watcher::catch_up() {
 }
 
 void Watcher::offer(SharedChange& shared) {
+  seen_ = std::max(seen_, shared.change().version - 1);  // Those between were of other topics.
   if (!deliver(shared)) fall_behind();
 }
 
@@ -226,11 +190,10 @@ void Watcher::fall_behind() {
 bool Watcher::deliver(SharedChange& shared) {
   const api::Change& change = shared.change();
   if (change.version <= seen_) return true;
-  const Request& request = exchange_.request;
-  const bool concerns = api::same_resource(change.after->kind(), *request.kind) &&
-                        (request.ns.empty() || change.after->ns() == request.ns);
+  const bool concerns = api::same_resource(change.after->kind(), *terms_.kind) &&
+                        (terms_.ns.empty() || change.after->ns() == terms_.ns);
   const api::Change* shown = &change;
-  if (concerns) shown = watches_.shown_.show(parts_, change, *request.kind);
+  if (concerns) shown = watches_.shown_.show(parts_, change, *terms_.kind);
   waits_ = shown == nullptr;
   is_deferred_ = false;
   if (waits_) return false;
@@ -247,7 +210,6 @@ bool Watcher::deliver(SharedChange& shared) {
 
 bool Watcher::tell(SharedChange& shared) {
   const api::Change& change = shared.change();
-  const Request& request = exchange_.request;
   using Event = SharedChange::Event;
   const bool is = shared.matches(terms_.selection, false);
   const bool was =
@@ -270,14 +232,13 @@ bool Watcher::tell(SharedChange& shared) {
     return send_view(kEventNames[static_cast<size_t>(event)], view, change.version);
   }
   const bool columns = terms_.format.shape == Shape::kTable && !columns_sent_;
-  const bool has_room =
-      send(shared.encoded(event, request.spoken(), left, {terms_.format, columns}));
+  const bool has_room = send(shared.encoded(event, *terms_.spoken, left, {terms_.format, columns}));
   columns_sent_ = columns_sent_ || !is_deferred_;
   return has_room;
 }
 
 bool Watcher::send(std::string_view event) {
-  http::Response& response = *exchange_.response();
+  http::Response& response = out_.response;
   const bool is_row = phase_ == Phase::kInitial;  // which rows_ has reserved
   is_deferred_ = !is_row && !response.reserve(event.size());
   if (is_deferred_) return false;
@@ -287,10 +248,11 @@ bool Watcher::send(std::string_view event) {
 }
 
 void Watcher::send_bookmark(uint64_t version, bool initial_end) {
-  const api::Kind& kind = exchange_.request.spoken();
+  const api::Kind& kind = *terms_.spoken;
   std::string annotations;
   if (initial_end)
-    annotations = initial_end_annotations(terms_.agent ? terms_.agent->take_unchanged() : "");
+    annotations = initial_end_annotations(api::kUnchangedAnnotation,
+                                          terms_.agent ? terms_.agent->take_unchanged() : "");
   std::string object = bookmark_object(kind, version, annotations, terms_.format);
   if (terms_.format.shape == Shape::kTable) {
     std::string head;
@@ -298,36 +260,32 @@ void Watcher::send_bookmark(uint64_t version, bool initial_end) {
     columns_sent_ = true;
     object = join({head, "{\"cells\":[],\"object\":", object, "}]}"});
   }
-  exchange_.response()->write(watch_event("BOOKMARK", object, terms_.format));
+  out_.response.write(watch_event("BOOKMARK", object, terms_.format));
 }
 
 void Watcher::send_error(const Error& error) {
-  const std::string status = failure_status(exchange_.request, error);
-  exchange_.response()->write(watch_event("ERROR", status, terms_.format));
+  out_.response.write(error_event(error, terms_.format));
   end();
 }
 
-Mono Watcher::bookmark_after(Mono now) const {
+void Watcher::arm_timer() {
   const Duration wait =
       terms_.agent ? terms_.agent->bookmark_interval() : limits::kBookmarkInterval;
-  return wait.ns > 0 ? now + wait : terms_.deadline;
+  const bool has_bookmarks = terms_.bookmarks && wait.ns > 0;
+  timer_->arm(has_bookmarks ? std::min(terms_.deadline, parts_.clock.now() + wait)
+                            : terms_.deadline);
 }
 
-void Watcher::bookmark_if_due(Mono now, uint64_t delivered) {
-  if (now < next_bookmark_) return;
-  next_bookmark_ = bookmark_after(now);
-  if (!exchange_.request.options.bookmarks || phase_ != Phase::kLive) return;
-  seen_ = std::max(seen_, delivered);
+void Watcher::on_alarm(port::Timer&) {
+  if (parts_.clock.now() >= terms_.deadline) return end();
+  arm_timer();
+  if (phase_ != Phase::kLive) return;
+  seen_ = std::max(seen_, watches_.delivered_);
   send_bookmark(seen_, false);
 }
 
-Mono Watcher::next_look() const {
-  if (!exchange_.request.options.bookmarks) return terms_.deadline;
-  return std::min(terms_.deadline, next_bookmark_);
-}
-
 Result<store::Position> Watcher::position_after_seen() const {
-  return watches_.store_.position_after(seen_, api::storage_prefix(*exchange_.request.kind));
+  return watches_.store_.position_after(seen_, api::storage_prefix(*terms_.kind));
 }
 
 void Watcher::expire() {
@@ -335,8 +293,7 @@ void Watcher::expire() {
 }
 
 void Watcher::end() {
-  exchange_.response()->finish();
-  exchange_.close();
+  out_.finish();
 }
 
 }  // namespace coracle::apiserver

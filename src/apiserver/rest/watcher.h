@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
-// One watch: initial rows, then the ring, then live. Owned by its Exchange; listed in Watches.
+// One watch: initial rows, then the ring, then live. Owned by its WatchResponse; listed in Watches.
 #pragma once
 
 #include <memory>
@@ -11,6 +11,7 @@
 #include "apiserver/extension/shown_rows.h"
 #include "apiserver/rest/agent_watch.h"
 #include "apiserver/rest/watch.h"
+#include "apiserver/watch_response.h"
 
 namespace coracle::apiserver {
 
@@ -45,6 +46,10 @@ class SharedChange {
 };
 
 struct WatchTerms {
+  const api::Kind* kind = nullptr;
+  const api::Kind* spoken = nullptr;
+  std::string ns;
+  bool bookmarks = false;
   Format format;
   Selection selection;
   bool initial_events = false;       // start with what is there as ADDED
@@ -54,21 +59,17 @@ struct WatchTerms {
   std::unique_ptr<AgentWatch> agent;  // null for any other client
 };
 
-class Watcher final : public Stream, public Link<Watcher> {
+class Watcher final : public Stream, port::Alarm {
  public:
-  Watcher(Parts& parts, Exchange& exchange, WatchTerms terms);
+  Watcher(Parts& parts, WatchResponse& out, WatchTerms terms);
   ~Watcher() override;
 
-  Result<> take_place();  // among the watches of its owner
-  void start();
+  void start(std::unique_ptr<store::Rows> rows);  // the initial ones, or null
   void on_drained() override;
   void offer(SharedChange& shared);  // live watchers only
   bool is_live() const { return phase_ == Phase::kLive; }
   bool waits() const { return waits_; }  // for a change in its version
   void go_on(const api::Kind& as, const Error* why);
-  bool overdue(Mono now) const { return now >= terms_.deadline; }
-  void bookmark_if_due(Mono now, uint64_t delivered);
-  Mono next_look() const;
   void end();     // a clean end of the stream; *this is gone
   void expire();  // with 410: the client must list again
 
@@ -83,7 +84,8 @@ class Watcher final : public Stream, public Link<Watcher> {
   void fall_behind();
   bool send_row(const store::Rows::Row& row);
   bool send_view(std::string_view type, std::string_view view, uint64_t version);
-  Mono bookmark_after(Mono now) const;
+  void arm_timer();
+  void on_alarm(port::Timer&) override;
   bool send(std::string_view event);  // false: the buffer is full, or it waits for memory
   void send_bookmark(uint64_t version, bool initial_end);
   void send_error(const Error& error);
@@ -91,7 +93,7 @@ class Watcher final : public Stream, public Link<Watcher> {
 
   Parts& parts_;
   Watches& watches_;
-  Exchange& exchange_;
+  WatchResponse& out_;
   const WatchTerms terms_;
   Phase phase_ = Phase::kInitial;
   std::unique_ptr<ShownRows> rows_;
@@ -100,8 +102,8 @@ class Watcher final : public Stream, public Link<Watcher> {
   bool columns_sent_ = false;
   bool waits_ = false;
   bool is_deferred_ = false;  // The last change waits for memory, and is to be read again.
-  budget::Reservation place_;
-  Mono next_bookmark_;
+  std::unique_ptr<port::Timer> timer_;
+  Watches::Watchers::iterator entry_;
 };
 
 }  // namespace coracle::apiserver

@@ -37,7 +37,7 @@ std::string ApiConnection::clock_status() {
 }
 
 void ApiConnection::on_connection(bool up) {
-  policy_peers_->use_channel(client_->channel());
+  policy_peers_->use_channel(client_->channel(), client_->must_list_again());
   is_connected_ = up;
 }
 

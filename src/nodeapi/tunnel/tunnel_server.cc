@@ -5,6 +5,7 @@
 
 #include "api/certificate_signers.h"
 #include "api/credential_records.h"
+#include "api/network/agent_link.h"
 #include "api/skim.h"
 #include "base/bytes.h"
 #include "cluster/instance_book.h"
@@ -16,6 +17,15 @@ namespace {
 std::string_view instance_of(const api::ObjectRef& node) {
   if (!node) return {};
   return api::skim(node->text(), {"metadata", "annotations", cluster::kInstanceAnnotation});
+}
+
+// An agent that has lost its link or power closes nothing, and would keep its place on this server
+// for minutes. It is given up after it has missed three heartbeats.
+Duration silence_max(const api::ObjectRef& node) {
+  const bool is_unmetered =
+      node && api::skim(node->text(), {"metadata", "annotations", api::kHeartbeatAnnotation}) ==
+                  std::to_string(api::agent_heartbeat(false).seconds());
+  return api::agent_heartbeat(!is_unmetered) * 3;
 }
 
 }  // namespace
@@ -93,7 +103,10 @@ Result<> TunnelServer::accept(const http::Request& request, http::Response& resp
   if (!response.upgrade({}, *session)) return fail(Code::kBadRequest, "a tunnel requires HTTP/2");
   if (const auto earlier = nodes_.find(session->node); earlier != nodes_.end())
     end(*earlier->second, "the node has opened a new tunnel");
-  if (!session->node.empty()) nodes_[session->node] = session.get();
+  if (!session->node.empty()) {
+    nodes_[session->node] = session.get();
+    response.limit_silence(silence_max(client_.state().get(api::kNode, {}, session->node)));
+  }
   sessions_[&response] = std::move(session);
   return {};
 }
@@ -132,11 +145,12 @@ void TunnelServer::remove(Session& session, std::string_view why) {
 void TunnelServer::on_change(const api::Change& change) {
   const api::Object& object = *change.after;
   if (nodes_.empty()) return;
-  if (api::is_record(object.kind(), object.ns(), object.name())) clock_.at_turn_end(*this);
+  if (api::may_revoke_credentials(change)) clock_.at_turn_end(*this);
   if (&object.kind() != &api::kNode) return;
   const auto found = nodes_.find(object.name());
   if (found == nodes_.end()) return;
   Session& session = *found->second;
+  session.response->limit_silence(silence_max(change.after));
   const std::string_view instance = instance_of(change.after);
   const bool is_superseded = !instance.empty() && instance != instance_of(change.before) &&
                              !instance.ends_with(join({".", session.instance}));

@@ -73,7 +73,7 @@ TEST_F(PoolTest, EachOwnerLeavesRoomForTheNextAndUsersNeverTakeTheReserve) {
   for (int user = 0; user < 20; ++user)
     fill(budget.watches, user_owner(std::to_string(user)), 1);
   EXPECT_EQ(budget.watches.used(), 3072u);
-  EXPECT_EQ(fill(budget.watches, node, 1), 683u);
+  EXPECT_EQ(fill(budget.watches, node, 1), 512u);  // of three quarters of the reserve
 }
 
 TEST_F(PoolTest, NodesUseWhatUsersLeave) {
@@ -192,6 +192,32 @@ TEST_F(PoolTest, ASlowPeerKeepsItsOverdraftOnlyWhileNoOtherOwnerWaits) {
   world.run_for(seconds(1));
   EXPECT_EQ(slow.outcome, "evicted");
   EXPECT_EQ(waiting.outcome, "granted");
+}
+
+TEST_F(PoolTest, ManyNodesLeaveRoomForAnAdministrator) {
+  for (int i = 0; i < 500; ++i) {
+    const Owner each = reserved_owner("system:node:n" + std::to_string(i));
+    fill(budget.memory, each, 16 * kKiB);
+    fill(budget.writes, each, 1);
+  }
+  EXPECT_GE(fill(budget.memory, reserved_owner("admin"), 96 * kKiB), 4u);
+  EXPECT_GE(fill(budget.writes, reserved_owner("admin"), 1), 4u);
+}
+
+TEST_F(PoolTest, LimitsFollowTheMemoryAndTheAgents) {
+  Budget large(world.machine().clock(), 64 * kMiB);
+  EXPECT_EQ(large.connections.capacity(), 2048u);
+  EXPECT_EQ(large.watches.capacity(), 16'384u);
+  large.set_agents(100);
+  EXPECT_EQ(large.memory.capacity(), 64 * kMiB);  // The option was set.
+
+  budget.agent_bytes_max = default_agent_bytes(128 * kMiB);
+  EXPECT_GT(budget.agents_max(), 550u);
+  budget.set_agents(budget.agents_max());
+  EXPECT_EQ(budget.memory.capacity(), 72 * kMiB);
+  EXPECT_GT(budget.connections.limits().reserve, budget.agents_max());
+  budget.set_agents(0);
+  EXPECT_EQ(budget.memory.capacity(), 16 * kMiB);
 }
 
 }  // namespace

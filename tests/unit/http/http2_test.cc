@@ -229,6 +229,26 @@ TEST(Http2, IdleConnectionsAndUnfinishedRequestsEnd) {
   EXPECT_EQ(slow.answers[id].error, static_cast<uint32_t>(NGHTTP2_CANCEL));
 }
 
+TEST(Http2, AClientThatMustNotBeSilentIsDroppedDespiteOpenStreams) {
+  World world(kHttp2);
+  Http2Peer peer(world, alice());
+  world.network.run();
+  peer.send("GET", "/watch");
+  world.network.run();
+  world.site.open.at(0)->limit_silence(seconds(45));
+  for (int i = 0; i < 3; i++) {
+    peer.send("GET", "/hello");
+    world.network.run();
+    world.clock.pass(seconds(44));
+    world.network.run();
+    ASSERT_FALSE(peer.ended);
+  }
+  world.clock.pass(seconds(1));
+  world.network.run();
+  EXPECT_TRUE(peer.ended);
+  EXPECT_EQ(world.site.gone, 1);
+}
+
 TEST(Http2, NoiseInsteadOfFramesEndsTheConnection) {
   World world(kHttp2);
   Peer peer(world);

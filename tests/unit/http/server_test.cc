@@ -464,11 +464,12 @@ TEST(Server, ConnectionsPerAddressAreBounded) {
 
 // Agents behind one router keep nobody out who comes from there, and no other address either.
 TEST(Server, KnownClientsOfOneAddressHaveWhatOthersLeave) {
-  World world;
+  World world(false, budget::kMemoryBytesMin);
+  world.budget.memory.set_extra_reserve(size_t{64} << 20);
   world.site.are_nodes = true;
   const auto tls = world.client_tls(alice());
   std::vector<std::unique_ptr<Peer>> agents;
-  while (agents.size() < limits::kConnectionsMax) {
+  while (agents.size() < world.budget.connections.capacity()) {
     agents.push_back(std::make_unique<Peer>(world, tls));
     world.network.run();
     ASSERT_TRUE(agents.back()->open) << agents.size();
@@ -483,7 +484,7 @@ TEST(Server, KnownClientsOfOneAddressHaveWhatOthersLeave) {
   EXPECT_TRUE(other.open);
   EXPECT_TRUE(agents.back()->ended);
   EXPECT_FALSE(agents.front()->ended);
-  EXPECT_EQ(world.server.connections(), limits::kConnectionsMax);
+  EXPECT_EQ(world.server.connections(), world.budget.connections.capacity());
 }
 
 TEST(Server, StoppingLetsAnswersFinish) {

@@ -16,6 +16,7 @@
 #include "apiserver/meter.h"
 #include "apiserver/pages.h"
 #include "apiserver/pipeline.h"
+#include "apiserver/resources/node_ranges.h"
 #include "apiserver/resources/service_addresses.h"
 #include "apiserver/rest/watch.h"
 #include "apiserver/server.h"
@@ -114,7 +115,7 @@ class AdmissionFixture : public testing::Test {
   ServiceAddresses addresses{state, random, *parse_networks(options.service_cidr),
                              *parse_networks(options.pod_cidr)};
   Outbound outbound{clock, random, budget, options.ca_pem};
-  Watches watches{clock, random, state};
+  Watches watches{clock, random, state, budget};
   Quotas quotas{state, clock};
   AdmissionPolicies policies{state};
   Pages pages{options, state};
@@ -124,10 +125,11 @@ class AdmissionFixture : public testing::Test {
   streams::DetachedSessions detached;
   ResidentObjects resident{state};
   CustomResources custom_resources{state, pages, clock};
-  Parts parts{clock,    random,           budget,     state,     nullptr,  options,
-              tokens,   authenticator,    authorizer, addresses, watches,  pages,
-              pipeline, quotas,           policies,   outbound,  webhooks, aggregation,
-              meter,    custom_resources, detached,   resident};
+  NodeRanges node_ranges{state};
+  Parts parts{clock,    random,           budget,     state,     nullptr,    options,
+              tokens,   authenticator,    authorizer, addresses, watches,    pages,
+              pipeline, quotas,           policies,   outbound,  webhooks,   aggregation,
+              meter,    custom_resources, detached,   resident,  node_ranges};
   Pipeline pipeline{parts};
 };
 
