@@ -378,8 +378,10 @@ endif()
 
 # Agents by the hundred, as servers see them.
 if(CORACLE_TESTS)
-  add_executable(coracle_herd tests/bench/herd/herd.cc)
-  target_link_libraries(coracle_herd PRIVATE client port_linux)
+  file(GLOB herd_sources CONFIGURE_DEPENDS tests/bench/herd/*.cc)
+  unity(coracle_herd herd_sources)
+  add_executable(coracle_herd ${herd_sources})
+  target_link_libraries(coracle_herd PRIVATE client cluster nodeapi port_linux)
 endif()
 
 if(CORACLE_FUZZ)

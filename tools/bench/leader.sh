@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
 # What a leader needs for 100 nodes with 10,000 Pods, and how long 1,000 namespaces take to come and to go. The nodes are
-# real to the server (coracle_herd): connections, watches, signs of life, but nothing runs there. Usage: bench/leader.sh BUILD;
+# real to the server (coracle_herd): connections, watches, heartbeats and the status of Pods. Usage: bench/leader.sh BUILD;
 # from bench/run.sh with RESULTS set. BENCH_SCALE (percent) makes it smaller.
 set -euo pipefail
 . "$(dirname "$0")/../../tests/lib/runner.sh"
@@ -30,7 +30,8 @@ until_count() {  # until_count PATH NUMBER
 
 nodes=$(scaled 100) each=100 namespaces=$(scaled 1000)
 start_server
-"$BUILD_DIR/coracle_herd" "$WORK/data/pki" "$nodes" 127.0.0.1 > "$WORK/herd.log" 2>&1 &
+token=$("$CORACLE" token create --data-dir "$WORK/data" --kubeconfig "$KUBECONFIG")
+"$BUILD_DIR/coracle_herd" "$token" 0 "$nodes" 127.0.0.1 > "$WORK/herd.log" 2>&1 &
 eventually 60 grep -q '^complete' "$WORK/herd.log"
 until_count /api/v1/nodes $((nodes + 1))
 sleep 5

@@ -87,6 +87,10 @@ COMPARISONS = [
 
 # Coracle under a load, beside Coracle without it.
 OWN_COMPARISONS = [
+    Comparison("fleet.server.1000", "MiB of the largest idle server, 1,000 agents", "fleet.server.100", "100 agents", False, 1 / 10),
+    Comparison("fleet.cpu.1000", "CPU us/s of the busiest of them", "fleet.cpu.100", "100 agents", False, 1 / 10),
+    Comparison("fleet.traffic.1000", "bytes/min of an idle agent among 1,000", "fleet.traffic.100", "100 agents", False, 1),
+    Comparison("fleet.p99.rollout", "p99 ms of an administrator while a DaemonSet reaches them", "fleet.p99.rest", "at rest", False, 1 / 5),
     Comparison("storm.p99", "p99 ms of a get during 100 handshakes, 10 % of a core", "storm.p99.rest", "at rest", False, 1 / 3),
     Comparison("cost.tokens.many", "CPU us of a request, 2,000 tokens in use", "cost.tokens.few", "16 tokens", False, 1 / 1.25),
     Comparison("cost.patch.custom", "CPU us of a patch, schema of 3,000 fields", "cost.patch.built-in", "a ConfigMap", False, 1 / 3),
@@ -150,6 +154,12 @@ FIGURES = [
     Figure("customs.list", "ms for a list of 1,000 of them", field="p50_ms"),
     Figure("discovery.cold", "ms for the first discovery after a start, with 100 CRDs", field="p50_ms"),
     Figure("openapi.cold", "ms for the first OpenAPI v2 document", field="p50_ms"),
+    Figure("fleet.agent.1000", "MiB of the largest real agent among 1,000", 12),
+    Figure("fleet.rollout", "s until a DaemonSet runs on all of them"),
+    *(row for name, what in (("failover", "after the leader's death"), ("return", "after an outage of all their links")) for row in (
+        Figure(f"fleet.{name}", f"s until all are up to date {what}"),
+        Figure(f"fleet.elections.{name}", "elections meanwhile", 1 if name == "failover" else 0),
+        Figure(f"fleet.peak.{name}", "peak MiB of a server until then", 128))),
     Figure("leader.rss.10k", "MiB of a leader of 100 nodes with 10,000 Pods", 40),
     Figure("leader.peak.10k", "its peak while they were created"),
     Figure("leader.fill.10k", "s until 100 Deployments have these Pods"),

@@ -13,7 +13,7 @@ for n in $SERVERS; do eventually 20 is_ready "$n"; done
 ks 6 -n default create service clusterip herd --tcp=80 > /dev/null
 
 said=$WORK/$CASE.herd
-"$BUILD_DIR/coracle_herd" "$WORK/h6/data/pki" $count $(for n in $SERVERS; do address "$n"; done) > "$said" 2>&1 &
+"$BUILD_DIR/coracle_herd" "$(token_on 6 create)" 0 $count $(for n in $SERVERS; do address "$n"; done) > "$said" 2>&1 &
 herd=$!
 now_ms() { echo $(($(date +%s%N) / 1000000)); }
 mark() { ks "$1" -n default annotate service herd --overwrite "mark=$2"; }
@@ -23,7 +23,7 @@ eventually 60 grep -q '^complete' "$said"
 echo "$count agents have listed everything after $(($(now_ms) - begin)) ms"
 eventually 30 nodes_ready 6 $((count + 3))
 mark 6 1 > /dev/null
-eventually 10 grep -q '^mark 1 ' "$said"
+eventually 10 grep -q '^mark 1$' "$said"
 
 old=$(leader) heirs=$(other_than "$(leader)")
 declare -A before
@@ -33,7 +33,7 @@ begin=$(now_ms)
 # shellcheck disable=SC2086
 set -- $heirs
 eventually 10 mark "$1" 2
-eventually 15 grep -q '^mark 2 ' "$said"
+eventually 15 grep -q '^mark 2$' "$said"
 taken=$(($(now_ms) - begin))
 echo "$count agents follow again $taken ms after the leader died"
 start_server "$old"

@@ -8,10 +8,10 @@ clean_up() {
 }
 trap clean_up EXIT
 for n in $SERVERS; do throttle "$n" 10; done
-target=$(address "$(leader)") term=$(newest_term)
+target=$(address "$(leader)") term=$(newest_term) token=$(new_token agent)
 # One process connects four agents at a time.
 for i in $(seq 25); do
-  "$BUILD_DIR/coracle_herd" "$WORK/h1/data/pki" 4 "$target" > "$WORK/$CASE.herd.$i" 2>&1 &
+  "$BUILD_DIR/coracle_herd" "$token" $((i * 4)) 4 "$target" > "$WORK/$CASE.herd.$i" 2>&1 &
   herds+=($!)
 done
 all_complete() { [ "$(cat "$WORK/$CASE".herd.* | grep -c '^complete')" = 25 ]; }
